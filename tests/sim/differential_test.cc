@@ -331,5 +331,51 @@ TEST(the_model_of_a_master, lets_permits_past_a_flag_one_by_one_like_a_real_one)
   both.expect_the_same_key();
 }
 
+// Fenced entries of one owner on one real master, whose counter starts at 10.
+class a_shared_fence : public testing::TestWithParam<const char*> {
+ protected:
+  a_shared_fence() { set_counter("10"); }
+
+  void set_counter(std::string_view to) { static_cast<void>(real_.command({"SET", "c", to})); }
+
+  // An acquire if `fence` is 0, else a refill or a renewal. Returns the number in the reply.
+  std::uint64_t run(char who, std::uint64_t fence, io::script what = io::script::acquire_entry) {
+    const std::string base(32, who);
+    return real_
+        .call({.what = what,
+               .key = "k",
+               .token = base + ".1@somebody",
+               .ttl = core::milliseconds{hour / ms},
+               .counter = "c",
+               .time = 1,
+               .fence = fence,
+               .field = base + "job",
+               .mode = GetParam()})
+        .fence;
+  }
+
+  real_master real_;
+};
+INSTANTIATE_TEST_SUITE_P(of_writers_and_readers, a_shared_fence, testing::Values("w", "r"));
+
+TEST_P(a_shared_fence, is_not_published_by_a_refill_below_the_counter) {  // E4
+  EXPECT_EQ(run('a', 7), 10U);
+  EXPECT_EQ(run('b', 0), 11U);
+  EXPECT_EQ(run('c', 7), 11U);
+  EXPECT_EQ(run('d', 0), 11U) << "the holders keep the number that they share";
+}
+
+TEST_P(a_shared_fence, is_inherited_only_if_it_equals_the_counter) {  // E4
+  EXPECT_EQ(run('a', 0), 11U);
+  set_counter("20");
+  EXPECT_EQ(run('b', 0), 21U);
+}
+
+TEST_P(a_shared_fence, follows_a_raise) {  // E4, F2
+  EXPECT_EQ(run('a', 0), 11U);
+  EXPECT_EQ(run('a', 15, io::script::renew_entry), 15U);
+  EXPECT_EQ(run('b', 0), 15U);
+}
+
 }  // namespace
 }  // namespace redlock::sim

@@ -275,7 +275,8 @@ model_reply model_master::enter(const model_call& c, ns now, bool out_of_memory,
   r.keeps_number = shares && number_ != shown::none;
   r.is_number_unsure = shares && number_ == shown::unsure;
   if (!shares) number_ = shown::none;
-  if (c.fenced) number_ = shown::one;
+  const bool is_stale = reads && c.owner != 0 ? c.fence <= counter_ : c.fence < counter_;
+  if (c.fenced && (c.fence == 0 || !is_stale)) number_ = shown::one;
   is_written_ = is_written_ || !(reads || c.mode == core::lock_mode::permit);
   entries_.put(mine);
   lingers_until_ = std::max(lingers_until_, now + c.ttl);

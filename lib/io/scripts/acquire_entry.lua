@@ -40,14 +40,20 @@ else
 end
 redis.call('HSET', key, field, ends .. ' ' .. mode .. ' ' .. token)
 redis.call('PEXPIRE', key, math.max(ttl, left))
+local reply = 1
 if KEYS[2] then
-  given = given or number
+  -- A refill below the counter must not publish it: it may be the fence of a later holder. A reader
+  -- with an owner may carry the fence of that owner's writer, which other readers must not inherit.
+  local least = (mode == 'r' and #field > 32) and stored + 1 or stored
+  local publishes = not given or tonumber(given) >= least
+  if not given and tonumber(number) == stored then given = number end
   -- include count.lua
-  number = string.format('%.0f', raised)
+  if publishes then number = string.format('%.0f', raised) end
+  reply = raised
 end
 if is_mixed or mode == 'w' or number then
   redis.call('HSET', key, '!', ((is_mixed or mode == 'w') and '+' or '-') .. (number or ''))
 elseif about ~= '' then
   redis.call('HDEL', key, '!')
 end
-return tonumber(KEYS[2] and number or 1)
+return reply

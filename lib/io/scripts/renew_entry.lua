@@ -13,4 +13,9 @@ redis.call('PEXPIRE', key, math.max(ttl, redis.call('PTTL', key)))
 redis.call('HSET', key, field, math.max(now + ttl, deadline) .. ' ' .. mode .. ' ' .. token)
 if not KEYS[2] then return 1 end
 -- include count.lua
+if raised > stored then
+  -- The shared number follows a raise, so that later entries can still inherit it (E4).
+  local kinds, number = string.match(redis.call('HGET', key, '!') or '', '^([+-])(%d+)')
+  if tonumber(number) == stored then redis.call('HSET', key, '!', kinds .. string.format('%.0f', raised)) end
+end
 return raised
