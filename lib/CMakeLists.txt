@@ -42,7 +42,7 @@ target_link_libraries(redlock_core PRIVATE $<BUILD_INTERFACE:redlock_flags>)
 
 # The scripts, as C++ string literals.
 set(scripts acquire renew release join leave probe acquire_fenced renew_fenced
-  acquire_entry renew_entry release_entry acquire_permit)
+  acquire_entry renew_entry release_entry acquire_permit record_promotion)
 set(script_parts against alone call count first next now release_ours stored take tidy)
 list(TRANSFORM script_parts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/io/scripts/\\1.lua")
 list(TRANSFORM scripts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/io/scripts/\\1.lua" OUTPUT_VARIABLE script_files)

@@ -50,6 +50,7 @@ script_texts = custom_target('script_texts',
     'io/scripts/renew_entry.lua',
     'io/scripts/release_entry.lua',
     'io/scripts/acquire_permit.lua',
+    'io/scripts/record_promotion.lua',
   ],
   output: 'script_texts.cc',
   depend_files: [

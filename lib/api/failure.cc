@@ -134,7 +134,7 @@ std::string guarded_among(std::span<const node_answer> nodes, const votes& all) 
   for (const node_answer& n : nodes) {
     if (n.answer != answer::guarded) continue;
     ends.push_back(n.left);
-    have_all_started = have_all_started && n.text == "restarted";
+    have_all_started = have_all_started && n.text.starts_with("restarted");
   }
   const std::size_t able = all.nodes - std::min(all.nodes, all.faults);
   if (able >= all.quorum || able + ends.size() < all.quorum) return {};
@@ -151,9 +151,10 @@ std::string shown(errc code, const votes& all, std::span<const node_answer> node
   if (code == errc::held_by_other && detail.empty()) text = holder_among(nodes);
   if (code == errc::no_quorum && detail.empty()) text = guarded_among(nodes, all);
   if (!text.empty()) {
-    // That says it all, but for nodes that could not tell.
+    // That says it all, but for nodes that could not tell, and remarks behind a guard's reason.
     for (const node_answer& n : nodes) {
-      if (n.answer == answer::yes || n.answer == answer::guarded || is_refusal(n.answer)) continue;
+      const bool is_only_guarded = n.answer == answer::guarded && n.text.find(';') == n.text.npos;
+      if (n.answer == answer::yes || is_only_guarded || is_refusal(n.answer)) continue;
       append(text, n);
     }
     return text;

@@ -3,6 +3,7 @@
 #include "core/guard.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/drift.h"
 
@@ -23,6 +24,8 @@ nanoseconds rise(time_point at) noexcept { return at.time_since_epoch() / rate_b
 
 void guard::on_set_up(const introduction& who, time_point now) noexcept {
   durable_ = who.durable;
+  // D7: the record only stands in for a change that we did not see.
+  const time_point promoted_by = std::exchange(was_seen_, true) ? now : now - who.promoted_for;
   if (!who.spoke) {
     // Each of its connections may be the first to another process.
     contacted_ = now;
@@ -36,7 +39,7 @@ void guard::on_set_up(const introduction& who, time_point now) noexcept {
   born_by_ = born_by_ && !who.changed ? std::max(*born_by_, born_by) : born_by;
   // What we have found outlasts the server's own memory of it, which ends with its backlog or with
   // a restart.
-  if (who.promoted && (!promoted_ || who.changed || who.again)) promoted_ = now;
+  if (who.promoted && (!promoted_ || who.changed || who.again)) promoted_ = promoted_by;
 }
 
 clock_change guard::on_sample(const clock_sample& s) noexcept {

@@ -33,10 +33,11 @@ struct introduction {
   // Whether it said anything at all. If not, only `durable` is meaningful below.
   bool spoke = false;
   bool changed = false;   // it is another process than last time
-  bool promoted = false;  // it was a replica once
+  bool promoted = false;  // it may have been a replica
   bool again = false;     // if so: it may have been promoted since last time
   std::chrono::seconds uptime{0};
-  bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
+  bool durable = false;         // declared to lose nothing in a crash, unless its settings differ
+  nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
 };
 
 // One look at a node's clock: it showed `shown` at some instant between `sent` and `received`.
@@ -68,6 +69,7 @@ class guard {
   void on_set_up(const introduction& who, time_point now) noexcept;
   // Promoted since on_set_up(), on the same connection.
   void on_promoted(time_point now) noexcept { promoted_ = now; }
+  void on_seen_as_replica() noexcept { was_seen_ = true; }
 
   [[nodiscard]] clock_change on_sample(const clock_sample& s) noexcept;
 
@@ -97,6 +99,7 @@ class guard {
 
   // D3
   bool durable_ = false;
+  bool was_seen_ = false;  // in any state: a later promotion is one that we saw ourselves
   std::optional<time_point> born_by_;    // by its own uptime, it has run since then
   std::optional<time_point> changed_;    // when we saw that it is another process than before
   std::optional<time_point> promoted_;   // when we found that it had been a replica

@@ -40,7 +40,8 @@ node_table::effects node_table::on_set_up(node_id n, const server& who, const cl
     self.uptime = *who.uptime;
     self.changed = node.told_process != 0 && node.told_process != node.process;
     self.promoted = who.promoted;
-    self.again = node.told_replication != who.replication;
+    self.promoted_for = who.promoted_for;
+    self.again = who.replication == 0 || node.told_replication != who.replication;
     node.told_process = node.process;
     node.told_replication = who.replication;
   }
@@ -67,7 +68,10 @@ node_table::effects node_table::on_down(node_id n, answer why) noexcept {
         &reach_.duplicate, &reach_.replica})
     without->erase(n);
   if (why == answer::denied) reach_.denied.insert(n);
-  if (why == answer::replica) reach_.replica.insert(n);
+  if (why == answer::replica) {
+    reach_.replica.insert(n);
+    nodes_[n].guard.on_seen_as_replica();
+  }
   review_duplicates();
   return {.reach = true};
 }

@@ -31,9 +31,10 @@ class node_table {
   // numbers here (hash_of(), lead.h).
   struct server {
     std::uint64_t replication = 0;               // also drawn anew when a replica becomes a master
-    bool promoted = false;                       // it was a replica once
+    bool promoted = false;                       // it may have been a replica
     std::optional<std::chrono::seconds> uptime;  // `nullopt`: it did not say who it is
-    bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
+    bool durable = false;         // declared to lose nothing in a crash, unless its settings differ
+    nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
   };
 
   // What the owner must do after an input, in this order.

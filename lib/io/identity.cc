@@ -38,11 +38,23 @@ void identity::read(std::string_view info) {
       }
     }
     if (name == "master_replid") replid = value;
-    if (name == "second_repl_offset") promoted = number_in<std::int64_t>(value).value_or(-1) >= 0;
+    if (name == "second_repl_offset") promoted_at = value;
+    if (name == "aof_enabled") aof = value;
     if (name == "master_host") host = value;
     if (name == "master_port") port = value;
   }
   if (!host.empty()) master = host + ":" + port;
+  promoted = promoted_at != "-1";
+}
+
+bool identity::update_replication(const identity& later) {
+  const bool has_changed = later.replid != replid || later.promoted_at != promoted_at;
+  role = later.role;
+  master = later.master;
+  replid = later.replid;
+  promoted_at = later.promoted_at;
+  promoted = later.promoted;
+  return promoted && has_changed;
 }
 
 std::uint64_t identity::process() const noexcept {
@@ -63,6 +75,9 @@ std::optional<refusal> identity::objection() const {
   }
   if (role == "slave" || role == "replica") {
     return refusal{"it is a replica of " + master + ": name the master itself", answer::replica};
+  }
+  if (!role.empty() && role != "master") {
+    return refusal{"its role is " + role + ": a node must be a master", answer::replica};
   }
   return {};
 }

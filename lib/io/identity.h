@@ -19,20 +19,26 @@ struct refusal {
   redlock::answer absence = redlock::answer::unreachable;
 };
 
-// Members are empty, or false, if the server did not say, or did not let us ask.
+// Members are empty if the server did not say, or did not let us ask.
 struct identity {
-  std::string run_id;     // drawn anew at every start of the server
-  std::string role;       // master, slave
-  std::string mode;       // standalone, cluster, sentinel
-  std::string master;     // of a replica: host:port
-  std::string replid;     // also drawn anew when a replica becomes a master
-  std::string server;     // product and version
-  std::string eviction;   // maxmemory-policy
-  bool promoted = false;  // it was a replica once
+  std::string run_id;       // drawn anew at every start of the server
+  std::string role;         // master, slave
+  std::string mode;         // standalone, cluster, sentinel
+  std::string master;       // of a replica: host:port
+  std::string replid;       // also drawn anew when a replica becomes a master
+  std::string server;       // product and version
+  std::string eviction;     // maxmemory-policy
+  std::string aof;          // aof_enabled
+  std::string promoted_at;  // second_repl_offset
+  bool promoted = true;     // it may have been a replica: false only if it says that it was none
   std::optional<std::chrono::seconds> uptime;
 
   // Adds the fields of one section of INFO. Skips everything else.
   void read(std::string_view info);
+
+  // Takes over a later `INFO replication` of the same connection. True if the server may have been
+  // promoted in between.
+  [[nodiscard]] bool update_replication(const identity& later);
 
   [[nodiscard]] bool is_verified() const noexcept { return !run_id.empty() && !role.empty(); }
   // Its random ids as numbers, for core/node_table.h; 0: it did not say.

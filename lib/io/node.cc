@@ -70,7 +70,7 @@ void node::enqueue_inspect(sender& from, const core::command& c) {
 
 void node::look() noexcept {
   queue_.push(rank::urgent, {.command = {}, .kind = request::clock});
-  if (server_.who.is_verified()) {
+  if (!server_.who.role.empty()) {
     queue_.push(rank::urgent, {.command = {}, .kind = request::role});
   }
   driver_.on_queued();
@@ -303,8 +303,7 @@ void node::on_role(const redisReply& reply, core::time_point now) noexcept {
     fail({"the server's reply does not belong to the command"}, now);
     return;
   }
-  const bool promoted = seen.promoted && seen.replid != server_.who.replid;
-  server_.who.read(text_of(reply));
+  const bool promoted = server_.who.update_replication(seen);
   if (const auto objection = server_.who.objection()) {
     fail(*objection, now);
   } else if (promoted) {

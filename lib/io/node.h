@@ -74,6 +74,8 @@ class node final : public timer, private connection::user {
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
+  // Why `durable=1` is disregarded for this server; empty if it is not.
+  [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
   void publish() const;
   void publish_load() noexcept;
 

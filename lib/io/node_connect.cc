@@ -73,6 +73,12 @@ void node::on_setup_reply(const redisReply& reply, core::time_point now) noexcep
     case setup::step::known:
       driver_.table().on_introduced(id_, server_.who.process());
       break;
+    case setup::step::promoted:
+      // A distant node may have used up connect_timeout before this extra round trip.
+      driver_.loop().timers().set(*this, now + driver_.config().connect_timeout);
+      setup_.record_promotion(connection_.out());
+      connection_.write(now);
+      break;
     case setup::step::failed:
       fail(setup_.why(), now);
       break;
@@ -119,7 +125,8 @@ void node::come_up(core::time_point now) noexcept {
       {.replication = server_.who.replication(),
        .promoted = server_.who.promoted,
        .uptime = server_.who.is_verified() ? server_.who.uptime : std::nullopt,
-       .durable = server_.durable},
+       .durable = server_.durable,
+       .promoted_for = server_.promoted_for},
       server_.clock, driver::wall_ahead_of(now), now);
   publish_load();  // whoever sees it up sees its latency, too
   publish();

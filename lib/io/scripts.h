@@ -49,6 +49,7 @@ extern const char acquire_entry[];
 extern const char renew_entry[];
 extern const char release_entry[];
 extern const char acquire_permit[];
+extern const char record_promotion[];  // rare, so it is sent as text and never loaded
 }  // namespace script_text
 
 }  // namespace redlock::io

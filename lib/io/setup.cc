@@ -4,6 +4,8 @@
 
 #include <hiredis/hiredis.h>
 
+#include <algorithm>
+
 #include "io/errors.h"
 #include "io/reader.h"
 #include "io/replies.h"
@@ -11,6 +13,14 @@
 #include "io/wire.h"
 
 namespace redlock::io {
+namespace {
+
+// The name of the queue of a reserved key: the documented ACL covers it, and no lock can use it.
+constexpr std::string_view promotion_record = "redlock-queue:redlock-queue:promotion";
+// Longer than any guard, and far from an overflow.
+constexpr core::milliseconds record_age_max = std::chrono::hours{24 * 365 * 10};
+
+}  // namespace
 
 void append_auth(std::string& out, const credentials& who) {
   if (who.password.empty()) {
@@ -39,6 +49,7 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
   read_ = 0;
   loaded_ = 0;
   has_password_ = !who.password.empty();
+  may_record_ = s.guard.restarts;
 
   append_auth(out, who);
   due_.push_back(&setup::on_auth);
@@ -46,7 +57,7 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
   ask(out, {"INFO", "server"}, &setup::on_server);
   ask(out, {"INFO", "replication"}, &setup::on_replication);
   ask(out, {"INFO", "memory"}, &setup::on_info);
-  ask(out, {"SELECT", std::to_string(to.database)}, &setup::on_select);
+  if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &setup::on_select);
   for (const script one : scripts) ask(out, {"SCRIPT", "LOAD", text_of(one)}, &setup::on_script);
   ask(out, {"TIME"}, &setup::on_time);
   const std::string no_queue = "redlock-queue:" + s.key_prefix;
@@ -54,7 +65,17 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
   words.write({.what = script::probe, .queue = no_queue});
   append_call(out, name_of(script::probe, {}), words);
   due_.push_back(&setup::on_queue);
-  if (to.durable) ask(out, {"CONFIG", "GET", "*append*"}, &setup::on_config);
+  if (to.durable) {
+    ask(out, {"INFO", "persistence"}, &setup::on_persistence);
+    ask(out, {"CONFIG", "GET", "*append*"}, &setup::on_config);
+  }
+}
+
+void setup::record_promotion(std::string& out) {
+  may_record_ = false;
+  const std::string state = server_.who.run_id + ' ' + server_.who.replid;
+  ask(out, {"EVAL", script_text::record_promotion, "1", promotion_record, state},
+      &setup::on_record);
 }
 
 void setup::ask(std::string& out, std::initializer_list<std::string_view> command, reading then) {
@@ -67,7 +88,10 @@ setup::step setup::on_reply(const redisReply& reply, core::time_point now) {
   (this->*due_[read_++])(reply, now);
   if (why_) return step::failed;
   if (is_known_) return step::known;
-  return read_ == due_.size() ? step::done : step::more;
+  if (read_ < due_.size()) return step::more;
+  const identity& who = server_.who;
+  const bool is_identified = who.is_verified() && !who.replid.empty();
+  return may_record_ && who.promoted && is_identified ? step::promoted : step::done;
 }
 
 void setup::on_auth(const redisReply& reply, core::time_point now) {
@@ -140,10 +164,29 @@ void setup::on_config(const redisReply& reply, core::time_point /*now*/) {
     const bool loses = (name == "appendonly" && value != "yes") ||
                        (name == "appendfsync" && value != "always") ||
                        (name == "no-appendfsync-on-rewrite" && value != "no");
-    if (!loses) continue;
-    server_.durable = false;
-    server_.complaint =
-        "it is not durable, as declared: " + std::string(name) + " is " + std::string(value);
+    if (loses) disregard_durable(name, value);
+  }
+}
+
+// Managed services deny CONFIG, but INFO still shows whether there is an append-only file.
+void setup::on_persistence(const redisReply& reply, core::time_point now) {
+  on_info(reply, now);
+  const std::string& aof = server_.who.aof;
+  if (!aof.empty() && aof != "1") disregard_durable("aof_enabled", aof);
+}
+
+void setup::disregard_durable(std::string_view setting, std::string_view value) {
+  server_.durable = false;
+  server_.not_durable = std::string(setting) + " is " + std::string(value);
+  server_.complaint = "it is not durable, as declared: " + server_.not_durable;
+}
+
+// Without a record, the guard counts from now.
+void setup::on_record(const redisReply& reply, core::time_point /*now*/) {
+  if (reply.type == REDIS_REPLY_INTEGER) {
+    server_.promoted_for = std::clamp(core::milliseconds{reply.integer}, {}, record_age_max);
+  } else if (server_.complaint.empty()) {
+    server_.complaint = "the promotion record: " + std::string(text_of(reply));
   }
 }
 

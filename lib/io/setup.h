@@ -36,8 +36,10 @@ struct introduced {
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
-  bool durable = false;   // as declared, unless the server says otherwise
-  std::string complaint;  // about a server that may be a node all the same; empty: none
+  bool durable = false;               // as declared, unless the server says otherwise
+  std::string not_durable;            // what it says instead: "appendfsync is everysec"
+  core::nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
+  std::string complaint;              // about a server that may be a node all the same; empty: none
 };
 
 class setup {
@@ -49,9 +51,12 @@ class setup {
              core::time_point now);
 
   // What the next reply leads to. `known`: who.process() is known now, if the server tells it.
-  // `failed`: why() says why.
-  enum class step : std::uint8_t { more, known, failed, done };
+  // `failed`: why() says why. `promoted`: call record_promotion().
+  enum class step : std::uint8_t { more, known, promoted, failed, done };
   [[nodiscard]] step on_reply(const redisReply& reply, core::time_point now);
+
+  // Appends the command that reads or writes the promotion record (D7), which ends the set-up.
+  void record_promotion(std::string& out);
 
   [[nodiscard]] const refusal& why() const noexcept { return *why_; }
   [[nodiscard]] bool has_answer() const noexcept { return read_ > 0; }  // to anything
@@ -70,6 +75,9 @@ class setup {
   void on_time(const redisReply& reply, core::time_point now);
   void on_queue(const redisReply& reply, core::time_point now);
   void on_config(const redisReply& reply, core::time_point now);
+  void on_persistence(const redisReply& reply, core::time_point now);
+  void on_record(const redisReply& reply, core::time_point now);
+  void disregard_durable(std::string_view setting, std::string_view value);
 
   introduced& server_;
   std::optional<refusal> why_;
@@ -78,6 +86,7 @@ class setup {
   std::size_t loaded_ = 0;    // scripts
   bool is_known_ = false;     // since the last reply
   bool has_password_ = false;
+  bool may_record_ = false;  // the restart guard is on, and the record was not asked for yet
 };
 
 }  // namespace redlock::io

@@ -64,6 +64,10 @@ failure ticket::why(errc code) const {
     if (a == answer::guarded) {
       const core::guard::standing vote = driver_.table().vote(n);
       one.text = to_string(vote.why);
+      const std::string& lack = driver_.node_at(n).why_not_durable();
+      if (vote.why == no_vote_reason::restarted && !lack.empty()) {
+        one.text += "; durable=1 is disregarded because " + lack;
+      }
       one.left = std::max(core::nanoseconds{0}, vote.until - clock::now());
     } else if (a == answer::unsent && driver_.node_at(n).is_up()) {
       one.text = "more is asked of it than it answers in time";

@@ -272,5 +272,19 @@ TEST(LowerMedian, IsTheLowerOfTwoInTheMiddle) {
   EXPECT_EQ(of({-3ns, 1ns, -4ns, 6ns, 0ns}), 0ns);
 }
 
+TEST(Guard, CountsFromThePromotionRecordUnlessItSawTheChangeItself) {  // D7
+  const introduction recorded{.spoke = true, .promoted = true, .uptime = 24h, .promoted_for = 40s};
+  guard newcomer(both());
+  newcomer.on_set_up(recorded, start);
+  EXPECT_EQ(newcomer.vote().until, start + longest - 40s);
+  guard saw_replica(both());
+  saw_replica.on_seen_as_replica();
+  for (guard g : {trusted(), saw_replica}) {
+    g.on_set_up(recorded, at(1s));
+    g.on_set_up(recorded, at(2s));
+    EXPECT_EQ(g.vote().until, at(1s) + longest);
+  }
+}
+
 }  // namespace
 }  // namespace redlock::core

@@ -26,7 +26,6 @@ TEST(Identity, IsReadFromTheSectionsOfInfo) {
 TEST(Identity, TellsHowLongItHasRunAndWhetherItWasAReplica) {  // D3
   identity i = told("uptime_in_seconds:86400\r\nuptime_in_days:1\r\n");
   EXPECT_EQ(i.uptime, std::chrono::hours(24));
-  EXPECT_FALSE(i.promoted);
   i.read("role:master\r\nmaster_replid:abc\r\nsecond_repl_offset:-1\r\n");
   EXPECT_FALSE(i.promoted);
   EXPECT_EQ(i.replid, "abc");
@@ -59,6 +58,31 @@ TEST(Identity, IsUnverifiedWhereNothingIsTold) {
   EXPECT_FALSE(told("\r\n::\r\nrun_id\r\n# run_id:x\nxrun_id:y").is_verified());
   EXPECT_EQ(told("run_id:x").run_id, "x");
   EXPECT_EQ(told("run_id:x\nrole:master").role, "master");
+}
+
+TEST(Identity, MayHaveBeenPromotedUnlessInfoSaysOtherwise) {  // D3
+  for (const char* info : {"role:master", "second_repl_offset:", "second_repl_offset:none",
+                           "second_repl_offset:-2", "second_repl_offset:99999999999999999999"}) {
+    EXPECT_TRUE(told(info).promoted) << info;
+  }
+}
+
+TEST(Identity, HasNoVoteInAnyRoleButMaster) {  // D2
+  for (const std::string role : {"active-replica", "sentinel", "standby"}) {
+    const auto objection = told("role:" + role).objection();
+    ASSERT_TRUE(objection) << role;
+    EXPECT_NE(objection->why.find(role), std::string::npos) << objection->why;
+  }
+}
+
+TEST(Identity, NoticesEachChangeThatMayBeAPromotionOnce) {  // D3
+  identity i = told("master_replid:a\nsecond_repl_offset:-1");
+  EXPECT_FALSE(i.update_replication(told("master_replid:b\nsecond_repl_offset:-1")));
+  for (const char* info :
+       {"master_replid:b", "master_replid:c", "second_repl_offset:5", "second_repl_offset:9"}) {
+    EXPECT_TRUE(i.update_replication(told(info))) << info;
+    EXPECT_FALSE(i.update_replication(told(info))) << info;
+  }
 }
 
 }  // namespace

@@ -50,6 +50,7 @@ class setup_of : public testing::Test {
       now += core::milliseconds{1};
       const step next = setup_.on_reply(*parsed(answer_to(name)), now);
       if (next == step::known) known_as_ = server_.who.run_id;
+      if (next == step::promoted) setup_.record_promotion(out);
       if (next == step::failed || next == step::done) return next;
     }
     ADD_FAILURE() << "it has not ended";
@@ -175,6 +176,31 @@ TEST_F(setup_of, a_server_is_durable_if_its_operator_says_so_and_it_does_not_obj
   answers_["CONFIG GET"] = "-NOPERM no permissions\r\n";
   ASSERT_EQ(run(), step::done);
   EXPECT_TRUE(server_.durable);
+}
+
+TEST_F(setup_of, database_0_needs_no_select) {
+  where_.database = 0;
+  answers_["SELECT"] = "-ERR unknown command 'SELECT'\r\n";
+  EXPECT_EQ(run(), step::done);
+}
+
+TEST_F(setup_of, a_promoted_server_reads_the_record_only_with_both_identity_fields) {  // D7
+  answers_["EVAL"] = ":5000\r\n";
+  const auto age_with = [&](const std::string& server, const std::string& replication) {
+    answers_["INFO server"] = bulk(server);
+    answers_["INFO replication"] = bulk("role:master\n" + replication);
+    EXPECT_EQ(run(), step::done);
+    return server_.promoted_for / core::milliseconds{1};
+  };
+  EXPECT_EQ(age_with("run_id:a", "master_replid:b"), 5000);
+  EXPECT_EQ(asked_.back().back(), "a b");
+  EXPECT_EQ(age_with("run_id:a", "master_replid:b\nsecond_repl_offset:-1"), 0);
+  EXPECT_EQ(age_with("run_id:a", ""), 0);
+  EXPECT_EQ(age_with("", "master_replid:b"), 0);
+  for (const char* odd : {":-5\r\n", "-OOM command not allowed\r\n", "+OK\r\n"}) {
+    answers_["EVAL"] = odd;
+    EXPECT_EQ(age_with("run_id:a", "master_replid:b"), 0) << odd;
+  }
 }
 
 }  // namespace

@@ -124,12 +124,25 @@ TEST(a_server_that_is_only_declared_durable, is_guarded_and_says_what_is_missing
 }
 
 TEST(a_durable_server, that_does_not_let_us_look_is_taken_at_its_operators_word) {
-  masters nodes(1);
+  masters nodes(1, durable_server());
   options o = guarding(nodes);
   o.nodes = {as_user(nodes[0], {"~*", "+@all", "-config"})};
   o.nodes[0].durable = true;
   lock_manager locks(o);
   EXPECT_TRUE(succeeded(locks.acquire("r")));
+}
+
+TEST(a_server_that_is_only_declared_durable, is_found_out_by_info_where_config_is_denied) {
+  masters nodes(1);
+  options o = guarding(nodes);
+  o.nodes = {as_user(nodes[0], {"~*", "+@all", "-config"})};
+  o.nodes[0].durable = true;
+  lock_manager locks(o);
+  const result<lease> r = locks.acquire("r");
+  ASSERT_TRUE(failed_with(errc::no_quorum, r));
+  for (const char* part : {"have just started", "durable=1 is disregarded", "aof_enabled is 0"}) {
+    EXPECT_NE(r.error().message().find(part), std::string::npos) << r.error().message();
+  }
 }
 
 TEST(a_promoted_replica, has_no_vote_although_it_is_durable) {

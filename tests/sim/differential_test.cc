@@ -377,5 +377,26 @@ TEST_P(a_shared_fence, follows_a_raise) {  // E4, F2
   EXPECT_EQ(run('b', 0), 15U);
 }
 
+TEST(a_promotion_record, is_replaced_unless_it_is_a_past_time_of_this_identity) {  // D7
+  real_master real;
+  const auto age = [&real] {
+    return real.command({"EVAL", io::script_text::record_promotion, "1", "k", "run repl"})->integer;
+  };
+  const auto record = [&real] { return std::string(io::text_of(*real.command({"GET", "k"}))); };
+  static_cast<void>(real.command({"RPUSH", "k", "of another type"}));
+  EXPECT_EQ(age(), 0);
+  EXPECT_TRUE(record().starts_with("run repl "));
+  for (const char* bad : {"", "run repl", "run repl -5", "run repl 1e3", "run other 1000",
+                          "other repl 1000", "run repl 99999999999999"}) {
+    static_cast<void>(real.command({"SET", "k", bad, "EX", "100"}));
+    EXPECT_EQ(age(), 0) << bad;
+    EXPECT_NE(record(), bad);
+    EXPECT_EQ(real.command({"PTTL", "k"})->integer, -1) << bad;
+  }
+  static_cast<void>(real.command({"SET", "k", "run repl 1000"}));
+  EXPECT_GT(age(), 60'000);
+  EXPECT_EQ(record(), "run repl 1000");
+}
+
 }  // namespace
 }  // namespace redlock::sim

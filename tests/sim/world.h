@@ -144,6 +144,7 @@ class world {
   bool come_up(std::size_t who, std::size_t n);
   bool take_server(std::size_t who, core::node_id n);
   void set_up(std::size_t who, std::size_t n);
+  void check_promotion_guard(client& c, core::node_id n, const core::node_table::server& said);
   void follow(std::size_t who, const core::node_table::effects& e);
   void note_standing(std::size_t who, core::node_id n);
   void run_look(std::size_t n, request& r);

@@ -52,7 +52,7 @@ bool world::take_server(std::size_t who, core::node_id n) {
 // The node says who it is, where that can be, and shows its clock.
 void world::set_up(std::size_t who, std::size_t n) {
   client& c = clients_[who];
-  const master& m = masters_[server_of(n)];
+  master& m = masters_[server_of(n)];
   const auto id = static_cast<core::node_id>(n);
   core::node_table::server self;
   self.durable = climate_.durable != 0;
@@ -61,6 +61,11 @@ void world::set_up(std::size_t who, std::size_t n) {
         core::nanoseconds{std::max<ns>(0, m.clock.at(now_) - m.born)});
     self.promoted = m.promoted;
     self.replication = m.replid;
+    if (m.promoted && climate_.restart_guard != 0) {
+      const bool is_new = std::exchange(m.recorded_replid, m.replid) != m.replid;
+      if (is_new || m.recorded_at > m.clock.at(now_)) m.recorded_at = m.clock.at(now_);
+      self.promoted_for = core::nanoseconds{m.clock.at(now_) - m.recorded_at};
+    }
   } else {
     seen_.saw(watched::unverified);
   }
@@ -70,6 +75,23 @@ void world::set_up(std::size_t who, std::size_t n) {
              id, self,
              {.shown = core::nanoseconds{m.clock.at(now_)}, .sent = asked, .received = local(c)},
              wall_ahead(c), local(c)));
+  check_promotion_guard(c, id, self);
+}
+
+// D7: a new client counts from the record, a client that saw the change from now.
+void world::check_promotion_guard(client& c, core::node_id n,
+                                  const core::node_table::server& said) {
+  const std::uint32_t before = std::exchange(c.links[n].replid, masters_[server_of(n)].replid);
+  if (!said.promoted || climate_.restart_guard == 0 || climate_.twins != 0) return;
+  const core::guard::standing vote = c.nodes->vote(n);
+  const core::nanoseconds whole = climate_.longest_ttl() + terms_.drift(climate_.longest_ttl());
+  const core::nanoseconds left = vote.until - local(c);
+  if (before == 0 && vote.why == no_vote_reason::promoted && left != whole - said.promoted_for) {
+    violated("D7", "a new client does not count its guard from the record");
+  }
+  if (before != 0 && before != said.replication && left < whole) {
+    violated("D7", "a record shortens the guard of a client that saw the change");
+  }
 }
 
 // What the table asks for after an input.

@@ -28,6 +28,8 @@ struct master {
   std::uint32_t process = 0, replid = 0;  // numbers never used again
   ns born = 0;                            // by its own clock
   bool promoted = false;
+  std::uint32_t recorded_replid = 0;  // its promotion record (D7)
+  ns recorded_at = 0;
   // When it last forgot a key, and when its clock last went forward, in a way that guards see.
   real forgot = no_time, stepped = no_time;
   real lost_counter = no_time;
@@ -69,6 +71,7 @@ struct ear {
 struct link {
   ear turns;
   std::uint32_t generation = 0;  // which connection
+  std::uint32_t replid = 0;      // of its server at the last set-up
   std::uint32_t tries = 0;       // to take a server from another node, in a row
   bool up = false;
   bool severed = false;  // the server's end is gone, and the client does not know yet

@@ -1,0 +1,84 @@
+// The promotion record, which lets later clients count their guard from the first one's (D7).
+
+#include "live.h"
+#include "short_ttls.h"
+
+namespace redlock::live {
+namespace {
+
+// The node is durable, so that only its promotion keeps it from voting.
+class a_promoted_node : public testing::Test {
+ protected:
+  static constexpr const char* record_key = "redlock-queue:redlock-queue:promotion";
+
+  a_promoted_node() {
+    options_.restart_guard = true;
+    options_.nodes[0].durable = true;
+    promote();
+  }
+
+  void promote() {
+    nodes_[0].command({"REPLICAOF", "127.0.0.1", std::to_string(old_master_.number())});
+    nodes_[0].command({"REPLICAOF", "NO", "ONE"});
+  }
+
+  no_vote_reason seen_by_a_new_client() {
+    const lock_manager locks(options_);
+    EXPECT_TRUE(all_up(locks));
+    return locks.nodes()[0].no_vote;
+  }
+
+  void age_record() {
+    const std::string record = nodes_.get(0, record_key);
+    const std::size_t time = record.rfind(' ') + 1;
+    const std::string earlier = std::to_string(std::stoll(record.substr(time)) - 70'000);
+    nodes_[0].command({"SET", record_key, record.substr(0, time) + earlier});
+  }
+
+  reserved_port old_master_;
+  masters nodes_{1, {.arguments = {}, .password = {}, .keeps_data = true}};
+  options options_ = nodes_.options();
+};
+
+TEST_F(a_promoted_node, votes_for_short_lived_clients_once_the_first_ones_guard_is_over) {
+  const short_ttls limit(1s);
+  const clock::time_point before = clock::now();
+  EXPECT_TRUE(
+      eventually([&] { return lock_manager(options_).acquire("r", {.ttl = 1s}).has_value(); }));
+  EXPECT_GE(clock::now() - before, 1s);
+}
+
+TEST_F(a_promoted_node, is_guarded_anew_after_another_promotion) {
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  age_record();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::none);
+  promote();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+}
+
+TEST_F(a_promoted_node, gets_its_record_during_the_uptime_guard_which_still_applies) {
+  options_.nodes[0].durable = false;
+  EXPECT_NE(seen_by_a_new_client(), no_vote_reason::none);
+  age_record();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::restarted);
+}
+
+TEST_F(a_promoted_node, is_guarded_by_each_client_that_cannot_use_the_record) {
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  age_record();
+  options_.nodes = {as_user(nodes_[0], {"~redlock:*", "+@all"})};
+  options_.nodes[0].durable = true;
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+}
+
+TEST_F(a_promoted_node, has_a_record_that_no_lock_or_queue_can_overwrite) {
+  options_.key_prefix = "";
+  lock_manager locks(options_);
+  const std::string_view key = record_key;
+  EXPECT_TRUE(failed_with(errc::invalid_argument, locks.acquire(key)));
+  EXPECT_TRUE(failed_with(errc::invalid_argument, locks.acquire(key.substr(key.find(':') + 1))));
+}
+
+}  // namespace
+}  // namespace redlock::live
