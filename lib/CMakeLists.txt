@@ -34,7 +34,8 @@ add_library(redlock_core OBJECT
   core/node_table.cc
   core/outcome.cc
   core/slots.cc
-  core/standing.cc)
+  core/standing.cc
+  core/tie_break.cc)
 target_include_directories(redlock_core PUBLIC
   ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
 target_compile_features(redlock_core PUBLIC cxx_std_20)

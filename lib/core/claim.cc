@@ -162,6 +162,7 @@ void claim::advance(time_point now, outbox& out) noexcept {
   if (state_ == state::queued && now >= retry_at_) skip_attempt(now, out);
   if (state_ == state::contacting && contact_is_over(now)) begin(now, out);
   if (state_ == state::contacting && now >= contact_until()) give_up(errc::no_quorum, now, out);
+  if (tie_ && tie_->is_counting()) settle_tie(now, out);
   if (state_ == state::pausing && now >= give_up_at()) give_up(why_, now, out);  // woken too late
   if (state_ == state::pausing && now >= attempt_at()) open_attempt(now, out);
   if (is_between_tries()) others_.join_when_due(scene(now, out), pause_left());
@@ -213,6 +214,10 @@ void claim::begin(time_point now, outbox& out) noexcept {
         why_ = errc::held_by_other;
         retry_at_ = last_start();
         others_.join(scene(now, out), pause_left());
+      } else if (terms_->first_pause > nanoseconds{0}) {
+        state_ = state::pausing;
+        why_ = errc::held_by_other;
+        retry_at_ = now + terms_->first_pause;
       } else {
         open_attempt(now, out);
       }
@@ -231,6 +236,7 @@ void claim::give_up(errc why, time_point now, outbox& out) noexcept {
   state_ = state::ended;
   round_.close();
   why_ = why;
+  tie_.reset();
   others_.on_given_up(scene(now, out));
   for (const node_id n : flagged_& reach_.up) send_release(n, queueing::drop, false, out);
   out.tell(news::gave_up);
@@ -253,6 +259,7 @@ bool claim::contact_is_over(time_point now) const noexcept {
 }
 
 time_point claim::give_up_at() const noexcept {
+  if (breaks_tie()) return tie_->deadline();
   if (patience() == nanoseconds{0}) return never;
   return patience() < never - started_ ? started_ + patience() : never;
 }
@@ -276,6 +283,7 @@ time_point claim::last_start() const noexcept {
 // time-out.]
 time_point claim::attempt_at() const noexcept {
   if (tries_another_slot()) return retry_at_;
+  if (tie_ && tie_->is_counting()) return tie_->counts_until();
   const node_set able = reach_.up - reach_.guarded;
   std::size_t free = 0;
   for (const node_id n : able) free += is_busy(n, verb::acquire) ? 0 : 1;
@@ -298,6 +306,7 @@ bool claim::wants(const command& c, time_point now) const noexcept {
       return is_round(round_kind::renew) && c.round == round_.id &&
              now < (state_ == state::adopting ? round_.deadline : signal_at());
     case verb::refill:
+      if (c.again && !may_repeat_refill(c.node)) return false;
       return state_ == state::held && c.round == refill_round_ && !expiring_ && now < signal_at();
     case verb::release:
       return c.queue == queueing::drop || keys_.owed(c.node).owes(c.attempt) ||
@@ -323,8 +332,8 @@ time_point claim::wake() const noexcept {
       at = std::min(waits_until_, contact_until());
       break;
     case state::pausing:
-      at = tries_another_slot() ? retry_at_
-                                : others_.wake(attempt_at(), may_queue(), round_.deadline);
+      at = is_between_tries() ? others_.wake(attempt_at(), may_queue(), round_.deadline)
+                              : attempt_at();
       break;
     case state::lost:
       at = waits_until_;
@@ -337,6 +346,7 @@ time_point claim::wake() const noexcept {
     case state::held:
       at = expiring_ ? valid_until_ : signal_at();
       if (!expiring_) at = std::min(at, is_round(round_kind::renew) ? round_.deadline : renew_at_);
+      if (!refills_to_repeat().empty()) at = std::min(at, refills_.due_at());
       if (!expiring_ && is_disowned()) at = {};  // at once: it had something else to tell
       break;
   }

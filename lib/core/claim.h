@@ -58,9 +58,11 @@
 #include "core/drift.h"
 #include "core/fencing.h"
 #include "core/ledger.h"
+#include "core/refill_backoff.h"
 #include "core/round.h"
 #include "core/slots.h"
 #include "core/standing.h"
+#include "core/tie_break.h"
 #include "core/types.h"
 
 namespace redlock::core {
@@ -77,6 +79,7 @@ struct terms {
   milliseconds ttl{0};
   nanoseconds wait{0};  // wait_forever: no end
   std::uint32_t max_attempts = 0;
+  nanoseconds first_pause{0};  // before the first attempt (S4); only without a wait
   backoff retry;
   nanoseconds usual_hold{0};   // of the resource, for the policies that ask; 0: unknown
   nanoseconds renew_every{0};  // 0: never by itself
@@ -159,6 +162,8 @@ class claim {
   void see_lead(std::optional<node_id> n) noexcept { reach_.lead = n; }
   // The clock of node n went forward: what it said before is void (D4).
   void on_step(node_id n, time_point now, outbox& out) noexcept;
+  // Node n has a new connection, and may have lost the key (N8). Changes listens_for().
+  void on_reconnected(node_id n) noexcept;
   void stop_signalled(outbox& out) noexcept;  // after news::lost
   // Others were last seen waiting there, so this claim queues before it attempts.
   void expect_others(node_set at) noexcept { others_.expect_others(at); }
@@ -180,6 +185,8 @@ class claim {
   [[nodiscard]] state where() const noexcept { return state_; }
   // Pausing: the next attempt belongs to the same try, since another slot may be free (E7).
   [[nodiscard]] bool tries_another_slot() const noexcept { return slots_ && slots_->has_another(); }
+  // It is resolving what may be a split vote, also beyond its wait (G7).
+  [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
   [[nodiscard]] time_point wake() const noexcept;  // `never`: no timer
   [[nodiscard]] bool finished() const noexcept {
     return state_ == state::ended && keys_.owing().empty();
@@ -211,9 +218,9 @@ class claim {
   [[nodiscard]] bool contact_is_over(time_point now) const noexcept;
   [[nodiscard]] bool is_round(round_kind k) const noexcept { return round_.what == k; }
   [[nodiscard]] time_point signal_at() const noexcept { return valid_until_ - terms_->stop_margin; }
-  // A token that came from elsewhere gets only one round.
+  // A token that came from elsewhere gets only one round. A tie-break suspends the waiting.
   [[nodiscard]] nanoseconds patience() const noexcept {
-    return entry_ == entry::acquire ? terms_->wait : nanoseconds{0};
+    return entry_ == entry::acquire && !breaks_tie() ? terms_->wait : nanoseconds{0};
   }
   [[nodiscard]] time_point give_up_at() const noexcept;
   [[nodiscard]] time_point contact_until() const noexcept;
@@ -252,8 +259,12 @@ class claim {
   void settle_release(time_point now, outbox& out) noexcept;
   void fail_attempt(errc why, time_point now, outbox& out) noexcept;
   [[nodiscard]] bool is_between_tries() const noexcept {
-    return state_ == state::pausing && !tries_another_slot();
+    return state_ == state::pausing && !tries_another_slot() && !breaks_tie();
   }
+  [[nodiscard]] bool may_break_tie(nanoseconds round_trip) const noexcept;
+  void settle_tie(time_point now, outbox& out) noexcept;
+  void wait_or_give_up(time_point now, outbox& out) noexcept;
+  [[nodiscard]] bool has_attempts_left() const noexcept;
   void pause(time_point now, outbox& out) noexcept;
   [[nodiscard]] bool leaves_enough(time_point until, time_point now) const noexcept;
   [[nodiscard]] bool is_disowned() const noexcept;
@@ -266,6 +277,7 @@ class claim {
   void ask_when_free(node_id n, outbox& out) noexcept;
   void pass_over_absent() noexcept;
   void emit(node_id n, verb what, outbox& out) noexcept;
+  [[nodiscard]] command command_for(node_id n, verb what) const noexcept;
   void schedule_renewal() noexcept;
   [[nodiscard]] bool is_numbered() const noexcept;
   [[nodiscard]] node_set backers() const noexcept;
@@ -281,10 +293,15 @@ class claim {
   // claim_reply.cc: replies, refills, and the releases owed.
   void on_owner(const reply& r) noexcept;
   void on_vote(const reply& r) noexcept;
+  void note_for_tie_break(const reply& r, time_point now) noexcept;
   [[nodiscard]] std::optional<time_point> start_of(const command& c) const noexcept;
-  void on_late_reply(const reply& r) noexcept;
+  void on_late_reply(const reply& r, time_point now) noexcept;
   void on_released(const reply& r, time_point now) noexcept;
+  [[nodiscard]] round_id success_round() const noexcept { return refill_round_ - 1; }  // held
   void refill(time_point now, outbox& out) noexcept;
+  void repeat_refills(time_point now, outbox& out) noexcept;
+  [[nodiscard]] bool may_repeat_refill(node_id n) const noexcept;
+  [[nodiscard]] node_set refills_to_repeat() const noexcept;
   void raise_those_behind(outbox& out) noexcept;
   void release_touched(outbox& out) noexcept;
   void owe_release(node_id n, queueing how, outbox& out) noexcept;
@@ -310,9 +327,7 @@ class claim {
   // through.
   time_point waits_until_{};
 
-  round round_;              // under way, or the last one
-  round_id last_round_ = 0;  // the last number used
-  round_id refill_round_ = 0;
+  round round_;  // under way, or the last one
 
   // queued, pausing
   node_set flagged_;         // where a flag of ours may keep readers out (E3)
@@ -326,17 +341,18 @@ class claim {
   time_point valid_until_{};
   time_point hold_end_ = never;
   time_point renew_at_ = never;
-  bool expiring_ = false;       // news::expiring was told
-  bool told_late_ = false;      // renew_failed was told, and the renewal is still open
-  bool raises_ = false;         // a quorum has not accepted yet the number that it was given
-  bool starved_ = false;        // also pausing: too few nodes could be asked
-  round_id success_round_ = 0;  // the last
+  bool expiring_ = false;      // news::expiring was told
+  bool told_late_ = false;     // renew_failed was told, and the renewal is still open
+  bool raises_ = false;        // a quorum has not accepted yet the number that it was given
+  bool starved_ = false;       // also pausing: too few nodes could be asked
+  round_id refill_round_ = 0;  // the number after that of the last successful round
   time_point success_start_{};
-  time_point refill_start_{};  // the success that refills follow; they count from it, or later
+  refill_backoff refills_;
 
   ledger keys_;
   std::unique_ptr<fencing> fence_;  // null without fencing
   std::unique_ptr<slots> slots_;    // null but for a semaphore
+  std::unique_ptr<tie_break> tie_;  // null before the first refusal, and after the tie-break
 };
 
 }  // namespace redlock::core

@@ -39,7 +39,12 @@ claim::interest claim::listens_for() const noexcept {
   const node_set missed =
       state_ == state::held ? keys_.owing() | keys_.refill_due() : keys_.owing();
   const bool misses_some = !(missed - reach_.up).empty();
-  return misses_some || (state_ == state::held && starved_) ? interest::nodes : interest::none;
+  const bool lacks_nodes = state_ == state::held && (starved_ || !refills_.missing().empty());
+  return misses_some || lacks_nodes ? interest::nodes : interest::none;
+}
+
+void claim::on_reconnected(node_id n) noexcept {
+  if (state_ == state::held) refills_.on_reconnected(n);
 }
 
 // Soon, whatever the pause was; but not all claims at the same moment.

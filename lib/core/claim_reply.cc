@@ -12,6 +12,7 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   const bool paused = state_ == state::pausing;
   const bool is_in_time = state_ != state::held || now < signal_at();
   if (r.to.what == verb::renew && r.to.attempt == attempt_ && is_in_time) on_owner(r);
+  if (r.to.what == verb::acquire) note_for_tie_break(r, now);
   advance(now, out);  // first what has run out meanwhile (C4)
   if (r.to.what == verb::release) {
     on_released(r, now);
@@ -36,7 +37,7 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
       if (round_.is_open() && r.to.round == round_.id) {
         on_vote(r);
       } else {
-        on_late_reply(r);
+        on_late_reply(r, now);
       }
     }
   }
@@ -72,6 +73,20 @@ void claim::on_vote(const reply& r) noexcept {
   }
 }
 
+// G7. Late votes count here, too. An acquire that nobody refuses never needs a tie_break.
+void claim::note_for_tie_break(const reply& r, time_point now) noexcept {
+  if (!tie_) {
+    if (r.answer == answer::yes || state_ != state::acquiring || attempt_ != 1) return;
+    const nanoseconds timeout = terms_->effective_timeout();
+    if (vote_of(r.answer) != vote::no || !may_break_tie(timeout)) return;
+    tie_ = std::make_unique<tie_break>(holder_id_of(base_, attempt_), terms_->quorum, timeout,
+                                       round_.start);
+    if (!round_.votes.yes().empty()) tie_->on_won_vote();
+  }
+  if (r.answer == answer::yes) tie_->on_won_vote();
+  if (r.to.attempt == attempt_) tie_->on_vote(r, now);
+}
+
 // Whoever gave a lower number than others is told the greatest (F2), once a quorum has the key.
 void claim::raise_those_behind(outbox& out) noexcept {
   if (round_.votes.result() != verdict::won) return;
@@ -81,21 +96,22 @@ void claim::raise_those_behind(outbox& out) noexcept {
 
 // A reply after its round was decided. It changes neither the outcome nor the validity (N1). A yes
 // shows that the node has the key, so that it needs no refill.
-void claim::on_late_reply(const reply& r) noexcept {
+void claim::on_late_reply(const reply& r, time_point now) noexcept {
   if (state_ != state::held) return;
   const node_id n = r.to.node;
   const bool no_vote = r.to.what == verb::acquire && reach_.guarded.contains(n);
   const std::optional<time_point> start = start_of(r.to);
+  if (r.answer != answer::yes && r.to.round == refill_round_) refills_.on_failed(n, now);
   if (r.answer != answer::yes || no_vote || !start) return;
   if (r.fence >= fence()) keys_.needs_no_refill(n);  // F2
-  keys_.confirm(n, confirmed_by(*start, r.to.ttl));
+  refills_.on_confirmed(n);
+  keys_.confirm(n, r.to.again ? valid_until_ : confirmed_by(*start, r.to.ttl));
 }
 
 // From when on its key stands, at least, of a command no older than the last success.
 std::optional<time_point> claim::start_of(const command& c) const noexcept {
   if (c.round == round_.id) return round_.start;
-  if (c.round == refill_round_) return refill_start_;
-  if (c.round >= success_round_) return success_start_;
+  if (c.round >= success_round()) return success_start_;
   return {};
 }
 
@@ -115,6 +131,37 @@ void claim::refill(time_point now, outbox& out) noexcept {
   if (state_ != state::held || round_.is_open()) return;
   if (expiring_ || now >= signal_at()) return;
   for (const node_id n : keys_.take_refills(reach_.up)) emit(n, verb::refill, out);
+  if (now >= refills_.due_at()) repeat_refills(now, out);
+}
+
+// N8: the key is to last as long as the lease is valid, and no longer than on the other nodes.
+void claim::repeat_refills(time_point now, outbox& out) noexcept {
+  for (const node_id n : refills_to_repeat()) {
+    const auto left =
+        std::chrono::ceil<milliseconds>(valid_until_ - now + terms_->drift(terms_->ttl));
+    command c = command_for(n, verb::refill);
+    c.again = true;
+    c.ttl = std::chrono::ceil<milliseconds>(valid_until_ - now + terms_->drift(left));
+    out.send(c);
+    keys_.on_sent(n);
+  }
+}
+
+bool claim::may_repeat_refill(node_id n) const noexcept {
+  const bool is_sound = round_.id == success_round() && !expiring_;
+  if (!is_sound || !(reach_.up - reach_.guarded).contains(n)) return false;
+  // If a quorum may have lost the key, a renewal must find that out: refills would hide it.
+  const node_set confirmed = keys_.where_confirmed_until(valid_until_);
+  const node_set unbroken = (confirmed & reach_.up) - refills_.missing();
+  return !confirmed.contains(n) || unbroken.size() >= terms_->quorum;
+}
+
+node_set claim::refills_to_repeat() const noexcept {
+  node_set some;
+  for (const node_id n : refills_.missing()) {
+    if (may_repeat_refill(n) && !keys_.is_busy(n)) some.insert(n);
+  }
+  return some;
 }
 
 // Everything that may have been set under this attempt's token is taken back (R1).

@@ -19,6 +19,7 @@ void claim::open_attempt(time_point now, outbox& out) noexcept {
   // Another slot gets no new time-out (E7), unless the process stood still beyond the old one.
   if (tries_another_slot() && now < round_.deadline) end = std::min(end, round_.deadline);
   if (!tries_another_slot()) ++tries_;
+  if (tie_) tie_->on_attempt(tries_another_slot(), now);
   state_ = state::acquiring;
   others_.on_attempt();
   ++attempt_;  // a token of its own for every attempt (T1)
@@ -96,7 +97,7 @@ void claim::open_release(time_point now, outbox& out) noexcept {
 void claim::open_round(round_kind k, milliseconds ttl, time_point now) noexcept {
   round_ = {.votes = ballot(terms_->nodes, terms_->quorum),
             .what = k,
-            .id = ++last_round_,
+            .id = std::max(round_.id, refill_round_) + 1,
             .ttl = ttl,
             .start = now,
             .deadline = now + terms_->effective_timeout()};
@@ -139,20 +140,24 @@ void claim::pass_over_absent() noexcept {
 }
 
 void claim::emit(node_id n, verb what, outbox& out) noexcept {
+  out.send(command_for(n, what));
+  keys_.on_sent(n);
+}
+
+command claim::command_for(node_id n, verb what) const noexcept {
   const round_id round = what == verb::refill ? refill_round_ : round_.id;
   const bool takes = what == verb::acquire || what == verb::refill;
-  out.send({.node = n,
-            .what = what,
-            .queue = takes && others_.is_called() ? queueing::handed : queueing::none,
-            .mode = terms_->mode,
-            .attempt = attempt_,
-            .round = round,
-            .fenced = terms_->fenced,
-            .insists = takes && insists(what),
-            .slot = slots_ ? slots_->chosen() : slot_id{0},
-            .ttl = round_.ttl,
-            .fence = what == verb::acquire ? 0 : fence()});
-  keys_.on_sent(n);
+  return {.node = n,
+          .what = what,
+          .queue = takes && others_.is_called() ? queueing::handed : queueing::none,
+          .mode = terms_->mode,
+          .attempt = attempt_,
+          .round = round,
+          .fenced = terms_->fenced,
+          .insists = takes && insists(what),
+          .slot = slots_ ? slots_->chosen() : slot_id{0},
+          .ttl = round_.ttl,
+          .fence = what == verb::acquire ? 0 : fence()};
 }
 
 // E3: a claim that was called, or holds the lock, ignores the flags of writers. A writer that waits
@@ -226,6 +231,7 @@ bool claim::leaves_enough(time_point until, time_point now) const noexcept {
 void claim::hold(time_point until, time_point now, outbox& out) noexcept {
   state_ = state::held;
   valid_until_ = until;
+  tie_.reset();
   if (terms_->max_hold > nanoseconds{0}) hold_end_ = round_.start + terms_->max_hold;
   others_.on_granted(scene(now, out));
   out.tell(news::acquired);
@@ -287,17 +293,46 @@ void claim::fail_attempt(errc why, time_point now, outbox& out) noexcept {
     retry_at_ = now + nanoseconds{1};  // one input opens one round at most
     return;
   }
+  if (tie_ && why == errc::held_by_other && may_break_tie(tie_->round_trip())) {
+    tie_->on_refused(now);
+    settle_tie(now, out);
+  } else {
+    wait_or_give_up(now, out);
+  }
+}
+
+// G7. A waiter that has met the queue is served by that.
+bool claim::may_break_tie(nanoseconds round_trip) const noexcept {
+  if (!has_attempts_left() || (may_queue() && others_.knows_others())) return false;
+  return needs_tie_break(patience(), round_trip, terms_->effective_timeout());
+}
+
+void claim::settle_tie(time_point now, outbox& out) noexcept {
+  const bool expects_votes = keys_.is_any_busy() && now < tie_->counts_until();
+  if (expects_votes && !tie_->is_refusal_final()) return;
+  if (const std::optional<time_point> retry = tie_->decide(now)) {
+    retry_at_ = *retry;
+  } else {
+    wait_or_give_up(now, out);
+  }
+}
+
+void claim::wait_or_give_up(time_point now, outbox& out) noexcept {
+  tie_.reset();
   pause(now, out);
-  if (state_ == state::pausing) others_.on_attempt_lost(why, scene(now, out), pause_left());
+  if (state_ == state::pausing) others_.on_attempt_lost(why_, scene(now, out), pause_left());
+}
+
+bool claim::has_attempts_left() const noexcept {
+  return (terms_->max_attempts == 0 || tries_ < terms_->max_attempts) &&
+         attempt_ < std::numeric_limits<attempt_id>::max();
 }
 
 // Until the next attempt, if there is to be one.
 void claim::pause(time_point now, outbox& out) noexcept {
-  const bool last = (terms_->max_attempts != 0 && tries_ >= terms_->max_attempts) ||
-                    attempt_ == std::numeric_limits<attempt_id>::max();
   starved_ = !may_reach_quorum();
   std::optional<nanoseconds> span;
-  if (!last && patience() > nanoseconds{0}) {
+  if (has_attempts_left() && patience() > nanoseconds{0}) {
     span = pacing_.next(terms_->retry,
                         {.attempts = tries_,
                          .waited = now - started_,
@@ -316,12 +351,11 @@ void claim::succeed(time_point now, outbox& out) noexcept {
   told_late_ = starved_ = raises_ = false;
   for (const node_id n : round_.votes.yes())
     keys_.confirm(n, confirmed_by(round_.start, round_.ttl));
-  success_round_ = round_.id;
   success_start_ = round_.start;
-  refill_round_ = ++last_round_;
-  refill_start_ = now;
+  refill_round_ = round_.id + 1;
   renew_at_ = never;
   if (round_.ttl == terms_->ttl) schedule_renewal();  // else that was the last that max_hold allows
+  refills_ = {};
   keys_.owe_refills(missed);
   refill(now, out);
 }

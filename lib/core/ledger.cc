@@ -22,6 +22,10 @@ void ledger::on_answered(node_id n) noexcept {
   --at_[n].unanswered;
 }
 
+bool ledger::is_any_busy() const noexcept {
+  return std::ranges::any_of(at_, [](const at_node& one) { return one.unanswered > 0; });
+}
+
 void ledger::expect_everywhere(time_point gone) noexcept {
   touched_ = node_set::first(at_.size());
   for (at_node& one : at_) one.owed.key_may_stand(gone);
@@ -36,6 +40,14 @@ void ledger::confirm(node_id n, time_point until) noexcept {
 std::size_t ledger::confirmed_until(time_point t) const noexcept {
   const auto stands = [t](const at_node& one) { return one.confirmed >= t; };
   return static_cast<std::size_t>(std::ranges::count_if(at_, stands));
+}
+
+node_set ledger::where_confirmed_until(time_point t) const noexcept {
+  node_set where;
+  for (node_id n = 0; n < at_.size(); ++n) {
+    if (at_[n].confirmed >= t) where.insert(n);
+  }
+  return where;
 }
 
 void ledger::on_owner(node_id n, vote says_ours) noexcept {

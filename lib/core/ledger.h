@@ -33,6 +33,7 @@ class ledger {
   // The key may be set until `gone`, for another reason than a command of ours.
   void key_may_stand(node_id n, time_point gone) noexcept { at_[n].owed.key_may_stand(gone); }
   [[nodiscard]] bool is_busy(node_id n) const noexcept { return at_[n].unanswered > 0; }
+  [[nodiscard]] bool is_any_busy() const noexcept;
 
   // Where the key of this attempt may have been set.
   [[nodiscard]] node_set touched() const noexcept { return touched_; }
@@ -45,6 +46,7 @@ class ledger {
   void confirm(node_id n, time_point until) noexcept;
   void doubt(node_id n) noexcept { at_[n].confirmed = {}; }
   [[nodiscard]] std::size_t confirmed_until(time_point t) const noexcept;  // on how many nodes
+  [[nodiscard]] node_set where_confirmed_until(time_point t) const noexcept;
 
   // Whose key it is, by a node's last answer to a renewal.
   void on_owner(node_id n, vote says_ours) noexcept;

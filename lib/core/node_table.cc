@@ -54,7 +54,7 @@ node_table::effects node_table::on_set_up(node_id n, const server& who, const cl
     without->erase(n);
   reach_.up.insert(n);
   review_duplicates();
-  effects e{.reach = true};
+  effects e{.connected = {n}, .reach = true};
   review_queue(n, e);
   on_sample(n, first, wall, now, e);
   return e;

@@ -39,11 +39,12 @@ class node_table {
 
   // What the owner must do after an input, in this order.
   struct effects {
-    node_set stepped = {};   // their clocks went forward: tell every claim (D4)
-    node_set revalued = {};  // their guards have changed: publish their status
-    node_set look_at = {};   // ask them for their clock and role
-    bool reach = false;      // known() has changed: tell the claims that listen
-    bool queues = false;     // … or only its `queues` or `calls`: tell the claims that wait
+    node_set stepped = {};    // their clocks went forward: tell every claim (D4)
+    node_set connected = {};  // they have a new connection: tell every lease (N8)
+    node_set revalued = {};   // their guards have changed: publish their status
+    node_set look_at = {};    // ask them for their clock and role
+    bool reach = false;       // known() has changed: tell the claims that listen
+    bool queues = false;      // … or only its `queues` or `calls`: tell the claims that wait
   };
 
   // `names`: a number for each node, the same for all clients.

@@ -3,6 +3,8 @@
 #include "core/plan.h"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 namespace redlock::core {
 namespace {
@@ -12,21 +14,34 @@ bool may_pass(errc why) noexcept {
   return why == errc::held_by_other || why == errc::no_quorum || why == errc::too_slow;
 }
 
+// A set with time to wait resolves split votes in order.
+std::uint32_t attempts_to_break_tie(const terms& t) noexcept {
+  if (!needs_tie_break(t.wait, t.effective_timeout(), t.effective_timeout())) return 1;
+  return t.max_attempts == 0 ? 1 + tie_retries_max : std::min(t.max_attempts, 1 + tie_retries_max);
+}
+
 }  // namespace
 
 plan::plan(std::size_t count, const terms& t, time_point now)
     : parts_(count),
+      ask_until_(count),
       max_attempts_(t.max_attempts),
       least_validity_(t.least_validity()),
       round_time_(t.effective_timeout()),
-      give_up_at_(t.wait < never - now ? now + t.wait : never) {}
+      give_up_at_(t.wait < never - now ? now + t.wait : never),
+      wait_(t.wait),
+      validity_(t.ttl - t.drift(t.ttl)),
+      tie_attempts_max_(attempts_to_break_tie(t)),
+      tie_attempts_(count) {}
 
 std::optional<plan::step> plan::next(time_point now) noexcept {
   if (now >= wake()) cancel();
   switch (phase_) {
     case phase::at_once:
-      if (asked_ == parts_.size()) return {};
-      return ask(asked_++, nanoseconds{0});
+      return next_at_once();
+    case phase::retrying:
+      if (const auto later = let_go_from(asked_)) return later;
+      return next_at_once();
     case phase::in_order:
       return next_in_order(now);
     case phase::complete:
@@ -35,6 +50,34 @@ std::optional<plan::step> plan::next(time_point now) noexcept {
       return let_go_from(0);
   }
   return {};
+}
+
+std::optional<plan::step> plan::next_at_once() noexcept {
+  if (asked_ == ask_until_) return {};
+  std::optional<step> s = ask(asked_++, nanoseconds{0});
+  s->max_attempts = tie_attempts_max_ - tie_attempts_[s->resource];
+  s->pause = std::exchange(pause_, {});
+  return s;
+}
+
+// S4: every resource that was asked for has answered. True if some are to be asked for again.
+bool plan::plan_retry(time_point now) noexcept {
+  const std::size_t missing = first_missing();
+  const auto is_held = [](const part& p) { return p.is == part::state::held; };
+  if (missing == parts_.size() || has_fault_ || std::ranges::none_of(parts_, is_held)) return false;
+  if (!needs_tie_break(wait_, round_trip_, round_time_)) return false;
+  if (std::ranges::max(std::span(tie_attempts_).subspan(missing)) >= tie_attempts_max_)
+    return false;
+  ask_until_ = parts_.size();
+  if (std::exchange(was_refused_, false)) {
+    if (++retries_ >= tie_attempts_max_) return false;
+    // A rival needs that long to learn of its own refusal, and to let go.
+    const nanoseconds pause = 2 * retries_ * std::max(round_trip_, tie_round_trip_min);
+    pause_ = std::min(pause, (retry_until_ - now) / 3);
+    ask_until_ = missing + 1;
+  }
+  asked_ = missing;
+  return now < retry_until_;
 }
 
 std::optional<plan::step> plan::next_in_order(time_point now) noexcept {
@@ -71,7 +114,10 @@ std::optional<plan::step> plan::next_renewal(time_point now) noexcept {
   return {};
 }
 
-time_point plan::wake() const noexcept { return phase_ == phase::in_order ? renewed_by_ : never; }
+time_point plan::wake() const noexcept {
+  if (phase_ == phase::retrying) return retry_until_;
+  return phase_ == phase::in_order ? renewed_by_ : never;
+}
 
 std::optional<plan::step> plan::ask(std::size_t i, nanoseconds wait) noexcept {
   parts_[i] = {.is = part::state::asked};
@@ -116,14 +162,22 @@ void plan::on_granted(std::size_t i, std::uint32_t attempts, std::uint64_t fence
   if (phase_ == phase::in_order) {
     attempts_ += attempts - 1;
     for (part& p : parts_) p.is_fresh = false;
+  } else {
+    const time_point start = valid_until - validity_;
+    round_trip_ = std::max(round_trip_, now - start);
+    retry_until_ = std::min(retry_until_, start + tie_timeouts_max * round_time_);
+    tie_attempts_[i] += attempts;
   }
   parts_[i] = {
       .is = part::state::held, .is_fresh = true, .fence = fence, .valid_until = valid_until};
   settle(now);
 }
 
-void plan::on_refused(std::size_t i, errc why, time_point now) noexcept {
+void plan::on_refused(std::size_t i, errc why, time_point now, std::uint32_t attempts) noexcept {
   parts_[i] = {};
+  tie_attempts_[i] += attempts;
+  was_refused_ = true;
+  has_fault_ = has_fault_ || why != errc::held_by_other;
   // In order, it has waited for as long as it may.
   if (!may_pass(why) || phase_ == phase::in_order) cancel();
   settle(now);
@@ -154,11 +208,11 @@ void plan::cancel() noexcept {
 }
 
 void plan::settle(time_point now) noexcept {
-  if (phase_ == phase::at_once) {
+  if (phase_ == phase::at_once || phase_ == phase::retrying) {
     const auto asked = [](const part& p) { return p.is == part::state::asked; };
-    if (asked_ < parts_.size() || std::ranges::any_of(parts_, asked)) return;
-    phase_ = phase::in_order;
-    attempts_ = 1;
+    if (asked_ < ask_until_ || std::ranges::any_of(parts_, asked)) return;
+    phase_ = plan_retry(now) ? phase::retrying : phase::in_order;
+    if (phase_ == phase::in_order) attempts_ = std::max(1U, std::ranges::max(tie_attempts_));
   }
   if (phase_ != phase::in_order) return;
   const auto ready = [&](const part& p) { return is_ready(p, now); };

@@ -94,8 +94,8 @@ class standing {
   bool heard_calls_ = false;        // its lead could call it when it last joined
   bool looks_ = false;              // it has joined before, and only looks
   bool was_followed_ = false;       // its release called somebody
-  bool hands_on_ = false;           // on release: its keys are kept for whoever is called
-  bool is_fair_ = false;            // on release
+  bool hands_on_ : 1 = false;       // on release: its keys are kept for whoever is called
+  bool is_fair_ : 1 = false;        // on release
   bool looks_out_;                  // for waiters on other nodes, though it knows of none
   bool lead_changed_ = false;       // since it last joined
   wish wish_ = wish::none;          // to join, once a quorum has answered the attempt

@@ -113,6 +113,12 @@ using base = std::array<std::uint64_t, 2>;
 using attempt_id = std::uint32_t;  // 1, 2, … within one operation; base and attempt are the token
 using round_id = std::uint32_t;    // 1, 2, … within one operation
 
+// Stands for the value of a key: equal for equal values, and ordered alike by all clients (G7).
+using holder_id = std::uint64_t;
+constexpr holder_id holder_id_of(const base& who, attempt_id attempt) noexcept {
+  return who[0] + attempt;
+}
+
 using slot_id = std::uint8_t;    // of a semaphore: 1 … permits_max; 0: none
 using slot_set = std::uint64_t;  // bit_of() each
 constexpr slot_set bit_of(slot_id one) noexcept {
@@ -162,7 +168,7 @@ struct command {
   lock_mode mode = lock_mode::exclusive;
   attempt_id attempt = 0;
   round_id round = 0;
-  bool again = false;   // a release that was sent before: it is written after everything new
+  bool again = false;   // a release that was sent before, written last; an extra refill (N8)
   bool fenced = false;  // acquire, renew, refill, raise: with the counter beside the lock
   // acquire, refill: ignore the flags of writers. acquire, of a writer: leave a flag if an entry
   // refuses it (E3).
@@ -185,8 +191,10 @@ struct reply {
       0;                    // join: how many are before us; release: how many wait, or were called
   std::uint64_t fence = 0;  // yes, of a fenced command: what the counter shows now
   bool is_shared = false;   // refused: several may hold it
-  bool would_deadlock = false;  // refused: the holder waits for us to release (E3)
-  slot_set free_slots = 0;      // refused: those of the semaphore that are free on this node
+  bool would_deadlock = false;        // refused: the holder waits for us to release (E3)
+  slot_set free_slots = 0;            // refused: those of the semaphore that are free on this node
+  holder_id holder = 0;               // a refused acquire: what is in its way
+  nanoseconds slowest_round_trip{0};  // likewise: the usual one of the slowest responsive node
 };
 
 // Driver to core: it is our turn, says the queue of a node (W2).

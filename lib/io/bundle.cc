@@ -27,9 +27,9 @@ class bundle::part_owner final : public owner {
 
   void on_gave_up(failure why) noexcept override {
     if (!is_current()) return;
-    all_->put_down(i_);
+    const core::attempt_id attempts = all_->put_down(i_)->attempts();
     all_->why_ = all_->named(i_, why);
-    all_->plan_.on_refused(i_, why.code(), clock::now());
+    all_->plan_.on_refused(i_, why.code(), clock::now(), attempts);
     all_->follow_plan();
   }
 
@@ -203,6 +203,7 @@ core::terms bundle::terms_to_ask(const core::plan::step& s) const noexcept {
   core::terms t = terms_;
   t.wait = s.wait;
   t.max_attempts = s.max_attempts;
+  t.first_pause = s.pause;
   t.max_hold = core::nanoseconds{0};
   if (t.renew_every == core::nanoseconds{0}) {
     t.renew_every = (t.ttl - t.drift(t.ttl) - t.stop_margin) / 2;

@@ -135,10 +135,21 @@ core::node_set driver::busy_nodes() const noexcept {
   return busy;
 }
 
+core::nanoseconds driver::slowest_round_trip() const noexcept {
+  core::nanoseconds slowest{0};
+  for (const core::node_id n : reach().up) {
+    if (!table_.is_silent(n)) slowest = std::max(slowest, nodes_[n]->round_trip());
+  }
+  return slowest;
+}
+
 void driver::follow(const core::node_table::effects& e, core::time_point now) noexcept {
   loop_.timers().set(table_timer_, table_.wake());
   for (const core::node_id n : e.stepped) {
     for (std::size_t i = 0; i < tickets_.size(); ++i) tickets_[i]->on_step(n, now);
+  }
+  for (const core::node_id n : e.connected) {
+    for (const auto& t : tickets_) t->on_reconnected(n);
   }
   for (const core::node_id n : e.revalued) nodes_[n]->publish();
   for (const core::node_id n : e.look_at) nodes_[n]->look();

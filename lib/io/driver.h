@@ -81,6 +81,7 @@ class driver final : private timer, private tenant {
   [[nodiscard]] texts& scratch() noexcept { return scratch_; }
   [[nodiscard]] node& node_at(core::node_id n) noexcept { return *nodes_[n]; }
   [[nodiscard]] core::node_set busy_nodes() const noexcept;
+  [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
   // What is known of the nodes. Pass the effects of each input to follow().
   [[nodiscard]] core::node_table& table() noexcept { return table_; }
   void follow(const core::node_table::effects& e, core::time_point now) noexcept;

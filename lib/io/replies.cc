@@ -55,17 +55,21 @@ std::optional<node_reply> read_acquired(const redisReply& reply) noexcept {
   if (reply.type == REDIS_REPLY_INTEGER && reply.integer == 1) {
     return node_reply{.answer = answer::yes};
   }
-  if (reply.type != REDIS_REPLY_ARRAY || reply.elements < 2 || reply.elements > 4) return {};
+  if (reply.type != REDIS_REPLY_ARRAY || reply.elements < 2 || reply.elements > 5) return {};
   std::optional<node_reply> read = read_holder(*reply.element[0], *reply.element[1]);
   if (!read || reply.elements == 2) return read;
   const redisReply& how = *reply.element[2];
   if (how.type != REDIS_REPLY_INTEGER || how.integer < 1 || how.integer > 2) return {};
   read->is_shared = true;
   read->would_deadlock = how.integer == 2;
-  if (reply.elements == 4) {
+  if (reply.elements >= 4) {
     const auto free = read_slots(*reply.element[3]);
     if (!free) return {};
     read->free_slots = *free;
+  }
+  if (reply.elements == 5) {
+    if (reply.element[4]->type != REDIS_REPLY_STRING) return {};
+    read->slot_holder = text_of(*reply.element[4]);
   }
   return read;
 }

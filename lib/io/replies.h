@@ -24,6 +24,7 @@ struct node_reply {
   bool is_shared = false;               // refused: several may have it
   bool would_deadlock = false;          // refused: the holder waits for us to release
   core::slot_set free_slots = 0;        // refused: of a semaphore
+  std::string_view slot_holder = {};    // refused: the token in our slot, if `text` is none
   bool is_other_type = false;           // inspected: the key is no string
   const redisReply* holders = nullptr;  // inspected, and several may have it: what HGETALL says
 };

@@ -7,6 +7,15 @@
 #include "io/token.h"
 
 namespace redlock::io {
+namespace {
+
+core::holder_id holder_of(const node_reply& refusal) noexcept {
+  const std::string_view value = refusal.slot_holder.empty() ? refusal.text : refusal.slot_holder;
+  const std::optional<token_parts> token = parse_token(value);
+  return token ? core::holder_id_of(token->base, token->attempt) : core::hash_of(value);
+}
+
+}  // namespace
 
 ticket::ticket(driver& d, std::shared_ptr<const core::terms> terms, const core::base& who,
                std::string key, std::string token, std::shared_ptr<owner> its_owner,
@@ -172,6 +181,12 @@ void ticket::on_step(core::node_id n, core::time_point now) noexcept {
   step(now, [&](core::outbox& out) { claim_.on_step(n, now, out); });
 }
 
+void ticket::on_reconnected(core::node_id n) noexcept {
+  if (!is_held()) return;
+  claim_.on_reconnected(n);
+  driver_.watch_nodes(*this, claim_.listens_for());
+}
+
 void ticket::close(core::time_point now) noexcept {
   if (closing_) return;
   notice_detached(now);
@@ -231,17 +246,19 @@ void ticket::on_settled(const core::command& c, const node_reply& r,
     // One node is enough; two may name different holders.
     if (c.node == *driver_.reach().up.begin()) watch_hold(r.text, now);
   }
-  step(now, [&](core::outbox& out) {
-    claim_.on_reply({.to = c,
-                     .answer = r.answer,
-                     .key_left = r.key_left,
-                     .waiting = r.waiting,
-                     .fence = r.fence,
-                     .is_shared = r.is_shared,
-                     .would_deadlock = r.would_deadlock,
-                     .free_slots = r.free_slots},
-                    now, out);
-  });
+  core::reply reply{.to = c,
+                    .answer = r.answer,
+                    .key_left = r.key_left,
+                    .waiting = r.waiting,
+                    .fence = r.fence,
+                    .is_shared = r.is_shared,
+                    .would_deadlock = r.would_deadlock,
+                    .free_slots = r.free_slots};
+  if (c.what == core::verb::acquire && r.answer != answer::yes) {
+    reply.holder = holder_of(r);
+    reply.slowest_round_trip = driver_.slowest_round_trip();
+  }
+  step(now, [&](core::outbox& out) { claim_.on_reply(reply, now, out); });
   const bool tells_who_waits = c.what == core::verb::release && c.queue != core::queueing::none;
   if (tells_who_waits) driver_.waiters().note_others(key(), claim_.others_at());
 }

@@ -61,6 +61,7 @@ class ticket final : public agent, public sender, public timer, public core::lin
   void keep_under(const core::terms& t, core::time_point now) noexcept;
   void on_reach(core::time_point now) noexcept;
   void on_step(core::node_id n, core::time_point now) noexcept;
+  void on_reconnected(core::node_id n) noexcept;  // takes effect with the next on_reach()
   // Whether it is this one, and not another of this process who has gone.
   [[nodiscard]] bool is_called(const call_message& m) const;
   // The queue of that node has called us: it is our turn.
@@ -82,6 +83,7 @@ class ticket final : public agent, public sender, public timer, public core::lin
   // Neither under way nor held: it is over for its owner.
   [[nodiscard]] bool is_over() const noexcept;
   [[nodiscard]] std::uint64_t fence() const noexcept { return claim_.fence(); }
+  [[nodiscard]] core::attempt_id attempts() const noexcept { return claim_.attempt(); }
   [[nodiscard]] bool is_ended() const noexcept override {
     return claim_.where() == core::claim::state::ended;
   }

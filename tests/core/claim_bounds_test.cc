@@ -105,7 +105,7 @@ TEST(Claim, GrantsRenewsAndReleasesWithEveryNumberOfNodesAndEveryQuorum) {  // G
 
 TEST(Claim, FailsWithEveryNumberOfNodesAsSoonAsNoQuorumCanBe) {  // G4, B03
   for (std::size_t nodes = 1; nodes <= nodes_max; ++nodes) {
-    const terms t = plain_terms(nodes);
+    const terms t = one_attempt(plain_terms(nodes));
     conversation c(t);
     c.acquire();
     for (node_id n = 0; n <= nodes - t.quorum; ++n) {

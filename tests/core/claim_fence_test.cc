@@ -57,7 +57,7 @@ TEST(FencedClaim, FollowsANumberThatGrowsMeanwhile) {  // F2
 
 TEST(FencedClaim, CountsNoNodeThatDidNotTakeTheNumber) {  // F2
   for (const answer a : {answer::absent, answer::foreign, answer::error}) {
-    conversation c(fenced_terms());
+    conversation c(one_attempt(fenced_terms()));
     c.acquire();
     c.accept(0, 100);
     c.accept(1, 101);

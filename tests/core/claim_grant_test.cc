@@ -134,7 +134,7 @@ TEST(Claim, GivesEveryAttemptANumberOfItsOwn) {  // T1
 
 TEST(Claim, RollsBackWhereverItsAcquireMayHaveSetTheKey) {  // R1, B22, B24
   for (exhaustive ways; ways.next();) {
-    conversation c(plain_terms());
+    conversation c(one_attempt(plain_terms()));
     c.acquire();
     node_set reached = node_set::first(3);
     node_id n = 0;

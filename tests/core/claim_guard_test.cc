@@ -67,7 +67,7 @@ TEST(Claim, CountsNoAcquireVoteOfANodeThatIsGuardedBeforeTheGrant) {  // D3
 }
 
 TEST(Claim, CountsNoAcquireVoteThatArrivesFromANodeThatIsGuardedByThen) {  // D4
-  conversation c(plain_terms());
+  conversation c(one_attempt(plain_terms()));
   c.acquire();
   c.answer(0, answer::yes);
   c.guard(1);
@@ -79,7 +79,7 @@ TEST(Claim, CountsNoAcquireVoteThatArrivesFromANodeThatIsGuardedByThen) {  // D4
 }
 
 TEST(Claim, WritesNoAcquireToANodeThatIsGuardedByThen) {  // D3
-  conversation c(plain_terms(),
+  conversation c(one_attempt(plain_terms()),
                  {.up = node_set::first(2), .fresh = node_set::first(3) - node_set::first(2)});
   c.acquire();
   c.connect(2);

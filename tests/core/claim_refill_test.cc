@@ -25,7 +25,7 @@ TEST(Claim, RefillsEachNodeOnceAfterASuccessAndNeverWhileItOwesAnAnswer) {  // N
   EXPECT_EQ(c.sent(verb::refill), std::vector<node_id>{4});
   c.answer(4, answer::yes);
   EXPECT_EQ(c.claim().nodes_held(), 4U);
-  c.pass(300ms);
+  c.pass(40ms);  // before the first extra refill (N8)
   c.renew();
   c.answer(0, answer::yes);
   c.answer(1, answer::foreign);
@@ -221,6 +221,66 @@ TEST(Claim, DoesNotTakeOneDeletedKeyForTheLastAfterARefillWasLost) {  // R4
   EXPECT_FALSE(c.claim().finished()) << "what was deleted may have been the older key";
   c.pass(c.wakes_at() - c.clock());
   EXPECT_EQ(c.sent(verb::release).size(), 1U);
+}
+
+// Granted by nodes 0 and 1; node 2 has refused the acquire and the first refill.
+void win_two_to_one(conversation& c) {
+  c.acquire();
+  c.answer(0, answer::yes);
+  c.answer(1, answer::yes);
+  c.answer(2, answer::refused);
+  c.answer(2, answer::refused);
+}
+
+TEST(Claim, RepeatsARefusedRefillAfterDoublingPausesForTheRemainingTime) {  // N8
+  conversation c(plain_terms());
+  win_two_to_one(c);
+  for (const auto pause : {50ms, 100ms, 200ms}) {
+    EXPECT_EQ(c.wakes_at(), c.clock() + pause);
+    c.pass(pause);
+    ASSERT_EQ(c.sent(verb::refill), std::vector<node_id>{2});
+    EXPECT_LE(c.clock() + c.sent()[0].ttl, 1000ms);
+    c.pass(70ms);  // the round trip
+    c.answer(2, pause < 200ms ? answer::refused : answer::yes);
+  }
+  EXPECT_EQ(c.claim().nodes_held(), 3U);
+  EXPECT_EQ(c.wakes_at(), c.valid_until());
+}
+
+TEST(Claim, RepeatsNoRefillWhileTheNodeIsGuarded) {  // N8
+  conversation c(plain_terms());
+  win_two_to_one(c);
+  c.guard(2);
+  c.pass(300ms);
+  EXPECT_TRUE(c.unanswered(2).empty());
+  c.trust(2);
+  ASSERT_EQ(c.sent(verb::refill), std::vector<node_id>{2});
+  const command queued = c.sent()[0];
+  c.guard(2);
+  EXPECT_FALSE(c.claim().wants(queued, c.now()));
+}
+
+TEST(Claim, RepeatsNoRefillAfterARoundThatFailed) {  // N8
+  conversation c(plain_terms());
+  win_two_to_one(c);
+  c.renew();
+  c.answer_all(answer::error);
+  c.pass(500ms);
+  EXPECT_TRUE(c.unanswered(2).empty());
+}
+
+TEST(Claim, RefillsAMinorityThatComesBackButNoMajority) {  // N8
+  conversation c(plain_terms());
+  c.acquire();
+  c.answer_all(answer::yes);
+  c.cut(0);
+  c.connect(0);
+  ASSERT_EQ(c.sent(verb::refill), std::vector<node_id>{0});
+  c.answer(0, answer::yes);
+  for (const node_id n : node_set{1, 2}) c.cut(n);
+  for (const node_id n : node_set{1, 2}) c.connect(n);
+  c.pass(500ms);
+  EXPECT_TRUE(c.unanswered(1).empty() && c.unanswered(2).empty());
 }
 
 }  // namespace

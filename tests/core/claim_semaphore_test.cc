@@ -62,7 +62,7 @@ TEST(APermit, IsRefusedWhereNoneIsFree) {
 }
 
 TEST(ATry, HasOneTimeOutHoweverManySlotsItLooksAt) {  // G4
-  conversation c(permit_terms(5));
+  conversation c(one_attempt(permit_terms(5)));
   c.acquire();
   c.skip(30ms);
   refuse_permit(c, 0b11111);

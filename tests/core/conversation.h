@@ -35,6 +35,12 @@ inline terms plain_terms(std::size_t nodes = 3) {
   return t;
 }
 
+// The same without the retries of a split vote (G7).
+inline terms one_attempt(terms t) {
+  t.max_attempts = 1;
+  return t;
+}
+
 inline reach all_up(std::size_t nodes) {
   return {.up = node_set::first(nodes), .fresh = {}, .denied = {}};
 }
@@ -102,6 +108,13 @@ class conversation {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     say([&] { claim_.on_reply({.to = c, .answer = a, .key_left = key_left}, now_, out_); });
+  }
+  void refuse_for(node_id n, holder_id holder) {
+    ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
+    const command c = take_oldest(n);
+    say([&] {
+      claim_.on_reply({.to = c, .answer = answer::refused, .holder = holder}, now_, out_);
+    });
   }
   // The same with how many wait: before us, to a join; at all, to a release.
   void answer_waiting(node_id n, redlock::answer a, std::uint32_t waiting) {
@@ -241,6 +254,7 @@ class conversation {
     reach r = reach_;
     r.up.insert(n);
     r.fresh.erase(n);
+    claim_.on_reconnected(n);
     set_reach(r);
   }
 

@@ -46,8 +46,50 @@ TEST(APlan, AsksForAllAtOnceAndIsCompleteWhenItHasThem) {
   EXPECT_EQ(all_steps(p, start), "");
 }
 
-TEST(APlan, LetsGoOfAllIfOneIsRefusedAndItDoesNotWait) {
-  plan p(3, waiting(0ns), start);
+// What a grant is valid until whose attempt began at `start`.
+constexpr time_point granted_until = at(988ms);
+
+TEST(APlan, ThatWonSomeRetriesTheFirstMissingOneAndThenTheRest) {  // S4
+  plan p(4, waiting(0ns), start);
+  static_cast<void>(all_steps(p, start));
+  for (const std::size_t i : {0U, 2U, 3U}) p.on_granted(i, 1, 0, granted_until, at(3ms));
+  p.on_refused(1, errc::held_by_other, at(3ms));
+  EXPECT_EQ(all_steps(p, at(3ms)), "let go 3, let go 2, ask 1");
+  p.on_granted(1, 1, 0, at(1s), at(15ms));
+  EXPECT_EQ(all_steps(p, at(15ms)), "ask 2, ask 3");
+  for (const std::size_t i : {2U, 3U}) p.on_granted(i, 1, 0, at(1s), at(18ms));
+  EXPECT_TRUE(p.is_complete());
+}
+
+TEST(APlan, RetriesFourTimesWithinFourTimeOutsAfterGrowingPauses) {  // S4
+  plan p(2, waiting(0ns), start);
+  static_cast<void>(all_steps(p, start));
+  p.on_granted(0, 1, 0, granted_until, at(3ms));
+  for (std::uint32_t retry = 1; retry <= 4; ++retry) {
+    p.on_refused(1, errc::held_by_other, at(3ms));
+    const auto s = p.next(at(3ms));
+    ASSERT_TRUE(s);
+    EXPECT_EQ(s->pause, retry * 6ms);
+    EXPECT_EQ(s->max_attempts, 5 - retry);
+    EXPECT_EQ(p.wake(), at(200ms));
+  }
+  p.on_refused(1, errc::held_by_other, at(3ms));
+  EXPECT_EQ(all_steps(p, at(3ms)), "let go 0");
+  EXPECT_TRUE(p.has_failed());
+}
+
+TEST(APlan, ThatHoldsNothingDoesNotRetry) {  // S4
+  plan p(2, waiting(0ns), start);
+  static_cast<void>(all_steps(p, start));
+  for (const std::size_t i : {0U, 1U}) p.on_refused(i, errc::held_by_other, start);
+  EXPECT_EQ(all_steps(p, start), "");
+  EXPECT_TRUE(p.has_failed());
+}
+
+TEST(APlan, LetsGoOfAllIfOneIsRefusedAndItHasOneAttempt) {
+  terms once = waiting(0ns);
+  once.max_attempts = 1;
+  plan p(3, once, start);
   static_cast<void>(all_steps(p, start));
   p.on_granted(0, 1, 0, at(1s), start);
   p.on_refused(1, errc::held_by_other, start);

@@ -33,7 +33,7 @@ set(subjects access callbacks contention coroutine credentials end events execut
 if(REDLOCK_TLS)
   list(APPEND subjects node_connection tls)
 endif()
-list(APPEND subjects failover)
+list(APPEND subjects failover refill split_vote)
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
 target_compile_definitions(live_tests PRIVATE

@@ -17,7 +17,8 @@ add_library(sim_world STATIC
   world_guards.cc
   world_links.cc
   world_queues.cc
-  world_users.cc)
+  world_users.cc
+  tie_checker.cc)
 target_include_directories(sim_world PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(sim_world PUBLIC redlock_core PRIVATE redlock_flags)
 redlock_compile_together(sim_world)

@@ -37,9 +37,11 @@ std::optional<model_entries::refusal> model_entries::against(const entry& e, boo
     return !others(false, [&like](const entry& one) { return are_one(one, like); }).empty();
   };
   ns until = 0;
+  core::holder_id holder = 0;
   for (const entry& one : others(false, [&e](const entry& one) {
          return !may_share(one.mode, one.owner, e.mode, e.owner) || one.permits != e.permits;
        })) {
+    if (one.ends > until) holder = core::holder_id_of(one.who, one.attempt);
     until = std::max(until, one.ends);
   }
   const auto is_strange = [&e](const entry& one) { return !are_one(one, e); };
@@ -55,7 +57,7 @@ std::optional<model_entries::refusal> model_entries::against(const entry& e, boo
     flag.ends = now + flag_lasts;
     put(flag);
   }
-  return refusal{until - now, would_deadlock, minds_flags};
+  return refusal{until - now, would_deadlock, minds_flags, 0, holder};
 }
 
 // Only permits of the same semaphore are there.
@@ -69,7 +71,10 @@ std::optional<model_entries::refusal> model_entries::without_slot(const entry& e
     const bool counts = !one.is_flag && (is_full || one.slot == e.slot);
     if (counts) until = std::min(until, one.ends);
   }
-  return refusal{.left = until - now, .free = free};
+  const entry* const there = at(e.slot, now);
+  return refusal{.left = until - now,
+                 .free = free,
+                 .holder = there != nullptr ? core::holder_id_of(there->who, there->attempt) : 0};
 }
 
 const entry* model_entries::at(core::slot_id slot, ns now) const noexcept {

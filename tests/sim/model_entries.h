@@ -38,6 +38,7 @@ class model_entries {
     bool would_deadlock = false;  // whoever it is waits for `e`, too
     bool is_flag = false;         // … waits, and holds nothing
     core::slot_set free = 0;      // of the semaphore
+    core::holder_id holder = 0;
   };
   // `insists`: as in core::command. A writer who does leaves a flag.
   [[nodiscard]] std::optional<refusal> against(const entry& e, bool insists, ns now);

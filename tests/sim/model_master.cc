@@ -181,12 +181,15 @@ model_reply model_master::refusal(const model_entries::refusal& by) const noexce
           .is_shared = true,
           .would_deadlock = by.would_deadlock,
           .is_flagged = by.is_flag,
-          .free = by.free};
+          .free = by.free,
+          .holder = by.holder};
 }
 
 model_reply model_master::refusal(ns now) const noexcept {
   if (!key_->expires) return {.said = answer::foreign};
-  return {.said = answer::refused, .key_left = key_->kept ? 0 : *key_->expires - now};
+  return {.said = answer::refused,
+          .key_left = key_->kept ? 0 : *key_->expires - now,
+          .holder = key_->kept ? 0 : core::holder_id_of(key_->who, key_->attempt)};
 }
 
 model_reply model_master::take(const model_call& c, ns now, bool out_of_memory) {

@@ -90,6 +90,7 @@ struct model_reply {
   bool would_deadlock = false;  // refused: whoever holds it waits for us, too
   bool is_flagged = false;      // refused: nobody holds it, but a writer waits
   core::slot_set free = 0;      // refused: of the semaphore
+  core::holder_id holder = 0;   // refused: the token in the way; 0: something else
   // A real one may still have what has ended:
   bool is_unsure = false;         // … and call that another's
   bool is_number_unsure = false;  // … and give the number of those who have gone

@@ -12,7 +12,7 @@ ns local(core::time_point t) noexcept { return t.time_since_epoch().count(); }
 
 }  // namespace
 
-witness::witness(const core::terms& t) noexcept : terms_(t) {}
+witness::witness(const core::terms& t) noexcept : terms_(t), ties_(t) {}
 
 void witness::expect(bool holds, const char* rule, const char* what) {
   if (!holds && !breach_) breach_ = breach{rule, what};
@@ -22,7 +22,12 @@ ns witness::timeout() const noexcept {
   return std::min<ns>(terms_.node_timeout.count(), core::nanoseconds{terms_.ttl}.count() / 2);
 }
 
+ns witness::budget_end() const noexcept {
+  return ties_.is_active() ? ties_.deadline() : started_ + terms_.wait.count();
+}
+
 bool witness::limited() const noexcept {
+  if (ties_.is_active()) return true;
   return terms_.wait > core::nanoseconds{0} && terms_.wait != wait_forever && !adopts_ &&
          !takes_back_;
 }
@@ -56,6 +61,12 @@ void witness::on_step(core::node_id n) noexcept {
   round_.yes.erase(n);
   confirmed_.erase(n);
   success_confirmed_.erase(n);
+}
+
+void witness::on_reconnected(core::node_id n, ns now) noexcept {
+  to_refill_.insert(n);
+  refill_by_[n] = now + 50 * ms;
+  refill_not_before_ = 0;
 }
 
 void witness::on_release(ns now) noexcept {
@@ -93,6 +104,11 @@ void witness::judge(const core::claim& c, const core::outbox& out, const core::r
     round_.id = 0;
   }
   judge_news(c, out.told(), now);
+  if (out.told() == core::news::acquired || out.told() == core::news::renewed) {
+    to_refill_ = {};
+    succeeded_at_ = now;
+    refill_not_before_ = now + 50 * ms;
+  }
   if (was_ == state::acquiring && round_.what == core::verb::acquire && round_.open) {
     judge_attempt(c, out, nodes, now);
   }
@@ -107,6 +123,7 @@ void witness::judge(const core::claim& c, const core::outbox& out, const core::r
     expect(now < valid_until_, "C4", "held past the end of its validity");
     expect(expiring_ || now < signal_at(), "N5", "the stop signal is late");
     judge_refilled(nodes, now);
+    judge_extra_refills_due(c, nodes, now);
     expect(!stepped_ || confirmed_.size() >= terms_.quorum, "D4",
            "held without a quorum of nodes whose clocks did not go forward");
   }
@@ -114,6 +131,9 @@ void witness::judge(const core::claim& c, const core::outbox& out, const core::r
     // A step is no input of a release.
     expect(stepped_ || now < released_at_ + timeout(), "R4", "a release outlives its time-out");
   }
+  const bool expects_votes = std::ranges::any_of(pending_, [](std::uint32_t n) { return n > 0; });
+  if (const char* wrong = ties_.check(c, out.told(), expects_votes, now))
+    expect(false, "G7", wrong);
   judge_patience(is, now);
   judge_timer(c, now);
   was_ = is;
@@ -226,7 +246,7 @@ void witness::judge_validity(const core::claim& c, core::news told) {
 
 // The first attempt has a whole node time-out, and so has first contact.
 ns witness::patience_until(state is) const noexcept {
-  const ns end = started_ + terms_.wait.count();
+  const ns end = budget_end();
   if (is == state::contacting) return std::max(end, started_ + timeout());
   return is == state::acquiring ? std::max(end, deadline()) : end;
 }
@@ -250,7 +270,7 @@ void witness::judge_timer(const core::claim& c, ns now) {
     case state::idle:
       break;
     case state::queued:
-      expect(!limited() || at <= started_ + terms_.wait.count(), "G4", "no timer for its budget");
+      expect(!limited() || at <= budget_end(), "G4", "no timer for its budget");
       break;
     case state::contacting:
       expect(at <= contacted_ + terms_.connect_timeout.count(), "G4", "no timer for first contact");
@@ -260,7 +280,7 @@ void witness::judge_timer(const core::claim& c, ns now) {
       expect(at <= round_.start + timeout(), "G4", "no timer for an attempt");
       break;
     case state::pausing:
-      expect(!limited() || at <= started_ + terms_.wait.count(), "G4", "no timer for its budget");
+      expect(!limited() || at <= budget_end(), "G4", "no timer for its budget");
       [[fallthrough]];
     case state::lost:
       expect(at != no_time, "G4", "waits, and no timer would end it");
@@ -274,12 +294,15 @@ void witness::judge_timer(const core::claim& c, ns now) {
         const ns pause = std::max({(signal_at() - now) / 4, ms, timeout()});
         expect(at <= now + pause, "N3", "a renewal that failed is not tried again");
       }
+      // A round sends nothing while all nodes owe the answer to a refill.
+      const bool has_begun = local(c.attempt_start()) > success_.start;
       if (renews && !in_round && !renew_failed_) {
         // It may be early by a tenth. From then on it may have found nobody to ask.
         const ns due = success_.start + terms_.renew_every.count();
         const ns early = terms_.renew_every.count() / 10;
-        expect(at <= (now < due - early && !raises_ ? due : std::max(due, now + timeout())), "N6",
-               "a renewal is due later than its interval after the confirmed start");
+        expect(at <= (now < due - early && !raises_ && !has_begun ? due
+                                                                  : std::max(due, now + timeout())),
+               "N6", "a renewal is due later than its interval after the confirmed start");
       }
       break;
     }

@@ -13,6 +13,7 @@
 
 #include "core/claim.h"
 #include "sim/skewed_clock.h"
+#include "sim/tie_checker.h"
 
 namespace redlock::sim {
 
@@ -44,6 +45,7 @@ class witness {
   void on_owner_saw_expiry() noexcept { owner_saw_expiry_ = true; }
   void on_stop_signalled() noexcept { signalled_ = true; }
   void on_step(core::node_id n) noexcept;
+  void on_reconnected(core::node_id n, ns now) noexcept;
   void on_call(core::node_id from) noexcept { places_.erase(from); }
   void on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept;
 
@@ -93,6 +95,8 @@ class witness {
   void judge_asked(const core::reach& nodes);
   void judge_renew(const core::command& cmd, const core::reach& nodes, state is, ns start, ns now);
   void judge_refill(const core::command& cmd, state is, ns now);
+  void judge_extra_refill(const core::command& cmd, ns now);
+  void judge_extra_refills_due(const core::claim& c, const core::reach& nodes, ns now);
   void judge_release(const core::command& cmd, state is, ns now);
   void begin_attempt(const core::reach& nodes, ns now) noexcept;
   void open(const core::command& cmd, const core::reach& nodes, ns now) noexcept;
@@ -122,7 +126,8 @@ class witness {
   [[nodiscard]] bool may_be_lost() const noexcept { return is_lost(round_.to_ask - round_.gone); }
   [[nodiscard]] bool may_begin_anew(ns now) const noexcept;
   [[nodiscard]] ns drift(ns ttl) const noexcept { return (ttl + 99) / 100 + 2 * ms; }
-  [[nodiscard]] bool limited() const noexcept;  // by a wait budget
+  [[nodiscard]] bool limited() const noexcept;  // by a wait budget, or that of a tie-break
+  [[nodiscard]] ns budget_end() const noexcept;
   [[nodiscard]] ns timeout() const noexcept;
   [[nodiscard]] ns renewal_ttl(ns now) const noexcept;
   [[nodiscard]] ns signal_at() const noexcept;
@@ -131,6 +136,11 @@ class witness {
 
   const core::terms terms_;
   std::optional<breach> breach_;
+  tie_checker ties_;
+  core::node_set to_refill_;  // N8: a refill failed there, or it reconnected, since the success
+  std::array<ns, nodes_max> refill_by_{};
+  ns succeeded_at_ = 0;
+  ns refill_not_before_ = 0;
 
   // What it has seen.
   state was_ = state::idle;

@@ -144,13 +144,39 @@ void witness::judge_refill(const core::command& cmd, state is, ns now) {
   expect(!expiring_ && now < signal_at(), "N5", "a refill after the stop signal");
   expect(cmd.attempt == last_attempt_, "T1", "a refill with another attempt's token");
   expect(!round_.open || may_begin_anew(now), "N2", "a refill within a round");
+  refill_round_ = cmd.round;
+  refill_of_ = success_.id;
+  if (cmd.again) return judge_extra_refill(cmd, now);
   expect(!success_.yes.contains(cmd.node), "N2", "a refill of a node that has the key");
   expect(!has_key_.contains(cmd.node), "N2", "a refill of a node that said it has the key");
   expect(!refilled_.contains(cmd.node), "N2", "a node is refilled twice after one success");
   refilled_.insert(cmd.node);
   disowned_by_.erase(cmd.node);
-  refill_round_ = cmd.round;
-  refill_of_ = success_.id;
+}
+
+void witness::judge_extra_refill(const core::command& cmd, ns now) {
+  expect(to_refill_.contains(cmd.node), "N8", "an extra refill without a reason");
+  expect(now >= refill_not_before_, "N8", "a refill is repeated without a pause");
+  expect(!seen_.guarded.contains(cmd.node), "N8", "an extra refill of a guarded node");
+  expect(!renew_failed_, "N8", "an extra refill after a round that failed");
+  const ns until = now + length(cmd.ttl) - drift(length(cmd.ttl));
+  expect(until >= valid_until_ - us, "N8", "an extra refill that ends before the lease");
+  expect(until <= valid_until_ + 2 * ms, "N8", "an extra refill that outlasts the lease");
+  const bool is_backed = ((confirmed_ & seen_.up) - to_refill_).size() >= terms_.quorum;
+  expect(is_backed || capped_ || !success_confirmed_.contains(cmd.node), "N8",
+         "refills hide that a quorum may have lost the key");
+}
+
+void witness::judge_extra_refills_due(const core::claim& c, const core::reach& nodes, ns now) {
+  const bool has_later_round = local(c.attempt_start()) != success_.start;
+  if (expiring_ || capped_ || has_later_round) return;
+  const bool is_backed = ((success_confirmed_ & nodes.up) - to_refill_).size() >= terms_.quorum;
+  const ns by = std::max(now, std::ranges::max(refill_by_));  // the nodes share a timer
+  for (const core::node_id n : to_refill_&(nodes.up - nodes.guarded)) {
+    if (confirmed_.contains(n) && !is_backed) continue;
+    expect(pending_[n] > 0 || local(c.wake()) <= by, "N8",
+           "a node that lacks the key is not refilled again");
+  }
 }
 
 // R4: a node that has stopped is left with little to do for each operation.

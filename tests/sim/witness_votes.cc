@@ -36,6 +36,7 @@ void witness::on_reply(const core::reply& r, core::node_set guarded, ns now) noe
     if (final && released_at_ != 0 && r.to.attempt == last_attempt_) release_answered_.insert(n);
     return;
   }
+  if (r.to.what == core::verb::acquire) ties_.on_vote(r);
   if (r.answer == answer::unsent) maybe_free_.insert(n);
   if (r.to.attempt != last_attempt_) return;
   const bool no_vote = r.to.what == core::verb::acquire && guarded.contains(n);  // D3, D4
@@ -44,6 +45,11 @@ void witness::on_reply(const core::reply& r, core::node_set guarded, ns now) noe
     // Who has a lower number has missed the grant (F2).
     if (!held_once_ || r.fence >= number_) has_key_.insert(n);
     confirmed_.insert(n);
+  }
+  if (since_success && r.answer == answer::yes && !no_vote) to_refill_.erase(n);
+  if (since_success && r.answer != answer::yes && r.to.what == core::verb::refill) {
+    to_refill_.insert(n);
+    refill_by_[n] = now + (now - succeeded_at_) + 50 * ms;  // the pauses double
   }
   if (r.to.what == core::verb::raise && r.to.round == round_.id && now < deadline()) {
     if (r.answer != answer::yes) {
@@ -97,7 +103,7 @@ ns witness::deadline() const noexcept {
   if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
   const bool first = attempts_ <= 1 && round_.attempt <= 1;
   const ns last = round_.what == core::verb::acquire ? std::min(late, try_end_) : late;
-  return limited() && !first ? std::min(last, started_ + terms_.wait.count()) : last;
+  return limited() && !first ? std::min(last, budget_end()) : last;
 }
 
 // So many nodes have not said yes that no quorum can (G4).

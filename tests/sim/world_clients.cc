@@ -223,7 +223,9 @@ void world::settle(std::size_t who, const request& r, const model_reply& said) {
                           .fence = said.fence,
                           .is_shared = said.is_shared,
                           .would_deadlock = said.would_deadlock,
-                          .free_slots = said.free};
+                          .free_slots = said.free,
+                          .holder = said.holder,
+                          .slowest_round_trip = core::nanoseconds{climate_.delay_us * us}};
   t.watch->on_reply(reply, c.nodes->known().guarded, c.clock.at(now_));
   step(who, r.slot, [&](core::claim& k) {
     k.on_reply(reply, local(c), out_);

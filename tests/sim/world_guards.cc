@@ -106,6 +106,13 @@ void world::follow(std::size_t who, const core::node_table::effects& e) {
     const std::size_t slots = clients_[who].tickets.size();
     for (std::size_t slot = 0; slot < slots; ++slot) step_clock(who, slot, n);
   }
+  for (const core::node_id n : e.connected) {
+    for (ticket& t : clients_[who].tickets) {
+      if (!t.claim) continue;
+      t.watch->on_reconnected(n, clients_[who].clock.at(now_));
+      t.claim->on_reconnected(n);
+    }
+  }
   for (const core::node_id n : e.revalued) note_standing(who, n);
   for (const core::node_id n : e.look_at) {
     clients_[who].links[n].unwritten.push_back({.cmd = {.node = n}, .look = true});

@@ -1,0 +1,64 @@
+// When a claim must retry a refused attempt, and when it must not.
+
+#include "sim/tie_checker.h"
+
+#include <algorithm>
+
+namespace redlock::sim {
+
+void tie_checker::on_vote(const core::reply& r) {
+  if (r.answer == answer::yes) has_won_vote_ = true;
+  const bool is_refusal = r.answer == answer::refused || r.answer == answer::foreign;
+  if (is_refusal && r.to.attempt == attempt_) rivals_.push_back(r.holder);
+}
+
+const char* tie_checker::check(const core::claim& c, core::news told, bool expects_votes, ns now) {
+  const char* wrong = nullptr;
+  const bool is_acquiring = c.where() == core::claim::state::acquiring;
+  if (std::exchange(attempt_, c.attempt()) != c.attempt()) {
+    wrong = check_attempt(now);
+  } else if (told == core::news::gave_up && c.why() == errc::held_by_other && attempt_ > 0) {
+    wrong = check_refusal(expects_votes, now);
+  } else if (was_acquiring_ && !is_acquiring && c.breaks_tie() && terms_.permits == 0) {
+    if (has_seen_holder()) wrong = "a holder on a quorum does not refuse at once";
+  }
+  was_acquiring_ = is_acquiring;
+  changes_slot_ = c.tries_another_slot();
+  is_active_ = c.breaks_tie();
+  if (is_active_ && terms_.wait.count() >= 4 * timeout()) return "a tie-break replaces a long wait";
+  return wrong;
+}
+
+const char* tie_checker::check_attempt(ns now) {
+  if (tries_ == 0) first_start_ = now;
+  start_ = now;
+  rivals_.clear();
+  if (changes_slot_) return nullptr;
+  const bool is_retry = tries_ > 0 && (is_active_ || terms_.wait.count() == 0);
+  if (is_retry && !has_tries_left()) return "too many attempts";
+  if (is_retry && !has_won_vote_) return "a retry without having won a vote";
+  ++tries_;
+  has_won_vote_ = false;
+  return nullptr;
+}
+
+const char* tie_checker::check_refusal(bool expects_votes, ns now) const {
+  const bool has_time = now < deadline() - timeout();
+  if (terms_.wait.count() != 0 || !has_time || !has_tries_left() || has_seen_holder())
+    return nullptr;
+  if (has_won_vote_) return "a split vote is not retried";
+  const bool is_hasty = was_acquiring_ && expects_votes && now < start_ + timeout();
+  return is_hasty ? "late votes are not waited for" : nullptr;
+}
+
+bool tie_checker::has_seen_holder() const {
+  return std::ranges::any_of(rivals_, [this](core::holder_id one) {
+    return static_cast<std::size_t>(std::ranges::count(rivals_, one)) >= terms_.quorum;
+  });
+}
+
+bool tie_checker::has_tries_left() const noexcept {
+  return tries_ < 5 && (terms_.max_attempts == 0 || tries_ < terms_.max_attempts);
+}
+
+}  // namespace redlock::sim
