@@ -54,6 +54,7 @@ add_custom_command(OUTPUT ${script_texts}
 
 add_library(redlock
   api/clock.cc
+  api/compat.cc
   api/contract.cc
   api/endpoint.cc
   api/environment.cc

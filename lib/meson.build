@@ -5,7 +5,7 @@ openssl = dependency('openssl', version: '>=1.1.1', required: get_option('tls'))
 threads = dependency('threads')
 
 version_parts = meson.project_version().split('.')
-minor_version = version_parts[0] + '.' + version_parts[1]  # the next may break what this promises
+minor_version = version_parts[0] + '.' + version_parts[1]  # of the binary interface
 
 include = include_directories('../include')
 internal = include_directories('.')
@@ -73,6 +73,7 @@ script_texts = custom_target('script_texts',
 is_static = get_option('default_library') == 'static'
 redlock = library('redlock',
   'api/clock.cc',
+  'api/compat.cc',
   'api/contract.cc',
   'api/endpoint.cc',
   'api/environment.cc',
@@ -176,7 +177,6 @@ if is_top_level
   endif
   package = configuration_data({
     'REDLOCK_VERSION': meson.project_version(),
-    'REDLOCK_MINOR': minor_version,
     'REDLOCK_POINTER_SIZE': cpp.sizeof('void*'),
     'REDLOCK_STATIC': is_static ? 'TRUE' : 'FALSE',
     'REDLOCK_TYPE': is_static ? 'STATIC' : 'SHARED',

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include "redlock/detail/compat.h"
 #include "redlock/detail/export.h"
 
 namespace redlock {
@@ -31,6 +32,8 @@ enum class errc {
                       // the other to let go [resource_deadlock_would_occur]
   limit_reached,      // a stated limit of this client is reached [resource_unavailable_try_again]
   bad_configuration,  // so many nodes are misconfigured that no quorum can be [wrong_protocol_type]
+
+  overloaded = limit_reached,  // old spelling (detail/compat.h)
 };
 
 [[nodiscard]] REDLOCK_API const std::error_category& category() noexcept;
@@ -56,6 +59,8 @@ enum class answer : std::uint8_t {
   timed_out,    // no answer within the node time-out
   unreachable,  // no connection, or it broke with the answer outstanding
   unsent,       // never sent: the round was over before it could be
+
+  granted = yes,  // old spelling (detail/compat.h)
 };
 
 // "refused", "timed_out", …
@@ -75,13 +80,17 @@ struct node_answer {
 // The votes of all nodes when the outcome was decided. yes + refused + faults may be less than
 // nodes: an outcome is decided as soon as no further answer can change it.
 struct votes {
-  std::uint8_t nodes = 0;   // configured
-  std::uint8_t quorum = 0;  // needed
-  std::uint8_t yes = 0;
-  std::uint8_t refused = 0;  // refused, absent, foreign
-  std::uint8_t faults = 0;   // everything else
+  std::uint8_t nodes = 0;                    // configured
+  std::uint8_t quorum = 0;                   // needed
+  std::uint8_t yes = detail::not_given;      // 0 by default
+  std::uint8_t granted = detail::not_given;  // old spelling (detail/compat.h); give only one
+  std::uint8_t refused = 0;                  // refused, absent, foreign
+  std::uint8_t faults = 0;                   // everything else
+  std::uint8_t initial_yes = detail::merge_yes(yes, granted, refused, faults);  // internal
 
-  friend bool operator==(const votes&, const votes&) = default;
+  friend constexpr bool operator==(const votes& a, const votes& b) noexcept {
+    return detail::bound_members(a) == detail::bound_members(b);
+  }
 };
 
 // A code and what stands behind it. A value, cheap to copy; thread safety as of std::string.

@@ -63,7 +63,9 @@ class [[nodiscard]] REDLOCK_API lease {
   // Why the lease ended: `lost` with what the nodes said, `not_held` after a release, or
   // `shut_down` with its manager. Once the stop signal has come, while it is still held: why it
   // could not be renewed. Nothing else.
-  [[nodiscard]] std::optional<failure> why() const;
+  [[nodiscard]] std::optional<redlock::failure> why() const;
+  // Old spelling (detail/compat.h). Unlike why(), it is empty for as long as the lease is held.
+  [[nodiscard]] std::optional<redlock::failure> failure() const;
 
   // The resource; of several, the first by name. Empty for an empty lease. Valid as long as the
   // lease is.

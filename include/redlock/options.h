@@ -125,6 +125,12 @@ struct options {
   // drift_factor + 2 ms). 0 to 0.5.
   double drift_factor = 0.01;
 
+  // The longest ttl that this client may ask for. 1 ms to 365 days. The two guards below last for
+  // max(60 s, max_ttl) plus drift, so a smaller value does not shorten them. Other clients do not
+  // learn this value: a ttl above 60 s is safe across restarts and failovers only if every client
+  // of the resource sets max_ttl at least that high (rule D6).
+  nanoseconds max_ttl = std::chrono::seconds{60};
+
   // If true, a node has no vote on acquires for about a minute after it restarted or was promoted,
   // since it may have forgotten locks that are still held (rules D3, D6). The node's own uptime
   // counts, so that a new client does not have to wait. For a promoted replica, the minute begins
@@ -173,6 +179,8 @@ struct options {
   // fails with limit_reached. The same number of ended leases may wait for a node to confirm their
   // release; the keys of any further ones are left to expire. 1 to 10 million.
   std::size_t max_locks = 100'000;
+  // Old spelling (detail/compat.h). It applies while max_locks has its default value.
+  std::size_t max_leases = 100'000;
 
   // Called for every new connection, and used instead of the endpoint's user and password, so that
   // a password may change while the lock_manager lives. Runs on a thread of its own, for several
@@ -271,9 +279,8 @@ inline constexpr nanoseconds wait_forever = nanoseconds::max();
 // The options of one acquire, and of the lease that it returns.
 struct lock_options {
   // The time after which the nodes drop the lock unless it is renewed. Rounded up to whole
-  // milliseconds. At most 60 s, since a restarted node has to wait for the longest ttl (rule D6);
-  // renewal, which is on by default, keeps a lock for longer. It must leave a validity above
-  // min_validity.
+  // milliseconds. At most options::max_ttl; renewal, which is on by default, keeps a lock for
+  // longer. It must leave a validity above min_validity.
   nanoseconds ttl = std::chrono::seconds{10};
 
   // The time to keep trying while others hold the lock. 0 means exactly one attempt. The first

@@ -49,15 +49,17 @@ struct node_status {
   std::uint64_t pending = 0;            // commands written and not yet answered
   bool verified = false;                // it told who it is (INFO); else D1 and D2 rest on trust
   std::string last_error;               // empty if there was none
-  std::string server;                   // "Redis 7.0.15"; empty if it does not say
-  std::string eviction;                 // its maxmemory-policy; empty if it does not say
+  std::string server = {};              // "Redis 7.0.15"; empty if it does not say
+  std::string eviction = {};            // its maxmemory-policy; empty if it does not say
 
   // Why, and for how much longer, it has no vote on acquires although it is up; none in any other
   // state. no_vote_for means something only with a reason.
   no_vote_reason no_vote = no_vote_reason::none;
+  node_guard guard = node_guard::none;  // old spelling of no_vote (detail/compat.h)
   std::chrono::nanoseconds no_vote_for{0};
   // The same for people: "no vote for another 12.4 s: restarted". Empty if it has its vote.
   [[nodiscard]] REDLOCK_API std::string no_vote_text() const;
+  [[nodiscard]] REDLOCK_API std::string guarded() const;  // old spelling (detail/compat.h)
 };
 
 // Of a resource that more hold at once, a node shows any so many.
@@ -78,9 +80,9 @@ struct node_lock_status {
   // lock; anything else: the node could not say.
   redlock::answer answer = redlock::answer::unreachable;
   std::string token;  // the key's value; of several holders, the one who stays longest
-  std::chrono::milliseconds ttl{0};  // what is left of it
-  std::vector<lock_holder> holders;  // all of them, up to holders_seen_max
-  std::string text;                  // the server's words, for an error
+  std::chrono::milliseconds ttl{0};       // what is left of it
+  std::vector<lock_holder> holders = {};  // all of them, up to holders_seen_max
+  std::string text;                       // the server's words, for an error
 };
 
 // All nodes' view of a resource, gathered in one round. Not a snapshot: nodes answer one by one.
@@ -90,7 +92,7 @@ struct lock_status {
   std::string token;
   // The holders that a quorum of the nodes has. Several, if the lock is shared, re-entrant
   // or a semaphore.
-  std::vector<lock_holder> holders;
+  std::vector<lock_holder> holders = {};
   // The client_name in `token`.
   [[nodiscard]] REDLOCK_API std::string_view holder() const noexcept;
   std::size_t votes = 0;   // how many nodes carry the token most seen

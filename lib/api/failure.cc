@@ -167,9 +167,9 @@ std::string shown(errc code, const votes& all, std::span<const node_answer> node
   if (all.nodes > 0 && decided_by_votes(code)) {
     // Neither "granted" nor "released": the same failure ends rounds of every kind. Where so many
     // nodes have failed that the others were not asked, these did not say no.
-    const bool unasked =
-        all.yes + all.refused == 0 && all.faults < all.nodes && all.faults > all.nodes - all.quorum;
-    text += ": " + std::to_string(unasked ? all.faults : all.yes) + " of " +
+    const bool unasked = detail::yes_of(all) + all.refused == 0 && all.faults < all.nodes &&
+                         all.faults > all.nodes - all.quorum;
+    text += ": " + std::to_string(unasked ? all.faults : detail::yes_of(all)) + " of " +
             std::to_string(all.nodes) + " nodes " +
             (unasked ? "failed, at most " + std::to_string(all.nodes - all.quorum) + " may"
                      : "said yes, " + std::to_string(all.quorum) + " needed");

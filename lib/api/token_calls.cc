@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "api/lease_state.h"
-#include "api/ttl_limit.h"
 #include "api/validate.h"
 #include "io/random.h"
 #include "io/token.h"
@@ -102,11 +101,8 @@ void release_token(const std::shared_ptr<runtime>& rt, const std::string& resour
   const bool taken = rt->post(w, [rt, key, token, w] {
     io::driver& driver = rt->driver();
     if (driver.is_closing()) return rt->deliver(w, result<void>(errc::shut_down));
-    const lock_options longest{.ttl = ttl_limit(), .renewal = renewal::manual()};
-    const auto terms = terms_of(rt->options(), longest);
-    if (!terms) return rt->deliver(w, result<void>(terms.error()));
-    io::ticket* ticket = driver.open(*terms, driver.draw_base(), key, token,
-                                     std::make_shared<released_token>(rt, w));
+    io::ticket* ticket = driver.open(release_terms_of(rt->options()), driver.draw_base(), key,
+                                     token, std::make_shared<released_token>(rt, w));
     if (ticket == nullptr) {
       return rt->deliver(w, result<void>(io::driver::too_many()));
     }

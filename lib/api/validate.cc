@@ -25,6 +25,10 @@ constexpr nanoseconds longest = hours{1};
 // Beyond this, time points and durations could overflow when they are added.
 constexpr nanoseconds hold_longest = hours{24 * 365};
 
+// As in options.h.
+constexpr nanoseconds default_max_ttl = std::chrono::seconds{60};
+constexpr std::size_t default_max_locks = 100'000;
+
 // Side keys of other purposes begin with these.
 constexpr std::array<std::string_view, 2> reserved{"redlock-fence:", "redlock-queue:"};
 
@@ -172,8 +176,39 @@ result<void> check_permits(const lock_options& o, core::lock_mode mode) {
   return {};
 }
 
+// The default follows ttl_limit(), which tests shorten.
+nanoseconds max_ttl_of(const options& o) {
+  return o.max_ttl == default_max_ttl ? ttl_limit() : o.max_ttl;
+}
+
+// D6: other clients may use ttl_limit(), however small our own max_ttl is.
+milliseconds guarded_ttl_of(const options& o) {
+  return std::max(ttl_limit(), std::chrono::ceil<milliseconds>(max_ttl_of(o)));
+}
+
+result<void> check_ttl(const options& o, nanoseconds ttl) {
+  if (ttl <= nanoseconds{0}) return wrong("lock_options::ttl is not above 0");
+  const nanoseconds most = max_ttl_of(o);
+  if (ttl <= most) return {};
+  const std::string above = "lock_options::ttl is " + shown(ttl) + ", above ";
+  if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
+  return wrong(above + shown(most) + ": to hold a lock for longer, renew it");
+}
+
 std::size_t majority_of(const options& o) { return o.nodes.size() / 2 + 1; }  // G1
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
+
+core::terms common_terms_of(const options& all) {
+  core::terms t;
+  t.nodes = all.nodes.size();
+  t.quorum = quorum_of(all);
+  t.node_timeout = all.node_timeout;
+  t.connect_timeout = all.connect_timeout;
+  t.max_ttl = guarded_ttl_of(all);
+  t.drift_factor = all.drift_factor;
+  t.fair = all.fairness;
+  return t;
+}
 
 }  // namespace
 
@@ -207,6 +242,9 @@ result<io::settings> settings_of(const options& o) {
   if (!std::isfinite(o.drift_factor) || o.drift_factor < 0 || o.drift_factor > 0.5) {
     return wrong("options::drift_factor is not 0 to 0.5");
   }
+  if (!within(o.max_ttl, shortest, hold_longest)) {
+    return wrong("options::max_ttl is not 1 ms to 365 days");
+  }
   if (!within(o.max_clock_offset, shortest, longest)) {
     return wrong("options::max_clock_offset is not 1 ms to 1 h");
   }
@@ -215,6 +253,9 @@ result<io::settings> settings_of(const options& o) {
   }
   if (o.max_locks < 1 || o.max_locks > 10'000'000) {
     return wrong("options::max_locks is not 1 to 10,000,000");
+  }
+  if (o.max_leases < 1 || o.max_leases > 10'000'000) {
+    return wrong("options::max_leases is not 1 to 10,000,000");
   }
   if (o.client_name.size() > client_name_bytes_max) {
     return wrong("options::client_name has more than 256 bytes");
@@ -228,12 +269,12 @@ result<io::settings> settings_of(const options& o) {
   s.node_timeout = o.node_timeout;
   s.connect_timeout = o.connect_timeout;
   s.hung_timeout = o.hung_timeout;
-  s.max_locks = o.max_locks;
+  s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
   s.fairness = o.fairness;
   s.wakeups = o.wakeups;
   s.guard = {.restarts = o.restart_guard,
              .clocks = o.clock_guard,
-             .max_ttl = ttl_limit(),
+             .max_ttl = guarded_ttl_of(o),
              .drift_factor = o.drift_factor,
              .max_clock_offset = o.max_clock_offset};
   s.loop = o.loop;
@@ -251,11 +292,7 @@ result<io::settings> settings_of(const options& o) {
 }
 
 result<core::terms> terms_of(const options& all, const lock_options& one, core::lock_mode mode) {
-  if (one.ttl <= nanoseconds{0}) return wrong("lock_options::ttl is not above 0");
-  if (one.ttl > ttl_limit()) {
-    return wrong("lock_options::ttl is " + shown(one.ttl) + ", above " + shown(ttl_limit()) +
-                 ": to hold a lock for longer, renew it");
-  }
+  if (auto ok = check_ttl(all, one.ttl); !ok) return ok.error();
   if (one.wait < nanoseconds{0}) return wrong("lock_options::wait is negative");
   if (!within(one.retry_delay, shortest, longest)) {
     return wrong("lock_options::retry_delay is not 1 ms to 1 h");
@@ -284,13 +321,7 @@ result<core::terms> terms_of(const options& all, const lock_options& one, core::
   if (one.min_validity < nanoseconds{0}) return wrong("lock_options::min_validity is negative");
   if (one.stop_margin < nanoseconds{0}) return wrong("lock_options::stop_margin is negative");
 
-  core::terms t;
-  t.nodes = all.nodes.size();
-  t.quorum = quorum_of(all);
-  t.node_timeout = all.node_timeout;
-  t.connect_timeout = all.connect_timeout;
-  t.max_ttl = ttl_limit();
-  t.drift_factor = all.drift_factor;
+  core::terms t = common_terms_of(all);
   t.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
   t.fenced = one.fenced;
   const bool has_owner = !one.owner.empty() && mode == core::lock_mode::exclusive;
@@ -312,7 +343,6 @@ result<core::terms> terms_of(const options& all, const lock_options& one, core::
   t.max_hold = one.max_hold;
   t.min_validity = one.min_validity;
   t.stop_margin = one.stop_margin;
-  t.fair = all.fairness;
 
   const nanoseconds validity = t.ttl - t.drift(t.ttl);
   if (validity <= std::max(one.min_validity, one.stop_margin)) {
@@ -329,6 +359,12 @@ result<core::terms> terms_of(const options& all, const lock_options& one, core::
       return wrong(automatic ? no_room_to_renew(t, validity) : bad_interval(t, validity));
     }
   }
+  return t;
+}
+
+core::terms release_terms_of(const options& all) {
+  core::terms t = common_terms_of(all);
+  t.ttl = t.max_ttl;
   return t;
 }
 

@@ -21,6 +21,9 @@ namespace redlock::detail {
 [[nodiscard]] result<core::terms> terms_of(const options& all, const lock_options& one,
                                            core::lock_mode mode = core::lock_mode::exclusive);
 
+// The terms for releasing a token whose ttl is unknown. REQUIRES: settings_of(all) succeeds.
+[[nodiscard]] core::terms release_terms_of(const options& all);
+
 // Error: invalid_argument.
 [[nodiscard]] result<void> check_resource(std::string_view prefix, std::string_view resource);
 

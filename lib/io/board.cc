@@ -31,6 +31,7 @@ node_status board::status_of(const entry& e, core::time_point now) {
   } else {
     s.no_vote = no_vote_reason::none;
   }
+  s.guard = static_cast<node_guard>(s.no_vote);
   return s;
 }
 

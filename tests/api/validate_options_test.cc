@@ -270,5 +270,41 @@ TEST(ValidateResource, RefusesKeysThatAreReservedHoweverTheyAreCutInTwo) {
   }
 }
 
+TEST(ValidateOptions, LimitsMaxTtlAndMaxLeases) {
+  expect_refused("options::max_ttl",
+                 {
+                     {"below 1 ms", [](options& o) { o.max_ttl = 1ms - 1ns; }},
+                     {"above a year", [](options& o) { o.max_ttl = longest_ttl + 1ns; }},
+                 });
+  expect_refused("options::max_leases",
+                 {
+                     {"0", [](options& o) { o.max_leases = 0; }},
+                     {"10 million and 1", [](options& o) { o.max_leases = 10'000'001; }},
+                 });
+}
+
+TEST(ValidateOptions, GuardsAndReleasesCoverMaxTtlAndAtLeastAMinute) {
+  const auto expect_covered = [](nanoseconds max_ttl, nanoseconds covered) {
+    options o = good();
+    o.max_ttl = max_ttl;
+    EXPECT_EQ(settings_of(o)->guard.max_ttl, covered);
+    EXPECT_EQ(terms_of(o, {.ttl = max_ttl})->max_ttl, covered);
+    EXPECT_EQ(release_terms_of(o).ttl, covered);
+    EXPECT_FALSE(terms_of(o, {.ttl = max_ttl + 1ns}));
+  };
+  expect_covered(1s, 60s);
+  expect_covered(60s, 60s);
+  expect_covered(60s + 1ns, 60s + 1ms);
+  expect_covered(longest_ttl, longest_ttl);
+}
+
+TEST(ValidateOptions, UsesMaxLeasesUnlessMaxLocksIsSet) {
+  options o = good();
+  o.max_leases = 200'000;
+  EXPECT_EQ(settings_of(o)->max_locks, 200'000U);
+  o.max_locks = 7;
+  EXPECT_EQ(settings_of(o)->max_locks, 7U);
+}
+
 }  // namespace
 }  // namespace redlock::detail

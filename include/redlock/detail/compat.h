@@ -1,0 +1,106 @@
+// Names from release bd41aff that have a newer spelling; docs/guide.md, "Upgrading", lists them.
+// Members and enumerators have to be declared in their own types, where a comment points here.
+// Nothing is [[deprecated]], because released programs must compile under -Werror.
+
+#ifndef REDLOCK_DETAIL_COMPAT_H
+#define REDLOCK_DETAIL_COMPAT_H
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+#include "redlock/detail/export.h"
+
+namespace redlock {
+
+enum class errc;
+enum class answer : std::uint8_t;
+enum class node_state : std::uint8_t;
+struct lock_status;
+struct node_lock_status;
+struct node_status;
+struct votes;
+
+using holdings = lock_status;
+using node_holding = node_lock_status;
+
+// The values of no_vote_reason, and not_enrolled, which is never reported. It is a separate type so
+// that a switch over either enum stays exhaustive.
+enum class node_guard : std::uint8_t {
+  none,
+  restarted,
+  promoted,
+  unverified,
+  clock_stepped,
+  not_enrolled,
+};
+
+// Like to_string(), but with the old words "overloaded" and "granted".
+[[nodiscard]] REDLOCK_API std::string_view name(errc e) noexcept;
+[[nodiscard]] REDLOCK_API std::string_view name(answer a) noexcept;
+[[nodiscard]] REDLOCK_API std::string_view name(node_state s) noexcept;
+[[nodiscard]] REDLOCK_API std::string_view name(node_guard g) noexcept;
+
+namespace detail {
+
+inline constexpr std::uint8_t not_given = 0xff;  // above every count of nodes
+
+// Finishes the initialization of a `votes`: gives `yes` and `granted` the same value, and returns
+// it. A union of the two would be simpler, but g++ warns about initializers that omit a union, and
+// clang++ about positional ones.
+constexpr std::uint8_t merge_yes(std::uint8_t& yes, std::uint8_t& granted, std::uint8_t& refused,
+                                 std::uint8_t& faults) noexcept {
+  if (yes == not_given) {
+    yes = granted == not_given ? 0 : granted;
+  } else if (granted != not_given) {
+    // Only {nodes, quorum, yes, refused, faults} gives both; its last values landed one place
+    // early.
+    faults = refused;
+    refused = granted;
+  }
+  granted = yes;
+  return yes;
+}
+
+template <class T, class Plain>
+concept qualified = std::same_as<std::remove_cvref_t<T>, Plain>;
+
+// The spelling that holds the count: a program may have assigned to either.
+constexpr auto& yes_of(qualified<votes> auto& v) noexcept {
+  return v.granted != v.initial_yes ? v.granted : v.yes;
+}
+
+// The members that structured bindings see, through the tuple protocol below: each under one name.
+constexpr auto bound_members(qualified<votes> auto& v) noexcept {
+  return std::tie(v.nodes, v.quorum, yes_of(v), v.refused, v.faults);
+}
+
+constexpr auto bound_members(qualified<node_status> auto& n) noexcept {
+  return std::tie(n.node, n.state, n.latency, n.connects, n.pending, n.verified, n.last_error,
+                  n.server, n.eviction, n.no_vote, n.no_vote_for);
+}
+
+}  // namespace detail
+
+template <std::size_t I, class T>
+requires detail::qualified<T, votes> || detail::qualified<T, node_status>
+constexpr auto& get(T&& value) noexcept { return std::get<I>(detail::bound_members(value)); }
+
+}  // namespace redlock
+
+template <>
+struct std::tuple_size<redlock::votes> : std::integral_constant<std::size_t, 5> {};
+template <std::size_t I>
+struct std::tuple_element<I, redlock::votes> : std::type_identity<std::uint8_t> {};
+
+template <>
+struct std::tuple_size<redlock::node_status> : std::integral_constant<std::size_t, 11> {};
+template <std::size_t I>
+struct std::tuple_element<I, redlock::node_status>
+    : std::remove_reference<decltype(redlock::get<I>(std::declval<redlock::node_status&>()))> {};
+
+#endif  // REDLOCK_DETAIL_COMPAT_H
