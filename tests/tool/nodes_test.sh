@@ -6,6 +6,7 @@ here=$(dirname "$(realpath "$0")")
 . "$here/common.sh"
 
 nodes() { "$redlock" nodes "$@"; }
+doctor_says() { exits 1 "$redlock" doctor "${@:2}" && contains "$scratch/exits.out" "$1"; }
 
 it_shows_each_node() {
   await exits 0 nodes
@@ -26,6 +27,19 @@ it_says_what_speaks_against_a_node() {
   redis-cli -u "${first%%[?]*}" CONFIG SET maxmemory-policy noeviction >"$scratch/out"
   exits 69 nodes --node "${first%%[?]*}" || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" 'no vote for another [0-9.]+ s: restarted'
+}
+
+it_reports_the_guard_that_max_ttl_asks_for() {
+  local fresh=(--node "${REDLOCK_NODES%%[?]*}") guard='no vote for another 3[56][0-9]{2}[. ]'
+  exits 69 nodes "${fresh[@]}" --max-ttl 1h
+  expect_line "$scratch/exits.out" "$guard"
+  await exits 1 "$redlock" status "${fresh[@]}" --max-ttl 1h r
+  expect_line "$scratch/exits.out" "$guard"
+  expect 64 "$redlock" doctor --max-ttl 0
+  await doctor_says 'has just started' "${fresh[@]}" --max-ttl 1h
+  expect_line "$scratch/exits.out" "$guard"
+  expect_line "$scratch/exits.out" 'no vote for 3600 s after'
+  await doctor_says 'no vote for a minute after' "${fresh[@]}" --max-ttl 1s
 }
 
 it_ends_with_69_without_a_quorum() {

@@ -106,6 +106,7 @@ class command_line {
         "74 the lock was lost; 75 others hold it; 78 misconfigured nodes; 126, 127 CMD cannot be\n"
         "run, or found.");
     add_ttl(app, r->lock.ttl);
+    add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
     add_wait(app, r->lock.wait);
     add_policy(app, r->lock.policy);
@@ -142,6 +143,7 @@ class command_line {
         "Exit status: 0 acquired; 64 usage; 69 no quorum answered in time; 75 others hold it; 78\n"
         "misconfigured nodes; 128+n ended by signal n while waiting.");
     add_ttl(app, r->lock.ttl);
+    add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
     add_wait(app, r->lock.wait);
     add_policy(app, r->lock.policy);
@@ -161,6 +163,7 @@ class command_line {
         "Exit status: 0 renewed; 64 usage; 69 no quorum answered in time; 74 the lock was lost;\n"
         "78 misconfigured nodes.");
     add_ttl(app, r->lock.ttl);
+    add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
     add_resources(app);
   }
@@ -190,6 +193,7 @@ class command_line {
                           if (r->resources.empty()) refuse("RESOURCE is missing");
                         });
     app.footer("Exit status: 0 a quorum holds each RESOURCE; 1 it does not; 64 usage; 69 unknown.");
+    add_max_ttl(app, r->nodes);
     add_resources(app);
   }
 
@@ -223,6 +227,7 @@ class command_line {
     CLI::App& app =
         add(r, "nodes", "[OPTIONS]", "Show how the nodes stand", [this, r] { expect_no_words(); });
     app.footer("Exit status: 0 enough nodes vote; 64 usage; 69 they do not.");
+    add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
   }
 
@@ -232,6 +237,7 @@ class command_line {
         add(r, "doctor", "[OPTIONS]", "Find out what is unsafe about the nodes, and say what to do",
             [this, r] { expect_no_words(); });
     app.footer("Exit status: 0 nothing is unsafe; 1 something is; 64 usage.");
+    add_max_ttl(app, r->nodes);
   }
 
   void add_bench() {

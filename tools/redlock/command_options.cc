@@ -58,7 +58,12 @@ unsigned parse_number(const std::string& s, unsigned most) {
 
 void add_ttl(CLI::App& app, nanoseconds& ttl) {
   add_duration(app, "--ttl", ttl,
-               "For how long the nodes keep the lock if it is not renewed, at most 60s");
+               "For how long the nodes keep the lock if it is not renewed, at most --max-ttl");
+}
+
+void add_max_ttl(CLI::App& app, options& o) {
+  add_duration(app, "--max-ttl", o.max_ttl,
+               "The longest TTL; above 1m it lengthens the guards, and every client must set it");
 }
 
 void add_guards(CLI::App& app, options& o) {

@@ -29,6 +29,7 @@ CLI::Option* add_values(CLI::App& app, const std::string& name, take_value take,
 void add_duration(CLI::App& app, const std::string& name, std::chrono::nanoseconds& to,
                   const char* about);
 void add_ttl(CLI::App& app, std::chrono::nanoseconds& ttl);
+void add_max_ttl(CLI::App& app, options& o);
 void add_guards(CLI::App& app, options& o);
 void add_wait(CLI::App& app, std::chrono::nanoseconds& to);
 void add_policy(CLI::App& app, retry_policy& to);

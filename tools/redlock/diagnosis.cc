@@ -31,12 +31,26 @@ bool is_in_cluster(const node_report& n) {
 
 bool is_replica(const node_report& n) { return field(n.info, "role") == "slave"; }
 
-// After a start: options::restart_guard.
-constexpr std::int64_t no_vote_seconds = 62;
+// D6: a smaller max_ttl does not shorten the guards.
+constexpr nanoseconds guarded_ttl_min = std::chrono::minutes{1};
+
+std::int64_t whole_seconds(nanoseconds t) {
+  return std::chrono::ceil<std::chrono::seconds>(t).count();
+}
+
+// D3: the uptime in seconds from which a node votes, with the default drift factor.
+std::int64_t voting_age(nanoseconds ttl) {
+  return whole_seconds(ttl + ttl / 100 + std::chrono::milliseconds{2}) + 1;
+}
+
+std::string guard_text(nanoseconds ttl) {
+  return ttl == guarded_ttl_min ? "a minute" : fmt::format("{} s", whole_seconds(ttl));
+}
 
 class diagnosis {
  public:
-  explicit diagnosis(const std::vector<node_report>& all) : all_(all) {}
+  diagnosis(const std::vector<node_report>& all, nanoseconds max_ttl)
+      : all_(all), guarded_ttl_(std::max(max_ttl, guarded_ttl_min)) {}
 
   std::vector<finding> run() {
     for (const node_report& n : all_) {
@@ -111,16 +125,17 @@ class diagnosis {
     }
     if (!lack.empty()) {
       add(n.is_declared_durable ? severity::unsafe : severity::weak, "restart", n,
-          n.is_declared_durable
-              ? "is declared durable, but may forget locks in a restart"
-              : "may forget locks in a restart, and has no vote for a minute after it",
+          n.is_declared_durable ? "is declared durable, but may forget locks in a restart"
+                                : "may forget locks in a restart, and has no vote for " +
+                                      guard_text(guarded_ttl_) + " after it",
           fmt::format("set {} in its configuration", fmt::join(lack, ", ")));
     } else if (n.is_declared_durable && syncs.empty()) {
       add(severity::unsafe, "restart", n,
           "is declared durable, but does not tell whether it is (CONFIG GET)", "");
     } else if (!n.is_declared_durable && syncs == "always") {
       add(severity::weak, "undeclared", n,
-          "forgets nothing in a restart, but has no vote for a minute after it",
+          "forgets nothing in a restart, but has no vote for " + guard_text(guarded_ttl_) +
+              " after it",
           "say that it is durable: redis://...?durable=1");
     }
   }
@@ -180,9 +195,11 @@ class diagnosis {
   // D3: it may have forgotten locks, or never have had them.
   void check_age(const node_report& n) {
     const std::int64_t age = number_in(field(n.info, "uptime_in_seconds"));
+    const std::int64_t no_vote_seconds = voting_age(guarded_ttl_);
     if (!is_replica(n) && number_in(field(n.info, "second_repl_offset")) > 0) {
       add(severity::weak, "promoted", n,
-          "was a replica, and has no vote for a minute after a client has first seen it",
+          "was a replica, and has no vote for " + guard_text(guarded_ttl_) +
+              " after a client has first seen it",
           "restart it");
     } else if (!n.is_declared_durable && age > 0 && age < no_vote_seconds) {
       add(severity::weak, "fresh", n,
@@ -241,11 +258,14 @@ class diagnosis {
   }
 
   const std::vector<node_report>& all_;
+  const nanoseconds guarded_ttl_;
   std::vector<finding> found_;
 };
 
 }  // namespace
 
-std::vector<finding> diagnose(const std::vector<node_report>& all) { return diagnosis(all).run(); }
+std::vector<finding> diagnose(const std::vector<node_report>& all, nanoseconds max_ttl) {
+  return diagnosis(all, max_ttl).run();
+}
 
 }  // namespace redlock::tool

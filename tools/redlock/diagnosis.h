@@ -45,8 +45,10 @@ struct finding {
   std::string fix;  // may be empty
 };
 
-// Those about one node first, in the order of the nodes.
-[[nodiscard]] std::vector<finding> diagnose(const std::vector<node_report>& all);
+// Those about one node first, in the order of the nodes. `max_ttl` is options::max_ttl.
+[[nodiscard]] std::vector<finding> diagnose(const std::vector<node_report>& all,
+                                            std::chrono::nanoseconds max_ttl = std::chrono::minutes{
+                                                1});
 
 }  // namespace redlock::tool
 

@@ -57,7 +57,7 @@ std::string as_json(const std::vector<finding>& all) {
 }  // namespace
 
 int doctor(const doctor_request& r) {
-  const std::vector<finding> all = diagnose(ask_nodes(r.nodes));
+  const std::vector<finding> all = diagnose(ask_nodes(r.nodes), r.nodes.max_ttl);
   const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
   print(r.json ? as_json(all) : as_text(all, colours));
   const bool unsafe =
