@@ -1,0 +1,29 @@
+# Programs and scripts written against a release keep working. The script `releases`, which builds
+# the released tools, is the stage `compat` of .ci/run.
+redlock_test(compat_max_ttl SOURCES max_ttl_test.cc LINK live_fixture LABEL live)
+
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+function(compat_test name label)
+  add_test(NAME compat_${name} COMMAND ${ARGN})
+  set_tests_properties(compat_${name} PROPERTIES LABELS ${label} TIMEOUT 600)
+endfunction()
+
+compat_test(version consumer ${CMAKE_COMMAND} -P ${here}/version_test.cmake)
+if(REDLOCK_SANITIZE OR NOT TARGET redlock_tool)
+  return()
+endif()
+
+compat_test(tool live bash ${here}/tool_test.sh $<TARGET_FILE:redlock_tool>)
+find_program(REDLOCK_CLANG NAMES clang++ clang++-19 clang++-14)
+foreach(release bd41aff 20a68ef)
+  add_executable(compat_${release} ${release}.cc)
+  target_compile_options(compat_${release} PRIVATE -O0)
+  target_link_libraries(compat_${release} PRIVATE redlock::prometheus redlock_flags)
+  add_dependencies(live compat_${release})
+  compat_test(${release} live
+    $<TARGET_FILE:redlock_tool> sandbox -n 3 -- $<TARGET_FILE:compat_${release}>)
+  if(REDLOCK_CLANG)
+    compat_test(${release}_clang consumer ${REDLOCK_CLANG} -fsyntax-only -std=c++20
+      -Wall -Wextra -Wpedantic -Werror -I${PROJECT_SOURCE_DIR}/include ${here}/${release}.cc)
+  endif()
+endforeach()
