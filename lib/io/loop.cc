@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "io/random.h"
+#include "io/standard_descriptors.h"
 #include "io/uv_handle.h"
 
 namespace redlock::io {
@@ -24,6 +25,7 @@ void loop::prepare_closer::operator()(uv_prepare_s* handle) const noexcept {
 }
 
 loop::loop(uv_loop_s* users, tenant& who) : tenant_(who), uv_(users), random_(io::draw_base()[0]) {
+  reserve_standard_descriptors();
   if (uv_ == nullptr) {
     auto fresh = std::make_unique<uv_loop_t>();
     if (const int error = uv_loop_init(fresh.get()); error != 0) {

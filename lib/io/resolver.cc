@@ -8,6 +8,7 @@
 #include <system_error>
 #include <thread>
 
+#include "io/standard_descriptors.h"
 #include "io/thread.h"
 
 namespace redlock::io {
@@ -61,6 +62,7 @@ inquiry inquiry_of(const endpoint& to, const settings& s) {
 }
 
 lookup look_up(const inquiry& what) {
+  reserve_standard_descriptors();
   lookup result;
   result.who = what.who;
   const bool has_credentials = !what.credentials || succeeds("no credentials", result, [&] {

@@ -11,6 +11,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "io/standard_descriptors.h"
+
 namespace redlock::io {
 namespace {
 
@@ -70,6 +72,7 @@ stream::~stream() { close(); }
 
 int stream::connect(const address& to) noexcept {
   close();
+  reserve_standard_descriptors();
   fd_ = ::socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd_ < 0) return errno;
   tune(fd_);

@@ -26,10 +26,10 @@ add_executable(live_actor actor_main.cc)
 target_link_libraries(live_actor PRIVATE live_fixture)
 redlock_test_code(live_actor)
 
-set(subjects access callbacks contention coroutine credentials end events executor fair_queue
-  fair_queue_faults fence fixture forms grant guard handover hung_node identity late_end loading
-  loss many metrics mixed mutex names network odd_reply options outage prometheus queue reentry
-  refusal release renewal semaphore servers several shared status user_loop wait)
+set(subjects access callbacks contention coroutine credentials end environment events executor
+  fair_queue fair_queue_faults fence fixture forms grant guard handover hung_node identity
+  late_end loading loss many metrics mixed mutex names network odd_reply options outage prometheus
+  queue reentry refusal release renewal semaphore servers several shared status user_loop wait)
 if(REDLOCK_TLS)
   list(APPEND subjects node_connection tls)
 endif()

@@ -1,0 +1,110 @@
+// Processes with closed standard descriptors, and kernels without MADV_WIPEONFORK.
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "live.h"
+
+namespace redlock::live {
+namespace {
+
+enum class wipe_advice : std::uint8_t { followed, refused, ignored };
+std::atomic<wipe_advice> wipe_on_fork = wipe_advice::followed;
+
+testing::AssertionResult is_true_in_child(const std::function<bool()>& check,
+                                          pid_t (*make_child)() = ::fork) {
+  const pid_t child = checked(make_child(), "fork");
+  if (child == 0) {
+    ::alarm(60);
+    ::_exit([&]() noexcept { return check() ? 0 : 1; }());
+  }
+  int status = -1;
+  wait_for(child, &status, 0);
+  return testing::AssertionResult(status == 0) << "wait status " << status;
+}
+
+bool behaves_as_closed(int fd) {
+  char byte = 'x';
+  return ::write(fd, &byte, 1) < 0 && errno == EBADF && ::read(fd, &byte, 1) < 0 &&
+         errno == EBADF && (::fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0;
+}
+
+TEST(closed_standard_descriptors, are_not_used_by_a_lock_manager) {
+  const masters nodes(1);
+  for (const std::vector<int>& closed : {std::vector{0}, {1}, {2}, {0, 1, 2}}) {
+    EXPECT_TRUE(is_true_in_child([&] {
+      for (const int fd : closed) ::close(fd);
+      lock_manager locks(nodes.options());
+      const result<lease> held = locks.acquire("r", {.wait = patience});
+      return held && std::ranges::all_of(closed, behaves_as_closed);
+    })) << testing::PrintToString(closed);
+  }
+}
+
+TEST(closed_standard_descriptors, are_not_used_by_a_later_connection) {
+  masters nodes(1);
+  EXPECT_TRUE(is_true_in_child([&] {
+    const lock_manager locks(nodes.options());
+    const descriptor admin = connect_to(nodes[0].port());
+    if (!all_up(locks)) return false;
+    ::close(STDOUT_FILENO);
+    const std::string_view command = "CLIENT KILL TYPE normal\r\n";
+    return ::write(admin.get(), command.data(), command.size()) > 0 &&
+           eventually([&] { return locks.nodes()[0].connects == 2; }) &&
+           behaves_as_closed(STDOUT_FILENO);
+  }));
+}
+
+// Rule H3.
+class a_fork : public testing::Test {
+ protected:
+  ~a_fork() override { wipe_on_fork = wipe_advice::followed; }
+
+  static void expect_detected(wipe_advice advice, pid_t (*make_child)()) {
+    wipe_on_fork = advice;
+    const masters nodes(1);
+    lock_manager locks(nodes.options());
+    result<lease> held = locks.acquire("r", {.ttl = 60s});
+    ASSERT_TRUE(succeeded(held));
+    EXPECT_TRUE(is_true_in_child([&] { return !held->held(); }, make_child));
+    EXPECT_TRUE(held->held());
+    EXPECT_TRUE(succeeded(held->release()));
+  }
+};
+
+TEST_F(a_fork, is_detected_where_wipe_on_fork_is_refused) {
+  expect_detected(wipe_advice::refused, ::fork);
+}
+
+TEST_F(a_fork, is_detected_where_wipe_on_fork_is_ignored) {
+  expect_detected(wipe_advice::ignored, ::fork);
+}
+
+TEST_F(a_fork, that_runs_no_fork_handlers_is_detected) {
+  if (REDLOCK_IS_SANITIZED != 0) GTEST_SKIP() << "the sanitizers do not support _Fork()";
+  expect_detected(wipe_advice::followed, ::_Fork);
+  expect_detected(wipe_advice::refused, ::_Fork);
+}
+
+}  // namespace
+}  // namespace redlock::live
+
+// Replaces the C library's function in the whole program.
+extern "C" int madvise(void* address, std::size_t length, int advice) noexcept {
+  using redlock::live::wipe_advice;
+  using redlock::live::wipe_on_fork;
+  if (advice != MADV_WIPEONFORK || wipe_on_fork == wipe_advice::followed) {
+    return static_cast<int>(::syscall(SYS_madvise, address, length, advice));
+  }
+  if (wipe_on_fork == wipe_advice::ignored) return 0;
+  errno = EINVAL;
+  return -1;
+}
