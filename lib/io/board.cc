@@ -2,7 +2,7 @@
 
 #include "io/board.h"
 
-#include <algorithm>
+#include "io/errors.h"
 
 namespace redlock::io {
 namespace {
@@ -12,9 +12,8 @@ constexpr std::size_t errors_max = 32;
 
 // "OOM command not allowed …" is "OOM". What is no code is "other".
 std::string code_of(std::string_view text) {
-  const std::string_view word = text.substr(0, text.find(' '));
-  const bool is_code = !word.empty() && word.size() <= 16 &&
-                       std::ranges::all_of(word, [](char c) { return c >= 'A' && c <= 'Z'; });
+  const std::string_view word = code_of_error(text);
+  const bool is_code = !word.empty() && word.size() <= 16;
   return is_code ? std::string(word) : "other";
 }
 

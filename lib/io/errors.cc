@@ -16,33 +16,55 @@ bool contains(std::string_view text, std::string_view part) noexcept {
   return text.find(part) != std::string_view::npos;
 }
 
+// The first word, if it consists of capital letters; otherwise empty.
+std::string_view leading_code(std::string_view text) noexcept {
+  const std::string_view word = text.substr(0, text.find(' '));
+  return std::ranges::all_of(word, [](char c) { return c >= 'A' && c <= 'Z'; }) ? word : "";
+}
+
 }  // namespace
 
 answer classify_error(std::string_view error) noexcept {
   // Wrong or missing password, missing rights (also as a script meets them, in the words of servers
   // before and since 7.2), and servers that can never be a node of ours.
-  static constexpr std::array<std::string_view, 17> denied{"NOPERM",
-                                                           "NOAUTH",
-                                                           "WRONGPASS",
-                                                           "invalid password",
+  static constexpr std::array<std::string_view, 15> denied{"NOPERM",
                                                            "without any password configured",
                                                            "no password is set",
-                                                           "DENIED Redis",
-                                                           "The user executing the script can't",
+                                                           "in protected mode",
+                                                           "The user executing the script",
                                                            "ACL failure in script",
                                                            "MOVED ",
                                                            "CROSSSLOT",
                                                            "CLUSTERDOWN",
                                                            "not allowed in cluster mode",
+                                                           "non local key in a cluster node",
                                                            "unknown command",
                                                            "Unknown Redis command",
                                                            "Unknown command called from script",
                                                            "DB index is out of range"};
   if (contains(error, "READONLY")) return answer::replica;
+  if (rejects_credentials(error)) return answer::denied;
   for (const std::string_view part : denied) {
     if (contains(error, part)) return answer::denied;
   }
   return answer::error;
+}
+
+bool rejects_credentials(std::string_view error) noexcept {
+  return contains(error, "WRONGPASS") || contains(error, "NOAUTH") ||
+         contains(error, "invalid password");
+}
+
+std::string_view code_of_error(std::string_view error) noexcept {
+  // Redis 6.2: "ERR Error running script (call to f_…): @user_script:4: @user_script: 4: -OOM …"
+  constexpr std::string_view location = "@user_script:";
+  const bool is_wrapped =
+      error.starts_with("ERR Error running script") || error.starts_with(location);
+  const std::size_t at = error.rfind(location);
+  if (!is_wrapped || at == std::string_view::npos) return leading_code(error);
+  const std::size_t inner = error.find_first_not_of("0123456789: -", at + location.size());
+  const std::string_view code = leading_code(error.substr(std::min(inner, error.size())));
+  return code.empty() ? "ERR" : code;
 }
 
 bool is_wrong_type(std::string_view error) noexcept { return contains(error, "WRONGTYPE"); }
@@ -51,19 +73,17 @@ std::string explain_auth(std::string_view error) {
   std::string why = "refused";
   if (contains(error, "WRONGPASS") || contains(error, "invalid password")) {
     why = "the user name or the password is wrong";
+  } else if (contains(error, "protected mode")) {  // its text also says "no password is set"
+    why = "the server is in protected mode, and takes no client from another machine";
   } else if (contains(error, "without any password") || contains(error, "no password is set")) {
     why = "a password is given, and the server has none";
   } else if (contains(error, "unknown command")) {
     why = "the server does not know AUTH";
   } else if (contains(error, "max number of clients")) {
     why = "the server has its max number of clients";
-  } else if (contains(error, "protected mode")) {
-    why = "the server is in protected mode, and takes no client from another machine";
   }
-  const std::string_view code = error.substr(0, error.find(' '));
-  const bool is_code =
-      !code.empty() && std::ranges::all_of(code, [](char c) { return c >= 'A' && c <= 'Z'; });
-  if (is_code) why.append(" (").append(code).append(")");
+  const std::string_view code = leading_code(error);
+  if (!code.empty()) why.append(" (").append(code).append(")");
   return why;
 }
 

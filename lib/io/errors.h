@@ -16,6 +16,13 @@ namespace redlock::io {
 // wrap the errors of commands inside a script.
 [[nodiscard]] redlock::answer classify_error(std::string_view error) noexcept;
 
+// Whether the error says that the password or token is wrong, expired or missing.
+[[nodiscard]] bool rejects_credentials(std::string_view error) noexcept;
+
+// The error's code, such as "OOM"; empty if it has none. Where Redis 6.2 wraps the error of a
+// command inside a script, this is the command's code, which later servers put first.
+[[nodiscard]] std::string_view code_of_error(std::string_view error) noexcept;
+
 // Whether the error says that a key is not of the type that the command is for.
 [[nodiscard]] bool is_wrong_type(std::string_view error) noexcept;
 

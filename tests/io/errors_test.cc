@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "io/board.h"
 #include "io/parsed.h"
 
 namespace redlock::io {
@@ -169,6 +170,48 @@ TEST(AnError, KnowsAScriptThatTheServerHasForgotten) {
   EXPECT_FALSE(is_unknown_script(*parsed(bulk("NOSCRIPT No matching script."))));
   EXPECT_FALSE(is_unknown_script(*parsed(bulks({"NOSCRIPT"}))));
   EXPECT_FALSE(is_unknown_script(*parsed("$-1\r\n")));
+}
+
+TEST(AnError, TellsProtectedModeInEveryServersWords) {
+  for (const std::string start :
+       {"DENIED Redis is running", "DENIED Valkey is running", "DENIED Running"}) {
+    const std::string said = start + " in protected mode";
+    EXPECT_EQ(classify_error(said), answer::denied) << said;
+    EXPECT_EQ(
+        explain_auth(
+            said +
+            " because protected mode is enabled and no password is set for the default user."),
+        "the server is in protected mode, and takes no client from another machine (DENIED)");
+  }
+}
+
+TEST(AnError, TellsWhatRedis62DeniesToAScript) {
+  expect_all(
+      answer::denied,
+      {"@user_script: 1: The user executing the script is lacking the permissions for the command",
+       "@user_script: 1: Lua script attempted to access a non local key in a cluster node",
+       "@user_script: 1: Unknown Redis command called from Lua script"});
+}
+
+TEST(AnError, IsCountedUnderTheCodeOfTheCommandThatFailed) {
+  const std::string wrapped = "ERR Error running script (call to f_8d2d): @user_script:4: ";
+  const std::pair<std::string, std::string> table[] = {
+      {"OOM command not allowed. script: 8d2d, on @user_script:4.", "OOM"},
+      {wrapped + "@user_script: 4: -OOM command not allowed", "OOM"},
+      {wrapped + "@user_script: 4: -MISCONF Errors writing to the AOF file", "MISCONF"},
+      {wrapped + "WRONGTYPE Operation against a key", "WRONGTYPE"},
+      {wrapped + "@user_script: 4: The user executing the script can't", "ERR"},
+      {wrapped, "ERR"},
+      {"@user_script: 4: -READONLY You can't write", "READONLY"},
+      {"ERR Error running script", "ERR"},
+      {"no code", "other"},
+      {"", "other"},
+  };
+  for (const auto& [said, code] : table) {
+    board counts(1, 1);
+    counts.count_error(0, said);
+    EXPECT_EQ(counts.metrics().nodes[0].errors.begin()->first, code) << said;
+  }
 }
 
 }  // namespace
