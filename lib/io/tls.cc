@@ -91,7 +91,19 @@ bool is_about_our_certificate(int reason) noexcept {
   for (const int alert :
        {SSL_AD_BAD_CERTIFICATE, SSL_AD_UNSUPPORTED_CERTIFICATE, SSL_AD_CERTIFICATE_REVOKED,
         SSL_AD_CERTIFICATE_EXPIRED, SSL_AD_CERTIFICATE_UNKNOWN, SSL_AD_UNKNOWN_CA,
-        SSL_AD_CERTIFICATE_REQUIRED, SSL_AD_DECRYPT_ERROR}) {
+        SSL_AD_CERTIFICATE_REQUIRED}) {
+    if (reason == SSL_AD_REASON_OFFSET + alert) return true;
+  }
+  return false;
+}
+
+// The alerts that mean that the two sides' settings do not match. Any other alert may come from an
+// overloaded server, a restarting proxy or a damaged record, and the next connection may work.
+bool is_about_settings(int reason) noexcept {
+  for (const int alert :
+       {SSL_AD_HANDSHAKE_FAILURE, SSL_AD_PROTOCOL_VERSION, SSL_AD_INSUFFICIENT_SECURITY,
+        SSL_AD_ACCESS_DENIED, SSL_AD_UNRECOGNIZED_NAME, SSL_AD_MISSING_EXTENSION,
+        SSL_AD_NO_APPLICATION_PROTOCOL}) {
     if (reason == SSL_AD_REASON_OFFSET + alert) return true;
   }
   return false;
@@ -103,14 +115,17 @@ refusal explain(const SSL& session, unsigned long error) {
     const char* const why = X509_verify_cert_error_string(SSL_get_verify_result(&session));
     return {std::string("TLS: the server's certificate is refused: ") + why, answer::denied};
   }
-  if (reason == SSL_R_WRONG_VERSION_NUMBER) {
+  const bool has_spoken_tls = SSL_get_current_cipher(&session) != nullptr;
+  if (reason == SSL_R_WRONG_VERSION_NUMBER && !has_spoken_tls) {
     return {"TLS: the server does not speak it on this port", answer::denied};
   }
-  if (is_about_our_certificate(reason)) {
+  const bool rejects_our_signature = reason == SSL_AD_REASON_OFFSET + SSL_AD_DECRYPT_ERROR &&
+                                     SSL_get_certificate(&session) != nullptr;
+  if (is_about_our_certificate(reason) || rejects_our_signature) {
     return {"TLS: the server wants another client certificate: " + text_of(error), answer::denied};
   }
-  const bool is_alert = reason > SSL_AD_REASON_OFFSET;
-  return {"TLS: " + text_of(error), is_alert ? answer::denied : answer::unreachable};
+  return {"TLS: " + text_of(error),
+          is_about_settings(reason) ? answer::denied : answer::unreachable};
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
 // rediss:// nodes: real servers with good certificates and with bad ones, and what is no TLS
 // server.
 
+#include <openssl/ssl.h>
+
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -170,6 +172,30 @@ TEST(a_server, with_tls_says_so_to_those_without) {
   EXPECT_FALSE(succeeded(locks.acquire("r")));
   const std::string text = locks.nodes()[0].last_error;
   EXPECT_NE(text.find("rediss://"), text.npos) << text;
+}
+
+// A waiting acquire, of two attempts, on a server that answers every handshake with a fatal alert.
+result<lease> acquire_after_alert(int alert) {
+  const fake_server server([alert](std::string_view) {
+    return std::string{SSL3_RT_ALERT, 3, 3, 0, 2, SSL3_AL_FATAL, static_cast<char>(alert)};
+  });
+  lock_manager locks(to({"rediss" + server.uri().substr(5)}, {.verify = false}));
+  return locks.acquire("r", {.wait = patience, .max_attempts = 2});
+}
+
+TEST(a_tls_alert, that_says_nothing_about_configuration_is_temporary) {
+  for (const int alert :
+       {SSL_AD_INTERNAL_ERROR, SSL_AD_USER_CANCELLED, SSL_AD_BAD_RECORD_MAC, SSL_AD_DECODE_ERROR,
+        SSL_AD_DECRYPT_ERROR, SSL_AD_UNEXPECTED_MESSAGE, SSL_AD_RECORD_OVERFLOW, 200}) {
+    EXPECT_TRUE(failed_with(errc::no_quorum, acquire_after_alert(alert))) << alert;
+  }
+}
+
+TEST(a_tls_alert, about_configuration_ends_a_wait) {
+  for (const int alert : {SSL_AD_HANDSHAKE_FAILURE, SSL_AD_PROTOCOL_VERSION,
+                          SSL_AD_UNRECOGNIZED_NAME, SSL_AD_UNKNOWN_CA}) {
+    EXPECT_TRUE(failed_with(errc::bad_configuration, acquire_after_alert(alert))) << alert;
+  }
 }
 
 }  // namespace
