@@ -44,8 +44,9 @@ void listener::connect(core::time_point now) noexcept {
   if (std::exchange(asks_, true)) return;
   look_up(std::move(what), driver_.loop().mail(), [this](lookup found) {
     asks_ = false;
-    if (state_ != state::asking) return;
+    if (state_ != state::asking && state_ != state::resting) return;  // a late result counts
     const core::time_point later = clock::now();
+    driver_.loop().timers().set(*this, later + driver_.config().connect_timeout);
     if (!found.error.empty()) return rest(std::move(found.error), false, later);
     open(std::move(found.who), std::move(found.security), later);
   });

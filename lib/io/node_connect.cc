@@ -24,15 +24,16 @@ void node::connect(core::time_point now) noexcept {
   try_next_address(now);
 }
 
-// What may block. One at a time, however long it takes; what comes late serves the connection that
-// is due then.
+// What may block. One at a time, however long it takes; the result is used when it arrives, with a
+// full connect_timeout for the connection. Otherwise a lookup that is always slow would never do.
 void node::look_around(inquiry what) noexcept {
   if (std::exchange(looking_up_, true)) return;
   const bool for_addresses = !what.host.empty();
   look_up(std::move(what), driver_.loop().mail(), [this, for_addresses](lookup found) {
     looking_up_ = false;
-    if (state_ != state::resolving) return;
+    if (state_ != state::resolving && state_ != state::resting) return;
     const core::time_point later = clock::now();
+    deadline_ = later + driver_.config().connect_timeout;
     who_ = std::move(found.who);
     security_ = std::move(found.security);
     if (for_addresses) addresses_ = std::move(found.addresses);
@@ -41,6 +42,7 @@ void node::look_around(inquiry what) noexcept {
            later);
     } else {
       try_next_address(later);
+      publish();
     }
   });
 }

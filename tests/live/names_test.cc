@@ -113,6 +113,23 @@ TEST(a_name_server_that_hangs, does_not_hold_up_the_end_of_a_lock_manager) {
   EXPECT_EQ(names().waiting(), 1);
 }
 
+TEST(a_slow_name_lookup, is_used_when_it_arrives_between_two_attempts_to_connect) {
+  masters nodes(3);
+  options o = by_name(nodes);
+  o.connect_timeout = 1s;
+  std::optional<names_hang> hang(std::in_place);
+  const int before = names().asked();
+  lock_manager locks(std::move(o));
+  // The pauses double; the fourth is long enough for the answer to arrive in it.
+  for (int pause = 0; pause < 4; ++pause) {
+    ASSERT_TRUE(eventually([&] { return locks.nodes()[2].state == node_state::connecting; }));
+    ASSERT_TRUE(eventually([&] { return locks.nodes()[2].state == node_state::down; }));
+  }
+  hang.reset();
+  EXPECT_TRUE(all_up(locks));
+  EXPECT_EQ(names().asked(), before + 1);
+}
+
 }  // namespace
 }  // namespace redlock::live
 
