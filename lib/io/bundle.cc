@@ -29,7 +29,10 @@ class bundle::part_owner final : public owner {
     if (!is_current()) return;
     const core::attempt_id attempts = all_->put_down(i_)->attempts();
     all_->why_ = all_->named(i_, why);
-    all_->plan_.on_refused(i_, why.code(), clock::now(), attempts);
+    // A set's first pass does not wait, so it sees denials that must end no wait (D8).
+    const bool may_pass =
+        why.code() == errc::bad_configuration && !all_->driver_.denied_for_now().empty();
+    all_->plan_.on_refused(i_, may_pass ? errc::no_quorum : why.code(), clock::now(), attempts);
     all_->follow_plan();
   }
 

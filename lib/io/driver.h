@@ -95,6 +95,13 @@ class driver final : private timer, private tenant {
   // How far the system's wall clock is ahead of the clock of `now`.
   [[nodiscard]] static core::nanoseconds wall_ahead_of(core::time_point now) noexcept;
   [[nodiscard]] const core::reach& reach() const noexcept { return table_.known(); }
+  // Those of reach().denied that may accept the next credentials. They end no wait (D8).
+  [[nodiscard]] core::node_set denied_for_now() const noexcept {
+    return denied_for_now_ & reach().denied;
+  }
+  void set_denied_for_now(core::node_id n, bool is) noexcept {
+    is ? denied_for_now_.insert(n) : denied_for_now_.erase(n);
+  }
   // The node that keeps the queue of that lock now.
   [[nodiscard]] std::optional<core::node_id> lead_of(std::string_view key) const noexcept;
   // The name of our channel, on which we are called when our turn comes.
@@ -147,6 +154,7 @@ class driver final : private timer, private tenant {
   core::node_table table_;
   table_timer table_timer_{*this};
   std::vector<std::unique_ptr<node>> nodes_;
+  core::node_set denied_for_now_;
   lines lines_;
   owned_locks owned_locks_;
   std::shared_ptr<const core::terms> terms_;  // the last ones; most tickets have the same

@@ -17,6 +17,7 @@ namespace redlock::io {
 struct refusal {
   std::string why;
   redlock::answer absence = redlock::answer::unreachable;
+  bool is_about_credentials = false;  // the server rejected the password or token
 };
 
 // Members are empty if the server did not say, or did not let us ask.

@@ -85,7 +85,9 @@ void listener::on_reply(const redisReply& reply, core::time_point now) noexcept 
   if (reply.type != REDIS_REPLY_ERROR || to_name) return;
   const std::string said(text_of(reply));
   const bool has_secrets = to_auth && !who_.password.empty();
-  rest(has_secrets ? explain_auth(said) : said, classify_error(said) == answer::denied, now);
+  const bool may_be_stale = driver_.config().credentials && rejects_credentials(said);
+  rest(has_secrets ? explain_auth(said) : said,
+       classify_error(said) == answer::denied && !may_be_stale, now);
 }
 
 void listener::on_message(const redisReply& reply, core::time_point now) noexcept {

@@ -168,6 +168,9 @@ void node::on_reply(const redisReply& reply, core::time_point now) noexcept {
     return;
   }
   if (reply.type == REDIS_REPLY_ERROR && ask_differently(reply, now)) return;
+  if (is_denied(reply) && rejects_credentials(text_of(reply)) && credentials_may_change()) {
+    return fail(refused("authentication", reply), now);  // the token expired on an open connection
+  }
   const std::optional<node_reply> read = read_reply(oldest.q.what, reply);
   if (!read) {
     fail({"the server's reply does not belong to the command"}, now);

@@ -109,6 +109,7 @@ class node final : public timer, private connection::user {
 
   // Losing it (node_connect.cc).
   void on_broken(refusal why, core::time_point now) noexcept override;
+  [[nodiscard]] bool credentials_may_change() const noexcept;
   void fail(refusal why, core::time_point now) noexcept;
   void rest(std::string why, std::optional<redlock::answer> absence, core::time_point now) noexcept;
   void watch_silence(core::time_point now) noexcept;

@@ -38,7 +38,9 @@ void node::look_around(inquiry what) noexcept {
     security_ = std::move(found.security);
     if (for_addresses) addresses_ = std::move(found.addresses);
     if (!found.error.empty()) {
-      fail({std::move(found.error), found.is_misconfigured ? answer::denied : answer::unreachable},
+      // A file that was usable before is probably being replaced.
+      driver_.set_denied_for_now(id_, found.is_misconfigured && connects_ > 0);
+      rest(std::move(found.error), found.is_misconfigured ? answer::denied : answer::unreachable,
            later);
     } else {
       try_next_address(later);
@@ -148,8 +150,17 @@ void node::on_broken(refusal why, core::time_point now) noexcept {
   fail(std::move(why), now);
 }
 
+// A callback may return a stale token at any time. A password file that has never worked is taken
+// to be wrong, and one that has worked to be in the middle of a rotation.
+bool node::credentials_may_change() const noexcept {
+  const settings& s = driver_.config();
+  return s.has_credentials_callback ||
+         (s.credentials && endpoint_.password.empty() && connects_ > 0);
+}
+
 // Every way in which a connection ends, or does not come about.
 void node::fail(refusal why, core::time_point now) noexcept {
+  driver_.set_denied_for_now(id_, why.is_about_credentials && credentials_may_change());
   rest(std::move(why.why), why.absence, now);
 }
 

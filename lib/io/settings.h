@@ -26,6 +26,7 @@ struct settings {
   std::string client_name;      // in tokens
   std::string connection_name;  // the same, as CLIENT SETNAME takes it
   std::function<redlock::credentials(const endpoint&)> credentials;  // may block; may be none
+  bool has_credentials_callback = false;  // `credentials` is the user's, not a password file
   tls_options tls;
   uv_loop_s* loop = nullptr;  // the user's; null: one of our own
 };

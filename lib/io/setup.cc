@@ -36,7 +36,8 @@ refusal refused(std::string_view what, const redisReply& reply) {
   const bool for_good =
       reply.type == REDIS_REPLY_ERROR && classify_error(text_of(reply)) == answer::denied;
   return {.why = std::string(what) + ": " + std::string(text_of(reply)),
-          .absence = for_good ? answer::denied : answer::unreachable};
+          .absence = for_good ? answer::denied : answer::unreachable,
+          .is_about_credentials = rejects_credentials(text_of(reply))};
 }
 
 void setup::begin(std::string& out, const credentials& who, const endpoint& to, const settings& s,

@@ -38,6 +38,15 @@ ticket::~ticket() {
   owner_->on_retired();
 }
 
+// To a waiting claim, a node that may accept the next credentials is only unreachable (D8).
+core::reach ticket::reach() const noexcept {
+  core::reach nodes = driver_.reach();
+  if (terms_->wait > core::nanoseconds{0} && !is_held()) {
+    nodes.denied = nodes.denied - driver_.denied_for_now();
+  }
+  return nodes;
+}
+
 // One input to the claim, and all that it leads to.
 template <class Input>
 void ticket::step(core::time_point now, Input input) noexcept {
@@ -45,7 +54,7 @@ void ticket::step(core::time_point now, Input input) noexcept {
   const core::claim::state before = claim_.where();
   const bool was_held = is_held();
   out.clear();
-  claim_.see(driver_.reach());
+  claim_.see(reach());
   input(out);
   for (const core::command& c : out.commands()) {
     driver_.node_at(c.node).enqueue(*this, c);
@@ -171,7 +180,7 @@ void ticket::on_reach(core::time_point now) noexcept {
   notice_detached(now);
   // A lease does not ask it, and of many it would take long to find.
   if (!is_held() && !is_over()) lead_ = choose_lead();
-  core::reach nodes = driver_.reach();
+  core::reach nodes = reach();
   nodes.lead = lead_;
   step(now, [&](core::outbox& out) { claim_.on_reach(nodes, now, out); });
 }

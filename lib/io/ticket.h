@@ -108,6 +108,7 @@ class ticket final : public agent, public sender, public timer, public core::lin
   void step(core::time_point now, Input input) noexcept;
   void tell(core::news n, core::time_point now) noexcept;
   void leave_line(bool held, core::time_point now) noexcept;
+  [[nodiscard]] core::reach reach() const noexcept;
   void count_attempts(core::claim::state before) noexcept;
   [[nodiscard]] failure why(errc code) const;
   [[nodiscard]] std::optional<core::node_id> choose_lead() const noexcept;

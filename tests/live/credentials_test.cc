@@ -11,6 +11,7 @@
 
 #include "fake_server.h"
 #include "live.h"
+#include "stand_in.h"
 #include "temp_dir.h"
 
 namespace redlock::live {
@@ -204,6 +205,91 @@ TEST(a_password_file, that_cannot_be_read_is_named) {
   ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
   EXPECT_NE(refused.error().message().find("/no/such/file cannot be read"), std::string::npos)
       << refused.error().message();
+}
+
+// Rule D8.
+TEST(a_stale_token, ends_no_wait) {
+  masters nodes(1);
+  set_password(nodes, "0ld-secret");
+  const auto secrets = std::make_shared<vault>();
+  lock_manager locks(asking(nodes, secrets));
+  ASSERT_TRUE(all_up(locks));
+  set_password(nodes, "n3w-secret");
+  kill_connections(nodes);
+  ASSERT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::denied; }));
+
+  const std::vector<std::string> both{"a", "b"};
+  EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire(both)));
+  pending<lease> one(locks.acquire_async("r", {.wait = wait_forever}));
+  pending<lease> set(locks.acquire_async(both, {.wait = wait_forever}));
+  const result<lease> impatient = locks.acquire("s", {.wait = patience, .max_attempts = 2});
+  ASSERT_TRUE(failed_with(errc::no_quorum, impatient));
+  EXPECT_NE(impatient.error().message().find("WRONGPASS"), std::string::npos);
+  secrets->set("n3w-secret");
+  EXPECT_TRUE(succeeded(one.take()));
+  EXPECT_TRUE(succeeded(set.take()));
+}
+
+TEST(a_stale_token, on_an_open_connection_is_replaced) {
+  stand_in server;
+  server.answer_with("-NOAUTH Authentication required.\r\n");
+  options o;
+  o.nodes.emplace_back(server.uri());
+  o.restart_guard = o.fairness = false;
+  o.credentials = [](const endpoint&) { return credentials{"app", "token"}; };
+  lock_manager locks(std::move(o));
+  const pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
+  ASSERT_TRUE(eventually([&] { return waiter.ended() || locks.nodes()[0].connects > 2; }));
+  EXPECT_FALSE(waiter.ended());
+}
+
+TEST(a_stale_token, does_not_turn_wake_ups_off) {
+  masters nodes(1);
+  set_password(nodes, "0ld-secret");
+  const auto secrets = std::make_shared<vault>();
+  lock_manager locks(asking(nodes, secrets));
+  ASSERT_TRUE(all_up(locks));
+  set_password(nodes, "n3w-secret");
+  nodes.set(0, key_of("r"), "other", 60s);
+  const pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
+  ASSERT_TRUE(eventually([&] { return locks.nodes()[0].last_error.starts_with("wake-ups"); }));
+  secrets->set("n3w-secret");
+  EXPECT_TRUE(eventually([&] { return !nodes[0].command({"PUBSUB", "CHANNELS"}).items.empty(); }));
+}
+
+TEST(a_password_file, ends_a_wait_only_if_it_has_never_worked) {
+  masters nodes(1);
+  set_password(nodes, "right");
+  const temp_dir directory;
+  options o = nodes.options();
+  o.password_file = directory.path() / "password";
+  o.nodes[0].username = "app";
+  std::ofstream(o.password_file) << "wrong";
+  lock_manager locks(o);
+  const lock_options twice{.wait = patience, .max_attempts = 2};
+  EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("r", twice)));
+  for (const char* meanwhile : {"stale", ""}) {
+    std::ofstream(o.password_file) << "right";
+    ASSERT_TRUE(all_up(locks));
+    std::ofstream(o.password_file) << meanwhile;
+    kill_connections(nodes);
+    ASSERT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::denied; }));
+    EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r", twice))) << meanwhile;
+  }
+}
+
+TEST(a_password, that_is_fixed_ends_a_wait_even_if_it_has_worked) {
+  masters nodes(1);
+  set_password(nodes, "0ld-secret");
+  options o = nodes.options();
+  o.nodes[0].username = "app";
+  o.nodes[0].password = "0ld-secret";
+  lock_manager locks(std::move(o));
+  ASSERT_TRUE(all_up(locks));
+  set_password(nodes, "n3w-secret");
+  kill_connections(nodes);
+  pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
+  EXPECT_TRUE(failed_with(errc::bad_configuration, waiter.take()));
 }
 
 }  // namespace
