@@ -90,8 +90,8 @@ TEST(a_server_without_evalsha, is_sent_the_text_of_each_script) {
 // It says so and closes; what we have sent it meanwhile makes that a reset.
 TEST(a_server_with_too_many_clients, says_so_every_time) {
   masters nodes(1);
-  nodes[0].command({"CONFIG", "SET", "maxclients", "1"});
   const descriptor one = connect_to(nodes[0].port());
+  nodes[0].command({"CONFIG", "SET", "maxclients", "1"});
   for (int i = 0; i < 30; ++i) {
     lock_manager locks(nodes.options());
     const result<lease> refused = locks.acquire("r");
