@@ -34,7 +34,7 @@ sets_of() {
         if [ "$release" -ge 13 ]; then echo valkey-server; fi
         ;;
       mutants) echo python3 ;;
-      lint) echo clang-format clang-tidy shellcheck git ;;
+      lint) echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv ;;
       roots) echo mmdebstrap debian-archive-keyring util-linux git tar ;;
       *)
         echo "packages.sh: no such set: $set" >&2
