@@ -398,5 +398,17 @@ TEST(a_promotion_record, is_replaced_unless_it_is_a_past_time_of_this_identity) 
   EXPECT_EQ(record(), "run repl 1000");
 }
 
+TEST(a_release, succeeds_beside_the_sorted_set_queue_of_the_first_release) {
+  real_master real;
+  static_cast<void>(real.command({"ZADD", "q", "1", "waiter"}));
+  static_cast<void>(real.command({"SET", "k", "a.1@me"}));
+  const io::node_reply said = real.call({.what = io::script::release,
+                                         .key = "k",
+                                         .token = "a.1@me",
+                                         .queueing = core::queueing::look,
+                                         .queue = "q"});
+  EXPECT_EQ(said.answer, answer::yes);
+}
+
 }  // namespace
 }  // namespace redlock::sim

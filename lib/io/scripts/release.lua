@@ -8,7 +8,7 @@
 local held = redis.pcall('GET', KEYS[1])
 if not ARGV[2] and held == ARGV[1] then
   redis.call('DEL', KEYS[1])
-  return KEYS[2] and redis.call('LLEN', KEYS[2]) or 0
+  return KEYS[2] and tonumber(redis.pcall('LLEN', KEYS[2])) or 0
 end
 local key, list, token, window, handed_for = KEYS[1], KEYS[2], ARGV[1], ARGV[2] or '0', ARGV[3]
 -- What goes wrong with a queue costs turns, and not the release.
