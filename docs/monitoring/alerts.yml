@@ -76,5 +76,6 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is up, but has no vote: it may have forgotten locks"
           action: >-
-            `redlock nodes` says why. restarted: it restarts again and again. promoted: restart it.
+            `redlock nodes` says why. restarted: it restarts again and again. promoted: it fails
+            over again and again.
             unverified: allow INFO. clock_stepped: let NTP slew its clock.

@@ -56,11 +56,11 @@ class REDLOCK_API mutex {
   // also lost and too_slow, if the lock that it would share has ended, or is about to.
   void lock();
 
-  // Exactly one try. False if another thread of this process, or anybody else, has the lock, and on
-  // every failure: last_failure() says which.
+  // Does not wait, but retries a split vote (see lock_options::wait). False if another thread of
+  // this process, or anybody else, has the lock, and on every failure: last_failure() says which.
   [[nodiscard]] bool try_lock();
 
-  // Waits for up to `d`; exactly one try if it is 0 or less. False as try_lock().
+  // Waits for up to `d`; as try_lock() if it is 0 or less. False as try_lock().
   template <class Rep, class Period>
   [[nodiscard]] bool try_lock_for(const std::chrono::duration<Rep, Period>& d) {
     return try_for(saturated(d));

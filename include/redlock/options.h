@@ -134,9 +134,9 @@ struct options {
   // If true, a node has no vote on acquires for about a minute after it restarted or was promoted,
   // since it may have forgotten locks that are still held (rules D3, D6). The node's own uptime
   // counts, so that a new client does not have to wait. For a promoted replica, the minute begins
-  // when this client notices the promotion; for a node that refuses INFO, it begins with each
-  // connection. Set it to false only if all nodes keep all writes through any crash, or are there
-  // to try things on.
+  // when the first client records the promotion on that node (D7); for a node that refuses INFO, it
+  // begins with each connection. Set it to false only if all nodes keep all writes through any
+  // crash, or are there to try things on.
   bool restart_guard = true;
 
   // If true, a node has no vote on acquires for about a minute after its clock jumped forward,
@@ -283,12 +283,15 @@ struct lock_options {
   // longer. It must leave a validity above min_validity.
   nanoseconds ttl = std::chrono::seconds{10};
 
-  // The time to keep trying while others hold the lock. 0 means exactly one attempt. The first
-  // attempt may take a whole node time-out, even if the wait is shorter.
+  // The time to keep trying while others hold the lock. With 0, a holder refuses the acquire in one
+  // round trip; but if rivals split the votes so that none has a quorum, up to 4 more attempts
+  // follow within 4 node time-outs (rule G7). These attempts, and the first one, may overrun a
+  // short wait.
   nanoseconds wait = nanoseconds{0};
-  // The largest number of attempts. 0 means no limit but `wait`. With `permits`, asking for one
-  // after the other is one attempt. With options::fairness, time spent behind other acquires of
-  // this lock_manager counts as attempts, too, although no node is asked.
+  // The largest number of attempts. 1 also turns off the retries of a split vote; 0 means no limit
+  // but `wait`. With `permits`, asking for one after the other is one attempt. With
+  // options::fairness, time spent behind other acquires of this lock_manager counts as attempts,
+  // too, although no node is asked.
   std::uint32_t max_attempts = 0;
 
   retry_policy policy = retry_policy::hybrid;

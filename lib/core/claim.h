@@ -73,7 +73,7 @@ struct terms {
   std::size_t quorum = 1;
   nanoseconds node_timeout{0};
   nanoseconds connect_timeout{0};
-  milliseconds max_ttl{0};  // of any client (D6)
+  milliseconds max_ttl{0};  // that the guards cover (D6)
   double drift_factor = 0.01;
 
   milliseconds ttl{0};

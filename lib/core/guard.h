@@ -1,6 +1,6 @@
 // guard: whether one node may vote on an acquire. It may not while it may have forgotten a live
 // lock (rule D3), nor for a while after its clock went forward (D4). How long depends on the
-// longest TTL of any client (D6). A pure state machine, one for each node, over all of its
+// longest TTL that they cover (D6). A pure state machine, one for each node, over all of its
 // connections. It does not know the time: vote() says from when on the node may vote, and why not
 // before.
 
@@ -23,7 +23,7 @@ inline constexpr nanoseconds sample_every = milliseconds{800};
 struct guard_terms {
   bool restarts = true;     // D3
   bool clocks = true;       // D4
-  milliseconds max_ttl{0};  // of any client (D6)
+  milliseconds max_ttl{0};  // that the guards cover (D6)
   double drift_factor = 0.01;
   nanoseconds max_clock_offset{0};
 };

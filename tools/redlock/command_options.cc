@@ -79,7 +79,7 @@ void add_wait(CLI::App& app, nanoseconds& to) {
   add_value(
       app, "--wait",
       [&to](const std::string& s) { to = s == "forever" ? wait_forever : parse_duration(s); },
-      "How long to try while others hold the lock: a duration, or forever (default 0: one try)")
+      "How long to try while others hold the lock: a duration, or forever (default 0: no wait)")
       ->type_name("DURATION");
 }
 
