@@ -285,6 +285,7 @@ result<io::settings> settings_of(const options& o) {
       return {e.username, e.password.empty() ? read_password(path) : e.password};
     };
   }
+  s.has_credentials_callback = o.credentials != nullptr;
   s.key_prefix = o.key_prefix;
   s.client_name = o.client_name.empty() ? host_and_pid() : o.client_name;
   s.connection_name = connection_name(s.client_name);

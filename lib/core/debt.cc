@@ -7,7 +7,7 @@
 namespace redlock::core {
 namespace {
 
-// Tries end with the life of the key, at most an hour or so; 2^12 node time-outs are longer.
+// Tries end with the life of the key; the pause stops growing at 2^12 node time-outs.
 constexpr std::uint8_t doublings_max = 12;
 
 }  // namespace
