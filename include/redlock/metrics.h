@@ -49,7 +49,7 @@ struct node_metrics {
   node_status status;
   histogram reply_time;        // from the writing of a command to its reply
   std::uint64_t timeouts = 0;  // commands not answered within options::node_timeout
-  // Errors that it replied, by their first word: "OOM", "NOPERM".
+  // Errors that it replied, by their code: "OOM", "NOPERM".
   std::map<std::string, std::uint64_t> errors;
 };
 

@@ -230,6 +230,17 @@ TEST(a_stale_token, ends_no_wait) {
   EXPECT_TRUE(succeeded(set.take()));
 }
 
+TEST(a_stale_token, on_the_first_connection_ends_no_wait) {
+  masters nodes(1);
+  set_password(nodes, "n3w-secret");
+  const auto secrets = std::make_shared<vault>();
+  lock_manager locks(asking(nodes, secrets));
+  pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
+  ASSERT_TRUE(eventually([&] { return secrets->asked > 3; }));
+  secrets->set("n3w-secret");
+  EXPECT_TRUE(succeeded(waiter.take()));
+}
+
 TEST(a_stale_token, on_an_open_connection_is_replaced) {
   stand_in server;
   server.answer_with("-NOAUTH Authentication required.\r\n");
