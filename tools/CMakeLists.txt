@@ -7,6 +7,7 @@ add_executable(redlock_tool
   redlock/acquire.cc
   redlock/bench.cc
   redlock/census.cc
+  redlock/client_view.cc
   redlock/command_line.cc
   redlock/command_options.cc
   redlock/complaint.cc
@@ -16,6 +17,7 @@ add_executable(redlock_tool
   redlock/each_node.cc
   redlock/exit_code.cc
   redlock/list.cc
+  redlock/list_change.cc
   redlock/loopback.cc
   redlock/main.cc
   redlock/node_list.cc

@@ -67,6 +67,9 @@ struct REDLOCK_API endpoint {
   [[nodiscard]] std::string name() const;
 };
 
+// The nodes in a list of URIs, as in REDLOCK_NODES. Throws lock_error(invalid_argument).
+[[nodiscard]] REDLOCK_API std::vector<endpoint> parse_nodes(std::string_view list);
+
 // What a connection authenticates with. Without a password it does not authenticate. Without a user
 // name it is the server's default user.
 struct credentials {
@@ -114,7 +117,8 @@ struct options {
   // longer has no vote in that round. Keep it far below every ttl. 1 ms to 1 h.
   nanoseconds node_timeout = std::chrono::milliseconds{50};
 
-  // The time to connect to a node and to set the connection up. 1 ms to 1 h.
+  // The time to connect to a node and to set the connection up. It starts again when a name,
+  // credentials or certificates have been looked up. 1 ms to 1 h.
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
   // If commands are pending and no byte has arrived for this time, the connection is closed and
@@ -184,9 +188,10 @@ struct options {
 
   // Called for every new connection, and used instead of the endpoint's user and password, so that
   // a password may change while the lock_manager lives. Runs on a thread of its own, for several
-  // nodes at once, and may block: only that node waits for it, for at most connect_timeout. The
-  // destructor does not wait for it, so the function must own what it uses. If it throws, the
-  // connection is tried again later, and node_status::last_error contains what(). Default: none.
+  // nodes at once, and may block: only that node waits for it. A late result is still used.
+  // Rejected credentials are requested again and end no wait. The destructor does not wait for it,
+  // so the function must own what it uses. If it throws, the connection is tried again later, and
+  // node_status::last_error contains what(). Default: none.
   std::function<redlock::credentials(const endpoint&)> credentials = {};
 
   // A file whose first line is the password of all nodes that have none of their own. It is read
@@ -222,6 +227,11 @@ struct options {
   // no stop is signalled, but held() still follows the clock. REQUIRES: the lock_manager is made on
   // the thread that runs the loop.
   uv_loop_s* loop = nullptr;
+
+  // If true, connections are set up without any write, so that inspect() and nodes() also work on a
+  // server under CLIENT PAUSE WRITE. Meant for monitoring: locks still work, but every call sends
+  // the text of its script, and this client records no promotion (rule D7).
+  bool read_only_setup = false;
 };
 
 // How long to pause between two attempts while others hold the lock. All policies but custom add

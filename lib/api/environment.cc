@@ -19,6 +19,10 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
 }
 
+std::string detail_of(const lock_error& e) {
+  return e.why().message().substr(make_error_code(errc::invalid_argument).message().size() + 2);
+}
+
 [[noreturn]] void reject_variable(const std::string& what) {
   throw lock_error(failure(errc::invalid_argument, variable + what));
 }
@@ -31,20 +35,27 @@ options options::from_environment() {
   if (trimmed(list).empty()) {
     reject_variable(" is not set: it lists the nodes, separated by commas");
   }
-  options o;
+  try {
+    return {.nodes = parse_nodes(list)};
+  } catch (const lock_error& e) {
+    reject_variable(", " + detail_of(e));
+  }
+}
+
+std::vector<endpoint> parse_nodes(std::string_view list) {
+  std::vector<endpoint> nodes;
   for (bool more = true; more;) {
     const std::size_t comma = list.find(',');
     more = comma != list.npos;
     try {
-      o.nodes.emplace_back(trimmed(list.substr(0, comma)));
+      nodes.emplace_back(trimmed(list.substr(0, comma)));
     } catch (const lock_error& e) {
-      std::string why = e.why().message();
-      why.erase(0, make_error_code(errc::invalid_argument).message().size());  // ": …" is left
-      reject_variable(", node " + std::to_string(o.nodes.size() + 1) + why);
+      throw lock_error(failure(errc::invalid_argument,
+                               "node " + std::to_string(nodes.size() + 1) + ": " + detail_of(e)));
     }
     list.remove_prefix(more ? comma + 1 : 0);
   }
-  return o;
+  return nodes;
 }
 
 }  // namespace redlock

@@ -141,7 +141,10 @@ std::string guarded_among(std::span<const node_answer> nodes, const votes& all) 
   std::ranges::sort(ends);
   const std::string most = std::to_string(ends.size()) + " of " + std::to_string(all.nodes);
   return "no new locks for another " + in_seconds(ends[all.quorum - able - 1]) + ": " + most +
-         (have_all_started ? " nodes have just started (a lock may have been forgotten)"
+         (have_all_started ? " nodes have just started (a lock may have been forgotten); wait for "
+                             "them (lock_options::wait), use durable nodes (appendonly yes, "
+                             "appendfsync always, ?durable=1), or turn the guard off for "
+                             "throw-away servers (options::restart_guard = false)"
                            : " nodes have no vote yet (a lock may have been forgotten)");
 }
 

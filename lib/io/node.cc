@@ -232,6 +232,16 @@ void node::measure(core::nanoseconds took) noexcept {
   if (took > driver_.config().node_timeout) ++load_.timeouts;
 }
 
+std::string node::why_timed_out(core::nanoseconds limit) const {
+  const auto in_ms = [](core::nanoseconds t) {
+    return std::to_string(std::chrono::ceil<core::milliseconds>(t).count()) + " ms";
+  };
+  const core::nanoseconds timeout = driver_.config().node_timeout;
+  if (connects_ == 0) return "not connected yet";
+  return "measured round trip " + in_ms(round_trip()) + ", node_timeout " + in_ms(timeout) +
+         (limit < timeout ? ", cut to half the ttl: " + in_ms(limit) : "");
+}
+
 // Sends a command again that the node did not execute: by its text, or without its queue.
 void node::ask_again(const sent& s, bool by_text, core::time_point now) noexcept {
   if (!s.q.from->wants(s.q.command, now)) {

@@ -75,6 +75,8 @@ class node final : public timer, private connection::user {
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
   [[nodiscard]] core::nanoseconds round_trip() const noexcept { return load_.latency; }  // smoothed
+  // For a command that it did not answer within `limit`: its round trip beside that limit.
+  [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
   // Why `durable=1` is disregarded for this server; empty if it is not.
   [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
   void publish() const;

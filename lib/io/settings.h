@@ -21,6 +21,7 @@ struct settings {
   std::size_t max_locks = 0;
   bool fairness = true;
   bool wakeups = true;
+  bool read_only_setup = false;
   core::guard_terms guard;
   std::string key_prefix;
   std::string client_name;      // in tokens

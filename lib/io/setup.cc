@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "io/errors.h"
+#include "io/number.h"
 #include "io/reader.h"
 #include "io/replies.h"
 #include "io/settings.h"
@@ -50,6 +51,7 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
   read_ = 0;
   loaded_ = 0;
   has_password_ = !who.password.empty();
+  is_read_only_ = s.read_only_setup;
   may_record_ = s.guard.restarts;
 
   append_auth(out, who);
@@ -59,13 +61,18 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
   ask(out, {"INFO", "replication"}, &setup::on_replication);
   ask(out, {"INFO", "memory"}, &setup::on_info);
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &setup::on_select);
-  for (const script one : scripts) ask(out, {"SCRIPT", "LOAD", text_of(one)}, &setup::on_script);
+  for (const script one : scripts) {
+    if (is_read_only_) {
+      server_.script_names[loaded_++] = name_of(one, {});
+    } else {
+      ask(out, {"SCRIPT", "LOAD", text_of(one)}, &setup::on_script);
+    }
+  }
   ask(out, {"TIME"}, &setup::on_time);
-  const std::string no_queue = "redlock-queue:" + s.key_prefix;
-  call_words words;
-  words.write({.what = script::probe, .queue = no_queue});
-  append_call(out, name_of(script::probe, {}), words);
-  due_.push_back(&setup::on_queue);
+  if (!is_read_only_) {
+    ask(out, {"EVAL", text_of(script::probe), "1", "redlock-queue:" + s.key_prefix},
+        &setup::on_queue);
+  }
   if (to.durable) {
     ask(out, {"INFO", "persistence"}, &setup::on_persistence);
     ask(out, {"CONFIG", "GET", "*append*"}, &setup::on_config);
@@ -74,8 +81,8 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
 
 void setup::record_promotion(std::string& out) {
   may_record_ = false;
-  const std::string state = server_.who.run_id + ' ' + server_.who.replid;
-  ask(out, {"EVAL", script_text::record_promotion, "1", promotion_record, state},
+  if (is_read_only_) return ask(out, {"GET", promotion_record}, &setup::on_record_read);
+  ask(out, {"EVAL", script_text::record_promotion, "1", promotion_record, recorded_identity()},
       &setup::on_record);
 }
 
@@ -180,6 +187,20 @@ void setup::disregard_durable(std::string_view setting, std::string_view value) 
   server_.durable = false;
   server_.not_durable = std::string(setting) + " is " + std::string(value);
   server_.complaint = "it is not durable, as declared: " + server_.not_durable;
+}
+
+std::string setup::recorded_identity() const {
+  return server_.who.run_id + ' ' + server_.who.replid;
+}
+
+// As record_promotion.lua reads it.
+void setup::on_record_read(const redisReply& reply, core::time_point /*now*/) {
+  const std::string start = recorded_identity() + ' ';
+  if (reply.type != REDIS_REPLY_STRING || !text_of(reply).starts_with(start)) return;
+  const auto since = number_in<std::int64_t>(text_of(reply).substr(start.size()));
+  const std::int64_t shown = server_.clock.shown / core::milliseconds{1};
+  if (!since || *since < 0 || *since >= shown) return;
+  server_.promoted_for = std::min(core::milliseconds{shown - *since - 1}, record_age_max);
 }
 
 // Without a record, the guard counts from now.

@@ -77,6 +77,8 @@ class setup {
   void on_config(const redisReply& reply, core::time_point now);
   void on_persistence(const redisReply& reply, core::time_point now);
   void on_record(const redisReply& reply, core::time_point now);
+  void on_record_read(const redisReply& reply, core::time_point now);
+  [[nodiscard]] std::string recorded_identity() const;
   void disregard_durable(std::string_view setting, std::string_view value);
 
   introduced& server_;
@@ -86,6 +88,7 @@ class setup {
   std::size_t loaded_ = 0;    // scripts
   bool is_known_ = false;     // since the last reply
   bool has_password_ = false;
+  bool is_read_only_ = false;
   bool may_record_ = false;  // the restart guard is on, and the record was not asked for yet
 };
 

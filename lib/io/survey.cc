@@ -95,6 +95,10 @@ void survey::close() noexcept {
 void survey::end() noexcept {
   if (ended_) return;
   ended_ = true;
+  for (core::node_id n = 0; n < found_.nodes.size(); ++n) {
+    if (found_.nodes[n].answer != answer::timed_out) continue;
+    found_.nodes[n].text = driver_.node_at(n).why_timed_out(driver_.config().node_timeout);
+  }
   count();
   then_(std::move(found_));
   if (is_finished()) driver_.retire(*this);

@@ -69,6 +69,8 @@ failure ticket::why(errc code) const {
         one.text += "; durable=1 is disregarded because " + lack;
       }
       one.left = std::max(core::nanoseconds{0}, vote.until - clock::now());
+    } else if (a == answer::timed_out) {
+      one.text = driver_.node_at(n).why_timed_out(terms_->effective_timeout());
     } else if (a == answer::unsent && driver_.node_at(n).is_up()) {
       one.text = "more is asked of it than it answers in time";
     } else if (absent) {

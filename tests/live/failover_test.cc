@@ -57,6 +57,18 @@ TEST_F(a_promoted_node, is_guarded_anew_after_another_promotion) {
   EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
 }
 
+TEST_F(a_promoted_node, has_its_record_read_but_not_written_by_a_read_only_setup) {
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  options_.read_only_setup = true;
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  age_record();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::none);
+  const std::string record = nodes_.get(0, record_key);
+  promote();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  EXPECT_EQ(nodes_.get(0, record_key), record);
+}
+
 TEST_F(a_promoted_node, gets_its_record_during_the_uptime_guard_which_still_applies) {
   options_.nodes[0].durable = false;
   EXPECT_NE(seen_by_a_new_client(), no_vote_reason::none);

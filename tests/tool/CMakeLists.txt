@@ -7,12 +7,15 @@ add_dependencies(live redlock_tool)
 find_package(fmt REQUIRED)
 set(tool ${PROJECT_SOURCE_DIR}/tools/redlock)
 redlock_test(diagnosis_test
-  SOURCES diagnosis_test.cc ${tool}/diagnosis.cc ${tool}/text.cc
+  SOURCES diagnosis_test.cc list_change_test.cc
+    ${tool}/diagnosis.cc ${tool}/list_change.cc ${tool}/text.cc
   LINK redlock::redlock fmt::fmt LABEL unit)
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools)
 
 if(REDLOCK_TLS)
   redlock_test(tool_tls SOURCES tls_test.cc LINK live_fixture LABEL live)
+  redlock_test(tool_deployment SOURCES deployment_test.cc LINK live_fixture LABEL live)
+  target_compile_definitions(tool_deployment PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
   target_compile_definitions(tool_tls PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
 endif()
 

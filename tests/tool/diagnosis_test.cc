@@ -34,9 +34,15 @@ std::vector<node_report> sound(std::size_t count) {
   return all;
 }
 
-strings names(const std::vector<node_report>& all) {
+client_view all_voting(std::size_t count) {
+  client_view seen{.nodes = std::vector<node_status>(count), .refusal = {}};
+  for (node_status& n : seen.nodes) n.state = node_state::up;
+  return seen;
+}
+
+strings names(const std::vector<node_report>& all, const client_view& seen = all_voting(5)) {
   strings found;
-  for (const finding& f : diagnose(all)) {
+  for (const finding& f : diagnose(all, seen, {})) {
     found.push_back((f.severity == severity::unsafe ? "unsafe " : "weak ") + f.name +
                     (f.node.empty() ? "" : " " + f.node));
   }
@@ -65,6 +71,10 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_node) {
             strings{"unsafe restart n1"});
   EXPECT_EQ(with([](node_report& n) { n.config["appendfsync"] = "everysec"; }),
             strings{"unsafe restart n1"});
+  EXPECT_EQ(with([](node_report& n) { n.info["role"] = "standby"; }), strings{"unsafe replica n1"});
+  EXPECT_EQ(with([](node_report& n) { n.info.erase("maxmemory_policy"); }),
+            strings{"weak eviction n1"});
+  EXPECT_EQ(with([](node_report& n) { n.round_trip = 60ms; }), strings{"unsafe latency n1"});
   EXPECT_EQ(with([](node_report& n) { n.config.clear(); }), strings{"unsafe restart n1"});
   EXPECT_EQ(with([](node_report& n) {
               n.info["aof_enabled"] = "0";
@@ -86,13 +96,16 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_node) {
 TEST(a_diagnosis, says_when_no_quorum_can_vote) {
   std::vector<node_report> all = sound(3);
   all[0].error = "gone";
-  all[1].info["uptime_in_seconds"] = "20";
-  EXPECT_EQ(names(all), strings{"unsafe unreachable n0"});
-  all[1].is_declared_durable = false;
-  all[1].config = {{"appendfsync", ""}};
-  EXPECT_EQ(names(all), (strings{"unsafe unreachable n0", "weak fresh n1", "unsafe quorum"}));
-  all[1].info["second_repl_offset"] = "17";
-  EXPECT_EQ(names(all), (strings{"unsafe unreachable n0", "weak promoted n1", "unsafe quorum"}));
+  client_view seen = all_voting(3);
+  EXPECT_EQ(names(all, seen), strings{"unsafe unreachable n0"});
+  seen.refusal = errc::no_quorum;
+  for (const auto& [why, name] : {std::pair{no_vote_reason::restarted, "weak fresh n1"},
+                                  {no_vote_reason::promoted, "weak promoted n1"},
+                                  {no_vote_reason::unverified, "weak unverified n1"},
+                                  {no_vote_reason::clock_stepped, "unsafe clock n1"}}) {
+    seen.nodes[1].no_vote = why;
+    EXPECT_EQ(names(all, seen), (strings{"unsafe unreachable n0", name, "unsafe quorum"}));
+  }
 }
 
 TEST(a_diagnosis, compares_few_clocks_with_that_of_this_machine) {
@@ -115,7 +128,8 @@ TEST(a_diagnosis, quotes_what_a_shell_would_read_otherwise) {
   std::vector<node_report> all = sound(3);
   all[0].user = "it's; me";
   all[0].denials = {{"~redlock:*", ""}, {"+get", ""}};
-  EXPECT_EQ(diagnose(all)[0].fix, R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock:*' +get)");
+  EXPECT_EQ(diagnose(all, all_voting(3), {})[0].fix,
+            R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock:*' +get)");
 }
 
 }  // namespace

@@ -23,7 +23,10 @@ void fill_up(const lock_manager& locks, const lease& held, std::chrono::nanoseco
   const auto may_get_it = [](const node_status& n) {
     return n.state == node_state::up || n.state == node_state::connecting;
   };
-  const auto end = clock::now() + at_most;
+  // The script that gets the token needs its validity.
+  const auto spare =
+      std::max<std::chrono::nanoseconds>(held.remaining() / 20, std::chrono::milliseconds{50});
+  const auto end = clock::now() + std::min(at_most, spare);
   for (;;) {
     const auto nodes = locks.nodes();
     const auto most = std::count_if(nodes.begin(), nodes.end(), may_get_it);

@@ -13,6 +13,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "client_view.h"
 #include "exit_code.h"
 #include "text.h"
 
@@ -20,8 +21,6 @@ namespace redlock::tool {
 namespace {
 
 using std::chrono::milliseconds;
-
-constexpr std::string_view key_prefix = "redlock:";
 
 constexpr std::chrono::minutes scan_max{5};
 
@@ -55,8 +54,8 @@ std::vector<holder> holders_in(const reply& hash, std::int64_t now_ms) {
 }
 
 // Looks again at keys that are no strings.
-void look_at_shared(const std::vector<std::string>& keys, detail::node_connection& to,
-                    node_keys& found) {
+void look_at_shared(const std::vector<std::string>& keys, std::string_view key_prefix,
+                    detail::node_connection& to, node_keys& found) {
   if (keys.empty()) return;
   std::vector<words> questions{{"TIME"}};
   for (const std::string& name : keys) questions.push_back({"HGETALL", name});
@@ -77,7 +76,8 @@ void look_at_shared(const std::vector<std::string>& keys, detail::node_connectio
 
 // Adds the locks among the keys that a SCAN has named. Not those that are gone by now, or are kept
 // for the next who waits, nor what is no lock.
-void look_at(const std::vector<reply>& names, detail::node_connection& to, node_keys& found) {
+void look_at(const std::vector<reply>& names, std::string_view key_prefix,
+             detail::node_connection& to, node_keys& found) {
   std::vector<words> questions;
   for (const reply& name : names) {
     questions.push_back({"GETRANGE", name.text, "0", "511"});
@@ -88,6 +88,7 @@ void look_at(const std::vector<reply>& names, detail::node_connection& to, node_
   std::vector<std::string> shared;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (!names[i].text.starts_with(key_prefix)) throw std::runtime_error("an odd reply to SCAN");
+    if (names[i].text.starts_with("redlock-fence:")) continue;  // a short prefix matches counters
     const reply& token = said[3 * i];
     const reply& left = said[3 * i + 1];
     const reply& waiting = said[3 * i + 2];
@@ -101,15 +102,17 @@ void look_at(const std::vector<reply>& names, detail::node_connection& to, node_
     k = {{{token.text, milliseconds{left.number}}}, {}};
     if (waiting.is == reply::type::number) k.waiting = waiting.number;
   }
-  look_at_shared(shared, to, found);
+  look_at_shared(shared, key_prefix, to, found);
 }
 
-node_keys keys_of(detail::node_connection& to, const std::string& pattern) {
+node_keys keys_of(detail::node_connection& to, std::string_view key_prefix,
+                  const std::string& pattern) {
   node_keys found;
   const std::vector<reply> about = to.ask({words{"INFO", "server"}, words{"INFO", "replication"}});
   found.run_id = fields_of(about[0])["run_id"];
-  if (fields_of(about[1])["role"] == "slave") throw std::runtime_error("it is a replica");
-  const std::string all = std::string(key_prefix) + pattern;
+  const std::string role = fields_of(about[1])["role"];
+  if (!role.empty() && role != "master") throw std::runtime_error("it is a replica");
+  const std::string all = glob_escaped(key_prefix) + pattern;
   std::string cursor = "0";
   const auto end = std::chrono::steady_clock::now() + scan_max;
   do {
@@ -117,7 +120,7 @@ node_keys keys_of(detail::node_connection& to, const std::string& pattern) {
     if (page.items.size() != 2) throw std::runtime_error(page.text);
     if (std::chrono::steady_clock::now() > end) throw std::runtime_error("SCAN does not end");
     cursor = page.items[0].text;
-    look_at(page.items[1].items, to, found);
+    look_at(page.items[1].items, key_prefix, to, found);
   } while (cursor != "0");
   return found;
 }
@@ -157,18 +160,19 @@ counted_lock count(const std::string& resource, const std::vector<const key*>& o
 
 }  // namespace
 
-census take_census(std::vector<detail::node_connection>& nodes, const std::string& pattern) {
+census take_census(const options& o, const std::string& pattern) {
+  std::vector<detail::node_connection> nodes = connections_to(o);
   std::vector<node_keys> seen(nodes.size());
   for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
     try {
-      seen[i] = keys_of(to, pattern);
+      seen[i] = keys_of(to, o.key_prefix, pattern);
     } catch (const std::runtime_error& why) {
       seen[i].silence = why.what();
     }
   });
   silence_duplicates(seen);
 
-  census all{.nodes = nodes.size(), .quorum = nodes.size() / 2 + 1, .silent = {}, .locks = {}};
+  census all{.nodes = nodes.size(), .quorum = quorum_of(o), .silent = {}, .locks = {}};
   std::map<std::string, std::vector<const key*>> by_resource;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (!seen[i].silence.empty()) {

@@ -38,9 +38,9 @@ struct census {
 
 // Resources whose names match, as KEYS matches them. Goes through the keys with SCAN, so that the
 // nodes serve others meanwhile. A lock that comes or goes in that time may be missing. Throws
-// failed(unavailable) if no quorum answers.
-[[nodiscard]] census take_census(std::vector<detail::node_connection>& nodes,
-                                 const std::string& pattern);
+// failed(unavailable) if no quorum answers. Each census connects anew, so that it follows restarts,
+// failovers and idle time-outs.
+[[nodiscard]] census take_census(const options& o, const std::string& pattern);
 
 }  // namespace redlock::tool
 

@@ -12,6 +12,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <stdexcept>
 #include <string_view>
 #include <utility>
 
@@ -227,6 +228,16 @@ class command_line {
     CLI::App& app =
         add(r, "nodes", "[OPTIONS]", "Show how the nodes stand", [this, r] { expect_no_words(); });
     app.footer("Exit status: 0 enough nodes vote; 64 usage; 69 they do not.");
+    add_value(
+        app, "--require",
+        [r](const std::string& s) {
+          if (s != "all" && s != "quorum")
+            throw std::invalid_argument(fmt::format("'{}' is not all or quorum", s));
+          r->required = s == "all" ? nodes_request::voters::all : nodes_request::voters::quorum;
+        },
+        "Exit with 0 only if all nodes, or a quorum, would vote for a new client")
+        ->type_name("all|quorum");
+    add_wait(app, r->wait, "How long to wait for those votes");
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
   }
@@ -237,6 +248,12 @@ class command_line {
         add(r, "doctor", "[OPTIONS]", "Find out what is unsafe about the nodes, and say what to do",
             [this, r] { expect_no_words(); });
     app.footer("Exit status: 0 nothing is unsafe; 1 something is; 64 usage.");
+    add_value(
+        app, "--change-to",
+        [r](const std::string& s) { r->change_to = nodes_in("--change-to", s); },
+        "Check only whether clients with this node list can run beside the current ones")
+        ->type_name("LIST");
+    add_guards(app, r->nodes);
     add_max_ttl(app, r->nodes);
   }
 
@@ -286,7 +303,12 @@ class command_line {
     app.formatter(formatter_);
     app.allow_extras();
     constexpr bool asks_nodes = std::same_as<decltype(r->nodes), options>;
-    if constexpr (asks_nodes) add_node_options(app, nodes_);
+    if constexpr (asks_nodes) {
+      add_node_options(app, nodes_);
+      add_client_options(app, r->nodes);
+      // bench measures every number of nodes, each with its majority.
+      if constexpr (!std::same_as<Request, bench_request>) add_quorum(app, r->nodes);
+    }
     if constexpr (requires { r->json; }) app.add_flag("--json", r->json, "Print JSON");
     const auto give = [this, r, finish] {
       finish();
@@ -361,6 +383,7 @@ class command_line {
     o.nodes = node_list(nodes_.uris);
     o.password_file = nodes_.password_file;
     o.tls = nodes_.tls;
+    o.hung_timeout = std::max(o.hung_timeout, o.node_timeout);
   }
 
   [[nodiscard]] const CLI::App& chosen() const {

@@ -75,11 +75,11 @@ void add_guards(CLI::App& app, options& o) {
       "Let nodes vote whose clock has jumped ahead");
 }
 
-void add_wait(CLI::App& app, nanoseconds& to) {
+void add_wait(CLI::App& app, nanoseconds& to, const char* about) {
   add_value(
       app, "--wait",
       [&to](const std::string& s) { to = s == "forever" ? wait_forever : parse_duration(s); },
-      "How long to try while others hold the lock: a duration, or forever (default 0: no wait)")
+      fmt::format("{}: a duration, or forever (default 0: no wait)", about))
       ->type_name("DURATION");
 }
 
@@ -102,6 +102,33 @@ void add_policy(CLI::App& app, retry_policy& to) {
       },
       "How to pause between tries: fixed, exponential, hybrid or spin (default hybrid)")
       ->type_name("NAME");
+}
+
+void add_client_options(CLI::App& app, options& o) {
+  // Enough for nodes 300 ms away. An acquire may take three round trips (a fence that is raised,
+  // permits that are taken), and a connection six (TCP, TLS, the set-up).
+  o.node_timeout = std::chrono::seconds{1};
+  o.connect_timeout = std::chrono::seconds{3};
+  add_duration(app, "--node-timeout", o.node_timeout,
+               "How long a node may take to answer; at most half the TTL is used");
+  add_duration(app, "--connect-timeout", o.connect_timeout,
+               "How long connecting to a node may take, TLS included");
+  add_value(
+      app, "--key-prefix", [&o](const std::string& s) { o.key_prefix = s; },
+      fmt::format("The prefix of every lock's key, the same for all clients (default {})",
+                  o.key_prefix))
+      ->type_name("TEXT");
+  add_value(
+      app, "--client-name", [&o](const std::string& s) { o.client_name = s; },
+      "This client's name, shown as the holder and in CLIENT LIST (default host:pid)")
+      ->type_name("NAME");
+}
+
+void add_quorum(CLI::App& app, options& o) {
+  add_value(
+      app, "--quorum", [&o](const std::string& s) { o.quorum = parse_number(s, nodes_max); },
+      "How many nodes must agree (default, and at least: a majority)")
+      ->type_name("N");
 }
 
 void add_node_options(CLI::App& app, node_words& to) {

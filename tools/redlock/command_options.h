@@ -31,8 +31,13 @@ void add_duration(CLI::App& app, const std::string& name, std::chrono::nanosecon
 void add_ttl(CLI::App& app, std::chrono::nanoseconds& ttl);
 void add_max_ttl(CLI::App& app, options& o);
 void add_guards(CLI::App& app, options& o);
-void add_wait(CLI::App& app, std::chrono::nanoseconds& to);
+void add_wait(CLI::App& app, std::chrono::nanoseconds& to,
+              const char* about = "How long to try while others hold the lock");
 void add_policy(CLI::App& app, retry_policy& to);
+
+// The time-outs, the key prefix and the client's name. Sets the tool's default time-outs in `o`.
+void add_client_options(CLI::App& app, options& o);
+void add_quorum(CLI::App& app, options& o);
 
 // Whom to ask, and how to reach them.
 struct node_words {

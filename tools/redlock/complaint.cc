@@ -14,13 +14,13 @@
 namespace redlock::tool {
 namespace {
 
-using words = std::pair<std::string_view, std::string_view>;
+using phrase_pair = std::pair<std::string_view, std::string_view>;
 
 // Fields whose option has another name, or that have none.
-constexpr std::array<words, 1> special{{{"options::nodes", "the list of nodes"}}};
+constexpr std::array<phrase_pair, 1> special{{{"options::nodes", "the list of nodes"}}};
 
 // As they are named in passing.
-constexpr std::array<words, 2> in_passing{
+constexpr std::array<phrase_pair, 2> in_passing{
     {{" (min_validity)", ""}, {"(stop_margin)", "(--stop-margin)"}}};
 
 void replace_all(std::string& text, std::string_view what, std::string_view by) {
@@ -44,8 +44,16 @@ void replace_fields(std::string& text, std::string_view prefix) {
 
 }  // namespace
 
+std::string with_flags(std::string message) {
+  replace_all(message, "(lock_options::wait)", "(--wait)");
+  replace_all(message, "(options::restart_guard = false)", "(--no-restart-guard)");
+  if (message.find(", node_timeout ") != message.npos) message += "; see --node-timeout";
+  return message;
+}
+
 std::string complaint(const failure& why) {
   std::string text = printable(why.message());
+  if (why.code() == errc::no_quorum) return with_flags(std::move(text));
   if (why.code() != errc::invalid_argument) return text;
   for (const auto& [what, by] : special) replace_all(text, what, by);
   replace_fields(text, "lock_options::");

@@ -20,6 +20,9 @@ namespace redlock::tool {
 // Ends the tool with it.
 [[nodiscard]] failed failed_on(std::string_view resource, const failure& why);
 
+// A message about nodes without a vote, with the flags for the options that it suggests.
+[[nodiscard]] std::string with_flags(std::string message);
+
 }  // namespace redlock::tool
 
 #endif  // REDLOCK_TOOLS_COMPLAINT_H

@@ -19,6 +19,7 @@ using std::chrono::nanoseconds;
 
 // As options::max_clock_offset.
 constexpr nanoseconds clocks_apart_max = std::chrono::seconds{1};
+constexpr const char* clock_fix = "let NTP keep the clock of its machine, and slew it, not step it";
 
 std::string field(const std::map<std::string, std::string>& of, const std::string& name) {
   const auto found = of.find(name);
@@ -29,7 +30,10 @@ bool is_in_cluster(const node_report& n) {
   return field(n.info, "redis_mode") == "cluster" || field(n.info, "server_mode") == "cluster";
 }
 
-bool is_replica(const node_report& n) { return field(n.info, "role") == "slave"; }
+bool is_replica(const node_report& n) {
+  const std::string role = field(n.info, "role");
+  return !role.empty() && role != "master";
+}
 
 // D6: a smaller max_ttl does not shorten the guards.
 constexpr nanoseconds guarded_ttl_min = std::chrono::minutes{1};
@@ -38,9 +42,8 @@ std::int64_t whole_seconds(nanoseconds t) {
   return std::chrono::ceil<std::chrono::seconds>(t).count();
 }
 
-// D3: the uptime in seconds from which a node votes, with the default drift factor.
-std::int64_t voting_age(nanoseconds ttl) {
-  return whole_seconds(ttl + ttl / 100 + std::chrono::milliseconds{2}) + 1;
+std::int64_t whole_milliseconds(nanoseconds t) {
+  return std::chrono::ceil<std::chrono::milliseconds>(t).count();
 }
 
 std::string guard_text(nanoseconds ttl) {
@@ -49,11 +52,15 @@ std::string guard_text(nanoseconds ttl) {
 
 class diagnosis {
  public:
-  diagnosis(const std::vector<node_report>& all, nanoseconds max_ttl)
-      : all_(all), guarded_ttl_(std::max(max_ttl, guarded_ttl_min)) {}
+  diagnosis(const std::vector<node_report>& all, const client_view& client, const options& o)
+      : all_(all),
+        client_(client),
+        options_(o),
+        guarded_ttl_(std::max(o.max_ttl, guarded_ttl_min)) {}
 
   std::vector<finding> run() {
-    for (const node_report& n : all_) {
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      const node_report& n = all_[i];
       if (!n.error.empty()) {
         add(severity::unsafe, "unreachable", n, n.error,
             "see whether it runs, and can be reached from here: " + n.client + " PING");
@@ -66,7 +73,8 @@ class diagnosis {
       check_clock(n);
       check_rights(n);
       check_failures(n);
-      check_age(n);
+      check_round_trip(n);
+      check_vote(n, client_.nodes[i]);
     }
     check_quorum();
     check_count();
@@ -89,9 +97,11 @@ class diagnosis {
     }
     if (is_replica(n)) {
       const std::string master = field(n.info, "master_host") + ":" + field(n.info, "master_port");
-      add(severity::unsafe, "replica", n, "is a replica of " + master + ", and has no vote",
+      add(severity::unsafe, "replica", n,
+          (master == ":" ? "has the role " + field(n.info, "role") : "is a replica of " + master) +
+              ", and has no vote",
           "name a master that is not a node yet, or make this one: " + n.client +
-              " REPLICAOF NO ONE, and restart it");
+              " REPLICAOF NO ONE");
     }
   }
 
@@ -107,6 +117,11 @@ class diagnosis {
 
   void check_eviction(const node_report& n) {
     const std::string policy = field(n.info, "maxmemory_policy");
+    if (policy.empty() && !n.info.empty()) {
+      add(severity::weak, "eviction", n,
+          "does not tell whether it drops locks when memory is short",
+          "make sure that it evicts no keys");
+    }
     if (policy.empty() || policy == "noeviction") return;
     add(severity::unsafe, "eviction", n,
         "may drop locks when memory is short: maxmemory-policy is " + policy,
@@ -118,7 +133,7 @@ class diagnosis {
     const std::string logs = field(n.info, "aof_enabled");
     const std::string syncs = field(n.config, "appendfsync");
     std::vector<std::string> lack;
-    if (logs == "0") lack.emplace_back("appendonly yes");
+    if (logs == "0" || field(n.config, "appendonly") == "no") lack.emplace_back("appendonly yes");
     if (!syncs.empty() && syncs != "always") lack.emplace_back("appendfsync always");
     if (field(n.config, "no-appendfsync-on-rewrite") == "yes") {
       lack.emplace_back("no-appendfsync-on-rewrite no");
@@ -159,7 +174,7 @@ class diagnosis {
         fmt::format("has a clock that is {:.1f} s {} {}", seconds,
                     off > nanoseconds{0} ? "ahead of" : "behind",
                     has_others ? "the others" : "that of this machine"),
-        "let NTP keep the clock of its machine, and slew it, not step it");
+        clock_fix);
   }
 
   void check_rights(const node_report& n) {
@@ -190,42 +205,74 @@ class diagnosis {
     for (const std::string& one : n.failures) {
       add(severity::unsafe, "failure", n, "fails at what locks need: " + one, "");
     }
-  }
-
-  // D3: it may have forgotten locks, or never have had them.
-  void check_age(const node_report& n) {
-    const std::int64_t age = number_in(field(n.info, "uptime_in_seconds"));
-    const std::int64_t no_vote_seconds = voting_age(guarded_ttl_);
-    if (!is_replica(n) && number_in(field(n.info, "second_repl_offset")) > 0) {
-      add(severity::weak, "promoted", n,
-          "was a replica, and has no vote for " + guard_text(guarded_ttl_) +
-              " after a client has first seen it",
-          "restart it");
-    } else if (!n.is_declared_durable && age > 0 && age < no_vote_seconds) {
-      add(severity::weak, "fresh", n,
-          fmt::format("has just started, and has no vote for another {} s", no_vote_seconds - age),
-          "wait");
+    for (const auto& [purpose, error] : n.limits) {
+      add(severity::weak, "failure", n, fmt::format("does not let clients {}: {}", purpose, error),
+          "");
     }
   }
 
-  // The nodes that a finding keeps from voting.
+  void check_round_trip(const node_report& n) {
+    const nanoseconds usual = options().node_timeout;
+    const bool is_late = n.round_trip > options_.node_timeout;
+    if (!is_late && n.round_trip <= usual) return;
+    add(is_late ? severity::unsafe : severity::weak, "latency", n,
+        fmt::format("has a round trip of {} ms, above {} of {} ms",
+                    whole_milliseconds(n.round_trip),
+                    is_late ? "the node time-out" : "the library's default node time-out",
+                    whole_milliseconds(is_late ? options_.node_timeout : usual)),
+        is_late ? "raise --node-timeout" : "raise options::node_timeout in programs");
+  }
+
+  // Why the library gives it no vote, unless another finding has said so.
+  void check_vote(const node_report& n, const node_status& seen) {
+    const std::string left =
+        fmt::format("has no vote for another {} s", whole_seconds(seen.no_vote_for));
+    switch (seen.no_vote) {
+      case no_vote_reason::none:
+        if (seen.state == node_state::up || is_barred(n)) return;
+        return add(severity::unsafe, "failure", n,
+                   "gives a new client no connection: " + seen.last_error, "");
+      case no_vote_reason::restarted:
+        return add(severity::weak, "fresh", n, "has just started, and " + left, "wait");
+      case no_vote_reason::promoted:
+        return add(severity::weak, "promoted", n, "may have been a replica, and " + left,
+                   "wait; if the time does not go down, allow ~redlock-queue:*, and see whether "
+                   "INFO shows master_replid");
+      case no_vote_reason::unverified:
+        return add(severity::weak, "unverified", n,
+                   "does not show its run_id, role and uptime, and has no vote for " +
+                       guard_text(guarded_ttl_) + " after each connection",
+                   "allow INFO, or take a server whose INFO has these fields");
+      case no_vote_reason::clock_stepped:
+        if (has_unsafe(n, {"clock"})) return;
+        return add(severity::unsafe, "clock", n, "has a clock that is ahead, and " + left,
+                   clock_fix);
+    }
+  }
+
   void check_quorum() {
-    std::set<std::string> unable;
-    for (const finding& f : found_) {
-      if (bars_votes(f)) unable.insert(f.node);
+    if (!client_.refusal) return;
+    std::size_t able = 0;
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      able += may_vote(client_.nodes[i], options_) && !is_barred(all_[i]) ? 1 : 0;
     }
-    const std::size_t able = all_.size() - unable.size();
-    if (able > all_.size() / 2) return;
-    found_.push_back({severity::unsafe, "quorum", "",
-                      fmt::format("no new locks: {} of {} nodes can vote, {} needed", able,
-                                  all_.size(), all_.size() / 2 + 1),
-                      "mend those that cannot"});
+    const std::size_t needed = quorum_of(options_);
+    const std::string why =
+        able < needed ? fmt::format("{} of {} nodes can vote, {} needed", able, all_.size(), needed)
+                      : client_.refusal->message();
+    found_.push_back({severity::unsafe, "quorum", "", "no new locks: " + why,
+                      "fix the nodes that cannot vote, or wait for them"});
   }
 
-  static bool bars_votes(const finding& f) {
-    static const std::set<std::string> names{"unreachable", "cluster", "replica", "duplicate",
-                                             "failure",     "fresh",   "promoted"};
-    return names.contains(f.name) || (f.name == "rights" && f.severity == severity::unsafe);
+  bool has_unsafe(const node_report& n, const std::set<std::string>& names) const {
+    return std::ranges::any_of(found_, [&](const finding& f) {
+      return f.node == n.node && f.severity == severity::unsafe && names.contains(f.name);
+    });
+  }
+
+  bool is_barred(const node_report& n) const {
+    return has_unsafe(
+        n, {"unreachable", "cluster", "replica", "duplicate", "failure", "rights", "latency"});
   }
 
   void check_count() {
@@ -258,14 +305,46 @@ class diagnosis {
   }
 
   const std::vector<node_report>& all_;
+  const client_view& client_;
+  const options& options_;
   const nanoseconds guarded_ttl_;
   std::vector<finding> found_;
 };
 
 }  // namespace
 
-std::vector<finding> diagnose(const std::vector<node_report>& all, nanoseconds max_ttl) {
-  return diagnosis(all, max_ttl).run();
+std::vector<finding> diagnose(const std::vector<node_report>& all, const client_view& client,
+                              const options& o) {
+  return diagnosis(all, client, o).run();
+}
+
+std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,
+                                     std::size_t quorum) {
+  std::vector<finding> found;
+  std::set<std::string> unknown;
+  for (const listed_nodes* list : {&from, &to}) {
+    for (const listed_node& n : *list) {
+      if (!n.run_id.empty() || !unknown.insert(n.where.name()).second) continue;
+      found.push_back({severity::weak, "unreachable", n.where.name(),
+                       "did not tell its run_id, and is compared by its address", ""});
+    }
+  }
+  for (const listed_node& n : to) {
+    const auto first = std::ranges::find_if(
+        to, [&](const listed_node& other) { return is_same_server(n, other); });
+    if (&*first == &n) continue;
+    found.push_back({severity::weak, "duplicate", n.where.name(),
+                     "is the same server as " + first->where.name() + ": the two have one vote",
+                     ""});
+  }
+  if (quorums_intersect(from, to, quorum)) return found;
+  found.push_back({severity::unsafe, "change", "",
+                   "a client with the current list and one with the new list can both get one lock",
+                   "roll out these lists in order, with your credentials; after each, wait until "
+                   "the leases and tokens of the list before have ended"});
+  for (const listed_nodes& step : steps_between(from, to))
+    found.back().steps.push_back(as_uris(step));
+  return found;
 }
 
 }  // namespace redlock::tool

@@ -9,6 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "client_view.h"
+#include "list_change.h"
+
 namespace redlock::tool {
 
 // Something that an ACL denies.
@@ -28,7 +31,9 @@ struct node_report {
   std::optional<std::chrono::nanoseconds> clock_ahead;  // of this machine's
   std::string user = "default";
   std::vector<denial> denials;
-  std::vector<std::string> failures;  // errors that no healthy node replies
+  std::vector<std::string> failures;          // errors that no healthy node replies
+  std::map<std::string, std::string> limits;  // errors that cost only one purpose (see denial)
+  std::chrono::nanoseconds round_trip{0};
   bool is_declared_durable = false;
 };
 
@@ -42,13 +47,18 @@ struct finding {
   std::string name;  // "eviction": for programs
   std::string node;  // empty: it is about all together
   std::string what;
-  std::string fix;  // may be empty
+  std::string fix;                      // may be empty
+  std::vector<std::string> steps = {};  // the node lists that `fix` refers to
 };
 
-// Those about one node first, in the order of the nodes. `max_ttl` is options::max_ttl.
+// Those about one node first, in the order of the nodes. Which nodes vote, and whether there are
+// new locks, is taken from `client`, which has the options `o`.
 [[nodiscard]] std::vector<finding> diagnose(const std::vector<node_report>& all,
-                                            std::chrono::nanoseconds max_ttl = std::chrono::minutes{
-                                                1});
+                                            const client_view& client, const options& o);
+
+// What speaks against running clients with both lists side by side. `quorum`: 0 for the majorities.
+[[nodiscard]] std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,
+                                                   std::size_t quorum);
 
 }  // namespace redlock::tool
 

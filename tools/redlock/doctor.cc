@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <future>
 #include <string_view>
 
+#include "complaint.h"
 #include "diagnosis.h"
 #include "exit_code.h"
 #include "json.h"
@@ -19,7 +21,7 @@ namespace {
 
 std::string_view word(severity s) { return s == severity::unsafe ? "unsafe" : "weak"; }
 
-std::string as_text(const std::vector<finding>& all, bool colours) {
+std::string as_text(const std::vector<finding>& all, std::string_view remark, bool colours) {
   const auto in_colour = [&](const char* code, std::string_view text) {
     return colours ? fmt::format("\x1b[{}m{}\x1b[0m", code, text) : std::string(text);
   };
@@ -34,7 +36,11 @@ std::string as_text(const std::vector<finding>& all, bool colours) {
     if (!f.fix.empty()) {
       out += fmt::format("{:{}}  {}\n", "", width + 8, in_colour("36", "-> " + printable(f.fix)));
     }
+    for (std::size_t i = 0; i < f.steps.size(); ++i) {
+      out += fmt::format("{:{}}  {}. {}\n", "", width + 11, i + 1, printable(f.steps[i]));
+    }
   }
+  out += fmt::format("{}\n", remark);
   const auto unsafe = std::ranges::count(all, severity::unsafe, &finding::severity);
   const std::string verdict = unsafe == 0   ? "Nothing is unsafe."
                               : unsafe == 1 ? "One thing is unsafe."
@@ -50,18 +56,42 @@ std::string as_json(const std::vector<finding>& all) {
                    {"node", f.node.empty() ? json(nullptr) : json(f.node)},
                    {"what", f.what},
                    {"fix", f.fix.empty() ? json(nullptr) : json(f.fix)}});
+    if (!f.steps.empty()) out.back()["steps"] = f.steps;
   }
   return as_line(out);
+}
+
+std::vector<finding> examine_nodes(const options& o) {
+  auto reports = std::async(std::launch::async, ask_nodes, o);
+  const client_view client = try_as_new_client(o);
+  if (client.refusal && client.refusal->code() == errc::invalid_argument)
+    throw failed_on({}, *client.refusal);
+  return diagnose(reports.get(), client, o);
+}
+
+std::vector<finding> examine_change(const doctor_request& r) {
+  options next = r.nodes;
+  next.nodes = r.change_to;
+  next.quorum = 0;  // the current one may be no majority of these
+  auto to = std::async(std::launch::async, identify_nodes, next);
+  const listed_nodes from = identify_nodes(r.nodes);
+  return diagnose_change(from, to.get(), r.nodes.quorum);
 }
 
 }  // namespace
 
 int doctor(const doctor_request& r) {
-  const std::vector<finding> all = diagnose(ask_nodes(r.nodes), r.nodes.max_ttl);
-  const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
-  print(r.json ? as_json(all) : as_text(all, colours));
+  const bool is_change = !r.change_to.empty();
+  const std::vector<finding> all = is_change ? examine_change(r) : examine_nodes(r.nodes);
   const bool unsafe =
       std::ranges::any_of(all, [](const finding& f) { return f.severity == severity::unsafe; });
+  const std::string remark = is_change
+                                 ? fmt::format("Clients with the two lists {} run side by side.",
+                                               unsafe ? "cannot" : "can")
+                                 : "doctor cannot see other clients' node lists: compare a "
+                                   "different one with --change-to.";
+  const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
+  print(r.json ? as_json(all) : as_text(all, remark, colours));
   return unsafe ? exit_code::unsafe : exit_code::ok;
 }
 

@@ -87,20 +87,18 @@ std::size_t terminal_rows() {
 }  // namespace
 
 int list(const list_request& r) {
-  std::vector<detail::node_connection> nodes = connections_to(r.nodes);
-  const census all = take_census(nodes, r.pattern);
+  const census all = take_census(r.nodes, r.pattern);
   print(r.json ? as_json(all) : as_table(all, all.locks.size()) + complaints(all));
   return exit_code::ok;
 }
 
 int top(const top_request& r) {
-  std::vector<detail::node_connection> nodes = connections_to(r.nodes);
   for (unsigned i = 1;; ++i) {
     const std::size_t rows = terminal_rows();
     int code = exit_code::ok;
     std::string screen = rows > 0 ? "\x1b[H\x1b[2J" : "";
     try {
-      census all = take_census(nodes, r.pattern);
+      census all = take_census(r.nodes, r.pattern);
       std::ranges::stable_sort(all.locks, std::greater{}, &counted_lock::waiting);
       const std::size_t above = 4 + all.silent.size();
       screen += summary(all) + complaints(all) + "\n" +

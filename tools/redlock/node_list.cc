@@ -49,4 +49,12 @@ std::vector<endpoint> node_list(const std::vector<std::string>& given) {
   return nodes;
 }
 
+std::vector<endpoint> nodes_in(const std::string& option, const std::string& list) {
+  try {
+    return parse_nodes(list);
+  } catch (const lock_error& e) {
+    throw failed(exit_code::usage, fmt::format("{}: {}", option, printable(e.why().message())));
+  }
+}
+
 }  // namespace redlock::tool

@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
-#include <random>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
 
+#include "client_view.h"
 #include "each_node.h"
 #include "text.h"
 
@@ -20,9 +20,10 @@ namespace {
 
 using std::chrono::system_clock;
 
-// Tries each command that the library's scripts need. Gives three texts for each that fails: the
-// server's; if it is denied, what ACL SETUSER has to give; and what locks lack without it. Nothing
-// is pushed to a list that could not be removed.
+// Tries each command that the library's scripts need, on a string, a hash and a list (KEYS) under
+// the key prefix, whose ACL rule is ARGV[1]. Gives three texts for each that fails: the server's;
+// if it is denied, what ACL SETUSER has to give; and what locks lack without it. Nothing is written
+// that could not be removed.
 constexpr const char* try_commands = R"(
 local failed = {}
 local function try(purpose, names, ...)
@@ -38,32 +39,28 @@ local function try(purpose, names, ...)
   failed[#failed + 1] = purpose
   return of_names
 end
-local names, lock = '~redlock:*', 'redlock:' .. ARGV[1]
+local names, lock, hash, queue = ARGV[1], KEYS[1], KEYS[2], KEYS[3]
 try('', names, 'SET', lock, '', 'PX', 1)
 try('', names, 'GET', lock)
-try('', names, 'GETRANGE', lock, 0, 1)
+try('inspect locks', names, 'GETRANGE', lock, 0, 1)
 try('', names, 'PTTL', lock)
-try('', names, 'PEXPIRE', lock, 1)
-try('', names, 'DEL', lock)
-try('take fenced locks', '~redlock-fence:*', 'GET', 'redlock-fence:' .. lock)
-local shared = 'share locks'
-try(shared, names, 'HSET', lock, '!', '')
-try(shared, names, 'HGET', lock, '!')
-try(shared, names, 'HMGET', lock, '!')
-try(shared, names, 'HGETALL', lock)
-try(shared, names, 'HLEN', lock)
-try(shared, names, 'HRANDFIELD', lock, 1)
-try(shared, names, 'HDEL', lock, '!')
-redis.pcall('DEL', lock)
-local queue, turn = 'redlock-queue:' .. lock, 'wait in turn'
-names = '~redlock-queue:*'
-local expires = try(turn, names, 'PEXPIRE', queue, 1)
-local goes = try(turn, names, 'DEL', queue)
+local expires = try('', names, 'PEXPIRE', lock, 1)
+local goes = try('', names, 'DEL', lock)
+local shared, turn = 'share locks', 'wait in turn'
 if expires or goes then
+  try(shared, names, 'HSET', hash, '!', '')
+  redis.pcall('PEXPIRE', hash, 1)
   try(turn, names, 'LPUSH', queue, '')
   try(turn, names, 'RPUSH', queue, '')
   redis.pcall('PEXPIRE', queue, 1)
 end
+try(shared, names, 'HGET', hash, '!')
+try(shared, names, 'HMGET', hash, '!')
+try(shared, names, 'HGETALL', hash)
+try(shared, names, 'HLEN', hash)
+try(shared, names, 'HRANDFIELD', hash, 1)
+try(shared, names, 'HDEL', hash, '!')
+redis.pcall('DEL', hash)
 try(turn, names, 'LLEN', queue)
 try(turn, names, 'LINDEX', queue, 0)
 try(turn, names, 'LPOS', queue, '')
@@ -73,13 +70,11 @@ redis.pcall('DEL', queue)
 try(turn, '&redlock-wake:*', 'PUBLISH', 'redlock-wake:doctor', '')
 return failed)";
 
-// Which nobody else locks.
-std::string own_resource() { return fmt::format("redlock-doctor/{:08x}", std::random_device()()); }
-
 struct question {
   words command;
-  const char* rule;     // allows it
-  const char* purpose;  // of it, as in denial
+  const char* rule;        // allows it
+  const char* purpose;     // of it, as in denial
+  std::string names = {};  // the rule that allows its keys or its channel
   std::function<void(node_report&, const reply&)> read = [](node_report&, const reply&) {};
 };
 
@@ -97,40 +92,68 @@ void read_tries(node_report& n, const reply& r) {
   if (r.is != reply::type::list) n.failures.emplace_back("an odd reply to EVAL");
   for (std::size_t i = 0; i + 2 < r.items.size(); i += 3) {
     const std::string& rule = r.items[i + 1].text;
-    if (rule.empty()) {
+    const std::string& purpose = r.items[i + 2].text;
+    if (!rule.empty()) {
+      add(n.denials, {rule, purpose});
+    } else if (!purpose.empty()) {
+      n.limits.emplace(purpose, r.items[i].text);
+    } else {
       n.failures.push_back(r.items[i].text);
       return;  // the others fail as it does
     }
-    add(n.denials, {rule, r.items[i + 2].text});
   }
 }
 
-const std::vector<question>& questions() {
-  static const std::vector<question> all{
-      {{"SELECT", "0"}, "+select", ""},
+std::vector<question> reading_questions() {
+  return {
       {{"TIME"}, "+time", ""},
-      {{"INFO"}, "+info", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }},
-      {{"SCRIPT", "LOAD", "return 1"}, "+script|load", "call scripts by their names"},
-      {{"EVALSHA", std::string(40, '0'), "0"}, "+evalsha", "call scripts by their names"},
-      {{"EVAL", try_commands, "0", own_resource()}, "+eval", "", read_tries},
-      {{"CONFIG", "GET", "*append*"}, "+config|get", "see whether it is durable", read_config},
-      // The last, since nothing else can be asked after it.
-      {{"SUBSCRIBE", "redlock-wake:doctor"}, "+subscribe", "wait in turn"}};
-  return all;
+      {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }},
+      {{"CONFIG", "GET", "*append*"}, "+config|get", "see whether it is durable", "", read_config}};
+}
+
+// A server whose writes are paused answers none of these.
+std::vector<question> writing_questions(const std::string& key_prefix) {
+  const std::string key = key_prefix + scratch_resource();
+  const std::string keys = fmt::format("~{}*", glob_escaped(key_prefix));
+  return {{{"SCRIPT", "LOAD", "return 1"}, "+script|load", "call scripts by their names"},
+          {{"EVALSHA", std::string(40, '0'), "0"}, "+evalsha", "call scripts by their names"},
+          {{"EVAL", try_commands, "3", key, key + "/hash", key + "/list", keys},
+           "+eval",
+           "",
+           keys,
+           read_tries},
+          {{"EVAL", "return 1", "1", "redlock-fence:" + key},
+           "+eval",
+           "take fenced locks",
+           "~redlock-fence:*"},
+          {{"EVAL", "return 1", "1", "redlock-queue:" + key},
+           "+eval",
+           "wait in turn",
+           "~redlock-queue:*"},
+          // The last, since nothing else can be asked after it.
+          {{"SUBSCRIBE", "redlock-wake:doctor"}, "+subscribe", "wait in turn", "&redlock-wake:*"}};
 }
 
 void take(node_report& n, const question& asked, const reply& r) {
   if (r.is != reply::type::error) {
     asked.read(n, r);
   } else if (r.text.starts_with("NOPERM")) {
-    const bool of_channel = r.text.find("channel") != std::string::npos;
-    add(n.denials, {of_channel ? "&redlock-wake:*" : asked.rule, asked.purpose});
+    const bool of_names = !asked.names.empty() && r.text.find(" to access ") != std::string::npos;
+    add(n.denials, {of_names ? asked.names : asked.rule, asked.purpose});
   } else if (!r.text.starts_with("NOSCRIPT") && *asked.purpose == '\0') {
     n.failures.push_back(r.text);
   }
 }
 
-void ask(node_report& n, detail::node_connection& to) {
+void ask_all(node_report& n, detail::node_connection& to, const std::vector<question>& all) {
+  std::vector<words> commands;
+  commands.reserve(all.size());
+  for (const question& q : all) commands.push_back(q.command);
+  const std::vector<reply> said = to.ask(commands);
+  for (std::size_t i = 0; i < said.size(); ++i) take(n, all[i], said[i]);
+}
+
+void ask(node_report& n, detail::node_connection& to, const std::string& key_prefix) {
   to.ask({words{"PING"}});  // so that it is connected when the clock is read
   const auto asked = system_clock::now();
   const reply time = to.ask({words{"TIME"}}).front();
@@ -141,10 +164,14 @@ void ask(node_report& n, detail::node_connection& to) {
                        std::chrono::microseconds{number_in(time.items[1].text)};
     n.clock_ahead = shown - (asked + (answered - asked) / 2).time_since_epoch();
   }
-  std::vector<words> commands;
-  for (const question& q : questions()) commands.push_back(q.command);
-  const std::vector<reply> said = to.ask(commands);
-  for (std::size_t i = 0; i < said.size(); ++i) take(n, questions()[i], said[i]);
+  n.round_trip = answered - asked;
+  ask_all(n, to, reading_questions());
+  try {
+    ask_all(n, to, writing_questions(key_prefix));
+  } catch (const std::runtime_error& why) {
+    n.failures.push_back(
+        fmt::format("it answers reads, but no write (CLIENT PAUSE WRITE?): {}", why.what()));
+  }
 }
 
 std::string client_of(const endpoint& e) {
@@ -169,9 +196,22 @@ std::vector<node_report> ask_nodes(const options& o) {
     n.is_declared_durable = e.durable;
     if (!e.username.empty()) n.user = e.username;
     try {
-      ask(n, to);
+      ask(n, to, o.key_prefix);
     } catch (const std::runtime_error& why) {
       n.error = why.what();
+    }
+  });
+  return all;
+}
+
+listed_nodes identify_nodes(const options& o) {
+  std::vector<detail::node_connection> nodes = connections_to(o);
+  listed_nodes all(nodes.size());
+  for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
+    try {
+      all[i] = {o.nodes[i], fields_of(to.ask({words{"INFO", "server"}}).front())["run_id"]};
+    } catch (const std::runtime_error&) {
+      all[i] = {o.nodes[i], ""};
     }
   });
   return all;

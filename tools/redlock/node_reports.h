@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "diagnosis.h"
+#include "list_change.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {
@@ -13,6 +14,9 @@ namespace redlock::tool {
 // Tries on each node what locks need there, on keys of no lock, and leaves no key. Throws
 // lock_error(invalid_argument).
 [[nodiscard]] std::vector<node_report> ask_nodes(const options& o);
+
+// Asks each node only for its run_id.
+[[nodiscard]] listed_nodes identify_nodes(const options& o);
 
 }  // namespace redlock::tool
 

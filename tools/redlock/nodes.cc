@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "client_view.h"
 #include "exit_code.h"
 #include "json.h"
 #include "redlock/lock_manager.h"
@@ -16,23 +18,34 @@
 namespace redlock::tool {
 namespace {
 
-bool votes(const node_status& n) {
-  return n.state == node_state::up && n.no_vote == no_vote_reason::none;
+constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
+
+std::size_t voters(const std::vector<node_status>& all, const options& o) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(all, [&](const node_status& n) { return may_vote(n, o); }));
 }
 
-std::size_t voters(const std::vector<node_status>& all) {
-  return static_cast<std::size_t>(std::ranges::count_if(all, votes));
+// Each look is that of a new client, as the job behind the gate will be.
+std::vector<node_status> await_voters(const nodes_request& r, std::size_t needed) {
+  const auto is_enough = [&](const auto& all) { return voters(all, r.nodes) >= needed; };
+  const auto left = [&r, start = clock::now()] { return r.wait - (clock::now() - start); };
+  for (;;) {
+    std::vector<node_status> all =
+        settled_nodes(lock_manager(r.nodes), setup_limit(r.nodes), is_enough);
+    if (is_enough(all) || left().count() <= 0) return all;
+    std::this_thread::sleep_for(std::min(look_every, left()));
+  }
 }
 
 bool may_evict(const node_status& n) { return !n.eviction.empty() && n.eviction != "noeviction"; }
 
 double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(t.count()) / 1e6; }
 
-std::string as_table(const std::vector<node_status>& all) {
+std::string as_table(const std::vector<node_status>& all, const options& o) {
   std::vector<std::vector<std::string>> rows{{"NODE", "STATE", "VOTE", "SERVER", "LATENCY"}};
   std::string notes;
   for (const node_status& n : all) {
-    const std::string vote = votes(n)                            ? "yes"
+    const std::string vote = may_vote(n, o)                      ? "yes"
                              : n.no_vote == no_vote_reason::none ? "no"
                                                                  : n.no_vote_text();
     rows.push_back(
@@ -42,28 +55,31 @@ std::string as_table(const std::vector<node_status>& all) {
     if (!n.last_error.empty()) {
       notes += fmt::format("{}: {}\n", printable(n.node), printable(n.last_error));
     }
+    if (n.latency > o.node_timeout) {
+      notes += fmt::format("{}: its round trip is above --node-timeout\n", printable(n.node));
+    }
     if (may_evict(n)) {
       notes += fmt::format(
           "{}: may drop locks before their time: maxmemory-policy is {}, not noeviction\n",
           printable(n.node), printable(n.eviction));
     }
   }
-  const std::size_t able = voters(all);
-  if (able <= all.size() / 2) {
+  const std::size_t able = voters(all, o);
+  if (able < quorum_of(o)) {
     notes += fmt::format("No new locks: {} of {} nodes vote, {} needed.\n", able, all.size(),
-                         all.size() / 2 + 1);
+                         quorum_of(o));
   }
   if (all.size() == 1) notes += "One node tolerates no failure: take three, or five.\n";
   return layout(rows) + notes;
 }
 
-std::string as_json(const std::vector<node_status>& all) {
+std::string as_json(const std::vector<node_status>& all, const options& o) {
   json out = json::array();
   for (const node_status& n : all) {
     json one;
     one["node"] = n.node;
     one["state"] = std::string(to_string(n.state));
-    one["votes"] = votes(n);
+    one["votes"] = may_vote(n, o);
     one["no_vote"] =
         n.no_vote == no_vote_reason::none ? json(nullptr) : json(std::string(to_string(n.no_vote)));
     one["latency_ms"] = n.latency.count() == 0 ? json(nullptr) : json(milliseconds_of(n.latency));
@@ -78,12 +94,15 @@ std::string as_json(const std::vector<node_status>& all) {
 }  // namespace
 
 int nodes(const nodes_request& r) {
-  lock_manager locks(r.nodes);
-  // Any question waits until each node has been reached, or cannot be in time.
-  static_cast<void>(locks.inspect("redlock"));
-  const std::vector<node_status> all = locks.nodes();
-  print(r.json ? as_json(all) : as_table(all));
-  return voters(all) > all.size() / 2 ? exit_code::ok : exit_code::unavailable;
+  const bool needs_all = r.required == nodes_request::voters::all;
+  const bool is_gate = r.required != nodes_request::voters::unspecified || r.wait.count() > 0;
+  const std::size_t needed = needs_all ? r.nodes.nodes.size() : quorum_of(r.nodes);
+  const std::vector<node_status> all = is_gate ? await_voters(r, needed) : look_at_nodes(r.nodes);
+  print(r.json ? as_json(all, r.nodes) : as_table(all, r.nodes));
+  const std::size_t able = voters(all, r.nodes);
+  if (able >= needed) return exit_code::ok;
+  if (needs_all) warn(fmt::format("{} of {} nodes vote, and all are required", able, all.size()));
+  return exit_code::unavailable;
 }
 
 }  // namespace redlock::tool

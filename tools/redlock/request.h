@@ -67,12 +67,16 @@ struct top_request {
 };
 
 struct nodes_request {
+  enum class voters : std::uint8_t { unspecified, quorum, all };
   options nodes;
+  voters required = voters::unspecified;
+  std::chrono::nanoseconds wait{0};
   bool json = false;
 };
 
 struct doctor_request {
   options nodes;
+  std::vector<endpoint> change_to;  // empty: diagnose the nodes
   bool json = false;
 };
 

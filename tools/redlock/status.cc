@@ -27,7 +27,9 @@ int exit_code_for(const std::vector<resource_status>& all) {
 }  // namespace
 
 int status(const status_request& r) {
-  lock_manager locks(r.nodes);
+  options reading = r.nodes;
+  reading.read_only_setup = true;
+  lock_manager locks(reading);
   std::vector<resource_status> all;
   for (const auto& resource : r.resources) {
     auto seen = locks.inspect(resource);

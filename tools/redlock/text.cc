@@ -99,6 +99,15 @@ std::string shell_word(std::string_view text) {
   return out + "'";
 }
 
+std::string glob_escaped(std::string_view text) {
+  std::string pattern;
+  for (const char c : text) {
+    if (std::string_view("*?[]\\").find(c) != text.npos) pattern += '\\';
+    pattern += c;
+  }
+  return pattern;
+}
+
 std::string_view holder_in(std::string_view token) noexcept {
   const std::size_t at = token.find('@');
   return at == std::string_view::npos ? token : token.substr(at + 1);

@@ -20,6 +20,9 @@ namespace redlock::tool {
 // As one word for a shell, in quotes if it needs them.
 [[nodiscard]] std::string shell_word(std::string_view text);
 
+// As a pattern of SCAN or of an ACL that matches just this text.
+[[nodiscard]] std::string glob_escaped(std::string_view text);
+
 // Whom a token names: what is behind the "@" in ours, all of it in another library's.
 [[nodiscard]] std::string_view holder_in(std::string_view token) noexcept;
 

@@ -9,6 +9,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "complaint.h"
 #include "descriptor.h"
 #include "redlock/event.h"
 #include "text.h"
@@ -28,7 +29,7 @@ options telling_of_trouble(options o) {
   o.long_wait = std::chrono::seconds{3};
   o.on_event = [](const redlock::event& e) {
     if (e.kind != event_kind::waiting || !e.why || is_for_a_holder(*e.why)) return;
-    warn(printable(e.message()));
+    warn(with_flags(printable(e.message())));
   };
   return o;
 }

@@ -20,6 +20,7 @@ _redlock() {
       return
       ;;
     --policy) words='fixed exponential hybrid spin' ;;
+    --require) words='all quorum' ;;
     --wait) words='10s 1m forever' ;;
     *)
       if [ -z "$command" ]; then

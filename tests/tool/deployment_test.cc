@@ -1,0 +1,206 @@
+// The tool against nodes that are distant, paused, fresh or crippled, and against changing lists.
+
+#include <fstream>
+#include <future>
+#include <sstream>
+
+#include "live/authority.h"
+#include "live/live.h"
+#include "live/paths.h"
+
+namespace redlock::live {
+namespace {
+
+using strings = std::vector<std::string>;
+
+struct outcome {
+  int code;
+  std::string text;  // standard output and error
+
+  [[nodiscard]] testing::AssertionResult is(int wanted, const strings& parts = {}) const {
+    const bool has_all = std::ranges::all_of(parts, [&](const auto& p) { return says(p); });
+    return testing::AssertionResult(code == wanted && has_all) << "exit " << code << ": " << text;
+  }
+  [[nodiscard]] bool says(const std::string& part) const { return text.find(part) != text.npos; }
+};
+
+// `arguments` are read by a shell, in which $0 is the tool.
+outcome tool(const std::string& nodes, const std::string& arguments) {
+  const temp_dir dir;
+  const std::string file = dir.path() / "output";
+  const std::string line = R"(export REDLOCK_NODES="$1"; exec >"$2" 2>&1 "$0" )" + arguments;
+  const int code = process({"sh", "-c", line, REDLOCK_TOOL, nodes, file}).wait();
+  std::ostringstream text;
+  text << std::ifstream(file).rdbuf();
+  return {code, text.str()};
+}
+
+server_options durable(strings arguments = {}) {
+  return {.arguments = std::move(arguments), .password = {}, .keeps_data = true};
+}
+
+// "ABD": the first, second and fourth.
+std::string list_of(masters& nodes, std::string_view letters) {
+  std::string list;
+  for (const char c : letters)
+    list += "," + nodes[static_cast<std::size_t>(c - 'A')].uri() + "?durable=1";
+  return list.substr(1);
+}
+
+TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
+  const authority signer;
+  masters nodes(3, {.arguments = {"--tls-auth-clients", "no"},
+                    .password = {},
+                    .certificate = signer.issue("node", "IP:127.0.0.1"),
+                    .authority = signer.file()});
+  paths to(nodes);
+  std::string list;
+  for (proxy& path : to) {
+    path.delay(direction::replies, 300ms);
+    list += (list.empty() ? "rediss://" : ",rediss://") + path.name();
+  }
+  const std::string flags = " --no-restart-guard --tls-ca " + signer.file();
+  EXPECT_TRUE(tool(list, "run --fence a b" + flags + " -- true").is(0));
+  EXPECT_TRUE(tool(list, "doctor" + flags).is(0, {"the library's default node time-out"}));
+  EXPECT_TRUE(tool(list, "acquire c --node-timeout 100ms" + flags)
+                  .is(69, {"measured round trip", "node_timeout 100 ms", "--node-timeout"}));
+  EXPECT_TRUE(tool(list, "acquire d --connect-timeout 100ms" + flags).is(69));
+}
+
+TEST(the_tool, uses_the_key_prefix_the_client_name_and_the_quorum) {
+  masters nodes(3, durable());
+  const std::string all = list_of(nodes, "ABC");
+  const std::string prefix = " --key-prefix 'app[1]:'";
+  ASSERT_TRUE(
+      tool(all, "acquire job --wait 20s --ttl 1m --quorum 3 --client-name billing" + prefix).is(0));
+  EXPECT_EQ(nodes.count("app[1]:job"), 3U);
+  EXPECT_TRUE(tool(all, "status job").is(1));
+  nodes[2].kill();
+  for (const std::string command : {"status job", "list", "top -n 1"}) {
+    EXPECT_TRUE(tool(all, command + prefix).is(0, {"job", "billing"})) << command;
+    EXPECT_TRUE(tool(all, command + prefix + " --quorum 3").is(69)) << command;
+  }
+  EXPECT_TRUE(tool(all, "doctor --quorum 3").is(1, {"2 of 3 nodes can vote, 3 needed"}));
+  EXPECT_TRUE(tool(all, "nodes --quorum 1").is(64, {"--quorum"}));
+}
+
+TEST(the_tool, names_the_ways_out_on_fresh_servers) {
+  const redis_server fresh;
+  EXPECT_TRUE(tool(fresh.uri(), "run r -- true")
+                  .is(69, {"just started", "--wait", "durable=1", "--no-restart-guard"}));
+}
+
+TEST(the_tool, reads_while_writes_are_paused) {
+  masters nodes(1, durable());
+  const std::string one = list_of(nodes, "A");
+  nodes.set(0, key_of("job"), "somebody", 60s);
+  nodes[0].command({"CLIENT", "PAUSE", "60000", "WRITE"});
+  for (const char* command : {"status job", "list", "top -n 1"}) {
+    EXPECT_TRUE(tool(one, command).is(0, {"somebody"})) << command;
+  }
+  EXPECT_TRUE(tool(one, "nodes").is(0, {"PAUSE"}));
+  EXPECT_TRUE(tool(one, "nodes --require all --connect-timeout 300ms").is(69));
+}
+
+TEST(top, survives_a_server_that_closes_idle_connections) {
+  masters nodes(1, durable({"--timeout", "1"}));
+  EXPECT_TRUE(tool(list_of(nodes, "A"), "top -n 2 --every 3s").is(0));
+}
+
+TEST(nodes_with_require, ends_once_those_nodes_vote) {
+  masters nodes(3, durable());
+  const std::string all = list_of(nodes, "ABC");
+  EXPECT_TRUE(tool(list_of(nodes, "AB") + "," + nodes[2].uri(), "nodes --require all")
+                  .is(69, {"restarted"}));
+  nodes[2].kill();
+  EXPECT_TRUE(tool(all, "nodes --require quorum").is(0));
+  EXPECT_TRUE(tool(all, "nodes --require most").is(64));
+  auto gate = std::async(std::launch::async, tool, all, "nodes --require all --wait 1m");
+  EXPECT_TRUE(tool(all, "nodes --require all --wait 600ms").is(69, {"2 of 3"}));
+  nodes[2].start();
+  EXPECT_TRUE(gate.get().is(0));
+}
+
+TEST(doctor, says_whether_two_lists_can_run_side_by_side) {
+  masters nodes(5, durable());
+  const std::string current = list_of(nodes, "ABC");
+  const auto change_to = [&](const std::string& list) {
+    return tool(current, "doctor --change-to '" + list + "'");
+  };
+  EXPECT_TRUE(tool(current, "doctor").is(0, {"cannot see other clients' node lists"}));
+  EXPECT_TRUE(change_to(list_of(nodes, "AB") + "," + nodes[2].unix_uri()).is(0));
+  EXPECT_TRUE(change_to(list_of(nodes, "ABCDE")).is(1, {"1. " + list_of(nodes, "ABCD") + "\n"}));
+  nodes[2].kill();
+  EXPECT_TRUE(change_to(list_of(nodes, "ABCD")).is(0, {"can run side by side", "by its address"}));
+  EXPECT_TRUE(change_to(list_of(nodes, "ABD"))
+                  .is(1, {"1. " + list_of(nodes, "ABCD"), "2. " + list_of(nodes, "ABD")}));
+  EXPECT_TRUE(change_to("").is(64, {"--change-to"}));
+}
+
+struct condition {
+  const char* name;
+  bool gives_locks;
+  const char* finding;  // a part of what doctor says
+  strings arguments = {};
+  std::vector<strings> commands = {};
+  const char* flags = "";
+  const char* query = "?durable=1";
+  std::chrono::milliseconds delay{0};
+};
+
+TEST(doctor, agrees_with_whether_a_new_client_gets_a_lock) {
+  const auto without = [](const char* command) { return strings{"--rename-command", command, ""}; };
+  const auto rights = [](const char* a, const char* b = "on") {
+    return std::vector<strings>{{"ACL", "SETUSER", "default", a, b}};
+  };
+  const reserved_port nobody;
+  const strings follow{"REPLICAOF", "127.0.0.1", std::to_string(nobody.number())};
+  const std::vector<condition> conditions{
+      {"sound", true, "Nothing is unsafe"},
+      {"uptime 0", false, "has just started", {}, {}, "", ""},
+      {"fresh and unguarded", true, "Nothing is unsafe", {}, {}, " --no-restart-guard", ""},
+      {"falsely durable",
+       false,
+       "is declared durable",
+       {},
+       {{"CONFIG", "SET", "appendonly", "no"}}},
+      {"no identity", false, "run_id", {}, rights("-info")},
+      {"replica", false, "is a replica", {}, {follow}},
+      {"promoted", false, "may have been a replica", {}, {follow, {"REPLICAOF", "NO", "ONE"}}},
+      {"out of memory", false, "OOM", {"--maxmemory", "1"}},
+      {"too few replicas", false, "NOREPLICAS", {"--min-replicas-to-write", "1"}},
+      {"paused",
+       false,
+       "PAUSE",
+       {},
+       {{"CLIENT", "PAUSE", "60000", "WRITE"}},
+       " --connect-timeout 1s"},
+      {"distant", false, "round trip", {}, {}, " --node-timeout 20ms", "?durable=1", 80ms},
+      {"no such database", false, "DB index", {}, {}, "", "/99?durable=1"},
+      {"no SELECT", true, "Nothing is unsafe", without("SELECT")},
+      {"no shared locks", true, "share locks", without("HRANDFIELD")},
+      {"no queues", true, "wait in turn", without("LPOS")},
+      {"no EVALSHA", false, "+evalsha", {}, rights("-evalsha")},
+      {"other keys", false, "~redlock:*", {}, rights("resetkeys", "~app:*")},
+      {"own prefix",
+       true,
+       "~redlock-fence:*",
+       {},
+       rights("resetkeys", "~app:*"),
+       " --key-prefix app:"}};
+  for (const condition& c : conditions) {
+    SCOPED_TRACE(c.name);
+    const redis_server server(durable(c.arguments));
+    for (const strings& words : c.commands) ASSERT_FALSE(server.command(words).failed());
+    proxy path(server.port());
+    path.delay(direction::replies, c.delay);
+    const outcome verdict = tool(path.uri() + c.query, std::string("doctor") + c.flags);
+    EXPECT_TRUE(verdict.is(c.gives_locks ? 0 : 1, {c.finding}));
+    EXPECT_NE(verdict.says("no new locks"), c.gives_locks);
+    EXPECT_EQ(tool(path.uri() + c.query, std::string("acquire r") + c.flags).code == 0,
+              c.gives_locks);
+  }
+}
+
+}  // namespace
+}  // namespace redlock::live

@@ -1,0 +1,77 @@
+// Changes of the node list (rule D9), against a search through all quorums.
+
+#include "redlock/list_change.h"
+
+#include <gtest/gtest.h>
+
+#include <bit>
+
+namespace redlock::tool {
+namespace {
+
+// Each bit is a server.
+listed_nodes list_of(std::uint64_t servers) {
+  listed_nodes list;
+  for (; servers != 0; servers &= servers - 1) {
+    const std::string id = std::to_string(std::countr_zero(servers));
+    list.push_back({endpoint("host" + id), id});
+  }
+  return list;
+}
+
+std::uint64_t servers_of(const listed_nodes& list) {
+  std::uint64_t servers = 0;
+  for (const listed_node& n : list) servers |= std::uint64_t{1} << std::stoi(n.run_id);
+  return servers;
+}
+
+bool have_disjoint_majorities(unsigned a, unsigned b) {
+  for (unsigned part = 0; part <= a; ++part) {
+    if (std::popcount(part & a) > std::popcount(a) / 2 &&
+        std::popcount(~part & b) > std::popcount(b) / 2)
+      return true;
+  }
+  return false;
+}
+
+void expect_single_steps(std::uint64_t from, std::uint64_t to) {
+  std::uint64_t now = from;
+  for (const listed_nodes& step : steps_between(list_of(from), list_of(to))) {
+    ASSERT_TRUE(!step.empty() && step.size() <= nodes_max);
+    EXPECT_EQ(std::popcount(now ^ servers_of(step)), 1) << from << " to " << to;
+    now = servers_of(step);
+  }
+  EXPECT_EQ(now, to);
+}
+
+TEST(a_list_change, is_judged_and_split_up_rightly_for_all_lists_of_six_servers) {
+  for (unsigned a = 1; a < 64; ++a) {
+    for (unsigned b = 1; b < 64; ++b) {
+      EXPECT_NE(quorums_intersect(list_of(a), list_of(b), 0), have_disjoint_majorities(a, b))
+          << a << " and " << b;
+      expect_single_steps(a, b);
+    }
+  }
+  expect_single_steps(0x7fffffff, std::uint64_t{0x7fffffff} << 31);
+}
+
+TEST(a_list_change, may_be_safe_under_a_larger_quorum) {
+  EXPECT_TRUE(quorums_intersect(list_of(0b0111), list_of(0b1011), 3));
+}
+
+TEST(a_list_change, compares_by_identity_and_database_or_else_by_address) {
+  EXPECT_TRUE(quorums_intersect({{"a", "1"}}, {{"alias", "1"}}, 0));
+  EXPECT_TRUE(quorums_intersect({{"a", "1"}}, {{"a", ""}}, 0));
+  EXPECT_FALSE(quorums_intersect({{"a", "1"}}, {{"a", "2"}}, 0));
+  EXPECT_FALSE(quorums_intersect({{"a", ""}}, {{"b", ""}}, 0));
+  EXPECT_FALSE(quorums_intersect({{"redis://a/0", "1"}}, {{"redis://a/1", "1"}}, 0));
+}
+
+TEST(a_list_change, prints_uris_without_credentials) {
+  EXPECT_EQ(
+      as_uris({{"rediss://u:secret@[::1]:7/2?durable=1", ""}, {"unix:/a%2Cb?db=3&durable=1", ""}}),
+      "rediss://[::1]:7/2?durable=1,unix:/a%2Cb?db=3&durable=1");
+}
+
+}  // namespace
+}  // namespace redlock::tool
