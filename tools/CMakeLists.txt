@@ -11,11 +11,13 @@ add_executable(redlock_tool
   redlock/command_line.cc
   redlock/command_options.cc
   redlock/complaint.cc
+  redlock/descendants.cc
   redlock/diagnosis.cc
   redlock/doctor.cc
   redlock/duration.cc
   redlock/each_node.cc
   redlock/exit_code.cc
+  redlock/group_job.cc
   redlock/list.cc
   redlock/list_change.cc
   redlock/loopback.cc
@@ -38,7 +40,11 @@ add_executable(redlock_tool
   redlock/terminal.cc
   redlock/text.cc
   redlock/token_text.cc
-  redlock/waiting.cc)
+  redlock/tree_job.cc
+  redlock/waiting.cc
+  redlock/watchdog.cc
+  redlock/watchdog_channel.cc
+  redlock/watched_job.cc)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
 redlock_compile_together(redlock_tool)
 # It waits for people and for the network, and what it uses takes long to optimise.

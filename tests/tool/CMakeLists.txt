@@ -19,7 +19,7 @@ if(REDLOCK_TLS)
   target_compile_definitions(tool_tls PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
 endif()
 
-foreach(subject completion doctor list nodes run status sandbox token)
+foreach(subject completion doctor job list nodes run status sandbox token)
   add_test(NAME tool_${subject}
     COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.sh $<TARGET_FILE:redlock_tool>)
   set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600)

@@ -47,6 +47,7 @@ it_completes_in_zsh() {
   in_zsh redlock run --
   expect_line "$scratch/zsh" '^--ttl:For how long the nodes keep the lock'
   expect_line "$scratch/zsh" '^--fence:Give CMD a number in'
+  expect_line "$scratch/zsh" '^--conflict-exit-code:Exit with'
   in_zsh redlock list --tls-ca ''
   expect_line "$scratch/zsh" '^files$'
   in_zsh redlock run r -- grep -r x

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <concepts>
 #include <functional>
 #include <iterator>
@@ -32,6 +33,15 @@ struct command {
   std::function<request()> finish;
 };
 using commands = std::map<const CLI::App*, command>;
+
+int parse_exit_code(const std::string& s) {
+  unsigned char code = 0;
+  const auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), code);
+  if (error != std::errc{} || end != s.data() + s.size()) {
+    throw std::invalid_argument(fmt::format("'{}' is not a number from 0 to 255", s));
+  }
+  return code;
+}
 
 // Usage lines of our own: CLI11 knows nothing of what stands behind "--".
 class formatter : public CLI::Formatter {
@@ -100,12 +110,15 @@ class command_line {
                             if (has_permits) refuse("--permits is for one RESOURCE");
                           }
                           if (r->shared && has_permits) refuse("--shared excludes --permits");
+                          if (r->max_hold.count() != 0 && r->hold_at_least > r->max_hold) {
+                            refuse("--hold-at-least is longer than --max-hold");
+                          }
                           r->command = std::move(behind_);
                         });
     app.footer(
         "Exit status: that of CMD (128+n for signal n); 64 usage; 69 no quorum answered in time;\n"
-        "74 the lock was lost; 75 others hold it; 78 misconfigured nodes; 126, 127 CMD cannot be\n"
-        "run, or found.");
+        "74 the lock was lost, or --max-hold was reached; 75 others hold it; 78 misconfigured\n"
+        "nodes; 126, 127 CMD cannot be run, or found.");
     add_ttl(app, r->lock.ttl);
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
@@ -129,7 +142,14 @@ class command_line {
     add_duration(app, "--hold-at-least", r->hold_at_least,
                  "How long to keep the lock, also if CMD ends sooner");
     add_duration(app, "--kill-after", r->kill_after,
-                 "From SIGTERM, sent to CMD when the lock is lost, to SIGKILL");
+                 "How long a job that is being ended has between SIGTERM and SIGKILL");
+    add_duration(app, "--max-hold", r->max_hold,
+                 "End the job once it has held the lock this long; 0 means no limit");
+    add_value(
+        app, "-E,--conflict-exit-code",
+        [r](const std::string& s) { r->conflict_exit_code = parse_exit_code(s); },
+        "Exit with N instead of 75 if others hold the lock")
+        ->type_name("N");
     add_resources(app);
   }
 

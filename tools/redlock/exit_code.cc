@@ -2,6 +2,8 @@
 
 #include "exit_code.h"
 
+#include <sys/wait.h>
+
 #include <cerrno>
 #include <system_error>
 
@@ -32,6 +34,10 @@ int exit_code_of(errc code) noexcept {
       break;
   }
   return exit_code::internal;
+}
+
+int exit_code_of_child(int status) noexcept {
+  return WIFSIGNALED(status) ? exit_code::signal_base + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 }  // namespace redlock::tool

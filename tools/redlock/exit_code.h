@@ -45,6 +45,9 @@ class failed : public std::runtime_error {
 // The exit code that stands for a failure of the library.
 [[nodiscard]] int exit_code_of(errc code) noexcept;
 
+// The exit code that a shell reports for this status of waitpid(): the child's own, or 128 + n.
+[[nodiscard]] int exit_code_of_child(int status) noexcept;
+
 }  // namespace redlock::tool
 
 #endif  // REDLOCK_TOOLS_EXIT_CODE_H

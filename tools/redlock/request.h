@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "exit_code.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {
@@ -18,10 +19,12 @@ struct run_request {
   lock_options lock;
   std::chrono::nanoseconds kill_after = std::chrono::seconds{5};
   std::chrono::nanoseconds hold_at_least{0};  // from the grant, also when CMD has ended
+  std::chrono::nanoseconds max_hold{0};       // from the grant to SIGTERM; 0: no limit
   std::string owner;                          // lock_options::owner
   bool shared = false;                        // with others that ask for it so; of one resource
   std::vector<std::string> resources;         // all are locked, or none
   std::vector<std::string> command;
+  int conflict_exit_code = exit_code::not_acquired;
 };
 
 struct acquire_request {

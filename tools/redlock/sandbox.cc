@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "exit_code.h"
+#include "group_job.h"
 #include "node_list.h"
 #include "program.h"
 #include "request.h"
@@ -125,12 +126,11 @@ int sandbox(const sandbox_request& r) {
 
   command.set_variable(nodes_variable, uris_of(servers));
   command.set_variable(directory_variable, scratch.path().native());
-  const pid_t pid = spawn(command, {.own = belonging::group, .death_signal = SIGTERM});
-  const auto notice_ends = [&servers] {
+  group_job group(spawn(command, {.own = belonging::group, .death_signal = SIGTERM}), kill_after);
+  signals.on_child([&servers] {
     for (auto& s : servers) s.notice_end();
-  };
-  supervisor s(pid, signals,
-               {.on_child = notice_ends, .signals_end_it = true, .kill_after = kill_after});
+  });
+  supervisor s(group, signals, {.signals_end_it = true});
   return s.wait();
 }
 

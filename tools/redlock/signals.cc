@@ -27,7 +27,17 @@ signal_queue::signal_queue()
   sigset_t read_here;
   sigemptyset(&read_here);
   for (const int s : {SIGINT, SIGTERM, SIGQUIT, SIGCHLD}) sigaddset(&read_here, s);
-  if (!is_ignored(SIGHUP)) sigaddset(&read_here, SIGHUP);
+  const auto add_unless_ignored = [&read_here](int s) {
+    if (!is_ignored(s)) sigaddset(&read_here, s);
+  };
+  for (const int s :
+       {SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGVTALRM, SIGPROF, SIGIO, SIGPWR, SIGXCPU, SIGXFSZ}) {
+    add_unless_ignored(s);
+  }
+#ifdef SIGSTKFLT
+  add_unless_ignored(SIGSTKFLT);
+#endif
+  for (int s = SIGRTMIN; s <= SIGRTMAX; ++s) add_unless_ignored(s);
 
   sigset_t blocked = read_here;
   for (const int s : {SIGTSTP, SIGTTIN, SIGTTOU, SIGPIPE}) sigaddset(&blocked, s);
@@ -43,6 +53,7 @@ std::optional<int> signal_queue::next() {
   signalfd_siginfo info{};
   while (::read(fd_.fd(), &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
     const int signal = static_cast<int>(info.ssi_signo);
+    if (signal == SIGCHLD && on_child_) on_child_();
     const bool from_terminal = info.ssi_code == SI_KERNEL;
     const bool ignored =
         (signal == SIGINT && interrupt_ignored_) || (signal == SIGQUIT && quit_ignored_);
@@ -51,7 +62,8 @@ std::optional<int> signal_queue::next() {
   return std::nullopt;
 }
 
-void signal_queue::wait(int other, std::optional<std::chrono::nanoseconds> at_most) const {
+void signal_queue::wait(int other, int another,
+                        std::optional<std::chrono::nanoseconds> at_most) const {
   int timeout = -1;
   if (at_most) {
     const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*at_most).count();
@@ -59,8 +71,8 @@ void signal_queue::wait(int other, std::optional<std::chrono::nanoseconds> at_mo
     timeout = static_cast<int>(std::clamp<decltype(ms + 0)>(ms, 0, longest));
   }
   // poll() passes over a descriptor of -1.
-  std::array<pollfd, 2> both{{{fd_.fd(), POLLIN, 0}, {other, POLLIN, 0}}};
-  if (::poll(both.data(), both.size(), timeout) < 0 && errno != EINTR) throw system_failure("poll");
+  std::array<pollfd, 3> all{{{fd_.fd(), POLLIN, 0}, {other, POLLIN, 0}, {another, POLLIN, 0}}};
+  if (::poll(all.data(), all.size(), timeout) < 0 && errno != EINTR) throw system_failure("poll");
 }
 
 }  // namespace redlock::tool

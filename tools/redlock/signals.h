@@ -4,18 +4,21 @@
 #define REDLOCK_TOOLS_SIGNALS_H
 
 #include <chrono>
+#include <functional>
 #include <optional>
+#include <utility>
 
 #include "descriptor.h"
 
 namespace redlock::tool {
 
-// From its construction on, SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGCHLD are read here, by the one
-// thread that asks. SIGTSTP, SIGTTIN, SIGTTOU and SIGPIPE are held back: a tool that is suspended
-// renews no lock and stops no server, and one that dies of a closed pipe cleans up nothing.
+// From its construction on, SIGCHLD and the signals that would terminate the tool are read here, by
+// the one thread that asks. Those that report a crash, such as SIGSEGV and SIGABRT, still kill it.
+// SIGTSTP, SIGTTIN, SIGTTOU and SIGPIPE are held back: a tool that is suspended renews no lock and
+// stops no server, and one that dies of a closed pipe cleans up nothing.
 //
-// What was ignored when the tool was started stays ignored: SIGHUP altogether (nohup), SIGINT and
-// SIGQUIT when they come from the terminal (a shell's background job); a kill(1) is meant for us.
+// Signals that were ignored when the tool was started stay ignored (nohup), except for SIGTERM, and
+// for SIGINT and SIGQUIT from kill(1): a shell ignores those two for its background jobs.
 //
 // REQUIRES: made on the main thread before any other thread is started, once per process.
 class signal_queue {
@@ -28,11 +31,18 @@ class signal_queue {
   // The next signal that arrived, if any. Never blocks.
   [[nodiscard]] std::optional<int> next();
 
+  // next() calls `notify` before it returns SIGCHLD. An empty function turns that off.
+  void on_child(std::function<void()> notify) { on_child_ = std::move(notify); }
+
   // Waits until a signal arrives, `other` (if not -1) is readable, or the time is over.
-  void wait(int other, std::optional<std::chrono::nanoseconds> at_most) const;
+  void wait(int other, std::optional<std::chrono::nanoseconds> at_most) const {
+    wait(other, -1, at_most);
+  }
+  void wait(int other, int another, std::optional<std::chrono::nanoseconds> at_most) const;
 
  private:
   descriptor fd_;
+  std::function<void()> on_child_;
   bool interrupt_ignored_;
   bool quit_ignored_;
 };

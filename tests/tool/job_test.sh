@@ -1,0 +1,286 @@
+#!/usr/bin/env bash
+# How `redlock run` supervises the processes of a job. Usage: job_test.sh REDLOCK [TEST]
+# shellcheck disable=SC2016  # what stands in single quotes is expanded by the jobs
+set -euo pipefail
+here=$(dirname "$(realpath "$0")")
+# shellcheck source=common.sh
+. "$here/common.sh"
+ulimit -c 0
+export WORKER=$here/worker.sh
+launcher=(env --default-signal)
+
+# Runs SCRIPT under the lock, in the background and in a fresh directory.
+start_job() {  # SCRIPT [OPTION...]
+  cd "$(mktemp -d -p "$scratch")"
+  "${launcher[@]}" "$redlock" run --wait 30s --kill-after 1h "${@:2}" r -- \
+    bash -c 'echo $PPID >parent.pid; echo $$ >cmd.pid; '"$1" 2>err &
+  holder=$!
+  await_started cmd
+}
+
+pid_of() { cat "$1.pid"; }
+has_ended() { gone "$(pid_of "$1")"; }
+is_stopped() { grep -q '^State:.T' "/proc/$1/status"; }
+expect_held() { await exits 0 "$redlock" status r; }
+
+await_started() {
+  local name
+  for name; do await test -s "$name.pid"; done
+}
+
+expect_ended() {
+  local name
+  for name; do has_ended "$name" || fail "$name is still running"; done
+}
+
+expect_untouched() {
+  if has_ended "$1" || [ -e "$1.signals" ]; then fail "$1 was signalled"; fi
+}
+
+expect_exit() {
+  await gone "$holder"
+  expect_end "$1" "$holder"
+}
+
+# Checks that the lock outlasts these draining workers, and that each got exactly one signal.
+expect_drain() {  # EXIT_CODE WORKER...
+  local name
+  for name in "${@:2}"; do await test -s "$name.signals"; done
+  await has_ended cmd
+  expect_held
+  ! gone "$holder" || fail "redlock did not wait"
+  touch finish
+  expect_exit "$1"
+  expect_ended "${@:2}"
+  for name in "${@:2}"; do
+    [ "$(wc -l <"$name.signals")" = 1 ] || fail "$name got: $(cat "$name.signals")"
+  done
+}
+
+it_holds_the_lock_while_workers_drain() {
+  start_job '"$WORKER" a drain & (setsid "$WORKER" b drain &); wait'
+  await_started a b
+  kill -TERM "$holder"
+  expect_drain 143 a b
+}
+
+it_waits_for_workers_when_cmd_traps_the_signal() {
+  start_job 'trap "exit 0" TERM; "$WORKER" a drain & wait'
+  await_started a
+  kill -TERM "$holder"
+  expect_drain 0 a
+}
+
+it_terminates_background_workers_that_ignore_sigint() {
+  start_job 'trap "exit 3" INT; (trap "" INT; exec "$WORKER" a drain) & wait'
+  await_started a
+  kill -INT "$holder"
+  expect_drain 3 a
+}
+
+it_ends_the_workers_of_a_killed_cmd() {
+  start_job '"$WORKER" a drain & wait'
+  await_started a
+  kill -KILL "$(pid_of cmd)"
+  expect_drain 137 a
+}
+
+it_signals_a_nested_job_once() {
+  REDLOCK=$redlock start_job '"$REDLOCK" run --wait 30s inner -- "$WORKER" a drain & wait'
+  await_started a
+  kill -TERM "$holder"
+  expect_drain 143 a
+}
+
+it_continues_stopped_processes_so_that_they_can_end() {
+  start_job 'setsid "$WORKER" a drain & wait'
+  await_started a
+  kill -STOP "$(pid_of a)" "$(pid_of cmd)" "$(pid_of parent)"
+  await is_stopped "$(pid_of a)"
+  kill -TERM "$holder"
+  expect_drain 143 a
+}
+
+it_forwards_every_terminating_signal() {
+  local signal signals='USR1 USR2 ALRM VTALRM PROF IO PWR XCPU XFSZ RTMIN RTMAX'
+  start_job "for s in $signals;"' do trap ": >$s" $s; done; : >ready
+    while [ -e ready ]; do sleep 0.05; done; exit 0'
+  await test -e ready
+  for signal in $signals; do
+    kill -s "$signal" "$holder"
+    await test -e "$signal"
+  done
+  rm ready
+  expect_exit 0
+}
+
+it_takes_a_signal_to_the_parent_of_cmd_as_its_own() {
+  start_job 'kill -TERM $PPID; exec "$WORKER" a' --hold-at-least 1h
+  expect_exit 143
+}
+
+it_leaves_a_daemon_after_a_normal_exit() {
+  start_job 'trap "exit 0" USR1; setsid "$WORKER" a drain & wait'
+  await_started a
+  kill -USR1 "$holder"
+  expect_exit 0
+  expect_untouched a
+  start_job '"$WORKER" a drain & until [ -s a.pid ]; do sleep 0.05; done; exit 3'
+  expect_exit 3
+  expect_untouched a
+  expect_ended parent
+}
+
+it_ends_all_descendants_on_loss() {
+  start_job 'ln -s "$WORKER" "a) Z 1 (b"; (setsid "./a) Z 1 (b" a drain &)
+    timeout 100 "$WORKER" b drain; true' --ttl 3s --kill-after 100ms
+  await_started a b
+  kill_servers 1
+  expect_exit 74
+  expect_ended a b
+}
+
+# All processes of the job inherit a file lock, which is free only when none is left.
+it_kills_hundreds_of_processes_that_keep_forking() {
+  start_job 'exec 9>alive; flock 9
+    (trap "" TERM
+      for i in {1..1000}; do setsid sleep 100 & [ $i != 200 ] || : >ready; done) &
+    wait' --kill-after 0
+  await test -e ready
+  kill -TERM "$holder"
+  expect_exit 143
+  flock -n alive true || fail "processes are left"
+}
+
+it_ends_the_job_when_it_crashes() {
+  start_job '(setsid "$WORKER" a &); "$WORKER" b; true' --ttl 1m
+  await_started a b
+  kill -ABRT "$holder"
+  local name
+  for name in a b parent; do await has_ended "$name"; done
+}
+
+it_ends_the_job_with_the_lease_when_its_process_group_is_killed() {
+  launcher=(setsid)
+  start_job 'setsid "$WORKER" a drain & wait' --ttl 3s
+  await_started a
+  kill -KILL -- "-$holder"
+  await has_ended a  # long before --kill-after
+}
+
+it_ends_the_job_at_the_deadline_when_it_is_stopped() {
+  start_job 'setsid "$WORKER" a drain & wait' --ttl 3s --kill-after 100ms
+  await_started a
+  kill -STOP "$holder"
+  local code=0
+  (await has_ended a) || code=$?
+  kill -CONT "$holder"
+  [ "$code" = 0 ] || fail "the job outlived the lease"
+  expect_exit 74
+}
+
+it_ends_the_job_when_the_watchdog_dies() {
+  start_job '"$WORKER" a drain & (setsid "$WORKER" b drain &); wait'
+  await_started a b
+  kill -KILL "$(pid_of parent)"
+  expect_drain 71 a b
+  expect_line err 'watchdog process has died'
+}
+
+it_spares_children_that_it_inherited() {
+  launcher=(sh -c '"$WORKER" inherited drain & exec "$@"' sh)
+  start_job 'setsid "$WORKER" a & wait'
+  await_started a inherited
+  kill -TERM "$holder"
+  expect_exit 143
+  expect_ended a
+  expect_untouched inherited
+
+  start_job 'setsid "$WORKER" a & wait'
+  await_started a inherited
+  kill -KILL "$(pid_of parent)"
+  expect_exit 71
+  expect_ended a
+  expect_untouched inherited
+}
+
+it_reaps_children_that_it_inherited() {
+  launcher=(sh -c '"$WORKER" a & "$WORKER" b & exec "$@"' sh)
+  start_job 'while [ -e cmd.pid ]; do sleep 0.05; done' --hold-at-least 1h
+  await_started a b
+  kill "$(pid_of a)"
+  await test ! -e "/proc/$(pid_of a)"
+  rm cmd.pid
+  await has_ended parent
+  kill "$(pid_of b)"
+  await test ! -e "/proc/$(pid_of b)"
+  kill -TERM "$holder"
+  expect_exit 0
+}
+
+it_works_as_pid_1_with_its_own_proc_or_an_outer_one() {
+  local proc
+  for proc in --mount-proc --mount; do
+    # LeakSanitizer needs a /proc that matches the namespace.
+    launcher=(env ASAN_OPTIONS=detect_leaks=0 unshare --map-root-user --pid --kill-child "$proc")
+    "${launcher[@]}" true || return 0  # namespaces are not allowed here
+    start_job '(sleep 0.05 & echo $! >orphan.pid)
+      while [ -e orphan.pid ] && kill -0 "$(cat orphan.pid)"; do sleep 0.05; done
+      "$WORKER" a drain & setsid "$WORKER" b drain &
+      until [ -s a.pid ] && [ -s b.pid ]; do sleep 0.05; done
+      kill -TERM 1; wait'
+    await test -s a.signals -a -s b.signals
+    expect_held
+    touch finish
+    expect_exit 143
+    [ "$(cat a.signals b.signals | wc -l)" = 2 ] || fail "a worker was signalled twice"
+  done
+}
+
+it_keeps_no_pipe_open_in_the_watchdog() {
+  mkfifo "$scratch/pipe"
+  cat "$scratch/pipe" >"$scratch/out" &
+  local reader=$!
+  launcher=(bash -c 'exec "$@" >../pipe 50>&1' bash)
+  start_job 'echo hello >&50; exec "$WORKER" a drain >&- 50>&-' --ttl 1m
+  await_started a
+  kill -KILL "$holder"
+  await gone "$reader"
+  ! has_ended a || fail "the pipe was open until the job ended"
+  expect_line "$scratch/out" '^hello$'
+}
+
+it_reports_a_cmd_that_fails_to_start() {
+  echo '#!/no/such/interpreter' >"$scratch/script"
+  chmod +x "$scratch/script"
+  expect 127 "$redlock" run --wait 30s r -- "$scratch/script" 2>"$scratch/err"
+  expect_line "$scratch/err" '^redlock: cannot run '
+}
+
+it_ends_a_hung_job_at_max_hold_before_it_releases() {
+  start_job 'setsid "$WORKER" a drain & wait' --max-hold 3s
+  expect_drain 74 a
+  expect_line err '\(--max-hold\): ending the job'
+  expect 7 "$redlock" run --wait 30s --max-hold 2562047h r -- sh -c 'exit 7'
+  expect 64 "$redlock" run --max-hold 1s --hold-at-least 2s r -- true
+}
+
+it_uses_the_conflict_exit_code_only_for_conflicts() {
+  local code
+  for code in -1 256 1x ''; do expect 64 "$redlock" run --conflict-exit-code "$code" r -- true; done
+  expect 75 "$redlock" run --wait 30s -E 0 r -- sh -c 'exit 75'
+  start_job 'exec "$WORKER" a'
+  await exits 0 "$redlock" run --conflict-exit-code 0 r -- false
+  await exits 255 "$redlock" run --wait 100ms -E 255 r -- false
+  kill_servers 1
+  expect 69 "$redlock" run -E 0 r -- true
+}
+
+it_warns_about_wait_with_hold_at_least() {
+  await exits 0 "$redlock" run --wait 30s --hold-at-least 1ms r -- true
+  expect_line "$scratch/exits.err" 'once on each host'
+  await exits 0 "$redlock" run --hold-at-least 1ms r -- true
+  ! contains "$scratch/exits.err" 'each host' || fail "it warns without --wait"
+}
+
+main "$1" "${2-}" "$1" sandbox -n 1 --

@@ -1,0 +1,43 @@
+// Finds and signals the descendants of this process through /proc.
+
+#ifndef REDLOCK_TOOLS_DESCENDANTS_H
+#define REDLOCK_TOOLS_DESCENDANTS_H
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace redlock::tool {
+
+struct process {
+  // Numbered as in /proc, which may belong to an outer PID namespace: do not pass these to kill().
+  pid_t id = 0;
+  pid_t parent = 0;
+
+  pid_t group = 0;            // numbered as in our own namespace
+  std::uint64_t started = 0;  // clock ticks since boot; tells apart two users of one id
+  std::uint64_t ignored = 0;  // bit n - 1 stands for signal n, up to 31
+  std::string name;
+  bool is_child = false;
+  bool is_zombie = false;
+
+  [[nodiscard]] bool is(const process& p) const { return id == p.id && started == p.started; }
+  [[nodiscard]] bool ignores(int signal) const { return ((ignored >> (signal - 1)) & 1U) != 0; }
+};
+
+// Parents come before their children, and zombies are included. A process for which `skip` is true
+// is left out with all its descendants. Empty without /proc. May miss processes forked meanwhile.
+[[nodiscard]] std::vector<process> descendants(const std::function<bool(const process&)>& skip);
+
+// False if the process is gone or we lack the permission. Checks that its id was not reused.
+bool send_signal(const process& to, int signal);
+
+// Whether this process has a child that it has not reaped: in that process group, or in any for 0.
+[[nodiscard]] bool has_child(pid_t group = 0) noexcept;
+
+}  // namespace redlock::tool
+
+#endif  // REDLOCK_TOOLS_DESCENDANTS_H
