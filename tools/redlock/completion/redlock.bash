@@ -26,7 +26,7 @@ _redlock() {
       if [ -z "$command" ]; then
         words=$("$redlock" --help | sed -n '/^Subcommands:/,$s/^  \([a-z]*\) .*/\1/p')
       else
-        words=$("$redlock" "$command" --help | sed -nE 's/^  (-[a-z],)?(--[a-z-]+).*/\2/p')
+        words=$("$redlock" "$command" --help | sed -nE 's/^  (-[a-zA-Z],)?(--[a-z-]+).*/\2/p')
       fi
       ;;
   esac
