@@ -10,8 +10,9 @@
 
 namespace redlock::tool {
 
-// A decimal number followed by ms, s, m or h; zero needs no unit. Exact: what is finer than a
-// nanosecond or does not fit is refused. Throws std::invalid_argument with a text for people.
+// Decimal numbers, each with its own unit, in any case and spacing: "1m30s", "10 S". Zero needs no
+// unit. Exact: what is finer than a nanosecond or does not fit is refused. Throws
+// std::invalid_argument with a text for people.
 [[nodiscard]] std::chrono::nanoseconds parse_duration(std::string_view text);
 
 // The shortest such text for a duration that is not negative: "10s", "250ms", "1m".
