@@ -10,7 +10,7 @@ elseif(REDLOCK_TLS)
   pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl>=1.1.1)
 endif()
 if(openssl_FOUND)
-  set(tls io/tls.cc)
+  set(tls io/tls.cc io/tls_files.cc io/tls_name.cc)
 else()
   set(tls io/no_tls.cc)
   message(STATUS "No TLS: a rediss:// node will be refused")
@@ -68,6 +68,7 @@ add_library(redlock
   api/metrics.cc
   api/mutex.cc
   api/node_connection.cc
+  api/parse_nodes.cc
   api/password_file.cc
   api/printable.cc
   api/reporter.cc
@@ -76,6 +77,8 @@ add_library(redlock
   api/status.cc
   api/token_calls.cc
   api/ttl_limit.cc
+  api/uri.cc
+  api/uri_parameters.cc
   api/validate.cc
   api/version.cc
   api/worker.cc
@@ -89,6 +92,7 @@ add_library(redlock
   io/holders.cc
   io/identity.cc
   io/inbox.cc
+  io/input_file.cc
   io/lines.cc
   io/listener.cc
   io/loop.cc
@@ -110,6 +114,7 @@ add_library(redlock
   io/ticket_write.cc
   ${tls}
   io/token.cc
+  io/typed_text.cc
   io/watchers.cc
   io/wire.cc
   ${script_texts}

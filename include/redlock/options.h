@@ -41,7 +41,8 @@ inline constexpr std::size_t unix_path_bytes_max = 107;  // what the system take
 //
 // Parameters may follow, as in `?db=1&durable=1`: db, the database; durable, 1 or 0.
 // A user without a password, `user@`, is for options::password_file and options::credentials.
-// User, password and path are percent-decoded.
+// User, password and path are percent-decoded. docs/input.md lists the accepted forms of other
+// clients, such as valkey:// and ?password=.
 struct REDLOCK_API endpoint {
   std::string host;
   std::uint16_t port = 6379;
@@ -67,7 +68,9 @@ struct REDLOCK_API endpoint {
   [[nodiscard]] std::string name() const;
 };
 
-// The nodes in a list of URIs, as in REDLOCK_NODES. Throws lock_error(invalid_argument).
+// The nodes in a list of URIs, as in REDLOCK_NODES: separated by commas, semicolons or white space,
+// and optionally quoted. A comma within a URI is written %2C. Throws lock_error(invalid_argument)
+// for an empty, wrong or ambiguous entry; the message gives its position and never a password.
 [[nodiscard]] REDLOCK_API std::vector<endpoint> parse_nodes(std::string_view list);
 
 // What a connection authenticates with. Without a password it does not authenticate. Without a user
@@ -81,8 +84,8 @@ struct credentials {
 // and are read again for every connection, so that certificates may be renewed while the
 // lock_manager lives.
 struct tls_options {
-  // Whom to trust: the certificate of the authority that signed the servers'. Empty: those that
-  // OpenSSL trusts on this machine.
+  // The trusted certificates: root or intermediate authorities, or the servers' own. Empty: those
+  // that OpenSSL trusts on this machine.
   std::string ca_file = {};
 
   // What this client shows to servers that ask for it (`tls-auth-clients yes`, Redis' default): its
@@ -195,7 +198,8 @@ struct options {
   std::function<redlock::credentials(const endpoint&)> credentials = {};
 
   // A file whose first line is the password of all nodes that have none of their own. It is read
-  // again for every new connection. Not together with `credentials`. Empty: none.
+  // again for every new connection; the text of a pipe is remembered. Not together with
+  // `credentials`. Empty: none.
   std::string password_file = {};
 
   // For rediss:// nodes. Certificates that cannot be read or are refused make a node `denied`, and

@@ -2,17 +2,16 @@
 
 #include <optional>
 
-#include "io/number.h"
-#include "redlock/failure.h"
+#include "api/uri.h"
+#include "api/uri_parameters.h"
+#include "io/typed_text.h"
 #include "redlock/options.h"
 
 namespace redlock {
 namespace {
 
-// Never shows the URI itself: it may carry a password.
-[[noreturn]] void reject_uri(std::string_view what) {
-  throw lock_error(failure(errc::invalid_argument, "node URI: " + std::string(what)));
-}
+using detail::percent_decode;
+using detail::reject_uri;
 
 // Takes what is before the separator off the front, if there is one.
 std::optional<std::string_view> take_until(std::string_view& rest, char separator, bool last) {
@@ -23,121 +22,116 @@ std::optional<std::string_view> take_until(std::string_view& rest, char separato
   return front;
 }
 
-template <class Number>
-Number number(std::string_view text, std::string_view what, Number min, Number max) {
-  const auto n = io::number_in<long long>(text);
-  if (!n || *n < min || *n > max) {
-    reject_uri(std::string(what) + " is not a number from " + std::to_string(min) + " to " +
-               std::to_string(max));
-  }
-  return static_cast<Number>(*n);
+// Takes the first separator, and what follows it, off the end. Returns what followed it.
+std::string_view take_after(std::string_view& rest, char separator) {
+  std::string_view tail = rest;
+  const auto front = take_until(tail, separator, false);
+  if (!front) return {};
+  rest = *front;
+  return tail;
 }
 
-std::string decode(std::string_view text, std::string_view what) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      plain += text[i];
-      continue;
-    }
-    const std::string_view digits = text.substr(i + 1, 2);
-    const auto byte = io::number_in<unsigned>(digits, 16);
-    if (digits.size() != 2 || !byte) {
-      reject_uri("'%' in the " + std::string(what) + " is not followed by two hexadecimal digits");
-    }
-    plain += static_cast<char>(*byte);
-    i += 2;
-  }
-  return plain;
+[[noreturn]] void reject_slash() {
+  reject_uri("there is a '/' before the '@': percent-encode '/' in a user name or password as %2F");
+}
+
+// Whether the text before an '@' could also be an address with a query: "host:1?password=a".
+bool could_end_in_query(std::string_view text) {
+  std::string_view address = text.substr(0, text.find('?'));
+  address.remove_prefix(address.find_last_of("@]") + 1);
+  const std::string_view port = take_after(address, ':');
+  return port.find_first_not_of("0123456789") == port.npos && detail::has_known_parameter(text);
 }
 
 void parse_credentials(endpoint& e, std::string_view& rest) {
   // From the last '@': people forget to encode the ones in passwords.
-  const std::size_t path = rest.find('/');
-  std::string_view authority = rest.substr(0, path);
-  const std::size_t before = authority.size();
-  const auto credentials = take_until(authority, '@', true);
-  if (!credentials) return;
-  rest.remove_prefix(before - authority.size());
-  std::string_view password = *credentials;
-  const auto user = take_until(password, ':', false);
-  if (credentials->empty()) {
-    reject_uri("credentials are written user:password@, :password@ or user@");
+  std::string_view authority = rest.substr(0, rest.find('/'));
+  auto user = take_until(authority, '@', true);
+  if (!user) return;
+  if (could_end_in_query(*user)) {
+    reject_uri("percent-encode '@' in a parameter as %40, and '?' in a password as %3F");
   }
-  if (!user) {  // the password comes from elsewhere
-    e.username = decode(*credentials, "user name");
-    return;
-  }
-  e.username = decode(*user, "user name");
-  e.password = decode(password, "password");
-  if (e.password.empty()) reject_uri("the password is empty");
+  rest.remove_prefix(user->size() + 1);
+  e.password = percent_decode(take_after(*user, ':'), "password");
+  e.username = percent_decode(*user, "user name");
 }
 
-void parse_host(endpoint& e, std::string_view rest) {
+void check_host(std::string_view host, bool is_ipv6) {
+  if (host.empty()) reject_uri("the host is missing");
+  const std::string allowed =
+      std::string("abcdefghijklmnopqrstuvwxyz0123456789.-_") + (is_ipv6 ? ":%" : "");
+  const std::size_t bad = io::lower_case(host).find_first_not_of(allowed);
+  if (bad == host.npos && !host.starts_with('-')) return;
+  const std::string_view rest = host.substr(bad == host.npos ? 0 : bad);
+  if (io::leading_blank(rest) != 0) {
+    reject_uri("the host has white space in it: separate nodes by commas");
+  }
+  if (io::leading_quote(rest) != 0) reject_uri("the host has a quote in it");
+  reject_uri("the host has a character that is not valid in a host name");
+}
+
+// Only a URI with a scheme may leave the host or the port empty.
+void parse_host(endpoint& e, std::string_view rest, bool has_scheme) {
   if (rest.starts_with('[')) {
     rest.remove_prefix(1);
     const auto host = take_until(rest, ']', false);
     if (!host) reject_uri("']' is missing after the IPv6 address");
-    e.host = *host;
     if (!rest.empty() && !rest.starts_with(':')) reject_uri("only ':' and a port may follow ']'");
-    if (!rest.empty()) e.port = number<std::uint16_t>(rest.substr(1), "the port", 1, 65535);
-  } else if (auto host = take_until(rest, ':', false)) {
-    if (rest.find(':') != std::string_view::npos) {
-      reject_uri("an IPv6 address must stand in brackets");
-    }
     e.host = *host;
-    e.port = number<std::uint16_t>(rest, "the port", 1, 65535);
+    check_host(e.host, host->find(':') != host->rfind(':'));
+    // RFC 6874 writes the zone as %25eth0, but %251 is the interface with the index 251.
+    const std::size_t zone = e.host.find('%');
+    if (zone != rest.npos && host->substr(zone).starts_with("%25") && e.host[zone + 3] >= 'A') {
+      e.host.erase(zone + 1, 2);
+    }
   } else {
-    e.host = rest;
+    const std::string_view host = rest.substr(0, rest.find(':'));
+    rest.remove_prefix(host.size());
+    if (rest.find(':', 1) != rest.npos) {
+      reject_uri(
+          "there are several ':': put an IPv6 address in brackets, '@' after a password, and "
+          "commas between nodes");
+    }
+    e.host = host.empty() && has_scheme ? "localhost" : percent_decode(host, "host");
+    check_host(e.host, false);
   }
-  if (e.host.empty()) reject_uri("the host is missing");
-  if (e.host.find_first_of(std::string_view(" \t\r\n\0", 5)) != std::string::npos) {
-    reject_uri("the host has white space in it: separate nodes by commas");
-  }
+  if (rest.empty() || (rest == ":" && has_scheme)) return;
+  if (io::leading_quote(rest.substr(rest.size() - 1)) != 0) reject_uri("a quote follows the port");
+  e.port = static_cast<std::uint16_t>(detail::uri_number(rest.substr(1), "the port", 1, 65535));
 }
 
-void parse_parameters(endpoint& e, std::string_view rest) {
-  while (!rest.empty()) {
-    std::string_view one = rest;
-    if (const auto first = take_until(rest, '&', false)) {
-      one = *first;
-    } else {
-      rest = {};
-    }
-    if (one.starts_with("db=")) {
-      e.database = number(one.substr(3), "the database", 0, 1'000'000);
-    } else if (one == "durable=1" || one == "durable=0") {
-      e.durable = one.back() == '1';
-    } else {
-      reject_uri("the only parameters are db=N and durable=1");
-    }
-  }
-}
-
-void parse_redis(endpoint& e, std::string_view rest) {
+void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
   parse_credentials(e, rest);
-  if (const std::size_t at = rest.find('?'); at != std::string_view::npos) {
-    parse_parameters(e, rest.substr(at + 1));
-    rest = rest.substr(0, at);
+  if (const std::size_t at = rest.find('@');
+      at != rest.npos && !detail::has_known_parameter(rest.substr(0, at))) {
+    reject_slash();
   }
-  if (const std::size_t at = rest.find('/'); at != std::string_view::npos) {
-    const std::string_view database = rest.substr(at + 1);
-    if (!database.empty()) e.database = number(database, "the database", 0, 1'000'000);
-    rest = rest.substr(0, at);
+  if (rest.find('#') != rest.npos && detail::has_password_parameter(rest)) {
+    reject_uri("percent-encode '#' in a password as %23");
   }
-  parse_host(e, rest);
+  const std::string_view fragment = take_after(rest, '#');
+  if (fragment == "insecure" || fragment.find_first_of("/=") != fragment.npos) {
+    reject_uri("settings after '#' are not supported");
+  }
+  const std::string_view query = take_after(rest, '?');
+  std::string_view path = take_after(rest, '/');
+  if (!has_scheme && !path.empty() && (rest.ends_with(':') || path.starts_with('/'))) {
+    reject_uri("the scheme must be followed by ://");
+  }
+  if (path.ends_with('/')) path.remove_suffix(1);
+  parse_host(e, rest, has_scheme);
+  std::optional<int> database;
+  if (!path.empty()) database = detail::database_number(path);
+  detail::apply_parameters(e, query, database);
 }
 
-void parse_unix(endpoint& e, std::string_view rest) {
-  if (rest.starts_with("//")) {
-    rest.remove_prefix(2);
+void parse_unix(endpoint& e, std::string_view rest, bool has_authority) {
+  if (has_authority) {
     parse_credentials(e, rest);
+    if (!rest.starts_with('/') && rest.find('@') != rest.npos) reject_slash();
   }
-  if (const std::size_t at = rest.find('?'); at != std::string_view::npos) {
-    parse_parameters(e, rest.substr(at + 1));
-    rest = rest.substr(0, at);
-  }
-  e.unix_path = decode(rest, "path");
+  detail::apply_parameters(e, take_after(rest, '?'), {});
+  e.unix_path = percent_decode(rest, "path");
   if (!e.unix_path.starts_with('/')) reject_uri("the path of a unix socket must be absolute");
   if (e.unix_path.size() > unix_path_bytes_max) {
     reject_uri("the path of a unix socket has more than 107 bytes");
@@ -145,26 +139,39 @@ void parse_unix(endpoint& e, std::string_view rest) {
   if (e.unix_path.find('\0') != std::string::npos) reject_uri("the path has a zero byte in it");
 }
 
+bool scheme_uses_tls(const std::string& prefix) {
+  for (const char* plain : {"", "redis://", "valkey://", "tcp://"}) {
+    if (prefix == plain) return false;
+  }
+  for (const char* secure : {"rediss://", "valkeys://", "redis+ssl://", "redis+tls://", "tls://"}) {
+    if (prefix == secure) return true;
+  }
+  if (prefix.find("sentinel") != prefix.npos || prefix.find("cluster") != prefix.npos) {
+    reject_uri("Sentinel and Cluster are not supported: list independent masters");
+  }
+  reject_uri("unknown scheme: it must start with redis://, rediss:// or unix:");
+}
+
 }  // namespace
 
 endpoint::endpoint(std::string_view uri) {
-  for (const std::string_view scheme : {"redis://", "rediss://", "unix:"}) {
-    const std::size_t next = uri.find(scheme, 1);
-    if (next != uri.npos && std::string_view(" \t\r\n,;|").find(uri[next - 1]) != uri.npos) {
+  for (std::size_t i = 1; i < uri.size(); ++i) {
+    if (std::string_view(" \t\r\n,;|").find(uri[i - 1]) != uri.npos &&
+        !detail::scheme_prefix(uri.substr(i)).empty()) {
       reject_uri("there are several: separate nodes by commas, each a URI of its own");
     }
   }
-  if (uri.starts_with("redis://")) {
-    parse_redis(*this, uri.substr(8));
-  } else if (uri.starts_with("unix:")) {
-    parse_unix(*this, uri.substr(5));
-  } else if (uri.starts_with("rediss://")) {
-    tls = true;
-    parse_redis(*this, uri.substr(9));
-  } else if (uri.find("://") != std::string_view::npos) {
+  const std::string_view prefix = detail::scheme_prefix(uri);
+  const std::string_view rest = uri.substr(prefix.size());
+  if (uri.starts_with("//")) {
+    parse_redis(*this, uri.substr(2), false);
+  } else if (uri.starts_with('/') || detail::has_socket_scheme(uri)) {
+    parse_unix(*this, rest, prefix.ends_with("//"));
+  } else if (prefix.empty() && uri.find("://") != uri.npos) {
     reject_uri("it must start with redis://, rediss:// or unix:");
   } else {
-    parse_redis(*this, uri);
+    tls = scheme_uses_tls(io::lower_case(prefix));
+    parse_redis(*this, rest, !prefix.empty());
   }
 }
 

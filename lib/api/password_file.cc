@@ -3,10 +3,9 @@
 #include "api/password_file.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <fstream>
 #include <system_error>
 
+#include "io/input_file.h"
 #include "io/resolver.h"
 
 namespace redlock::detail {
@@ -21,17 +20,16 @@ constexpr std::size_t password_bytes_max = 4096;
 }  // namespace
 
 std::string read_password(const std::string& path) {
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  std::string line(password_bytes_max + 1, '\0');
-  file.read(line.data(), static_cast<std::streamsize>(line.size()));
-  if (file.gcount() == 0 && (!file.is_open() || file.bad() || errno != 0)) {
-    reject_file(path, "cannot be read: " + std::generic_category().message(errno));
+  std::string line;
+  try {
+    line = io::read_input_file(path, io::file_extent::first_line);
+  } catch (const std::system_error& e) {
+    reject_file(path, "cannot be read: " + e.code().message());
   }
-  line.resize(static_cast<std::size_t>(file.gcount()));
+  if (line.find_first_not_of("\r\n") == line.npos) reject_file(path, "is empty");
   line.resize(std::min(line.find('\n'), line.size()));
   if (line.ends_with('\r')) line.pop_back();
-  if (line.empty()) reject_file(path, "is empty");
+  if (line.empty()) reject_file(path, "has a first line that is empty");
   if (line.size() > password_bytes_max) reject_file(path, "has a line of more than 4,096 bytes");
   return line;
 }

@@ -8,7 +8,7 @@
 namespace redlock::detail {
 
 // Returns the first line of the file, without its end. Throws std::runtime_error with a message
-// that names the file and contains nothing of its text. Blocks as long as the file system does.
+// that names the file and contains nothing of its text. Blocks like io::read_input_file().
 [[nodiscard]] std::string read_password(const std::string& path);
 
 }  // namespace redlock::detail

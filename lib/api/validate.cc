@@ -97,7 +97,8 @@ result<void> check_node(const endpoint& e, bool password_comes) {
     return wrong("the path of a unix socket has more than 107 bytes");
   }
   if (!e.username.empty() && e.password.empty() && !password_comes) {
-    return wrong("the node " + e.name() + " has a user name and no password");
+    return wrong("the node " + e.name() +
+                 " has a user name and no password: write user:password@ or :password@");
   }
   if (e.database < 0) return wrong("the database of " + e.name() + " is negative");
   return {};

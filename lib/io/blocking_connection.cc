@@ -133,7 +133,7 @@ void blocking_connection::greet(const credentials& who) {
   if (selects) append_command(out, {"SELECT", std::to_string(endpoint_.database)});
   const std::vector<reply> said = exchange(out, selects ? 2 : 1);
   if (said[0].is == reply::type::error && !who.password.empty()) {
-    throw broken("authentication: " + explain_auth(said[0].text));
+    throw broken("authentication: " + explain_auth(said[0].text, password_hint(who.password)));
   }
   for (const reply& r : said) {
     if (r.is == reply::type::error) throw broken(r.text);

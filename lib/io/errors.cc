@@ -8,6 +8,7 @@
 #include <array>
 
 #include "io/reader.h"
+#include "io/typed_text.h"
 
 namespace redlock::io {
 namespace {
@@ -69,7 +70,18 @@ std::string_view code_of_error(std::string_view error) noexcept {
 
 bool is_wrong_type(std::string_view error) noexcept { return contains(error, "WRONGTYPE"); }
 
-std::string explain_auth(std::string_view error) {
+std::string_view password_hint(std::string_view password) noexcept {
+  if (trailing_blank(password) != 0) return "the password ends with a space or other white space";
+  if (leading_blank(password) != 0) return "the password begins with a space or other white space";
+  if (const std::size_t n = leading_quote(password);
+      n != 0 && password.size() > n && leading_quote(password.substr(password.size() - n)) == n) {
+    return "quotes around a password count as part of it";
+  }
+  if (password.find('\0') != password.npos) return "the password may be UTF-16: save it as UTF-8";
+  return {};
+}
+
+std::string explain_auth(std::string_view error, std::string_view hint) {
   std::string why = "refused";
   if (contains(error, "WRONGPASS") || contains(error, "invalid password")) {
     why = "the user name or the password is wrong";
@@ -84,6 +96,7 @@ std::string explain_auth(std::string_view error) {
   }
   const std::string_view code = leading_code(error);
   if (!code.empty()) why.append(" (").append(code).append(")");
+  if (!hint.empty() && rejects_credentials(error)) why.append("; ").append(hint);
   return why;
 }
 

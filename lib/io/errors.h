@@ -27,8 +27,11 @@ namespace redlock::io {
 [[nodiscard]] bool is_wrong_type(std::string_view error) noexcept;
 
 // Why AUTH was refused, for people: contains only the error code of the server's text, since some
-// servers repeat what they were sent.
-[[nodiscard]] std::string explain_auth(std::string_view error);
+// servers repeat what they were sent. `hint` is added if the password was wrong.
+[[nodiscard]] std::string explain_auth(std::string_view error, std::string_view hint = {});
+
+// A static text that names a likely typing mistake, such as a trailing space; empty if none.
+[[nodiscard]] std::string_view password_hint(std::string_view password) noexcept;
 
 // Whether the error says that the script is not in the server's cache.
 [[nodiscard]] bool is_unknown_script(const redisReply& reply) noexcept;

@@ -86,7 +86,7 @@ void listener::on_reply(const redisReply& reply, core::time_point now) noexcept 
   const std::string said(text_of(reply));
   const bool has_secrets = to_auth && !who_.password.empty();
   const bool may_be_stale = driver_.config().credentials && rejects_credentials(said);
-  rest(has_secrets ? explain_auth(said) : said,
+  rest(has_secrets ? explain_auth(said, password_hint(who_.password)) : said,
        classify_error(said) == answer::denied && !may_be_stale, now);
 }
 

@@ -51,6 +51,7 @@ void setup::begin(std::string& out, const credentials& who, const endpoint& to, 
   read_ = 0;
   loaded_ = 0;
   has_password_ = !who.password.empty();
+  password_hint_ = password_hint(who.password);
   is_read_only_ = s.read_only_setup;
   may_record_ = s.guard.restarts;
 
@@ -108,7 +109,7 @@ void setup::on_auth(const redisReply& reply, core::time_point now) {
   const bool is_redis = reply.type == REDIS_REPLY_ERROR;
   const std::string what = is_redis ? "authentication" : "this is not a Redis server";
   why_ = refused(what, reply);
-  if (has_password_) why_->why = what + ": " + explain_auth(text_of(reply));
+  if (has_password_) why_->why = what + ": " + explain_auth(text_of(reply), password_hint_);
 }
 
 // Without a name the connection is as good.

@@ -83,6 +83,7 @@ class setup {
 
   introduced& server_;
   std::optional<refusal> why_;
+  std::string_view password_hint_;
   std::vector<reading> due_;  // one for each command
   std::size_t read_ = 0;      // of these
   std::size_t loaded_ = 0;    // scripts

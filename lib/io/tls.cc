@@ -2,7 +2,6 @@
 
 #include "io/tls.h"
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -10,7 +9,8 @@
 #include <cerrno>
 #include <system_error>
 
-#include "io/resolver.h"
+#include "io/tls_files.h"
+#include "io/tls_name.h"
 
 namespace redlock::io {
 namespace {
@@ -63,27 +63,19 @@ std::string text_of(unsigned long error) {
   return text != nullptr ? text : "unknown error";
 }
 
-[[noreturn]] void reject(const std::string& what, const std::string& file) {
-  throw misconfigured("the " + what + " " + file +
-                      " cannot be used: " + text_of(ERR_peek_last_error()));
-}
+constexpr int server_name_slot = 0;  // the application's slot in a session's extra data
 
-// [OpenSSL 1.1.1 takes 10.0.0.5.example.com for an address, too.]
-bool is_address(const std::string& host) noexcept {
-  in6_addr bytes;
-  return ::inet_pton(AF_INET, host.c_str(), &bytes) == 1 ||
-         ::inet_pton(AF_INET6, host.c_str(), &bytes) == 1;
-}
-
-// OpenSSL would ask on the terminal.
-int refuse_passphrase(char*, int, int, void*) noexcept { return -1; }
-
-void load_own(SSL_CTX& to, const tls_options& o) {
-  if (SSL_CTX_use_certificate_chain_file(&to, o.certificate_file.c_str()) != 1) {
-    reject("certificate", o.certificate_file);
-  }
-  const std::string& key = o.key_file.empty() ? o.certificate_file : o.key_file;
-  if (SSL_CTX_use_PrivateKey_file(&to, key.c_str(), SSL_FILETYPE_PEM) != 1) reject("key", key);
+// Overrules only a name mismatch. OpenSSL then goes on to check signatures and dates.
+int verify_name(int is_valid, X509_STORE_CTX* check) noexcept {
+  if (is_valid == 1) return 1;
+  const int error = X509_STORE_CTX_get_error(check);
+  if (error != X509_V_ERR_HOSTNAME_MISMATCH && error != X509_V_ERR_IP_ADDRESS_MISMATCH) return 0;
+  const auto* session =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const auto* name = static_cast<std::string*>(SSL_get_ex_data(session, server_name_slot));
+  if (!certificate_has_name(*X509_STORE_CTX_get0_cert(check), *name)) return 0;
+  X509_STORE_CTX_set_error(check, X509_V_OK);
+  return 1;
 }
 
 // The alerts by which a server says that it does not take our certificate, or misses it.
@@ -135,6 +127,7 @@ struct tls_session::parts {
     void operator()(SSL* s) const noexcept { SSL_free(s); }
   };
   wire socket;
+  std::string server_name;
   std::unique_ptr<SSL, deleter> session;
 };
 
@@ -151,16 +144,13 @@ certificates read_certificates(const tls_options& o) {
   SSL_CTX_set_options(&to, SSL_OP_NO_RENEGOTIATION);
   // What the socket did not take is passed again, from wherever it is by then.
   SSL_CTX_set_mode(&to, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  SSL_CTX_set_default_passwd_cb(&to, refuse_passphrase);
-  SSL_CTX_set_verify(&to, o.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
-  if (!o.ca_file.empty()) {
-    if (SSL_CTX_load_verify_locations(&to, o.ca_file.c_str(), nullptr) != 1) {
-      reject("CA file", o.ca_file);
-    }
-  } else if (o.verify) {  // the system's are many, and read for every connection
+  SSL_CTX_set_verify(&to, o.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, verify_name);
+  // A trusted certificate need not be a root: it may be an intermediate, or the server's own.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&to), X509_V_FLAG_PARTIAL_CHAIN);
+  if (o.ca_file.empty() && o.verify) {  // the system's are many, and read for every connection
     SSL_CTX_set_default_verify_paths(&to);
   }
-  if (!o.certificate_file.empty()) load_own(to, o);
+  load_tls_files(to, o);
   return made;
 }
 
@@ -175,14 +165,17 @@ tls_session::tls_session(const security& s, stream& over) : parts_(std::make_uni
   SSL_set_bio(session, bio, bio);
   SSL_set_connect_state(session);
   X509_VERIFY_PARAM* const expected = SSL_get0_param(session);
-  if (is_address(s.server)) {
-    if (X509_VERIFY_PARAM_set1_ip_asc(expected, s.server.c_str()) != 1) throw std::bad_alloc();
+  std::string& name = parts_->server_name;
+  name = canonical_server_name(s.server);
+  if (SSL_set_ex_data(session, server_name_slot, &name) != 1) throw std::bad_alloc();
+  if (is_ip_address(name)) {
+    if (X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) != 1) throw std::bad_alloc();
   } else {
     X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    if (X509_VERIFY_PARAM_set1_host(expected, s.server.data(), s.server.size()) != 1) {
+    if (X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) != 1) {
       throw std::bad_alloc();  // any name would do
     }
-    std::string name = s.server;  // what follows is a macro's content, less a cast
+    // This is SSL_set_tlsext_host_name() without its C cast.
     SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
   }
 }

@@ -2,7 +2,9 @@
 
 #include "api/password_file.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -47,9 +49,33 @@ TEST_F(password_file, says_what_is_wrong_with_it_and_never_what_is_in_it) {
   write("");
   EXPECT_EQ(error(), "the password file " + path_ + " is empty");
   write("\ns3cret");
-  EXPECT_EQ(error(), "the password file " + path_ + " is empty");
+  EXPECT_EQ(error(), "the password file " + path_ + " has a first line that is empty");
   write(std::string(4097, 'x'));
   EXPECT_EQ(error(), "the password file " + path_ + " has a line of more than 4,096 bytes");
+}
+
+TEST_F(password_file, may_have_a_byte_order_mark_or_be_utf16) {
+  using namespace std::string_literals;
+  for (const std::string& text :
+       {"\uFEFFpä€\U0001F511\r\n"s, "\xFF\xFEp\0\xE4\0\xAC\x20\x3D\xD8\x11\xDD\r\0\n\0"s,
+        "\xFE\xFF\0p\0\xE4\x20\xAC\xD8\x3D\xDD\x11"s}) {
+    write(text);
+    EXPECT_EQ(read_password(path_), "pä€\U0001F511");
+  }
+}
+
+TEST_F(password_file, may_be_a_named_pipe_whose_latest_text_is_remembered) {
+  const std::string fifo = path_ + ".fifo";
+  ASSERT_EQ(::mkfifo(fifo.c_str(), 0600), 0);
+  for (const std::string password : {"old", "new"}) {
+    const int writer = ::open(fifo.c_str(), O_RDWR);
+    ASSERT_EQ(::write(writer, (password + "\n").data(), 4), 4);
+    EXPECT_EQ(read_password(fifo), password);
+    ::close(writer);
+    EXPECT_EQ(read_password(fifo), password);
+  }
+  std::remove(fifo.c_str());
+  EXPECT_EQ(read_password(fifo), "new");
 }
 
 TEST_F(password_file, may_be_no_file) {

@@ -1,11 +1,11 @@
-// Splits and reads lists of nodes; what a URI means is the library's to know.
+// Passes node lists to the library's parser, and turns its errors into usage errors.
 
 #include "node_list.h"
 
 #include <fmt/format.h>
 
 #include <cstdlib>
-#include <string_view>
+#include <optional>
 
 #include "exit_code.h"
 #include "redlock/failure.h"
@@ -14,18 +14,22 @@
 namespace redlock::tool {
 namespace {
 
-// For --node; throws lock_error.
-endpoint one_node(const std::string& uri) {
-  static constexpr const char* many =
-      "it takes one URI, and may be repeated; a list with commas goes into REDLOCK_NODES";
-  const bool comma = uri.find(',') != std::string::npos;
+// The value as one URI, if its user name, password or socket path contains a comma.
+std::optional<endpoint> uri_with_comma(const std::string& value) {
+  const auto has = [](const std::string& text, char c) { return text.find(c) != text.npos; };
+  if (value.ends_with(',')) return {};
   try {
-    endpoint e(uri);
-    if (e.host.find(',') == std::string::npos) return e;
+    const endpoint e(value);
+    const std::string login = e.username + e.password;
+    const bool has_scheme = value.find("://") != value.npos;
+    const bool in_login = has(login, ',') && (has_scheme || !has(login, '@'));
+    const bool in_path =
+        value.starts_with("unix:") && has(e.unix_path, ',') && !has(e.unix_path, ':');
+    if (has(value, ',') && (in_login || in_path)) return e;
   } catch (const lock_error&) {
-    if (!comma) throw;
+    // It may be a list; otherwise the list parser reports the cause.
   }
-  throw lock_error(failure(errc::invalid_argument, many));
+  return {};
 }
 
 }  // namespace
@@ -38,13 +42,18 @@ std::vector<endpoint> node_list(const std::vector<std::string>& given) {
                                                "them, separated by commas",
                                                nodes_variable));
   }
-  std::vector<endpoint> nodes;
   try {
     if (given.empty()) return options::from_environment().nodes;
-    for (const std::string& uri : given) nodes.push_back(one_node(uri));
   } catch (const lock_error& e) {
-    const std::string which = given.empty() ? "" : fmt::format("--node {}: ", nodes.size() + 1);
-    throw failed(exit_code::usage, which + printable(e.why().message()));
+    throw failed(exit_code::usage, printable(e.why().message()));
+  }
+  std::vector<endpoint> nodes;
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    // Released versions took one URI for each --node, so its commas need no encoding.
+    const auto single = uri_with_comma(given[i]);
+    const auto more =
+        single ? std::vector{*single} : nodes_in(fmt::format("--node {}", i + 1), given[i]);
+    nodes.insert(nodes.end(), more.begin(), more.end());
   }
   return nodes;
 }
