@@ -1,11 +1,20 @@
 # What the public headers promise without a server.
 redlock_test(api_test
   SOURCES coroutine_test.cc endpoint_test.cc event_test.cc failure_test.cc lock_manager_test.cc
-          mutex_test.cc operation_test.cc result_test.cc status_test.cc with_test.cc
+          mutex_test.cc operation_test.cc parse_nodes_test.cc result_test.cc status_test.cc
+          with_test.cc
   LINK redlock::redlock LABEL unit)
 if(REDLOCK_SANITIZE STREQUAL "thread")
   set_tests_properties(api_test PROPERTIES ENVIRONMENT
     "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
+endif()
+
+if(TARGET redlock_tool)
+  find_package(fmt REQUIRED)
+  redlock_test(duration_test
+    SOURCES duration_test.cc ${PROJECT_SOURCE_DIR}/tools/redlock/duration.cc
+    LINK redlock::redlock fmt::fmt LABEL unit)
+  target_include_directories(duration_test PRIVATE ${PROJECT_SOURCE_DIR}/tools)
 endif()
 
 # For programs that have neither exceptions nor type information.

@@ -31,7 +31,7 @@ set(subjects access callbacks contention coroutine credentials end environment e
   late_end loading loss many metrics mixed mutex names network odd_reply options outage prometheus
   queue reentry refusal release renewal semaphore servers several shared status user_loop wait)
 if(REDLOCK_TLS)
-  list(APPEND subjects node_connection tls)
+  list(APPEND subjects input_files node_connection tls)
 endif()
 list(APPEND subjects failover refill split_vote)
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live

@@ -1,0 +1,204 @@
+// Node lists and URIs as people type them: examples, and seeded properties.
+
+#include <gtest/gtest.h>
+
+#include <random>
+#include <string>
+#include <utility>
+
+#include "redlock/failure.h"
+#include "redlock/options.h"
+
+namespace redlock {
+namespace {
+
+using example = std::pair<const char*, const char*>;
+
+std::string described(const endpoint& e) {
+  std::string text = e.tls ? "<tls " : "<";
+  if (!e.username.empty() || !e.password.empty()) text += e.username + "|" + e.password + "|";
+  text += e.name();
+  if (e.database != 0) text += " db" + std::to_string(e.database);
+  return text + (e.durable ? " durable>" : ">");
+}
+
+// The nodes, or the error message.
+std::string parsed(std::string_view list) {
+  try {
+    std::string text;
+    for (const endpoint& e : parse_nodes(list)) text += described(e);
+    return text;
+  } catch (const lock_error& e) {
+    return e.why().message();
+  }
+}
+
+TEST(a_node_list, may_have_any_usual_separator_quotes_and_encoding) {
+  for (const char* list :
+       {"a:1 b:2", "a:1;b:2;", "a:1\r\n\r\nb:2\r\n", "a:1,\nb:2,\n", "\uFEFFa:1,b:2",
+        "a:1\u00A0b:2\u200B", "'a:1,b:2'", "“a:1, b:2”", "„a:1“ „b:2“", "'a:1',b:2",
+        R"(["a:1", "b:2"])", "[a:1, b:2]", R"("'a:1' 'b:2'")", "\xFF\xFEredis://a:1 redis://b:2"}) {
+    EXPECT_EQ(parsed(list), "<a:1><b:2>") << list;
+  }
+  EXPECT_EQ(parsed({"\xFF\xFEx\0,\0y\0", 8}), "<x:6379><y:6379>");
+  EXPECT_EQ(parsed("unix:/a unix:/b; c:1"), "<unix:/a><unix:/b><c:1>");
+  EXPECT_EQ(parsed("u:p@a:1 v:q@b:2"), "<u|p|a:1><v|q|b:2>");
+}
+
+TEST(a_node_list, keeps_the_meaning_that_it_has_in_released_versions) {
+  const example table[] = {
+      {"redis://u:1;a b'\"@a:1,b:2", "<u|1;a b'\"|a:1><b:2>"},
+      {"redis://u:p?db=1@a:1", "<u|p?db=1|a:1>"},
+      {"u:1 x@a:1", "<u|1 x|a:1>"},
+      {"unix:/my dir/a;b's#,unix://u:p q@/c", "<unix:/my dir/a;b's#><u|p q|unix:/c>"},
+      {"a:1,u:p@b:2,:q@c", "<a:1><u|p|b:2><|q|c:6379>"},
+      {"redis://u:p@a:1,v:q@b:2", "<u|p|a:1><v|q|b:2>"},
+      {"redis://u:p@a,u:p@b", "<u|p|a:6379><u|p|b:6379>"},
+      {"redis://127.0.0.1:1,u@b:2", "<127.0.0.1:1><u||b:2>"},
+      {"[::1],[fe80::1%251]", "<[::1]:6379><[fe80::1%251]:6379>"},
+      {"redis:1,valkey:2,my_host.", "<redis:1><valkey:2><my_host.:6379>"}};
+  for (const auto& [list, nodes] : table) EXPECT_EQ(parsed(list), nodes) << list;
+}
+
+TEST(a_node_uri, may_be_written_as_for_other_clients) {
+  const example table[] = {
+      {"valkey://a:1", "<a:1>"},
+      {"VALKEYS://a:1", "<tls a:1>"},
+      {"redis+ssl://a:1", "<tls a:1>"},
+      {"redis://", "<localhost:6379>"},
+      {"redis://:p@:1/2", "<|p|localhost:1 db2>"},
+      {"redis://:@a:", "<a:6379>"},
+      {"redis://u:@a:1/2/#note", "<u||a:1 db2>"},
+      {"//a:1", "<a:1>"},
+      {"/run/r.sock", "<unix:/run/r.sock>"},
+      {"redis-socket://:p@/s?database=5", "<|p|unix:/s db5>"},
+      {"redis://a:1?username=u&password=p%26+/", "<u|p&+/|a:1>"},
+      {"redis://a:1/2?db=2&ssl=True&ssl_cert_reqs=required&durable=true", "<tls a:1 db2 durable>"},
+      {"redis://a:1?protocol=3&dial_timeout=3s&clientName=x&", "<a:1>"},
+      {"redis://[fe80::1%25eth0]:1", "<[fe80::1%eth0]:1>"}};
+  for (const auto& [uri, node] : table) EXPECT_EQ(parsed(uri), node) << uri;
+}
+
+TEST(a_node_list, is_refused_with_the_real_cause) {
+  const example table[] = {{"redis://user:123,abc@host:7001", "%2C"},
+                           {"user:123,abc@host", "%2C"},
+                           {"redis://u:p@s,s@h", "%2C"},
+                           {"unix://u:p,q@/s", "%2C"},
+                           {"redis://h?password=a,b", "%2C"},
+                           {"redis://u:p/ss@h", "%2F"},
+                           {"unix://u:p/ss@/s", "%2F"},
+                           {"redis://h:1?password=a@b", "%40"},
+                           {"redis://h?password=a#b", "%23"},
+                           {"a,,b", "node 2: the entry is empty"},
+                           {",a", "node 1: the entry is empty"},
+                           {"'a,b", "quote"},
+                           {"a:1,b:2'", "quote"},
+                           {"host 6379", "host:port"},
+                           {"redis:// a", "white space"},
+                           {"NODES=a", "not valid in a host name"},
+                           {"redis:/a", "://"},
+                           {"a/1?db=2", "different databases"},
+                           {":p@a?password=q", "different passwords"},
+                           {"a?durabel=1", "unknown parameter"},
+                           {"a?keyPrefix=x", "--key-prefix"},
+                           {"redis-sentinel://a", "Sentinel"},
+                           {"a?addr=b", "Cluster"},
+                           {"rediss://a?ssl=false", "on and off"},
+                           {"rediss://a?ssl_cert_reqs=none", "weaken"},
+                           {"rediss://a?skip_verify=true", "weaken"},
+                           {"rediss://a?verifyPeer=CA", "weaken"},
+                           {"rediss://a/#insecure", "not supported"},
+                           {"rediss://a?ssl_ca_certs=/ca", "--tls-ca"},
+                           {"redis://a?ssl_cert_reqs=required", "use rediss://"}};
+  for (const auto& [list, cause] : table) {
+    EXPECT_NE(parsed(list).find(cause), std::string::npos) << list << " gives " << parsed(list);
+  }
+}
+
+std::string any_of(std::mt19937& random, std::initializer_list<const char*> choices) {
+  return choices.begin()[random() % choices.size()];
+}
+
+// Fills `plain` with random bytes, and returns them percent-encoded.
+std::string random_encoded(std::mt19937& random, std::string& plain) {
+  constexpr std::string_view hex = "0123456789abcDEF";
+  std::string encoded;
+  for (auto n = 1 + random() % 6; n > 0; --n) {
+    const auto byte = 1 + random() % 255;
+    plain += static_cast<char>(byte);
+    encoded += {'%', hex[byte / 16], hex[byte % 16]};
+  }
+  return encoded;
+}
+
+std::string random_uri(std::mt19937& random, endpoint& e) {
+  std::string login;
+  std::string query = "?protocol=2";
+  if (random() % 2 == 0) {
+    login = random_encoded(random, e.username) + ":";
+    login += random_encoded(random, e.password) + "@";
+  } else if (random() % 2 == 0) {
+    query += "&password=" + random_encoded(random, e.password);
+  }
+  e.database = static_cast<int>(random() % 16);
+  const std::string database = std::to_string(e.database);
+  if (random() % 4 == 0) {
+    e.unix_path = "/";
+    const std::string path = "/" + random_encoded(random, e.unix_path);
+    return any_of(random, {"unix://", "redis+unix://"}) + login + path + query + "&db=" + database;
+  }
+  e.host = any_of(random, {"a", "redis", "db-1.example", "127.0.0.1", "::1"});
+  e.port = static_cast<std::uint16_t>(1 + random() % 65535);
+  e.tls = random() % 2 == 0;
+  return any_of(random, {"redis", "Redis", "valkey"}) + (e.tls ? "s://" : "://") + login +
+         e.name() + "/" + database + query;
+}
+
+TEST(any_endpoint, is_read_back_from_its_uri) {
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    endpoint e;
+    const std::string uri = random_uri(random, e);
+    ASSERT_EQ(described(endpoint(uri)), described(e)) << "seed " << seed << ": " << uri;
+  }
+}
+
+TEST(any_node_list, is_read_back_however_it_is_typed) {
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    const std::string outer = any_of(random, {"", "\""});
+    std::string list = any_of(random, {"", " ", "\uFEFF"}) + outer;
+    std::string expected;
+    for (auto n = 1 + random() % 5; n > 0; --n) {
+      endpoint e;
+      const std::string quote = any_of(random, {"", "'", "”"});
+      list.append(quote).append(random_uri(random, e)).append(quote);
+      if (n > 1 || random() % 2 == 0)
+        list += any_of(random, {",", " , ", ";", " ", "\r\n", "\u00A0"});
+      expected += described(e);
+    }
+    ASSERT_EQ(parsed(list + outer), expected) << "seed " << seed << ": " << list;
+  }
+}
+
+TEST(any_unencoded_password, is_read_exactly_or_refused_without_being_shown) {
+  for (unsigned seed = 0; seed < 2000; ++seed) {
+    std::mt19937 random(seed);
+    std::string password;
+    for (auto n = 1 + random() % 6; n > 0; --n) {
+      password +=
+          any_of(random, {"Zq", "77", ",", ";", " ", "/", "@", ":", "?", "#", "'", "\"", "&"});
+    }
+    SCOPED_TRACE(password);
+    const std::string result = parsed("redis://u:" + password + "@a:1,redis://b:2");
+    if (password.find_first_of(",/") == password.npos) {
+      ASSERT_EQ(result, "<u|" + password + "|a:1><b:2>");
+    } else {
+      ASSERT_NE(result.find("%2"), result.npos) << result;
+      ASSERT_EQ(result.find_first_of("Z7"), result.npos) << result;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace redlock
