@@ -19,8 +19,8 @@ bool name_matches(const ASN1_STRING* certified, const std::string& name) {
   if (pattern == name) return true;
   // A wildcard stands for one whole label, and at least two labels must follow it.
   const std::size_t dot = name.find('.');
-  return dot != 0 && dot != name.rfind('.') && !is_ip_address(name) &&
-         pattern == "*" + name.substr(dot);
+  return dot != 0 && dot != name.rfind('.') && !is_ip_address(name) && pattern.starts_with('*') &&
+         pattern.substr(1) == name.substr(dot);
 }
 
 }  // namespace
