@@ -151,7 +151,9 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
                      {"c:1", answer::guarded, "restarted", 58500ms}})
                 .message(),
             "no new locks for another 59 s: 3 of 3 nodes have just started (a lock may have been "
-            "forgotten)");
+            "forgotten); wait for them (lock_options::wait), use durable nodes (appendonly yes, "
+            "appendfsync always, ?durable=1), or turn the guard off for throw-away servers "
+            "(options::restart_guard = false)");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {{"a:1", answer::guarded, "promoted", 8s},
                      {"b:1", answer::guarded, "restarted", 5s},

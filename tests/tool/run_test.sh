@@ -288,6 +288,12 @@ it_takes_blanks_between_nodes() {
   REDLOCK_NODES=" ${REDLOCK_NODES//,/ , } " expect 0 run --wait 30s r -- true
 }
 
+it_takes_a_list_or_one_uri_with_commas_as_a_node_option() {
+  expect 0 run --node "${REDLOCK_NODES//,/; }" --wait '1m 30S' r -- true
+  expect 69 run --node redis://user:123,abc@127.0.0.1:1 r -- true
+  expect 69 run --node "unix:$scratch/a,,b" r -- true
+}
+
 it_refuses_a_wrong_command_line() {
   expect 64 run
   expect 64 run r
@@ -302,10 +308,10 @@ it_refuses_a_wrong_command_line() {
   says 'put -- before the command' run r true
   says 'put -- before the command' run --resource=r sh -c true
   says 'unknown option --none' run r --none true
-  says '--node 1: .*it takes one URI, and may be repeated' run --node a:1,b:2 r -- true
-  says '--node 1: .*it takes one URI, and may be repeated' run --node a,b r -- true
+  says '--node 1: .*node 2: the entry is empty' run --node 127.0.0.1:1,,127.0.0.1:2 r -- true
+  REDLOCK_NODES=redis://user:123,abc@127.0.0.1:1 says '.*write the comma as %2C' run r -- true
   local duration
-  for duration in 10 -1s 1,5s 1.s .5s 1e3s ' 1s' '1s ' 1d forever 99999999999h 0.0000000001s ''; do
+  for duration in 10 -1s 1,5s 1.s 1e3s 1m30 1y forever 99999999999h 0.0000000001s ''; do
     expect 64 run r "--kill-after=$duration" -- true
   done
   unset REDLOCK_NODES

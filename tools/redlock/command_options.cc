@@ -135,7 +135,7 @@ void add_node_options(CLI::App& app, node_words& to) {
   add_values(
       app, "--node", [&to](const std::string& s) { to.uris.push_back(s); },
       fmt::format("A node, redis://[user:password@]host[:port][/db][?durable=1], or rediss://… for "
-                  "TLS, once for each (default: those in {})",
+                  "TLS, or a list; may be repeated (default: those in {})",
                   nodes_variable))
       ->type_name("URI");
   const auto add_text = [&app](const char* name, std::string& text, const char* about) {
