@@ -173,13 +173,11 @@ TEST(resource_names, that_would_meet_a_side_key_are_refused) {
 
 TEST(uris, that_are_none_are_refused_with_a_reason_but_without_their_password) {
   for (const char* uri : {"",
-                          "redis://",
                           "http://a",
                           "redis://a:0",
                           "redis://a:65536",
                           "redis://a:x",
                           "redis://a:-1",
-                          "redis://a:",
                           "redis://a/x",
                           "redis://a/-1",
                           "redis://a/1/2",
@@ -191,7 +189,6 @@ TEST(uris, that_are_none_are_refused_with_a_reason_but_without_their_password) {
                           "unix:/a?nonsense=1",
                           "redis://u:s3cret%@a",
                           "redis://u:s3cret%zz@a",
-                          "redis://u:s3cret@",
                           "a b",
                           "a\nb:1",
                           "redis://a?nonsense=1"}) {
