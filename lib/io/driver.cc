@@ -243,8 +243,9 @@ void driver::on_time(core::time_point now) noexcept {
 }
 
 bool driver::is_quiet() const noexcept {
+  const bool connected_nodes_are_idle = (busy_nodes() & reach().up).empty();
   for (const auto& t : tickets_) {
-    if (!t->is_quiet()) return false;
+    if (!t->is_quiet(connected_nodes_are_idle)) return false;
   }
   return true;
 }

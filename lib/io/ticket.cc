@@ -215,7 +215,11 @@ bool ticket::is_over() const noexcept {
 
 void ticket::forget_releases() noexcept { claim_.forget_releases(); }
 
-bool ticket::is_quiet() const noexcept { return is_ended() && pending_ == 0; }
+// A node that has never been connected has nothing of a token that this ticket drew itself.
+bool ticket::is_quiet(bool connected_nodes_are_idle) const noexcept {
+  if (!is_ended()) return false;
+  return pending_ == 0 || owner_->is_detached() || (connected_nodes_are_idle && !keeps_token_);
+}
 
 bool ticket::wants(const core::command& c, core::time_point now) noexcept {
   const bool for_holder = c.what == core::verb::renew || c.what == core::verb::refill;

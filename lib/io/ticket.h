@@ -89,8 +89,8 @@ class ticket final : public agent, public sender, public timer, public core::lin
   }
   [[nodiscard]] bool is_finished() const noexcept { return claim_.finished() && pending_ == 0; }
 
-  // Only releases that wait for a node to come back are left.
-  [[nodiscard]] bool is_quiet() const noexcept;
+  // Whether closing need not wait for it: it was detached, or only waits for nodes that are away.
+  [[nodiscard]] bool is_quiet(bool connected_nodes_are_idle) const noexcept;
 
   // For the driver: its places in the driver's lists, and whether to remove it.
   watchers::position watches;
