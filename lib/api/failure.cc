@@ -154,10 +154,10 @@ std::string shown(errc code, const votes& all, std::span<const node_answer> node
   if (code == errc::held_by_other && detail.empty()) text = holder_among(nodes);
   if (code == errc::no_quorum && detail.empty()) text = guarded_among(nodes, all);
   if (!text.empty()) {
-    // That says it all, but for nodes that could not tell, and remarks behind a guard's reason.
+    // That says it all, but for nodes that could not tell, or have more to say than "restarted".
     for (const node_answer& n : nodes) {
-      const bool is_only_guarded = n.answer == answer::guarded && n.text.find(';') == n.text.npos;
-      if (n.answer == answer::yes || is_only_guarded || is_refusal(n.answer)) continue;
+      const bool has_just_started = n.answer == answer::guarded && n.text == "restarted";
+      if (n.answer == answer::yes || has_just_started || is_refusal(n.answer)) continue;
       append(text, n);
     }
     return text;

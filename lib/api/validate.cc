@@ -193,7 +193,8 @@ result<void> check_ttl(const options& o, nanoseconds ttl) {
   if (ttl <= most) return {};
   const std::string above = "lock_options::ttl is " + shown(ttl) + ", above ";
   if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
-  return wrong(above + shown(most) + ": to hold a lock for longer, renew it");
+  return wrong(above + shown(most) +
+               ": to hold a lock for longer, renew it, or raise options::max_ttl on every client");
 }
 
 std::size_t majority_of(const options& o) { return o.nodes.size() / 2 + 1; }  // G1
@@ -227,9 +228,10 @@ result<io::settings> settings_of(const options& o) {
   if (auto ok = check_tls(o); !ok) return ok.error();
   if (auto ok = check_distinct(o.nodes); !ok) return ok.error();
   if (o.quorum != 0 && (o.quorum < majority_of(o) || o.quorum > o.nodes.size())) {
-    return wrong("options::quorum is " + std::to_string(o.quorum) + ", not " +
-                 std::to_string(majority_of(o)) + " to " + std::to_string(o.nodes.size()) +
-                 ": fewer than a majority would let two holders in");
+    return wrong(
+        "options::quorum is " + std::to_string(o.quorum) + ", not " +
+        std::to_string(majority_of(o)) + " to " + std::to_string(o.nodes.size()) +
+        (o.quorum < majority_of(o) ? ": fewer than a majority would let two holders in" : ""));
   }
   if (!within(o.node_timeout, shortest, longest)) {
     return wrong("options::node_timeout is not 1 ms to 1 h");

@@ -227,7 +227,7 @@ void node::on_time(core::time_point now) noexcept {
       on_broken({connection_.awaited()}, now);
       break;
     case state::setting_up:
-      fail({"the server did not answer in time"}, now);
+      fail({"the server did not answer in time: connect_timeout is over"}, now);
       break;
     case state::resting:
       connect(now);

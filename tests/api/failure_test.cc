@@ -154,13 +154,14 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
             "forgotten); wait for them (lock_options::wait), use durable nodes (appendonly yes, "
             "appendfsync always, ?durable=1), or turn the guard off for throw-away servers "
             "(options::restart_guard = false)");
-  EXPECT_EQ(failure(errc::no_quorum, fresh,
-                    {{"a:1", answer::guarded, "promoted", 8s},
-                     {"b:1", answer::guarded, "restarted", 5s},
-                     {"c:1", answer::unreachable, "refused"}})
-                .message(),
-            "no new locks for another 8.0 s: 2 of 3 nodes have no vote yet (a lock may have been "
-            "forgotten); c:1 unreachable (refused)");
+  EXPECT_EQ(
+      failure(errc::no_quorum, fresh,
+              {{"a:1", answer::guarded, "promoted", 8s},
+               {"b:1", answer::guarded, "restarted", 5s},
+               {"c:1", answer::unreachable, "refused"}})
+          .message(),
+      "no new locks for another 8.0 s: 2 of 3 nodes have no vote yet (a lock may have been "
+      "forgotten); a:1 guarded (promoted, no vote for another 8.0 s); c:1 unreachable (refused)");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {{"a:1", answer::guarded, "promoted", 8s},
                      {"b:1", answer::timed_out},

@@ -167,7 +167,7 @@ std::string words_for(void (*apply)(setup&)) {
 TEST(ValidateLock, SaysWhichNumbersDoNotGoTogether) {
   EXPECT_EQ(words_for([](setup& s) { s.one.ttl = 2min; }),
             "invalid argument: lock_options::ttl is 120 s, above 60 s: to hold a lock for longer, "
-            "renew it");
+            "renew it, or raise options::max_ttl on every client");
   EXPECT_EQ(words_for([](setup& s) { s.one.stop_margin = 7s; }),
             "invalid argument: lock_options::stop_margin of 7 s leaves no room for automatic "
             "renewal: with a ttl of 10 s, at most 6564 ms");

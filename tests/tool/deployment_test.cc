@@ -67,6 +67,23 @@ TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
   EXPECT_TRUE(tool(list, "acquire d --connect-timeout 100ms" + flags).is(69));
 }
 
+TEST(acquire, leaves_its_key_on_a_distant_node_too) {
+  masters nodes(3, durable());
+  proxy path(nodes[2].port());
+  path.delay(direction::requests, 700ms);
+  ASSERT_TRUE(tool(list_of(nodes, "AB") + "," + path.uri(), "acquire job").is(0));
+  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("job")) == 3; }));
+}
+
+TEST(acquire, ends_while_its_lock_is_valid_although_a_node_hangs) {
+  masters nodes(3, durable());
+  nodes[2].stop();
+  const std::string flags = " --ttl 5s --node-timeout 20s --connect-timeout 20s";
+  ASSERT_TRUE(tool(list_of(nodes, "ABC"), "acquire job" + flags).is(0));
+  EXPECT_TRUE(tool(list_of(nodes, "ABC"), "run other" + flags + " -- true").is(0));
+  EXPECT_EQ(nodes.count(key_of("job")), 2U);
+}
+
 TEST(the_tool, uses_the_key_prefix_the_client_name_and_the_quorum) {
   masters nodes(3, durable());
   const std::string all = list_of(nodes, "ABC");
@@ -99,7 +116,6 @@ TEST(the_tool, reads_while_writes_are_paused) {
     EXPECT_TRUE(tool(one, command).is(0, {"somebody"})) << command;
   }
   EXPECT_TRUE(tool(one, "nodes").is(0, {"PAUSE"}));
-  EXPECT_TRUE(tool(one, "nodes --require all --connect-timeout 300ms").is(69));
 }
 
 TEST(top, survives_a_server_that_closes_idle_connections) {
@@ -197,6 +213,8 @@ TEST(doctor, agrees_with_whether_a_new_client_gets_a_lock) {
     const outcome verdict = tool(path.uri() + c.query, std::string("doctor") + c.flags);
     EXPECT_TRUE(verdict.is(c.gives_locks ? 0 : 1, {c.finding}));
     EXPECT_NE(verdict.says("no new locks"), c.gives_locks);
+    EXPECT_TRUE(tool(path.uri() + c.query, std::string("nodes --require all") + c.flags)
+                    .is(c.gives_locks ? 0 : 69));
     EXPECT_EQ(tool(path.uri() + c.query, std::string("acquire r") + c.flags).code == 0,
               c.gives_locks);
   }

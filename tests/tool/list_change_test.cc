@@ -67,6 +67,13 @@ TEST(a_list_change, compares_by_identity_and_database_or_else_by_address) {
   EXPECT_FALSE(quorums_intersect({{"redis://a/0", "1"}}, {{"redis://a/1", "1"}}, 0));
 }
 
+TEST(a_list_change, never_has_two_databases_of_one_server_in_a_list) {
+  const auto steps = steps_between({{"a", "1"}, {"b", "2"}}, {{"a", "1"}, {"b/1", "2"}});
+  ASSERT_EQ(steps.size(), 2U);
+  EXPECT_EQ(as_uris(steps[0]), "redis://a:6379");
+  EXPECT_TRUE(steps_between({{"a", "1"}}, {{"a/1", "1"}}).empty());
+}
+
 TEST(a_list_change, prints_uris_without_credentials) {
   EXPECT_EQ(
       as_uris({{"rediss://u:secret@[::1]:7/2?durable=1", ""}, {"unix:/a%2Cb?db=3&durable=1", ""}}),

@@ -3,8 +3,6 @@
 #ifndef REDLOCK_TOOLS_CLIENT_VIEW_H
 #define REDLOCK_TOOLS_CLIENT_VIEW_H
 
-#include <chrono>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,21 +15,9 @@ namespace redlock::tool {
   return o.quorum != 0 ? o.quorum : o.nodes.size() / 2 + 1;
 }
 
-// Whether its vote on an acquire would count, and come in time.
-[[nodiscard]] inline bool may_vote(const node_status& n, const options& o) noexcept {
-  return n.state == node_state::up && n.no_vote == no_vote_reason::none &&
-         n.latency <= o.node_timeout;
+[[nodiscard]] inline bool may_vote(const node_status& n) noexcept {
+  return n.state == node_state::up && n.no_vote == no_vote_reason::none;
 }
-
-// The name lookup, the set-up and the promotion record each have connect_timeout.
-[[nodiscard]] inline std::chrono::nanoseconds setup_limit(const options& o) {
-  return 3 * o.connect_timeout;
-}
-
-// The nodes once each has come up or failed, `is_enough` says so, or `limit` has passed.
-[[nodiscard]] std::vector<node_status> settled_nodes(
-    const lock_manager& locks, std::chrono::nanoseconds limit,
-    const std::function<bool(const std::vector<node_status>&)>& is_enough = {});
 
 // The state of each node, also of one whose writes are paused.
 [[nodiscard]] std::vector<node_status> look_at_nodes(const options& o);
@@ -46,6 +32,12 @@ struct client_view {
 
 // Takes and releases a short lock on a scratch resource.
 [[nodiscard]] client_view try_as_new_client(const options& o);
+
+// The nodes once `needed` of them have granted a new client a scratch lock, or all have been tried.
+// One that should vote and does not grant it is `denied` or `down`, with the reason in last_error.
+[[nodiscard]] std::vector<node_status> try_each_node(const options& o, std::size_t needed);
+
+[[nodiscard]] std::size_t voters(const std::vector<node_status>& all);
 
 }  // namespace redlock::tool
 

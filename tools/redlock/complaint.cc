@@ -17,7 +17,8 @@ namespace {
 using phrase_pair = std::pair<std::string_view, std::string_view>;
 
 // Fields whose option has another name, or that have none.
-constexpr std::array<phrase_pair, 1> special{{{"options::nodes", "the list of nodes"}}};
+constexpr std::array<phrase_pair, 2> special{
+    {{"options::nodes", "the list of nodes"}, {"options::tls is", "a --tls-* option is"}}};
 
 // As they are named in passing.
 constexpr std::array<phrase_pair, 2> in_passing{
@@ -48,6 +49,7 @@ std::string with_flags(std::string message) {
   replace_all(message, "(lock_options::wait)", "(--wait)");
   replace_all(message, "(options::restart_guard = false)", "(--no-restart-guard)");
   if (message.find(", node_timeout ") != message.npos) message += "; see --node-timeout";
+  replace_all(message, ": connect_timeout is over", ": --connect-timeout is over");
   return message;
 }
 

@@ -63,7 +63,9 @@ class diagnosis {
       const node_report& n = all_[i];
       if (!n.error.empty()) {
         add(severity::unsafe, "unreachable", n, n.error,
-            "see whether it runs, and can be reached from here: " + n.client + " PING");
+            n.error.starts_with("authentication") || n.error.starts_with("NOAUTH")
+                ? "check the user name and the password"
+                : "see whether it runs, and can be reached from here: " + n.client + " PING");
         continue;
       }
       check_role(n);
@@ -254,7 +256,7 @@ class diagnosis {
     if (!client_.refusal) return;
     std::size_t able = 0;
     for (std::size_t i = 0; i < all_.size(); ++i) {
-      able += may_vote(client_.nodes[i], options_) && !is_barred(all_[i]) ? 1 : 0;
+      able += may_vote(client_.nodes[i]) && !is_barred(all_[i]) ? 1 : 0;
     }
     const std::size_t needed = quorum_of(options_);
     const std::string why =
@@ -326,7 +328,9 @@ std::vector<finding> diagnose_change(const listed_nodes& from, const listed_node
     for (const listed_node& n : *list) {
       if (!n.run_id.empty() || !unknown.insert(n.where.name()).second) continue;
       found.push_back({severity::weak, "unreachable", n.where.name(),
-                       "did not tell its run_id, and is compared by its address", ""});
+                       "did not tell its run_id, and is compared by its address" +
+                           (n.error.empty() ? "" : ": " + n.error),
+                       ""});
     }
   }
   for (const listed_node& n : to) {
@@ -344,6 +348,7 @@ std::vector<finding> diagnose_change(const listed_nodes& from, const listed_node
                    "the leases and tokens of the list before have ended"});
   for (const listed_nodes& step : steps_between(from, to))
     found.back().steps.push_back(as_uris(step));
+  if (found.back().steps.empty()) found.back().fix = "stop all clients before the change";
   return found;
 }
 

@@ -65,14 +65,21 @@ std::vector<listed_nodes> steps_between(const listed_nodes& from, const listed_n
   listed_nodes joining = without(to, from);
   listed_nodes leaving = without(from, to);
   // Dead nodes leave first, so that a quorum stays reachable.
-  std::ranges::stable_partition(leaving, [](const listed_node& n) { return n.run_id.empty(); });
+  std::stable_partition(leaving.begin(), leaving.end(),
+                        [](const listed_node& n) { return n.run_id.empty(); });
   std::vector<listed_nodes> steps;
   for (listed_nodes list = from; !joining.empty() || !leaving.empty(); steps.push_back(list)) {
     const bool has_room = list.size() <= from.size() && list.size() < nodes_max;
-    if (!joining.empty() && (has_room || leaving.empty())) {
-      list.push_back(joining.front());
-      joining.erase(joining.begin());
+    // Another database of a server can join only after the old one has left.
+    const auto next = std::ranges::find_if(joining, [&](const listed_node& n) {
+      return std::ranges::none_of(leaving,
+                                  [&](const listed_node& old) { return is_same_server(n, old); });
+    });
+    if (next != joining.end() && (has_room || leaving.empty())) {
+      list.push_back(*next);
+      joining.erase(next);
     } else {
+      if (list.size() == 1) return {};
       list = without(list, {leaving.front()});
       leaving.erase(leaving.begin());
     }

@@ -13,7 +13,8 @@ namespace redlock::tool {
 
 struct listed_node {
   endpoint where;
-  std::string run_id;  // empty: unknown, so it is compared by address
+  std::string run_id;      // empty: unknown, so it is compared by address
+  std::string error = {};  // why it could not be asked
 };
 using listed_nodes = std::vector<listed_node>;
 
@@ -26,7 +27,7 @@ using listed_nodes = std::vector<listed_node>;
                                      std::size_t quorum);
 
 // The lists to roll out one after the other. Each adds or removes one node; the last has the nodes
-// of `to`.
+// of `to`. Empty if there is no such way: a single server changes its database.
 [[nodiscard]] std::vector<listed_nodes> steps_between(const listed_nodes& from,
                                                       const listed_nodes& to);
 

@@ -210,8 +210,8 @@ listed_nodes identify_nodes(const options& o) {
   for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
     try {
       all[i] = {o.nodes[i], fields_of(to.ask({words{"INFO", "server"}}).front())["run_id"]};
-    } catch (const std::runtime_error&) {
-      all[i] = {o.nodes[i], ""};
+    } catch (const std::runtime_error& why) {
+      all[i] = {o.nodes[i], "", why.what()};
     }
   });
   return all;

@@ -20,19 +20,12 @@ namespace {
 
 constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
 
-std::size_t voters(const std::vector<node_status>& all, const options& o) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(all, [&](const node_status& n) { return may_vote(n, o); }));
-}
-
 // Each look is that of a new client, as the job behind the gate will be.
 std::vector<node_status> await_voters(const nodes_request& r, std::size_t needed) {
-  const auto is_enough = [&](const auto& all) { return voters(all, r.nodes) >= needed; };
   const auto left = [&r, start = clock::now()] { return r.wait - (clock::now() - start); };
   for (;;) {
-    std::vector<node_status> all =
-        settled_nodes(lock_manager(r.nodes), setup_limit(r.nodes), is_enough);
-    if (is_enough(all) || left().count() <= 0) return all;
+    std::vector<node_status> all = try_each_node(r.nodes, needed);
+    if (voters(all) >= needed || left().count() <= 0) return all;
     std::this_thread::sleep_for(std::min(look_every, left()));
   }
 }
@@ -45,7 +38,7 @@ std::string as_table(const std::vector<node_status>& all, const options& o) {
   std::vector<std::vector<std::string>> rows{{"NODE", "STATE", "VOTE", "SERVER", "LATENCY"}};
   std::string notes;
   for (const node_status& n : all) {
-    const std::string vote = may_vote(n, o)                      ? "yes"
+    const std::string vote = may_vote(n)                         ? "yes"
                              : n.no_vote == no_vote_reason::none ? "no"
                                                                  : n.no_vote_text();
     rows.push_back(
@@ -64,7 +57,7 @@ std::string as_table(const std::vector<node_status>& all, const options& o) {
           printable(n.node), printable(n.eviction));
     }
   }
-  const std::size_t able = voters(all, o);
+  const std::size_t able = voters(all);
   if (able < quorum_of(o)) {
     notes += fmt::format("No new locks: {} of {} nodes vote, {} needed.\n", able, all.size(),
                          quorum_of(o));
@@ -73,13 +66,13 @@ std::string as_table(const std::vector<node_status>& all, const options& o) {
   return layout(rows) + notes;
 }
 
-std::string as_json(const std::vector<node_status>& all, const options& o) {
+std::string as_json(const std::vector<node_status>& all) {
   json out = json::array();
   for (const node_status& n : all) {
     json one;
     one["node"] = n.node;
     one["state"] = std::string(to_string(n.state));
-    one["votes"] = may_vote(n, o);
+    one["votes"] = may_vote(n);
     one["no_vote"] =
         n.no_vote == no_vote_reason::none ? json(nullptr) : json(std::string(to_string(n.no_vote)));
     one["latency_ms"] = n.latency.count() == 0 ? json(nullptr) : json(milliseconds_of(n.latency));
@@ -98,8 +91,8 @@ int nodes(const nodes_request& r) {
   const bool is_gate = r.required != nodes_request::voters::unspecified || r.wait.count() > 0;
   const std::size_t needed = needs_all ? r.nodes.nodes.size() : quorum_of(r.nodes);
   const std::vector<node_status> all = is_gate ? await_voters(r, needed) : look_at_nodes(r.nodes);
-  print(r.json ? as_json(all, r.nodes) : as_table(all, r.nodes));
-  const std::size_t able = voters(all, r.nodes);
+  print(r.json ? as_json(all) : as_table(all, r.nodes));
+  const std::size_t able = voters(all);
   if (able >= needed) return exit_code::ok;
   if (needs_all) warn(fmt::format("{} of {} nodes vote, and all are required", able, all.size()));
   return exit_code::unavailable;
