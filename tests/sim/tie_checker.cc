@@ -7,7 +7,7 @@
 namespace redlock::sim {
 
 void tie_checker::on_vote(const core::reply& r) {
-  if (r.answer == answer::yes) has_won_vote_ = true;
+  if (r.answer == answer::yes) won_.insert(r.to.node);
   const bool is_refusal = r.answer == answer::refused || r.answer == answer::foreign;
   if (is_refusal && r.to.attempt == attempt_) rivals_.push_back(r.holder);
 }
@@ -18,7 +18,7 @@ const char* tie_checker::check(const core::claim& c, core::news told, bool expec
   if (std::exchange(attempt_, c.attempt()) != c.attempt()) {
     wrong = check_attempt(now);
   } else if (told == core::news::gave_up && c.why() == errc::held_by_other && attempt_ > 0) {
-    wrong = check_refusal(expects_votes, now);
+    wrong = check_refusal(c.votes().faults(), expects_votes, now);
   } else if (was_acquiring_ && !is_acquiring && c.breaks_tie() && terms_.permits == 0) {
     if (has_seen_holder()) wrong = "a holder on a quorum does not refuse at once";
   }
@@ -36,17 +36,18 @@ const char* tie_checker::check_attempt(ns now) {
   if (changes_slot_) return nullptr;
   const bool is_retry = tries_ > 0 && (is_active_ || terms_.wait.count() == 0);
   if (is_retry && !has_tries_left()) return "too many attempts";
-  if (is_retry && !has_won_vote_) return "a retry without having won a vote";
+  if (is_retry && won_.empty()) return "a retry without having won a vote";
   ++tries_;
-  has_won_vote_ = false;
+  won_ = {};
   return nullptr;
 }
 
-const char* tie_checker::check_refusal(bool expects_votes, ns now) const {
+// A vote that a guard or a failed raise has voided calls for no retry.
+const char* tie_checker::check_refusal(core::node_set voided, bool expects_votes, ns now) const {
   const bool has_time = now < deadline() - timeout();
   if (terms_.wait.count() != 0 || !has_time || !has_tries_left() || has_seen_holder())
     return nullptr;
-  if (has_won_vote_) return "a split vote is not retried";
+  if (!(won_ - voided).empty()) return "a split vote is not retried";
   const bool is_hasty = was_acquiring_ && expects_votes && now < start_ + timeout();
   return is_hasty ? "late votes are not waited for" : nullptr;
 }

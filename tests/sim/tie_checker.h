@@ -26,7 +26,7 @@ class tie_checker {
 
  private:
   [[nodiscard]] const char* check_attempt(ns now);
-  [[nodiscard]] const char* check_refusal(bool expects_votes, ns now) const;
+  [[nodiscard]] const char* check_refusal(core::node_set voided, bool expects_votes, ns now) const;
   [[nodiscard]] bool has_seen_holder() const;
   [[nodiscard]] bool has_tries_left() const noexcept;
   [[nodiscard]] ns timeout() const noexcept { return terms_.effective_timeout().count(); }
@@ -37,7 +37,7 @@ class tie_checker {
   ns first_start_ = 0;
   ns start_ = 0;
   std::vector<core::holder_id> rivals_;  // one for each refusal of this attempt
-  bool has_won_vote_ = false;
+  core::node_set won_;
   bool changes_slot_ = false;  // with the next attempt
   bool is_active_ = false;
   bool was_acquiring_ = false;
