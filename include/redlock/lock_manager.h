@@ -82,10 +82,11 @@ class REDLOCK_API lock_manager {
   // Locks all of `resources`, or none, and returns one lease on them. 1 to 64 different names, in
   // any order; a repeated name counts once. All are asked for at once. If that fails and `o.wait`
   // is not 0, they are locked one by one in the order of their names, so that acquires of
-  // overlapping sets cannot deadlock; those locked first are kept meanwhile. `o.wait` and
-  // `o.max_attempts` are for the whole set. The lease is lost as soon as one resource is. With
-  // `o.fenced`, all have the same fence. Each resource counts as one lock in options::max_locks.
-  // Errors: as for one resource; failure::resource() is the one that could not be locked.
+  // overlapping sets cannot deadlock; those locked first are kept meanwhile. Without a wait, a set
+  // that won some of them retries up to 4 times (rule S4). `o.wait` and `o.max_attempts` are for
+  // the whole set. The lease is lost as soon as one resource is. With `o.fenced`, all have the same
+  // fence. Each resource counts as one lock in options::max_locks. Errors: as for one resource;
+  // failure::resource() is the one that could not be locked.
   result<lease> acquire(std::initializer_list<std::string_view> resources,
                         const lock_options& o = {});
   result<lease> acquire(std::span<const std::string> resources, const lock_options& o = {});

@@ -60,7 +60,7 @@ class REDLOCK_API mutex {
   // this process, or anybody else, has the lock, and on every failure: last_failure() says which.
   [[nodiscard]] bool try_lock();
 
-  // Waits for up to `d`; as try_lock() if it is 0 or less. False as try_lock().
+  // Waits for up to `d`; not at all if it is 0 or less. False as try_lock().
   template <class Rep, class Period>
   [[nodiscard]] bool try_lock_for(const std::chrono::duration<Rep, Period>& d) {
     return try_for(saturated(d));
