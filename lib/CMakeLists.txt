@@ -24,13 +24,13 @@ add_library(redlock_core OBJECT
   core/guard.cc
   core/lead.cc
   core/ledger.cc
-  core/entrance.cc
-  core/line.cc
+  core/local_queues.cc
+  core/local_queue.cc
   core/plan.cc
   core/node_table.cc
   core/outcome.cc
   core/slots.cc
-  core/standing.cc
+  core/queue_position.cc
   core/tie_break.cc)
 target_include_directories(redlock_core PUBLIC
   ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)

@@ -378,7 +378,7 @@ std::size_t claim::nodes_held() const noexcept {
   return state_ == state::held ? keys_.confirmed_until(valid_until_) : 0;
 }
 
-void claim::on_call(const summons& c, time_point now, outbox& out) noexcept {
+void claim::on_call(const wakeup& c, time_point now, outbox& out) noexcept {
   if (state_ != state::acquiring && state_ != state::pausing) return;
   if (slots_) slots_->on_named(c.free_slot);
   others_.on_call(c, is_between_tries(), scene(now, out), pause_left());
@@ -389,7 +389,7 @@ bool claim::may_queue() const noexcept {
   return terms_->fair && patience() > nanoseconds{0} && reach_.lead.has_value();
 }
 
-standing::scene claim::scene(time_point now, outbox& out) noexcept {
+queue_position::scene claim::scene(time_point now, outbox& out) noexcept {
   return {.nodes = reach_,
           .quorum = terms_->quorum,
           .is_fair = terms_->fair,
@@ -401,7 +401,7 @@ standing::scene claim::scene(time_point now, outbox& out) noexcept {
           .out = out};
 }
 
-standing::pause claim::pause_left() noexcept {
+queue_position::pause claim::pause_left() noexcept {
   return {.until = retry_at_,
           .latest = last_start(),
           .node_timeout = terms_->effective_timeout(),

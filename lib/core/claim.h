@@ -21,7 +21,7 @@
 //
 //     attempt lost ──► join the queue ──► pausing ── called, key free, or no news ──► attempt
 //
-// Before that, it may have to wait behind others of its process (line.h):
+// Before that, it may have to wait behind others of its process (local_queue.h):
 //
 //          queue()            admit()
 //     idle ───────► queued ────────────► contacting, or pausing for a moment
@@ -58,10 +58,10 @@
 #include "core/drift.h"
 #include "core/fencing.h"
 #include "core/ledger.h"
+#include "core/queue_position.h"
 #include "core/refill_backoff.h"
 #include "core/round.h"
 #include "core/slots.h"
-#include "core/standing.h"
 #include "core/tie_break.h"
 #include "core/types.h"
 
@@ -167,7 +167,7 @@ class claim {
   void stop_signalled(outbox& out) noexcept;  // after news::lost
   // Others were last seen waiting there, so this claim queues before it attempts.
   void expect_others(node_set at) noexcept { others_.expect_others(at); }
-  void on_call(const summons& c, time_point now, outbox& out) noexcept;
+  void on_call(const wakeup& c, time_point now, outbox& out) noexcept;
   // Where others were last seen waiting, by the answers to its release so far.
   [[nodiscard]] node_set others_at() const noexcept { return others_.others_at(); }
 
@@ -233,8 +233,8 @@ class claim {
   [[nodiscard]] bool is_limited() const noexcept;
 
   [[nodiscard]] bool may_queue() const noexcept;
-  [[nodiscard]] standing::scene scene(time_point now, outbox& out) noexcept;
-  [[nodiscard]] standing::pause pause_left() noexcept;
+  [[nodiscard]] queue_position::scene scene(time_point now, outbox& out) noexcept;
+  [[nodiscard]] queue_position::pause pause_left() noexcept;
 
   // Nodes that come and go.
   [[nodiscard]] bool may_reach_quorum() const noexcept;
@@ -315,7 +315,7 @@ class claim {
   reach reach_;
   attempt_id attempt_ = 0;
   jitter random_;
-  standing others_;
+  queue_position others_;
 
   state state_ = state::idle;
   entry entry_ = entry::acquire;

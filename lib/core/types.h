@@ -199,7 +199,7 @@ struct reply {
 };
 
 // Driver to core: it is our turn, says the queue of a node (W2).
-struct summons {
+struct wakeup {
   node_id from = 0;
   bool handed = true;         // the keys are kept for us; else they are free
   bool is_contested = false;  // … and a writer, perhaps in no queue, has left its flag (E3)

@@ -42,7 +42,7 @@ struct node_reply {
 [[nodiscard]] std::optional<core::nanoseconds> read_time(const redisReply& reply) noexcept;
 
 // A message of lib/protocol/scripts/call.lua: who is called, for which lock, the token that is
-// handed on (may be empty), and the rest as in core::summons. The views point into the message.
+// handed on (may be empty), and the rest as in core::wakeup. The views point into the message.
 struct call_message {
   std::string_view base;
   std::string_view handed;

@@ -33,7 +33,7 @@ lock_session* key_table::called_by(const protocol::call_message& m) const {
   const auto found = all_.find(std::string(m.key));
   if (found == all_.end()) return nullptr;
   const entry& e = found->second;
-  for (core::line::place* const one : e.entrance.waiters()) {
+  for (core::local_queue::place* const one : e.queues.waiters()) {
     auto* const waiter = static_cast<lock_session*>(one);
     if (waiter != nullptr && waiter->is_called(m)) return waiter;
   }
@@ -76,12 +76,12 @@ void key_table::admit(scheduler& loop, core::time_point now) noexcept {
     entry& e = *changed_.back();
     changed_.pop_back();
     e.changed = false;
-    if (const core::line::turn turn = e.entrance.next(); turn.of != nullptr) {
-      if (e.entrance.is_due()) on_left(e);  // another line moves, too
+    if (const core::local_queue::turn turn = e.queues.next(); turn.of != nullptr) {
+      if (e.queues.is_due()) on_left(e);  // another local_queue moves, too
       const auto pause = turn.late ? core::soon(loop.jitter()) : core::nanoseconds{0};
       static_cast<lock_session*>(turn.of)->admit(now + pause, now);
-    } else if (e.entrance.is_empty()) {
-      e.entrance = {};
+    } else if (e.queues.is_empty()) {
+      e.queues = {};
       forget_if_unused(e);
     }
   }

@@ -1,5 +1,5 @@
-// key_table: the keys that our sessions want or have, and the entrance (core/entrance.h) of each.
-// Decides nothing.
+// key_table: the keys that our sessions want or have, and the local_queues (core/local_queues.h) of
+// each. Decides nothing.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_KEY_TABLE_H
 #define REDLOCK_LIB_CLIENT_LOCKS_KEY_TABLE_H
@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "core/entrance.h"
+#include "core/local_queues.h"
 #include "protocol/replies.h"
 
 namespace redlock::client {
@@ -22,7 +22,7 @@ class key_table {
  public:
   // What is known of one key. It does not move while a session is open for the key.
   struct entry {
-    core::entrance entrance;
+    core::local_queues queues;
     const std::string* key = nullptr;
     std::uint32_t sessions = 0;
     bool changed = false;
@@ -32,7 +32,7 @@ class key_table {
   [[nodiscard]] entry& open(std::string key);
   void close(entry& e) noexcept;
 
-  // The session waits outside the entrance, and can be called all the same.
+  // The session waits outside the local_queues, and can be called all the same.
   void enter_apart(entry& e, lock_session& t) { apart_.emplace(&e, &t); }
 
   // The session that is called, or null if it has gone.

@@ -21,15 +21,15 @@ lock_session::lock_session(session_services& services, std::shared_ptr<const cor
                            std::shared_ptr<lock_observer> observer, std::string name)
     : services_(services),
       terms_(std::move(terms)),
-      line_(services.keys.open(std::move(key))),
+      entry_(services.keys.open(std::move(key))),
       claim_(*terms_, who, services.nodes.reach()),
       old_token_(std::move(token)),
       owner_name_(std::move(name)),
       observer_(std::move(observer)),
-      others_at_(services.keys.others_at(*line_.key)),
+      others_at_(services.keys.others_at(*entry_.key)),
       keeps_token_(!old_token_.empty()) {
   if (services.tracer == nullptr) return;
-  services.tracer->on_open(claim_, *line_.key, owner_name_.view(), old_token_.view());
+  services.tracer->on_open(claim_, *entry_.key, owner_name_.view(), old_token_.view());
 }
 
 lock_session::~lock_session() {
@@ -37,7 +37,7 @@ lock_session::~lock_session() {
   if (services_.tracer != nullptr) services_.tracer->on_close(claim_);
   services_.loop.timers().clear(*this);
   watchers::leave(*this);
-  services_.keys.close(line_);
+  services_.keys.close(entry_);
   observer_->on_retired();
 }
 
@@ -80,19 +80,19 @@ void lock_session::carry_out(core::claim::state before, core::time_point now) no
     observer_->on_nodes_held(nodes_held_);
   }
   if (news != core::news::none) tell(news, now);
-  if (is_held() && !was_held && !core::is_writer(terms_->mode)) leave_line(true, now);
+  if (is_held() && !was_held && !core::is_writer(terms_->mode)) leave_local_queue(true, now);
   if (is_over() && !std::exchange(over_, true)) {
     if (watches_holds() && was_held) watch_hold({}, now);
-    leave_line(was_held, now);
+    leave_local_queue(was_held, now);
     services_.registry.on_over();
   }
   if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
   if (is_finished()) services_.registry.retire(*this);
 }
 
-void lock_session::leave_line(bool held, core::time_point now) noexcept {
-  line_.entrance.leave(*this, terms_->mode, held, now);
-  services_.keys.leave(line_, *this);
+void lock_session::leave_local_queue(bool held, core::time_point now) noexcept {
+  entry_.queues.leave(*this, terms_->mode, held, now);
+  services_.keys.leave(entry_, *this);
 }
 
 // After each input. An attempt that ends with releases of its own is taken back; those of earlier
@@ -116,12 +116,11 @@ void lock_session::count_attempts(core::claim::state before) noexcept {
 void lock_session::acquire(core::time_point now) noexcept {
   const bool waits = terms_->wait > core::nanoseconds{0};
   const bool has_owner = !owner_name_.empty();
-  if (has_owner) services_.keys.enter_apart(line_, *this);
-  // The lines are not for those whose observer may hold the lock already, here or elsewhere (E6),
+  if (has_owner) services_.keys.enter_apart(entry_, *this);
+  // The queues are not for those whose observer may hold the lock already, here or elsewhere (E6),
   // nor for those who may share it with whoever holds it, and do not wait (W12).
   const bool is_apart = has_owner || (!waits && !core::is_writer(terms_->mode));
-  const bool at_once =
-      !terms_->fair || is_apart || line_.entrance.enter(*this, terms_->mode, waits);
+  const bool at_once = !terms_->fair || is_apart || entry_.queues.enter(*this, terms_->mode, waits);
   if (waits) look_for_lead();  // else it joins no queue; release() looks anew
   if (!others_at_.empty()) claim_.expect_others(others_at_);
   step({at_once ? input_kind::acquire : input_kind::queue}, now,
@@ -134,7 +133,7 @@ void lock_session::admit(core::time_point not_before, core::time_point now) noex
 }
 
 void lock_session::adopt(core::attempt_id k, core::time_point now) noexcept {
-  if (terms_->fair) line_.entrance.enter_in_front(*this);
+  if (terms_->fair) entry_.queues.enter_in_front(*this);
   look_for_lead();
   step({input_kind::adopt, k}, now, [&](core::outbox& out) { claim_.adopt(k, now, out); });
 }
@@ -256,11 +255,11 @@ void lock_session::on_call(core::node_id from, const protocol::call_message& m,
   const bool handed = protocol::parse_token(m.handed).has_value();
   old_token_ = util::rare_text(std::string(handed ? m.handed : std::string_view()));
   services_.encoder.recycle(encoded_);
-  const core::summons c{.from = from,
-                        .handed = handed,
-                        .is_contested = m.is_contested,
-                        .handed_for = m.handed_for,
-                        .free_slot = m.free_slot};
+  const core::wakeup c{.from = from,
+                       .handed = handed,
+                       .is_contested = m.is_contested,
+                       .handed_for = m.handed_for,
+                       .free_slot = m.free_slot};
   step({input_kind::on_call, from}, now, [&](core::outbox& out) { claim_.on_call(c, now, out); });
 }
 
@@ -318,7 +317,7 @@ void lock_session::tell(core::news n, core::time_point now) noexcept {
                                 : services_.encoder.token_of(claim_.who(), claim_.attempt()),
                    now);
       }
-      line_.entrance.on_served(*this, terms_->mode);
+      entry_.queues.on_served(*this, terms_->mode);
       observer_->on_acquired(
           {claim_.who(), claim_.attempt(), claim_.fence(), claim_.valid_until()});
       break;

@@ -19,7 +19,7 @@
 #include "client/nodes/sender.h"
 #include "client/timer_queue.h"
 #include "core/claim.h"
-#include "core/line.h"
+#include "core/local_queue.h"
 #include "util/rare_text.h"
 
 namespace redlock::client {
@@ -52,7 +52,10 @@ struct session_services {
 
 // Lives on the loop thread, owned by the registry, which retires it once it is finished and every
 // command it sent is settled.
-class lock_session final : public session, public sender, public timer, public core::line::place {
+class lock_session final : public session,
+                           public sender,
+                           public timer,
+                           public core::local_queue::place {
  public:
   // `token`: one that came from elsewhere, for adopt() and take_back(); else empty.
   // `name`: of whom the lock belongs to (lock_options::owner); may be empty.
@@ -129,13 +132,13 @@ class lock_session final : public session, public sender, public timer, public c
   void carry_out(core::claim::state before, core::time_point now) noexcept;
   void trace(const claim_input& input) const noexcept;
   void tell(core::news n, core::time_point now) noexcept;
-  void leave_line(bool held, core::time_point now) noexcept;
+  void leave_local_queue(bool held, core::time_point now) noexcept;
   [[nodiscard]] core::reach reach() const noexcept;
   void count_attempts(core::claim::state before) noexcept;
   [[nodiscard]] failure why(errc code) const;
   [[nodiscard]] std::optional<core::node_id> choose_lead() const noexcept;
   void look_for_lead() noexcept { claim_.see_lead(lead_ = choose_lead()); }
-  [[nodiscard]] const std::string& key() const noexcept { return *line_.key; }
+  [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
   // Whether its policy depends on how long the resource is held. Permits are held side by side.
   [[nodiscard]] bool watches_holds() const noexcept {
     return terms_->retry.asks_for_holds() && terms_->mode != core::lock_mode::permit;
@@ -146,7 +149,7 @@ class lock_session final : public session, public sender, public timer, public c
 
   session_services& services_;
   std::shared_ptr<const core::terms> terms_;
-  key_table::entry& line_;
+  key_table::entry& entry_;
   core::claim claim_;
   util::rare_text old_token_;  // we may take its keys; from adopt(), take_back() or a call
   const util::rare_text owner_name_;

@@ -1,6 +1,6 @@
 // How a claim waits in a queue, how it is called, and whom it calls.
 
-#include "core/standing.h"
+#include "core/queue_position.h"
 
 #include <algorithm>
 #include <utility>
@@ -27,13 +27,13 @@ bool is_reachable(const reach& nodes, node_id n) noexcept {
   return nodes.up.contains(n) || nodes.fresh.contains(n);
 }
 
-void leave(node_id n, queueing how, const standing::scene& s) noexcept {
+void leave(node_id n, queueing how, const queue_position::scene& s) noexcept {
   s.out.send({.node = n, .what = verb::leave, .queue = how, .mode = s.mode, .attempt = s.attempt});
 }
 
 }  // namespace
 
-void standing::on_attempt() noexcept {
+void queue_position::on_attempt() noexcept {
   called_ = std::exchange(call_, false) || called_;
   wish_ = wish::none;
   look_at_ = never;
@@ -41,7 +41,7 @@ void standing::on_attempt() noexcept {
 }
 
 // The policy has set when the next attempt is due.
-void standing::on_attempt_lost(errc why, const scene& s, const pause& p) noexcept {
+void queue_position::on_attempt_lost(errc why, const scene& s, const pause& p) noexcept {
   others_ = others_ || why == errc::held_by_other;
   looks_ = false;
   if (call_) {
@@ -58,7 +58,7 @@ void standing::on_attempt_lost(errc why, const scene& s, const pause& p) noexcep
 
 // Not before a quorum has answered: who reaches the lead and no quorum would only be called in
 // vain.
-void standing::join_when_due(const scene& s, const pause& p) noexcept {
+void queue_position::join_when_due(const scene& s, const pause& p) noexcept {
   if (call_) return;
   const bool is_heard = heard_.size() >= s.quorum;
   if (called_ && is_heard) called_ = false;
@@ -74,9 +74,9 @@ void standing::join_when_due(const scene& s, const pause& p) noexcept {
   }
 }
 
-void standing::join(const scene& s, const pause& p) noexcept { join(queueing::none, s, p); }
+void queue_position::join(const scene& s, const pause& p) noexcept { join(queueing::none, s, p); }
 
-void standing::join(queueing how, const scene& s, const pause& p) noexcept {
+void queue_position::join(queueing how, const scene& s, const pause& p) noexcept {
   look_at_ = never;
   if (std::exchange(lead_changed_, false)) {
     listed_.erase(*s.nodes.lead);
@@ -88,7 +88,7 @@ void standing::join(queueing how, const scene& s, const pause& p) noexcept {
   asked_ = ask_to_join(*s.nodes.lead, how, s);
 }
 
-round_id standing::ask_to_join(node_id n, queueing how, const scene& s) noexcept {
+round_id queue_position::ask_to_join(node_id n, queueing how, const scene& s) noexcept {
   listed_.insert(n);
   s.out.send({.node = n,
               .what = verb::join,
@@ -101,7 +101,7 @@ round_id standing::ask_to_join(node_id n, queueing how, const scene& s) noexcept
 
 // W10: those who cannot reach our lead may be served all the time. One node after the other is
 // asked whether somebody waits there.
-void standing::look_elsewhere(const scene& s) noexcept {
+void queue_position::look_elsewhere(const scene& s) noexcept {
   const node_set others = s.nodes.queues - listed_;
   if (others.empty()) return;
   do {
@@ -111,7 +111,8 @@ void standing::look_elsewhere(const scene& s) noexcept {
 }
 
 // W5, W6
-void standing::on_joined(const reply& r, bool pauses, const scene& s, const pause& p) noexcept {
+void queue_position::on_joined(const reply& r, bool pauses, const scene& s,
+                               const pause& p) noexcept {
   const bool is_last = r.to.round == asked_;
   if (is_last) asked_ = 0;
   const bool is_sure = vote_of(r.answer) != vote::fault;
@@ -147,7 +148,7 @@ void standing::on_joined(const reply& r, bool pauses, const scene& s, const paus
 }
 
 // The old one is silent, or gone: its queue is of no use any more.
-void standing::on_lead_changed(bool pauses, const scene& s, const pause& p) noexcept {
+void queue_position::on_lead_changed(bool pauses, const scene& s, const pause& p) noexcept {
   const bool queues = asked_ != 0 || !listed_.empty();
   asked_ = 0;
   lead_changed_ = true;
@@ -158,7 +159,8 @@ void standing::on_lead_changed(bool pauses, const scene& s, const pause& p) noex
   join_when_due(s, p);
 }
 
-void standing::on_call(const summons& c, bool pauses, const scene& s, const pause& p) noexcept {
+void queue_position::on_call(const wakeup& c, bool pauses, const scene& s,
+                             const pause& p) noexcept {
   listed_.erase(c.from);
   caller_ = c.from;
   call_ = others_ = true;
@@ -169,20 +171,20 @@ void standing::on_call(const summons& c, bool pauses, const scene& s, const paus
 
 // Whether to pause, so that clients that do not queue have a chance (W11). [If it always paused, a
 // client that comes back right after its release would always be first.]
-bool standing::gives_way(const summons& c, const scene& s) noexcept {
+bool queue_position::gives_way(const wakeup& c, const scene& s) noexcept {
   if (c.handed) return false;  // the keys are kept for us
   const bool must = is_writer(s.mode) ? c.handed_for >= unbroken_max : c.is_contested;
   return must || s.random() % 4 == 0;  // E5
 }
 
 // If it was called again meanwhile, one more slot is free: the next waiter is called for it.
-void standing::on_granted(const scene& s) noexcept {
+void queue_position::on_granted(const scene& s) noexcept {
   leave_queues(s);
   if (call_ && s.mode == lock_mode::permit) hand_on(s);
 }
 
 // W8, W9: it was called, and cannot follow, or does not want to any more.
-void standing::hand_on(const scene& s) noexcept {
+void queue_position::hand_on(const scene& s) noexcept {
   call_ = called_ = false;
   calls_in_vain_ = 0;
   wish_ = wish::last;
@@ -192,20 +194,20 @@ void standing::hand_on(const scene& s) noexcept {
   handed_on_ = static_cast<std::uint8_t>(std::min(handed_on_ + 1, 100));
 }
 
-void standing::on_given_up(const scene& s) noexcept {
+void queue_position::on_given_up(const scene& s) noexcept {
   leave_queues(s);
   if (call_ || called_) hand_on(s);
 }
 
-void standing::leave_queues(const scene& s) noexcept {
+void queue_position::leave_queues(const scene& s) noexcept {
   for (const node_id n : listed_& s.nodes.up) {
     listed_.erase(n);
     leave(n, queueing::none, s);
   }
 }
 
-time_point standing::wake(time_point attempt_at, bool may_queue,
-                          time_point answered_by) const noexcept {
+time_point queue_position::wake(time_point attempt_at, bool may_queue,
+                                time_point answered_by) const noexcept {
   if (call_) return attempt_at;
   if (called_) return std::min(attempt_at, answered_by);
   return may_queue && asked_ == 0 ? std::min(attempt_at, std::max(look_at_, out_until_))
@@ -214,14 +216,14 @@ time_point standing::wake(time_point attempt_at, bool may_queue,
 
 // W2, W10: by the queue through which it was called; or by another one, where somebody waited last
 // time: each would serve itself.
-void standing::choose_caller(const reach& nodes) noexcept {
+void queue_position::choose_caller(const reach& nodes) noexcept {
   if (!caller_ || !is_reachable(nodes, *caller_)) caller_ = nodes.lead;
   node_set elsewhere = others_at_ & nodes.queues;
   if (caller_) elsewhere.erase(*caller_);
   if (!elsewhere.empty()) caller_ = *elsewhere.begin();
 }
 
-void standing::on_release(bool holds, const scene& s) noexcept {
+void queue_position::on_release(bool holds, const scene& s) noexcept {
   is_fair_ = s.is_fair;
   if (holds) {
     choose_caller(s.nodes);
@@ -236,7 +238,7 @@ void standing::on_release(bool holds, const scene& s) noexcept {
 }
 
 // W2
-queueing standing::of_release(node_id n) const noexcept {
+queueing queue_position::of_release(node_id n) const noexcept {
   if (!is_fair_) return queueing::none;
   if (n == caller_) return hands_on_ ? queueing::call : queueing::free;
   if (others_ && hands_on_) return queueing::keep;
@@ -244,7 +246,7 @@ queueing standing::of_release(node_id n) const noexcept {
   return others_ || looks_out_ ? queueing::look : queueing::none;
 }
 
-void standing::on_released(const reply& r) noexcept {
+void queue_position::on_released(const reply& r) noexcept {
   const node_id n = r.to.node;
   if (r.waiting > 0 && n == caller_) was_followed_ = true;
   if (r.waiting > 0) {
@@ -256,7 +258,7 @@ void standing::on_released(const reply& r) noexcept {
 
 // W3, W10: what the nodes keep is for somebody who was called. If nobody was, those are called who
 // wait elsewhere; else it is free.
-node_set standing::on_release_settled(node_set released, const scene& s) noexcept {
+node_set queue_position::on_release_settled(node_set released, const scene& s) noexcept {
   if (!others_ || !is_fair_ || was_followed_) return {};
   if (caller_) others_at_.erase(*caller_);
   if (const node_set elsewhere = others_at_ & s.nodes.queues; !elsewhere.empty()) {

@@ -1,6 +1,6 @@
 // Who may compete, and who comes next.
 
-#include "core/line.h"
+#include "core/local_queue.h"
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@ constexpr nanoseconds keep_max = milliseconds{100};
 
 }  // namespace
 
-bool line::enter(place& p, bool waits) noexcept {
+bool local_queue::enter(place& p, bool waits) noexcept {
   check(p.spot_ == place::spot::outside);
   if (!waits) {
     if (first_ != nullptr || waiter_ != nullptr) return false;
@@ -29,17 +29,17 @@ bool line::enter(place& p, bool waits) noexcept {
   return true;
 }
 
-void line::enter_in_front(place& p) noexcept {
+void local_queue::enter_in_front(place& p) noexcept {
   check(p.spot_ == place::spot::outside);
   p.spot_ = place::spot::in_front;
   ++in_front_;
 }
 
-void line::on_served(const place& p) noexcept {
+void local_queue::on_served(const place& p) noexcept {
   if (waiter_ == &p) waiter_ = nullptr;
 }
 
-void line::leave(place& p, bool held, time_point now) noexcept {
+void local_queue::leave(place& p, bool held, time_point now) noexcept {
   if (p.spot_ == place::spot::behind) unlink(p);
   if (p.spot_ == place::spot::in_front) {
     --in_front_;
@@ -51,7 +51,7 @@ void line::leave(place& p, bool held, time_point now) noexcept {
   p.spot_ = place::spot::outside;
 }
 
-line::turn line::next() noexcept {
+local_queue::turn local_queue::next() noexcept {
   if (!is_due()) return {};
   place& p = *first_;
   unlink(p);
@@ -61,14 +61,14 @@ line::turn line::next() noexcept {
   return {.of = &p, .late = std::exchange(late_, false)};
 }
 
-void line::enter_behind(place& p) noexcept {
+void local_queue::enter_behind(place& p) noexcept {
   check(p.spot_ == place::spot::outside);
   p.spot_ = place::spot::behind;
   p.before_ = std::exchange(last_, &p);
   (p.before_ != nullptr ? p.before_->after_ : first_) = &p;
 }
 
-void line::unlink(place& p) noexcept {
+void local_queue::unlink(place& p) noexcept {
   (p.before_ != nullptr ? p.before_->after_ : first_) = p.after_;
   (p.after_ != nullptr ? p.after_->before_ : last_) = p.before_;
   p.before_ = p.after_ = nullptr;

@@ -1,23 +1,23 @@
-// standing: the place of one claim in the queue for its resource, among those of other clients, and
-// the claim that it hands the lock on to (rules W). A part of the claim. All of it is advice: a
-// grant needs only the votes of a quorum.
+// queue_position: the place of one claim in the queue for its resource, among those of other
+// clients, and the claim that it hands the lock on to (rules W). A part of the claim. All of it is
+// advice: a grant needs only the votes of a quorum.
 //
 //                 refused, and a quorum answered              called
 //     attempting ────────────────────────────────▶ listed ─────────────▶ attempting, called
 //         ▲                                          │                        │
 //         └── the key is free, or no news for long ──┘        no quorum answered: hands it on
 
-#ifndef REDLOCK_LIB_CORE_STANDING_H
-#define REDLOCK_LIB_CORE_STANDING_H
+#ifndef REDLOCK_LIB_CORE_QUEUE_POSITION_H
+#define REDLOCK_LIB_CORE_QUEUE_POSITION_H
 
 #include "core/jitter.h"
 #include "core/types.h"
 
 namespace redlock::core {
 
-class standing {
+class queue_position {
  public:
-  explicit standing(const base& who) noexcept : looks_out_(who[1] % lookouts == 0) {}
+  explicit queue_position(const base& who) noexcept : looks_out_(who[1] % lookouts == 0) {}
 
   // What the claim knows when it calls a function below.
   struct scene {
@@ -47,7 +47,7 @@ class standing {
   void on_attempt_lost(errc why, const scene& s, const pause& p) noexcept;
   void on_joined(const reply& r, bool pauses, const scene& s, const pause& p) noexcept;
   void on_lead_changed(bool pauses, const scene& s, const pause& p) noexcept;
-  void on_call(const summons& c, bool pauses, const scene& s, const pause& p) noexcept;
+  void on_call(const wakeup& c, bool pauses, const scene& s, const pause& p) noexcept;
   void join(const scene& s, const pause& p) noexcept;
   void join_when_due(const scene& s, const pause& p) noexcept;
   void on_granted(const scene& s) noexcept;
@@ -83,7 +83,7 @@ class standing {
   void join(queueing how, const scene& s, const pause& p) noexcept;
   round_id ask_to_join(node_id n, queueing how, const scene& s) noexcept;
   void look_elsewhere(const scene& s) noexcept;
-  [[nodiscard]] static bool gives_way(const summons& c, const scene& s) noexcept;
+  [[nodiscard]] static bool gives_way(const wakeup& c, const scene& s) noexcept;
   void hand_on(const scene& s) noexcept;
   void choose_caller(const reach& nodes) noexcept;
 
@@ -118,4 +118,4 @@ class standing {
 
 }  // namespace redlock::core
 
-#endif  // REDLOCK_LIB_CORE_STANDING_H
+#endif  // REDLOCK_LIB_CORE_QUEUE_POSITION_H

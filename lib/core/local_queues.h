@@ -1,25 +1,25 @@
-// entrance: the lines of one process for one resource: one of those who want it alone, one of
+// local_queues: the queues of one process for one resource: one of those who want it alone, one of
 // readers, and one of those who want a permit. So nobody waits behind another who may have to wait
 // for longer (W12).
 
-#ifndef REDLOCK_LIB_CORE_ENTRANCE_H
-#define REDLOCK_LIB_CORE_ENTRANCE_H
+#ifndef REDLOCK_LIB_CORE_LOCAL_QUEUES_H
+#define REDLOCK_LIB_CORE_LOCAL_QUEUES_H
 
 #include <array>
 #include <memory>
 
-#include "core/line.h"
+#include "core/local_queue.h"
 #include "core/types.h"
 
 namespace redlock::core {
 
 // A place keeps the mode with which it has entered.
-class entrance {
+class local_queues {
  public:
-  using place = line::place;
+  using place = local_queue::place;
 
-  // As line::enter(). Those who would share the resource wait as long as a claim of this process
-  // has it alone: no node needs to say so. REQUIRES: they wait.
+  // As local_queue::enter(). Those who would share the resource wait as long as a claim of this
+  // process has it alone: no node needs to say so. REQUIRES: they wait.
   [[nodiscard]] bool enter(place& p, lock_mode mode, bool waits);
   // Beside whoever has it: it has a token that came from elsewhere.
   void enter_in_front(place& p) noexcept { alone_.enter_in_front(p); }
@@ -27,7 +27,7 @@ class entrance {
   void leave(place& p, lock_mode mode, bool held, time_point now) noexcept;
 
   // One whose turn it is; there may be more.
-  [[nodiscard]] line::turn next() noexcept;
+  [[nodiscard]] local_queue::turn next() noexcept;
   [[nodiscard]] bool is_due() const noexcept;
   [[nodiscard]] bool is_empty() const noexcept;
 
@@ -36,14 +36,16 @@ class entrance {
 
  private:
   struct sharing {
-    line readers, permits;
-    line& of(lock_mode mode) noexcept { return mode == lock_mode::permit ? permits : readers; }
+    local_queue readers, permits;
+    local_queue& of(lock_mode mode) noexcept {
+      return mode == lock_mode::permit ? permits : readers;
+    }
   };
 
-  line alone_;
+  local_queue alone_;
   std::unique_ptr<sharing> shared_;  // made for the first of them
 };
 
 }  // namespace redlock::core
 
-#endif  // REDLOCK_LIB_CORE_ENTRANCE_H
+#endif  // REDLOCK_LIB_CORE_LOCAL_QUEUES_H

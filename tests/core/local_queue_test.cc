@@ -1,4 +1,5 @@
-// line, entrance: who of one process competes, and in which order; also against a model, by chance.
+// queue, local_queues: who of one process competes, and in which order; also against a model, by
+// chance.
 
 #include <gtest/gtest.h>
 
@@ -8,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/entrance.h"
+#include "core/local_queues.h"
 #include "core/setting.h"
 
 namespace redlock::core {
@@ -16,14 +17,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct someone : line::place {};
+struct someone : local_queue::place {};
 
 constexpr bool waits = true;
 constexpr bool tries = false;
 constexpr bool held = true;
 constexpr bool unserved = false;
 TEST(Line, LetsTheFirstCompeteAtOnce) {
-  line l;
+  local_queue l;
   someone a;
   EXPECT_TRUE(l.enter(a, waits));
   EXPECT_FALSE(l.is_empty());
@@ -33,7 +34,7 @@ TEST(Line, LetsTheFirstCompeteAtOnce) {
 }
 
 TEST(Line, ServesFirstInFirstOut) {
-  line l;
+  local_queue l;
   std::array<someone, 4> all;
   EXPECT_TRUE(l.enter(all[0], waits));
   for (std::size_t i = 1; i < all.size(); ++i) EXPECT_FALSE(l.enter(all.at(i), waits));
@@ -46,7 +47,7 @@ TEST(Line, ServesFirstInFirstOut) {
 }
 
 TEST(Line, KeepsANewcomerBehindThoseWhoCameBeforeEvenWhenNobodyIsInFront) {
-  line l;
+  local_queue l;
   someone a;
   someone b;
   someone c;
@@ -60,7 +61,7 @@ TEST(Line, KeepsANewcomerBehindThoseWhoCameBeforeEvenWhenNobodyIsInFront) {
 }
 
 TEST(Line, ForgetsWhoLeavesFromTheMiddleTheEndAndTheBeginning) {
-  line l;
+  local_queue l;
   std::array<someone, 5> all;
   for (someone& one : all) static_cast<void>(l.enter(one, waits));
   l.leave(all[2], unserved, start);
@@ -74,7 +75,7 @@ TEST(Line, ForgetsWhoLeavesFromTheMiddleTheEndAndTheBeginning) {
 }
 
 TEST(Line, RefusesATryWhileSomebodyWaits) {
-  line l;
+  local_queue l;
   someone a;
   someone b;
   someone c;
@@ -90,7 +91,7 @@ TEST(Line, RefusesATryWhileSomebodyWaits) {
 }
 
 TEST(Line, LetsNobodyCompeteWithATry) {
-  line l;
+  local_queue l;
   someone a;
   someone b;
   EXPECT_TRUE(l.enter(a, tries));
@@ -101,7 +102,7 @@ TEST(Line, LetsNobodyCompeteWithATry) {
 }
 
 TEST(Line, WaitsForALeaseThatCameFromElsewhere) {
-  line l;
+  local_queue l;
   someone a;
   someone b;
   l.enter_in_front(a);
@@ -111,14 +112,14 @@ TEST(Line, WaitsForALeaseThatCameFromElsewhere) {
 }
 
 TEST(Line, LetsOthersHaveAChanceEvery100Milliseconds) {
-  line l;
+  local_queue l;
   std::deque<someone> all(30);
   for (someone& one : all) static_cast<void>(l.enter(one, waits));
   time_point now = start;
   std::vector<std::size_t> late;
   for (std::size_t i = 1; i < all.size(); ++i) {
     l.leave(all[i - 1], held, now += 10ms);
-    const line::turn turn = l.next();
+    const local_queue::turn turn = l.next();
     ASSERT_EQ(turn.of, &all[i]);
     if (turn.late) late.push_back(i);
   }
@@ -126,7 +127,7 @@ TEST(Line, LetsOthersHaveAChanceEvery100Milliseconds) {
 }
 
 TEST(Line, CountsNoTimeInWhichOthersHadTheirChance) {
-  line l;
+  local_queue l;
   std::deque<someone> all(4);
   for (someone& one : all) static_cast<void>(l.enter(one, waits));
   l.leave(all[0], held, start);
@@ -138,13 +139,13 @@ TEST(Line, CountsNoTimeInWhichOthersHadTheirChance) {
 }
 
 TEST(AnEntrance, HasALineForEachWayToWantTheResource) {  // W12
-  entrance e;
+  local_queues e;
   std::array<someone, 6> all;
   EXPECT_TRUE(e.enter(all[0], lock_mode::shared, waits));
   EXPECT_TRUE(e.enter(all[1], lock_mode::permit, waits)) << "it may share what the reader cannot";
   EXPECT_TRUE(e.enter(all[2], lock_mode::exclusive, waits));
   EXPECT_FALSE(e.enter(all[3], lock_mode::permit, waits));
-  EXPECT_EQ(e.waiters(), (std::array<line::place*, 3>{&all[2], &all[0], &all[1]}));
+  EXPECT_EQ(e.waiters(), (std::array<local_queue::place*, 3>{&all[2], &all[0], &all[1]}));
   EXPECT_FALSE(e.is_due());
   e.leave(all[1], lock_mode::permit, held, start);
   EXPECT_EQ(e.next().of, &all[3]);
@@ -155,7 +156,7 @@ TEST(AnEntrance, HasALineForEachWayToWantTheResource) {  // W12
 }
 
 TEST(AnEntrance, KeepsAllBehindWhoeverOfTheProcessHasTheResourceAlone) {  // W12
-  entrance e;
+  local_queues e;
   std::array<someone, 4> all;
   EXPECT_TRUE(e.enter(all[0], lock_mode::exclusive, waits));
   e.on_served(all[0], lock_mode::exclusive);
@@ -168,7 +169,7 @@ TEST(AnEntrance, KeepsAllBehindWhoeverOfTheProcessHasTheResourceAlone) {  // W12
   EXPECT_EQ(e.next().of, &all[1]);
   EXPECT_TRUE(e.is_due());
   EXPECT_EQ(e.next().of, &all[2]);
-  EXPECT_FALSE(e.is_due()) << "one of each line";
+  EXPECT_FALSE(e.is_due()) << "one of each local_queue";
   for (const std::size_t i : {1U, 3U}) e.leave(all.at(i), lock_mode::shared, unserved, start);
   e.leave(all[2], lock_mode::permit, unserved, start);
   EXPECT_TRUE(e.is_empty());
@@ -176,7 +177,7 @@ TEST(AnEntrance, KeepsAllBehindWhoeverOfTheProcessHasTheResourceAlone) {  // W12
 
 // A million words by chance, against lists.
 TEST(ThoroughLine, DoesWhatAListWouldDo) {
-  line l;
+  local_queue l;
   std::deque<someone> all(8);
   std::vector<someone*> outside;
   outside.reserve(all.size());

@@ -1,5 +1,6 @@
-// line: the claims of one process that want the same resource in the same way (entrance.h). One at
-// a time competes for it on the nodes, or has it. The others wait behind it, first in, first out.
+// local_queue: the claims of one process that want the same resource in the same way
+// (local_queues.h). One at a time competes for it on the nodes, or has it. The others wait behind
+// it, first in, first out.
 //
 //                 enter()                    next()
 //     outside ─────────────► behind ─────────────────────► in front
@@ -9,16 +10,16 @@
 //
 // This saves the nodes work, and keeps the waiters in order. Exclusion does not depend on it.
 
-#ifndef REDLOCK_LIB_CORE_LINE_H
-#define REDLOCK_LIB_CORE_LINE_H
+#ifndef REDLOCK_LIB_CORE_LOCAL_QUEUE_H
+#define REDLOCK_LIB_CORE_LOCAL_QUEUE_H
 
 #include "core/types.h"
 
 namespace redlock::core {
 
-class line {
+class local_queue {
  public:
-  // One claim's place in the line. It must have left before it is destroyed.
+  // One claim's place in the queue. It must have left before it is destroyed.
   class place {
    public:
     place() = default;
@@ -29,7 +30,7 @@ class line {
     ~place() = default;
 
    private:
-    friend class line;
+    friend class local_queue;
     enum class spot : std::uint8_t { outside, behind, in_front };
     spot spot_ = spot::outside;
     place* before_ = nullptr;
@@ -78,4 +79,4 @@ class line {
 
 }  // namespace redlock::core
 
-#endif  // REDLOCK_LIB_CORE_LINE_H
+#endif  // REDLOCK_LIB_CORE_LOCAL_QUEUE_H

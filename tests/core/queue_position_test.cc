@@ -1,7 +1,7 @@
-// standing: the place of a claim among those who wait. In the claim as a whole:
+// queue_position: the place of a claim among those who wait. In the claim as a whole:
 // claim_queue_test.cc.
 
-#include "core/standing.h"
+#include "core/queue_position.h"
 
 #include <gtest/gtest.h>
 
@@ -42,8 +42,8 @@ class one_who_waits {
   }
   void pass(nanoseconds span) { now_ += span; }
 
-  [[nodiscard]] standing& others() { return others_; }
-  [[nodiscard]] standing::scene scene() {
+  [[nodiscard]] queue_position& others() { return others_; }
+  [[nodiscard]] queue_position::scene scene() {
     return {nodes_, 2, true, true, lock_mode::exclusive, 1, now_, random_, out_};
   }
   [[nodiscard]] std::vector<verb> sent() const {
@@ -54,7 +54,9 @@ class one_who_waits {
   [[nodiscard]] nanoseconds pauses_for() const { return until_ - now_; }
 
  private:
-  standing::pause pause() { return {until_, time_point{1h}, 50ms, false, false, time_point{50ms}}; }
+  queue_position::pause pause() {
+    return {until_, time_point{1h}, 50ms, false, false, time_point{50ms}};
+  }
   template <class Word>
   void say(Word word) {
     out_.clear();
@@ -67,7 +69,7 @@ class one_who_waits {
   reach nodes_;
   jitter random_{1};
   outbox out_;
-  standing others_{base{1, 1}};
+  queue_position others_{base{1, 1}};
   time_point now_{1ms};
   time_point until_{1h};
   command asked_;
