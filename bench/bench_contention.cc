@@ -31,7 +31,7 @@ void run(const setting& s) {
   std::printf("# %s, %.1f s, load average %.2f\n", description(s).c_str(),
               std::chrono::duration<double>(s.measured).count(), load_average());
   std::vector<column> sides{{side::library, "redlock"}};
-  if (s.fault == fault::none && s.handicap == handicap::none)
+  if (s.kind == lock_kind::plain && s.fault == fault::none && s.handicap == handicap::none)
     sides.push_back({side::wake_one, "wake_one"});
   for (std::size_t i = 1; i <= s.runs; ++i) {
     for (column& c : sides) {

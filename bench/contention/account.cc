@@ -3,6 +3,7 @@
 #include "bench/contention/account.h"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 #include <stdexcept>
 
@@ -10,6 +11,8 @@ namespace redlock::bench {
 namespace {
 
 constexpr nanoseconds settling = std::chrono::milliseconds{500};
+// A longer gap suggests that a poll or an expired reservation ended it, rather than a wake-up.
+constexpr double stall_ms = 80;
 
 double milliseconds_of(nanoseconds t) {
   return std::chrono::duration<double, std::milli>(t).count();
@@ -71,16 +74,44 @@ double cpu_between(const look& before, const look& after) {
   return 100 * seconds_of(sum) / seconds_of(after.at - before.at) / static_cast<double>(count);
 }
 
+// For each grant that follows a release, how many milliseconds the lock or a slot was idle. A
+// reader that joins other readers has no gap. Throws std::runtime_error if there was no room for a
+// grant.
+std::vector<double> checked_gaps(const std::vector<grant>& grants, lock_kind kind) {
+  std::vector<nanoseconds> free_from(kind == lock_kind::permits ? semaphore_permits : 1);
+  std::vector<double> gaps;
+  bool is_shared = false;
+  for (const grant& g : grants) {
+    const bool reads = is_reader(kind, g.waiter);
+    // The slot freed last is reused first, so that busy slots do not hide an idle one.
+    std::ranges::sort(free_from, std::greater{});
+    const auto slot =
+        std::ranges::find_if(free_from, [&](nanoseconds t) { return t <= g.granted; });
+    if (slot != free_from.end()) {
+      if (*slot > nanoseconds{0}) gaps.push_back(milliseconds_of(g.granted - *slot));
+      *slot = g.released;
+    } else if (reads && is_shared) {
+      free_from[0] = std::max(free_from[0], g.released);
+    } else {
+      throw std::runtime_error("conflicting holders had the key at once");
+    }
+    is_shared = reads;
+  }
+  return gaps;
+}
+
+double share_of(std::size_t part, std::size_t whole) {
+  return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
+}
+
 }  // namespace
 
-void check_exclusion(std::vector<grant>& all, nanoseconds dead_at) {
-  nanoseconds free_from{0};
+void check_exclusion(std::vector<grant>& all, nanoseconds dead_at, lock_kind kind) {
   for (grant& g : all) {
     if (g.released == nanoseconds{0}) g.released = dead_at;
     if (g.released < g.granted) throw std::runtime_error("a grant without an end");
-    if (g.granted < free_from) throw std::runtime_error("two held the key at once");
-    free_from = g.released;
   }
+  static_cast<void>(checked_gaps(all, kind));
 }
 
 std::vector<figure> figures_of(const story& s) {
@@ -90,16 +121,15 @@ std::vector<figure> figures_of(const story& s) {
   const double seconds = seconds_of(s.after.at - s.before.at);
 
   std::size_t hand_overs = 0;
-  std::vector<double> gaps;
   for (std::size_t i = 1; i < grants.size(); ++i) {
     const grant& one = grants[i - 1];
     const grant& next = grants[i];
     if (one.waiter / s.threads != next.waiter / s.threads) ++hand_overs;
-    gaps.push_back(milliseconds_of(next.granted - one.released));
   }
-  // Of the gaps, not of the grants: whether the first grant is a hand-over is not known.
-  const double share =
-      gaps.empty() ? 0 : static_cast<double>(hand_overs) / static_cast<double>(gaps.size());
+  // Whether the first grant is a hand-over is not known.
+  const double share = share_of(hand_overs, grants.size() - 1);
+  std::vector<double> gaps = checked_gaps(grants, s.kind);
+  const auto stalls = std::ranges::count_if(gaps, [](double gap) { return gap > stall_ms; });
 
   nanoseconds waited{0};
   nanoseconds longest = *std::max_element(s.after.waiting.begin(), s.after.waiting.end());
@@ -115,6 +145,7 @@ std::vector<figure> figures_of(const story& s) {
           {"commands/grant", calls_between(s.before, s.after) / count, 2},
           {"gap_p50_ms", percentile(gaps, 0.5), 3},
           {"gap_p99_ms", percentile(gaps, 0.99), 3},
+          {"stall_share", share_of(static_cast<std::size_t>(stalls), gaps.size()), 3},
           {"least/most", least_to_most(s, grants), 3},
           {"wait_mean_ms", mean, 2},
           {"wait_max_ms", milliseconds_of(longest), 2},

@@ -9,6 +9,7 @@
 
 #include "bench/contention/arena.h"
 #include "bench/contention/look.h"
+#include "bench/contention/setting.h"
 
 namespace redlock::bench {
 
@@ -20,8 +21,10 @@ struct figure {
 
 // Fills in the ends of those that were killed, at `dead_at` (0: nobody was); a grant that still has
 // none is an error.
-// Throws std::runtime_error if two waiters held the key at once. REQUIRES: in order of `granted`.
-void check_exclusion(std::vector<grant>& all, nanoseconds dead_at);
+// Throws std::runtime_error if grants overlap that `kind` keeps apart.
+// REQUIRES: in order of `granted`.
+void check_exclusion(std::vector<grant>& all, nanoseconds dead_at,
+                     lock_kind kind = lock_kind::plain);
 
 // What a measurement saw, with a fault or without.
 struct story {
@@ -30,6 +33,7 @@ struct story {
   std::size_t threads = 0;
   look before;
   look after;
+  lock_kind kind = lock_kind::plain;
 };
 // Of the grants from before.at on and before after.at; each counts with its whole wait, whenever
 // that began. Who still waits at the end counts in the longest wait, not in the mean.

@@ -69,6 +69,37 @@ TEST(exclusion, knows_no_grant_without_an_end) {
   EXPECT_THROW(check_exclusion(all, 0s), std::runtime_error);
 }
 
+TEST(exclusion, lets_readers_overlap_each_other_but_no_writer) {
+  std::vector<grant> all{held(1, 0s, 1s, 5s), held(2, 0s, 2s, 3s), held(0, 0s, 5s, 7s)};
+  EXPECT_NO_THROW(check_exclusion(all, 0s, lock_kind::readers));
+  all[2].granted = 4s;
+  EXPECT_THROW(check_exclusion(all, 0s, lock_kind::readers), std::runtime_error);
+  all = {held(0, 0s, 1s, 3s), held(1, 0s, 2s, 4s)};
+  EXPECT_THROW(check_exclusion(all, 0s, lock_kind::readers), std::runtime_error);
+}
+
+TEST(exclusion, admits_one_holder_for_each_permit) {
+  std::vector<grant> all{held(0, 0s, 1s, 9s), held(1, 0s, 2s, 5s), held(2, 0s, 3s, 9s),
+                         held(3, 0s, 5s, 9s)};
+  EXPECT_NO_THROW(check_exclusion(all, 0s, lock_kind::permits));
+  all[3].granted = 4s;
+  EXPECT_THROW(check_exclusion(all, 0s, lock_kind::permits), std::runtime_error);
+}
+
+TEST_F(account, measures_a_stall_from_the_release_of_the_last_reader) {
+  told_.kind = lock_kind::readers;
+  told_.grants = {held(1, 1s, 1s, 1500ms), held(2, 1s, 1100ms, 1200ms), held(0, 1s, 1579ms, 1600ms),
+                  held(3, 1s, 1681ms, 1700ms)};
+  EXPECT_DOUBLE_EQ(value("stall_share"), 0.5);
+}
+
+TEST_F(account, sees_one_slot_stall_while_others_change_hands) {
+  told_.kind = lock_kind::permits;
+  told_.grants = {held(0, 1s, 1s, 2s), held(1, 1s, 1s, 1100ms), held(2, 1s, 1s, 1150ms),
+                  held(3, 1s, 1151ms, 2s), held(1, 1s, 1200ms, 2s)};
+  EXPECT_DOUBLE_EQ(value("stall_share"), 0.5);
+}
+
 TEST_F(account, counts_what_was_granted_within_the_measured_time) {
   told_.grants = {held(0, 0s, 500ms, 600ms), held(2, 600ms, 1s, 1100ms), held(0, 1s, 1200ms, 1s),
                   held(1, 1s, 2s, 2500ms), held(3, 1s, 3s, 4s)};

@@ -14,13 +14,15 @@ using namespace std::chrono_literals;
 const std::string_view usage =
     "Usage: bench_contention [OPTION VALUE]…\n"
     "  --processes 8  --threads 1 (in each, all of which wait)  --nodes 5\n"
-    "  --hold-ms 5  --pause-ms 0  --ttl-ms 10000 (1000 with a fault)\n"
+    "  --kind plain|fenced|owners|readers|permits|sets\n"
+    "  --hold-ms 5  --pause-ms 0  --ttl-ms 10000 (1000 with a fault)  --node-timeout-ms 50\n"
     "  --policy hybrid|spin|fixed|exponential|adaptive  --no-fairness  --no-wakeups\n"
     "  --seconds 2 (measured, of each run)  --runs 3\n"
     "  --fault stop-lead|kill-lead|stop-head|kill-head|kill-waiter|kill-holder|stale-key|\n"
     "    delete-queue|flush-two: at a third of the time; --fault-ms: for so long, 0: to the end\n"
     "  --handicap no-lead|no-quorum|far: how --handicapped 1 of the processes reach the nodes\n"
     "  --faults: one line for each of these; --table: one for each size and policy\n"
+    "  --kinds: one line for each kind, with 8 and with 80 processes\n"
     "  --smoke: that it runs at all\n";
 
 namespace {
@@ -75,6 +77,7 @@ struct given {
   std::optional<nanoseconds> measured = {};
   std::optional<std::size_t> runs = {};
   bool table = false;
+  bool kinds = false;
   bool faults = false;
   bool smoke = false;
 };
@@ -92,6 +95,8 @@ bool take_size(given& g, const std::string& word, words_left& rest) {
     g.base.pause = rest.pop_milliseconds(word, 0);
   } else if (word == "--ttl-ms") {
     g.ttl = rest.pop_milliseconds(word, 100);
+  } else if (word == "--node-timeout-ms") {
+    g.base.node_timeout = rest.pop_milliseconds(word, 1);
   } else if (word == "--seconds") {
     constexpr std::size_t most = measured_max / 1s;
     g.measured = std::chrono::seconds{rest.pop_number(word, 1, most)};
@@ -107,6 +112,13 @@ void take(given& g, const std::string& word, words_left& rest) {
   if (take_size(g, word, rest)) return;
   if (word == "--policy") {
     g.base.policy = policy_of(rest.pop_value(word));
+  } else if (word == "--kind") {
+    const std::string& which = rest.pop_value(word);
+    const std::optional<lock_kind> found = kind_named(which);
+    if (!found) throw std::invalid_argument("there is no kind " + which);
+    g.base.kind = *found;
+  } else if (word == "--kinds") {
+    g.kinds = true;
   } else if (word == "--no-fairness") {
     g.base.fairness = false;
   } else if (word == "--no-wakeups") {
@@ -144,9 +156,14 @@ std::vector<setting> settings_of(const std::vector<std::string>& words) {
     const std::string& word = rest.pop();
     take(g, word, rest);
   }
+  const bool has_plan = g.table || g.kinds || g.faults || g.smoke;
+  if (g.base.kind != lock_kind::plain && (has_plan || g.base.fault != fault::none)) {
+    throw std::invalid_argument("--kind applies to a single measurement without a fault");
+  }
   if (g.base.fault != fault::none) g.base.ttl = fault_ttl;
   std::vector<setting> all{g.base};
   if (g.table) all = whole_table();
+  if (g.kinds) all = all_kinds();
   if (g.faults) all = all_faults();
   if (g.smoke) all = smoke_test();
   for (setting& s : all) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <stdexcept>
 #include <stop_token>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -17,10 +18,11 @@
 namespace redlock::bench {
 namespace {
 
-// With the library's own time-outs, since these are what it lives with a fault by.
+// By default with the library's own time-outs, since these are what it lives with a fault by.
 options manager_options(const setting& s, std::vector<endpoint> nodes) {
   options o;
   o.nodes = std::move(nodes);
+  o.node_timeout = s.node_timeout;
   if (s.handicap == handicap::far) o.node_timeout = std::chrono::seconds{1};
   o.fairness = s.fairness;
   o.wakeups = s.wakeups;
@@ -41,8 +43,11 @@ bool vote(const lock_manager& locks, std::size_t nodes) {
 
 class library_competitor final : public competitor {
  public:
-  library_competitor(const setting& s, std::unique_ptr<vantage> from, arena& notes)
-      : from_(std::move(from)),
+  library_competitor(const setting& s, std::size_t process, std::unique_ptr<vantage> from,
+                     arena& notes)
+      : kind_(s.kind),
+        first_waiter_(process * s.threads),
+        from_(std::move(from)),
         locks_(manager_options(s, from_->nodes())),
         leases_(s.threads),
         notes_(notes) {
@@ -50,12 +55,14 @@ class library_competitor final : public competitor {
     how_.ttl = s.ttl;
     how_.wait = wait_forever;
     how_.policy = s.policy;
+    how_.fenced = s.kind == lock_kind::fenced;
+    how_.permits = s.kind == lock_kind::permits ? semaphore_permits : 0;
     how_.stop = end_.get_token();
   }
 
   bool acquire(std::size_t thread) override {
     for (;;) {
-      result<lease> got = locks_.acquire(contended, how_);
+      result<lease> got = request(first_waiter_ + thread);
       if (got) {
         leases_[thread] = std::move(*got);
         return true;
@@ -76,6 +83,22 @@ class library_competitor final : public competitor {
   void end() override { end_.request_stop(); }
 
  private:
+  result<lease> request(std::size_t waiter) {
+    if (is_reader(kind_, waiter)) return locks_.acquire_shared(contended, how_);
+    if (kind_ == lock_kind::sets) {
+      constexpr const char* second = "contention/2";
+      return waiter % 2 == 0 ? locks_.acquire({contended, second}, how_)
+                             : locks_.acquire({second, contended}, how_);
+    }
+    if (kind_ != lock_kind::owners) return locks_.acquire(contended, how_);
+    const std::string owner = std::to_string(waiter);
+    lock_options owned = how_;
+    owned.owner = owner;
+    return locks_.acquire(contended, owned);
+  }
+
+  const lock_kind kind_;
+  const std::size_t first_waiter_;
   std::stop_source end_;
   const std::unique_ptr<vantage> from_;
   lock_manager locks_;
@@ -92,8 +115,8 @@ competitor_maker library_competitors(const setting& s, live::masters& nodes, are
       s.ttl));  // else a lead that is started again has no vote for a minute
   return [s, lead, all = nodes.endpoints(), &notes](std::size_t process) {
     const handicap how = process < s.handicapped ? s.handicap : handicap::none;
-    return std::make_unique<library_competitor>(s, std::make_unique<vantage>(all, lead, how),
-                                                notes);
+    return std::make_unique<library_competitor>(s, process,
+                                                std::make_unique<vantage>(all, lead, how), notes);
   };
 }
 

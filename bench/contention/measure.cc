@@ -3,6 +3,7 @@
 #include "bench/contention/measure.h"
 
 #include <optional>
+#include <string>
 #include <thread>
 
 #include "bench/contention/arena.h"
@@ -37,7 +38,11 @@ nanoseconds suffer(const setting& s, trouble& t, nanoseconds from) {
 
 // What is left at first may be kept for whoever was called last; after a fault, what only its ttl
 // ends.
-std::size_t keys_left(const setting& s, const live::masters& nodes) {
+std::size_t keys_left(const setting& s, live::masters& nodes) {
+  if (s.kind == lock_kind::fenced) {  // the counter is meant to stay
+    const std::string counter = std::string("redlock-fence:").append(live::key_of(contended));
+    for (std::size_t i = 0; i < nodes.size(); ++i) nodes.del(i, counter);
+  }
   const nanoseconds patience = s.fault == fault::none ? nanoseconds{0} : s.ttl;
   static_cast<void>(live::eventually([&] { return nodes.keys() == 0; }, patience + expiry_lag));
   return nodes.keys();
@@ -58,8 +63,12 @@ std::vector<figure> measure(const setting& s, side who) {
 
   all.start();
   std::this_thread::sleep_for(s.warm_up);
-  story told{
-      .grants = {}, .processes = s.processes, .threads = s.threads, .before = {}, .after = {}};
+  story told{.grants = {},
+             .processes = s.processes,
+             .threads = s.threads,
+             .before = {},
+             .after = {},
+             .kind = s.kind};
   told.before = take_look(nodes, which, all, s.waiters(), notes);
   nanoseconds struck_at{0};
   if (s.fault != fault::none) struck_at = suffer(s, fate, told.before.at);
@@ -69,7 +78,7 @@ std::vector<figure> measure(const setting& s, side who) {
   all.end();
 
   told.grants = notes.grants();
-  check_exclusion(told.grants, fate.dead() ? fate.dead()->dead_at : nanoseconds{0});
+  check_exclusion(told.grants, fate.dead() ? fate.dead()->dead_at : nanoseconds{0}, s.kind);
   std::vector<figure> figures = figures_of(told);
   figures.push_back({"keys_left", static_cast<double>(keys_left(s, nodes)), 0});
   figures.push_back({"failures", static_cast<double>(notes.failures()), 0});

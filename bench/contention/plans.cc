@@ -11,6 +11,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
+constexpr lock_kind every_kind[] = {lock_kind::plain,   lock_kind::fenced,  lock_kind::owners,
+                                    lock_kind::readers, lock_kind::permits, lock_kind::sets};
+
 // Long enough for everybody to have two turns.
 nanoseconds two_rounds(const setting& s) {
   return std::max<nanoseconds>(1s, 2 * static_cast<int>(s.waiters()) * (s.hold + 1ms));
@@ -52,6 +55,19 @@ std::vector<setting> whole_table() {
   return all;
 }
 
+std::vector<setting> all_kinds() {
+  std::vector<setting> all;
+  for (const std::size_t processes : {8U, 80U}) {
+    for (const lock_kind kind : every_kind) {
+      // On a few cores, 80 processes that start at once would exceed the default node timeout.
+      setting s{.kind = kind, .processes = processes, .node_timeout = 1s, .runs = 1};
+      if (processes > 8) s.warm_up = 2s;
+      all.push_back(s);
+    }
+  }
+  return all;
+}
+
 std::vector<setting> all_faults() {
   setting base;
   base.runs = 1;
@@ -89,7 +105,10 @@ std::vector<setting> smoke_test() {
   calm.runs = 1;
   setting harmed = calm;
   harmed.fault = fault::kill_head;
-  return {calm, harmed};
+  std::vector<setting> all;
+  for (const lock_kind kind : every_kind) all.emplace_back(calm).kind = kind;
+  all.push_back(harmed);
+  return all;
 }
 
 }  // namespace redlock::bench

@@ -13,6 +13,7 @@ namespace redlock::bench {
 inline constexpr nanoseconds fault_ttl = std::chrono::seconds{1};
 
 [[nodiscard]] std::vector<setting> whole_table();  // each size and policy, nothing wrong
+[[nodiscard]] std::vector<setting> all_kinds();    // each lock kind, with 8 and 80 processes
 [[nodiscard]] std::vector<setting> all_faults();   // each fault and handicap
 [[nodiscard]] std::vector<setting> smoke_test();   // a few seconds
 

@@ -28,6 +28,7 @@ const char* name(retry_policy p) noexcept {
 
 constexpr std::array faults{"none",        "stop-lead",   "kill-lead", "stop-head",    "kill-head",
                             "kill-waiter", "kill-holder", "stale-key", "delete-queue", "flush-two"};
+constexpr std::array kinds{"plain", "fenced", "owners", "readers", "permits", "sets"};
 constexpr std::array handicaps{"none", "no-lead", "no-quorum", "far"};
 
 template <class E, std::size_t N>
@@ -43,6 +44,9 @@ std::string milliseconds_of(nanoseconds t) {
 
 }  // namespace
 
+std::optional<lock_kind> kind_named(std::string_view word) noexcept {
+  return named<lock_kind>(kinds, word);
+}
 std::optional<fault> fault_named(std::string_view word) noexcept {
   return named<fault>(faults, word);
 }
@@ -54,6 +58,7 @@ std::string description(const setting& s) {
   std::string text = std::to_string(s.processes) + " processes";
   if (s.threads > 1) text += " of " + std::to_string(s.threads) + " threads";
   text += ", " + std::to_string(s.nodes) + (s.nodes == 1 ? " node" : " nodes");
+  if (s.kind != lock_kind::plain) text.append(", ").append(kinds[static_cast<std::size_t>(s.kind)]);
   text += ", hold " + milliseconds_of(s.hold);
   if (s.pause > nanoseconds{0}) text += ", pause " + milliseconds_of(s.pause);
   text += std::string(", ") + name(s.policy) + (s.fairness ? ", fair" : ", not fair");

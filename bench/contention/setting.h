@@ -17,6 +17,22 @@ namespace redlock::bench {
 
 using std::chrono::nanoseconds;
 
+// The kind of lock that the waiters request.
+enum class lock_kind : std::uint8_t {
+  plain,
+  fenced,
+  owners,   // each waiter has its own owner
+  readers,  // every fourth waiter writes, and the others read
+  permits,  // of one semaphore
+  sets,     // two resources, which every second waiter names in reverse order
+};
+
+inline constexpr std::uint32_t semaphore_permits = 3;
+
+[[nodiscard]] constexpr bool is_reader(lock_kind kind, std::size_t waiter) noexcept {
+  return kind == lock_kind::readers && waiter % 4 != 0;
+}
+
 // What goes wrong in the middle.
 enum class fault : std::uint8_t {
   none,
@@ -48,12 +64,14 @@ inline constexpr std::size_t runs_max = 99;
 inline constexpr nanoseconds measured_max = std::chrono::minutes{1};
 
 struct setting {
+  lock_kind kind = lock_kind::plain;
   std::size_t processes = 8;
   std::size_t threads = 1;  // in each process, all of which wait
   std::size_t nodes = 5;
   nanoseconds hold = std::chrono::milliseconds{5};
   nanoseconds pause{0};  // from a release to the next acquire of the same thread
   nanoseconds ttl = std::chrono::seconds{10};
+  nanoseconds node_timeout = options{}.node_timeout;
   retry_policy policy = retry_policy::hybrid;
   bool fairness = true;
   bool wakeups = true;
@@ -72,6 +90,7 @@ struct setting {
 };
 
 // As on the command line: "stop-lead". Nothing if there is none.
+[[nodiscard]] std::optional<lock_kind> kind_named(std::string_view word) noexcept;
 [[nodiscard]] std::optional<fault> fault_named(std::string_view word) noexcept;
 [[nodiscard]] std::optional<handicap> handicap_named(std::string_view word) noexcept;
 
