@@ -19,9 +19,8 @@ struct client_plan {
   std::size_t page = 0;         // and the page in it
   std::uint64_t seed = 0;
   std::uint32_t resources = 4;
-  int readers = 30;  // per cent of those who want one resource
-  int permit_seekers =
-      20;  // per cent of the others who want a plain lock: they ask for one of 3 permits
+  int readers = 30;         // per cent of those who want one resource
+  int permit_seekers = 20;  // per cent of the others who want a plain lock: they ask for a permit
   std::int64_t max_ttl_ms = 2000;
   std::int64_t node_timeout_ms = 100;
   bool restart_guard = true;

@@ -7,6 +7,7 @@
 #ifndef REDLOCK_FAULT_LEDGER_H
 #define REDLOCK_FAULT_LEDGER_H
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -30,12 +31,17 @@ enum class call : std::uint32_t { none, acquire, renew, release, adopt, close };
   return names[static_cast<std::size_t>(which)];
 }
 
+enum class grant_kind : std::uint32_t { plain, set, reader, permit, owner, upgrade };
+inline constexpr std::array grant_kind_names{"plain",  "set",   "reader",
+                                             "permit", "owner", "upgrade"};
+
 inline constexpr std::uint32_t any_number = 0xffffffff;  // of readers
 
 // A lease was held at every instant from `from` to `until`. Says nothing unless `from` is earlier.
 struct belief {
   std::atomic<std::uint32_t> resource;
-  std::atomic<std::uint32_t> most;  // who may hold it so at once: 1, or more if they share it
+  std::atomic<std::uint32_t> most;   // who may hold it so at once: 1, or more if they share it
+  std::atomic<std::uint32_t> owner;  // leases of one owner never conflict; 0: none
   std::atomic<std::int64_t> from;
   std::atomic<std::int64_t> until;
 };
@@ -45,6 +51,7 @@ struct belief {
 struct page {
   std::atomic<std::uint64_t> operations;  // calls that have ended
   std::atomic<std::uint64_t> grants;
+  std::atomic<std::uint64_t> grants_by_kind[grant_kind_names.size()];
   std::atomic<std::uint64_t> complete;  // a holder's: leases that came to be on every node
   std::atomic<std::uint64_t> losses;    // leases that ended before they were given back
   std::atomic<std::uint64_t> failures;  // calls that did not succeed

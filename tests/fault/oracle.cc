@@ -11,6 +11,7 @@ struct interval {
   std::int64_t from, until;
   std::size_t page;
   std::uint32_t most;
+  std::uint32_t owner;
 };
 
 std::vector<interval> read(const book& written) {
@@ -20,7 +21,7 @@ std::vector<interval> read(const book& written) {
     const std::uint64_t count = p.beliefs_count;
     for (std::uint64_t n = 0; n < count; ++n) {
       const belief& b = p.beliefs[n];
-      const interval one{b.resource, b.from, b.until, i, b.most};
+      const interval one{b.resource, b.from, b.until, i, b.most, b.owner};
       if (one.from < one.until) all.push_back(one);
     }
   }
@@ -47,11 +48,15 @@ std::vector<overlap> overlaps(const book& written) {
     std::erase_if(there, [&next](const interval& one) {
       return one.resource != next.resource || one.until <= next.from;
     });
-    const auto other =
-        std::ranges::find_if(there, [&next](const interval& one) { return one.most != next.most; });
-    const bool is_full = there.size() >= next.most;
-    if (other != there.end() || is_full) {
-      const interval& before = other != there.end() ? *other : there.front();
+    std::vector<interval> rivals = there;
+    std::erase_if(rivals, [&next](const interval& one) {
+      return next.owner != 0 && one.owner == next.owner;
+    });
+    const auto other = std::ranges::find_if(
+        rivals, [&next](const interval& one) { return one.most != next.most; });
+    const bool is_full = rivals.size() >= next.most;
+    if (other != rivals.end() || is_full) {
+      const interval& before = other != rivals.end() ? *other : rivals.front();
       found.push_back(
           {next.resource, before.page, next.page, next.from, std::min(next.until, before.until)});
     }

@@ -23,11 +23,12 @@ using namespace std::chrono_literals;
 class an_oracle : public testing::Test {
  protected:
   void note(std::size_t page, std::uint32_t resource, std::int64_t from, std::int64_t until,
-            std::uint32_t most = 1) {
+            std::uint32_t most = 1, std::uint32_t owner = 0) {
     fault::page& p = shared_->pages[page];
     belief& b = p.beliefs[p.beliefs_count++];
     b.resource = resource;
     b.most = most;
+    b.owner = owner;
     b.from = from;
     b.until = until;
   }
@@ -81,6 +82,23 @@ TEST_F(an_oracle, finds_nothing_in_beliefs_that_share) {
   note(1, 0, 15, 25, any_number);
   note(2, 0, 25, 30);
   EXPECT_TRUE(found().empty());
+}
+
+TEST_F(an_oracle, lets_only_writers_of_the_same_owner_overlap) {
+  note(0, 0, 10, 30, 1, 7);
+  note(1, 0, 15, 20, 1, 7);
+  EXPECT_TRUE(found().empty());
+  note(2, 0, 25, 35, 1, 8);
+  EXPECT_EQ(found().size(), 1U);
+}
+
+TEST_F(an_oracle, finds_an_upgrade_beside_another_reader) {
+  note(0, 0, 10, 40, any_number, 7);
+  note(0, 0, 20, 30, 1, 7);
+  EXPECT_TRUE(found().empty());
+  note(1, 0, 15, 25, any_number);
+  ASSERT_EQ(found().size(), 1U);
+  EXPECT_EQ(found()[0].first, 1U);
 }
 
 TEST_F(an_oracle, finds_who_came_in_when_all_permits_were_held) {

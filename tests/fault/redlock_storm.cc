@@ -31,8 +31,7 @@ int run(int count, char** words) {
       ->check(CLI::Range(std::size_t{1}, stores_max));
   app.add_option("--readers", plan.readers, "per cent of them who only read")
       ->check(CLI::Range(0, 100));
-  app.add_option("--permits", plan.permit_seekers,
-                 "per cent of the others who want one of 3 permits")
+  app.add_option("--permits", plan.permit_seekers, "per cent of the others who want a permit")
       ->check(CLI::Range(0, 100));
   app.add_flag("--no-restart-guard", without_restart_guard,
                "let restarted nodes vote: finds violations, sooner or later");

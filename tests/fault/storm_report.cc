@@ -15,6 +15,7 @@ namespace {
 struct sums {
   std::uint64_t operations = 0;
   std::uint64_t grants = 0;
+  std::uint64_t grants_by_kind[grant_kind_names.size()] = {};
   std::uint64_t losses = 0;
   std::uint64_t late_writes = 0;
   std::uint64_t failures[codes_max] = {};
@@ -27,6 +28,9 @@ sums sums_of(const crowd& clients) {
     const page& each = clients.written().pages[i];
     all.operations += each.operations;
     all.grants += each.grants;
+    for (std::size_t kind = 0; kind < grant_kind_names.size(); ++kind) {
+      all.grants_by_kind[kind] += each.grants_by_kind[kind];
+    }
     all.losses += each.losses;
     all.late_writes += each.late_writes;
     for (std::size_t code = 0; code < codes_max; ++code) {
@@ -49,6 +53,9 @@ void storm::report() const {
   std::cout << "grants: " << all.grants << ", losses: " << all.losses
             << ", holds judged: " << beliefs(ground_.clients.written())
             << ", late writes refused: " << all.late_writes << '\n';
+  for (std::size_t kind = 0; kind < grant_kind_names.size(); ++kind) {
+    std::cout << "  " << all.grants_by_kind[kind] << " x " << grant_kind_names[kind] << '\n';
+  }
   std::size_t faults = 0;
   for (const auto& [kind, count] : struck_) faults += count;
   std::cout << "faults: " << faults << '\n';

@@ -31,9 +31,9 @@ namespace redlock::fault {
 // Thread safety: one thread at a time.
 class testimony {
  public:
-  // `most`: as in belief.
-  testimony(page& where, std::uint32_t resource, std::uint32_t most = 1)
-      : page_(where), resource_(resource), most_(most) {}
+  // `most` and `owner`: as in belief.
+  testimony(page& where, std::uint32_t resource, std::uint32_t most = 1, std::uint32_t owner = 0)
+      : page_(where), resource_(resource), most_(most), owner_(owner) {}
 
   // Whether the lease is held; written down.
   bool look(const lease& l) {
@@ -54,6 +54,7 @@ class testimony {
     mine_ = &page_.beliefs[count];
     mine_->resource = resource_;
     mine_->most = most_;
+    mine_->owner = owner_;
     mine_->from = from;
     mine_->until = from;
     page_.beliefs_count = count + 1;
@@ -62,6 +63,7 @@ class testimony {
   page& page_;
   const std::uint32_t resource_;
   const std::uint32_t most_;
+  const std::uint32_t owner_;
   belief* mine_ = nullptr;
 };
 

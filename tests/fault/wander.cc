@@ -18,7 +18,15 @@ constexpr std::int64_t ttl_least_ms = 500;
 constexpr retry_policy policies[] = {retry_policy::fixed, retry_policy::exponential,
                                      retry_policy::hybrid, retry_policy::spin,
                                      retry_policy::adaptive};
-constexpr int rounds_per_manager = 40;  // on average
+constexpr int rounds_per_manager = 40;                 // on average
+constexpr std::uint32_t common_owner = pages_max + 1;  // of all clients
+
+grant_kind kind_of(std::size_t resources, bool reads, const lock_options& o) {
+  if (resources > 1) return grant_kind::set;
+  if (reads) return grant_kind::reader;
+  if (o.permits > 0) return grant_kind::permit;
+  return o.owner.empty() ? grant_kind::plain : grant_kind::owner;
+}
 
 }  // namespace
 
@@ -50,6 +58,18 @@ wanderer::numbers wanderer::draw_resources() {
   return all;
 }
 
+// Returns 0 for no owner. Processes with one owner may get different fences, which write() would
+// report, so they share an owner only on unfenced locks.
+std::uint32_t wanderer::draw_owner(bool fenced) {
+  if (!random_.chance(35)) return 0;
+  return !fenced && random_.chance(60) ? common_owner : static_cast<std::uint32_t>(plan_.page + 1);
+}
+
+void wanderer::count_grant(grant_kind kind) {
+  ++page_.grants;
+  ++page_.grants_by_kind[static_cast<std::size_t>(kind)];
+}
+
 void wanderer::round() {
   const numbers resources = draw_resources();
   std::vector<std::string> names;
@@ -62,10 +82,11 @@ void wanderer::round() {
   o.renewal = random_.chance(70) ? renewal::automatic() : renewal::manual();
   o.fenced = std::ranges::any_of(resources, [](std::uint32_t one) { return one % 2 == 1; });
   const bool reads = names.size() == 1 && random_.chance(plan_.readers);
-  const std::string owner = "client " + std::to_string(plan_.page);
-  if (names.size() == 1 && random_.chance(20)) o.owner = owner;
+  const std::uint32_t owner = names.size() == 1 ? draw_owner(o.fenced) : 0;
+  const std::string owner_name = std::to_string(owner);
+  if (owner != 0) o.owner = owner_name;
   const bool is_simple = names.size() == 1 && !reads && !o.fenced && o.owner.empty();
-  if (is_simple && random_.chance(plan_.permit_seekers)) o.permits = 3;
+  if (is_simple && random_.chance(plan_.permit_seekers)) o.permits = random_.chance(80) ? 3 : 2;
   const std::uint32_t most = reads ? any_number : std::max(o.permits, 1U);
   // First contact comes on top of the wait, and one node time-out where there is no wait. Several
   // are renewed once more when the last is granted.
@@ -75,9 +96,10 @@ void wanderer::round() {
     return reads ? locks_->acquire_shared(names[0], o) : locks_->acquire(names, o);
   });
   if (held) {
-    ++page_.grants;
+    count_grant(kind_of(names.size(), reads, o));
     if (!o.owner.empty()) enter_again(*held, names[0], o);
-    hold(std::move(*held), resources, std::chrono::duration_cast<milliseconds>(o.ttl), most);
+    if (reads && owner != 0 && random_.chance(60)) upgrade(*held, resources[0], o, owner);
+    hold(std::move(*held), resources, std::chrono::duration_cast<milliseconds>(o.ttl), most, owner);
   } else if (held.error().code() == errc::invalid_argument) {
     detail::broken(held.error().message().c_str());
   } else {
@@ -94,9 +116,25 @@ void wanderer::enter_again(const lease& held, const std::string& resource, const
   if (!same && !ended) detail::broken("an owner cannot enter its own lock");
 }
 
-void wanderer::hold(lease held, const numbers& resources, milliseconds ttl, std::uint32_t most) {
+// The read lease must keep other writers out before, during and after the upgrade.
+void wanderer::upgrade(const lease& read, std::uint32_t resource, const lock_options& o,
+                       std::uint32_t owner) {
+  testimony seen(page_, resource, any_number, owner);
+  seen.look(read);
+  const nanoseconds limit = options_.connect_timeout + o.wait + options_.node_timeout;
+  result<lease> held = watched(page_, call::acquire, limit,
+                               [&] { return locks_->acquire(resource_name(resource), o); });
+  seen.look(read);
+  if (!held) return;
+  count_grant(grant_kind::upgrade);
+  hold(std::move(*held), {resource}, std::chrono::duration_cast<milliseconds>(o.ttl), 1, owner);
+  seen.look(read);
+}
+
+void wanderer::hold(lease held, const numbers& resources, milliseconds ttl, std::uint32_t most,
+                    std::uint32_t owner) {
   std::vector<testimony> seen;
-  for (const std::uint32_t one : resources) seen.emplace_back(page_, one, most);
+  for (const std::uint32_t one : resources) seen.emplace_back(page_, one, most, owner);
   const auto look = [&] {
     return std::ranges::count_if(seen, [&](testimony& t) { return t.look(held); }) > 0;
   };

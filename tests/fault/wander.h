@@ -28,7 +28,12 @@ class wanderer {
   void round();
   using numbers = std::vector<std::uint32_t>;  // of resources
   [[nodiscard]] numbers draw_resources();
-  void hold(lease held, const numbers& resources, milliseconds ttl, std::uint32_t most);
+  [[nodiscard]] std::uint32_t draw_owner(bool fenced);
+  void count_grant(grant_kind kind);
+  void upgrade(const lease& read, std::uint32_t resource, const lock_options& o,
+               std::uint32_t owner);
+  void hold(lease held, const numbers& resources, milliseconds ttl, std::uint32_t most,
+            std::uint32_t owner);
   void enter_again(const lease& held, const std::string& resource, const lock_options& o);
   [[nodiscard]] bool write(const lease& held, const numbers& resources);
   void give_back(lease held, const numbers& resources, const lock_options& o);
