@@ -17,6 +17,9 @@ constexpr int rate_bound = 10;  // one part in so many
 // A clock not sampled for so long counts as unwatched.
 constexpr nanoseconds watch_gap = std::chrono::seconds{1};
 
+// TIME truncates, so a clock is up to this much later than it shows.
+constexpr nanoseconds clock_resolution = std::chrono::microseconds{1};
+
 // By how much the line above which no sample may lie has risen since time 0.
 nanoseconds rise(time_point at) noexcept { return at.time_since_epoch() / rate_bound; }
 
@@ -43,9 +46,9 @@ void guard::on_set_up(const introduction& who, time_point now) noexcept {
 }
 
 clock_change guard::on_sample(const clock_sample& s) noexcept {
-  const nanoseconds at_most = s.shown - s.sent.time_since_epoch();
-  ahead_at_most_ = at_most;
+  ahead_at_most_ = s.shown - s.sent.time_since_epoch();
   if (!terms_.clocks) return clock_change::none;
+  const nanoseconds at_most = *ahead_at_most_ + clock_resolution;
   const nanoseconds at_least = s.shown - s.received.time_since_epoch();
   const bool watched = last_ && s.received - *last_ <= watch_gap;
   const nanoseconds since = last_ ? s.received - *last_ : nanoseconds{0};
@@ -56,7 +59,7 @@ clock_change guard::on_sample(const clock_sample& s) noexcept {
     line_.reset();
   } else if (ahead_at_least_ && at_most < *ahead_at_least_ - since / rate_bound) {
     seen = clock_change::back;
-    step_ = at_most - *ahead_at_least_;
+    step_ = *ahead_at_most_ - *ahead_at_least_;
   }
   const nanoseconds height = at_most - rise(s.sent);
   line_ = line_ ? std::min(*line_, height) : height;

@@ -19,8 +19,7 @@ constexpr std::chrono::microseconds poll_interval{200};
 constexpr std::chrono::milliseconds watchdog_interval{50};
 constexpr std::chrono::seconds stall_timeout{1};
 
-// TIME reports whole microseconds. With a round trip of 0, the clock guard would take a change in
-// the rounding error for a step of the node's clock.
+// Virtual time has the resolution of TIME, so that the nodes report it exactly.
 timeline::instant whole_microseconds(timeline::instant at) {
   using std::chrono::microseconds;
   return at > timeline::instant::max() - microseconds{1} ? at : std::chrono::ceil<microseconds>(at);

@@ -162,6 +162,15 @@ TEST(Guard, TakesNoSlowTripForAStep) {  // D4: only what no trip explains
   }
 }
 
+TEST(Guard, TakesNoTruncationToMicrosecondsForAStep) {  // D4
+  guard g = trusted();
+  for (time_point now = start; now < start + 20us; now += 700ns) {
+    const auto shown = std::chrono::floor<std::chrono::microseconds>(now.time_since_epoch());
+    ASSERT_EQ(g.on_sample({.shown = shown, .sent = now, .received = now}), clock_change::none);
+  }
+  EXPECT_EQ(g.on_sample(sample(start + 20us, 2us)), clock_change::forward);
+}
+
 TEST(Guard, TakesNoFastClockForAStep) {  // D4: 10 % of the gap
   guard g = trusted();
   for (int i = 0; i < 1000; ++i) {
