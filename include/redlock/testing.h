@@ -44,6 +44,10 @@ class cluster {
   // Lets 0 to 24 h pass, rounded up to whole microseconds, without sleeping. A callback that blocks
   // can move the time further.
   void advance(nanoseconds time);
+  // Makes blocking calls wait at about real speed, as they do once a second thread has used the
+  // cluster. Call it before you start threads, or a wait can jump to its end before they run.
+  // With false, waits jump again until a thread other than the cluster's creator uses it.
+  void expect_threads(bool expected = true);
 
   // Crashes a node, if it runs. It loses its keys, unless a manager has declared it durable.
   void stop(std::size_t node);

@@ -116,6 +116,10 @@ void cluster::advance(nanoseconds time) {
   alive->time->advance(until);
 }
 
+void cluster::expect_threads(bool expected) {
+  state_->change([&] { state_->time->set_shared(expected); });
+}
+
 void cluster::stop(std::size_t node) {
   state_->change_node(node, [&] { state_->network.stop(node); });
 }

@@ -37,6 +37,9 @@ class time_driver : public std::enable_shared_from_this<time_driver> {
   void advance(
       instant until, const condition& done = [] { return false; });
 
+  // Overrides whether a second thread has called so far.
+  void set_shared(bool is_shared) noexcept { is_shared_ = is_shared; }
+
   // As in platform::virtual_loop.
   void wait(const condition& done, instant until);
   [[nodiscard]] std::chrono::nanoseconds longest_wait();

@@ -77,6 +77,23 @@ TEST_F(cluster_time, a_future_that_needs_time_does_not_hang) {
   EXPECT_EQ(std::chrono::round<std::chrono::seconds>(elapsed()), 30s);
 }
 
+TEST_F(cluster_time, a_wait_does_not_jump_ahead_of_an_expected_thread) {
+  nodes.expect_threads();
+  lease held = rival.acquire("r").value();
+  const std::jthread holder([&] {
+    std::this_thread::sleep_for(500ms);
+    held = {};
+  });
+  EXPECT_TRUE(locks.acquire("r", {.wait = 30s}));
+}
+
+TEST_F(cluster_time, waits_jump_again_once_threads_are_no_longer_expected) {
+  std::jthread([&] { nodes.advance(0s); }).join();
+  nodes.expect_threads(false);
+  const election observer(locks, "r", {.poll_interval = 1h});
+  EXPECT_EQ(error_of(observer.observe([](const auto&) {})), errc::would_deadlock);
+}
+
 TEST_F(cluster_time, threads_exclude_each_other) {
   nodes.delay(0, 1ms);
   nodes.delay(1, 1ms);
