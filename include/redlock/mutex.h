@@ -67,7 +67,7 @@ class REDLOCK_API mutex {
   }
 
   // As try_lock_for with what is left until then, now: a clock that is set meanwhile changes
-  // nothing.
+  // nothing. In a testing::cluster, `t` may come from the virtual clock or from a real one.
   template <class Clock, class Duration>
   [[nodiscard]] bool try_lock_until(const std::chrono::time_point<Clock, Duration>& t) {
     return try_for(until(t));
@@ -92,6 +92,7 @@ class REDLOCK_API mutex {
  private:
   friend class shared_mutex;
   using seconds = std::chrono::duration<long double>;
+  using wide_time = std::chrono::time_point<clock, std::chrono::duration<long double, std::nano>>;
 
   // Nanoseconds end after 292 years.
   template <class Rep, class Period>
@@ -104,9 +105,14 @@ class REDLOCK_API mutex {
 
   // As long doubles: the difference of two time points may not fit their own type.
   template <class Clock, class Duration>
-  static nanoseconds until(const std::chrono::time_point<Clock, Duration>& t) {
+  [[nodiscard]] nanoseconds until(const std::chrono::time_point<Clock, Duration>& t) const {
     return saturated(seconds(t.time_since_epoch()) - seconds(Clock::now().time_since_epoch()));
   }
+  template <class Duration>
+  [[nodiscard]] nanoseconds until(const std::chrono::time_point<clock, Duration>& t) const {
+    return time_left(t);
+  }
+  [[nodiscard]] nanoseconds time_left(wide_time deadline) const;
 
   [[nodiscard]] lock_options options(nanoseconds wait) const;
   [[nodiscard]] bool try_for(nanoseconds wait);

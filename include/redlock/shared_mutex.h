@@ -58,7 +58,7 @@ class REDLOCK_API shared_mutex {
   }
   template <class Clock, class Duration>
   [[nodiscard]] bool try_lock_shared_until(const std::chrono::time_point<Clock, Duration>& t) {
-    return share(mutex::until(t)).has_value();
+    return share(alone_.until(t)).has_value();
   }
   // REQUIRES: this thread has locked it so, else it ends the process.
   void unlock_shared() noexcept;

@@ -39,7 +39,8 @@ class cluster {
   [[nodiscard]] redlock::options options() const;
   [[nodiscard]] std::size_t size() const noexcept;
 
-  // The time by which this cluster's leases are judged. clock::now() stays real.
+  // The time by which this cluster's leases are judged. clock::now() stays real, and is decades
+  // behind.
   [[nodiscard]] clock::time_point now() const noexcept;
   // Lets 0 to 24 h pass, rounded up to whole microseconds, without sleeping. A callback that blocks
   // can move the time further.

@@ -58,6 +58,13 @@ std::optional<failure> mutex::last_failure() const {
   return last_failure_;
 }
 
+// Code under test may compute its deadline from the real clock, even in virtual time.
+nanoseconds mutex::time_left(wide_time deadline) const {
+  const platform::virtual_loop* const virtual_time = locks_.runtime_->virtual_time();
+  const bool is_virtual = virtual_time != nullptr && deadline >= virtual_time->earliest_deadline();
+  return saturated(deadline - (is_virtual ? virtual_time->now() : clock::now()));
+}
+
 lock_options mutex::options(nanoseconds wait) const {
   lock_options o = options_;
   o.owner = owner_;

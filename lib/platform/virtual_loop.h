@@ -23,6 +23,8 @@ class virtual_loop : public event_loop {
   virtual void wait(const std::function<bool()>& done, time_point until) = 0;
   // The limit on a blocking call that nothing else would end.
   [[nodiscard]] virtual nanoseconds longest_wait() const = 0;
+  // A deadline before this is taken to come from the real clock.
+  [[nodiscard]] virtual time_point earliest_deadline() const { return time_point::min(); }
 
   // Counts operations that the user awaits outside wait(), such as in a std::future. `change` is 1
   // after one has started, and -1 when it ends; the two may come in either order.

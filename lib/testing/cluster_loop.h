@@ -12,8 +12,9 @@ namespace redlock::testing {
 // The manager's options::platform keeps the driver and the network alive.
 class cluster_loop final : public memory_loop {
  public:
-  // The clock at virtual time 0. It is not the epoch, which means "not held" in a lease.
-  static constexpr platform::time_point origin{std::chrono::hours{24}};
+  // The clock at virtual time 0. It is far beyond any machine's uptime, so that a deadline shows
+  // which clock it came from.
+  static constexpr platform::time_point origin{std::chrono::years{50}};
 
   cluster_loop(time_driver& time, cluster_network& network, std::size_t client)
       : time_(time), network_(network), client_(client), random_(client) {}
@@ -34,6 +35,9 @@ class cluster_loop final : public memory_loop {
     time_.wait(done, until == platform::never ? time_driver::instant::max() : until - origin);
   }
   nanoseconds longest_wait() const override { return time_.longest_wait(); }
+  platform::time_point earliest_deadline() const override {
+    return origin - std::chrono::years{25};
+  }
   void count_external_waits(int change) override { time_.count_external_waits(change); }
 
   std::shared_ptr<transport> connect(const endpoint& to,

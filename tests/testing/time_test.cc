@@ -36,6 +36,28 @@ TEST_F(cluster_time, a_blocking_call_takes_the_time_that_it_needs) {
   EXPECT_EQ(std::chrono::round<std::chrono::seconds>(elapsed()), 30s);
 }
 
+TEST_F(cluster_time, a_deadline_may_come_from_the_virtual_clock) {
+  const lease held = rival.acquire("r", {.renewal = renewal::manual()}).value();
+  shared_mutex both(locks, "r");
+  ASSERT_FALSE(mutex(locks, "r").try_lock_until(nodes.now() + 1s));
+  EXPECT_EQ(std::chrono::round<std::chrono::seconds>(elapsed()), 1s);
+  EXPECT_FALSE(both.try_lock_until(nodes.now() + 1s));
+  EXPECT_FALSE(both.try_lock_until(start - 1h));
+  EXPECT_FALSE(both.try_lock_until(clock::time_point::min()));
+  EXPECT_EQ(std::chrono::round<std::chrono::seconds>(elapsed()), 2s);
+  EXPECT_FALSE(both.try_lock_shared_until(held.expires_at() - 1s));
+  EXPECT_EQ(std::chrono::round<std::chrono::seconds>(held.remaining()), 1s);
+  EXPECT_TRUE(both.try_lock_until(std::chrono::time_point<clock, std::chrono::hours>::max()));
+}
+
+TEST_F(cluster_time, a_deadline_from_a_real_clock_gives_the_time_that_is_left) {
+  block("r", 30s);
+  mutex waiter(locks, "r");
+  EXPECT_FALSE(waiter.try_lock_until(clock::now() + 1s));
+  EXPECT_FALSE(waiter.try_lock_until(std::chrono::system_clock::now() + 1s));
+  EXPECT_TRUE(waiter.try_lock_until(clock::now() + 1h));
+}
+
 TEST(endless_waits, fail_after_an_hour_each) {
   cluster node(1);
   const clock::time_point start = node.now();
