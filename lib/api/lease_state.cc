@@ -2,6 +2,7 @@
 
 #include "api/lease_state.h"
 
+#include "api/virtual_platform.h"
 #include "client/locks/multi_lock_session.h"
 #include "protocol/token.h"
 
@@ -297,6 +298,7 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
 void lease_state::on_gave_up(failure why) noexcept {
   unhook();
   record_.gave_up(why.code());
+  if (const auto& platform = runtime_->options().platform) platform->on_acquire_failed();
   deliver(acquiring_, result<lease>(std::move(why)));
 }
 

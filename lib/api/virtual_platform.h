@@ -20,6 +20,9 @@ class virtual_platform {
   // The loop of one new lock_manager. Throws lock_error for options that it cannot serve.
   [[nodiscard]] virtual std::unique_ptr<platform::virtual_loop> make_loop(const options& o) = 0;
   [[nodiscard]] virtual client::claim_tracer* tracer() noexcept { return nullptr; }
+
+  // Called on the loop, before the result is delivered.
+  virtual void on_acquire_failed() {}
 };
 
 }  // namespace redlock::detail

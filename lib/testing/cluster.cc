@@ -58,6 +58,8 @@ class cluster::state final : public detail::virtual_platform,
     return std::make_unique<cluster_loop>(*time, network, ++clients_);
   }
 
+  void on_acquire_failed() override { time->on_acquire_failed(); }
+
   void change(const std::function<void()>& f) {
     const auto alive = shared_from_this();
     time->apply(f);

@@ -39,6 +39,9 @@ class time_driver::call_scope {
   void count(int change) {
     const std::lock_guard lock(driver_.mutex_);
     driver_.note_caller();
+    const real_clock::time_point now = real_clock::now();
+    const auto pause = now - std::exchange(driver_.last_call_, now);
+    if (driver_.calls_ == 0) driver_.polling_.on_pause(pause, driver_.has_stalled_future());
     driver_.calls_ += change;
   }
 
@@ -87,7 +90,11 @@ void time_driver::apply(const std::function<void()>& change) {
 
 void time_driver::advance(instant until, const condition& done) {
   const call_scope call(*this);
-  if (until > now()) instant_calls_ = 0;
+  if (until > now()) {
+    instant_calls_ = 0;
+    const std::lock_guard lock(mutex_);
+    polling_ = {};
+  }
   drive(done, until, pace::jump);
 }
 
@@ -95,6 +102,7 @@ void time_driver::wait(const condition& done, instant until) {
   const call_scope call(*this);
   const instant start = now();
   drive(done, until, pace::real_if_shared);
+  break_polling_loop();
   if (now() == start) return break_busy_loop();
   instant_calls_ = 0;
 }
@@ -108,12 +116,18 @@ void time_driver::count_external_waits(int change) {
   if (change > 0) {
     const call_scope call(*this);
     run_due_events();
+    break_polling_loop();
     break_busy_loop();
   }
   const std::lock_guard lock(mutex_);
   external_waits_ += change;
   ++activity_;
   wake_watchdog();
+}
+
+void time_driver::on_acquire_failed() {
+  const std::lock_guard lock(mutex_);
+  polling_.on_acquire_failed();
 }
 
 void time_driver::abandon() {
@@ -224,6 +238,14 @@ void time_driver::break_busy_loop() {
   drive([] { return false; }, now() + busy_loop_step, pace::jump);
 }
 
+// The same loop with a real sleep would take minutes to count as busy.
+void time_driver::break_polling_loop() {
+  std::unique_lock lock(mutex_);
+  const instant step = polling_.take_step(has_stalled_future());
+  lock.unlock();
+  if (step > instant{0}) drive([] { return false; }, now() + step, pace::jump);
+}
+
 void time_driver::watch() {
   std::unique_lock lock(mutex_);
   // Intervals are counted, so that a pause in a debugger counts as only one.
@@ -270,6 +292,9 @@ void time_driver::wake_watchdog() {
   }
   watchdog_needed_.notify_one();
 }
+
+// With a single thread, each call makes the watchdog stand back.
+bool time_driver::has_stalled_future() const { return external_waits_ > 0 && !is_shared_; }
 
 bool time_driver::needs_watchdog() const {
   return !is_shut_down_ && (external_waits_ > 0 || (is_abandoned_ && !callbacks_.empty()));

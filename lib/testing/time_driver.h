@@ -13,6 +13,7 @@
 #include <mutex>
 #include <thread>
 
+#include "testing/poll_detector.h"
 #include "testing/timeline.h"
 
 namespace redlock::testing {
@@ -45,6 +46,8 @@ class time_driver : public std::enable_shared_from_this<time_driver> {
   [[nodiscard]] std::chrono::nanoseconds longest_wait();
   void count_external_waits(int change);
 
+  void on_acquire_failed();
+
   // The user can no longer call advance(), so the watchdog also looks after callbacks.
   void abandon();
   // Ends the watchdog, and drops the events.
@@ -71,11 +74,13 @@ class time_driver : public std::enable_shared_from_this<time_driver> {
   [[nodiscard]] bool move_time(instant until, bool waits_for_callbacks);
   [[nodiscard]] instant sleep_briefly();
   void break_busy_loop();
+  void break_polling_loop();
   void watch();
 
   // These need mutex_.
   void note_caller();
   void wake_watchdog();
+  [[nodiscard]] bool has_stalled_future() const;
   [[nodiscard]] bool needs_watchdog() const;
   [[nodiscard]] bool has_unfinished_callbacks();
   [[nodiscard]] std::deque<queued_callback>::iterator next_callback();
@@ -93,6 +98,8 @@ class time_driver : public std::enable_shared_from_this<time_driver> {
   std::deque<queued_callback> callbacks_;
   std::list<running_callback> running_;
   real_clock::time_point slept_until_;
+  real_clock::time_point last_call_ = real_clock::now();  // its start or its end
+  poll_detector polling_;
   std::uint64_t activity_ = 0;  // changes with each call by the user, and each external result
   int calls_ = 0;               // in progress
   int external_waits_ = 0;

@@ -93,6 +93,35 @@ TEST_F(cluster_time, a_busy_loop_of_callbacks_does_not_hang_advance) {
   EXPECT_TRUE(is_granted);
 }
 
+TEST_F(cluster_time, a_retry_loop_with_real_sleeps_sees_a_key_expire) {
+  block("r", 300ms);
+  mutex waiter(locks, "r");
+  for (int tries = 0; !waiter.try_lock(); std::this_thread::sleep_for(100ms)) {
+    ASSERT_LT(++tries, 50);
+  }
+}
+
+TEST_F(cluster_time, calls_between_polls_of_a_future_do_not_stall_it) {
+  block("r", 300ms);
+  auto pending = locks.acquire_async("r", {.wait = 1min}).future();
+  for (int polls = 0; pending.wait_for(100ms) != std::future_status::ready;) {
+    ASSERT_LT(++polls, 50);
+    EXPECT_TRUE(rival.inspect("r"));
+  }
+  EXPECT_TRUE(pending.get());
+}
+
+TEST_F(cluster_time, a_slow_test_that_does_not_poll_takes_no_time) {
+  block("r", 1s);
+  EXPECT_EQ(error_of(locks.acquire("r")), errc::held_by_other);
+  for (int i = 0; i < 10; ++i) {
+    std::this_thread::sleep_for(250ms);
+    EXPECT_TRUE(locks.acquire("free"));
+  }
+  EXPECT_EQ(error_of(locks.acquire("r")), errc::held_by_other);
+  EXPECT_EQ(elapsed(), 0s);
+}
+
 TEST_F(cluster_time, a_future_that_needs_time_does_not_hang) {
   block("r", 30s);
   EXPECT_TRUE(locks.acquire_async("r", {.wait = 1min}).future().get());
