@@ -161,7 +161,8 @@ result<void> election::observe(const std::function<void(const result<std::string
     if (is_first || token != reported) on_change(leader_name(status));
     reported = std::move(token);
     if (rt.virtual_time() != nullptr && rt.now() - start >= rt.virtual_time()->longest_wait()) {
-      return failure(errc::would_deadlock, "nothing has stopped observe() in a test cluster");
+      std::string text = "nothing has stopped observe(); ";
+      return failure(errc::would_deadlock, text.append(detail::wait_limit_text));
     }
     sleep_unless_stopped(rt, options_.poll_interval, stop);
   }

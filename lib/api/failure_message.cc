@@ -193,6 +193,7 @@ std::string describe_failure(const failure& why, std::string_view explanation) {
   const std::string count = vote_count(code, why.votes());
   if (!explanation.empty()) {
     if (code == errc::too_slow) outcome = "too slow";  // it may be about a renewal, not a grant
+    if (code == errc::would_deadlock) outcome = "it would wait for ever";  // omits the usual causes
     append_printable(outcome.append(": "), explanation);
     return joined(outcome + count, groups);
   }

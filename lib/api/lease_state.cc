@@ -2,6 +2,7 @@
 
 #include "api/lease_state.h"
 
+#include "api/timed_wait.h"
 #include "api/virtual_platform.h"
 #include "client/locks/multi_lock_session.h"
 #include "protocol/token.h"
@@ -24,6 +25,14 @@ lease_state::~lease_state() { delete token_.load(); }
 void lease_state::refuse(runtime& rt, waiter<lease> w, failure why) {
   rt.driver().status().count([&](metrics& m) { ++m.failures[why.code()]; });
   rt.deliver(w, result<lease>(std::move(why)));
+}
+
+nanoseconds lease_state::limit_wait(nanoseconds wait) {
+  const nanoseconds limit = runtime_->virtual_time()->longest_wait();
+  if (wait <= limit) return wait;
+  // An acquire makes its last attempt shortly before the end of its wait.
+  wait_cut_at_ = runtime_->now() + limit - std::chrono::seconds{1};
+  return limit;
 }
 
 void lease_state::acquire(const core::terms& terms, origin from, std::stop_token stop,
@@ -298,6 +307,11 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
 void lease_state::on_gave_up(failure why) noexcept {
   unhook();
   record_.gave_up(why.code());
+  if (wait_cut_at_ != platform::never && runtime_->now() >= wait_cut_at_) {
+    why =
+        failure(why.code(), why.votes(), {why.nodes().begin(), why.nodes().end()}, wait_limit_text)
+            .about(why.resource());
+  }
   if (const auto& platform = runtime_->options().platform) platform->on_acquire_failed();
   deliver(acquiring_, result<lease>(std::move(why)));
 }

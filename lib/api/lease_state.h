@@ -43,6 +43,10 @@ class lease_state final : public client::lock_observer,
   // Any thread. Ends an acquire or an adoption that no node is asked for.
   static void refuse(runtime& rt, waiter<lease> w, failure why);
 
+  // Cuts `wait` to virtual_loop::longest_wait(); a failure at that limit will name it.
+  // REQUIRES: virtual time, and acquire() has not been called.
+  [[nodiscard]] nanoseconds limit_wait(nanoseconds wait);
+
   // Any thread. Delivers to the waiter exactly once.
   void acquire(const core::terms& terms, origin from, std::stop_token stop, waiter<lease> w);
   void renew(waiter<void> w);
@@ -106,6 +110,7 @@ class lease_state final : public client::lock_observer,
   core::base who_{};
   core::attempt_id attempt_ = 0;
   std::uint64_t fence_ = 0;
+  clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};
 
   // The end of validity in clock ticks; 0: not held. The first thread that sees the time reached

@@ -37,11 +37,11 @@ void acquire_checked(const std::shared_ptr<runtime>& rt, std::vector<std::string
   auto terms = detail::terms_of(rt->options(), o, mode);
   if (!terms) return lease_state::refuse(*rt, w, terms.error());
   if (o.stop.stop_requested()) return lease_state::refuse(*rt, w, errc::cancelled);
+  const auto state = std::make_shared<lease_state>(rt, std::move(resources));
   if (w.how != detail::delivery::executor && rt->virtual_time() != nullptr) {
-    terms->wait = std::min(terms->wait, rt->virtual_time()->longest_wait());
+    terms->wait = state->limit_wait(terms->wait);
   }
-  std::make_shared<lease_state>(rt, std::move(resources))
-      ->acquire(*terms, {.owner_name = std::string(o.owner)}, o.stop, w);
+  state->acquire(*terms, {.owner_name = std::string(o.owner)}, o.stop, w);
 }
 
 void acquire_one(const std::shared_ptr<runtime>& rt, std::string resource, const lock_options& o,

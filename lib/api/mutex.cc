@@ -111,7 +111,11 @@ result<nanoseconds> mutex::take_turn(nanoseconds wait) {
   detail::timed_wait(rt.virtual_time(), turn_ended_, lock, options_.stop, wait, is_free);
   if (taken_) {
     if (options_.stop.stop_requested()) return errc::cancelled;
-    return failure(errc::held_by_other, "by another thread, through the same mutex");
+    std::string text = "by another thread, through the same mutex";
+    if (rt.virtual_time() != nullptr && rt.now() - start < wait) {
+      text.append("; ").append(detail::wait_limit_text);
+    }
+    return failure(errc::held_by_other, std::move(text));
   }
   taken_ = true;
   if (wait == wait_forever) return wait;

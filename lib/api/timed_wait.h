@@ -12,6 +12,10 @@
 
 namespace redlock::detail {
 
+// The text for a failure that virtual_loop::longest_wait() has caused.
+inline constexpr const char* wait_limit_text =
+    "a single-threaded test cluster ends a wait after one virtual hour";
+
 // Returns when `done`, on `stop`, or after `limit`, which may be wait_forever. `lock` is held on
 // entry, on return, and during `done`. `virtual_time` is null in real time.
 void timed_wait(platform::virtual_loop* virtual_time, std::condition_variable_any& changed,

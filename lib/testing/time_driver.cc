@@ -12,7 +12,7 @@ namespace {
 // In virtual time. After so many rounds at one instant, each further round takes one step.
 constexpr std::uint64_t instant_rounds_max = 1000;
 constexpr std::chrono::milliseconds busy_loop_step{1};
-constexpr std::chrono::hours single_thread_wait_max{1};
+constexpr std::chrono::hours single_thread_wait_max{1};  // named in detail::wait_limit_text
 
 // In real time. Conditions are polled, since other threads change them without notice.
 constexpr std::chrono::microseconds poll_interval{200};

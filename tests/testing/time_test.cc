@@ -72,6 +72,29 @@ TEST(endless_waits, fail_after_an_hour_each) {
   EXPECT_EQ(std::chrono::round<std::chrono::minutes>(node.now() - start), 3h);
 }
 
+TEST(long_waits, name_the_limit_only_if_it_ended_them) {
+  const auto names_limit = [](const failure& why) {
+    return why.message().find("one virtual hour") != std::string::npos;
+  };
+  cluster node(1);
+  lock_manager locks(node.options());
+  mutex locked(locks, "r", {.ttl = 60s});
+  locked.lock();
+  EXPECT_TRUE(names_limit(locks.acquire("r", {.wait = 2h}).error()));
+  EXPECT_FALSE(names_limit(locks.acquire("r", {.wait = 2h, .max_attempts = 1}).error()));
+  EXPECT_FALSE(locked.try_lock_for(2h));
+  EXPECT_TRUE(names_limit(locked.last_failure().value()));
+  EXPECT_FALSE(locked.try_lock_for(1s));
+  EXPECT_FALSE(names_limit(locked.last_failure().value()));
+
+  node.stop(0);
+  election candidate(locks, "e", {.poll_interval = 1h});
+  EXPECT_TRUE(names_limit(candidate.run([](const std::stop_token&) {}).error()));
+  EXPECT_EQ(candidate.observe([](const auto&) {}).error().message(),
+            "it would wait for ever: nothing has stopped observe(); a single-threaded test cluster "
+            "ends a wait after one virtual hour");
+}
+
 TEST_F(cluster_time, a_busy_loop_of_blocking_calls_sees_a_key_expire) {
   block("r", 100ms);
   int tries = 0;
