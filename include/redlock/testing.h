@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string_view>
 
 #include "redlock/lock_manager.h"
 
@@ -67,6 +68,9 @@ class cluster {
   // manager cannot find out by a renewal, time passes until the lease expires. Leases with the same
   // token are lost too; other holders of the lock are not. Does nothing if the lease has ended.
   void lose(const lease& held);
+  // Loses every lease that is now held on the resource, in any manager, and returns their number.
+  // `resource` is the name without options::key_prefix. A detached lock has no lease, and stays.
+  std::size_t lose(std::string_view resource);
 
  private:
   class state;

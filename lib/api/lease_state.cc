@@ -301,6 +301,7 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
   fence_ = g.fence;
   valid_until_.store(ticks(g.valid_until));
   record_.granted(g.valid_until);
+  if (const auto& platform = runtime_->options().platform) platform->on_acquired(weak_from_this());
   deliver(acquiring_, result<lease>(lease(shared_from_this())));
 }
 

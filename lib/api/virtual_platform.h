@@ -13,6 +13,8 @@ class claim_tracer;
 
 namespace redlock::detail {
 
+class lease_state;
+
 class virtual_platform {
  public:
   virtual ~virtual_platform() = default;
@@ -22,6 +24,7 @@ class virtual_platform {
   [[nodiscard]] virtual client::claim_tracer* tracer() noexcept { return nullptr; }
 
   // Called on the loop, before the result is delivered.
+  virtual void on_acquired(const std::weak_ptr<lease_state>& /*granted*/) {}
   virtual void on_acquire_failed() {}
 };
 

@@ -2,6 +2,10 @@
 // Of the library's internals it may use only inline and virtual functions: a shared library hides
 // the rest.
 
+#include <algorithm>
+#include <list>
+#include <vector>
+
 #include "api/lease_state.h"
 #include "api/virtual_platform.h"
 #include "redlock/testing.h"
@@ -16,6 +20,7 @@ struct cluster_access {
   // A second handle, which does not release the lease when it is destroyed.
   struct borrowed_lease {
     explicit borrowed_lease(const lease& from) : handle(from.state_) {}
+    explicit borrowed_lease(const std::weak_ptr<lease_state>& from) : handle(from.lock()) {}
     ~borrowed_lease() { handle.state_.reset(); }
     lease handle;
   };
@@ -58,6 +63,12 @@ class cluster::state final : public detail::virtual_platform,
     return std::make_unique<cluster_loop>(*time, network, ++clients_);
   }
 
+  void on_acquired(const std::weak_ptr<detail::lease_state>& granted) override {
+    if (leases_.size() == leases_.capacity()) {
+      std::erase_if(leases_, [](const auto& known) { return known.expired(); });
+    }
+    leases_.push_back(granted);
+  }
   void on_acquire_failed() override { time->on_acquire_failed(); }
 
   void change(const std::function<void()>& f) {
@@ -81,12 +92,37 @@ class cluster::state final : public detail::virtual_platform,
     return static_cast<const cluster_loop*>(rt.virtual_time())->client();
   }
 
+  [[nodiscard]] std::list<cluster_access::borrowed_lease> leases_on(std::string_view resource) {
+    std::list<cluster_access::borrowed_lease> found;
+    time->apply([&] {
+      for (const auto& known : leases_) found.emplace_back(known);
+    });
+    found.remove_if([resource](const cluster_access::borrowed_lease& one) {
+      return !one.handle.held() || std::ranges::count(one.handle.resources(), resource) == 0;
+    });
+    return found;
+  }
+
+  void lose(lease& victim) {
+    const redlock::options& o = cluster_access::runtime_of(victim).options();
+    // A set is lost with its first resource, and then releases the others.
+    const std::string key = o.key_prefix + victim.resources().front();
+    // A renewal that is already in flight can still succeed, so this may take a second round.
+    while (victim.held()) {
+      time->apply([&] { network.erase_holder(key, victim.token()); });
+      if (victim.renew()) continue;
+      time->advance(victim.expires_at() - cluster_loop::origin, [&] { return !victim.held(); });
+    }
+    time->advance(time->now());
+  }
+
   const std::shared_ptr<time_driver> time = std::make_shared<time_driver>();
   cluster_network network;
   std::atomic<std::size_t> client_names = 0;
 
  private:
   std::atomic<std::size_t> clients_ = 0;
+  std::vector<std::weak_ptr<detail::lease_state>> leases_;  // only in events
 };
 
 cluster::cluster(std::size_t nodes) {
@@ -156,17 +192,15 @@ void cluster::lose(const lease& held) {
   require(o.platform == state_, "the lease does not belong to this test cluster");
 
   cluster_access::borrowed_lease borrowed(held);  // a callback may destroy `held`
-  lease& victim = borrowed.handle;
-  state& s = *state_;
-  // A set is lost with its first resource, and then releases the others.
-  const std::string key = o.key_prefix + victim.resources().front();
-  // A renewal that is already in flight can still succeed, so this may take a second round.
-  while (victim.held()) {
-    s.time->apply([&] { s.network.erase_holder(key, victim.token()); });
-    if (victim.renew()) continue;
-    s.time->advance(victim.expires_at() - cluster_loop::origin, [&] { return !victim.held(); });
-  }
-  s.time->advance(s.time->now());
+  state_->lose(borrowed.handle);
+}
+
+std::size_t cluster::lose(std::string_view resource) {
+  const std::shared_ptr<state> alive = state_;
+  auto victims = alive->leases_on(resource);
+  for (cluster_access::borrowed_lease& victim : victims) alive->lose(victim.handle);
+  alive->time->advance(alive->time->now());
+  return victims.size();
 }
 
 }  // namespace redlock::testing

@@ -104,6 +104,31 @@ TEST_F(cluster_faults, every_kind_of_lease_can_be_lost_in_no_time) {
   }
 }
 
+TEST_F(cluster_faults, a_mutex_can_be_lost_by_its_resource) {
+  mutex hidden(locks, "r");
+  const std::lock_guard lock(hidden);
+  const std::stop_token stop = hidden.stop_token();
+  EXPECT_EQ(nodes.lose("r"), 1U);
+  EXPECT_FALSE(hidden.held());
+  EXPECT_TRUE(stop.stop_requested());
+  EXPECT_EQ(nodes.lose("r"), 0U);
+  EXPECT_EQ(elapsed(), 0s);
+}
+
+TEST_F(cluster_faults, losing_a_resource_ends_its_current_leases_and_no_others) {
+  const lease first = locks.acquire_shared("r").value();
+  const lease second = rival.acquire_shared("r").value();
+  const lease set = locks.acquire({"a", "b"}).value();
+  const started next(rival.acquire_async("r", {.wait = 1min}));
+  EXPECT_EQ(nodes.lose("r"), 2U);
+  expect_lost(first);
+  expect_lost(second);
+  nodes.advance(15s);
+  EXPECT_TRUE(next.outcome().value().held());
+  EXPECT_EQ(nodes.lose("b"), 1U);
+  expect_lost(set);
+}
+
 TEST_F(cluster_faults, a_loss_spares_other_holders_but_not_reentered_leases) {
   const lease outer = locks.acquire_shared("r", {.owner = "job"}).value();
   const lease inner = locks.acquire_shared("r", {.owner = "job"}).value();
