@@ -36,7 +36,8 @@ class cluster {
   ~cluster();
 
   // The default options, with this cluster's nodes and a new client_name: "client-1", "client-2", …
-  // You may change them, but lock_manager refuses `loop`, TLS, other databases and other nodes.
+  // You may change them, but lock_manager refuses `loop`, TLS, other databases and addresses that
+  // are not this cluster's.
   [[nodiscard]] redlock::options options() const;
   [[nodiscard]] std::size_t size() const noexcept;
 
