@@ -11,7 +11,8 @@ namespace redlock::sim {
 
 class chance {
  public:
-  explicit chance(std::uint64_t seed) noexcept : state_(seed * 0x9e3779b97f4a7c15U + 1) {}
+  // The seed is mixed, or neighbouring seeds would give one sequence at different offsets.
+  explicit chance(std::uint64_t seed) noexcept : state_(seed) { state_ = next(); }
 
   // splitmix64.
   std::uint64_t next() noexcept {
