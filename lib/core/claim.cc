@@ -51,7 +51,30 @@ void claim::queue(time_point now, outbox& out) noexcept {
   started_ = now;
   why_ = errc::held_by_other;
   retry_at_ = never;
+  is_behind_ = true;
   skip_attempt(now, out);
+}
+
+void claim::attempt_early(early_attempt how, time_point now, outbox& out) noexcept {
+  check((state_ == state::idle || state_ == state::queued) && patience() > nanoseconds{0});
+  if (state_ == state::idle) started_ = now;
+  if (now >= give_up_at()) return give_up(why_, now, out);
+  is_behind_ = true;
+  early_ = how;
+  contact(now, out);
+}
+
+// If it was admitted meanwhile, its ordinary attempt follows at once.
+void claim::end_early_attempt(time_point now, outbox& out) noexcept {
+  early_ = early_attempt::none;
+  if (!is_behind_ && has_attempts_left() && now < last_start()) {
+    retry_at_ = now + nanoseconds{1};  // one input opens one round at most
+    return;
+  }
+  state_ = state::queued;
+  retry_at_ = never;
+  if (!is_behind_ || now >= give_up_at()) return give_up(why_, now, out);
+  if (is_limited()) pause(now, out);
 }
 
 // Behind others it asks nobody. What limits its attempts is used up all the same, as fast as it
@@ -66,7 +89,11 @@ bool claim::is_limited() const noexcept {
 }
 
 void claim::admit(time_point not_before, time_point now, outbox& out) noexcept {
-  check(state_ == state::queued);
+  check(is_behind_);
+  is_behind_ = false;
+  if (state_ == state::contacting) early_ = early_attempt::none;
+  if (state_ != state::queued) return advance(now, out);
+  if (attempt_ > 0 && now >= give_up_at()) return give_up(why_, now, out);
   retry_at_ = std::min(not_before, last_start());
   if (retry_at_ <= now) {
     contact(now, out);
@@ -86,7 +113,7 @@ void claim::cancel(time_point now, outbox& out) noexcept {
   switch (state_) {
     case state::acquiring:
       round_.close();
-      release_touched(out);
+      release_touched(out, !others_.is_called());
       round_.votes = votes();
       [[fallthrough]];
     case state::adopting:
@@ -129,8 +156,10 @@ void claim::keep_under(const terms& t, time_point now) noexcept {
   check(state_ == state::held && t.ttl == terms_->ttl);
   terms_ = &t;
   hold_end_ = t.max_hold > nanoseconds{0} ? now + t.max_hold : never;
-  renew_at_ = never;
+  const time_point retry_at = std::exchange(renew_at_, never);
   schedule_renewal();
+  const bool has_failed = round_.id != success_round();  // N3
+  if (has_failed && renew_at_ != never) renew_at_ = std::min(renew_at_, retry_at);
 }
 
 void claim::release(time_point now, outbox& out) noexcept {
@@ -214,7 +243,7 @@ void claim::begin(time_point now, outbox& out) noexcept {
   switch (entry_) {
     case entry::acquire:
       // W5: behind those who wait
-      if (others_.knows_others() && may_queue() && now < last_start()) {
+      if (!is_early() && others_.knows_others() && may_queue() && now < last_start()) {
         state_ = state::pausing;
         why_ = errc::held_by_other;
         retry_at_ = last_start();
@@ -242,8 +271,9 @@ void claim::give_up(errc why, time_point now, outbox& out) noexcept {
   round_.close();
   why_ = why;
   tie_.reset();
-  others_.on_given_up(scene(now, out));
+  // The flags go first, so that leaving wakes those that they kept out.
   for (const node_id n : flagged_& reach_.up) send_release(n, queueing::drop, false, out);
+  others_.on_given_up(scene(now, out));
   out.tell(news::gave_up);
 }
 
@@ -379,10 +409,15 @@ std::size_t claim::nodes_held() const noexcept {
 }
 
 void claim::on_call(const wakeup& c, time_point now, outbox& out) noexcept {
-  if (state_ != state::acquiring && state_ != state::pausing) return;
+  if (is_early() || (state_ != state::acquiring && state_ != state::pausing)) return;
   if (slots_) slots_->on_named(c.free_slot);
   others_.on_call(c, is_between_tries(), scene(now, out), pause_left());
   advance(now, out);
+}
+
+void claim::on_prompt(time_point now, outbox& out) noexcept {
+  if (state_ == state::pausing) others_.on_prompt();
+  on_wake(now, out);
 }
 
 bool claim::may_queue() const noexcept {
@@ -407,7 +442,9 @@ queue_position::pause claim::pause_left() noexcept {
           .node_timeout = terms_->effective_timeout(),
           .has_limit = is_limited(),
           .votes_were_split = attempt_ > 0 && !earlier_.yes().empty(),
-          .answered_by = round_.deadline};
+          .answered_by = round_.deadline,
+          .attempted_at = round_.start,
+          .has_flag = !flagged_.empty()};
 }
 
 // ---- Nodes that connect, disconnect, or step their clocks ----
@@ -625,7 +662,7 @@ time_point claim::renew_again_at(time_point now) const noexcept {
 
 void claim::open_release(time_point now, outbox& out) noexcept {
   open_round(round_kind::release, milliseconds{0}, now);
-  others_.on_release(entry_ != entry::take_back, scene(now, out));
+  others_.on_release(entry_ != entry::take_back, success_start_, scene(now, out));
   for (const node_id n : node_set::first(terms_->nodes)) {
     if (!reachable(n)) round_.votes.cast(n, vote::fault, absence(n));
     // Also where nothing was set, for its answer's sake.
@@ -696,17 +733,23 @@ command claim::command_for(node_id n, verb what) const noexcept {
           .attempt = attempt_,
           .round = round,
           .fenced = terms_->fenced,
-          .insists = takes && insists(what),
+          .options = takes ? options_to_take(what) : command_options{},
           .slot = slots_ ? slots_->chosen() : slot_id{0},
           .ttl = round_.ttl,
           .fence = what == verb::acquire ? 0 : fence()};
 }
 
-// E3: a claim that was called, or holds the lock, ignores the flags of writers. A writer that waits
-// asks each node to leave its flag if an entry refuses it.
-bool claim::insists(verb what) const noexcept {
-  if (!is_writer(terms_->mode)) return what == verb::refill || others_.is_called();
-  return what == verb::acquire && patience() > nanoseconds{0};
+// E3: a claim that has its turn, or holds the lock, ignores flags. One that waits sets its own.
+command_options claim::options_to_take(verb what) const noexcept {
+  const bool is_refill = what == verb::refill;
+  const bool passes_flags = others_.has_turn() || early_ == early_attempt::woken_reader;
+  const bool waits = !is_refill && !is_early() && patience() > nanoseconds{0};
+  return {.sets_flag = waits,
+          .ignores_flags = !is_writer(terms_->mode) && (is_refill || passes_flags),
+          .has_turn = others_.has_turn(),
+          .flags_for_next = !is_refill && others_.is_other_mode_next(),
+          .reenters_only = !is_refill && early_ == early_attempt::reentry,
+          .is_unqueued = waits && !may_queue()};
 }
 
 // All nodes past the deadline are counted together, so that none of them decides alone why.
@@ -811,7 +854,8 @@ void claim::settle_release(time_point now, outbox& out) noexcept {
   round_.close();
   state_ = state::ended;
   why_ = errc::no_quorum;
-  for (const node_id n : others_.on_release_settled(round_.votes.yes(), scene(now, out))) {
+  for (const node_id n :
+       others_.on_release_settled(round_.votes.yes() | round_.votes.pending(), scene(now, out))) {
     send_release(n, queueing::drop, false, out);
   }
   out.tell(round_.votes.result() == verdict::won ? news::released : news::unconfirmed);
@@ -819,8 +863,9 @@ void claim::settle_release(time_point now, outbox& out) noexcept {
 
 void claim::fail_attempt(errc why, time_point now, outbox& out) noexcept {
   round_.close();
-  release_touched(out);                              // at once, before any pause (R1)
-  waits_until_ = now + terms_->effective_timeout();  // see releases_answered_by()
+  release_touched(out,
+                  is_early() || patience() == nanoseconds{0});  // at once, before any pause (R1)
+  waits_until_ = now + terms_->effective_timeout();             // see releases_answered_by()
   if (would_deadlock_ && why == errc::held_by_other) why = errc::would_deadlock;
   why_ = why;
   earlier_ = round_.votes;
@@ -829,6 +874,7 @@ void claim::fail_attempt(errc why, time_point now, outbox& out) noexcept {
     return;
   }
   state_ = state::pausing;
+  if (is_early()) return end_early_attempt(now, out);
   const bool has_time = now < std::min(round_.deadline, give_up_at());
   if (slots_ && has_time && why == errc::held_by_other &&
       slots_->choose_another(earlier_, random_())) {
@@ -953,10 +999,11 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   } else if (r.to.what == verb::join) {
     // One input opens one round at most.
     const time_point then = paused ? now : now + nanoseconds{1};
+    if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots, random_());
     others_.on_joined(r, is_between_tries(), scene(then, out), pause_left());
   } else if (r.to.what != verb::leave) {
     const node_id n = r.to.node;
-    if (r.to.insists && is_writer(terms_->mode) && vote_of(r.answer) != vote::fault) {
+    if (r.to.options.sets_flag && vote_of(r.answer) != vote::fault) {
       r.is_shared ? flagged_.insert(n) : flagged_.erase(n);
     }
     keys_.on_answered(n);
@@ -965,7 +1012,7 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
     if (r.to.attempt == attempt_) {
       // Perhaps a renewal of another node's key, whose server it was (D1).
       if (r.answer == answer::unreachable) keys_.touch(n);
-      if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) others_.on_heard(n);
+      if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) others_.on_vote(r);
       // It was executed, and has set nothing: there is nothing to take back.
       if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) keys_.untouch(n);
       if (round_.is_open() && r.to.round == round_.id) {
@@ -1010,7 +1057,8 @@ void claim::on_vote(const reply& r) noexcept {
 // G7. Late votes count here, too. An acquire that nobody refuses never needs a tie_break.
 void claim::note_for_tie_break(const reply& r, time_point now) noexcept {
   if (!tie_) {
-    if (r.answer == answer::yes || state_ != state::acquiring || attempt_ != 1) return;
+    if (r.answer == answer::yes || state_ != state::acquiring || attempt_ != 1 || is_early())
+      return;
     const nanoseconds timeout = terms_->effective_timeout();
     if (vote_of(r.answer) != vote::no || !may_break_tie(timeout)) return;
     tie_ = std::make_unique<tie_break>(holder_id_of(base_, attempt_), terms_->quorum, timeout,
@@ -1052,7 +1100,7 @@ std::optional<time_point> claim::start_of(const command& c) const noexcept {
 void claim::on_released(const reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   keys_.on_released(r, reachable(n), terms_->effective_timeout(), now);
-  others_.on_released(r);
+  if (!r.to.options.is_rollback) others_.on_released(r);
   if (is_round(round_kind::release) && r.to.attempt == attempt_) {
     const answer a = r.answer == answer::unsent ? absence(n) : r.answer;
     round_.votes.cast(n, vote_of_release(a), a);
@@ -1098,9 +1146,13 @@ node_set claim::refills_to_repeat() const noexcept {
   return some;
 }
 
-// Everything that may have been set under this attempt's token is taken back (R1).
-void claim::release_touched(outbox& out) noexcept {
-  for (const node_id n : keys_.let_go()) owe_release(n, queueing::none, out);
+// Everything that may have been set under this attempt's token is taken back (R1). `prompts`: the
+// claim will not queue, and a waiter may have taken its key on the lead for a holder's (W9).
+void claim::release_touched(outbox& out, bool prompts) noexcept {
+  for (const node_id n : keys_.let_go()) {
+    if (!flagged_.empty()) flagged_.insert(n);  // unless its reply says otherwise
+    owe_release(n, prompts && n == reach_.lead ? queueing::free : queueing::none, out);
+  }
 }
 
 void claim::owe_release(node_id n, queueing how, outbox& out) noexcept {
@@ -1110,12 +1162,19 @@ void claim::owe_release(node_id n, queueing how, outbox& out) noexcept {
 }
 
 void claim::send_release(node_id n, queueing how, bool again, outbox& out) noexcept {
+  const bool wakes = how == queueing::call || how == queueing::free;
   out.send({.node = n,
             .what = verb::release,
             .queue = how,
             .mode = terms_->mode,
             .attempt = how == queueing::drop ? attempt_ : keys_.owed(n).last(),
             .again = again,
+            .options = {.is_by_token = entry_ == entry::take_back,
+                        .was_shared = wakes && !is_writer(terms_->mode),
+                        .overtook = wakes && others_.overtook(),
+                        .keeps_flag = state_ == state::acquiring && flagged_.contains(n),
+                        .is_rollback = wakes && state_ != state::releasing},
+            .slot = slots_ ? slots_->chosen() : slot_id{0},
             .ttl = how == queueing::call ? others_.handed_for() : milliseconds{0}});
 }
 

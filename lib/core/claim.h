@@ -26,6 +26,7 @@
 //          queue()            admit()
 //     idle ───────► queued ────────────► contacting, or pausing for a moment
 //                      │ out of patience, or cancelled: ended
+//                      │ attempt_early(): contacting, acquiring, and then held or queued again
 //
 // A token passes a lock to another claim, without the lock being free in between:
 //
@@ -128,8 +129,11 @@ class claim {
   // The user's inputs.
   void acquire(time_point now, outbox& out) noexcept;  // REQUIRES: idle
   // The same, but only after admit(). Ends at once if it does not wait.
-  void queue(time_point now, outbox& out) noexcept;                         // REQUIRES: idle
-  void admit(time_point not_before, time_point now, outbox& out) noexcept;  // REQUIRES: queued
+  void queue(time_point now, outbox& out) noexcept;  // REQUIRES: idle
+  // One attempt, after which it is queued unless it was granted. REQUIRES: idle or queued; a wait.
+  void attempt_early(early_attempt how, time_point now, outbox& out) noexcept;
+  // REQUIRES: queued, or in an early attempt.
+  void admit(time_point not_before, time_point now, outbox& out) noexcept;
   void cancel(time_point now, outbox& out) noexcept;  // ends the waiting; else does nothing
   void adopt(attempt_id k, time_point now, outbox& out) noexcept;      // REQUIRES: idle, k > 0
   void take_back(attempt_id k, time_point now, outbox& out) noexcept;  // REQUIRES: idle, k > 0
@@ -167,7 +171,9 @@ class claim {
   void stop_signalled(outbox& out) noexcept;  // after news::lost
   // Others were last seen waiting there, so this claim queues before it attempts.
   void expect_others(node_set at) noexcept { others_.expect_others(at); }
+  void on_prompt(time_point now, outbox& out) noexcept;  // the lock may be free (W9)
   void on_call(const wakeup& c, time_point now, outbox& out) noexcept;
+  [[nodiscard]] bool has_met_others() const noexcept { return others_.has_met_others(); }
   // Where others were last seen waiting, by the answers to its release so far.
   [[nodiscard]] node_set others_at() const noexcept { return others_.others_at(); }
 
@@ -185,6 +191,9 @@ class claim {
   [[nodiscard]] const terms& current_terms() const noexcept { return *terms_; }
   [[nodiscard]] const reach& known_nodes() const noexcept { return reach_; }
   [[nodiscard]] state where() const noexcept { return state_; }
+  // Of the attempt under way, or the one that was granted.
+  [[nodiscard]] bool is_early() const noexcept { return early_ != early_attempt::none; }
+  [[nodiscard]] bool is_woken() const noexcept { return others_.is_called(); }
   // Pausing: the next attempt belongs to the same try, since another slot may be free (E7).
   [[nodiscard]] bool tries_another_slot() const noexcept { return slots_ && slots_->has_another(); }
   // It is resolving what may be a split vote, also beyond its wait (G7).
@@ -264,6 +273,7 @@ class claim {
     return state_ == state::pausing && !tries_another_slot() && !breaks_tie();
   }
   [[nodiscard]] bool may_break_tie(nanoseconds round_trip) const noexcept;
+  void end_early_attempt(time_point now, outbox& out) noexcept;
   void settle_tie(time_point now, outbox& out) noexcept;
   void wait_or_give_up(time_point now, outbox& out) noexcept;
   [[nodiscard]] bool has_attempts_left() const noexcept;
@@ -290,7 +300,7 @@ class claim {
   [[nodiscard]] answer absence(node_id n) const noexcept;
   [[nodiscard]] bool reachable(node_id n) const noexcept;
   [[nodiscard]] bool is_busy(node_id n, verb what) const noexcept;
-  [[nodiscard]] bool insists(verb what) const noexcept;
+  [[nodiscard]] command_options options_to_take(verb what) const noexcept;
 
   // Replies, refills, and the releases owed.
   void on_owner(const reply& r) noexcept;
@@ -305,7 +315,7 @@ class claim {
   [[nodiscard]] bool may_repeat_refill(node_id n) const noexcept;
   [[nodiscard]] node_set refills_to_repeat() const noexcept;
   void raise_those_behind(outbox& out) noexcept;
-  void release_touched(outbox& out) noexcept;
+  void release_touched(outbox& out, bool prompts = false) noexcept;
   void owe_release(node_id n, queueing how, outbox& out) noexcept;
   void send_release(node_id n, queueing how, bool again, outbox& out) noexcept;
   void wake_debts(time_point now, outbox& out) noexcept;
@@ -319,8 +329,10 @@ class claim {
 
   state state_ = state::idle;
   entry entry_ = entry::acquire;
-  bool owes_nothing_ = false;    // its releases are not sent again
-  bool would_deadlock_ = false;  // to wait: whoever has the lock waits for us (E3)
+  early_attempt early_ = early_attempt::none;
+  bool is_behind_ : 1 = false;       // in a local queue
+  bool owes_nothing_ : 1 = false;    // its releases are not sent again
+  bool would_deadlock_ : 1 = false;  // to wait: whoever has the lock waits for us (E3)
   errc why_ = errc::not_held;
   time_point started_{};
   // One for all three, since there may be a million claims.

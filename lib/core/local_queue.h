@@ -26,6 +26,9 @@ class local_queue {
     place(const place&) = delete;
     place& operator=(const place&) = delete;
 
+    [[nodiscard]] bool is_behind() const noexcept { return spot_ == spot::behind; }
+    [[nodiscard]] place* next_behind() const noexcept { return after_; }
+
    protected:
     ~place() = default;
 
@@ -59,6 +62,8 @@ class local_queue {
   [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
   // The place in front that still waits for the resource, or null.
   [[nodiscard]] place* waiter() const noexcept { return waiter_; }
+
+  [[nodiscard]] place* first_behind() const noexcept { return first_; }
 
   // Whether next() would return a place.
   [[nodiscard]] bool is_due() const noexcept { return in_front_ == 0 && first_ != nullptr; }

@@ -34,6 +34,11 @@ class local_queues {
   // Those who compete for it, and wait; null: nobody.
   [[nodiscard]] std::array<place*, 3> waiters() const noexcept;
 
+  // Null if no reader or permit has waited, or while a claim of this process has the lock alone.
+  [[nodiscard]] const local_queue* readers() const noexcept {
+    return shared_ != nullptr && !alone_.is_held() ? &shared_->readers : nullptr;
+  }
+
  private:
   struct sharing {
     local_queue readers, permits;

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::uint8_t calls_in_vain_max = 3;
 constexpr std::uint8_t quick_looks = 3;
+constexpr nanoseconds join_patience = 2 * kept_for;
 
 // After so long without a break, others have a chance who do not queue (W11).
 constexpr nanoseconds unbroken_max = std::chrono::seconds{1};
@@ -37,7 +38,14 @@ void queue_position::on_attempt() noexcept {
   called_ = std::exchange(call_, false) || called_;
   wish_ = wish::none;
   look_at_ = never;
-  heard_ = {};
+  heard_ = reserved_ = {};
+  has_turn_ = is_next_;
+  is_next_ = is_prompted_ = false;
+}
+
+void queue_position::on_vote(const reply& r) noexcept {
+  heard_.insert(r.to.node);
+  if (r.is_reserved) reserved_.insert(r.to.node);
 }
 
 // The policy has set when the next attempt is due.
@@ -45,7 +53,8 @@ void queue_position::on_attempt_lost(errc why, const scene& s, const pause& p) n
   others_ = others_ || why == errc::held_by_other;
   looks_ = false;
   if (call_) {
-    p.until = s.now + nanoseconds{1};  // one input opens one round at most
+    // One input opens one round at most.
+    p.until = std::max(s.now + nanoseconds{1}, std::min(earliest_attempt(p), p.latest));
   } else if (!called_) {
     wish_ = wish::last;  // W5
   } else if (why != errc::too_slow && ++calls_in_vain_ < calls_in_vain_max) {
@@ -66,8 +75,9 @@ void queue_position::join_when_due(const scene& s, const pause& p) noexcept {
   if (called_ || !s.may_queue || asked_ != 0 || s.now < out_until_) return;
   // It may have been called before it could hear that.
   const bool hears_now = !heard_calls_ && !listed_.empty() && s.nodes.calls.contains(*s.nodes.lead);
-  if (hears_now) looks_ = false;
-  if ((wish_ != wish::none && is_heard) || hears_now || s.now >= look_at_) {
+  const bool looks_now = hears_now || (is_prompted_ && !is_next_);
+  if (looks_now) looks_ = false;
+  if ((wish_ != wish::none && is_heard) || looks_now || s.now >= look_at_) {
     const wish why = std::exchange(wish_, wish::none);
     join(why == wish::first ? queueing::first : queueing::none, s, p);
     if (why == wish::last && s.attempt > 1) look_elsewhere(s);
@@ -83,8 +93,13 @@ void queue_position::join(queueing how, const scene& s, const pause& p) noexcept
     leave_queues(s);
   }
   heard_calls_ = s.nodes.calls.contains(*s.nodes.lead);
+  is_prompted_ = false;
+  // It awaits the reply, or a waiter further away than its policy's pause would never stop
+  // retrying.
+  if (!p.has_limit) p.until = std::max(p.until, std::min(s.now + join_patience, p.latest));
   // Whatever becomes of it; but one input opens one round at most.
   p.until = std::clamp(p.until, s.now + nanoseconds{1}, s.now + p.node_timeout);
+  is_rejoining_ = listed_.contains(*s.nodes.lead);
   asked_ = ask_to_join(*s.nodes.lead, how, s);
 }
 
@@ -114,13 +129,21 @@ void queue_position::look_elsewhere(const scene& s) noexcept {
 void queue_position::on_joined(const reply& r, bool pauses, const scene& s,
                                const pause& p) noexcept {
   const bool is_last = r.to.round == asked_;
-  if (is_last) asked_ = 0;
+  if (is_last) {
+    asked_ = 0;
+    may_have_rejoined_ = may_have_rejoined_ || (is_rejoining_ && !r.was_queued);
+    is_rejoining_ = false;
+  }
   const bool is_sure = vote_of(r.answer) != vote::fault;
   const bool is_out =
       is_sure ? r.to.queue == queueing::look && r.waiting == 0 : r.answer != answer::unreachable;
   if (is_out && r.to.round == last_join_) listed_.erase(r.to.node);  // else it may have asked again
   if (!pauses || !is_last || call_) return;
   if (r.answer == answer::absent) {
+    is_next_ = r.waiting == 0;
+    others_ = others_ || !is_next_;
+    others_at_.erase(r.to.node);
+    expects_others_ = expects_others_ && !others_at_.empty();
     const nanoseconds span =
         tries_in_vain_ == 0 ? nanoseconds{0} : moment(tries_in_vain_, s.random());
     tries_in_vain_ = static_cast<std::uint8_t>(std::min(tries_in_vain_ + 1, 100));
@@ -129,9 +152,11 @@ void queue_position::on_joined(const reply& r, bool pauses, const scene& s,
   }
   if (r.answer != answer::refused) return;  // the policy's pause stands
   others_ = true;
-  // Only an attempt leaves a flag for readers to see (E3).
-  const bool must_flag = r.is_shared && is_writer(s.mode);
-  const bool moves = !std::exchange(looks_, true) || (r.waiting < ahead_ && !must_flag);
+  // Only an attempt sets or renews a flag (E3).
+  const bool is_poll = std::exchange(looks_, true);
+  const bool must_flag = r.is_shared && (is_poll || (!p.has_flag && !has_tried_flag_));
+  has_tried_flag_ = has_tried_flag_ || must_flag;
+  const bool moves = (!is_poll || r.waiting < ahead_) && !must_flag;
   ahead_ = r.waiting;
   if (p.votes_were_split && tries_in_vain_ < quick_looks) {
     // Perhaps nobody has a quorum: those who share the votes are taking them back.
@@ -161,20 +186,28 @@ void queue_position::on_lead_changed(bool pauses, const scene& s, const pause& p
 
 void queue_position::on_call(const wakeup& c, bool pauses, const scene& s,
                              const pause& p) noexcept {
-  listed_.erase(c.from);
+  if (!may_have_rejoined_ && !is_rejoining_) listed_.erase(c.from);
   caller_ = c.from;
   call_ = others_ = true;
+  calls_ = static_cast<std::uint8_t>(std::min(calls_ + 1, 100));
+  is_other_mode_next_ = c.is_other_mode_next;
   handed_since_ = s.now - c.handed_for;
   const nanoseconds span = gives_way(c, s) ? moment(0, s.random()) : nanoseconds{0};
-  if (pauses) p.until = std::min(s.now + span, p.latest);
+  if (pauses) p.until = std::min(std::max(s.now + span, earliest_attempt(p)), p.latest);
+}
+
+// W14. Half a reservation, so that a real wake-up among many idle ones is still in time.
+time_point queue_position::earliest_attempt(const pause& p) const noexcept {
+  if (calls_ <= calls_in_vain_max) return {};
+  const milliseconds gap{1 << std::min(calls_ - calls_in_vain_max, 10)};
+  return p.attempted_at + std::min(gap, kept_for / 2);
 }
 
 // Whether to pause, so that clients that do not queue have a chance (W11). [If it always paused, a
 // client that comes back right after its release would always be first.]
 bool queue_position::gives_way(const wakeup& c, const scene& s) noexcept {
-  if (c.handed) return false;  // the keys are kept for us
-  const bool must = is_writer(s.mode) ? c.handed_for >= unbroken_max : c.is_contested;
-  return must || s.random() % 4 == 0;  // E5
+  if (c.is_contested && !is_writer(s.mode)) return true;  // E5
+  return !c.handed && (c.handed_for >= unbroken_max || s.random() % 4 == 0);
 }
 
 // If it was called again meanwhile, one more slot is free: the next waiter is called for it.
@@ -189,6 +222,7 @@ void queue_position::hand_on(const scene& s) noexcept {
   calls_in_vain_ = 0;
   wish_ = wish::last;
   if (!caller_ || !is_reachable(s.nodes, *caller_)) return;
+  if (listed_.contains(*caller_)) leave_queues(s);
   leave(*caller_, queueing::handed, s);
   out_until_ = s.now + milliseconds{50} * (1 << std::min<int>(handed_on_, 6));
   handed_on_ = static_cast<std::uint8_t>(std::min(handed_on_ + 1, 100));
@@ -223,7 +257,7 @@ void queue_position::choose_caller(const reach& nodes) noexcept {
   if (!elsewhere.empty()) caller_ = *elsewhere.begin();
 }
 
-void queue_position::on_release(bool holds, const scene& s) noexcept {
+void queue_position::on_release(bool holds, time_point confirmed_at, const scene& s) noexcept {
   is_fair_ = s.is_fair;
   if (holds) {
     choose_caller(s.nodes);
@@ -231,19 +265,23 @@ void queue_position::on_release(bool holds, const scene& s) noexcept {
     caller_ = s.nodes.lead;
   }
   if (handed_since_ != never) {
-    handed_for_ = std::chrono::floor<milliseconds>(s.now - handed_since_);
+    handed_for_ms_ = static_cast<std::uint32_t>((s.now - handed_since_) / milliseconds{1});
   }
   const bool is_unbroken = handed_since_ == never || s.now - handed_since_ < unbroken_max;
-  hands_on_ = holds && s.mode == lock_mode::exclusive && is_unbroken;
+  hands_on_ = holds && is_unbroken;
+  if (!caller_ || !is_fair_) return;
+  others_ = others_ || reserved_.contains(*caller_);
+  overtook_ = !call_ && reserved_.contains(*caller_) && s.now - confirmed_at < 2 * kept_for;
+  if (others_) others_at_.insert(*caller_);  // until its reply says otherwise
 }
 
 // W2
 queueing queue_position::of_release(node_id n) const noexcept {
   if (!is_fair_) return queueing::none;
   if (n == caller_) return hands_on_ ? queueing::call : queueing::free;
-  if (others_ && hands_on_) return queueing::keep;
+  if (knows_others() && hands_on_) return queueing::keep;
   // Who waits only on another node is rare, and found soon enough by some of us (W10).
-  return others_ || looks_out_ ? queueing::look : queueing::none;
+  return knows_others() || looks_out_ ? queueing::look : queueing::none;
 }
 
 void queue_position::on_released(const reply& r) noexcept {
@@ -259,7 +297,7 @@ void queue_position::on_released(const reply& r) noexcept {
 // W3, W10: what the nodes keep is for somebody who was called. If nobody was, those are called who
 // wait elsewhere; else it is free.
 node_set queue_position::on_release_settled(node_set released, const scene& s) noexcept {
-  if (!others_ || !is_fair_ || was_followed_) return {};
+  if (!knows_others() || !is_fair_ || was_followed_) return {};
   if (caller_) others_at_.erase(*caller_);
   if (const node_set elsewhere = others_at_ & s.nodes.queues; !elsewhere.empty()) {
     leave(*elsewhere.begin(), queueing::none, s);

@@ -38,6 +38,9 @@ class slots {
     was_named_ = true;
   }
 
+  // These are free on the lead.
+  void on_offered(slot_set free, std::uint64_t random) noexcept;
+
   // The attempt was refused. Whether the next one, of the same try, is for another slot that may be
   // free. A try has at most as many attempts as there are slots.
   [[nodiscard]] bool choose_another(const ballot& votes, std::uint64_t random) noexcept;

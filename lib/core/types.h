@@ -161,6 +161,33 @@ constexpr bool is_writer(lock_mode mode) noexcept {
   return mode == lock_mode::exclusive || mode == lock_mode::reentrant;
 }
 
+// How a command treats other waiters. No option lets a client past a live holder.
+struct command_options {
+  // Acquires and refills.
+  bool sets_flag : 1 = false;  // if readers or permits refuse it (E3)
+  bool ignores_flags : 1 = false;
+  bool has_turn : 1 = false;        // takes a reservation (W4)
+  bool flags_for_next : 1 = false;  // sets a flag for the waiter of another mode behind it (E5)
+  bool reenters_only : 1 = false;   // is refused unless its owner holds the lock (E6)
+  bool is_unqueued : 1 = false;     // waits without a queue
+  // Releases.
+  bool is_by_token : 1 = false;  // the token may be any kind of holder's, or none's
+  bool was_shared : 1 = false;   // of a reader or permit
+  bool overtook : 1 = false;     // a woken waiter may still be on its way (W13)
+  bool keeps_flag : 1 = false;   // the claim is still waiting (E3)
+  bool is_rollback : 1 = false;  // only prompts the first waiter, if it deletes the key (W9)
+
+  friend constexpr bool operator==(command_options, command_options) noexcept = default;
+};
+
+// One attempt by a claim that keeps its place in a local queue (W12).
+enum class early_attempt : std::uint8_t {
+  none,
+  reentry,       // only if its owner holds the lock
+  reader,        // beside the first reader of the queue
+  woken_reader,  // the same, when that one was woken
+};
+
 // Core to driver: send this to that node.
 struct command {
   node_id node = 0;
@@ -171,10 +198,8 @@ struct command {
   round_id round = 0;
   bool again = false;   // a release that was sent before, written last; an extra refill (N8)
   bool fenced = false;  // acquire, renew, refill, raise: with the counter beside the lock
-  // acquire, refill: ignore the flags of writers. acquire, of a writer: leave a flag if an entry
-  // refuses it (E3).
-  bool insists = false;
-  slot_id slot = 0;         // acquire, renew, refill, of a semaphore
+  command_options options = {};
+  slot_id slot = 0;         // of a semaphore
   milliseconds ttl{0};      // acquire, renew, refill; call: for how long it has been handed on
   std::uint64_t fence = 0;  // fenced: what the counter is to show at least; 0: more than ever (F1)
 };
@@ -189,11 +214,13 @@ struct reply {
   redlock::answer answer = redlock::answer::error;
   milliseconds key_left{0};  // with refused: what is left of the other's key; 0 if unknown
   std::uint32_t waiting =
-      0;                    // join: how many are before us; release: how many wait, or were called
-  std::uint64_t fence = 0;  // yes, of a fenced command: what the counter shows now
-  bool is_shared = false;   // refused: several may hold it
+      0;                     // join: how many are before us; release: how many wait, or were called
+  std::uint64_t fence = 0;   // yes, of a fenced command: what the counter shows now
+  bool is_shared = false;    // refused: a flag would keep more holders out
+  bool is_reserved = false;  // refused: by a reservation
+  bool was_queued = false;   // join: its entry was still there
   bool would_deadlock = false;        // refused: the holder waits for us to release (E3)
-  slot_set free_slots = 0;            // refused: those of the semaphore that are free on this node
+  slot_set free_slots = 0;            // refused, or a join: those that are free on this node
   holder_id holder = 0;               // a refused acquire: what is in its way
   nanoseconds slowest_round_trip{0};  // likewise: the usual one of the slowest responsive node
 };
@@ -201,9 +228,10 @@ struct reply {
 // Driver to core: it is our turn, says the queue of a node (W2).
 struct wakeup {
   node_id from = 0;
-  bool handed = true;         // the keys are kept for us; else they are free
-  bool is_contested = false;  // … and a writer, perhaps in no queue, has left its flag (E3)
-  nanoseconds handed_for{0};  // how long the lock has been handed on without a break
+  bool handed = true;               // the keys are kept for us; else they are free
+  bool is_contested = false;        // … and a writer, perhaps in no queue, has left its flag (E3)
+  bool is_other_mode_next = false;  // in the queue, behind those woken with us (E5)
+  nanoseconds handed_for{0};        // how long the lock has been handed on without a break
   slot_id free_slot = 0;  // one that is free there, if this is a semaphore; else it means nothing
 };
 

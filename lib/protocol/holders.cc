@@ -11,7 +11,7 @@
 namespace redlock::protocol {
 namespace {
 
-// "deadline mode token"; modes are those of scripts/against.lua
+// "deadline mode token"; see docs/storage.md
 std::optional<lock_holder> read_holder(std::string_view field, std::string_view value,
                                        core::milliseconds node_time) {
   std::int64_t deadline = 0;
@@ -45,6 +45,7 @@ std::optional<std::vector<lock_holder>> read_holders(const redisReply& reply,
     if (one->ttl > core::milliseconds{0}) all.push_back(*std::move(one));
   }
   std::ranges::sort(all, std::ranges::greater{}, &lock_holder::ttl);
+  if (all.size() > holders_seen_max) all.resize(holders_seen_max);
   return all;
 }
 

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "redlock/status.h"
 #include "util/check.h"
 
 namespace redlock::protocol {
@@ -19,8 +18,8 @@ namespace {
 constexpr std::size_t bytes_max = std::size_t{1} << 20;
 
 // Flat arrays of at most so many elements: those who hold one lock. Nearly all replies have few:
-// our scripts answer with 4, CONFIG GET with a dozen.
-constexpr std::size_t elements_max = 2 * holders_seen_max;
+// our scripts and CONFIG GET answer with about a dozen.
+constexpr std::size_t elements_max = 2 * hash_fields_max;
 constexpr std::size_t elements_usual = 32;
 
 }  // namespace

@@ -9,10 +9,16 @@
 #include <string>
 #include <string_view>
 
+#include "redlock/status.h"
+
 struct redisReader;
 struct redisReply;
 
 namespace redlock::protocol {
+
+// In one reply. Half of a lock's fields may be its index, and a sample of this size still has
+// holders_seen_max holders.
+inline constexpr std::size_t hash_fields_max = holders_seen_max * 12 / 5;
 
 // One for each connection: after an error nothing more can be read.
 class reader {

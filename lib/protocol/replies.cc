@@ -34,7 +34,7 @@ std::optional<node_reply> read_holder(const redisReply& holder, const redisReply
     return node_reply{.answer = answer::foreign, .text = "a key without expiry"};
   }
   if (left.integer < 0) return {};
-  if (is_kept(text_of(holder))) return node_reply{.answer = answer::refused};
+  if (is_kept(text_of(holder))) return node_reply{.answer = answer::refused, .is_reserved = true};
   return node_reply{.answer = answer::refused,
                     .text = text_of(holder),
                     .key_left = core::milliseconds{std::min<std::int64_t>(left.integer, left_max)}};
@@ -51,27 +51,36 @@ std::optional<core::slot_set> read_slots(const redisReply& list) noexcept {
   return free;
 }
 
+// They follow the first five elements of a refusal. False if one is no string.
+bool read_owners(const redisReply& reply, node_reply& read) noexcept {
+  if (reply.elements <= 5) return true;
+  read.owners = std::span(reply.element, reply.elements).subspan(5);
+  return std::ranges::all_of(read.owners,
+                             [](const redisReply* one) { return one->type == REDIS_REPLY_STRING; });
+}
+
 std::optional<node_reply> read_acquired(const redisReply& reply) noexcept {
   if (reply.type == REDIS_REPLY_INTEGER && reply.integer == 1) {
     return node_reply{.answer = answer::yes};
   }
-  if (reply.type != REDIS_REPLY_ARRAY || reply.elements < 2 || reply.elements > 5) return {};
+  if (reply.type != REDIS_REPLY_ARRAY || reply.elements < 2) return {};
   std::optional<node_reply> read = read_holder(*reply.element[0], *reply.element[1]);
   if (!read || reply.elements == 2) return read;
   const redisReply& how = *reply.element[2];
-  if (how.type != REDIS_REPLY_INTEGER || how.integer < 1 || how.integer > 2) return {};
-  read->is_shared = true;
+  if (how.type != REDIS_REPLY_INTEGER || how.integer < 0 || how.integer > 2) return {};
+  read->is_shared = how.integer > 0;
   read->would_deadlock = how.integer == 2;
   if (reply.elements >= 4) {
     const auto free = read_slots(*reply.element[3]);
     if (!free) return {};
     read->free_slots = *free;
   }
-  if (reply.elements == 5) {
+  if (reply.elements >= 5) {
     if (reply.element[4]->type != REDIS_REPLY_STRING) return {};
     read->slot_holder = text_of(*reply.element[4]);
+    read->is_reserved = read->is_reserved || is_kept(read->slot_holder);
   }
-  return read;
+  return read_owners(reply, *read) ? read : std::nullopt;
 }
 
 // Of a key that was not ours: 0, or whose it is.
@@ -109,19 +118,22 @@ std::optional<node_reply> read_released(const redisReply& reply) noexcept {
 }
 
 std::optional<node_reply> read_joined(const redisReply& reply) noexcept {
-  if (reply.type != REDIS_REPLY_ARRAY || reply.elements != 4) return {};
+  if (reply.type != REDIS_REPLY_ARRAY || reply.elements < 4) return {};
   const redisReply& before = *reply.element[0];
-  const redisReply& is_shared = *reply.element[3];
+  const redisReply& bits = *reply.element[3];
   if (before.type != REDIS_REPLY_INTEGER || before.integer < 0) return {};
-  if (is_shared.type != REDIS_REPLY_INTEGER || is_shared.integer < 0 || is_shared.integer > 1)
-    return {};
+  if (bits.type != REDIS_REPLY_INTEGER || bits.integer < 0 || bits.integer > 3) return {};
   const bool held = reply.element[1]->type == REDIS_REPLY_STRING;
   std::optional<node_reply> read =
       held ? read_holder(*reply.element[1], *reply.element[2]) : read_other(*reply.element[1]);
   if (!read) return {};
   read->waiting = count_of(before.integer);
-  read->is_shared = held && is_shared.integer == 1;
-  return read;
+  read->is_shared = held && (bits.integer & 1) != 0;
+  read->was_queued = (bits.integer & 2) != 0;
+  if (reply.elements == 4) return read;
+  const auto free = read_slots(*reply.element[4]);
+  read->free_slots = free.value_or(0);
+  return free && read_owners(reply, *read) ? read : std::nullopt;
 }
 
 }  // namespace
@@ -135,7 +147,6 @@ std::optional<node_reply> read_reply(script what, const redisReply& reply) noexc
   }
   switch (what) {
     case script::acquire:
-    case script::acquire_permit:
       return read_acquired(reply);
     case script::renew:
       return read_renewed(reply);
@@ -186,6 +197,8 @@ std::optional<core::nanoseconds> read_time(const redisReply& reply) noexcept {
 }
 
 std::optional<call_message> read_call(std::string_view message) noexcept {
+  const bool is_prompt = message.starts_with('?');
+  if (is_prompt) message.remove_prefix(1);
   std::array<std::string_view, 5> words;
   for (std::string_view& word : words) {
     const std::size_t end = message.find(' ');
@@ -204,7 +217,9 @@ std::optional<call_message> read_call(std::string_view message) noexcept {
                       .key = message.substr(*length),
                       .handed_for = core::milliseconds{static_cast<std::int64_t>(at_most)},
                       .free_slot = static_cast<core::slot_id>(*free > permits_max ? 0 : *free),
-                      .is_contested = *contested != 0};
+                      .is_contested = *contested == 1,
+                      .is_other_mode_next = *contested == 2,
+                      .is_prompt = is_prompt};
 }
 
 }  // namespace redlock::protocol

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "core/types.h"
@@ -17,15 +18,18 @@ namespace redlock::protocol {
 // What a node answered. The text is valid until the reply is freed.
 struct node_reply {
   redlock::answer answer = redlock::answer::error;
-  std::string_view text = {};           // holder, or the server's error
-  core::milliseconds key_left{0};       // refused, or inspected
-  std::uint32_t waiting = 0;            // join: how many are before us; release: how many wait
-  std::uint64_t fence = 0;              // yes, of a fenced lock: what its counter shows
-  bool is_shared = false;               // refused: several may have it
-  bool would_deadlock = false;          // refused: the holder waits for us to release
-  core::slot_set free_slots = 0;        // refused: of a semaphore
-  std::string_view slot_holder = {};    // refused: the token in our slot, if `text` is none
-  bool is_other_type = false;           // inspected: the key is no string
+  std::string_view text = {};      // holder, or the server's error
+  core::milliseconds key_left{0};  // refused, or inspected
+  std::uint32_t waiting = 0;       // join: how many are before us; release: how many wait
+  std::uint64_t fence = 0;         // yes, of a fenced lock: what its counter shows
+  bool is_shared = false;          // refused: more holders could join those in the way
+  bool is_reserved = false;        // refused: the lock or slot is reserved for a woken waiter
+  bool was_queued = false;         // join: its entry was still there
+  bool would_deadlock = false;     // refused: the holder waits for us to release
+  core::slot_set free_slots = 0;   // refused, or a join: of a semaphore
+  std::span<redisReply* const> owners = {};  // refused: strings, the owners of some holders
+  std::string_view slot_holder = {};         // refused: the token in our slot, if `text` is none
+  bool is_other_type = false;                // inspected: the key is no string
   const redisReply* holders = nullptr;  // inspected, and several may have it: what HGETALL says
 };
 
@@ -41,7 +45,7 @@ struct node_reply {
 // The time since 1970 in a reply to TIME; `nullopt` if it is none.
 [[nodiscard]] std::optional<core::nanoseconds> read_time(const redisReply& reply) noexcept;
 
-// A message of lib/protocol/scripts/call.lua: who is called, for which lock, the token that is
+// A message of scripts/modules/queue.lua: who is called, for which lock, the token that is
 // handed on (may be empty), and the rest as in core::wakeup. The views point into the message.
 struct call_message {
   std::string_view base;
@@ -50,6 +54,8 @@ struct call_message {
   core::milliseconds handed_for{0};
   core::slot_id free_slot = 0;
   bool is_contested = false;
+  bool is_other_mode_next = false;
+  bool is_prompt = false;  // no wake-up: the waiter keeps its place, and is to poll (W9)
 };
 [[nodiscard]] std::optional<call_message> read_call(std::string_view message) noexcept;
 

@@ -9,7 +9,6 @@ script script_of(const core::command& c) noexcept {
   switch (c.what) {
     case core::verb::acquire:
     case core::verb::refill:
-      if (c.mode == core::lock_mode::permit) return script::acquire_permit;
       if (!is_alone) return script::acquire_entry;
       return c.fenced ? script::acquire_fenced : script::acquire;
     case core::verb::renew:
@@ -17,9 +16,7 @@ script script_of(const core::command& c) noexcept {
       if (!is_alone) return script::renew_entry;
       return c.fenced ? script::renew_fenced : script::renew;
     case core::verb::release:
-      // The slot may be that of an earlier attempt: it is found by its base (R4).
-      return is_alone || c.mode == core::lock_mode::permit ? script::release
-                                                           : script::release_entry;
+      return is_alone ? script::release : script::release_entry;
     case core::verb::join:
       return script::join;
     case core::verb::leave:
@@ -52,8 +49,6 @@ std::string_view text_of(script s) noexcept {
       return script_text::renew_entry;
     case script::release_entry:
       return script_text::release_entry;
-    case script::acquire_permit:
-      return script_text::acquire_permit;
   }
   return {};
 }

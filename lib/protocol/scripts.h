@@ -23,14 +23,13 @@ enum class script : std::uint8_t {
   renew_fenced,
   acquire_entry,
   renew_entry,
-  release_entry,
-  acquire_permit
+  release_entry
 };
 
 inline constexpr std::array scripts{
     script::acquire,       script::renew,       script::release,        script::join,
     script::leave,         script::probe,       script::acquire_fenced, script::renew_fenced,
-    script::acquire_entry, script::renew_entry, script::release_entry,  script::acquire_permit};
+    script::acquire_entry, script::renew_entry, script::release_entry};
 
 [[nodiscard]] script script_of(const core::command& c) noexcept;
 [[nodiscard]] std::string_view text_of(script s) noexcept;
@@ -48,7 +47,6 @@ extern const char renew_fenced[];
 extern const char acquire_entry[];
 extern const char renew_entry[];
 extern const char release_entry[];
-extern const char acquire_permit[];
 extern const char record_promotion[];  // rare, so it is sent as text and never loaded
 }  // namespace script_text
 

@@ -7,7 +7,8 @@
 #include <charconv>
 
 #include "core/lead.h"
-#include "redlock/status.h"
+#include "protocol/reader.h"
+#include "protocol/token.h"
 
 namespace redlock::protocol {
 namespace {
@@ -59,6 +60,22 @@ void append_words(std::string& out, std::span<const std::string_view> words) {
   out.resize(static_cast<std::size_t>(at - out.data()));
 }
 
+std::string option_letters(core::command_options o) {
+  std::string letters;
+  if (o.sets_flag) letters += 'f';
+  if (o.ignores_flags) letters += 'i';
+  if (o.has_turn) letters += 't';
+  if (o.flags_for_next) letters += 'n';
+  if (o.reenters_only) letters += 'o';
+  if (o.is_unqueued) letters += 'u';
+  if (o.is_by_token) letters += 'a';
+  if (o.was_shared) letters += 's';
+  if (o.overtook) letters += 'v';
+  if (o.is_rollback) letters += 'b';
+  if (o.keeps_flag) letters += 'k';
+  return letters;
+}
+
 }  // namespace
 
 std::string word_of(core::lock_mode mode, core::slot_id permits) {
@@ -83,19 +100,18 @@ void call_words::write(const script_call& call) {
   const digits number(call.fence);
   const std::string_view time = call.counter.empty() ? "" : shown.view();
   const std::string_view fence = call.fence == 0 ? "" : number.view();
-  const std::string_view insists = call.insists ? "1" : "";
-  const bool looks = call.queueing == core::queueing::look || call.queueing == core::queueing::free;
+  const std::string options = option_letters(call.options);
+  const core::queueing how = call.queueing;
   switch (call.what) {
     case script::acquire:
-      return put(call.key, {}, {call.token, ttl.view(), call.handed, insists});
+      return put(call.key, {}, {call.token, ttl.view(), call.handed, options});
     case script::acquire_fenced:
       return put(call.key, call.counter,
-                 {call.token, ttl.view(), call.handed, insists, time, fence});
+                 {call.token, ttl.view(), call.handed, options, time, fence});
     case script::acquire_entry:
-    case script::acquire_permit:
       return put(
           call.key, call.counter,
-          {call.token, ttl.view(), call.handed, insists, call.field, call.mode, time, fence});
+          {call.token, ttl.view(), call.handed, options, call.field, call.mode, time, fence});
     case script::renew:
       return put(call.key, {}, {call.token, ttl.view()});
     case script::renew_fenced:
@@ -103,26 +119,25 @@ void call_words::write(const script_call& call) {
     case script::renew_entry:
       return put(call.key, call.counter, {call.token, ttl.view(), call.field, time, fence});
     case script::release:
-      switch (call.queueing) {
-        case core::queueing::look:
-          return put(call.key, call.queue, {call.token});
-        case core::queueing::keep:
-          return put(call.key, call.queue, {call.token, kept.view()});
-        case core::queueing::call:
-          return put(call.key, call.queue, {call.token, kept.view(), handed_for.view()});
-        case core::queueing::free:
-          return put(call.key, call.queue, {call.token, "0", "0"});
-        default:
-          return put(call.key, {}, {call.token});
-      }
-    case script::release_entry:
-      return put(call.key, looks ? call.queue : "",
-                 {call.token, call.field, call.queueing == core::queueing::free ? "1" : ""});
-    case script::join:
+    case script::release_entry: {
+      const std::string_view window = how == core::queueing::keep || how == core::queueing::call
+                                          ? kept.view()
+                                      : how == core::queueing::free ? "0"
+                                                                    : "";
+      const bool wakes = how == core::queueing::call || how == core::queueing::free;
+      return put(call.key, how == core::queueing::look || !window.empty() ? call.queue : "",
+                 {call.token, window, wakes ? handed_for.view() : "", options,
+                  call.what == script::release_entry ? call.field : ""});
+    }
+    case script::join: {
+      const bool has_owner = call.field.size() > base_digits;
       return put(call.key, call.queue,
-                 {call.waiter, call.queueing == core::queueing::first  ? "1"
-                               : call.queueing == core::queueing::look ? "0"
-                                                                       : ""});
+                 {call.waiter,
+                  how == core::queueing::first  ? "1"
+                  : how == core::queueing::look ? "0"
+                                                : "",
+                  has_owner ? call.token : "", has_owner ? call.field : ""});
+    }
     case script::leave:
       return put(call.key, call.queue, {call.waiter, kept.view(), call.handed});
     case script::probe:
@@ -169,7 +184,7 @@ void append_inspect(std::string& out, std::string_view key) {
 void append_inspect_holders(std::string& out, std::string_view key) {
   append_command(out, {"PTTL", key});
   // Of more, any so many. Those that are there cannot make the reply too long to be read.
-  append_command(out, {"HRANDFIELD", key, std::to_string(holders_seen_max), "WITHVALUES"});
+  append_command(out, {"HRANDFIELD", key, std::to_string(hash_fields_max), "WITHVALUES"});
 }
 
 }  // namespace redlock::protocol

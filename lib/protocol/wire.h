@@ -29,9 +29,9 @@ struct script_call {
   std::string_view counter = {};     // fenced: the counter's key
   std::uint64_t time = 0;            // fenced: in microseconds since 1970
   std::uint64_t fence = 0;           // fenced: the lease's number; 0: it is to get one
-  bool insists = false;              // acquire (core/types.h)
-  std::string_view field = {};       // of a lock that several may hold: our field
-  std::string_view mode = {};        // … and how we hold it: word_of()
+  core::command_options options = {};
+  std::string_view field = {};  // of a lock that several may hold: our field
+  std::string_view mode = {};   // … and how we hold it: word_of()
 };
 
 // A mode, as the scripts know it: "w", "r", or "p10" for one of 10 permits.
@@ -64,7 +64,7 @@ void append_call(std::string& out, std::string_view name, const call_words& word
 
 // Inspects a key. Needs only the right to read. Two commands, so two replies.
 void append_inspect(std::string& out, std::string_view key);
-// The same for a key that is a hash: at most holders_seen_max of its fields.
+// The same for a key that is a hash: at most hash_fields_max of its fields.
 void append_inspect_holders(std::string& out, std::string_view key);
 
 }  // namespace redlock::protocol

@@ -60,6 +60,10 @@ resp_value memory_node::run_data_command(command_words words) {
                               resp_value::bulk(std::to_string(micros % 1'000'000))});
   }
   if (words[0] == "PUBLISH" && words.size() == 3) return publish(words[1], words[2]);
+  if (words[0] == "PUBSUB" && words.size() == 3 && words[1] == "NUMSUB") {
+    const auto count = std::ranges::count(subscriptions_, words[2], &subscription::channel);
+    return resp_value::array({resp_value::bulk(words[2]), resp_value::integer(count)});
+  }
   const keyspace::access access = keyspace::access_of(words[0]);
   if (access != keyspace::access::reads) {
     if (state_.is_replica)

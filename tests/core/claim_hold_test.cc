@@ -249,5 +249,14 @@ TEST(Claim, ChangesHowItIsRenewedWhileItIsHeld) {  // N7
   EXPECT_EQ(c.valid_until(), since + 2000ms - 8ms) << "600 ms are left, less the drift";
 }
 
+TEST(Claim, StillRetriesAFailedRenewalUnderNewTerms) {  // N3
+  conversation c = held(renewing());
+  c.renew();
+  c.answer_all(answer::error);
+  c.keep_under(renewing());
+  c.pass(260ms);
+  EXPECT_FALSE(c.unanswered(0).empty());
+}
+
 }  // namespace
 }  // namespace redlock::core

@@ -106,7 +106,8 @@ TEST(APermit, IsTheOneThatACallNames) {  // E5
   c.pass(10ms);
   ASSERT_EQ(c.where(), state::acquiring);
   EXPECT_EQ(asked_for(c), 42);
-  EXPECT_TRUE(c.unanswered(0).back().insists) << "flags do not keep out who was called";
+  EXPECT_TRUE(c.unanswered(0).back().options.ignores_flags)
+      << "flags do not keep out who was called";
 }
 
 TEST(APermit, ThatACallNamedIsTheNextOnesIfAnotherWasGot) {  // W9

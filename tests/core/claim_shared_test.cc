@@ -26,7 +26,8 @@ void readers_refuse(conversation& c, bool would_deadlock = false) {
 
 bool all_insist(const conversation& c, verb what) {
   return !c.sent(what).empty() && std::ranges::all_of(c.sent(), [what](const command& sent) {
-    return sent.what != what || sent.insists;
+    return sent.what != what ||
+           (is_writer(sent.mode) ? sent.options.sets_flag : sent.options.ignores_flags);
   });
 }
 
@@ -104,7 +105,7 @@ TEST(AReader, MindsFlagsUntilItIsCalled) {  // E3
   c.pass(10ms);
   ASSERT_EQ(c.claim().attempt(), 2U);
   for (const node_id n : {node_id{0}, node_id{1}, node_id{2}}) {
-    EXPECT_TRUE(c.unanswered(n).back().insists);
+    EXPECT_TRUE(c.unanswered(n).back().options.ignores_flags);
   }
 }
 
@@ -127,7 +128,7 @@ TEST(AnAcquire, EndsAtOnceIfWhoeverHasTheLockWaitsForIt) {  // E3
   EXPECT_EQ(c.claim().why(), errc::would_deadlock);
 }
 
-TEST(ALeaseThatOthersMayShare, IsNotHandedOn) {  // E5
+TEST(ALeaseThatOthersMayShare, IsHandedOverLikeAPlainLock) {  // E5
   for (const lock_mode mode : {lock_mode::shared, lock_mode::reentrant}) {
     conversation c(waiting(mode), led_by(1));
     c.expect_others({1});
@@ -139,12 +140,12 @@ TEST(ALeaseThatOthersMayShare, IsNotHandedOn) {  // E5
     ASSERT_TRUE(c.held());
     c.release();
     for (const command& sent : c.sent()) {
-      EXPECT_EQ(sent.queue, sent.node == 1 ? queueing::free : queueing::look);
+      EXPECT_EQ(sent.queue, sent.node == 1 ? queueing::call : queueing::keep);
       EXPECT_EQ(sent.mode, mode);
     }
     c.answer_all(answer::yes);
     EXPECT_EQ(c.times(news::released), 1);
-    for (node_id n = 0; n < 3; ++n) EXPECT_TRUE(c.unanswered(n).empty()) << "nothing is kept";
+    for (const node_id n : node_set{0, 2}) EXPECT_EQ(c.unanswered(n).at(0).queue, queueing::drop);
   }
 }
 

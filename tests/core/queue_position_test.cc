@@ -22,7 +22,7 @@ class one_who_waits {
   }
 
   void hear_all() {
-    for (const node_id n : nodes_.up) others_.on_heard(n);
+    for (const node_id n : nodes_.up) others_.on_vote({.to = {.node = n}});
   }
   void lose(errc why = errc::held_by_other) {
     say([&] { others_.on_attempt_lost(why, scene(), pause()); });
@@ -77,7 +77,7 @@ class one_who_waits {
 
 using verbs = std::vector<verb>;
 
-TEST(AStanding, BeginsWithTheAnswerOfAQuorum) {  // W5
+TEST(AQueuePosition, BeginsWithTheAnswerOfAQuorum) {  // W5
   one_who_waits one;
   one.lose();
   EXPECT_TRUE(one.sent().empty());
@@ -87,7 +87,7 @@ TEST(AStanding, BeginsWithTheAnswerOfAQuorum) {  // W5
   EXPECT_TRUE(one.others().is_listed(1));
 }
 
-TEST(AStanding, EndsThePauseWhenTheKeyIsFreeOrItIsCalled) {  // W4, W5
+TEST(AQueuePosition, EndsThePauseWhenTheKeyIsFreeOrItIsCalled) {  // W4, W5
   one_who_waits one;
   one.hear_all();
   one.lose();
@@ -105,7 +105,7 @@ TEST(AStanding, EndsThePauseWhenTheKeyIsFreeOrItIsCalled) {  // W4, W5
   EXPECT_EQ(other.pauses_for(), 0ns);
 }
 
-TEST(AStanding, IsHandedOnByWhoeverIsCalledAndHearsNoQuorum) {  // W8
+TEST(AQueuePosition, IsHandedOnByWhoeverIsCalledAndHearsNoQuorum) {  // W8
   one_who_waits one;
   one.hear_all();
   one.lose();
@@ -118,29 +118,60 @@ TEST(AStanding, IsHandedOnByWhoeverIsCalledAndHearsNoQuorum) {  // W8
   EXPECT_FALSE(one.others().is_called());
 }
 
-TEST(AStanding, TellsEachNodeWhatToDoWithTheKey) {  // W2, W11
+TEST(AQueuePosition, TellsEachNodeWhatToDoWithTheKey) {  // W2, W11
   one_who_waits one;
-  one.others().on_release(true, one.scene());
+  one.others().on_release(true, {}, one.scene());
   EXPECT_EQ(one.others().of_release(1), queueing::call);
   EXPECT_EQ(one.others().of_release(0), queueing::none) << "it knows of nobody";
-  one.others().expect_others({});
+  one.others().expect_others({1});
   EXPECT_EQ(one.others().of_release(0), queueing::keep);
   one.call(true, 2s);
-  one.others().on_release(true, one.scene());
+  one.others().on_release(true, {}, one.scene());
   EXPECT_EQ(one.others().of_release(1), queueing::free) << "others have waited long enough";
   EXPECT_EQ(one.others().of_release(0), queueing::look);
 }
 
-TEST(AStanding, FreesWhatWasKeptUnlessSomebodyWasCalled) {  // W3
+TEST(AQueuePosition, FreesWhatWasKeptUnlessSomebodyWasCalled) {  // W3
   for (const std::uint32_t called : {0U, 1U}) {
     one_who_waits one;
-    one.others().expect_others({});
-    one.others().on_release(true, one.scene());
+    one.others().expect_others({1});
+    one.others().on_release(true, {}, one.scene());
     const command release{.node = 1, .what = verb::release, .queue = queueing::call};
     one.others().on_released({.to = release, .answer = answer::yes, .waiting = called});
     const node_set dropped = one.others().on_release_settled(node_set::first(3), one.scene());
     EXPECT_EQ(dropped, called == 0 ? (node_set{0, 2}) : node_set{});
   }
+}
+
+TEST(AQueuePosition, StaysListedIfAPollCrossesItsWakeUp) {  // W9
+  for (const bool reply_comes_first : {false, true}) {
+    one_who_waits one;
+    one.hear_all();
+    one.lose();
+    one.answer(answer::refused);
+    one.others().on_prompt();
+    one.join();
+    EXPECT_EQ(one.sent(), verbs{verb::join});
+    if (reply_comes_first) one.answer(answer::refused);
+    one.call();
+    EXPECT_TRUE(one.others().is_listed(1));
+  }
+}
+
+TEST(AQueuePosition, SpacesItsAttemptsAfterManyWakeUps) {  // W14
+  one_who_waits one;
+  for (int i = 0; i < 3; ++i) one.call();
+  EXPECT_EQ(one.pauses_for(), 0ns);
+  for (int i = 0; i < 300; ++i) one.call();
+  EXPECT_EQ(one.pauses_for(), 49ms);
+}
+
+TEST(AQueuePosition, ReservesTheLockForAWaiterThatItOvertook) {  // W13
+  one_who_waits one;
+  one.others().on_vote({.to = {.node = 1}, .answer = answer::refused, .is_reserved = true});
+  one.others().on_release(true, {}, one.scene());
+  EXPECT_TRUE(one.others().overtook());
+  EXPECT_EQ(one.others().of_release(0), queueing::keep);
 }
 
 }  // namespace

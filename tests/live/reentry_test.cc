@@ -154,11 +154,8 @@ TEST(whoever_waits_without_an_owner, is_served_though_owners_of_its_manager_keep
   result<lease> first = locks.acquire("r", {.owner = "a"});
   ASSERT_TRUE(succeeded(first));
   pending second(locks.acquire_async("r", {.wait = 1min, .owner = "b"}));
-  ASSERT_TRUE(wait_for_places(nodes, 1));
   pending waits(locks.acquire_async("r", {.wait = 1min}));
-  ASSERT_TRUE(wait_for_places(nodes, 2));
   pending third(locks.acquire_async("r", {.wait = 1min, .owner = "c"}));
-  ASSERT_TRUE(wait_for_places(nodes, 3));
   EXPECT_TRUE(succeeded(first->release()));
   EXPECT_TRUE(succeeded(second.take()));
   EXPECT_TRUE(succeeded(waits.take()));

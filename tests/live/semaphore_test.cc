@@ -208,16 +208,6 @@ TEST(whoever_does_not_wait, gets_a_free_permit_though_others_of_its_manager_wait
   EXPECT_GE(refused.error().nodes().size(), 2U) << "which the nodes have told";
 }
 
-TEST(whoever_wants_a_permit, does_not_wait_behind_one_of_its_manager_who_cannot_come_in) {  // W12
-  masters nodes(3);
-  lock_manager locks(nodes.options()), other(nodes.options());
-  const result<lease> a = other.acquire("r", one_of(3));
-  ASSERT_TRUE(succeeded(a));
-  pending reader(locks.acquire_shared_async("r", {.wait = 1min}));
-  EXPECT_TRUE(throughout(30ms, [&] { return !reader.ended(); }));
-  EXPECT_TRUE(succeeded(locks.acquire("r", one_of(3, 20s))));
-}
-
 TEST(those_who_would_share_a_lock, ask_no_node_while_their_manager_has_it_alone) {  // W12
   masters nodes(3);
   lock_manager locks(nodes.options());
@@ -271,7 +261,7 @@ TEST(a_permit, of_a_user_who_may_not_look_at_it_is_not_said_to_be_released) {
   masters nodes(1);
   lock_manager all(nodes.options());
   options o = nodes.options();
-  o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-hgetall"})};
+  o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-hmget"})};
   lock_manager some(o);
   result<lease> held = some.acquire("r", one_of(1, 10s));
   ASSERT_TRUE(succeeded(held)) << "nobody else was there";

@@ -57,7 +57,7 @@ TEST(Reader, GivesWhatWasSentHoweverItIsCut) {
 
 TEST(Reader, ReadsAllWhoHoldOneLock) {
   reader r;
-  for (const std::size_t size : {2000U, 4U, 33U}) {
+  for (const std::size_t size : {4800U, 4U, 33U}) {
     std::string bytes = "*" + std::to_string(size) + "\r\n";
     for (std::size_t i = 0; i < size; ++i) bytes += ":" + std::to_string(i) + "\r\n";
     r.feed(std::string_view(bytes).substr(0, bytes.size() / 2));
@@ -74,7 +74,7 @@ TEST(Reader, ReadsAllWhoHoldOneLock) {
 
 TEST(Reader, MakesNoRoomForArraysThatAreNoReplyOfOurs) {
   for (const char* bytes :
-       {"*2001\r\n", "*50000000\r\n:1\r\n", "*2147483647\r\n", "*1\r\n*1\r\n:1\r\n"}) {
+       {"*4801\r\n", "*50000000\r\n:1\r\n", "*2147483647\r\n", "*1\r\n*1\r\n:1\r\n"}) {
     reader r;
     r.feed(bytes);
     EXPECT_EQ(r.next(), nullptr) << bytes;

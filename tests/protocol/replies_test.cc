@@ -65,9 +65,8 @@ const std::vector<possible>& possible_replies() {
       {script::acquire_entry, number(1), answer::yes, "", 0ms, 0, 1},
       {script::acquire_entry, array({h, number(1234), number(1)}), answer::refused, "holder",
        1234ms},
-      {script::acquire_permit, number(1), answer::yes},
-      {script::acquire_permit, array({h, number(1234), number(1)}), answer::refused, "holder",
-       1234ms},
+      {script::acquire_entry, array({h, number(1234), number(0), bulk(""), bulk(""), bulk("job")}),
+       answer::refused, "holder", 1234ms},
       {script::renew_entry, number(0), answer::absent},
       {script::release_entry, array({number(0), number(7)}), answer::absent, "", 0ms, 7},
   };
@@ -97,10 +96,10 @@ const std::vector<std::string>& impossible_replies() {
       array({number(3), number(1), number(0)}),
       array({number(3), bulk("holder"), bulk("5")}),
       array({number(1), number(3), number(3), number(3)}),
-      array({bulk("holder"), number(3), number(0)}),
+      array({bulk("holder"), number(3), number(0), bulk(""), bulk(""), number(1)}),
       array({bulk("holder"), number(3), number(3)}),
       array({bulk("holder"), number(3), bulk("1")}),
-      array({number(3), bulk("holder"), number(5), number(2)}),
+      array({number(3), bulk("holder"), number(5), number(4)}),
   };
   return table;
 }
@@ -157,7 +156,7 @@ TEST(AReply, SaysWhetherSeveralMayHoldIt) {  // E3
 
 TEST(AReply, SaysWhichSlotsOfASemaphoreAreFree) {
   const auto read = [](const std::string& free) {
-    return read_reply(script::acquire_permit,
+    return read_reply(script::acquire_entry,
                       *parsed(array({bulk("holder"), number(9), number(1), free})));
   };
   EXPECT_EQ(read(bulk("0110"))->free_slots, core::bit_of(2) | core::bit_of(3));

@@ -89,7 +89,7 @@ TEST(WireCall, GivesEachScriptItsArguments) {
       {script::release, queueing::look, {"2", key, "queue", "base.7@me"}},
       {script::release, queueing::keep, {"2", key, "queue", "base.7@me", "100"}},
       {script::release, queueing::call, {"2", key, "queue", "base.7@me", "100", "900"}},
-      {script::release, queueing::free, {"2", key, "queue", "base.7@me", "0", "0"}},
+      {script::release, queueing::free, {"2", key, "queue", "base.7@me", "0", "900"}},
       {script::join, queueing::none, {"2", key, "queue", "base channel"}},
       {script::join, queueing::first, {"2", key, "queue", "base channel", "1"}},
       {script::join, queueing::look, {"2", key, "queue", "base channel", "0"}},
@@ -106,13 +106,17 @@ TEST(WireCall, GivesEachScriptItsArguments) {
       {script::renew_entry,
        queueing::none,
        {"2", key, "counter", "base.7@me", "30000", "field", "1000", "17"}},
-      {script::release_entry, queueing::none, {"1", key, "base.7@me", "field"}},
-      {script::release_entry, queueing::drop, {"1", key, "base.7@me", "field"}},
-      {script::release_entry, queueing::look, {"2", key, "queue", "base.7@me", "field"}},
-      {script::release_entry, queueing::free, {"2", key, "queue", "base.7@me", "field", "1"}},
-      {script::acquire_permit,
-       queueing::none,
-       {"2", key, "counter", "base.7@me", "30000", "", "", "field", "r", "1000", "17"}},
+      {script::release_entry, queueing::none, {"1", key, "base.7@me", "", "", "", "field"}},
+      {script::release_entry, queueing::drop, {"1", key, "base.7@me", "", "", "", "field"}},
+      {script::release_entry,
+       queueing::look,
+       {"2", key, "queue", "base.7@me", "", "", "", "field"}},
+      {script::release_entry,
+       queueing::keep,
+       {"2", key, "queue", "base.7@me", "100", "", "", "field"}},
+      {script::release_entry,
+       queueing::call,
+       {"2", key, "queue", "base.7@me", "100", "900", "", "field"}},
   };
   for (const auto& row : table) {
     script_call call = full_call(row.what);
@@ -140,6 +144,9 @@ TEST(WireCallMessage, SaysWhoIsCalledAndWhatWasHandedOn) {
   EXPECT_EQ(m->handed_for, core::milliseconds{120});
   EXPECT_EQ(m->free_slot, 7);
   EXPECT_TRUE(m->is_contested);
+  EXPECT_FALSE(m->is_prompt);
+  EXPECT_TRUE(read_call("0af3 1 2 0 0 key")->is_other_mode_next);
+  EXPECT_TRUE(read_call("?0af3 0 0 0 0 key")->is_prompt);
   EXPECT_EQ(read_call("0af3 1 0 0 0 key")->handed, "");
   EXPECT_EQ(read_call("0af3 65 0 0 0 key")->free_slot, 0) << "there is no such slot";
   for (const char* const wrong :
@@ -167,11 +174,11 @@ TEST(WireCall, NamesTheHandedTokenOnlyIfThereIsOne) {
   EXPECT_EQ(called(call, "digest").back(), "old.1@you");
 }
 
-TEST(WireCall, SaysThatItInsists) {  // E3
+TEST(WireCall, HasALetterForEachOption) {  // E3
   script_call call = full_call(script::acquire);
-  call.insists = true;
+  call.options = {.sets_flag = true, .has_turn = true};
   const strings words = called(call, "digest");
-  EXPECT_EQ(strings(words.end() - 2, words.end()), (strings{"", "1"}));
+  EXPECT_EQ(strings(words.end() - 2, words.end()), (strings{"", "ft"}));
 }
 
 TEST(WireCall, WritesTheLargestNumbersInFull) {

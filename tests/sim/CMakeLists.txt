@@ -11,7 +11,7 @@ add_library(sim_world STATIC
   claim_checker_queue.cc
   claim_checker_rounds.cc
   claim_checker_votes.cc
-  coverage.cc
+  contention_checker.cc coverage.cc
   fault_injector.cc
   fault_profile.cc
   invariant_checker.cc

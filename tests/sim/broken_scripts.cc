@@ -12,16 +12,18 @@ std::optional<std::string> broken_script(const fault_profile& p, std::string_vie
     std::string_view piece, replacement;
   };
   const std::array edits{
-      edit{p.blind_release, "not ARGV[2] and held == ARGV[1]", "not ARGV[2]"},
+      edit{p.blind_release, "held == ARGV[1] and (not ARGV[2]", "(not ARGV[2]"},
       edit{p.idle_release, "redis.call('DEL', KEYS[1])", ""},
-      edit{p.any_own_attempt, "whose == base and tonumber(earlier) < tonumber(attempt)",
-           "whose == base"},
-      edit{p.any_takeover, "(held == '~' .. handed or held == handed)", "true"},
+      edit{p.any_own_attempt, "is_earlier_attempt(value, request.token)",
+           "base_of(value) == base_of(request.token)"},
+      edit{p.any_takeover, "value == request.handed and value ~= ''",
+           "#(request.handed or '') > 0"},
       edit{p.shortening, "math.max(ARGV[2], redis.call('PTTL', KEYS[1]))",
            "math.ceil(ARGV[2] / 2)"},
-      edit{p.blind_reading, "(as ~= mode or mode == 'w')", "mode == 'w'"},
-      edit{p.counts_permits, "return {string.sub(same, 1, 512), deadline - now, 1, seen.free}",
-           "slot = string.find(seen.free, '1')"},
+      edit{p.blind_reading, "(entry.mode ~= mode or mode == 'w')", "mode == 'w'"},
+      edit{p.counts_permits,
+           "return taken and {text = taken.token, deadline = taken.deadline, free = free}",
+           "if taken then request.field = '' .. string.find(free, '1') end return nil"},
   };
   std::optional<std::string> changed;
   for (const edit& e : edits) {

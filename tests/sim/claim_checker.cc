@@ -31,7 +31,17 @@ ns claim_checker::signal_at() const noexcept { return valid_until_ - terms_.stop
 
 void claim_checker::on_acquire(ns now) noexcept { started_ = contacted_ = now; }
 void claim_checker::on_queue(ns now) noexcept { started_ = now; }
-void claim_checker::on_admit(ns now) noexcept { contacted_ = now; }
+
+void claim_checker::on_early_attempt(ns now) noexcept {
+  if (was_ == state::idle) started_ = now;
+  contacted_ = now;
+  is_early_ = true;
+}
+
+void claim_checker::on_admit(ns now) noexcept {
+  if (was_ == state::queued) contacted_ = now;
+  is_early_ = false;
+}
 
 void claim_checker::on_adopt(core::attempt_id k, ns now) noexcept {
   started_ = contacted_ = now;
@@ -90,7 +100,9 @@ void claim_checker::judge(const core::claim& c, const core::outbox& out, const c
   round_.gone = round_.gone | (round_.to_ask - (nodes.up | nodes.fresh));
   const bool releases = is == state::releasing || is == state::ended;
   if (takes_back_ && releases && released_at_ == 0) released_at_ = now;
-  expect(is != state::queued || out.commands().empty(), "line", "asks before its turn");
+  const auto is_release = [](const core::command& one) { return one.what == core::verb::release; };
+  expect(is != state::queued || std::ranges::all_of(out.commands(), is_release), "W12",
+         "asks before its turn");
   judge_state(is);
   if (std::exchange(to_raise_to_, 0) > number_ && is == state::held && !expiring_) {
     raises_ = true;
@@ -152,7 +164,8 @@ void claim_checker::judge_state(state is) {
     case state::acquiring:
     case state::adopting:
     case state::pausing:
-      expect(rank(is) >= rank(was_) || is == state::ended, "N4", "a claim goes back");
+      expect(rank(is) >= rank(was_) || is == state::ended || (is_early_ && is == state::queued),
+             "N4", "a claim goes back");
       expect(
           (is == state::releasing && takes_back_) || (is != state::releasing && is != state::lost),
           "N4", "an end of what never was held");

@@ -24,6 +24,7 @@ class claim_checker {
   // Inputs, each told before judge(). Local times of the client.
   void on_acquire(ns now) noexcept;
   void on_queue(ns now) noexcept;
+  void on_early_attempt(ns now) noexcept;
   void on_admit(ns now) noexcept;
   void on_adopt(core::attempt_id k, ns now) noexcept;
   void on_take_back(core::attempt_id k, ns now) noexcept;
@@ -178,6 +179,7 @@ class claim_checker {
   std::array<std::uint32_t, nodes_max> pending_{};   // acquire, renew, refill, of any attempt
   std::array<std::uint32_t, nodes_max> releases_{};  // not answered, but those that only leave
   bool cancelled_ = false, signalled_ = false, asked_to_renew_ = false, owner_saw_expiry_ = false;
+  bool is_early_ = false;                                        // in an attempt from a local queue
   bool adopts_ = false, takes_back_ = false, detached_ = false;  // tokens that change hands
   bool held_once_ = false;
   bool stepped_ = false;       // with this input

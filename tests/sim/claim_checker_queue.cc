@@ -13,7 +13,8 @@ void claim_checker::judge_queueing(const core::command& cmd, state is) {
     places_.insert(cmd.node);
   }
   const bool calls = cmd.queue == queueing::call || cmd.queue == queueing::free;
-  if (calls || cmd.queue == queueing::keep) {
+  const bool only_wakes = cmd.options.is_rollback && cmd.queue == queueing::free;
+  if ((calls && !only_wakes) || cmd.queue == queueing::keep) {
     expect(cmd.what == core::verb::release && released_at_ != 0 && !was_lost_, "W",
            "a key is handed on that was not held until now");
     expect(!cmd.again, "W", "a release that is sent again calls again");

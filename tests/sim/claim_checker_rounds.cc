@@ -188,7 +188,8 @@ void claim_checker::judge_load(const core::command& cmd) {
     ++pending_[n];
   } else {
     ++releases_[n];
-    expect(releases_[n] <= 3, "R4", "a node gets release after release");
+    expect(releases_[n] <= (cmd.queue == core::queueing::drop ? 4U : 3U), "R4",
+           "a node gets release after release");
   }
 }
 

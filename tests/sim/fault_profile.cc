@@ -84,6 +84,8 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(odd_options),
     REDLOCK_SIM_KNOB(rollouts),
     REDLOCK_SIM_KNOB(zone_us),
+    REDLOCK_SIM_KNOB(far_us),
+    REDLOCK_SIM_KNOB(contended),
     REDLOCK_SIM_KNOB(fragment),
     REDLOCK_SIM_KNOB(deny_queues),
     REDLOCK_SIM_KNOB(restart_client),
@@ -269,6 +271,46 @@ void draw_late_refills(fault_profile& w, chance& c) {
   w.readers = c.of_1000(500) ? 300 : 0;
 }
 
+// One kind of lock or two under steady demand, for contention_checker.
+void draw_contention(fault_profile& w, chance& c) {
+  w = {.nodes = c.of_1000(700) ? 3 : 5,
+       .clients = c.between(2, 4),
+       .ttl_ms = 10'000,
+       .node_timeout_ms = 150,
+       .wait_ms = -1};
+  w.users = c.of_1000(200) ? 12 : c.between(1, 3);
+  w.claims = 12 + w.users;
+  w.hold_ms = c.between(3, 15);
+  w.cancels = 0;
+  w.spread_us = 10'000;
+  w.fair = w.wakeups = w.contended = 1;
+  w.delay_us = 300;
+  w.far_us = c.of_1000(700) ? c.between(1'000, 12'000) : 0;
+  w.fenced = c.of_1000(200) ? 1 : 0;
+  w.permits = c.between(1, 3);
+  switch (c.between(0, 6)) {
+    case 0:
+      break;
+    case 1:
+      w.owners = 1000;
+      break;
+    case 2:
+      w.readers = 600;
+      break;
+    case 3:
+      w.readers = w.owners = 600;
+      break;
+    case 4:
+      w.permit_claims = 1000;
+      break;
+    case 5:
+      w.permit_claims = 700, w.readers = 500;
+      break;
+    default:
+      w.sets = 1000;
+  }
+}
+
 // Short-lived clients that meet promoted replicas.
 void draw_failovers(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 3, .claims = 10, .ttl_ms = c.between(300, 1'000), .wait_ms = 500};
@@ -331,12 +373,13 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(50)) draw_late_refills(w, c);
   if (c.of_1000(20)) draw_failovers(w, c);
   if (!w.is_orderly()) draw_deployment(w, c);
+  if (c.of_1000(60)) draw_contention(w, c);
   return w;
 }
 
 bool fault_profile::cleans_up() const noexcept {
-  const bool in_time =
-      slow == 0 && sick == 0 && block == 0 && part == 0 && stop_node == 0 && slow_node == 0;
+  const bool in_time = slow == 0 && pause == 0 && sick == 0 && block == 0 && part == 0 &&
+                       stop_node == 0 && slow_node == 0;
   const bool late_in_time = after_cut == 0 || delay_max() / ms + late_ms < node_timeout_ms;
   const bool clocks_agree = clock_back == 0 && clock_forward == 0;
   return keys_stand() && holders_only == 0 && clocks_agree && in_time && late_in_time;

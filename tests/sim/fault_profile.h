@@ -49,6 +49,7 @@ struct fault_profile {
 
   // The queue.
   knob_value fair = 0;
+  knob_value contended = 0;     // no faults, and users that want the lock again at once
   knob_value wakeups = 0;       // waiters listen for them
   knob_value unfair = 0;        // of 1000 clients, those that do not queue
   knob_value disagree = 0;      // of 1000 clients, those that choose other leads
@@ -60,6 +61,7 @@ struct fault_profile {
   // The network. Delays are at most so long; the rest is cases per thousand messages.
   knob_value delay_us = 0;
   knob_value zone_us = 0;   // the fixed delay between two of the three zones, one way
+  knob_value far_us = 0;    // added to it for the first client
   knob_value fragment = 0;  // writes and replies that are split
   knob_value slow = 0;      // take slow_ms at most instead
   knob_value slow_ms = 0;
@@ -146,7 +148,7 @@ struct fault_profile {
       const knob& k) noexcept;  // of those that is_orderly() excludes
 
   // One way, without faults.
-  [[nodiscard]] ns delay_max() const noexcept { return (delay_us + zone_us) * us; }
+  [[nodiscard]] ns delay_max() const noexcept { return (delay_us + zone_us + far_us) * us; }
   // Whether every client can read a promotion record, and nothing distorts its age.
   [[nodiscard]] bool has_usable_records() const noexcept {
     return twins + disagree + deny_queues + deny + errors + clock_back + clock_forward +

@@ -17,7 +17,9 @@ constexpr ns poll_interval_max = 300 * ms;
 void liveness_checker::on_script(const server& on, const script_run& script) {
   if (script.what != protocol::script::join) return;
   for (traced_claim& c : claims_) {
-    if (script.token.starts_with(c.base) && c.host.paths[on.id].has_subscriber()) {
+    if (!script.token.starts_with(c.base)) continue;
+    c.joined = std::min(c.joined, run_.now());
+    if (c.host.paths[on.id].has_subscriber()) {
       c.queued_since = std::min(c.queued_since, run_.now());
     }
   }
@@ -29,7 +31,7 @@ void liveness_checker::on_input(const traced_claim& c, core::news told) {
   if (told == core::news::lost) has_expired_ = true;
   if (told != core::news::acquired) return;
   free_since_.at(c.key) = no_time;
-  if (run_.profile.is_orderly()) check_order(c);
+  if (run_.profile.is_orderly() && run_.profile.contended == 0) check_order(c);
 }
 
 void liveness_checker::check_order(const traced_claim& granted) {
@@ -45,11 +47,9 @@ void liveness_checker::check_order(const traced_claim& granted) {
   if (std::exchange(has_expired_, false) || is_reentry) return;
   for (traced_claim& c : claims_) {
     if (!c.is_waiting() || c.queued_since >= granted.asked) continue;
-    // More holders may join until a waiter polls and leaves its flag (E3). Readers and permits do
-    // not see each other wait (E7).
+    // More holders may join until a waiter polls and leaves its flag (E3).
     const bool is_unseen =
-        run_.now() - std::max(c.queued_since, sharing_since_) < poll_interval_max ||
-        (!core::is_writer(c.kind.mode) && !c.kind.may_share_with(granted.kind));
+        run_.now() - std::max(c.queued_since, sharing_since_) < poll_interval_max;
     if (!core::is_writer(granted.kind.mode) && is_unseen) continue;
     run_.seen.saw_overtaken(++c.overtaken);
     if (c.overtaken > overtaken_max * std::max<std::size_t>(c.kind.permits, 1)) {
@@ -81,7 +81,7 @@ void liveness_checker::check_local_queue(const traced_claim& c) {
            other.claim.where() > traced_claim::state::queued &&
            other.claim.where() <= traced_claim::state::held;
   });
-  if (!is_behind_another) run_.violated("line", "nobody's turn, and somebody waits");
+  if (!is_behind_another) run_.violated("W12", "nobody's turn, and somebody waits");
 }
 
 bool liveness_checker::could_have_it(const traced_claim& c) const {

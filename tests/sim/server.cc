@@ -35,9 +35,8 @@ known_scripts& scripts_of_thread() {
 }
 
 constexpr std::array<const char*, protocol::scripts.size()> script_names{
-    "acquire",       "renew",       "release",        "join",
-    "leave",         "probe",       "acquire_fenced", "renew_fenced",
-    "acquire_entry", "renew_entry", "release_entry",  "acquire_permit"};
+    "acquire",        "renew",        "release",       "join",        "leave",        "probe",
+    "acquire_fenced", "renew_fenced", "acquire_entry", "renew_entry", "release_entry"};
 
 std::string text_of_reply(const testing::resp_value& v) {
   std::string text = v.is == testing::resp_value::type::integer ? std::to_string(v.number) : v.text;

@@ -12,7 +12,7 @@ using std::chrono::milliseconds;
 options manager_options(const fault_profile& p, chance& random) {
   options o;
   o.node_timeout = milliseconds{p.node_timeout_ms};
-  o.connect_timeout = nanoseconds{100 * ms + 6 * p.zone_us * us};
+  o.connect_timeout = nanoseconds{100 * ms + 6 * (p.zone_us + p.far_us) * us};
   o.hung_timeout = 2 * o.connect_timeout;
   o.max_ttl = p.longest_ttl();
   o.restart_guard = p.restart_guard != 0;

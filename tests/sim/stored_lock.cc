@@ -21,13 +21,14 @@ std::vector<stored_holder> read_stored_lock(const testing::keyspace& keys, std::
   if (fields == nullptr) return {{stranger, {}, until}};
   std::vector<stored_holder> all;
   for (const auto& [name, value] : *fields) {
-    if (name == "!") continue;
+    if (name == "!" || name.starts_with('#')) continue;
     const std::size_t mode = value.find(' ') + 1;
     constexpr std::array roles{writer, reader, permit, flag};
-    all.push_back({.as = roles.at(std::string_view("wrpf").find(value[mode])),
-                   .token = value.substr(value.find(' ', mode) + 1),
-                   .until = std::min<ns>(until, std::stoll(value) * ms),
-                   .slot = util::number_in<int>(name).value_or(0)});
+    all.push_back(
+        {.as = name.starts_with('~') ? kept : roles.at(std::string_view("wrpf").find(value[mode])),
+         .token = value.substr(value.find(' ', mode) + 1),
+         .until = std::min<ns>(until, std::stoll(value) * ms),
+         .slot = util::number_in<int>(name).value_or(0)});
   }
   return all;
 }

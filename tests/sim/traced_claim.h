@@ -45,16 +45,19 @@ struct traced_claim {
   std::array<real, nodes_max> voted{};    // by node: the same, for the last yes received
   real confirmed_since = 0;               // the start of its last successful round
   std::size_t confirmed_on = 0;           // servers
-  bool is_excused = false;  // it lost more keys than it can withstand, and has a rival holder
-  std::uint64_t fence = 0;  // as last checked
+  bool is_excused = false;    // it lost more keys than it can withstand, and has a rival holder
+  bool is_passed_on = false;  // detached, although a paused client may not have told the claim yet
+  std::uint64_t fence = 0;    // as last checked
 
+  real joined = no_time;        // a queue, for the first time
   real queued_since = no_time;  // on a node that can wake it
   std::size_t overtaken = 0;    // since then
+  bool may_overtake = false;    // its owner has held the lock while it waited (E6)
 
   [[nodiscard]] const core::terms& terms() const noexcept { return claim.current_terms(); }
   [[nodiscard]] bool is_waiting() const noexcept { return claim.where() < state::held; }
   [[nodiscard]] bool is_held() const noexcept {
-    return claim.where() == state::held && host.is_alive() &&
+    return claim.where() == state::held && !is_passed_on && host.is_alive() &&
            host.local_time() < claim.valid_until();
   }
   [[nodiscard]] std::string token_start() const {

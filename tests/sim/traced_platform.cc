@@ -17,11 +17,11 @@ std::string describe_command(const core::command& c) {
 
 std::string describe_step(const traced_claim& c, const client::claim_input& input,
                           const core::outbox& out) {
-  constexpr std::array names{"acquire",       "queue",      "admit",          "adopt",
-                             "take_back",     "detach",     "cancel",         "renew",
-                             "keep_under",    "release",    "saw expiry",     "stop signalled",
-                             "nodes changed", "clock step", "reconnected",    "wake-up",
-                             "reply to ",     "timer",      "forget releases"};
+  constexpr std::array names{
+      "acquire",        "queue",         "early attempt",  "admit",       "adopt",   "take_back",
+      "detach",         "cancel",        "renew",          "keep_under",  "release", "saw expiry",
+      "stop signalled", "nodes changed", "clock step",     "reconnected", "wake-up", "prompt",
+      "reply to ",      "timer",         "forget releases"};
   std::string line = c.name() + ": " + names.at(static_cast<std::size_t>(input.what));
   if (input.reply != nullptr)
     line += describe_command(input.reply->to) + ": " + std::string(word(input.reply->answer));
@@ -50,7 +50,11 @@ void traced_platform::on_open(const core::claim& c, std::string_view key, std::s
                                           ? protocol::hexadecimal(c.who())
                                           : std::string(token.substr(0, protocol::base_digits)),
                               .asked = run_.now()});
-  if (!token.empty()) checkers_.safety.allow_leftovers(checkers_.claims.back());
+  if (token.empty()) return;
+  checkers_.safety.allow_leftovers(checkers_.claims.back());
+  for (traced_claim& earlier : checkers_.claims) {
+    if (&earlier.claim != &c && token.starts_with(earlier.base)) earlier.is_passed_on = true;
+  }
 }
 
 void traced_platform::on_input(const core::claim& c, const client::claim_input& input,
@@ -74,6 +78,7 @@ void traced_platform::on_input(const core::claim& c, const client::claim_input& 
   if (out.told() == core::news::acquired || out.told() == core::news::renewed)
     checkers_.safety.on_success(traced, out.told());
   checkers_.liveness.on_input(traced, out.told());
+  checkers_.contention.on_input(traced, out);
   run_.seen.saw(out.told());
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.known_nodes());
@@ -88,6 +93,8 @@ void traced_platform::pass_on(traced_claim& c, const client::claim_input& input,
       return c.rules.on_acquire(now);
     case kind::queue:
       return c.rules.on_queue(now);
+    case kind::attempt_early:
+      return c.rules.on_early_attempt(now);
     case kind::admit:
       return c.rules.on_admit(now);
     case kind::adopt:
@@ -123,6 +130,7 @@ void traced_platform::pass_on(traced_claim& c, const client::claim_input& input,
       checkers_.safety.allow_leftovers(c);
       return c.rules.on_forget_releases();
     case kind::on_reach:
+    case kind::on_prompt:
     case kind::on_wake:
       return;
   }

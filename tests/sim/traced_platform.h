@@ -5,6 +5,7 @@
 
 #include "api/virtual_platform.h"
 #include "client/locks/claim_tracer.h"
+#include "sim/contention_checker.h"
 #include "sim/invariant_checker.h"
 #include "sim/liveness_checker.h"
 
@@ -12,10 +13,13 @@ namespace redlock::sim {
 
 struct checkers {
   checkers(run_state& run, const server_list& servers)
-      : safety(run, servers, claims), liveness(run, servers, claims) {}
+      : safety(run, servers, claims),
+        liveness(run, servers, claims),
+        contention(run, servers, claims) {}
   claim_list claims;
   invariant_checker safety;
   liveness_checker liveness;
+  contention_checker contention;
 };
 
 class traced_platform final : public detail::virtual_platform, private client::claim_tracer {

@@ -58,6 +58,7 @@ void user::acquire(lock_options o) {
   } else {
     if (random.of_1000(p.owners))
       kind_ = {core::lock_mode::reentrant, 0, random.of_1000(500) ? "x" : "y"};
+    if (!kind_.owner.empty() && p.contended != 0) kind_.owner += std::to_string(random.upto(30));
     if (random.of_1000(p.readers)) kind_.mode = core::lock_mode::shared;
   }
   o.owner = kind_.owner;
@@ -90,7 +91,7 @@ void user::act() {
   if (is_waiting_ || lease_) {
     host_.at(run_.now() + ms + run_.random.upto(p.hold_ms * ms), [this] { act(); });
   } else {
-    host_.at(run_.now() + run_.random.upto(30 * ms), [this] { begin(); });
+    host_.at(run_.now() + run_.random.upto(p.contended != 0 ? us : 30 * ms), [this] { begin(); });
   }
 }
 

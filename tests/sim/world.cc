@@ -23,6 +23,7 @@ class world {
       servers_.emplace_back(run, i, [this](const server& on, const script_run& script) {
         checkers_.safety.on_script(on, script);
         checkers_.liveness.on_script(on, script);
+        checkers_.contention.on_script(script);
       });
     }
     std::array<std::array<ns, zones>, zones> latencies{};
@@ -34,7 +35,9 @@ class world {
     }
     const node_list nodes = first_node_list();
     for (std::size_t i = 0; i < static_cast<std::size_t>(p.clients); ++i) {
-      machine& host = machines_.emplace_back(run, i, servers_, latencies.at(i % zones));
+      std::array<ns, zones> distances = latencies.at(i % zones);
+      for (ns& one : distances) one += i == 0 ? p.far_us * us : 0;
+      machine& host = machines_.emplace_back(run, i, servers_, distances);
       services_.emplace_back(run, host, nodes, checkers_, detached_);
     }
   }

@@ -15,9 +15,10 @@ namespace {
 using namespace std::chrono_literals;
 using protocol::script;
 
-// The order of a hash's fields is unspecified, and affects which holder a script names and which
-// expired entries it deletes. This prefix makes it the same on both sides.
+// The order of a hash or a Lua table is unspecified, and affects which holder a script names and
+// which expired entries it deletes. This prefix makes it the same on both sides.
 constexpr std::string_view sorted_hashes = R"lua(
+  local function bytes(text) return table.concat({string.byte(text, 1, -1)}) end
   local function sorting(call)
     return function(name, ...)
       if name ~= 'HGETALL' and name ~= 'HRANDFIELD' then return call(name, ...) end
@@ -25,12 +26,25 @@ constexpr std::string_view sorted_hashes = R"lua(
       if reply.err then return reply end
       local all, names, values = call('HGETALL', (...)), {}, {}
       for i = 1, #all, 2 do names[#names + 1], values[all[i]] = all[i], all[i + 1] end
-      local function bytes(text) return table.concat({string.byte(text, 1, -1)}) end
       table.sort(names, function(a, b) return bytes(a) < bytes(b) end)
       for i = 1, #reply / 2 do reply[2 * i - 1], reply[2 * i] = names[i], values[names[i]] end
       return reply
     end
   end
+  local function sorted_keys(t)
+    local keys = {}
+    for key in pairs(t) do keys[#keys + 1] = key end
+    table.sort(keys, function(a, b) return bytes(a) < bytes(b) end)
+    return keys
+  end
+  local function pairs(t)
+    local keys = sorted_keys(t)
+    return function()
+      local key = table.remove(keys)
+      return key, t[key]
+    end
+  end
+  local function next(t) return pairs(t)() end
   local redis = {call = sorting(redis.call), pcall = sorting(redis.pcall),
                  error_reply = redis.error_reply}
 )lua";
@@ -73,6 +87,7 @@ struct a_memory_node : ::testing::Test {
                           {"LPOS", key, value},
                           {"LREM", key, count, value},
                           {"TIME"},
+                          {"PUBSUB", "NUMSUB", pick({"redlock-wake:a", "unheard"})},
                           {"PUBLISH", pick({"redlock-wake:a", "unheard"}), value}});
   }
 
@@ -98,7 +113,12 @@ struct a_memory_node : ::testing::Test {
                                            queueing::call, queueing::free, queueing::first}),
                          .time = time,
                          .fence = time != 0 && one_in(2) ? time + random() % 3 : 0,
-                         .insists = one_in(3)});
+                         .options = {.sets_flag = one_in(2),
+                                     .ignores_flags = one_in(3),
+                                     .has_turn = one_in(3),
+                                     .flags_for_next = one_in(6),
+                                     .overtook = one_in(6),
+                                     .is_rollback = one_in(6)}});
   }
 
   void run_sequences(const std::function<resp_value(unsigned seed)>& step) {

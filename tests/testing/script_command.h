@@ -29,13 +29,18 @@ struct script_client {
   std::string mode = {};   // "r", "w" or "p2"; empty for a plain exclusive lock
   std::string owner = {};  // or the slot of a permit
   int attempt = 10;
+  int number = 0;  // tells many clients of one name apart
 
   [[nodiscard]] bool is_permit() const { return mode.starts_with('p'); }
-  [[nodiscard]] std::string base() const { return std::string().append(32, name); }
+  [[nodiscard]] std::string base() const {
+    std::string text(32, name);
+    if (number != 0) text.replace(1, 6, std::to_string(100'000 + number));
+    return text;
+  }
   [[nodiscard]] std::string token() const {
     return base().append(".").append(std::to_string(attempt)).append("@host");
   }
-  [[nodiscard]] script_client at_attempt(int number) const { return {name, mode, owner, number}; }
+  [[nodiscard]] script_client at_attempt(int k) const { return {name, mode, owner, k, number}; }
 
   // Completes a call on the keys "lock", "queue" and "counter". If it names acquire, renew or
   // release, chooses the script for this kind of lock. It is fenced if it has a time.
@@ -57,9 +62,9 @@ struct script_client {
 
   [[nodiscard]] protocol::script script_for(protocol::script verb, bool is_fenced) const {
     using enum protocol::script;
-    if (verb == acquire && !mode.empty()) return is_permit() ? acquire_permit : acquire_entry;
+    if (verb == acquire && !mode.empty()) return acquire_entry;
     if (verb == renew && !mode.empty()) return renew_entry;
-    if (verb == release && !mode.empty() && !is_permit()) return release_entry;
+    if (verb == release && !mode.empty()) return release_entry;
     if (verb == acquire && is_fenced) return acquire_fenced;
     return verb == renew && is_fenced ? renew_fenced : verb;
   }

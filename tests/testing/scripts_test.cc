@@ -1,84 +1,9 @@
 // The rules of docs/safety.md that the Lua scripts enforce, on one in-memory node.
 
-#include <gtest/gtest.h>
-
-#include <optional>
-
-#include "protocol/parsed.h"
-#include "protocol/replies.h"
-#include "testing/memory_node.h"
-#include "testing/script_command.h"
+#include "testing/scripts_fixture.h"
 
 namespace redlock::testing {
 namespace {
-
-using namespace std::chrono_literals;
-using core::queueing;
-using protocol::node_reply;
-using protocol::script;
-using enum answer;
-
-const script_client alice{'a'};
-const script_client bob{'b'};
-const script_client carol{'c'};
-script_client reader(char name, const char* owner = "") { return {name, "r", owner}; }
-script_client writer(char name, const char* owner) { return {name, "w", owner}; }
-script_client permit(char name, const char* slot) { return {name, "p3", slot}; }
-
-struct scripts : ::testing::Test, memory_node::peer {
-  resp_value send(const command& words) {
-    return node.execute(*this, std::vector<std::string_view>(words.begin(), words.end()), now);
-  }
-  // The texts in the reply are valid until the next call.
-  node_reply run(const script_client& who, protocol::script_call call = {}) {
-    if (call.ttl == 0s) call.ttl = 10s;
-    std::string bytes;
-    send(who.complete(call)).append_to(bytes);
-    return protocol::read_reply(who.script_for(call.what, call.time != 0), *last.emplace(bytes))
-        .value();
-  }
-
-  answer acquire(const script_client& who, core::milliseconds ttl = 10s) {
-    return run(who, {.ttl = ttl}).answer;
-  }
-  answer renew(const script_client& who, core::milliseconds ttl = 10s) {
-    return run(who, {.what = script::renew, .ttl = ttl}).answer;
-  }
-  answer release(const script_client& who, queueing how = queueing::none) {
-    return run(who, {.what = script::release, .queueing = how}).answer;
-  }
-  answer join(const script_client& who) {
-    send({"SUBSCRIBE", std::string("redlock-wake:") + who.name});
-    return run(who, {.what = script::join}).answer;
-  }
-  void hold(std::initializer_list<script_client> all) {
-    for (const script_client& who : all) ASSERT_EQ(acquire(who), yes);
-  }
-  void leave_flag(const script_client& who) {
-    ASSERT_EQ(run(who, {.insists = true}).answer, refused);
-  }
-  // A new grant if `own` is 0, otherwise a refill or a renewal.
-  std::uint64_t fence(const script_client& who, std::uint64_t own = 0,
-                      script verb = script::acquire) {
-    return run(who, {.what = verb, .time = 1, .fence = own}).fence;
-  }
-  std::int64_t ttl_ms() { return send({"PTTL", "lock"}).number; }
-
-  void push(std::string bytes) override {
-    const std::string message = protocol::parsed(bytes).strings().at(2);
-    if (const auto wakeup = protocol::read_call(message)) {
-      woken += wakeup->base.front();
-      offered_slot = wakeup->free_slot;
-    }
-  }
-
-  script_engine engine;
-  memory_node node{engine};
-  std::chrono::nanoseconds now = 1'900'000'000s;
-  std::optional<protocol::parsed> last;
-  std::string woken;  // the clients' names, in order
-  int offered_slot = 0;
-};
 
 // ---- Exclusive locks ----
 
@@ -175,8 +100,8 @@ TEST_F(scripts, a_waiting_writer_keeps_new_readers_out_until_it_gives_up) {  // 
 
 TEST_F(scripts, the_second_of_two_upgrades_would_deadlock) {  // E3
   hold({reader('a', "one"), reader('b', "two")});
-  EXPECT_FALSE(run(writer('c', "one"), {.insists = true}).would_deadlock);
-  EXPECT_TRUE(run(writer('d', "two"), {.insists = true}).would_deadlock);
+  EXPECT_FALSE(run(writer('c', "one"), {.options = {.sets_flag = true}}).would_deadlock);
+  EXPECT_TRUE(run(writer('d', "two"), {.options = {.sets_flag = true}}).would_deadlock);
 }
 
 TEST_F(scripts, a_reader_expires_alone_and_for_good) {  // E1, E2
@@ -202,74 +127,18 @@ TEST_F(scripts, permits_exclude_readers_and_semaphores_of_another_size) {  // E7
   EXPECT_EQ(acquire({'c', "p4", "2"}), refused);
 }
 
+TEST_F(scripts, a_short_permit_does_not_shorten_the_others) {  // E1
+  hold({permit('a', "1")});
+  EXPECT_EQ(acquire(permit('b', "2"), 1s), yes);
+  EXPECT_EQ(ttl_ms(), 10'000);
+  EXPECT_EQ(send({"HGET", "lock", "!"}).text, "p3");
+}
+
 TEST_F(scripts, only_a_woken_permit_passes_a_waiting_writer) {  // E7, E3
   hold({permit('a', "1")});
   leave_flag(bob);
-  EXPECT_EQ(run(permit('c', "2"), {.insists = true}).answer, yes);
+  EXPECT_EQ(run(permit('c', "2"), {.options = {.ignores_flags = true}}).answer, yes);
   EXPECT_EQ(acquire(permit('d', "3")), refused);
-}
-
-// ---- Queues ----
-
-TEST_F(scripts, a_release_reserves_the_lock_for_the_first_waiter) {  // W2
-  hold({alice});
-  join(bob);
-  join(carol);
-  release(alice, queueing::call);
-  EXPECT_EQ(woken, "b");
-  EXPECT_EQ(acquire(carol), refused);
-  EXPECT_EQ(run(bob, {.handed = alice.token()}).answer, yes);
-}
-
-TEST_F(scripts, a_woken_waiter_that_leaves_passes_its_turn_on) {  // W9
-  hold({alice});
-  join(bob);
-  join(carol);
-  release(alice, queueing::call);
-  run(bob, {.what = script::leave});
-  EXPECT_EQ(woken, "bc");
-}
-
-TEST_F(scripts, consecutive_readers_are_woken_together) {  // E5
-  hold({alice});
-  for (const script_client& who : {reader('d'), reader('e'), bob, reader('f')}) join(who);
-  release(alice, queueing::call);
-  EXPECT_EQ(woken, "de");
-}
-
-TEST_F(scripts, a_released_slot_is_offered_to_one_waiter) {  // E5, E7
-  hold({permit('a', "1"), permit('b', "2"), permit('c', "3")});
-  join(permit('d', ""));
-  join(permit('e', ""));
-  release(permit('b', "2"), queueing::free);
-  EXPECT_EQ(woken, "d");
-  EXPECT_EQ(offered_slot, 2);
-  EXPECT_EQ(join(permit('f', "")), refused) << "a newcomer must not take it";
-}
-
-TEST_F(scripts, a_writer_is_woken_by_the_last_release) {  // E5
-  hold({permit('a', "1"), permit('b', "2")});
-  join(carol);
-  release(permit('a', "1"), queueing::free);
-  EXPECT_EQ(woken, "");
-  release(permit('b', "2"), queueing::free);
-  EXPECT_EQ(woken, "c");
-}
-
-TEST_F(scripts, no_reader_is_woken_past_a_waiting_writer_while_others_read) {  // E3
-  hold({reader('a'), reader('b')});
-  leave_flag(carol);
-  join(reader('d'));
-  release(reader('a'), queueing::free);
-  EXPECT_EQ(woken, "");
-}
-
-TEST_F(scripts, a_dead_waiter_does_not_block_the_queue) {  // E5
-  hold({reader('a'), reader('b')});
-  run(carol, {.what = script::join});  // without a subscription
-  join(reader('d'));
-  release(reader('a'), queueing::free);
-  EXPECT_EQ(woken, "d");
 }
 
 // ---- Fencing tokens ----

@@ -16,6 +16,7 @@ struct claim_input {
   enum class kind : std::uint8_t {
     acquire,
     queue,
+    attempt_early,
     admit,
     adopt,
     take_back,
@@ -30,6 +31,7 @@ struct claim_input {
     on_step,
     on_reconnected,
     on_call,
+    on_prompt,
     on_reply,
     on_wake,
     forget_releases

@@ -50,9 +50,9 @@ void command_encoder::write(const core::command& c, const command_source& from,
   const bool queues = c.what == core::verb::join || c.what == core::verb::leave ||
                       (c.what == core::verb::release && c.queue != core::queueing::none);
   if (queues) queue_.assign("redlock-queue:").append(from.key);
+  field_.clear();
   if (c.mode != core::lock_mode::exclusive) {
     mode_ = protocol::word_of(c.mode, from.permits);
-    field_.clear();
     if (c.mode == core::lock_mode::permit) {
       field_ = std::to_string(c.slot);
     } else {
@@ -79,7 +79,7 @@ void command_encoder::write(const core::command& c, const command_source& from,
                .counter = c.fenced ? counter_ : std::string_view(),
                .time = from.fence_time,
                .fence = c.fence,
-               .insists = c.insists,
+               .options = c.options,
                .field = field_,
                .mode = mode_});
 }

@@ -20,7 +20,7 @@ struct encoded_command {
 
   [[nodiscard]] bool is_for(const core::command& c) const noexcept {
     return of.what == c.what && of.queue == c.queue && of.attempt == c.attempt && of.ttl == c.ttl &&
-           of.fence == c.fence && of.insists == c.insists;
+           of.fence == c.fence && of.options == c.options;
   }
 };
 

@@ -3,6 +3,7 @@
 #include "client/locks/lock_session.h"
 
 #include "core/lead.h"
+#include "protocol/reader.h"
 #include "protocol/token.h"
 
 namespace redlock::client {
@@ -26,7 +27,6 @@ lock_session::lock_session(session_services& services, std::shared_ptr<const cor
       old_token_(std::move(token)),
       owner_name_(std::move(name)),
       observer_(std::move(observer)),
-      others_at_(services.keys.others_at(*entry_.key)),
       keeps_token_(!old_token_.empty()) {
   if (services.tracer == nullptr) return;
   services.tracer->on_open(claim_, *entry_.key, owner_name_.view(), old_token_.view());
@@ -80,19 +80,14 @@ void lock_session::carry_out(core::claim::state before, core::time_point now) no
     observer_->on_nodes_held(nodes_held_);
   }
   if (news != core::news::none) tell(news, now);
-  if (is_held() && !was_held && !core::is_writer(terms_->mode)) leave_local_queue(true, now);
+  if (terms_->mode == core::lock_mode::shared) invite_readers(before);
   if (is_over() && !std::exchange(over_, true)) {
     if (watches_holds() && was_held) watch_hold({}, now);
-    leave_local_queue(was_held, now);
+    services_.keys.leave(entry_, *this, was_held, now);
     services_.registry.on_over();
   }
   if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
   if (is_finished()) services_.registry.retire(*this);
-}
-
-void lock_session::leave_local_queue(bool held, core::time_point now) noexcept {
-  entry_.queues.leave(*this, terms_->mode, held, now);
-  services_.keys.leave(entry_, *this);
 }
 
 // After each input. An attempt that ends with releases of its own is taken back; those of earlier
@@ -114,22 +109,52 @@ void lock_session::count_attempts(core::claim::state before) noexcept {
 }
 
 void lock_session::acquire(core::time_point now) noexcept {
-  const bool waits = terms_->wait > core::nanoseconds{0};
-  const bool has_owner = !owner_name_.empty();
-  if (has_owner) services_.keys.enter_apart(entry_, *this);
-  // The queues are not for those whose observer may hold the lock already, here or elsewhere (E6),
-  // nor for those who may share it with whoever holds it, and do not wait (W12).
-  const bool is_apart = has_owner || (!waits && !core::is_writer(terms_->mode));
-  const bool at_once = !terms_->fair || is_apart || entry_.queues.enter(*this, terms_->mode, waits);
-  if (waits) look_for_lead();  // else it joins no queue; release() looks anew
-  if (!others_at_.empty()) claim_.expect_others(others_at_);
-  step({at_once ? input_kind::acquire : input_kind::queue}, now,
-       [&](core::outbox& out) { at_once ? claim_.acquire(now, out) : claim_.queue(now, out); });
+  look_for_others();
+  const auto early = terms_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
+  if (!early) {
+    step({input_kind::acquire}, now, [&](core::outbox& out) { claim_.acquire(now, out); });
+  } else if (early == core::early_attempt::none) {
+    step({input_kind::queue}, now, [&](core::outbox& out) { claim_.queue(now, out); });
+  } else {
+    attempt_early(*early, now);
+  }
+}
+
+void lock_session::attempt_early(core::early_attempt how, core::time_point now) noexcept {
+  if (claim_.is_early()) return;
+  if (how == core::early_attempt::woken_reader && lead_) claim_.expect_others({*lead_});
+  step({input_kind::attempt_early}, now,
+       [&](core::outbox& out) { claim_.attempt_early(how, now, out); });
 }
 
 void lock_session::admit(core::time_point not_before, core::time_point now) noexcept {
-  if (!others_at_.empty()) claim_.expect_others(others_at_);
+  if (!claim_.is_early()) look_for_others();
   step({input_kind::admit}, now, [&](core::outbox& out) { claim_.admit(not_before, now, out); });
+}
+
+void lock_session::look_for_others() noexcept {
+  others_at_ = services_.keys.others_at(key());
+  claim_.expect_others(others_at_);
+  // Without a wait, it needs the lead only once it is refused or releases.
+  if (terms_->wait > core::nanoseconds{0}) look_for_lead();
+}
+
+// The readers behind the first share its wake-up, or follow its grant (W12).
+void lock_session::invite_readers(core::claim::state before) noexcept {
+  if (claim_.where() == before || claim_.is_early() || terms_->wait == core::nanoseconds{0}) return;
+  if (is_held()) {
+    services_.keys.invite_readers(entry_, core::early_attempt::reader);
+  } else if (claim_.where() == core::claim::state::acquiring && claim_.is_woken()) {
+    services_.keys.invite_readers(entry_, core::early_attempt::woken_reader);
+  }
+}
+
+void lock_session::report_owners(const core::command& c, const protocol::node_reply& r) {
+  for (const redisReply* const one : r.owners) {
+    services_.keys.on_holding_owner(entry_, protocol::text_of(*one));
+  }
+  if (c.options.reenters_only && r.answer == answer::yes)
+    services_.keys.on_holding_owner(entry_, owner());
 }
 
 void lock_session::adopt(core::attempt_id k, core::time_point now) noexcept {
@@ -169,6 +194,8 @@ void lock_session::keep_under(const core::terms& t, core::time_point now) noexce
 void lock_session::release(core::time_point now) noexcept {
   look_for_lead();
   step({input_kind::release}, now, [&](core::outbox& out) { claim_.release(now, out); });
+  // The next local waiter starts before any reply has arrived.
+  if (claim_.has_met_others()) services_.keys.note_others(key(), claim_.others_at());
 }
 
 void lock_session::owner_saw_expiry(core::time_point now) noexcept {
@@ -251,6 +278,10 @@ bool lock_session::is_called(const protocol::call_message& m) const {
 
 void lock_session::on_call(core::node_id from, const protocol::call_message& m,
                            core::time_point now) noexcept {
+  if (m.is_prompt) {
+    return step({input_kind::on_prompt}, now,
+                [&](core::outbox& out) { claim_.on_prompt(now, out); });
+  }
   // Any other value may be written again by whoever wrote it (T2).
   const bool handed = protocol::parse_token(m.handed).has_value();
   old_token_ = util::rare_text(std::string(handed ? m.handed : std::string_view()));
@@ -258,6 +289,7 @@ void lock_session::on_call(core::node_id from, const protocol::call_message& m,
   const core::wakeup c{.from = from,
                        .handed = handed,
                        .is_contested = m.is_contested,
+                       .is_other_mode_next = m.is_other_mode_next,
                        .handed_for = m.handed_for,
                        .free_slot = m.free_slot};
   step({input_kind::on_call, from}, now, [&](core::outbox& out) { claim_.on_call(c, now, out); });
@@ -274,6 +306,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   notice_detached(now);
   if (--pending_ == 0) services_.encoder.recycle(encoded_);
   report_.note(c, r);
+  report_owners(c, r);
   if (watches_holds() && r.answer == answer::refused) {
     // One node is enough; two may name different holders.
     if (c.node == *services_.nodes.reach().up.begin()) watch_hold(r.text, now);
@@ -284,15 +317,19 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
                     .waiting = r.waiting,
                     .fence = r.fence,
                     .is_shared = r.is_shared,
+                    .is_reserved = r.is_reserved,
+                    .was_queued = r.was_queued,
                     .would_deadlock = r.would_deadlock,
                     .free_slots = r.free_slots};
   if (c.what == core::verb::acquire && r.answer != answer::yes) {
+    if (!lead_ && terms_->wait == core::nanoseconds{0}) look_for_lead();
     reply.holder = holder_of(r);
     reply.slowest_round_trip = services_.nodes.slowest_round_trip();
   }
   step({input_kind::on_reply, 0, &reply}, now,
        [&](core::outbox& out) { claim_.on_reply(reply, now, out); });
-  const bool tells_who_waits = c.what == core::verb::release && c.queue != core::queueing::none;
+  const bool tells_who_waits =
+      c.what == core::verb::release && c.queue != core::queueing::none && !c.options.is_rollback;
   if (tells_who_waits) services_.keys.note_others(key(), claim_.others_at());
 }
 
@@ -317,7 +354,7 @@ void lock_session::tell(core::news n, core::time_point now) noexcept {
                                 : services_.encoder.token_of(claim_.who(), claim_.attempt()),
                    now);
       }
-      entry_.queues.on_served(*this, terms_->mode);
+      services_.keys.on_granted(entry_, *this, now);
       observer_->on_acquired(
           {claim_.who(), claim_.attempt(), claim_.fence(), claim_.valid_until()});
       break;

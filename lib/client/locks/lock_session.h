@@ -72,6 +72,8 @@ class lock_session final : public session,
   void take_back(core::time_point now) noexcept;
 
   void admit(core::time_point not_before, core::time_point now) noexcept;  // REQUIRES: it queues
+  // Does nothing during another early attempt. REQUIRES: it queues.
+  void attempt_early(core::early_attempt how, core::time_point now) noexcept;
   void cancel(core::time_point now) noexcept override;
   void renew(core::time_point now) noexcept override { renew(now, 0); }
   void release(core::time_point now) noexcept override;
@@ -94,6 +96,13 @@ class lock_session final : public session,
   // Ends whatever is under way: the waiting with errc::shut_down, a lease with on_closing().
   void close(core::time_point now) noexcept;
 
+  [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
+  [[nodiscard]] std::string_view owner() const noexcept { return owner_name_.view(); }
+  [[nodiscard]] const core::base& base() const noexcept { return claim_.who(); }
+  [[nodiscard]] const core::terms& terms() const noexcept { return *terms_; }
+  [[nodiscard]] bool is_pausing() const noexcept {
+    return claim_.where() == core::claim::state::pausing;
+  }
   [[nodiscard]] failure why_waiting() const override;
   [[nodiscard]] bool is_held() const noexcept override {
     return claim_.where() == core::claim::state::held;
@@ -132,13 +141,14 @@ class lock_session final : public session,
   void carry_out(core::claim::state before, core::time_point now) noexcept;
   void trace(const claim_input& input) const noexcept;
   void tell(core::news n, core::time_point now) noexcept;
-  void leave_local_queue(bool held, core::time_point now) noexcept;
+  void look_for_others() noexcept;
+  void invite_readers(core::claim::state before) noexcept;
+  void report_owners(const core::command& c, const protocol::node_reply& r);
   [[nodiscard]] core::reach reach() const noexcept;
   void count_attempts(core::claim::state before) noexcept;
   [[nodiscard]] failure why(errc code) const;
   [[nodiscard]] std::optional<core::node_id> choose_lead() const noexcept;
   void look_for_lead() noexcept { claim_.see_lead(lead_ = choose_lead()); }
-  [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
   // Whether its policy depends on how long the resource is held. Permits are held side by side.
   [[nodiscard]] bool watches_holds() const noexcept {
     return terms_->retry.asks_for_holds() && terms_->mode != core::lock_mode::permit;
@@ -160,7 +170,7 @@ class lock_session final : public session,
   core::attempt_id attempts_ = 0;      // counted
   std::uint64_t time_ = 0;             // of a fenced attempt: the same for all nodes (F1)
   core::attempt_id timed_ = 0;         // that attempt
-  const core::node_set others_at_;     // when it began
+  core::node_set others_at_;           // when it began to compete
   std::optional<core::node_id> lead_;  // as told to the claim
   std::uint8_t nodes_held_ = 0;
   const bool keeps_token_;  // it writes only the token it was given: adopt(), take_back()

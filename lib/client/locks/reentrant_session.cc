@@ -11,7 +11,8 @@ namespace redlock::client {
 // One session, and all who wait for it or hold the lock by it. Owned by the session.
 class hold final : public lock_observer, public std::enable_shared_from_this<hold> {
  public:
-  hold(owned_lock& h, const core::terms& t) : lock_(h), terms_(t) { lock_.holds_.push_back(this); }
+  hold(owned_lock& h, const core::terms& t)
+      : lock_(h), terms_(t), list_(&h.waiting_), position_(list_->insert(list_->end(), this)) {}
 
   // True if the current hold satisfies `mode`.
   [[nodiscard]] bool covers(core::lock_mode mode) const noexcept {
@@ -37,11 +38,12 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   reentrant_session& add(std::unique_ptr<reentrant_session> e) {
     e->in_ = this;
     members_.push_back(std::move(e));
+    members_.back()->position_ = std::prev(members_.end());
     keep_places();
     return *members_.back();
   }
   [[nodiscard]] std::unique_ptr<reentrant_session> take_out(const reentrant_session& e) noexcept {
-    const auto its = std::ranges::find(members_, &e, &std::unique_ptr<reentrant_session>::get);
+    const auto its = e.position_;
     std::unique_ptr<reentrant_session> out = std::move(*its);
     members_.erase(its);
     keep_places();
@@ -54,6 +56,10 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
 
   [[nodiscard]] bool is_open() const noexcept {
     return session_ != nullptr && !session_->is_over();
+  }
+
+  void move_to(std::list<hold*>& list) noexcept {
+    list.splice(list.end(), *std::exchange(list_, &list), position_);
   }
 
   // Of max_locks: the session has one as long as it is not over, and stands for one of them.
@@ -80,6 +86,7 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
 
   // Nobody is left who wants it. Not within the session's input.
   void end_later() {
+    move_to(lock_.abandoned_);
     lock_.scheduler_.post([self = shared_from_this()] {
       if (self->session_ == nullptr) return;
       const core::time_point now = self->lock_.scheduler_.now();
@@ -96,13 +103,14 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
       refuse(first, owned_lock::lost_before());
       return end_later();
     }
+    move_to(lock_.granted_);
     tell_granted(first);
-    for (hold* const other : lock_.holds_) take_along(*other);
+    for (auto next = lock_.waiting_.begin(); next != lock_.waiting_.end();) take_along(**next++);
   }
 
   // Those of the same owner who wait for it, too, have it now.
   void take_along(hold& other) {
-    const bool waits = !other.is_granted_ && other.is_open() && !other.members_.empty();
+    const bool waits = other.is_open() && !other.members_.empty();
     if (!waits || !covers(other.terms_.mode)) return;
     reentrant_session& e = *other.members_.front();
     if (auto why = objection(other.terms_)) {
@@ -160,19 +168,21 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
 
   void on_retired() noexcept override {
     session_ = nullptr;
-    std::erase(lock_.holds_, this);
+    list_->erase(position_);
     while (!members_.empty()) take_out(*members_.back())->observer_->on_retired();
   }
 
   owned_lock& lock_;
   const core::terms terms_;
+  std::list<hold*>* list_;
+  const std::list<hold*>::iterator position_;
   lock_session* session_ = nullptr;
   grant grant_{};
   std::size_t nodes_held_ = 0;
   std::size_t places_ = 0;  // kept, beside the session's own
   bool is_granted_ = false;
   bool is_expiring_ = false;
-  std::vector<std::unique_ptr<reentrant_session>> members_;
+  std::list<std::unique_ptr<reentrant_session>> members_;
 };
 
 // ---- reentrant_session ----
@@ -249,7 +259,7 @@ result<reentrant_session*> owned_lock::enter(const core::terms& t,
     return suits != !b.objection(t) ? suits : t.fenced && a.grant_.fence > b.grant_.fence;
   };
   hold* held = nullptr;
-  for (hold* const one : holds_) {
+  for (hold* const one : granted_) {
     if (one->covers(t.mode) && (held == nullptr || is_better(*one, *held))) held = one;
   }
   if (held != nullptr) {
@@ -260,7 +270,7 @@ result<reentrant_session*> owned_lock::enter(const core::terms& t,
   const auto its_hold = std::make_shared<hold>(*this, t);
   its_hold->session_ = sessions_.open(t, scheduler_.draw_base(), key_, {}, its_hold, owner_name_);
   if (its_hold->session_ == nullptr) {
-    std::erase(holds_, its_hold.get());
+    waiting_.erase(its_hold->position_);
     return session_table::too_many();
   }
   return &its_hold->add(std::move(made));

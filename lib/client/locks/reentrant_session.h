@@ -9,6 +9,7 @@
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_REENTRANT_SESSION_H
 #define REDLOCK_LIB_CLIENT_LOCKS_REENTRANT_SESSION_H
 
+#include <list>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -49,6 +50,7 @@ class reentrant_session final : public session {
  private:
   friend class hold;
   hold* in_ = nullptr;
+  std::list<std::unique_ptr<reentrant_session>>::iterator position_;  // among its members
   std::shared_ptr<lock_observer> observer_;
   bool is_signalled_ = false;  // stop was, after a loss or as the manager closes
 };
@@ -64,7 +66,9 @@ class owned_lock {
   [[nodiscard]] result<reentrant_session*> enter(const core::terms& t,
                                                  std::shared_ptr<lock_observer> observer);
 
-  [[nodiscard]] bool is_empty() const noexcept { return holds_.empty() && !has_lost(); }
+  [[nodiscard]] bool is_empty() const noexcept {
+    return granted_.empty() && waiting_.empty() && abandoned_.empty() && !has_lost();
+  }
 
  private:
   friend class hold;
@@ -74,7 +78,8 @@ class owned_lock {
   scheduler& scheduler_;
   session_table& sessions_;
   const std::string key_, owner_name_;
-  std::vector<hold*> holds_;
+  // Each hold is in one of these. An abandoned one has no members, and is about to end.
+  std::list<hold*> granted_, waiting_, abandoned_;
   // Of leases that were lost, and may not have been released yet.
   std::vector<std::weak_ptr<lock_observer>> lost_;
 };

@@ -1,7 +1,18 @@
--- acquire, and refill: takes the key if it is free, or ours to take.
--- KEYS[1] the lock; ARGV token, ttl in ms, and the token that was handed on to us, if there is one;
--- and 1 to leave a flag where those who share the lock refuse us (E3).
--- 1: ours | holder, ms left (-1: for ever), 1 if several may hold it
+-- Acquires or refills a plain lock.
+-- KEYS: the lock. ARGV: token, ttl, handed, options (modules/request.lua).
+-- Returns 1, or a refusal: {holder, ms left or -1}. A hash adds: 1 if a flag would help, 2 if
+-- waiting would deadlock, else 0; the free slots; the token in the requested slot; some owners.
 if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 1 end
--- include take.lua
-return 1
+
+local asked = {key = KEYS[1], token = ARGV[1], ttl = ARGV[2], handed = ARGV[3],
+  options = ARGV[4] or ''}
+-- include modules/request.lua
+-- include modules/take_string.lua
+local held = redis.pcall('GET', KEYS[1])
+if not held.err then return take_string(asked, held) or 1 end
+
+-- include modules/clock.lua
+-- include modules/hash.lua
+-- include modules/admission.lua
+-- include modules/take_hash.lua
+return take_hash(asked) or 1

@@ -1,59 +1,77 @@
--- acquire_entry, and refill: adds our entry to a lock that several may hold, or keeps it (E1).
--- KEYS[1] the lock, KEYS[2] its counter if it is fenced; ARGV token, ttl in ms, the token that was
--- handed on to us or '', 1 for a reader whom flags do not keep out and for a writer who leaves one;
--- our field, the mode; fenced: what count.lua takes.
--- 1, or the number: ours | holder, ms left (-1: for ever), and if several may hold it: 1, or 2 if
--- he waits for us, too
-local key, token, ttl, handed, insists = KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[3], ARGV[4] == '1'
-local field, mode, time, given = ARGV[5], ARGV[6], ARGV[7], ARGV[8]
--- include stored.lua
--- include now.lua
-local left = redis.call('PTTL', key)
-local there = left ~= -2 and redis.pcall('HMGET', key, field, '!') or {}
-if there.err then
-  -- include alone.lua
-end
-local mine, about = there[1] or '', there[2] or ''
-local ends, deadline, as, same = now + ttl, string.match(mine, '^(%d+) (%l%d*) (.*)$')
-if deadline and tonumber(deadline) > now then
-  if tonumber(string.match(same, '%.(%d+)@')) > tonumber(string.match(token, '%.(%d+)@')) then
-    return {string.sub(same, 1, 512), deadline - now}
+-- Acquires or refills the entry of a reader, a re-entrant writer or a permit (E1).
+-- KEYS: the lock; if fenced, the counter. ARGV: token, ttl, handed, options, field, mode
+-- (modules/request.lua); if fenced, the time and, for a refill, the lease's fence.
+-- Returns 1 or the counter, or a refusal as in acquire.lua.
+-- include modules/clock.lua
+-- include modules/counter.lua
+local counter, bad_counter = read_counter(KEYS[2])
+if not counter then return bad_counter end
+
+-- Adds an entry that needs no check, and returns the reply. `left` is the key's TTL.
+local function add_directly(key, left, token, ttl, field, mode)
+  local value = string.format('%.0f %s ', node_time() + ttl, mode) .. token
+  local fence = KEYS[2] and raise_counter(KEYS[2], counter, ARGV[7])
+  local summary = mode == 'w' and '+' or mode == 'r' and '-' or mode
+  if fence then summary = summary .. string.format('%.0f', fence) end
+  if summary == '-' then
+    redis.call('HSET', key, field, value)
+  else
+    redis.call('HSET', key, field, value, '!', summary)
   end
-  if as ~= 'f' and same == token then ends = math.max(ends, deadline) end
+  if tonumber(ttl) > left then redis.call('PEXPIRE', key, ttl) end
+  return fence or 1
 end
--- Those who read together have one number, and those of an owner who holds it alone (E4).
-local is_mixed, number = string.find(about, '^[+p]') ~= nil, string.match(about, '^[+-](%d+)')
-if left == -2 then
-  -- Nobody has it.
-elseif mode == 'w' or is_mixed then
-  -- include against.lua
-  local seen = against(key, now, field, mode, insists and token)
-  if seen.holder then return {seen.holder, seen.left, seen.would_deadlock and 2 or 1} end
-  is_mixed, number = seen.is_mixed, (mode == 'r' or seen.is_inner) and seen.number
-else
-  -- Looks at two of the others: what has ended must go at some time.
-  local some = redis.call('HRANDFIELD', key, 2, 'WITHVALUES')
-  for i = 1, #some, 2 do
-    local until_then = some[i] == '!' and now + 1 or string.match(some[i + 1], '^(%d+) r ')
-    if tonumber(until_then or redis.call('GET', key)) <= now then redis.call('HDEL', key, some[i]) end
+
+local function is_open_slot(key, slot, mode)
+  local values = redis.pcall('HMGET', key, '!', slot)
+  return values[1] == mode and not values[2]
+end
+
+local key_left = redis.call('PTTL', KEYS[1])
+if not ARGV[8] and not string.find(ARGV[4], '[no]') and
+  (key_left == -2 or #ARGV[6] > 1 and is_open_slot(KEYS[1], ARGV[5], ARGV[6])) then
+  return add_directly(KEYS[1], key_left, ARGV[1], ARGV[2], ARGV[5], ARGV[6])
+end
+
+local asked = {key = KEYS[1], token = ARGV[1], ttl = ARGV[2], handed = ARGV[3], options = ARGV[4],
+  field = ARGV[5], mode = ARGV[6]}
+-- include modules/request.lua
+-- include modules/take_string.lua
+-- include modules/hash.lua
+-- include modules/admission.lua
+-- include modules/take_hash.lua
+
+-- Readers share a fence, and so do the writers of one owner (E4).
+local function inheritable_fence(lock, request)
+  if request.mode == 'r' then return lock.fence end
+  for field, entry in pairs(lock.holders) do
+    if entry.mode == 'w' and field ~= request.field then return lock.fence end
   end
 end
-redis.call('HSET', key, field, ends .. ' ' .. mode .. ' ' .. token)
-redis.call('PEXPIRE', key, math.max(ttl, left))
-local reply = 1
-if KEYS[2] then
-  -- A refill below the counter must not publish it: it may be the fence of a later holder. A reader
-  -- with an owner may carry the fence of that owner's writer, which other readers must not inherit.
-  local least = (mode == 'r' and #field > 32) and stored + 1 or stored
-  local publishes = not given or tonumber(given) >= least
-  if not given and tonumber(number) == stored then given = number end
-  -- include count.lua
-  if publishes then number = string.format('%.0f', raised) end
-  reply = raised
+
+-- A refill below the counter must not publish it: it may be the fence of a later holder. A reader
+-- with an owner may carry the fence of that owner's writer, which other readers must not inherit.
+local function assign_fence(lock, request, time, own)
+  local least = (request.mode == 'r' and #request.field > 32) and counter + 1 or counter
+  local publishes = not own or tonumber(own) >= least
+  if not own and tonumber(lock.fence) == counter then own = lock.fence end
+  local raised = raise_counter(KEYS[2], counter, time, own)
+  if publishes then lock.fence = string.format('%.0f', raised) end
+  return raised
 end
-if is_mixed or mode == 'w' or number then
-  redis.call('HSET', key, '!', ((is_mixed or mode == 'w') and '+' or '-') .. (number or ''))
-elseif about ~= '' then
-  redis.call('HDEL', key, '!')
+
+-- HLEN comes first because errors are slow, and the key is usually a hash.
+if type(redis.pcall('HLEN', asked.key)) == 'table' then
+  local held = redis.pcall('GET', asked.key)
+  local refusal = type(held) == 'string' and refusal_by_string(asked, held)
+  if refusal then return refusal end
+  if type(held) == 'string' then redis.call('DEL', asked.key) end
 end
+local lock = open_lock(asked)
+local refusal = refusal_by_hash(lock, asked)
+if refusal then return refusal end
+lock.fence = inheritable_fence(lock, asked)
+local reply = KEYS[2] and assign_fence(lock, asked, ARGV[7], ARGV[8]) or 1
+add_holder(lock, asked)
+save_lock(lock)
 return reply

@@ -1,11 +1,20 @@
--- acquire_fenced: as acquire, and raises the counter of the lock.
--- KEYS[1] the lock, KEYS[2] its counter; ARGV token, ttl in ms, the token that was handed on to us
--- or '', 1 to leave a flag or 0, and what count.lua takes.
--- the number: ours | holder, ms left (-1: for ever), 1 if several may hold it
-local time, given = ARGV[5], ARGV[6]
--- include stored.lua
-if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
-  -- include take.lua
-end
--- include count.lua
-return raised
+-- Acquires or refills a plain lock, and raises its counter.
+-- KEYS: the lock, the counter. ARGV: as in acquire.lua; the time; for a refill, the lease's fence.
+-- Returns the counter, or a refusal as in acquire.lua.
+-- include modules/counter.lua
+local counter, bad_counter = read_counter(KEYS[2])
+if not counter then return bad_counter end
+local function grant() return raise_counter(KEYS[2], counter, ARGV[5], ARGV[6]) end
+if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return grant() end
+
+local asked = {key = KEYS[1], token = ARGV[1], ttl = ARGV[2], handed = ARGV[3], options = ARGV[4]}
+-- include modules/request.lua
+-- include modules/take_string.lua
+local held = redis.pcall('GET', KEYS[1])
+if not held.err then return take_string(asked, held) or grant() end
+
+-- include modules/clock.lua
+-- include modules/hash.lua
+-- include modules/admission.lua
+-- include modules/take_hash.lua
+return take_hash(asked) or grant()

@@ -1,6 +1,6 @@
 #!/bin/sh
 # embed.sh OUT.cc FILE.lua…: writes the scripts as C++ string constants, each named after its file,
-# without comments. A line "-- include OTHER.lua" is replaced by that file, of the same directory.
+# without comments and indentation. A line "-- include modules/NAME.lua" is replaced by that file.
 set -eu
 out=$1
 shift
@@ -14,7 +14,7 @@ shift
       function put(file,   line, word) {
         while ((getline line < file) > 0) {
           if (split(line, word, " ") == 3 && word[1] " " word[2] == "-- include") put(dir "/" word[3])
-          else if (line !~ /^ *--/) print line
+          else if (line !~ /^ *(--|$)/) { gsub(/^ +|  -- .*/, "", line); print line }
         }
         close(file)
       }

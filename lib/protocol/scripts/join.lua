@@ -1,22 +1,68 @@
--- join: takes a place in the queue, or keeps the one that is there (W5, W6).
--- KEYS[1] the lock, KEYS[2] the queue; ARGV our entry in the queue (call.lua), and 1 to stand in
--- front of all others, or 0 to stand there only if others do.
--- how many are before us, holder or 0, ms left of the key, 1 if several may hold it
-local place = 0
-if ARGV[2] == '1' then
-  redis.call('LREM', KEYS[2], 1, ARGV[1])
-  redis.call('LPUSH', KEYS[2], ARGV[1])
-elseif not ARGV[2] or redis.call('LLEN', KEYS[2]) > 0 then
-  place = redis.call('LPOS', KEYS[2], ARGV[1]) or redis.call('RPUSH', KEYS[2], ARGV[1]) - 1
+-- Joins the queue, or keeps the waiter's place in it (W5, W6).
+-- KEYS: the lock, the queue. ARGV: the queue entry (modules/queue.lua); '1' to go to the front, '0'
+-- to join only if others wait, or ''; with an owner, the token and the field.
+-- Returns {waiters ahead, holder or 0, ms left, bits}. Bit 1: the waiter should set a flag. Bit 2:
+-- it was still in the queue. A hash adds the free slots and some owners.
+
+-- Returns the number of waiters ahead, and whether the entry was there.
+local function enqueue(queue, entry, how)
+  local ahead, was_there = 0, false
+  if how == '1' then
+    was_there = redis.call('LREM', queue, 1, entry) > 0
+    redis.call('LPUSH', queue, entry)
+  elseif how ~= '0' or redis.call('LLEN', queue) > 0 then
+    was_there = redis.call('LPOS', queue, entry)
+    ahead = was_there or redis.call('RPUSH', queue, entry) - 1
+  end
+  redis.call('PEXPIRE', queue, 60000)
+  return ahead, was_there
 end
-redis.call('PEXPIRE', KEYS[2], 60000)
-local held, left, is_shared = redis.pcall('GET', KEYS[1]), redis.call('PTTL', KEYS[1]), 0
-if held and held.err then
-  -- include now.lua
-  -- include against.lua
-  local seen = against(KEYS[1], now, '', string.match(ARGV[1], ' ([rp]%d*)$') or 'w')
-  held, left, is_shared = seen.holder, seen.left, 1
-  -- A permit that others leave is for whoever was called, if somebody waits before us.
-  if not held and place > 0 and seen.free_slot then held, left = 'the next in the queue', 100 end
+
+local place, was_queued = enqueue(KEYS[2], ARGV[1], ARGV[2])
+local held, bits = redis.pcall('GET', KEYS[1]), was_queued and 2 or 0
+if type(held) == 'string' or (not held and place == 0) then
+  return {place, held and string.sub(held, 1, 512) or 0, redis.call('PTTL', KEYS[1]), bits}
 end
-return {place, held and string.sub(held, 1, 512) or 0, left, is_shared}
+
+-- include modules/request.lua
+-- include modules/queue.lua
+local asked = {key = KEYS[1], queue = KEYS[2], token = ARGV[3] or ARGV[1], options = '',
+  field = ARGV[4] or base_of(ARGV[1]), mode = parse_waiter(ARGV[1]).mode}
+local yield_text, yield_ms = 'the next in the queue', 100
+if not held then return {place, prompt_first(asked) and yield_text or 0, yield_ms, bits} end
+
+-- include modules/clock.lua
+-- include modules/hash.lua
+-- include modules/admission.lua
+-- include modules/wake_hash.lua
+
+-- True if the room in the lock belongs to a waiter ahead. Readers can all enter together.
+local function yield_to_first(lock, request)
+  local first = prompt_first_in(lock, request) or next(lock.holders) and waiter_at(request.queue, 0)
+  return first and first.base ~= base_of(request.field) and
+    (first.mode ~= 'r' or request.mode ~= 'r')
+end
+
+local lock, owner = open_lock(asked), owner_of(asked.field)
+if ARGV[2] == '1' then withdraw_reservations(lock, base_of(ARGV[1])) end
+-- As in room_in(), but a lone waiter respects a flag, since that belongs to no queued waiter.
+if place == 0 and not next(lock.holders) and redis.call('LLEN', KEYS[2]) > 1 then
+  asked.options = 'i'
+end
+local obstacle = find_obstacle(lock, asked)
+if not is_holding(lock, owner) then
+  if place > 0 and yield_to_first(lock, asked) then
+    obstacle = obstacle or {text = yield_text, deadline = lock.now + yield_ms}
+  end
+elseif obstacle and ARGV[2] ~= '0' and not would_deadlock(lock, owner) then
+  -- The other waiters wait for this upgrader. Its flag tells a release who its owner is (E6).
+  place = enqueue(KEYS[2], ARGV[1], '1')
+  set_flag(lock, asked)
+end
+save_lock(lock)
+if not obstacle then
+  return {place, 0, 0, bits, #asked.mode > 1 and free_slots(lock, asked.mode) or ''}
+end
+local should_flag = obstacle.is_shared and needs_flag(lock, asked)
+return name_owners({place, shortened(obstacle.text), obstacle.deadline - lock.now,
+  should_flag and bits + 1 or bits, ''}, lock, owner)

@@ -1,23 +1,40 @@
--- leave: gives up the place in the queue. If there is none, we were called: calls the next waiter,
--- unless whoever has the lock keeps it out (W8, W9).
--- KEYS[1] the lock, KEYS[2] the queue; ARGV our entry in the queue (call.lua), for how many ms to
--- keep the key for whoever is called, and the token that was handed on to us, or empty.
--- 1
-local key, list = KEYS[1], KEYS[2]
-if redis.call('LREM', list, 1, ARGV[1]) > 0 then return 1 end
-local held, handed, slot, contested = redis.pcall('GET', key), ARGV[3] or '', nil, nil
-if held and held.err then
-  -- include now.lua
-  -- include against.lua
-  -- include next.lua
-  if seen.holder then return 1 end
-  slot, contested = seen.free_slot, contested_now
-  -- Nothing is handed on while others hold it (E5).
-  if seen.is_held then handed = '' end
-  held = false
+-- Leaves the queue, and passes on the turn of a waiter that was woken or in the way (W8, W9).
+-- KEYS: the lock, the queue. ARGV: the queue entry, window, handed (modules/queue.lua).
+-- Returns 1.
+local was_queued = redis.call('LREM', KEYS[2], 1, ARGV[1]) > 0
+local held = redis.pcall('GET', KEYS[1])
+if was_queued and type(held) == 'string' then return 1 end
+
+-- include modules/clock.lua
+-- include modules/request.lua
+-- include modules/queue.lua
+-- include modules/release_string.lua
+local asked = {key = KEYS[1], queue = KEYS[2], window = ARGV[2], handed = ARGV[3] or '',
+  elapsed = '0', field = base_of(ARGV[1]), options = ''}
+if was_queued and not held then
+  prompt_first(asked)
+  return 1
+elseif type(held) ~= 'table' then
+  local reserved = held and string.match(held, '^~(%x+%.%d+@.*)$')
+  if held and not reserved and (held == '' or held ~= asked.handed) then return 1 end
+  if asked.handed == '' then asked.handed = reserved or '' end
+  hand_over_string(asked, true)
+  return 1
 end
-local kept = held and string.match(held, '^~(.*)$')
-if held and not kept and (handed == '' or held ~= handed) then return 1 end
--- include call.lua
-call(key, list, handed ~= '' and handed or kept or '', true, ARGV[2], '0', slot, contested)
+
+-- include modules/hash.lua
+-- include modules/admission.lua
+-- include modules/wake_hash.lua
+local lock = open_lock(asked)
+for _, reservation in pairs(lock.reservations) do
+  -- A releaser that asks this queue to wake a waiter hands its reservation over (W10).
+  local token = string.match(reservation.token, '^~(' .. asked.field .. '%..*)$')
+  if token then
+    asked.handed = token
+    delete_entry(lock, reservation)
+  end
+end
+withdraw_reservations(lock, asked.field)
+pcall(hand_over_hash, lock, asked)
+save_lock(lock)
 return 1

@@ -1,27 +1,34 @@
--- release_entry: deletes our entry, if this attempt or an earlier one of the same base wrote it
--- (E4, R4). Calls the first who waits, if he can come in now, and keeps nothing for him.
--- KEYS[1] the lock, KEYS[2] with fairness: the queue; ARGV token, our field, and 1 to call here.
--- how many wait, or were called: it was ours | 0 or holder, how many wait
-local key, list, token, field = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
-local value = redis.pcall('HGET', key, field)
-local is_hash = type(value) ~= 'table'
-local _, mode, same = string.match(is_hash and value or '', '^(%d+) (%l%d*) (.*)$')
-local ours = same and
-  tonumber(string.match(same, '%.(%d+)@')) <= tonumber(string.match(token, '%.(%d+)@'))
-if ours then
-  redis.call('HDEL', key, field)
-  -- include tidy.lua
+-- Releases the entry or flag of a reader, a re-entrant writer or a permit (E4).
+-- KEYS, ARGV and reply: as in release.lua, and ARGV[5] is the field.
+
+-- Deletes the entry if that changes neither the summary nor the index. Returns true if it did.
+-- `values` has the entry and the summary.
+local function delete_directly(key, token, field, values)
+  local mode, stored = string.match(values[1] or '', '^%d+ ([rwp]%d*) (.*)$')
+  if stored ~= token then return false end
+  local summary = values[2] or '-'
+  local others = redis.call('HLEN', key) - (values[2] and 2 or 1)
+  if others == 0 then return redis.call('DEL', key) end
+  -- An earlier attempt of a permit may have left another slot (R4).
+  local is_simple = summary == mode and string.find(token, '^%x+%.1@') or
+    string.find(summary, '^%-%d*$') or (#field == 32 and others > 1 and string.find(summary, '^%-'))
+  return is_simple and redis.call('HDEL', key, field)
 end
-local waiting = list and tonumber(redis.pcall('LLEN', list)) or 0
-if ARGV[3] == '1' and waiting > 0 and is_hash then
-  -- include now.lua
-  -- include against.lua
-  -- include next.lua
-  if not seen.holder then
-    -- include call.lua
-    local well, called = pcall(call, key, list, '', false, 0, '0', seen.free_slot, contested_now)
-    waiting = well and called or 0
-  end
-end
-if ours and mode ~= 'f' then return waiting end
-return {same and not ours and string.sub(same, 1, 512) or 0, waiting}
+
+local fetched = redis.pcall('HMGET', KEYS[1], ARGV[5], '!')
+local queued = KEYS[2] and tonumber(redis.pcall('LLEN', KEYS[2])) or 0
+local hands_over = ARGV[2] ~= '' and (ARGV[3] == '' or queued > 0)
+if not hands_over and delete_directly(KEYS[1], ARGV[1], ARGV[5], fetched) then return queued end
+
+-- include modules/clock.lua
+-- include modules/request.lua
+-- include modules/queue.lua
+-- include modules/release_string.lua
+-- include modules/hash.lua
+-- include modules/admission.lua
+-- include modules/wake_hash.lua
+-- include modules/release_hash.lua
+local asked = release_request(KEYS, ARGV)
+local held = not fetched.err and {} or redis.pcall('GET', KEYS[1])
+if type(held) ~= 'table' then return release_string(asked, held, queued) end
+return release_hash(asked, queued)

@@ -1,21 +1,28 @@
--- renew_entry: extends our entry; never shortens it (N1), and never revives an expired one (E2).
--- KEYS[1] the lock, KEYS[2] its counter if it is fenced; ARGV token, ttl in ms, our field; fenced:
--- what count.lua takes.
--- 1, or the number: extended | 0: absent | the token that is there, if it is not ours
-local key, token, ttl, field, time, given = KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[3], ARGV[4], ARGV[5]
--- include stored.lua
--- include now.lua
-local deadline, mode, same = string.match(redis.call('HGET', key, field) or '', '^(%d+) (%l%d*) (.*)$')
+-- Renews an entry. Never shortens it (N1), and never revives an expired one (E2).
+-- KEYS: the lock; if fenced, the counter. ARGV: token, ttl in ms, field; if fenced, the time and
+-- the fence.
+-- Returns 1 or the counter; 0 if the entry is missing; or another token in that field.
+-- include modules/clock.lua
+-- include modules/counter.lua
+
+-- The shared fence follows a raise, so that later entries can still inherit it (E4).
+local function move_shared_fence(key, from, to)
+  local kinds, fence, rest = string.match(redis.call('HGET', key, '!') or '', '^([+-])(%d+)(.*)')
+  if tonumber(fence) ~= from then return end
+  redis.call('HSET', key, '!', kinds .. string.format('%.0f', to) .. rest)
+end
+
+local counter, bad_counter = read_counter(KEYS[2])
+if not counter then return bad_counter end
+local key, token, ttl, field, now = KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[3], node_time()
+local value = redis.call('HGET', key, field) or ''
+local deadline, mode, same = string.match(value, '^(%d+) (%l%d*) (.*)$')
 if not deadline or mode == 'f' or tonumber(deadline) <= now then return 0 end
 if same ~= token then return string.sub(same, 1, 512) end
--- First what a server that is out of memory does, too; then it does the rest.
+-- A server out of memory allows PEXPIRE, and then the rest of the script.
 redis.call('PEXPIRE', key, math.max(ttl, redis.call('PTTL', key)))
 redis.call('HSET', key, field, math.max(now + ttl, deadline) .. ' ' .. mode .. ' ' .. token)
 if not KEYS[2] then return 1 end
--- include count.lua
-if raised > stored then
-  -- The shared number follows a raise, so that later entries can still inherit it (E4).
-  local kinds, number = string.match(redis.call('HGET', key, '!') or '', '^([+-])(%d+)')
-  if tonumber(number) == stored then redis.call('HSET', key, '!', kinds .. string.format('%.0f', raised)) end
-end
+local raised = raise_counter(KEYS[2], counter, ARGV[4], ARGV[5])
+if raised > counter then move_shared_fence(key, counter, raised) end
 return raised

@@ -1,0 +1,56 @@
+-- Releasing a lock that is a hash (E4, E5). Needs release_string.lua and
+-- wake_hash.lua.
+
+-- Deletes the entries, flags and reservations of the request's token. Returns a deleted holder.
+local function delete_own_entries(lock, request)
+  local released
+  local flags = has_option(request, 'k') and {} or lock.flags
+  for _, entries in ipairs({lock.holders, flags, lock.reservations}) do
+    for _, entry in pairs(entries) do
+      if is_released_by(entry.token, request.token) or
+        (entry.mode == 'f' and entry.token == '~' .. request.token) then
+        delete_entry(lock, entry)
+        if entry.mode ~= 'f' then released = later_of(released, entry) end
+      end
+    end
+  end
+  if released then refresh(lock, released.owner) end
+  return released
+end
+
+local function slot_of(entry) return entry and #entry.mode > 1 and tonumber(entry.field) or nil end
+
+-- If a writer held the lock without this node, the entries here hold no quorum (W3).
+local function has_stale_holders(lock, request, released)
+  return not released and not string.find(request.options, '[asv]') and next(lock.holders) and
+    not is_holding(lock, owner_of(request.field))
+end
+
+local function wake_after_hash_release(lock, request, released)
+  withdraw_reservations(lock, base_of(request.token))
+  if has_stale_holders(lock, request, released) then return hand_over_string(request, false) end
+  local waiting = hand_over_hash(lock, request, slot_of(released))
+  local is_awaited = lock.reservations['~'] or lock.reservations['~r'] or
+    (has_option(request, 'v') and not released)
+  return is_awaited and math.max(waiting, 1) or waiting
+end
+
+-- `waiting` is the length of the queue. Returns the script's reply.
+local function release_hash(request, waiting)
+  local lock = open_lock(request)
+  -- A release by token does not know the owner, which is part of the field.
+  if has_option(request, 'a') and not lock.holders[request.field] then load_all(lock) end
+  local released = delete_own_entries(lock, request)
+  if has_option(request, 'b') then
+    if released and waiting > 0 then pcall(prompt_first_in, lock, request) end
+  elseif request.elapsed ~= '' then
+    local is_ok, count = pcall(wake_after_hash_release, lock, request, released)
+    waiting = is_ok and count or 0
+  elseif released and request.handed ~= '' and (slot_of(released) or not next(lock.holders)) then
+    local field = reservation_field(slot_of(released) and released.mode or 'w', released.field)
+    put_entry(lock, field, request.window, 'f', '~' .. request.token)
+  end
+  save_lock(lock)
+  local _, holder = next(lock.holders)
+  return released and waiting or {holder and shortened(holder.token) or 0, waiting}
+end

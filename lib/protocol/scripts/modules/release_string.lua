@@ -1,0 +1,59 @@
+-- Releasing and handing over a lock whose key is a string or missing (R4, W2). Needs clock.lua and
+-- queue.lua. Each path starts with a write that a server out of memory allows.
+
+-- Several waiters need a hash, so that the first to arrive does not use up the others' turn.
+local function reserve_free_key(request, woken)
+  redis.call('DEL', request.key)
+  if #woken == 1 then
+    return redis.call('SET', request.key, '~' .. request.handed, 'PX', request.window)
+  end
+  local start = string.format('%.0f f ', node_time() + request.window)
+  for field, bases in pairs(reservations_for(woken)) do
+    redis.call('HSET', request.key, '!', '+', field, start .. bases)
+    redis.call('PEXPIRE', request.key, request.window)
+  end
+end
+
+-- Returns the number of waiters including those it woke, or 0 if it woke none.
+local function hand_over_string(request, is_free)
+  local woken = wake_waiters(request)
+  if #woken == 0 then return 0 end
+  if is_free and request.handed ~= '' then reserve_free_key(request, woken) end
+  return #woken + redis.call('LLEN', request.queue)
+end
+
+-- `other` is the value of the key, if it has one that the release did not delete.
+local function wake_after_string_release(request, other, waiting)
+  if other and has_option(request, 'v') then
+    -- The waiter that this lease overtook is still on its way, unless it has rejoined (W13).
+    local first = waiter_at(request.queue, 0)
+    if not first or first.base ~= base_of(other) then return waiting + 1 end
+  elseif other and has_option(request, 's') then
+    return waiting
+  end
+  -- A broken queue costs a turn, and not the release.
+  local is_ok, count = pcall(hand_over_string, request, not other)
+  return is_ok and count or 0
+end
+
+-- `waiting` is the length of the queue. Returns the script's reply.
+local function release_string(request, value, waiting)
+  local is_ours = value and (is_released_by(value, request.token) or value == '~' .. request.token)
+  if is_ours then redis.call('DEL', request.key) end
+  if has_option(request, 'b') then
+    if is_ours and waiting > 0 then pcall(prompt_first, request) end
+  elseif request.elapsed ~= '' then
+    waiting = wake_after_string_release(request, not is_ours and value, waiting)
+  elseif is_ours and request.handed ~= '' then
+    redis.call('SET', request.key, '~' .. request.token, 'PX', request.window)
+  end
+  return is_ours and waiting or {value and shortened(value) or 0, waiting}
+end
+
+-- From the arguments of both release scripts.
+local function release_request(keys, arguments)
+  local token, window = arguments[1], tonumber(arguments[2] or 0) and arguments[2] or '0'
+  return {key = keys[1], queue = keys[2], token = token, handed = window == '0' and '' or token,
+    window = window, elapsed = arguments[3] or '', options = arguments[4] or '',
+    field = arguments[5] or base_of(token)}
+end

@@ -1,0 +1,99 @@
+// Each bound is checked at a grant, or after a script.
+
+#include "sim/contention_checker.h"
+
+#include <algorithm>
+
+namespace redlock::sim {
+namespace {
+
+// On each node: an early attempt, an attempt that sets a flag, the granted one, their releases, and
+// a share of the joins and polls.
+constexpr knob_value scripts_per_acquire_max = 6;
+constexpr knob_value scripts_at_start_max = 30;
+constexpr ns poll_interval = 300 * ms;
+
+}  // namespace
+
+void contention_checker::on_script(const script_run& script) {
+  using enum protocol::script;
+  const fault_profile& p = run_.profile;
+  if (p.contended == 0 || script.what == renew || script.what == renew_fenced ||
+      script.what == renew_entry)
+    return;
+  if (++scripts_ > p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_)) {
+    run_.violated("W13", "too many commands for each grant");
+  }
+}
+
+void contention_checker::on_input(const traced_claim& c, const core::outbox& out) {
+  if (run_.profile.contended == 0) return;
+  if (c.was == traced_claim::state::idle) ++acquires_;
+  for (const traced_claim& other : claims_) {
+    if (other.kind.owner == c.kind.owner) note_holding_owner(other);
+  }
+  for (const core::command& sent : out.commands()) {
+    if (sent.queue == core::queueing::free && !sent.options.is_rollback) opened_at_ = run_.now();
+  }
+  if (out.told() == core::news::acquired) {
+    check_order(c);
+    check_idle_time(c);
+  }
+  if (c.is_held() != (c.was == traced_claim::state::held)) changed_at_.at(c.key) = run_.now();
+}
+
+// A node may also show the entry of a failed attempt, or one whose release is on its way.
+void contention_checker::note_holding_owner(const traced_claim& c) {
+  if (c.kind.owner.empty() || !has_room(c)) return;
+  for (traced_claim& other : claims_) {
+    if (&other != &c && other.kind.owner == c.kind.owner) other.may_overtake = true;
+  }
+}
+
+bool contention_checker::has_other_holder(const traced_claim& granted) const {
+  return std::ranges::any_of(claims_, [&](const traced_claim& c) {
+    return &c != &granted && c.key == granted.key && c.is_held();
+  });
+}
+
+// True if a node has reserved or granted its part of the lock.
+bool contention_checker::has_room(const traced_claim& waiter) const {
+  return std::ranges::any_of(servers_, [&](const server& s) {
+    return std::ranges::any_of(s.holders(waiter.key), [&](const stored_holder& h) {
+      return h.as != stored_holder::role::flag && h.token.find(waiter.base) != std::string::npos;
+    });
+  });
+}
+
+void contention_checker::check_order(const traced_claim& granted) {
+  if (granted.may_overtake) return;
+  const real start =
+      granted.host.clock.when(granted.claim.attempt_start().time_since_epoch().count());
+  const ns round_trip = 2 * run_.profile.delay_max();
+  for (traced_claim& c : claims_) {
+    if (!c.is_waiting() || c.key != granted.key || c.queued_since < opened_at_ + round_trip)
+      continue;
+    if (c.queued_since >= std::min(start, granted.joined)) continue;
+    // Any number of readers may join those that hold the lock, until a flag stops them (E3).
+    if (granted.kind.mode == core::lock_mode::shared && has_other_holder(granted) &&
+        (granted.claim.is_early() || start < c.queued_since + poll_interval))
+      continue;
+    // Beside a waiter that is on its way, the rest of the lock is free for others.
+    if (c.kind.may_share_with(granted.kind) && has_room(c)) continue;
+    run_.seen.saw_overtaken(++c.overtaken);
+    if (c.overtaken > 2 * std::max<std::size_t>(granted.kind.permits, 1)) {
+      run_.note([&] { return c.name() + " is overtaken"; });
+      run_.violated("W13", "a waiter is overtaken more than twice for each holder");
+    }
+  }
+}
+
+// A hand-over that waits for a poll, or for a reservation to expire, takes 100 ms.
+void contention_checker::check_idle_time(const traced_claim& granted) {
+  const real since = std::max(changed_at_.at(granted.key), granted.queued_since);
+  if (since == no_time || has_other_holder(granted)) return;
+  if (run_.now() - since > 70 * ms + 4 * run_.profile.delay_max())
+    run_.violated("W13", "a hand-over stalls");
+}
+
+}  // namespace redlock::sim

@@ -1,0 +1,37 @@
+// contention_checker: in worlds with steady demand and no faults, every kind of lock is handed over
+// in order, without stalls, and at a bounded cost (W13).
+
+#ifndef REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H
+#define REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H
+
+#include "sim/traced_claim.h"
+
+namespace redlock::sim {
+
+class contention_checker {
+ public:
+  contention_checker(run_state& run, const server_list& servers, claim_list& claims) noexcept
+      : run_(run), servers_(servers), claims_(claims) {}
+
+  void on_script(const script_run& script);
+  // After each input, while `was` is the state before it.
+  void on_input(const traced_claim& c, const core::outbox& out);
+
+ private:
+  void check_order(const traced_claim& granted);
+  void check_idle_time(const traced_claim& granted);
+  [[nodiscard]] bool has_other_holder(const traced_claim& granted) const;
+  [[nodiscard]] bool has_room(const traced_claim& waiter) const;
+  void note_holding_owner(const traced_claim& c);
+
+  run_state& run_;
+  const server_list& servers_;
+  claim_list& claims_;
+  knob_value scripts_ = 0, acquires_ = 0;
+  real opened_at_ = 0;  // the last release that left the lock free (W11)
+  std::array<real, lock_keys.size()> changed_at_{};  // the last grant or release
+};
+
+}  // namespace redlock::sim
+
+#endif  // REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H

@@ -1,0 +1,197 @@
+// The scripts read only part of a large hash (E8). These tests compare their decisions with the
+// whole hash, and count what they read.
+//
+// With REDLOCK_RELEASED_SCRIPTS set to the script folder of 20a68ef, some clients run those
+// scripts.
+
+#include <cstdlib>
+#include <fstream>
+#include <random>
+#include <sstream>
+
+#include "testing/scripts_fixture.h"
+
+namespace redlock::testing {
+namespace {
+
+const char* released_folder() { return std::getenv("REDLOCK_RELEASED_SCRIPTS"); }
+
+std::string released_script(const std::string& name) {
+  std::ifstream file(std::string(released_folder()).append("/").append(name));
+  EXPECT_TRUE(file.is_open()) << name;
+  constexpr std::string_view include = "-- include ";
+  std::string text;
+  for (std::string line; std::getline(file, line);) {
+    const std::size_t at = line.find(include);
+    text +=
+        at == std::string::npos ? line + '\n' : released_script(line.substr(at + include.size()));
+  }
+  return text;
+}
+
+struct a_large_hash : scripts {
+  struct verdict {
+    bool has_conflict = false, has_waiter = false, has_writer_flag = false, is_reentry = false;
+  };
+
+  verdict judge_by_whole_hash(const script_client& who) {
+    verdict v;
+    const std::vector<resp_value> all = send({"HGETALL", "lock"}).items;
+    for (std::size_t i = 0; i < all.size(); i += 2) {
+      const std::string& field = all[i].text;
+      std::int64_t deadline = 0;
+      std::string mode;
+      std::istringstream(all[i + 1].text) >> deadline >> mode;
+      if (field == "!" || deadline <= now / 1ms) continue;
+      const bool is_own = field.size() > 32 && field.substr(32) == who.owner;
+      if (mode == "f") {
+        v.has_waiter = true;
+        v.has_writer_flag |= field.size() >= 32 && !is_own;
+      } else {
+        v.is_reentry |= is_own;
+        v.has_conflict |= !is_own && (mode != "r" || who.mode != "r");
+      }
+    }
+    return v;
+  }
+
+  // Clients named 'e' are of the earlier release.
+  bool succeeds(const script_client& who, const protocol::script_call& call) {
+    command words = who.complete(call);
+    if (who.name == 'e' && call.what == script::acquire) {
+      static const std::string text = released_script("acquire_entry.lua");
+      words[1] = text;
+      words[7] = call.options.sets_flag && who.mode == "w" ? "1" : "";
+    } else if (who.name == 'e') {
+      static const std::string text = released_script("release_entry.lua");
+      words = {"EVAL", text, "1", "lock", who.token(), who.base() + who.owner};
+    }
+    const resp_value reply = send(words);
+    EXPECT_NE(reply.is, resp_value::type::error) << reply.text;
+    EXPECT_NE(ttl_ms(), -1);
+    return reply.is == resp_value::type::integer;
+  }
+
+  void acquire_and_compare(const script_client& who) {
+    const verdict v = judge_by_whole_hash(who);
+    const bool is_granted =
+        succeeds(who, {.ttl = one_in(3) ? 300ms : 5s, .options = {.sets_flag = one_in(4)}});
+    const bool is_flagged_out = who.mode == "r" && v.has_writer_flag && !v.is_reentry;
+    if (v.has_conflict || is_flagged_out) {
+      EXPECT_FALSE(is_granted);
+    } else if (v.is_reentry || !v.has_waiter) {
+      EXPECT_TRUE(is_granted);
+    }
+    if (is_granted || one_in(4)) clients.push_back(who);
+  }
+
+  void release_any() {
+    std::swap(clients[random() % clients.size()], clients.back());
+    succeeds(clients.back(),
+             {.what = script::release, .queueing = one_in(4) ? queueing::keep : queueing::none});
+    EXPECT_EQ(renew(clients.back()), absent);
+    clients.pop_back();
+  }
+
+  script_client random_client(unsigned seed, int number) {
+    const bool is_released = released_folder() != nullptr && one_in(2 + seed % 20);
+    script_client who{
+        .name = is_released ? 'e' : 'a', .mode = one_in(6) ? "w" : "r", .number = number};
+    who.owner = one_in(1 + seed % 7 * 5) ? std::to_string(random() % 20).append(": %") : "job";
+    if (who.mode == "r" && seed % 3 == 0 && one_in(2)) who.owner.clear();
+    return who;
+  }
+
+  // The commands that a script calls, plus the fields and values that it gets.
+  std::int64_t work_of(const script_client& who, protocol::script_call call) {
+    call.ttl = 10s;
+    command words = who.complete(call);
+    words[1].insert(0, R"lua(
+      local work = 0
+      local function counting(call)
+        return function(...)
+          local reply = call(...)
+          work = work + 1 + (type(reply) == 'table' and #reply or 0)
+          return reply
+        end
+      end
+      local redis = {call = counting(redis.call), pcall = counting(redis.pcall)}
+      local function script() )lua");
+    words[1] += " end script() return work";
+    const resp_value reply = send(words);
+    EXPECT_EQ(reply.is, resp_value::type::integer) << reply.text;
+    return reply.number;
+  }
+
+  void expect_little_work(const script_client& who) {
+    send({"SUBSCRIBE", std::string("redlock-wake:") + who.name});
+    for (const script what : {script::acquire, script::join, script::release, script::leave}) {
+      EXPECT_LT(
+          work_of(who, {.what = what, .queueing = queueing::call, .options = {.sets_flag = true}}),
+          100)
+          << who.mode << ' ' << who.owner << ", script " << static_cast<int>(what);
+    }
+  }
+
+  bool one_in(unsigned n) { return random() % n == 0; }
+  std::mt19937 random;
+  std::vector<script_client> clients;
+};
+
+TEST_F(a_large_hash, admits_the_same_clients_as_a_full_scan) {
+  int indexed = 0;
+  for (unsigned seed = 0; seed < (released_folder() != nullptr ? 1000U : 60U); ++seed) {
+    random.seed(seed);
+    send({"DEL", "lock"});
+    for (int step = 1; step < 240 || !clients.empty(); ++step) {
+      if (one_in(10)) now += one_in(20) ? 2s : 100ms;
+      const bool is_growing = step % 120 < 60 && step < 240;
+      clients.empty() || one_in(5) != is_growing ? acquire_and_compare(random_client(seed, step))
+                                                 : release_any();
+      indexed += send({"HGET", "lock", "#"}).text.empty() ? 0 : 1;
+      ASSERT_FALSE(HasFailure()) << "seed " << seed << ", step " << step;
+    }
+  }
+  EXPECT_GT(indexed, 2000);
+}
+
+TEST_F(a_large_hash, costs_little_work_and_leaves_nothing_behind) {
+  for (const script_client& kind : {reader('a'), reader('a', "each"), writer('a', "job")}) {
+    for (int i = 1; i <= 400; ++i) {
+      script_client& who = clients.emplace_back(kind);
+      who.number = i;
+      if (who.owner == "each") who.owner = std::to_string(i);
+      ASSERT_LT(work_of(who, {}), 100) << i;
+    }
+    EXPECT_LT(work_of(carol, {.options = {.sets_flag = true}}), 100);
+    for (const script_client& who : {bob, writer('b', "7"), writer('b', "job"), reader('b'),
+                                     reader('b', "7"), reader('b', "new"), permit('b', "1")}) {
+      expect_little_work(who);
+    }
+    release(carol);
+    for (const script_client& who : std::exchange(clients, {})) {
+      ASSERT_LT(work_of(who, {.what = script::release}), 100);
+    }
+    EXPECT_LE(ttl_ms(), 100);
+    now += 1s;
+  }
+}
+
+TEST_F(a_large_hash, has_its_index_ignored_once_an_older_client_has_added_an_entry) {
+  for (int i = 1; i <= 200; ++i) hold({{'a', "r", "job", 1, i}});
+  const script_client old = writer('e', "job");
+  const std::string value = std::to_string((now + 5s) / 1ms).append(" w ").append(old.token());
+  send({"HSET", "lock", old.base() + old.owner, value, "!", "+"});
+  EXPECT_EQ(acquire(reader('b')), refused);
+}
+
+TEST_F(a_large_hash, releases_a_holder_by_its_token_alone) {
+  for (int i = 1; i <= 200; ++i) hold({{'a', "r", "job", 1, i}});
+  EXPECT_EQ(
+      run({'a', "", "", 1, 77}, {.what = script::release, .options = {.is_by_token = true}}).answer,
+      yes);
+}
+
+}  // namespace
+
+}  // namespace redlock::testing

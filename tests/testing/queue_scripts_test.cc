@@ -1,0 +1,213 @@
+// Queues, reservations and flags in the Lua scripts.
+
+#include "protocol/reader.h"
+#include "testing/scripts_fixture.h"
+
+namespace redlock::testing {
+namespace {
+
+TEST_F(scripts, a_release_reserves_the_lock_for_the_first_waiter) {  // W2
+  hold({alice});
+  join(bob);
+  join(carol);
+  release(alice, queueing::call);
+  EXPECT_EQ(woken, "b");
+  EXPECT_EQ(acquire(carol), refused);
+  EXPECT_EQ(take_turn(bob), yes);
+}
+
+TEST_F(scripts, a_woken_waiter_that_leaves_passes_its_turn_on) {  // W9
+  hold({alice});
+  join(bob);
+  join(carol);
+  release(alice, queueing::call);
+  run(bob, {.what = script::leave});
+  EXPECT_EQ(woken, "bc");
+}
+
+TEST_F(scripts, consecutive_readers_are_woken_together) {  // E5
+  hold({alice});
+  for (const script_client& who : {reader('d'), reader('e'), bob, reader('f')}) join(who);
+  release(alice, queueing::call);
+  EXPECT_EQ(woken, "de");
+}
+
+TEST_F(scripts, a_released_slot_is_offered_to_one_waiter) {  // E5, E7
+  hold({permit('a', "1"), permit('b', "2"), permit('c', "3")});
+  join(permit('d', ""));
+  join(permit('e', ""));
+  release(permit('b', "2"), queueing::free);
+  EXPECT_EQ(woken, "d");
+  EXPECT_EQ(offered_slot, 2);
+  EXPECT_EQ(join(permit('f', "")), refused) << "a newcomer must not take it";
+}
+
+TEST_F(scripts, a_writer_is_woken_by_the_last_release) {  // E5
+  hold({permit('a', "1"), permit('b', "2")});
+  join(carol);
+  release(permit('a', "1"), queueing::free);
+  EXPECT_EQ(woken, "");
+  release(permit('b', "2"), queueing::free);
+  EXPECT_EQ(woken, "c");
+}
+
+TEST_F(scripts, no_reader_is_woken_past_a_waiting_writer_while_others_read) {  // E3
+  hold({reader('a'), reader('b')});
+  leave_flag(carol);
+  join(reader('d'));
+  release(reader('a'), queueing::free);
+  EXPECT_EQ(woken, "");
+}
+
+TEST_F(scripts, a_dead_waiter_does_not_block_the_queue) {  // E5
+  hold({reader('a'), reader('b')});
+  run(carol, {.what = script::join});  // without a subscription
+  join(reader('d'));
+  release(reader('a'), queueing::free);
+  EXPECT_EQ(woken, "d");
+}
+
+struct scripts_that_hand_over : scripts, ::testing::WithParamInterface<script_client> {
+  const script_client holder = GetParam();
+  static script_client another(char name) {
+    return GetParam().is_permit() ? script_client{name, "p1", "1"}
+                                  : writer(name, name == 'b' ? "b" : "c");
+  }
+};
+INSTANTIATE_TEST_SUITE_P(all, scripts_that_hand_over,
+                         ::testing::Values(alice, reader('a'), writer('a', "job"),
+                                           script_client{'a', "p1", "1"}));
+
+TEST_P(scripts_that_hand_over, reserve_the_lock_on_the_lead_and_elsewhere) {  // W2, E5
+  for (const queueing how : {queueing::call, queueing::keep}) {
+    hold({holder});
+    join(another('b'));
+    release(holder, how);
+    EXPECT_TRUE(run(another('c')).is_reserved);
+    EXPECT_EQ(take_turn(another('b')), yes);
+    EXPECT_EQ(take_turn(another('c')), refused);
+    release(another('b'));
+    EXPECT_EQ(ttl_ms(), -2);
+  }
+  EXPECT_EQ(woken, "b");
+}
+
+TEST_P(scripts_that_hand_over, leave_a_reservation_that_expires_or_is_dropped) {  // W3
+  hold({holder});
+  release(holder, queueing::keep);
+  EXPECT_EQ(ttl_ms(), 100);
+  release(holder, queueing::drop);
+  EXPECT_EQ(ttl_ms(), -2);
+}
+
+TEST_P(scripts_that_hand_over, let_the_woken_waiter_arrive_before_the_release) {  // T2
+  hold({holder});
+  EXPECT_EQ(run(another('b'), {.handed = holder.at_attempt(9).token()}).answer, refused);
+  EXPECT_EQ(run(another('b'), {.handed = holder.token()}).answer, yes);
+  release(holder, queueing::keep);
+  EXPECT_EQ(renew(another('b')), yes);
+}
+
+TEST_P(scripts_that_hand_over, pass_on_an_unused_turn) {  // W9
+  hold({holder});
+  join(another('b'));
+  join(another('c'));
+  release(holder, queueing::call);
+  run(another('b'), {.what = script::leave});
+  EXPECT_EQ(woken, "bc");
+}
+
+TEST_P(scripts_that_hand_over, wake_no_second_waiter_after_overtaking) {  // W13
+  hold({another('b')});  // the attempt of the woken waiter
+  join(another('c'));
+  const node_reply reply = run(
+      holder, {.what = script::release, .queueing = queueing::call, .options = {.overtook = true}});
+  EXPECT_GT(reply.waiting, 0U);
+  EXPECT_EQ(woken, "");
+}
+
+TEST_P(scripts_that_hand_over, prompt_the_first_waiter_after_a_rollback) {  // W9
+  hold({holder});
+  join(another('b'));
+  run(holder,
+      {.what = script::release, .queueing = queueing::free, .options = {.is_rollback = true}});
+  EXPECT_EQ(join(another('c')), refused);
+  EXPECT_EQ(prompted, "bb");
+  EXPECT_EQ(woken, "");
+  EXPECT_EQ(join(another('b')), absent);
+}
+
+TEST_P(scripts_that_hand_over, release_on_a_server_out_of_memory) {
+  hold({holder});
+  join(another('b'));
+  node.state().is_out_of_memory = true;
+  EXPECT_EQ(release(holder, queueing::call), yes);
+  EXPECT_EQ(woken, "b");
+}
+
+TEST_F(scripts, another_programs_value_is_no_reservation) {  // T2
+  send({"SET", "lock", "~secret", "PX", "1000"});
+  EXPECT_EQ(take_turn(alice), refused);
+}
+
+TEST_F(scripts, a_writer_is_not_woken_while_a_woken_reader_is_on_its_way) {  // E5
+  hold({alice});
+  for (const script_client& who : {reader('d'), reader('e'), bob}) join(who);
+  release(alice, queueing::call);
+  EXPECT_TRUE(is_other_mode_next);
+  for (const char name : {'d', 'e'}) {
+    EXPECT_EQ(woken, "de");
+    EXPECT_EQ(take_turn(reader(name)), yes);
+    release(reader(name), queueing::call);
+  }
+  EXPECT_EQ(woken, "deb");
+}
+
+TEST_F(scripts, a_woken_reader_sets_a_flag_for_the_writer_behind_it) {  // E5
+  EXPECT_EQ(run(reader('a'), {.options = {.flags_for_next = true}}).answer, yes);
+  EXPECT_EQ(acquire(reader('b')), refused);
+  now += 250ms;
+  EXPECT_EQ(acquire(reader('b')), yes);
+}
+
+TEST_F(scripts, a_reserved_slot_keeps_out_only_other_kinds_of_lock) {  // E7
+  hold({permit('a', "1")});
+  release(permit('a', "1"), queueing::keep);
+  EXPECT_EQ(acquire({'b', "p4", "2"}), refused);
+  EXPECT_EQ(acquire(permit('c', "2")), yes);
+  EXPECT_EQ(run(permit('d', "1")).free_slots, core::bit_of(3));
+}
+
+TEST_F(scripts, readers_and_another_semaphore_drain_a_busy_one_without_blocking_each_other) {  // E3
+  hold({permit('a', "1")});
+  leave_flag(reader('b'));
+  EXPECT_EQ(acquire(permit('d', "2")), refused);
+  leave_flag({'c', "p4", "1"});
+  release(permit('a', "1"));
+  EXPECT_EQ(acquire(reader('b')), yes);
+  EXPECT_EQ(acquire(reader('e')), refused);
+  release(reader('b'));
+  EXPECT_EQ(acquire({'c', "p4", "1"}), yes);
+}
+
+TEST_F(scripts, an_upgrader_goes_first_and_is_woken_by_the_last_other_reader) {  // E6
+  hold({reader('a', "job"), reader('d')});
+  join(bob);
+  join(writer('c', "job"));
+  release(reader('d'), queueing::call);
+  EXPECT_EQ(woken, "c");
+}
+
+TEST_F(scripts, a_reentry_attempt_needs_its_owner_and_names_the_holding_one) {  // E6
+  const protocol::script_call reentry{.options = {.reenters_only = true}};
+  EXPECT_EQ(run(writer('a', "job"), reentry).answer, refused);
+  hold({writer('a', "job")});
+  EXPECT_EQ(run(writer('b', "job"), reentry).answer, yes);
+  const node_reply reply = run(writer('c', "other"), reentry);
+  ASSERT_EQ(reply.owners.size(), 1U);
+  EXPECT_EQ(protocol::text_of(*reply.owners[0]), "job");
+}
+
+}  // namespace
+
+}  // namespace redlock::testing
