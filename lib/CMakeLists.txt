@@ -40,8 +40,8 @@ target_link_libraries(redlock_core PRIVATE $<BUILD_INTERFACE:redlock_flags>)
 # The scripts, as C++ string literals.
 set(scripts acquire renew release join leave probe acquire_fenced renew_fenced
   acquire_entry renew_entry release_entry record_promotion)
-set(script_parts admission clock counter hash queue release_hash release_string
-  request take_hash take_string wake_hash)
+set(script_parts admission clock counter hash index_format queue release_hash
+  release_string request take_hash take_string wake_hash)
 list(TRANSFORM script_parts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/protocol/scripts/modules/\\1.lua")
 list(TRANSFORM scripts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/protocol/scripts/\\1.lua" OUTPUT_VARIABLE script_files)
 set(script_texts ${CMAKE_CURRENT_BINARY_DIR}/script_texts.cc)

@@ -134,6 +134,12 @@ TEST_F(scripts, a_short_permit_does_not_shorten_the_others) {  // E1
   EXPECT_EQ(send({"HGET", "lock", "!"}).text, "p3");
 }
 
+TEST_F(scripts, a_release_frees_the_slots_of_earlier_attempts) {  // R4
+  hold({permit('a', "1").at_attempt(9), permit('a', "2"), permit('b', "3")});
+  EXPECT_EQ(release(permit('a', "2")), yes);
+  EXPECT_EQ(acquire(permit('c', "1")), yes);
+}
+
 TEST_F(scripts, only_a_woken_permit_passes_a_waiting_writer) {  // E7, E3
   hold({permit('a', "1")});
   leave_flag(bob);

@@ -4,34 +4,61 @@
 -- Returns 1 or the counter, or a refusal as in acquire.lua.
 -- include modules/clock.lua
 -- include modules/counter.lua
+-- include modules/index_format.lua
 local counter, bad_counter = read_counter(KEYS[2])
 if not counter then return bad_counter end
 
--- Adds an entry that needs no check, and returns the reply. `left` is the key's TTL.
-local function add_directly(key, left, token, ttl, field, mode)
-  local value = string.format('%.0f %s ', node_time() + ttl, mode) .. token
-  local fence = KEYS[2] and raise_counter(KEYS[2], counter, ARGV[7])
+local function create_hash(key, field, value, mode, fence)
   local summary = mode == 'w' and '+' or mode == 'r' and '-' or mode
   if fence then summary = summary .. string.format('%.0f', fence) end
-  if summary == '-' then
-    redis.call('HSET', key, field, value)
-  else
-    redis.call('HSET', key, field, value, '!', summary)
+  if summary == '-' then return redis.call('HSET', key, field, value) end
+  redis.call('HSET', key, field, value, '!', summary)
+end
+
+local function is_sample_of_live_readers(key, now)
+  local sample = redis.call('HRANDFIELD', key, 2, 'WITHVALUES')
+  for i = 1, #sample, 2 do
+    local deadline = tonumber(string.match(sample[i + 1], '^(%d+) r ') or 0)
+    local is_index = string.find(sample[i], '^#') and string.find(sample[i + 1], '^0 r ')
+    if deadline <= now and sample[i] ~= '!' and not is_index then return false end
+  end
+  return true
+end
+
+-- Adds a reader to readers that share `fence`, or a permit to its semaphore, if the summary stays
+-- as it is. Returns true if it did.
+local function join_holders(key, field, value, mode, fence, now)
+  local list = '#' .. string.sub(field, 33)
+  local values = redis.pcall('HMGET', key, '!', field, list)
+  if values.err or values[2] then return false end
+  if mode ~= 'r' then return values[1] == mode and redis.call('HSET', key, field, value) end
+  local shared, mark = string.match(values[1] or '-', '^%-(%d*)(#?)$')
+  if not shared or (fence and tonumber(shared) ~= fence) then return false end
+  if mark == '' and redis.call('HLEN', key) > unindexed_max then return false end
+  if not is_sample_of_live_readers(key, now) then return false end
+  if mark == '' or #field == 32 then return redis.call('HSET', key, field, value) end
+  local bases = (values[3] or index_prefix) .. string.sub(field, 1, 32) .. ' '
+  return redis.call('HSET', key, field, value, list, bases)
+end
+
+-- The uncontended cases. Returns the reply, or nil.
+local function add_directly(key, token, ttl, field, mode, time)
+  local left, now = redis.call('PTTL', key), node_time()
+  local value, fence = string.format('%.0f %s ', now + ttl, mode) .. token, time and counter
+  if left == -2 then
+    fence = time and raise_counter(KEYS[2], counter, time)
+    create_hash(key, field, value, mode, fence)
+  elseif mode == 'w' or not join_holders(key, field, value, mode, fence, now) then
+    return nil
   end
   if tonumber(ttl) > left then redis.call('PEXPIRE', key, ttl) end
+  if time and left ~= -2 then raise_counter(KEYS[2], counter, time, fence) end
   return fence or 1
 end
 
-local function is_open_slot(key, slot, mode)
-  local values = redis.pcall('HMGET', key, '!', slot)
-  return values[1] == mode and not values[2]
-end
-
-local key_left = redis.call('PTTL', KEYS[1])
-if not ARGV[8] and not string.find(ARGV[4], '[no]') and
-  (key_left == -2 or #ARGV[6] > 1 and is_open_slot(KEYS[1], ARGV[5], ARGV[6])) then
-  return add_directly(KEYS[1], key_left, ARGV[1], ARGV[2], ARGV[5], ARGV[6])
-end
+local granted = not ARGV[8] and not string.find(ARGV[4], '[no]') and
+  add_directly(KEYS[1], ARGV[1], ARGV[2], ARGV[5], ARGV[6], ARGV[7])
+if granted then return granted end
 
 local asked = {key = KEYS[1], token = ARGV[1], ttl = ARGV[2], handed = ARGV[3], options = ARGV[4],
   field = ARGV[5], mode = ARGV[6]}

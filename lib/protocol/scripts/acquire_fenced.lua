@@ -14,6 +14,7 @@ local held = redis.pcall('GET', KEYS[1])
 if not held.err then return take_string(asked, held) or grant() end
 
 -- include modules/clock.lua
+-- include modules/index_format.lua
 -- include modules/hash.lua
 -- include modules/admission.lua
 -- include modules/take_hash.lua

@@ -32,6 +32,7 @@ local yield_text, yield_ms = 'the next in the queue', 100
 if not held then return {place, prompt_first(asked) and yield_text or 0, yield_ms, bits} end
 
 -- include modules/clock.lua
+-- include modules/index_format.lua
 -- include modules/hash.lua
 -- include modules/admission.lua
 -- include modules/wake_hash.lua

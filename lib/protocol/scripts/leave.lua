@@ -22,6 +22,7 @@ elseif type(held) ~= 'table' then
   return 1
 end
 
+-- include modules/index_format.lua
 -- include modules/hash.lua
 -- include modules/admission.lua
 -- include modules/wake_hash.lua

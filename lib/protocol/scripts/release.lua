@@ -17,6 +17,7 @@ end
 local asked = release_request(KEYS, ARGV)
 if type(held) ~= 'table' then return release_string(asked, held, queued) end
 
+-- include modules/index_format.lua
 -- include modules/hash.lua
 -- include modules/admission.lua
 -- include modules/wake_hash.lua

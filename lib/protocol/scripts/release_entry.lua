@@ -1,17 +1,31 @@
 -- Releases the entry or flag of a reader, a re-entrant writer or a permit (E4).
 -- KEYS, ARGV and reply: as in release.lua, and ARGV[5] is the field.
+-- include modules/index_format.lua
 
--- Deletes the entry if that changes neither the summary nor the index. Returns true if it did.
+-- An earlier attempt of a permit may have left another slot (R4).
+local function has_one_slot(key, token)
+  if string.find(token, '^%x+%.1@') then return true end
+  local all, base = table.concat(redis.call('HGETALL', key)), string.sub(token, 1, 32)
+  return not string.find(all, base, string.find(all, base, 1, true) + 32, true)
+end
+
+-- Deletes the list of a reader's owner, if it names only that reader.
+local function unindex_directly(key, field)
+  local list = '#' .. string.sub(field, 33)
+  return redis.call('HGET', key, list) == index_prefix .. string.sub(field, 1, 32) .. ' ' and
+    redis.call('HDEL', key, list)
+end
+
+-- Deletes the entry if it is the last, or if the summary stays as it is. Returns true if it did.
 -- `values` has the entry and the summary.
 local function delete_directly(key, token, field, values)
   local mode, stored = string.match(values[1] or '', '^%d+ ([rwp]%d*) (.*)$')
   if stored ~= token then return false end
-  local summary = values[2] or '-'
   local others = redis.call('HLEN', key) - (values[2] and 2 or 1)
   if others == 0 then return redis.call('DEL', key) end
-  -- An earlier attempt of a permit may have left another slot (R4).
-  local is_simple = summary == mode and string.find(token, '^%x+%.1@') or
-    string.find(summary, '^%-%d*$') or (#field == 32 and others > 1 and string.find(summary, '^%-'))
+  local mark = string.match(values[2] or '-', '^%-%d*(#?)$')
+  local is_simple = mark == '' or (values[2] == mode and has_one_slot(key, token)) or
+    (mark and others > 2 and (#field == 32 or unindex_directly(key, field)))
   return is_simple and redis.call('HDEL', key, field)
 end
 

@@ -64,7 +64,7 @@ local function free_slots(lock, mode)
   for slot = 1, tonumber(string.sub(mode, 2)) do digits[slot] = '1' end
   for _, entries in ipairs({lock.holders, lock.reservations}) do
     for field, entry in pairs(entries) do
-      local slot = tonumber(string.match(field, '%d+$') or 0)
+      local slot = tonumber(#field <= 2 and field or string.match(field, '%d+$') or 0)
       if digits[slot] then digits[slot], next_end = '0', math.min(next_end, entry.deadline) end
     end
   end

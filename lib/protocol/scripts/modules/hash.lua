@@ -1,17 +1,12 @@
 -- Reads and writes a lock that is a hash (E1; docs/storage.md has the format), without reading all
--- of a large one (E8). Needs clock.lua and request.lua.
+-- of a large one (E8). Needs clock.lua, index_format.lua and request.lua.
 --
 -- A `lock` is a view of the hash. Its tables `holders`, `flags` and `reservations` map fields to
 -- live entries, {field, owner, deadline, mode, token}. The view has all flags, reservations and
 -- permits. It has a holder and a writer if there is one, and likewise one holder of the request's
 -- owner and of each flag's owner.
 
--- With more holders, a hash gets an index.
-local unindexed_max = 8
--- Index fields start like an expired reader, which every version may delete.
-local index_prefix = '0 r '
-
-local function owner_of(field) return string.sub(field, 33) end
+local function owner_of(field) return #field > 32 and string.sub(field, 33) or '' end
 
 local function table_of(lock, entry)
   if entry.mode ~= 'f' then return lock.holders end
