@@ -191,6 +191,7 @@ void claim::on_wake(time_point now, outbox& out) noexcept {
 
 // What follows from the time alone, and from the votes so far.
 void claim::advance(time_point now, outbox& out) noexcept {
+  if (state_ == state::ended) return;
   if (state_ == state::lost && now >= waits_until_) stop_signalled(out);
   if (state_ == state::queued && now >= give_up_at()) give_up(why_, now, out);
   if (state_ == state::queued && now >= retry_at_) skip_attempt(now, out);
@@ -689,16 +690,21 @@ void claim::ask_all(verb what, outbox& out) noexcept {
   }
   if (what == verb::acquire) void_guarded_votes();
   if (round_.votes.result() != verdict::pending) return;  // no answer could help
-  for (const node_id n : round_.votes.pending()) ask(n, what, out);
+  command c = command_for(0, what);
+  for (const node_id n : round_.votes.pending()) {
+    c.node = n;
+    ask(c, out);
+  }
 }
 
 // A node that still owes an answer is asked once it has given it. [Else what a stopped node has to
 // do would grow with every attempt.]
-void claim::ask(node_id n, verb what, outbox& out) noexcept {
-  if (is_busy(n, what)) {
-    round_.unasked.insert(n);
+void claim::ask(const command& c, outbox& out) noexcept {
+  if (is_busy(c.node, c.what)) {
+    round_.unasked.insert(c.node);
   } else {
-    emit(n, what, out);
+    out.send(c);
+    keys_.on_sent(c.node);
   }
 }
 
@@ -992,7 +998,7 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   const bool paused = state_ == state::pausing;
   const bool is_in_time = state_ != state::held || now < signal_at();
   if (r.to.what == verb::renew && r.to.attempt == attempt_ && is_in_time) on_owner(r);
-  if (r.to.what == verb::acquire) note_for_tie_break(r, now);
+  if (r.to.what == verb::acquire && (tie_ || r.answer != answer::yes)) note_for_tie_break(r, now);
   advance(now, out);  // first what has run out meanwhile (C4)
   if (r.to.what == verb::release) {
     on_released(r, now);
@@ -1057,8 +1063,7 @@ void claim::on_vote(const reply& r) noexcept {
 // G7. Late votes count here, too. An acquire that nobody refuses never needs a tie_break.
 void claim::note_for_tie_break(const reply& r, time_point now) noexcept {
   if (!tie_) {
-    if (r.answer == answer::yes || state_ != state::acquiring || attempt_ != 1 || is_early())
-      return;
+    if (state_ != state::acquiring || attempt_ != 1 || is_early()) return;
     const nanoseconds timeout = terms_->effective_timeout();
     if (vote_of(r.answer) != vote::no || !may_break_tie(timeout)) return;
     tie_ = std::make_unique<tie_break>(holder_id_of(base_, attempt_), terms_->quorum, timeout,
@@ -1162,18 +1167,20 @@ void claim::owe_release(node_id n, queueing how, outbox& out) noexcept {
 }
 
 void claim::send_release(node_id n, queueing how, bool again, outbox& out) noexcept {
-  const bool wakes = how == queueing::call || how == queueing::free;
+  command_options options{.is_by_token = entry_ == entry::take_back};
+  if (state_ == state::acquiring) options.keeps_flag = flagged_.contains(n);
+  if (how == queueing::call || how == queueing::free) {
+    options.was_shared = !is_writer(terms_->mode);
+    options.overtook = others_.overtook();
+    options.is_rollback = state_ != state::releasing;
+  }
   out.send({.node = n,
             .what = verb::release,
             .queue = how,
             .mode = terms_->mode,
             .attempt = how == queueing::drop ? attempt_ : keys_.owed(n).last(),
             .again = again,
-            .options = {.is_by_token = entry_ == entry::take_back,
-                        .was_shared = wakes && !is_writer(terms_->mode),
-                        .overtook = wakes && others_.overtook(),
-                        .keeps_flag = state_ == state::acquiring && flagged_.contains(n),
-                        .is_rollback = wakes && state_ != state::releasing},
+            .options = options,
             .slot = slots_ ? slots_->chosen() : slot_id{0},
             .ttl = how == queueing::call ? others_.handed_for() : milliseconds{0}});
 }

@@ -285,7 +285,7 @@ class claim {
   void hold(time_point until, time_point now, outbox& out) noexcept;
   void succeed(time_point now, outbox& out) noexcept;
   void ask_all(verb what, outbox& out) noexcept;
-  void ask(node_id n, verb what, outbox& out) noexcept;
+  void ask(const command& c, outbox& out) noexcept;
   void ask_when_free(node_id n, outbox& out) noexcept;
   void pass_over_absent() noexcept;
   void emit(node_id n, verb what, outbox& out) noexcept;

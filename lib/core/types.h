@@ -177,7 +177,11 @@ struct command_options {
   bool keeps_flag : 1 = false;   // the claim is still waiting (E3)
   bool is_rollback : 1 = false;  // only prompts the first waiter, if it deletes the key (W9)
 
-  friend constexpr bool operator==(command_options, command_options) noexcept = default;
+  std::uint8_t unused : 5 = 0;  // so that all bits can be compared at once
+
+  friend bool operator==(command_options a, command_options b) noexcept {
+    return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);
+  }
 };
 
 // One attempt by a claim that keeps its place in a local queue (W12).

@@ -3,6 +3,8 @@
 #include "protocol/token.h"
 
 #include <array>
+#include <charconv>
+#include <cstring>
 
 #include "redlock/options.h"
 #include "util/number.h"
@@ -11,6 +13,19 @@ namespace redlock::protocol {
 namespace {
 
 constexpr std::size_t half_digits = base_digits / 2;
+
+void write_hexadecimal(char* at, const core::base& who) noexcept {
+  static constexpr auto pairs = [] {
+    constexpr std::string_view digit = "0123456789abcdef";
+    std::array<std::array<char, 2>, 256> all{};
+    for (std::size_t i = 0; i < all.size(); ++i) all[i] = {digit[i / 16], digit[i % 16]};
+    return all;
+  }();
+  for (const std::uint64_t half : who) {
+    for (int shift = 56; shift >= 0; shift -= 8, at += 2)
+      std::memcpy(at, pairs[(half >> shift) & 255U].data(), 2);
+  }
+}
 
 bool is_all_of(std::string_view text, std::string_view allowed) noexcept {
   return text.find_first_not_of(allowed) == std::string_view::npos;
@@ -26,18 +41,18 @@ std::string hexadecimal(const core::base& who) {
 }
 
 void append_hexadecimal(std::string& to, const core::base& who) {
-  static constexpr std::string_view digit = "0123456789abcdef";
-  std::array<char, base_digits> text{};
-  std::size_t at = 0;
-  for (const std::uint64_t half : who) {
-    for (int shift = 60; shift >= 0; shift -= 4) text[at++] = digit[(half >> shift) & 15U];
-  }
+  std::array<char, base_digits> text;
+  write_hexadecimal(text.data(), who);
   to.append(text.data(), text.size());
 }
 
 void append_token(std::string& to, const token_parts& parts) {
-  append_hexadecimal(to, parts.base);
-  to.append(1, '.').append(std::to_string(parts.attempt)).append(1, '@').append(parts.client_name);
+  std::array<char, base_digits + 12> text;  // ten digits between '.' and '@'
+  write_hexadecimal(text.data(), parts.base);
+  text[base_digits] = '.';
+  char* end = std::to_chars(&text[base_digits + 1], &text.back(), parts.attempt).ptr;
+  *end++ = '@';
+  to.append(text.data(), static_cast<std::size_t>(end - text.data())).append(parts.client_name);
 }
 
 std::optional<token_parts> parse_token(std::string_view text) noexcept {

@@ -15,26 +15,31 @@ namespace {
 
 constexpr std::size_t arguments_max = 8;  // of any script
 
-// A number as text, without allocation.
+// A number as text, without allocation. It is converted on demand, since a call uses few of them.
 class digits {
  public:
-  explicit digits(std::uint64_t n) noexcept
-      : end_(std::to_chars(text_.data(), text_.data() + text_.size(), n).ptr) {}
-  [[nodiscard]] std::string_view view() const noexcept {
-    return {text_.data(), static_cast<std::size_t>(end_ - text_.data())};
+  explicit digits(std::uint64_t n) noexcept : number_(n) {}
+  [[nodiscard]] std::string_view view() noexcept {
+    return {text_.data(), std::to_chars(text_.data(), text_.data() + text_.size(), number_).ptr};
   }
 
  private:
-  std::array<char, 20> text_{};
-  const char* end_;
+  std::uint64_t number_;
+  std::array<char, 20> text_;
 };
 
 // A kind, a number and the end of a line.
 constexpr std::size_t header_max = 24;
 
-char* write_header(char* at, char kind, std::size_t n) noexcept {
+inline char* write_header(char* at, char kind, std::size_t n) noexcept {
   *at = kind;
-  at = std::to_chars(at + 1, at + header_max - 2, n).ptr;
+  if (n < 100) {
+    if (n >= 10) *++at = static_cast<char>('0' + n / 10);
+    at[1] = static_cast<char>('0' + n % 10);
+    at += 2;
+  } else {
+    at = std::to_chars(at + 1, at + header_max - 2, n).ptr;
+  }
   *at++ = '\r';
   *at++ = '\n';
   return at;
@@ -42,7 +47,8 @@ char* write_header(char* at, char kind, std::size_t n) noexcept {
 
 void append_header(std::string& out, char kind, std::size_t n) {
   std::array<char, header_max> text;
-  out.append(text.data(), write_header(text.data(), kind, n));
+  out.append(text.data(),
+             static_cast<std::size_t>(write_header(text.data(), kind, n) - text.data()));
 }
 
 void append_words(std::string& out, std::span<const std::string_view> words) {
@@ -62,6 +68,7 @@ void append_words(std::string& out, std::span<const std::string_view> words) {
 
 std::string option_letters(core::command_options o) {
   std::string letters;
+  if (o == core::command_options{}) return letters;
   if (o.sets_flag) letters += 'f';
   if (o.ignores_flags) letters += 'i';
   if (o.has_turn) letters += 't';
@@ -93,11 +100,11 @@ void append_command(std::string& out, std::initializer_list<std::string_view> ar
 }
 
 void call_words::write(const script_call& call) {
-  const digits ttl(static_cast<std::uint64_t>(call.ttl.count()));
-  const digits kept(static_cast<std::uint64_t>(core::milliseconds{core::kept_for}.count()));
-  const digits handed_for(static_cast<std::uint64_t>(call.handed_for.count()));
-  const digits shown(call.time);
-  const digits number(call.fence);
+  digits ttl(static_cast<std::uint64_t>(call.ttl.count()));
+  digits kept(static_cast<std::uint64_t>(core::milliseconds{core::kept_for}.count()));
+  digits handed_for(static_cast<std::uint64_t>(call.handed_for.count()));
+  digits shown(call.time);
+  digits number(call.fence);
   const std::string_view time = call.counter.empty() ? "" : shown.view();
   const std::string_view fence = call.fence == 0 ? "" : number.view();
   const std::string options = option_letters(call.options);

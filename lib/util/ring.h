@@ -26,7 +26,7 @@ class ring {
   }
 
   void push(T value) {
-    if (count_ == slots_.size()) grow();
+    if (count_ == capacity_) grow();
     slots_[at(count_)] = std::move(value);
     ++count_;
   }
@@ -37,7 +37,7 @@ class ring {
     first_ = at(1);
     if (--count_ == 0) {
       first_ = 0;  // the same few slots each time: they are still in the cache
-      if (slots_.size() > kept_max) std::vector<T>().swap(slots_);
+      if (capacity_ > kept_max) shrink();
     }
     return value;
   }
@@ -47,19 +47,26 @@ class ring {
 
   // The slot of the element that has `i` others before it. The number of slots is a power of 2.
   [[nodiscard]] std::size_t at(std::size_t i) const noexcept {
-    return (first_ + i) & (slots_.size() - 1);
+    return (first_ + i) & (capacity_ - 1);
   }
 
-  void grow() {
+  [[gnu::noinline]] void shrink() noexcept {
+    std::vector<T>().swap(slots_);
+    capacity_ = 0;
+  }
+
+  [[gnu::noinline]] void grow() {
     std::vector<T> larger(slots_.empty() ? 16 : 2 * slots_.size());
     for (std::size_t i = 0; i < count_; ++i) {
       larger[i] = std::move(slots_[at(i)]);
     }
     slots_ = std::move(larger);
+    capacity_ = slots_.size();
     first_ = 0;
   }
 
   std::vector<T> slots_;
+  std::size_t capacity_ = 0;  // of slots_, whose size() needs a division
   std::size_t first_ = 0;
   std::size_t count_ = 0;
 };

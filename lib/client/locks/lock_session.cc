@@ -71,13 +71,13 @@ void lock_session::carry_out(core::claim::state before, core::time_point now) no
     services_.nodes.send(*this, c, now);
     ++pending_;
   }
-  count_attempts(before);
+  if (!out.commands().empty() || claim_.attempt() != attempts_) count_attempts(before);
   const core::news news = out.told();
   services_.loop.timers().set(*this, claim_.wake());
-  services_.registry.watch_nodes(*this, claim_.listens_for());
-  if (is_held() && claim_.nodes_held() != nodes_held_) {
-    nodes_held_ = static_cast<std::uint8_t>(claim_.nodes_held());
-    observer_->on_nodes_held(nodes_held_);
+  watch_nodes();
+  if (is_held()) {
+    const auto count = static_cast<std::uint8_t>(claim_.nodes_held());
+    if (std::exchange(nodes_held_, count) != count) observer_->on_nodes_held(count);
   }
   if (news != core::news::none) tell(news, now);
   if (terms_->mode == core::lock_mode::shared) invite_readers(before);
@@ -88,6 +88,11 @@ void lock_session::carry_out(core::claim::state before, core::time_point now) no
   }
   if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
   if (is_finished()) services_.registry.retire(*this);
+}
+
+void lock_session::watch_nodes() noexcept {
+  const core::claim::interest in = claim_.listens_for();
+  if (std::exchange(interest_, in) != in) services_.registry.watch_nodes(*this, in);
 }
 
 // After each input. An attempt that ends with releases of its own is taken back; those of earlier
@@ -230,7 +235,7 @@ void lock_session::on_reconnected(core::node_id n) noexcept {
   if (!is_held()) return;
   claim_.on_reconnected(n);
   trace({input_kind::on_reconnected, n});
-  services_.registry.watch_nodes(*this, claim_.listens_for());
+  watch_nodes();
 }
 
 void lock_session::close(core::time_point now) noexcept {
@@ -306,7 +311,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   notice_detached(now);
   if (--pending_ == 0) services_.encoder.recycle(encoded_);
   report_.note(c, r);
-  report_owners(c, r);
+  if (!r.owners.empty() || c.options.reenters_only) report_owners(c, r);
   if (watches_holds() && r.answer == answer::refused) {
     // One node is enough; two may name different holders.
     if (c.node == *services_.nodes.reach().up.begin()) watch_hold(r.text, now);

@@ -141,6 +141,7 @@ class lock_session final : public session,
   void carry_out(core::claim::state before, core::time_point now) noexcept;
   void trace(const claim_input& input) const noexcept;
   void tell(core::news n, core::time_point now) noexcept;
+  void watch_nodes() noexcept;
   void look_for_others() noexcept;
   void invite_readers(core::claim::state before) noexcept;
   void report_owners(const core::command& c, const protocol::node_reply& r);
@@ -173,6 +174,7 @@ class lock_session final : public session,
   core::node_set others_at_;           // when it began to compete
   std::optional<core::node_id> lead_;  // as told to the claim
   std::uint8_t nodes_held_ = 0;
+  core::claim::interest interest_ = core::claim::interest::none;  // as told to the registry
   const bool keeps_token_;  // it writes only the token it was given: adopt(), take_back()
   bool closing_ = false;
   bool over_ = false;  // the registry knows that it is over, and that the claim has ended
