@@ -110,6 +110,8 @@ int force(const release_request& r) {
                     [&](const lock_holder& one) { return !saw_all || tokens.contains(one.token); });
     if (is_heard(n) && !is_left) continue;
     warn(fmt::format("{}: {} may still have its key", printable(r.resource), printable(n.node)));
+    if (!saw_all)
+      warn(fmt::format("one run deletes about {} holders: run it again", holders_seen_max));
     all_gone = false;
   }
   return all_gone ? exit_code::ok : exit_code::unavailable;

@@ -40,8 +40,10 @@ bool is_shared(const lock_status& seen) {
 }
 
 std::string verdict(const lock_status& seen) {
-  const auto count =
-      fmt::format("{} of {} nodes, {} needed", seen.votes, seen.nodes.size(), seen.quorum);
+  const bool is_sample = std::ranges::any_of(
+      seen.nodes, [](const node_lock_status& n) { return n.holders.size() >= holders_seen_max; });
+  const auto count = fmt::format("{} of {} nodes, {} needed{}", seen.votes, seen.nodes.size(),
+                                 seen.quorum, is_sample ? "; only a sample of the holders" : "");
   if (seen.held()) {
     std::string how = is_shared(seen) ? "shared by" : "held by";
     if (const auto permits = seen.holders.front().permits; permits != 0) {
