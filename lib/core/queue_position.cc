@@ -28,8 +28,14 @@ bool is_reachable(const reach& nodes, node_id n) noexcept {
   return nodes.up.contains(n) || nodes.fresh.contains(n);
 }
 
-void leave(node_id n, queueing how, const queue_position::scene& s) noexcept {
-  s.out.send({.node = n, .what = verb::leave, .queue = how, .mode = s.mode, .attempt = s.attempt});
+void leave(node_id n, queueing how, const queue_position::scene& s,
+           bool is_granted = false) noexcept {
+  s.out.send({.node = n,
+              .what = verb::leave,
+              .queue = how,
+              .mode = s.mode,
+              .attempt = s.attempt,
+              .options = {.has_turn = is_granted}});
 }
 
 }  // namespace
@@ -53,6 +59,11 @@ void queue_position::on_attempt_lost(errc why, const scene& s, const pause& p) n
   others_ = others_ || why == errc::held_by_other;
   looks_ = false;
   if (call_) {
+    // Its rollback may free the lead, where newcomers must still see that it is next (W13).
+    if (s.may_queue && why == errc::held_by_other && caller_ == s.nodes.lead) {
+      ask_to_join(*caller_, queueing::first, s);
+      may_have_rejoined_ = true;
+    }
     // One input opens one round at most.
     p.until = std::max(s.now + nanoseconds{1}, std::min(earliest_attempt(p), p.latest));
   } else if (!called_) {
@@ -79,7 +90,9 @@ void queue_position::join_when_due(const scene& s, const pause& p) noexcept {
   if (looks_now) looks_ = false;
   if ((wish_ != wish::none && is_heard) || looks_now || s.now >= look_at_) {
     const wish why = std::exchange(wish_, wish::none);
-    join(why == wish::first ? queueing::first : queueing::none, s, p);
+    // It may also have been woken during an attempt that it made as the first in the queue.
+    const bool was_first = why == wish::first || (why == wish::last && has_turn_);
+    join(was_first ? queueing::first : queueing::none, s, p);
     if (why == wish::last && s.attempt > 1) look_elsewhere(s);
   }
 }
@@ -139,7 +152,8 @@ void queue_position::on_joined(const reply& r, bool pauses, const scene& s,
       is_sure ? r.to.queue == queueing::look && r.waiting == 0 : r.answer != answer::unreachable;
   if (is_out && r.to.round == last_join_) listed_.erase(r.to.node);  // else it may have asked again
   if (!pauses || !is_last || call_) return;
-  if (r.answer == answer::absent) {
+  // A refused attempt may not have reached the lead, where its own reservation then remains.
+  if (r.answer == answer::absent || (r.is_reserved && r.to.queue == queueing::first)) {
     is_next_ = r.waiting == 0;
     others_ = others_ || !is_next_;
     others_at_.erase(r.to.node);
@@ -212,13 +226,13 @@ bool queue_position::gives_way(const wakeup& c, const scene& s) noexcept {
 
 // If it was called again meanwhile, one more slot is free: the next waiter is called for it.
 void queue_position::on_granted(const scene& s) noexcept {
-  leave_queues(s);
+  leave_queues(s, true);
   if (call_ && s.mode == lock_mode::permit) hand_on(s);
 }
 
 // W8, W9: it was called, and cannot follow, or does not want to any more.
 void queue_position::hand_on(const scene& s) noexcept {
-  call_ = called_ = false;
+  call_ = called_ = has_turn_ = false;
   calls_in_vain_ = 0;
   wish_ = wish::last;
   if (!caller_ || !is_reachable(s.nodes, *caller_)) return;
@@ -233,10 +247,10 @@ void queue_position::on_given_up(const scene& s) noexcept {
   if (call_ || called_) hand_on(s);
 }
 
-void queue_position::leave_queues(const scene& s) noexcept {
+void queue_position::leave_queues(const scene& s, bool is_granted) noexcept {
   for (const node_id n : listed_& s.nodes.up) {
     listed_.erase(n);
-    leave(n, queueing::none, s);
+    leave(n, queueing::none, s, is_granted);
   }
 }
 

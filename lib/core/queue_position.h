@@ -55,7 +55,7 @@ class queue_position {
   void join_when_due(const scene& s, const pause& p) noexcept;
   void on_granted(const scene& s) noexcept;
   void on_given_up(const scene& s) noexcept;
-  void leave_queues(const scene& s) noexcept;
+  void leave_queues(const scene& s, bool is_granted = false) noexcept;
 
   [[nodiscard]] bool is_called() const noexcept { return called_; }  // and takes the kept keys
   // It was woken, or found the lock free as the first in the queue (W4).

@@ -166,7 +166,7 @@ struct command_options {
   // Acquires and refills.
   bool sets_flag : 1 = false;  // if readers or permits refuse it (E3)
   bool ignores_flags : 1 = false;
-  bool has_turn : 1 = false;        // takes a reservation (W4)
+  bool has_turn : 1 = false;        // takes a reservation (W4); a leave: it was granted
   bool flags_for_next : 1 = false;  // sets a flag for the waiter of another mode behind it (E5)
   bool reenters_only : 1 = false;   // is refused unless its owner holds the lock (E6)
   bool is_unqueued : 1 = false;     // waits without a queue

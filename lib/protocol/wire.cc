@@ -146,7 +146,7 @@ void call_words::write(const script_call& call) {
                   has_owner ? call.token : "", has_owner ? call.field : ""});
     }
     case script::leave:
-      return put(call.key, call.queue, {call.waiter, kept.view(), call.handed});
+      return put(call.key, call.queue, {call.waiter, kept.view(), call.handed, options});
     case script::probe:
       return put(call.queue, {}, {});
   }

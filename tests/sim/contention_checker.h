@@ -27,7 +27,7 @@ class contention_checker {
   run_state& run_;
   const server_list& servers_;
   claim_list& claims_;
-  knob_value scripts_ = 0, acquires_ = 0;
+  knob_value scripts_ = 0, acquires_ = 0, stalls_ = 0;
   real opened_at_ = 0;  // the last release that left the lock free (W11)
   std::array<real, lock_keys.size()> changed_at_{};  // the last grant or release
 };

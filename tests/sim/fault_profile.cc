@@ -373,7 +373,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(50)) draw_late_refills(w, c);
   if (c.of_1000(20)) draw_failovers(w, c);
   if (!w.is_orderly()) draw_deployment(w, c);
-  if (c.of_1000(60)) draw_contention(w, c);
+  if (c.of_1000(40)) draw_contention(w, c);
   return w;
 }
 

@@ -70,6 +70,9 @@ class node_session final : private timer,
   [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
   // Why `durable=1` is disregarded for this server; empty if it is not.
   [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
+  [[nodiscard]] bool may_subscribe() const noexcept {
+    return settings_.wakeups && !subscriber_.is_denied();
+  }
 
  private:
   enum class state : std::uint8_t { idle, resolving, connecting, setting_up, up, resting };

@@ -102,6 +102,7 @@ void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now
   const std::string_view kind = protocol::text_of(*reply.element[0]);
   if (kind == "subscribe" && state_ == state::greeting) {
     state_ = state::listening;
+    is_denied_ = false;
     backoff_.reset();
     pinged_at_ = {};
     last_error_.clear();
@@ -117,6 +118,7 @@ void wakeup_subscriber::rest(std::string why, bool for_good, core::time_point no
   const bool listened = is_listening();
   connection_.close();
   state_ = state::resting;
+  is_denied_ = for_good;
   last_error_ = "wake-ups: " + std::move(why);
   const core::nanoseconds pause = backoff_.next(scheduler_.jitter());
   scheduler_.timers().set(*this, for_good ? core::never : now + pause);

@@ -46,6 +46,7 @@ class wakeup_subscriber final : public timer, private connection::user {
   void start(const std::any& to, const std::string& channel, core::time_point now) noexcept;
   void stop() noexcept;
 
+  [[nodiscard]] bool is_denied() const noexcept { return is_denied_; }
   [[nodiscard]] bool is_listening() const noexcept { return state_ == state::listening; }
   // Why it is not listening; empty if it is, or if nothing has gone wrong yet.
   [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
@@ -75,6 +76,7 @@ class wakeup_subscriber final : public timer, private connection::user {
   std::string last_error_;
   reconnect_backoff backoff_;
   core::time_point pinged_at_{};
+  bool is_denied_ = false;    // by the last attempt to subscribe
   bool asks_ = false;         // on a thread of its own
   std::uint8_t greeted_ = 0;  // replies so far to what on_connected() sends
   connection connection_;

@@ -20,7 +20,9 @@ end
 
 local place, was_queued = enqueue(KEYS[2], ARGV[1], ARGV[2])
 local held, bits = redis.pcall('GET', KEYS[1]), was_queued and 2 or 0
-if type(held) == 'string' or (not held and place == 0) then
+if held == '~' .. string.sub(ARGV[1], 1, 32) .. '.0@' then  -- reserved for this polling waiter
+  return {enqueue(KEYS[2], ARGV[1], '1'), 0, 0, bits}
+elseif type(held) == 'string' or (not held and place == 0) then
   return {place, held and string.sub(held, 1, 512) or 0, redis.call('PTTL', KEYS[1]), bits}
 end
 
@@ -45,7 +47,11 @@ local function yield_to_first(lock, request)
 end
 
 local lock, owner = open_lock(asked), owner_of(asked.field)
-if ARGV[2] == '1' then withdraw_reservations(lock, base_of(ARGV[1])) end
+-- A waiter that gets no wake-up, or could not use it, trades its reservation for the first place.
+if (ARGV[2] == '1' or parse_waiter(ARGV[1]).channel == '0') and
+  withdraw_reservations(lock, base_of(ARGV[1])) then
+  place, asked.options = enqueue(KEYS[2], ARGV[1], '1'), 'i'
+end
 -- As in room_in(), but a lone waiter respects a flag, since that belongs to no queued waiter.
 if place == 0 and not next(lock.holders) and redis.call('LLEN', KEYS[2]) > 1 then
   asked.options = 'i'
@@ -55,7 +61,7 @@ if not is_holding(lock, owner) then
   if place > 0 and yield_to_first(lock, asked) then
     obstacle = obstacle or {text = yield_text, deadline = lock.now + yield_ms}
   end
-elseif obstacle and ARGV[2] ~= '0' and not would_deadlock(lock, owner) then
+elseif obstacle and ARGV[2] ~= '0' then
   -- The other waiters wait for this upgrader. Its flag tells a release who its owner is (E6).
   place = enqueue(KEYS[2], ARGV[1], '1')
   set_flag(lock, asked)

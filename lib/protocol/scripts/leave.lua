@@ -1,9 +1,11 @@
 -- Leaves the queue, and passes on the turn of a waiter that was woken or in the way (W8, W9).
--- KEYS: the lock, the queue. ARGV: the queue entry, window, handed (modules/queue.lua).
+-- KEYS: the lock, the queue. ARGV: the queue entry, window, handed (modules/queue.lua); 't' if the
+-- waiter was granted, perhaps without this node.
 -- Returns 1.
 local was_queued = redis.call('LREM', KEYS[2], 1, ARGV[1]) > 0
 local held = redis.pcall('GET', KEYS[1])
-if was_queued and type(held) == 'string' then return 1 end
+local is_granted = ARGV[4] == 't'
+if type(held) ~= 'table' and (is_granted or was_queued and held) then return 1 end
 
 -- include modules/clock.lua
 -- include modules/request.lua
@@ -35,7 +37,10 @@ for _, reservation in pairs(lock.reservations) do
     delete_entry(lock, reservation)
   end
 end
+for field, flag in pairs(lock.flags) do
+  if base_of(field) == asked.field then delete_entry(lock, flag) end  -- set by join.lua
+end
 withdraw_reservations(lock, asked.field)
-pcall(hand_over_hash, lock, asked)
+if not is_granted or next(lock.holders) then pcall(hand_over_hash, lock, asked) end
 save_lock(lock)
 return 1

@@ -135,8 +135,9 @@ local function set_flag(lock, request)
   pcall(put_entry, lock, flag_field(request), flag_ttl, 'f', request.token)
 end
 
--- Takes a woken waiter out of the reservations that name it.
+-- Takes a woken waiter out of the reservations that name it. Returns a true value if any did.
 local function withdraw_reservations(lock, base)
+  local was_named
   for field, reservation in pairs(lock.reservations) do
     local bases = reservation.token
     local from, to = string.find(bases, '~' .. base, 1, true)
@@ -146,7 +147,9 @@ local function withdraw_reservations(lock, base)
     elseif others then
       pcall(put_entry, lock, field, reservation.deadline - lock.now, 'f', others)
     end
+    was_named = was_named or from
   end
+  return was_named
 end
 
 -- Appends some holders' owners to a reply, and `own` in any case if it holds the lock (E6).

@@ -80,7 +80,7 @@ local function load_reply(lock, reply)
 end
 
 local function load_all(lock)
-  if not lock.is_complete then load_reply(lock, redis.call('HGETALL', lock.key)) end
+  load_reply(lock, redis.call('HGETALL', lock.key))
   lock.is_complete = true
 end
 

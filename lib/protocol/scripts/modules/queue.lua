@@ -11,8 +11,8 @@
 local dead_waiters_max = 32
 local readers_woken_max = 1024
 
--- An entry is "base channel" and then the mode, unless that is 'w'. A waiter that only polls has no
--- channel.
+-- An entry is "base channel" and then the mode, unless that is 'w'. The channel is '0' if the
+-- waiter cannot subscribe. Such a waiter finds its reservation when it polls.
 local function parse_waiter(entry)
   local base, channel = string.match(entry, '^(%x+) (%x+)')
   return {base = base or '', channel = channel, mode = string.match(entry, ' ([rp]%d*)$') or 'w'}
@@ -33,9 +33,10 @@ local function count_subscribers(channel)
   return redis.pcall('PUBSUB', 'NUMSUB', channel)[2]
 end
 
--- Returns true if the waiter is subscribed. PUBLISH also counts pattern subscribers, which a
+-- Returns false if the waiter is gone. PUBLISH also counts pattern subscribers, which a
 -- similar, unused channel reveals.
 local function deliver(waiter, message)
+  if waiter.channel == '0' then return true end
   local channel = 'redlock-wake:' .. waiter.channel
   local receivers = redis.call('PUBLISH', channel, message)
   if receivers == 0 then return false end
@@ -68,7 +69,10 @@ local function wake_group(request, mode, room)
     if not waiter.channel then break end
     local slot = room.slots and room.slots[#woken + 1] or #woken + 1
     waiter.field = reservation_field(mode, slot)
-    if deliver(waiter, waiter.base .. ' ' .. slot .. ending) then woken[#woken + 1] = waiter end
+    local can_learn = waiter.channel ~= '0' or request.window ~= '0'
+    if can_learn and deliver(waiter, waiter.base .. ' ' .. slot .. ending) then
+      woken[#woken + 1] = waiter
+    end
     if #woken == count or (waiter_at(request.queue, 0) or {}).mode ~= mode then break end
   end
   return woken

@@ -18,6 +18,17 @@ local function delete_own_entries(lock, request)
   return released
 end
 
+-- A release by token does not know the owner, which is part of the field.
+local function load_by_base(lock, base)
+  if lock.is_complete or lock.holders[base] then return end
+  local all, find = redis.call('HGETALL', lock.key), string.find
+  for i = 1, #all, 2 do
+    if #all[i] > 32 and find(all[i], base, 1, true) == 1 and not find(all[i], '^#') then
+      return load_value(lock, all[i], all[i + 1])
+    end
+  end
+end
+
 local function slot_of(entry) return entry and #entry.mode > 1 and tonumber(entry.field) or nil end
 
 -- If a writer held the lock without this node, the entries here hold no quorum (W3).
@@ -38,8 +49,7 @@ end
 -- `waiting` is the length of the queue. Returns the script's reply.
 local function release_hash(request, waiting)
   local lock = open_lock(request)
-  -- A release by token does not know the owner, which is part of the field.
-  if has_option(request, 'a') and not lock.holders[request.field] then load_all(lock) end
+  if has_option(request, 'a') then load_by_base(lock, request.field) end
   local released = delete_own_entries(lock, request)
   if has_option(request, 'b') then
     if released and waiting > 0 then pcall(prompt_first_in, lock, request) end

@@ -5,7 +5,8 @@
 local function reserve_free_key(request, woken)
   redis.call('DEL', request.key)
   if #woken == 1 then
-    return redis.call('SET', request.key, '~' .. request.handed, 'PX', request.window)
+    local token = woken[1].channel == '0' and woken[1].base .. '.0@' or request.handed
+    return redis.call('SET', request.key, '~' .. token, 'PX', request.window)
   end
   local start = string.format('%.0f f ', node_time() + request.window)
   for field, bases in pairs(reservations_for(woken)) do
@@ -16,9 +17,10 @@ end
 
 -- Returns the number of waiters including those it woke, or 0 if it woke none.
 local function hand_over_string(request, is_free)
+  if not is_free or request.handed == '' then request.window = '0' end
   local woken = wake_waiters(request)
   if #woken == 0 then return 0 end
-  if is_free and request.handed ~= '' then reserve_free_key(request, woken) end
+  if request.window ~= '0' then reserve_free_key(request, woken) end
   return #woken + redis.call('LLEN', request.queue)
 end
 
