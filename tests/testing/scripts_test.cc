@@ -112,6 +112,12 @@ TEST_F(scripts, a_reader_expires_alone_and_for_good) {  // E1, E2
   EXPECT_EQ(renew(reader('a')), yes);
 }
 
+TEST_F(scripts, a_short_reentry_does_not_shorten_the_lock) {  // E1
+  hold({writer('a', "job")});
+  EXPECT_EQ(acquire(writer('b', "job"), 1s), yes);
+  EXPECT_EQ(ttl_ms(), 10'000);
+}
+
 // ---- Semaphores ----
 
 TEST_F(scripts, a_taken_slot_is_refused_with_the_free_ones) {  // E7
@@ -131,6 +137,10 @@ TEST_F(scripts, a_short_permit_does_not_shorten_the_others) {  // E1
   hold({permit('a', "1")});
   EXPECT_EQ(acquire(permit('b', "2"), 1s), yes);
   EXPECT_EQ(ttl_ms(), 10'000);
+}
+
+TEST_F(scripts, the_first_permit_tells_released_readers_to_scan) {  // E7
+  hold({permit('a', "1")});
   EXPECT_EQ(send({"HGET", "lock", "!"}).text, "p3");
 }
 
