@@ -253,7 +253,8 @@ TEST(Claim, StillRetriesAFailedRenewalUnderNewTerms) {  // N3
   conversation c = held(renewing());
   c.renew();
   c.answer_all(answer::error);
-  c.keep_under(renewing());
+  const terms same = renewing();
+  c.keep_under(same);
   c.pass(260ms);
   EXPECT_FALSE(c.unanswered(0).empty());
 }
