@@ -41,7 +41,7 @@ redlock_test_code(redlock-sim)
 if(REDLOCK_SANITIZE)  # a world takes fifty times as long
   set(fresh_seeds 60)
 else()
-  set(fresh_seeds 1200)
+  set(fresh_seeds 1500)
 endif()
 
 redlock_test(sim_test SOURCES sim_test.cc LINK sim_world LABEL sim)

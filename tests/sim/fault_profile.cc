@@ -378,8 +378,8 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
 }
 
 bool fault_profile::cleans_up() const noexcept {
-  const bool in_time = slow == 0 && pause == 0 && sick == 0 && block == 0 && part == 0 &&
-                       stop_node == 0 && slow_node == 0;
+  const bool in_time =
+      slow == 0 && sick == 0 && block == 0 && part == 0 && stop_node == 0 && slow_node == 0;
   const bool late_in_time = after_cut == 0 || delay_max() / ms + late_ms < node_timeout_ms;
   const bool clocks_agree = clock_back == 0 && clock_forward == 0;
   return keys_stand() && holders_only == 0 && clocks_agree && in_time && late_in_time;

@@ -49,6 +49,7 @@ struct traced_claim {
   bool is_passed_on = false;  // detached, although a paused client may not have told the claim yet
   std::uint64_t fence = 0;    // as last checked
 
+  real written = no_time;       // its last command, if it has had no input since
   real joined = no_time;        // a queue, for the first time
   real queued_since = no_time;  // on a node that can wake it
   std::size_t overtaken = 0;    // since then

@@ -64,6 +64,12 @@ void traced_platform::on_input(const core::claim& c, const client::claim_input& 
   traced_claim& traced = find(c);
   const ns local_now = now.time_since_epoch().count();
   run_.note([&] { return describe_step(traced, input, out); });
+  // R2's limit: a client that pauses right after a write may send that command a TTL late.
+  const real written = std::exchange(traced.written, no_time);
+  if (run_.profile.pause != 0 && written != no_time &&
+      nanoseconds{run_.now() - written} > traced.terms().ttl) {
+    checkers_.safety.allow_leftovers(traced);
+  }
   pass_on(traced, input, local_now);
   // These change no state, and leave the deadlines to the timer.
   using enum client::claim_input::kind;
@@ -159,6 +165,7 @@ void traced_platform::count_nodes(const core::reach& known) {
 void traced_platform::on_write(const core::claim& c, const core::command& command,
                                core::time_point now) noexcept {
   traced_claim& traced = find(c);
+  traced.written = run_.now();
   traced.rules.judge_write(command, now.time_since_epoch().count());
   report(traced);
 }
