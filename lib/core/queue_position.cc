@@ -164,7 +164,7 @@ void queue_position::on_joined(const reply& r, bool pauses, const scene& s,
     p.until = std::min(s.now + span, p.latest);
     return;
   }
-  if (r.answer != answer::refused) return;  // the policy's pause stands
+  if (r.answer != answer::refused) return;  // the pause set by join() stands
   others_ = true;
   // Only an attempt sets or renews a flag (E3).
   const bool is_poll = std::exchange(looks_, true);

@@ -1,4 +1,4 @@
-// holders: who holds a lock that several may hold, as a node keeps them (scripts/against.lua). A
+// holders: who holds a lock that several may hold, as a node keeps them (docs/storage.md). A
 // pure function.
 
 #ifndef REDLOCK_LIB_PROTOCOL_HOLDERS_H
