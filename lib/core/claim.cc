@@ -445,7 +445,8 @@ queue_position::pause claim::pause_left() noexcept {
           .votes_were_split = attempt_ > 0 && !earlier_.yes().empty(),
           .answered_by = round_.deadline,
           .attempted_at = round_.start,
-          .has_flag = !flagged_.empty()};
+          .has_flag = !flagged_.empty(),
+          .was_outvoted = earlier_.no().size() > terms_->nodes - terms_->quorum};
 }
 
 // ---- Nodes that connect, disconnect, or step their clocks ----
@@ -885,6 +886,7 @@ void claim::fail_attempt(errc why, time_point now, outbox& out) noexcept {
   if (slots_ && has_time && why == errc::held_by_other &&
       slots_->choose_another(earlier_, random_())) {
     retry_at_ = now + nanoseconds{1};  // one input opens one round at most
+    others_.keep_turn(scene(now, out));
     return;
   }
   if (tie_ && why == errc::held_by_other && may_break_tie(tie_->round_trip())) {

@@ -171,6 +171,8 @@ class claim {
   void stop_signalled(outbox& out) noexcept;  // after news::lost
   // Others were last seen waiting there, so this claim queues before it attempts.
   void expect_others(node_set at) noexcept { others_.expect_others(at); }
+  // It has overtaken the waiters of these nodes without knowing (W13).
+  void learn_of_others(node_set at) noexcept { others_.learn_of_others(at); }
   void on_prompt(time_point now, outbox& out) noexcept;  // the lock may be free (W9)
   void on_call(const wakeup& c, time_point now, outbox& out) noexcept;
   [[nodiscard]] bool has_met_others() const noexcept { return others_.has_met_others(); }

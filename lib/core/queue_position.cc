@@ -13,6 +13,7 @@ namespace redlock::core {
 namespace {
 
 constexpr std::uint8_t calls_in_vain_max = 3;
+constexpr std::uint8_t outvoted_calls_max = 16;
 constexpr std::uint8_t quick_looks = 3;
 constexpr nanoseconds join_patience = 2 * kept_for;
 
@@ -26,6 +27,13 @@ nanoseconds moment(std::uint8_t times, std::uint64_t random) noexcept {
 
 bool is_reachable(const reach& nodes, node_id n) noexcept {
   return nodes.up.contains(n) || nodes.fresh.contains(n);
+}
+
+// W8. If it came in time and holders denied it the quorum, the next waiter would do no better.
+std::uint8_t tolerated_calls(const queue_position::scene& s,
+                             const queue_position::pause& p) noexcept {
+  return p.was_outvoted && s.now - p.attempted_at < kept_for ? outvoted_calls_max
+                                                             : calls_in_vain_max;
 }
 
 void leave(node_id n, queueing how, const queue_position::scene& s,
@@ -59,21 +67,24 @@ void queue_position::on_attempt_lost(errc why, const scene& s, const pause& p) n
   others_ = others_ || why == errc::held_by_other;
   looks_ = false;
   if (call_) {
-    // Its rollback may free the lead, where newcomers must still see that it is next (W13).
-    if (s.may_queue && why == errc::held_by_other && caller_ == s.nodes.lead) {
-      ask_to_join(*caller_, queueing::first, s);
-      may_have_rejoined_ = true;
-    }
+    if (why == errc::held_by_other) keep_turn(s);
     // One input opens one round at most.
     p.until = std::max(s.now + nanoseconds{1}, std::min(earliest_attempt(p), p.latest));
   } else if (!called_) {
     wish_ = wish::last;  // W5
-  } else if (why != errc::too_slow && ++calls_in_vain_ < calls_in_vain_max) {
+  } else if (why != errc::too_slow && ++calls_in_vain_ < tolerated_calls(s, p)) {
     wish_ = wish::first;  // W7, if a quorum answers
   } else {
     hand_on(s);  // W8
   }
   join_when_due(s, p);
+}
+
+// Its rollback may free the lead, where newcomers must still see that it is next (W13).
+void queue_position::keep_turn(const scene& s) noexcept {
+  if (!s.may_queue || !(call_ || called_) || caller_ != s.nodes.lead) return;
+  ask_to_join(*caller_, queueing::first, s);
+  may_have_rejoined_ = true;
 }
 
 // Not before a quorum has answered: who reaches the lead and no quorum would only be called in

@@ -41,12 +41,15 @@ class queue_position {
     time_point answered_by;  // when nodes that have not answered the last attempt count as silent
     time_point attempted_at{};  // the start of the last attempt
     bool has_flag = false;      // on some node (E3)
+    bool was_outvoted = false;  // refusals alone defeated the last attempt
   };
 
   // ---- as it waits ----
   void on_attempt() noexcept;
   void on_vote(const reply& r) noexcept;  // also a late one
   void on_attempt_lost(errc why, const scene& s, const pause& p) noexcept;
+  // The attempt was refused, and the next one follows without a pause.
+  void keep_turn(const scene& s) noexcept;
   void on_joined(const reply& r, bool pauses, const scene& s, const pause& p) noexcept;
   void on_lead_changed(bool pauses, const scene& s, const pause& p) noexcept;
   void on_prompt() noexcept { is_prompted_ = !is_next_ && !listed_.empty(); }
@@ -67,6 +70,7 @@ class queue_position {
 
   // ---- as it releases ----
   void expect_others(node_set at) noexcept { others_at_ = at, expects_others_ = !at.empty(); }
+  void learn_of_others(node_set at) noexcept { reserved_ = reserved_ | at; }
   [[nodiscard]] bool has_met_others() const noexcept { return others_; }
   [[nodiscard]] bool knows_others() const noexcept { return others_ || expects_others_; }
   [[nodiscard]] node_set others_at() const noexcept { return others_at_; }

@@ -264,6 +264,34 @@ TEST(ACallInVain, IsHandedOnWithoutAQuorumOfAnswers) {  // W8
   EXPECT_EQ(queue_of(c, verb::leave, 1), queueing::handed);
 }
 
+// Wakes a waiter until it passes its turn. Each attempt takes `round_trip`, and wins only the lead.
+int wakeups_until_passed_on(nanoseconds round_trip, answer of_last_node) {
+  terms t = fair_terms();
+  t.node_timeout = 400ms;
+  conversation c(t, led_by(1));
+  c.acquire();
+  refuse(c);
+  for (int wakeups = 1; wakeups < 100; ++wakeups) {
+    c.answer_all(answer::refused);
+    c.call(1);
+    while (c.where() == state::pausing) c.pass(1ms);
+    c.pass(round_trip);
+    c.answer(1, answer::yes);
+    c.answer(0, answer::refused, 900ms);
+    c.answer(2, of_last_node, 900ms);
+    if (!c.sent(verb::leave).empty()) return wakeups;
+    c.answer(1, answer::yes);
+    if (!c.unanswered(2).empty()) c.answer(2, answer::absent);
+  }
+  return 0;
+}
+
+TEST(ACallInVain, IsToleratedLongerIfNoOtherWaiterCouldHaveWon) {  // W8, W13
+  EXPECT_EQ(wakeups_until_passed_on(1ms, answer::refused), 16);
+  EXPECT_EQ(wakeups_until_passed_on(1ms, answer::error), 3);
+  EXPECT_EQ(wakeups_until_passed_on(150ms, answer::refused), 3);
+}
+
 TEST(ACallInVain, IsHandedOnByWhoeverDoesNotWantItAnyMore) {  // W9
   conversation c = one_who_waits();
   c.call(1);

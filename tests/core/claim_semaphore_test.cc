@@ -137,5 +137,19 @@ TEST(APermit, IsTakenBackWhereItWasSetWhenTheTryGoesOn) {  // R1
   EXPECT_EQ(c.sent(verb::acquire), std::vector<node_id>{2});
 }
 
+TEST(APermit, KeepsItsTurnWhileItTriesAnotherSlot) {  // W13
+  conversation c(waiting_terms(), led_by(1));
+  c.acquire();
+  refuse_permit(c, 0);
+  c.join_as_shared(1, 0);
+  c.call(1, false, 0ns, 42);
+  c.pass(10ms);
+  refuse_permit(c, 0b1);
+  ASSERT_EQ(c.sent(verb::join), std::vector<node_id>{1});
+  EXPECT_EQ(c.unanswered(1).back().queue, queueing::first);
+  c.pass(1ns);
+  EXPECT_EQ(asked_for(c), 1);
+}
+
 }  // namespace
 }  // namespace redlock::core

@@ -11,6 +11,7 @@ namespace {
 // a share of the joins and polls.
 constexpr knob_value scripts_per_acquire_max = 6;
 constexpr knob_value scripts_at_start_max = 30;
+constexpr std::size_t overtaken_max = 2;  // for each holder that the lock admits
 constexpr ns poll_interval = 300 * ms;
 
 }  // namespace
@@ -69,8 +70,6 @@ void contention_checker::check_order(const traced_claim& granted) {
   if (granted.may_overtake) return;
   const real start =
       granted.host.clock.when(granted.claim.attempt_start().time_since_epoch().count());
-  // Where modes are mixed, a rare race costs a waiter its place (W13).
-  const std::size_t overtaken_max = run_.profile.readers != 0 ? 12 : 2;
   const ns round_trip = 2 * run_.profile.delay_max();
   for (traced_claim& c : claims_) {
     if (!c.is_waiting() || c.key != granted.key || c.queued_since < opened_at_ + round_trip)
@@ -82,6 +81,10 @@ void contention_checker::check_order(const traced_claim& granted) {
       continue;
     // Beside a waiter that is on its way, the rest of the lock is free for others.
     if (c.kind.may_share_with(granted.kind) && has_room(c)) continue;
+    // A client that is granted without a distant lead learns of the waiter a round trip later.
+    const ns to_learn = 2 * run_.profile.zone_us * us;
+    if (to_learn > 0 && c.overtaken > 0 && start < c.overtaken_at + to_learn) continue;
+    c.overtaken_at = run_.now();
     run_.seen.saw_overtaken(++c.overtaken);
     if (c.overtaken > overtaken_max * std::max<std::size_t>(granted.kind.permits, 1)) {
       run_.note([&] { return c.name() + " is overtaken"; });

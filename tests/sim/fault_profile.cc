@@ -309,6 +309,7 @@ void draw_contention(fault_profile& w, chance& c) {
     default:
       w.sets = 1000;
   }
+  w.zone_us = c.of_1000(250) ? c.between(500, 3'000) : 0;
 }
 
 // Short-lived clients that meet promoted replicas.

@@ -138,6 +138,17 @@ TEST(a_world_with_queues, serves_in_order_where_nothing_goes_wrong) {  // Q6
   EXPECT_GT(seen.of(core::news::acquired), few_seeds);
 }
 
+TEST(a_waiter, is_not_starved_by_a_client_whose_quorum_is_nearer_than_the_lead) {  // W13
+  const fault_profile world =
+      turned({},
+             "nodes=3 clients=2 claims=40 ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 hold_ms=1 "
+             "fair=1 wakeups=1 delay_us=300 cancels=0 spread_us=10000 zone_us=10000 contended=1");
+  for (std::uint64_t seed = 400; seed < 500; ++seed) {
+    const auto found = run_world(world, seed);
+    ASSERT_FALSE(found) << "seed " << seed << ": " << found->broken.what;
+  }
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }

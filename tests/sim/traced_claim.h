@@ -53,7 +53,8 @@ struct traced_claim {
   real joined = no_time;        // a queue, for the first time
   real queued_since = no_time;  // on a node that can wake it
   std::size_t overtaken = 0;    // since then
-  bool may_overtake = false;    // its owner has held the lock while it waited (E6)
+  real overtaken_at = 0;
+  bool may_overtake = false;  // its owner has held the lock while it waited (E6)
 
   [[nodiscard]] const core::terms& terms() const noexcept { return claim.current_terms(); }
   [[nodiscard]] bool is_waiting() const noexcept { return claim.where() < state::held; }

@@ -52,7 +52,7 @@ void user::acquire(lock_options o) {
   const std::string_view key = lock_keys.at(p.sets != 0 && random.of_1000(400) ? 1 : 0);
   if (random.of_1000(p.permit_claims)) {
     // A few clients disagree on the number.
-    const bool disagrees = random.of_1000(50) && (p.contended == 0 || p.readers != 0);
+    const bool disagrees = random.of_1000(50);
     const knob_value permits = std::max<knob_value>(p.permits, 1) + (disagrees ? 1 : 0);
     kind_ = {core::lock_mode::permit, static_cast<core::slot_id>(permits)};
     o.fenced = false;

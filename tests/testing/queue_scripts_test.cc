@@ -208,6 +208,20 @@ TEST_F(scripts, a_reentry_attempt_needs_its_owner_and_names_the_holding_one) {  
   EXPECT_EQ(protocol::text_of(*reply.owners[0]), "job");
 }
 
+TEST_F(scripts, an_upgrade_keeps_the_reservation_of_a_woken_reader) {  // W13
+  hold({writer('e', "x")});
+  join(reader('a', "job"));
+  join(reader('d'));
+  release(writer('e', "x"), queueing::call);
+  ASSERT_EQ(woken, "ad");
+  hold({reader('a', "job"), writer('c', "job")});
+  join(bob);
+  release(reader('a', "job"), queueing::call);
+  release(writer('c', "job"), queueing::call);
+  EXPECT_EQ(woken, "ad");
+  EXPECT_EQ(run(bob, {}).answer, refused);
+}
+
 }  // namespace
 
 }  // namespace redlock::testing

@@ -144,6 +144,16 @@ void lock_session::look_for_others() noexcept {
   if (terms_->wait > core::nanoseconds{0}) look_for_lead();
 }
 
+bool lock_session::knew_of_others() const noexcept {
+  return !others_at_.empty() || claim_.has_met_others();
+}
+
+// A release that reserved nothing must not erase what an earlier one has learned meanwhile (W13).
+void lock_session::note_others() {
+  const core::node_set at = claim_.others_at();
+  if (!at.empty() || knew_of_others()) services_.keys.note_others(key(), at);
+}
+
 // The readers behind the first share its wake-up, or follow its grant (W12).
 void lock_session::invite_readers(core::claim::state before) noexcept {
   if (claim_.where() == before || claim_.is_early() || terms_->wait == core::nanoseconds{0}) return;
@@ -198,9 +208,11 @@ void lock_session::keep_under(const core::terms& t, core::time_point now) noexce
 
 void lock_session::release(core::time_point now) noexcept {
   look_for_lead();
+  // A distant lead may have answered the previous release only after this acquire began (W13).
+  if (!knew_of_others()) claim_.learn_of_others(services_.keys.others_at(key()));
   step({input_kind::release}, now, [&](core::outbox& out) { claim_.release(now, out); });
   // The next local waiter starts before any reply has arrived.
-  if (claim_.has_met_others()) services_.keys.note_others(key(), claim_.others_at());
+  if (claim_.has_met_others()) note_others();
 }
 
 void lock_session::owner_saw_expiry(core::time_point now) noexcept {
@@ -335,7 +347,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
        [&](core::outbox& out) { claim_.on_reply(reply, now, out); });
   const bool tells_who_waits =
       c.what == core::verb::release && c.queue != core::queueing::none && !c.options.is_rollback;
-  if (tells_who_waits) services_.keys.note_others(key(), claim_.others_at());
+  if (tells_who_waits) note_others();
 }
 
 void lock_session::on_time(core::time_point now) noexcept {
@@ -381,7 +393,7 @@ void lock_session::tell(core::news n, core::time_point now) noexcept {
       break;
     case core::news::released:
     case core::news::unconfirmed:
-      services_.keys.note_others(key(), claim_.others_at());
+      note_others();
       observer_->on_released(n == core::news::released, [this] { return why(errc::no_quorum); });
       break;
   }

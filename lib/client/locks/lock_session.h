@@ -143,6 +143,8 @@ class lock_session final : public session,
   void tell(core::news n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
   void look_for_others() noexcept;
+  [[nodiscard]] bool knew_of_others() const noexcept;
+  void note_others();
   void invite_readers(core::claim::state before) noexcept;
   void report_owners(const core::command& c, const protocol::node_reply& r);
   [[nodiscard]] core::reach reach() const noexcept;

@@ -52,7 +52,6 @@ end
 
 -- Keeps only the reservations of the other readers or permits that were woken.
 local function use_reservations(lock, request)
-  withdraw_reservations(lock, base_of(request.token))
   for field, reservation in pairs(lock.reservations) do
     local is_own = #request.mode > 1 and field == reservation_field(request.mode, request.field)
     if is_own or not is_reserved_for(field, request.mode) then delete_entry(lock, reservation) end
@@ -74,7 +73,9 @@ end
 local function add_holder(lock, request)
   local ttl, own, is_first = request.ttl, lock.holders[request.field], not next(lock.holders)
   if own and own.token == request.token then ttl = math.max(ttl, own.deadline - lock.now) end
+  local is_reentry = is_holding(lock, owner_of(request.field))
   put_entry(lock, request.field, ttl, request.mode, request.token)
-  use_reservations(lock, request)
+  withdraw_reservations(lock, base_of(request.token))
+  if not is_reentry then use_reservations(lock, request) end
   update_flags(lock, request, is_first)
 end
