@@ -26,8 +26,8 @@ function(redlock_bench name)
   redlock_compile_together(${name})
 endfunction()
 
-redlock_bench(bench_locks entrant.cc floor.cc held.cc redlock_client.cc)
-redlock_bench(bench_election)
+redlock_bench(bench_locks bare_client.cc batched.cc entrant.cc floor.cc held.cc redlock_client.cc)
+redlock_bench(bench_election bare_client.cc entrant.cc floor.cc)
 add_dependencies(bench_election live_candidate)
 redlock_bench(bench_contention
   contention/account.cc
@@ -55,7 +55,7 @@ target_include_directories(bench_account PRIVATE ${PROJECT_SOURCE_DIR})
 # That they run at all; what they measure in so short a time says nothing. Of a benchmark that went
 # wrong they say so, and exit with 0.
 add_test(NAME bench_locks COMMAND bench_locks --rounds=1
-  "--benchmark_filter=nodes:3/in_flight:1/|in_flight:8/|one_of_five/dead")
+  "--benchmark_filter=pairs/nodes:3/in_flight:1/|in_flight:8/|one_of_five/dead")
 add_test(NAME bench_contention COMMAND bench_contention --smoke)
 set_tests_properties(bench_locks bench_contention PROPERTIES
   LABELS live TIMEOUT 300 PROCESSORS 2 FAIL_REGULAR_EXPRESSION "ERROR OCCURRED")

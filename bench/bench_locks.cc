@@ -1,14 +1,19 @@
 // bench_locks: what locks cost: pairs of acquire and release, by number of nodes and by how many
-// are under way, beside the floor; with one of five nodes in trouble; and leases that are held and
-// renewed. CONTRIBUTING.md says how to read it.
+// are under way, beside the references; with `appendfsync always`; with one of five nodes in
+// trouble; and leases that are held and renewed. docs/benchmarks.md says how to read it.
 
 #include <benchmark/benchmark.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 
 #include <charconv>
 #include <cstdio>
+#include <filesystem>
 #include <functional>
+#include <stdexcept>
 #include <string_view>
 
+#include "bench/batched.h"
 #include "bench/entrant.h"
 #include "bench/floor.h"
 #include "bench/held.h"
@@ -33,6 +38,7 @@ void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
   const options o = nodes.options();
   std::vector<entrant> all;
   all.emplace_back("floor", nodes, std::make_unique<floor_client>(nodes));
+  all.emplace_back("batched", nodes, std::make_unique<batched_client>(nodes));
   all.emplace_back("loop", nodes, std::make_unique<loop_client>(o));
   all.emplace_back("callbacks", nodes, std::make_unique<callback_client>(o));
   if (in_flight <= 64) {
@@ -41,10 +47,29 @@ void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
   run(state, all, in_flight);
 }
 
+// The masters keep their data in the temporary directory, and fsync is free in memory.
+void require_disk() {
+  struct statfs info {};
+  live::checked(::statfs(std::filesystem::temp_directory_path().c_str(), &info), "statfs");
+  if (info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC) {
+    throw std::runtime_error("the temporary directory is in memory: set TMPDIR to one on a disk");
+  }
+}
+
+void fsync_pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
+  require_disk();
+  live::masters nodes(count, {.arguments = {}, .password = {}, .keeps_data = true});
+  std::vector<entrant> all;
+  all.emplace_back("floor", nodes, std::make_unique<floor_client>(nodes));
+  all.emplace_back("loop", nodes, std::make_unique<loop_client>(nodes.options()));
+  run(state, all, in_flight);
+}
+
 // What costs more than a plain lock.
 void kinds(benchmark::State& state, std::size_t in_flight) {
   live::masters nodes(5);
   std::vector<entrant> all;
+  all.emplace_back("floor", nodes, std::make_unique<floor_client>(nodes));
   for (const auto& [name, what] : std::initializer_list<std::pair<const char*, errand>>{
            {"plain", {}},
            {"fenced", {.how = {.fenced = true}}},
@@ -110,6 +135,13 @@ void add_all(int rounds) {
       [](benchmark::State& s) { one_of_five(s, [](live::redis_server& node) { node.stop(); }); });
   add("one_of_five/dead", 5 * rounds,
       [](benchmark::State& s) { one_of_five(s, [](live::redis_server& node) { node.kill(); }); });
+  // These pairs are slower, so a p99 needs more rounds.
+  const auto add_fsync = [&](std::size_t nodes, std::size_t in_flight) {
+    add("fsync/nodes:" + std::to_string(nodes) + "/in_flight:" + std::to_string(in_flight),
+        3 * rounds, [=](benchmark::State& s) { fsync_pairs(s, nodes, in_flight); });
+  };
+  for (const std::size_t nodes : {1U, 3U, 5U, 7U, 9U}) add_fsync(nodes, 1);
+  add_fsync(5, 64);
 }
 
 // --rounds=N, which Google Benchmark does not know.

@@ -10,21 +10,6 @@
 namespace redlock::bench {
 namespace {
 
-// In microseconds, of all masters that answer.
-double server_time(live::masters& nodes) {
-  double seconds = 0;
-  for (const live::redis_server& node : nodes) {
-    if (!node.answers()) continue;
-    const std::string info = node.command({"INFO", "cpu"}).text;
-    for (const char* field : {"used_cpu_sys:", "used_cpu_user:"}) {
-      const std::size_t at = info.find(field);
-      if (at == std::string::npos) throw std::runtime_error("a server does not tell its time");
-      seconds += std::stod(info.substr(at + std::string_view(field).size(), 20));
-    }
-  }
-  return seconds * 1e6;
-}
-
 double percentile(const std::vector<sample>& samples, nanoseconds sample::*part, double rank) {
   std::vector<nanoseconds> values;
   values.reserve(samples.size());
@@ -35,7 +20,28 @@ double percentile(const std::vector<sample>& samples, nanoseconds sample::*part,
   return std::chrono::duration<double, std::micro>(*at).count();
 }
 
+double info_total(live::masters& nodes, const std::string& section,
+                  std::initializer_list<std::string_view> fields) {
+  double total = 0;
+  for (const live::redis_server& node : nodes) {
+    if (!node.answers()) continue;
+    const std::string info = node.command({"INFO", section}).text;
+    for (const std::string_view field : fields) {
+      const std::size_t at = info.find(field);
+      if (at == std::string::npos) throw std::runtime_error("INFO lacks " + std::string(field));
+      total += std::stod(info.substr(at + field.size(), 20));
+    }
+  }
+  return total;
+}
+
 }  // namespace
+
+double server_time(live::masters& nodes) {
+  return info_total(nodes, "cpu", {"used_cpu_sys:", "used_cpu_user:"}) * 1e6;
+}
+
+double server_bytes(live::masters& nodes) { return info_total(nodes, "memory", {"used_memory:"}); }
 
 double client_time() {
   rusage r{};

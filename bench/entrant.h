@@ -16,6 +16,10 @@ namespace redlock::bench {
 
 // The processor time of this process so far, in microseconds.
 [[nodiscard]] double client_time();
+// The same of all masters that answer, together.
+[[nodiscard]] double server_time(live::masters& nodes);
+// The memory that those masters use, together.
+[[nodiscard]] double server_bytes(live::masters& nodes);
 
 class entrant {
  public:

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "bench/entrant.h"
+#include "bench/floor.h"
 #include "tests/live/eventually.h"
 #include "tests/live/masters.h"
 
@@ -22,6 +23,8 @@ namespace {
 constexpr std::chrono::seconds ttl{30};
 constexpr std::chrono::seconds renewed_every = ttl / 3;
 constexpr std::size_t at_once = 256;
+constexpr std::size_t reference_in_flight = 64;
+constexpr std::chrono::seconds reference_length{1};
 
 double resident_bytes() {
   std::ifstream statm("/proc/self/statm");
@@ -62,19 +65,21 @@ class acquirer {
   std::atomic<std::size_t> granted_ = 0;
 };
 
-}  // namespace
-
-void hold_leases(benchmark::State& state, std::size_t count) {
+void measure_leases(benchmark::State& state, std::size_t count) {
   live::masters nodes(5);
   options o = nodes.options();
   o.max_locks = count + at_once;
   lock_manager locks(o);
   if (!live::all_up(locks)) throw std::runtime_error("not all nodes come up");
+  const double stored_before = server_bytes(nodes);
   const double bytes_before = resident_bytes();
   std::vector<lease> leases(count);
   acquirer(locks, leases).run();
   const double bytes = resident_bytes() - bytes_before;
+  const double stored = server_bytes(nodes) - stored_before;
 
+  const double server_before = server_time(nodes);
+  const std::uint64_t renewals_before = locks.metrics().renewals;
   double busy = 0;
   int rounds = 0;
   for ([[maybe_unused]] auto _ : state) {
@@ -83,10 +88,29 @@ void hold_leases(benchmark::State& state, std::size_t count) {
     busy += client_time() - before;
     ++rounds;
   }
+  const double server_busy = server_time(nodes) - server_before;
+  const auto renewals = static_cast<double>(locks.metrics().renewals - renewals_before);
+  if (renewals == 0) throw std::runtime_error("no lease was renewed");
   if (!std::ranges::all_of(leases, &lease::held)) throw std::runtime_error("one was lost");
   const std::chrono::duration<double, std::micro> took = rounds * renewed_every;
   state.counters["cpu_percent"] = 100 * busy / took.count();
   state.counters["bytes"] = bytes / static_cast<double>(count);
+  state.counters["client_time"] = busy / renewals;
+  state.counters["server_time"] = server_busy / renewals;
+  state.counters["server_bytes"] = stored / static_cast<double>(count * nodes.size());
+}
+
+}  // namespace
+
+void hold_leases(benchmark::State& state, std::size_t count) {
+  // The reference has its own masters, so that it never pays for the leases' keys.
+  live::masters nodes(5);
+  entrant reference("floor", nodes, std::make_unique<floor_client>(nodes));
+  reference.run(reference_in_flight, reference_length);  // the warm-up
+  reference.run(reference_in_flight, reference_length);
+  measure_leases(state, count);
+  reference.run(reference_in_flight, reference_length);
+  reference.show(state);
 }
 
 }  // namespace redlock::bench
