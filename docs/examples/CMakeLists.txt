@@ -5,7 +5,7 @@ pkg_check_modules(prometheus_cpp_pull REQUIRED IMPORTED_TARGET prometheus-cpp-pu
 pkg_check_modules(spdlog REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)
 foreach(name adopt asio blocking callback cancel coroutine election events fencing future metrics
-             mutex renewal stop_token user_loop with)
+             mutex partitions renewal stop_token user_loop with)
   add_executable(example_${name} ${name}.cc)
   target_link_libraries(example_${name} PRIVATE redlock::redlock redlock_test_flags)
 endforeach()

@@ -15,6 +15,8 @@ docs_test(example_testing example_testing)
 if(TARGET redlock_tool)
   docs_test(options ${here}/options_test.sh $<TARGET_FILE:redlock_tool>)
   docs_test(acl ${here}/acl_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_renewal>)
+  docs_test(example_partitions
+    ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)
   foreach(example adopt asio blocking callback cancel coroutine election events fencing future
                   metrics mutex renewal stop_token user_loop with)
     docs_test(example_${example}
