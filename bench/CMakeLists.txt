@@ -47,6 +47,13 @@ redlock_bench(bench_contention
   contention/wake_one.cc
   contention/wake_queue.cc)
 
+add_executable(bench_sites bench_sites.cc)
+target_link_libraries(bench_sites PRIVATE redlock::testing redlock_flags)
+add_test(NAME bench_sites
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.sh $<TARGET_FILE:bench_sites>)
+add_test(NAME bench_tables COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tables_test.sh)
+set_tests_properties(bench_sites bench_tables PROPERTIES LABELS docs TIMEOUT 300)
+
 find_package(GTest REQUIRED)
 redlock_test(bench_account
   SOURCES contention/account_test.cc contention/account.cc LINK live_fixture LABEL unit)
