@@ -39,8 +39,8 @@ target_link_libraries(redlock_core PRIVATE $<BUILD_INTERFACE:redlock_flags>)
 
 # The scripts, as C++ string literals.
 set(scripts acquire renew release join leave probe acquire_fenced renew_fenced
-  acquire_entry renew_entry release_entry record_promotion)
-set(script_parts admission clock counter hash index_format queue release_hash
+  acquire_entry renew_entry release_entry record_promotion acquire_batch renew_batch release_batch)
+set(script_parts admission batch clock counter hash index_format queue release_hash
   release_string request take_hash take_string wake_hash)
 list(TRANSFORM script_parts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/protocol/scripts/modules/\\1.lua")
 list(TRANSFORM scripts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/protocol/scripts/\\1.lua" OUTPUT_VARIABLE script_files)
@@ -93,6 +93,7 @@ add_library(redlock
   client/locks/vote_report.cc
   client/locks/watchers.cc
   client/node_changes.cc
+  client/nodes/call_writer.cc
   client/nodes/command_pipeline.cc
   client/nodes/connection.cc
   client/nodes/node_pool.cc
@@ -110,6 +111,7 @@ add_library(redlock
   platform/uv/shared_loop.cc
   platform/uv/socket.cc
   platform/uv/socket_stream.cc
+  protocol/batch.cc
   protocol/copying_reader.cc
   protocol/errors.cc
   protocol/handshake.cc

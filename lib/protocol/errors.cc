@@ -113,6 +113,11 @@ bool lacks_evalsha(const redisReply& reply) noexcept {
          contains(said.substr(0, said.find(',')), "EVALSHA");
 }
 
+bool rejects_keys(const redisReply& reply) noexcept {
+  const std::string_view code = leading_code(text_of(reply));
+  return reply.type == REDIS_REPLY_ERROR && (code == "NOPERM" || code == "CROSSSLOT");
+}
+
 bool is_denied(const redisReply& reply) noexcept {
   return reply.type == REDIS_REPLY_ERROR && classify_error(text_of(reply)) == answer::denied;
 }

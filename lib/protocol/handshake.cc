@@ -20,7 +20,18 @@ constexpr std::string_view promotion_record = "redlock-queue:redlock-queue:promo
 // Longer than any guard, and far from an overflow.
 constexpr core::milliseconds record_age_max = std::chrono::hours{24 * 365 * 10};
 
+// Empty if the user may not load scripts, or the server is busy. Every call then sends the text.
+std::string_view digest_in(const redisReply& loaded) noexcept {
+  return loaded.type != REDIS_REPLY_ERROR && text_of(loaded).size() == 40 ? text_of(loaded) : "";
+}
+
 }  // namespace
+
+void server_info::forget_digests() {
+  for (const script s : scripts) script_names.at(static_cast<std::size_t>(s)) = name_of(s, {});
+  for (const batch_kind k : batch_kinds)
+    batch_names.at(static_cast<std::size_t>(k)) = name_of(k, {});
+}
 
 void append_auth(std::string& out, const credentials& who) {
   if (who.password.empty()) {
@@ -61,12 +72,13 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
   ask(out, {"INFO", "memory"}, &handshake::on_info);
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &handshake::on_select);
-  for (const script one : scripts) {
-    if (is_read_only_) {
-      server_.script_names[loaded_++] = name_of(one, {});
-    } else {
+  if (is_read_only_) {
+    server_.forget_digests();
+  } else {
+    for (const script one : scripts)
       ask(out, {"SCRIPT", "LOAD", text_of(one)}, &handshake::on_script);
-    }
+    for (const batch_kind one : batch_kinds)
+      ask(out, {"SCRIPT", "LOAD", text_of(one)}, &handshake::on_batch_script);
   }
   ask(out, {"TIME"}, &handshake::on_time);
   if (!is_read_only_) {
@@ -138,11 +150,14 @@ void handshake::on_select(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type != REDIS_REPLY_STATUS) why_ = refused("SELECT", reply);
 }
 
-// Without the right to load, or when it is too busy to, every call sends the text.
 void handshake::on_script(const redisReply& reply, core::time_point /*now*/) {
   const std::size_t which = loaded_++;
-  const bool is_digest = reply.type != REDIS_REPLY_ERROR && text_of(reply).size() == 40;
-  server_.script_names[which] = name_of(scripts[which], is_digest ? text_of(reply) : "");
+  server_.script_names.at(which) = name_of(scripts.at(which), digest_in(reply));
+}
+
+void handshake::on_batch_script(const redisReply& reply, core::time_point /*now*/) {
+  const std::size_t which = loaded_++ - scripts.size();
+  server_.batch_names.at(which) = name_of(batch_kinds.at(which), digest_in(reply));
 }
 
 // None comes up without a first look at its clock (D4).

@@ -37,7 +37,9 @@ void append_auth(std::string& out, const credentials& who);
 // What is known of a server after the set-up.
 struct server_info {
   identity who;
-  std::array<std::string, scripts.size()> script_names;  // as this server knows them
+  // How calls name the scripts on this server; see name_of().
+  std::array<std::string, scripts.size()> script_names;
+  std::array<std::string, batch_kinds.size()> batch_names;
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
@@ -45,6 +47,9 @@ struct server_info {
   std::string not_durable;            // what it says instead: "appendfsync is everysec"
   core::nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
   std::string complaint;              // about a server that may be a node all the same; empty: none
+
+  // Makes every call send its script's text.
+  void forget_digests();
 };
 
 class handshake {
@@ -77,6 +82,7 @@ class handshake {
   void on_replication(const redisReply& reply, core::time_point now);
   void on_select(const redisReply& reply, core::time_point now);
   void on_script(const redisReply& reply, core::time_point now);
+  void on_batch_script(const redisReply& reply, core::time_point now);
   void on_time(const redisReply& reply, core::time_point now);
   void on_queue(const redisReply& reply, core::time_point now);
   void on_config(const redisReply& reply, core::time_point now);

@@ -18,9 +18,9 @@ namespace {
 constexpr std::size_t bytes_max = std::size_t{1} << 20;
 
 // Flat arrays of at most so many elements: those who hold one lock. Nearly all replies have few:
-// our scripts and CONFIG GET answer with about a dozen.
+// our scripts and CONFIG GET answer with about a dozen, a batch with one for each item.
 constexpr std::size_t elements_max = 2 * hash_fields_max;
-constexpr std::size_t elements_usual = 32;
+constexpr std::size_t elements_usual = 64;
 
 }  // namespace
 

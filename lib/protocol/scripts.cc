@@ -53,4 +53,9 @@ std::string_view text_of(script s) noexcept {
   return {};
 }
 
+std::string_view text_of(batch_kind kind) noexcept {
+  if (kind == batch_kind::acquire) return script_text::acquire_batch;
+  return kind == batch_kind::renew ? script_text::renew_batch : script_text::release_batch;
+}
+
 }  // namespace redlock::protocol

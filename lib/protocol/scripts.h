@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "core/types.h"
@@ -31,8 +32,22 @@ inline constexpr std::array scripts{
     script::leave,         script::probe,       script::acquire_fenced, script::renew_fenced,
     script::acquire_entry, script::renew_entry, script::release_entry};
 
+// Each of these runs many calls of the scripts for plain and fenced locks (B1).
+enum class batch_kind : std::uint8_t { acquire, renew, release };
+inline constexpr std::array batch_kinds{batch_kind::acquire, batch_kind::renew,
+                                        batch_kind::release};
+
+// Nullopt for a script that is always called alone.
+[[nodiscard]] constexpr std::optional<batch_kind> batch_kind_of(script s) noexcept {
+  if (s == script::acquire || s == script::acquire_fenced) return batch_kind::acquire;
+  if (s == script::renew || s == script::renew_fenced) return batch_kind::renew;
+  if (s == script::release) return batch_kind::release;
+  return {};
+}
+
 [[nodiscard]] script script_of(const core::command& c) noexcept;
 [[nodiscard]] std::string_view text_of(script s) noexcept;
+[[nodiscard]] std::string_view text_of(batch_kind kind) noexcept;
 
 // Made from the .lua files when the library is built.
 namespace script_text {
@@ -47,6 +62,9 @@ extern const char renew_fenced[];
 extern const char acquire_entry[];
 extern const char renew_entry[];
 extern const char release_entry[];
+extern const char acquire_batch[];
+extern const char renew_batch[];
+extern const char release_batch[];
 extern const char record_promotion[];  // rare, so it is sent as text and never loaded
 }  // namespace script_text
 

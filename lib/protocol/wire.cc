@@ -66,6 +66,19 @@ void append_words(std::string& out, std::span<const std::string_view> words) {
   out.resize(static_cast<std::size_t>(at - out.data()));
 }
 
+std::uint32_t encoded_size(std::string_view word) noexcept {
+  std::size_t size = word.size() + std::string_view("$0\r\n\r\n").size();
+  for (std::size_t length = word.size(); length >= 10; length /= 10) ++size;
+  return static_cast<std::uint32_t>(size);
+}
+
+std::string script_name(std::string_view text, std::string_view digest) {
+  std::string name;
+  append_words(name, digest.empty() ? std::array<std::string_view, 2>{"EVAL", text}
+                                    : std::array<std::string_view, 2>{"EVALSHA", digest});
+  return name;
+}
+
 std::string option_letters(core::command_options o) {
   std::string letters;
   if (o == core::command_options{}) return letters;
@@ -84,6 +97,9 @@ std::string option_letters(core::command_options o) {
 }
 
 }  // namespace
+
+void append_length(std::string& out, std::size_t words) { append_header(out, '*', words); }
+void append_word(std::string& out, std::string_view word) { append_words(out, {&word, 1}); }
 
 std::string word_of(core::lock_mode mode, core::slot_id permits) {
   if (mode == core::lock_mode::permit) return std::string("p").append(std::to_string(permits));
@@ -169,13 +185,18 @@ void call_words::put(std::string_view key, std::string_view second_key,
   append_header(header, '*', 2 + count);
   bytes.clear();
   append_words(bytes, std::span(words).first(count));
+  second_key_at = encoded_size(words[0]) + encoded_size(key);
+  token_at = second_key_at + (second_key.empty() ? 0 : encoded_size(second_key));
+  rest_at = token_at + encoded_size(words[first]);
+  rest_count = static_cast<std::uint32_t>(count - std::min(count, first + 1));
 }
 
 std::string name_of(script what, std::string_view digest) {
-  std::string name;
-  append_words(name, digest.empty() ? std::array<std::string_view, 2>{"EVAL", text_of(what)}
-                                    : std::array<std::string_view, 2>{"EVALSHA", digest});
-  return name;
+  return script_name(text_of(what), digest);
+}
+
+std::string name_of(batch_kind what, std::string_view digest) {
+  return script_name(text_of(what), digest);
 }
 
 void append_call(std::string& out, std::string_view name, const call_words& words) {

@@ -37,6 +37,10 @@ struct script_call {
 // A mode, as the scripts know it: "w", "r", or "p10" for one of 10 permits.
 [[nodiscard]] std::string word_of(core::lock_mode mode, core::slot_id permits);
 
+// Pieces of a command: the number of its words, and one word.
+void append_length(std::string& out, std::size_t words);
+void append_word(std::string& out, std::string_view word);
+
 // Appends a command in RESP, with lengths before every argument: any bytes may be in it.
 void append_command(std::string& out, std::span<const std::string_view> arguments);
 void append_command(std::string& out, std::initializer_list<std::string_view> arguments);
@@ -49,6 +53,9 @@ inline constexpr std::string_view time_command = "*1\r\n$4\r\nTIME\r\n";
 struct call_words {
   std::string header;
   std::string bytes;
+  // For batches: where these parts of `bytes` start. The lock's key follows the number of keys.
+  std::uint32_t second_key_at = 0, token_at = 0, rest_at = 0;
+  std::uint32_t rest_count = 0;  // the arguments after the token
 
   void write(const script_call& call);  // replaces what was there
 
@@ -59,6 +66,7 @@ struct call_words {
 
 // How a call names its script: EVALSHA and the digest, or EVAL and the text if the digest is empty.
 [[nodiscard]] std::string name_of(script what, std::string_view digest);
+[[nodiscard]] std::string name_of(batch_kind what, std::string_view digest);
 // Appends a call. `name` comes from name_of().
 void append_call(std::string& out, std::string_view name, const call_words& words);
 

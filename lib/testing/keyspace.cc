@@ -75,6 +75,10 @@ resp_value run_del(key_call& c) {
 resp_value run_pexpire(key_call& c) {
   const auto ttl = c.number(2);
   if (!ttl) return not_an_integer();
+  if (c.words.size() > 3) {
+    if (c.words[3] != "GT") return unsupported_form();
+    if (!c.key || !c.key->expires || c.now + *ttl <= *c.key->expires) return resp_value::integer(0);
+  }
   if (!c.key || *ttl <= 0) return run_del(c);
   c.key->expires = c.now + *ttl;
   return resp_value::integer(1);
@@ -205,7 +209,7 @@ const key_command* find_key_command(std::string_view name) noexcept {
       key_command{"GETRANGE", 4, key_type::string, reads, run_getrange},
       key_command{"SET", -3, key_type::any, grows, run_set},
       key_command{"DEL", 2, key_type::any, writes, run_del},
-      key_command{"PEXPIRE", 3, key_type::any, writes, run_pexpire},
+      key_command{"PEXPIRE", -3, key_type::any, writes, run_pexpire},
       key_command{"PTTL", 2, key_type::any, reads, run_pttl},
       key_command{"HGET", 3, key_type::hash, reads, run_hget},
       key_command{"HMGET", -3, key_type::hash, reads, run_hmget},
@@ -234,6 +238,22 @@ keyspace::access keyspace::access_of(std::string_view command) noexcept {
 }
 
 resp_value keyspace::execute(command_words words, std::int64_t now) {
+  const std::string_view name = words[0];
+  if (words.size() < 2 || (name != "MGET" && name != "EXISTS" && name != "DEL"))
+    return execute_on_one_key(words, now);
+  std::vector<resp_value> values;
+  std::int64_t found = 0;
+  for (const std::string_view key : words.subspan(1)) {
+    const entry* const e = find(key, now);
+    found += e != nullptr ? 1 : 0;
+    const auto* const text = e != nullptr ? std::get_if<std::string>(&e->value) : nullptr;
+    if (name == "MGET") values.push_back(text != nullptr ? resp_value::bulk(*text) : resp_value());
+    if (name == "DEL" || e == nullptr) erase(key);
+  }
+  return name == "MGET" ? resp_value::array(std::move(values)) : resp_value::integer(found);
+}
+
+resp_value keyspace::execute_on_one_key(command_words words, std::int64_t now) {
   const key_command* const c = find_key_command(words[0]);
   if (c == nullptr) return resp_value::error("ERR unknown command");
   if (c->words > 0 ? std::ssize(words) != c->words : std::ssize(words) < -c->words) {

@@ -14,6 +14,7 @@ namespace {
 // As in Redis, a script can neither read nor create an undefined global.
 constexpr const char* lua_prelude = R"lua(
   function redis.error_reply(text) return {err = text} end
+  function redis.acl_check_cmd() return true end
   KEYS, ARGV = {}, {}
   local function refuse(_, name) error('undefined global ' .. tostring(name), 2) end
   setmetatable(_G, {__index = refuse, __newindex = refuse})

@@ -25,6 +25,12 @@ class ring {
     return slots_[first_];
   }
 
+  // The element that has `i` others before it. REQUIRES: there is one.
+  [[nodiscard]] T& operator[](std::size_t i) noexcept {
+    check(i < count_);
+    return slots_[at(i)];
+  }
+
   void push(T value) {
     if (count_ == capacity_) grow();
     slots_[at(count_)] = std::move(value);

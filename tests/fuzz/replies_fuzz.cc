@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "fuzz/target.h"
+#include "protocol/batch.h"
 #include "protocol/errors.h"
 #include "protocol/identity.h"
 #include "protocol/reader.h"
@@ -28,6 +29,11 @@ void look_at(const redisReply& reply, protocol::script what) {
 }
 
 void look_at(const redisReply& reply) {
+  for (std::size_t size = 2; size <= 5; ++size) {
+    protocol::batch_reader items(protocol::script::acquire, size, reply);
+    for (std::size_t i = 0; items.is_valid() && i < size; ++i)
+      look_at(items.next(), protocol::script::acquire);
+  }
   for (const protocol::script what : protocol::scripts) look_at(reply, what);
   must(!protocol::is_unknown_script(reply) || reply.type == REDIS_REPLY_ERROR, "an error");
   if (const auto call = protocol::read_call(protocol::text_of(reply))) {

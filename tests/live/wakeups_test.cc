@@ -4,12 +4,12 @@
 
 #include <array>
 #include <deque>
-#include <fstream>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <vector>
 
+#include "documented_rights.h"
 #include "kinds.h"
 #include "paths.h"
 #include "sockets.h"
@@ -80,22 +80,6 @@ TEST_P(an_upgrader, is_woken_ahead_of_a_writer_that_waits_for_it) {
 INSTANTIATE_TEST_SUITE_P(writer_in, an_upgrader, testing::Bool(), [](const auto& test) {
   return test.param ? "the_same_manager" : "another_manager";
 });
-
-// The arguments of the manual's `ACL SETUSER locker` command.
-std::vector<std::string> documented_rights() {
-  std::ifstream manual(REDLOCK_ACCESS);
-  std::string word;
-  while (manual >> word && word != "locker") {
-  }
-  std::vector<std::string> rights;
-  while (manual >> word) {
-    if (word == "\\") continue;
-    std::erase(word, '\'');
-    rights.push_back(word);
-    if (manual.peek() == '\n') break;
-  }
-  return rights;
-}
 
 // A request that excludes the others of its kind, whatever their `client` number.
 lock_request exclusive_request(const std::string& kind, std::size_t client) {

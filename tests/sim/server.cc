@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "protocol/batch.h"
 #include "sim/broken_scripts.h"
 
 namespace redlock::sim {
@@ -16,8 +17,13 @@ constexpr ns long_ago = 3'600'000 * ms;
 struct known_scripts {
   testing::script_engine engine;
   std::map<std::string, protocol::script, std::less<>> by_name;  // digests and texts
+  std::map<std::string, protocol::batch_kind, std::less<>> batches;
 
   known_scripts() {
+    for (const protocol::batch_kind kind : protocol::batch_kinds) {
+      batches.emplace(protocol::text_of(kind), kind);
+      batches.emplace(engine.compile(protocol::text_of(kind)).digest, kind);
+    }
     for (const protocol::script s : protocol::scripts) {
       by_name.emplace(protocol::text_of(s), s);
       by_name.emplace(engine.compile(protocol::text_of(s)).digest, s);
@@ -63,7 +69,7 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
   std::optional<std::string> broken;
   std::vector<std::string_view> changed;
   const std::size_t text_at = words[0] == "EVAL" ? 1 : 2;
-  if (words[0] == "EVAL" || words[0] == "SCRIPT")
+  if ((words[0] == "EVAL" || words[0] == "SCRIPT") && scripts_of_thread().find(words[text_at]))
     broken = broken_script(run_.profile, words[text_at]);
   if (broken) {
     known_scripts& known = scripts_of_thread();
@@ -98,25 +104,50 @@ const char* server::refusal_of(const account& as, testing::command_words words) 
 }
 
 void server::after_script(testing::command_words words, const testing::resp_value& reply) {
-  using enum protocol::script;
+  if (const auto batch = scripts_of_thread().batches.find(words[1]);
+      batch != scripts_of_thread().batches.end()) {
+    return after_batch(batch->second, words, reply);
+  }
   const bool is_number = reply.is == testing::resp_value::type::integer;
   if (reply.text.starts_with("ERR")) run_.violated("script", reply.text);
   const std::optional<protocol::script> what = scripts_of_thread().find(words[1]);
   if (!what && is_number && reply.number == 0) recorded = run_.now();
-  if (!what || what == probe) return;
-  const std::size_t key = index_of_key(words[3]);
-  const testing::command_words arguments = words.subspan(words[2] == "1" ? 4 : 5);
-  locks_.at(key) = read_stored_lock(node_.keys(), words[3]);
+  if (!what || what == protocol::script::probe) return;
+  report(*what, index_of_key(words[3]), words.subspan(words[2] == "1" ? 4 : 5), reply);
+}
+
+// Reports each item with its token and the first part of its reply.
+void server::after_batch(protocol::batch_kind kind, testing::command_words words,
+                         const testing::resp_value& reply) {
+  using enum protocol::script;
+  if (reply.text.starts_with("NOSCRIPT")) return;
+  if (reply.is == testing::resp_value::type::error) return run_.violated("B2", reply.text);
+  const protocol::script what =
+      std::array{acquire, renew, release}.at(static_cast<std::size_t>(kind));
+  const std::size_t keys = std::stoul(std::string(words[2]));
+  for (std::size_t item = 0, at = 0; item < words.back().size() / 3; ++item) {
+    const testing::resp_value& own = reply.items.empty() ? reply : reply.items.at(at);
+    at += 1 + static_cast<std::size_t>(std::max<std::int64_t>(-own.number, 0));
+    if (own.text.find("user_script") != std::string::npos) run_.violated("script", own.text);
+    report(what, index_of_key(words[3 + item]), words.subspan(3 + keys + item, 1), own);
+  }
+}
+
+void server::report(protocol::script what, std::size_t key, testing::command_words arguments,
+                    const testing::resp_value& reply) {
+  using enum protocol::script;
+  const bool is_number = reply.is == testing::resp_value::type::integer;
+  locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
   run_.log.mix(static_cast<std::uint64_t>(reply.number) + reply.items.size());
   run_.note([&] {
     std::string line = std::string("server ") + std::to_string(id) + " runs " +
-                       script_names.at(static_cast<std::size_t>(*what)) + ' ' +
-                       std::string(words[3]);
+                       script_names.at(static_cast<std::size_t>(what)) + ' ' +
+                       std::string(lock_keys.at(key));
     for (const std::string_view word : arguments) line.append(" ").append(word);
     return line + ": " + text_of_reply(reply);
   });
   const bool may_set = what != release && what != release_entry && what != leave;
-  on_script_(*this, {*what, key, arguments[0], may_set && is_number && reply.number > 0});
+  on_script_(*this, {what, key, arguments[0], may_set && is_number && reply.number > 0});
 }
 
 bool server::is_free(std::size_t key) const {

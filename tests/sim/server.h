@@ -8,7 +8,7 @@
 #include <functional>
 #include <vector>
 
-#include "protocol/scripts.h"
+#include "protocol/batch.h"
 #include "sim/run_state.h"
 #include "sim/stored_lock.h"
 #include "testing/memory_node.h"
@@ -71,6 +71,10 @@ class server {
  private:
   [[nodiscard]] const char* refusal_of(const account& as, testing::command_words words);
   void after_script(testing::command_words words, const testing::resp_value& reply);
+  void after_batch(protocol::batch_kind kind, testing::command_words words,
+                   const testing::resp_value& reply);
+  void report(protocol::script what, std::size_t key, testing::command_words arguments,
+              const testing::resp_value& reply);
   void read_locks();
 
   run_state& run_;

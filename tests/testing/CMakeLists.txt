@@ -16,6 +16,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
 
 redlock_test(scripts_test SOURCES scripts_test.cc queue_scripts_test.cc large_hash_test.cc
+  batch_scripts_test.cc
   LINK redlock::testing PkgConfig::hiredis LABEL unit)
 
 add_library(frozen_clock SHARED ../fault/clock_shim.cc)

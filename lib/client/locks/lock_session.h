@@ -133,6 +133,7 @@ class lock_session final : public session,
                                        core::time_point now) noexcept override;
   void on_settled(const core::command& c, const protocol::node_reply& r,
                   core::time_point now) noexcept override;
+  std::string_view changed_key() const noexcept override { return key(); }
   void on_time(core::time_point now) noexcept override;
 
   using input_kind = claim_input::kind;

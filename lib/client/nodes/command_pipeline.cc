@@ -9,6 +9,8 @@
 namespace redlock::client {
 namespace {
 
+constexpr const char* unexpected_reply = "the server's reply does not belong to the command";
+
 // Bytes in one write.
 constexpr std::size_t write_max = std::size_t{64} * 1024;
 
@@ -38,10 +40,12 @@ command_pipeline::command_pipeline(scheduler& loop, const settings& config, conn
       connection_(to),
       server_(server),
       handler_(h),
+      calls_(server, to.out()),
       window_(config.node_timeout / 4) {}
 
 void command_pipeline::open() noexcept {
   is_open_ = true;
+  calls_.allow_batches(true);
   needs_flush_ = true;  // commands may have waited for the first handshake
   measure(server_.round_trip);
   publish_load();
@@ -63,6 +67,8 @@ void command_pipeline::fail_all(std::string_view why, core::time_point now) noex
     if (now - lost.at > settings_.node_timeout) ++load_.timeouts;
     settle(lost.q, {.answer = answer::unreachable, .text = why}, now);
   }
+  for (const auto& one : rejected_.take())
+    settle(one.command.q, {.answer = answer::unsent, .text = why}, now);
   window_.start_anew();
   publish_load();
   fail_queued(why, now);
@@ -105,6 +111,10 @@ void command_pipeline::settle(const queued& q, const protocol::node_reply& r,
 
 void command_pipeline::flush(core::time_point now) noexcept {
   if (!is_open_ || connection_.is_blocked()) return;
+  if (!rejected_.empty()) {
+    if (!pending_.empty()) return;
+    resend_rejected(now);
+  }
   while (!queue_.empty()) {
     const rank r = queue_.next(window_.background_is_due());
     const queued& next = queue_.front(r);
@@ -118,7 +128,7 @@ void command_pipeline::flush(core::time_point now) noexcept {
     if (q.command.what == core::verb::release && !server_.allows_queues) {
       q.command.queue = core::queueing::none;
     }
-    append(q, r, false, now);
+    append(q, r, {.is_last = queue_.empty()}, now);
     if (connection_.out().size() < write_max) continue;
     append_clock(now);
     connection_.write(now);
@@ -131,43 +141,40 @@ void command_pipeline::flush(core::time_point now) noexcept {
   publish_load();
 }
 
-// `by_text`: the node did not know the script by its digest.
-void command_pipeline::append(const queued& q, rank r, bool by_text,
+void command_pipeline::append(const queued& q, rank r, call_writer::call_options how,
                               core::time_point now) noexcept {
+  if (q.kind == request::script) {
+    const bool has_joined = calls_.append(q.what, q.from->on_write(q.command, now), how);
+    if (is_vote(q)) clock_is_due_ = settings_.guard.clocks;
+    return expect_reply({.q = q, .rank = r, .joins_previous = has_joined, .at = now});
+  }
+  calls_.finish();
   if (q.kind == request::clock) {
     connection_.out() += protocol::time_command;
     clock_is_due_ = false;
   } else if (q.kind == request::role) {
     protocol::append_command(connection_.out(), {"INFO", "replication"});
-  } else if (q.kind == request::inspect) {
-    connection_.out() += q.from->on_write(q.command, now).bytes;
-    expect_reply({.command = {}, .kind = request::key_left}, r, now);
   } else {
-    const protocol::call_words& words = q.from->on_write(q.command, now);
-    if (by_text) {
-      protocol::append_call(connection_.out(), protocol::name_of(q.what, {}), words);
-    } else {
-      protocol::append_call(connection_.out(),
-                            server_.script_names[static_cast<std::size_t>(q.what)], words);
-    }
-    if (is_vote(q)) clock_is_due_ = settings_.guard.clocks;
+    connection_.out() += q.from->on_write(q.command, now).bytes;
+    expect_reply({.q = {.command = {}, .kind = request::key_left}, .rank = r, .at = now});
   }
-  expect_reply(q, r, now);
+  expect_reply({.q = q, .rank = r, .at = now});
 }
 
 // Behind the votes of a write (D4).
 void command_pipeline::append_clock(core::time_point now) noexcept {
-  if (clock_is_due_) append({.command = {}, .kind = request::clock}, rank::urgent, false, now);
+  calls_.finish();
+  if (clock_is_due_) append({.command = {}, .kind = request::clock}, rank::urgent, {}, now);
 }
 
-void command_pipeline::expect_reply(const queued& q, rank r, core::time_point now) noexcept {
+void command_pipeline::expect_reply(const sent& s) noexcept {
   if (pending_.empty()) {
-    waiting_since_ = now;
+    waiting_since_ = s.at;
     auto& timers = scheduler_.timers();
-    if (!timers.is_set(*this)) timers.set(*this, now + settings_.node_timeout);
+    if (!timers.is_set(*this)) timers.set(*this, s.at + settings_.node_timeout);
   }
-  pending_.push({.q = q, .rank = r, .at = now});
-  window_.on_written(r);
+  pending_.push(s);
+  window_.on_written(s.rank);
 }
 
 command_pipeline::sent command_pipeline::take_answered() noexcept {
@@ -177,7 +184,7 @@ command_pipeline::sent command_pipeline::take_answered() noexcept {
 }
 
 void command_pipeline::on_event_end() noexcept {
-  if (!queue_.empty() || clock_is_due_) needs_flush_ = true;  // there may be room by now
+  if (!queue_.empty() || !rejected_.empty()) needs_flush_ = true;  // there may be room by now
   publish_load();
 }
 
@@ -191,51 +198,107 @@ void command_pipeline::on_reply(const redisReply& reply, core::time_point now) n
     on_look(take_answered(), reply, now);
     return;
   }
-  if (reply.type == REDIS_REPLY_ERROR && ask_differently(reply, now)) return;
-  const std::optional<protocol::node_reply> read = protocol::read_reply(oldest.q.what, reply);
-  if (!read) {
-    handler_.fail({"the server's reply does not belong to the command"}, now);
-    return;
+  const std::size_t items = items_of_oldest_call();
+  const bool is_error = reply.type == REDIS_REPLY_ERROR;
+  if (is_error && reject_call(items, reply)) return;
+  if (items == 1) return on_result(reply, now);
+  is_error ? on_batch_error(items, reply, now) : on_batch_result(items, reply, now);
+}
+
+std::size_t command_pipeline::items_of_oldest_call() noexcept {
+  std::size_t items = 1;
+  while (items < pending_.size() && pending_[items].joins_previous) ++items;
+  return items;
+}
+
+// For the oldest pending command, whether it was sent alone or in a batch.
+void command_pipeline::on_result(const redisReply& reply, core::time_point now) noexcept {
+  if (reply.type == REDIS_REPLY_ERROR) {
+    const core::command failed = pending_.front().q.command;
+    handler_.on_script_error(failed, reply, now);
+    if (!is_open_) return;
+    if (failed.what == core::verb::release && failed.queue != core::queueing::none &&
+        protocol::is_denied(reply)) {
+      // A right to the queue, taken away since the set-up, must hold up no release.
+      queued plain = take_answered().q;
+      plain.command.queue = core::queueing::none;
+      return rejected_.on_rejected({plain}, plain.from->changed_key());
+    }
   }
-  const sent answered = take_answered();
-  measure(now - answered.at);
-  handler_.on_script_reply(*read, now);
-  if (read->answer == answer::yes && is_vote(answered.q) && settings_.guard.clocks) {
-    votes_.push({answered.q, read->fence});
-    return;
-  }
+  const std::optional<protocol::node_reply> read =
+      protocol::read_reply(pending_.front().q.what, reply);
+  read ? deliver(*read, now) : handler_.fail({unexpected_reply}, now);
+}
+
+void command_pipeline::on_batch_result(std::size_t items, const redisReply& reply,
+                                       core::time_point now) noexcept {
+  protocol::batch_reader results(pending_.front().q.what, items, reply);
+  if (!results.is_valid()) return handler_.fail({unexpected_reply}, now);
+  const protocol::node_reply yes{.answer = answer::yes};
   const std::uint64_t connection = connection_.number();
-  answered.q.from->on_settled(answered.q.command, *read, now);
-  if (connection != connection_.number()) return;
-  if (read->answer == answer::replica) {
-    // It was a master when it was set up: the name may lead to another server by now.
-    handler_.fail({"not a master any more: " + std::string(read->text), answer::replica}, now);
+  for (; items > 0 && connection == connection_.number(); --items) {
+    if (!results.is_usual()) {
+      on_result(results.next(), now);
+    } else if (pending_.front().q.command.fenced) {
+      handler_.fail({unexpected_reply}, now);
+    } else {
+      deliver(yes, now);
+    }
   }
 }
 
-// True if the error is dealt with: the command was resent in another form, or the connection ended.
-bool command_pipeline::ask_differently(const redisReply& error, core::time_point now) noexcept {
-  if (protocol::lacks_evalsha(error)) {
-    for (const protocol::script s : protocol::scripts) {
-      server_.script_names[static_cast<std::size_t>(s)] = protocol::name_of(s, {});
+// The call may have run in part, so the error is a fault for every item, and never a refusal (B2).
+void command_pipeline::on_batch_error(std::size_t items, const redisReply& error,
+                                      core::time_point now) noexcept {
+  const core::command first = pending_.front().q.command;
+  const std::uint64_t connection = connection_.number();
+  const std::string_view text = protocol::text_of(error);
+  const protocol::node_reply fault{.answer = protocol::classify_error(text), .text = text};
+  handler_.on_script_error(first, error, now);
+  for (; items > 0 && connection == connection_.number(); --items) deliver(fault, now);
+}
+
+void command_pipeline::deliver(const protocol::node_reply& r, core::time_point now) noexcept {
+  const sent answered = take_answered();
+  if (!rejected_.empty()) rejected_.on_executed(answered.q.from->changed_key());
+  measure(now - answered.at);
+  handler_.on_script_reply(r, now);
+  if (r.answer == answer::yes && is_vote(answered.q) && settings_.guard.clocks) {
+    votes_.push({answered.q, r.fence});
+    return;
+  }
+  const std::uint64_t connection = connection_.number();
+  answered.q.from->on_settled(answered.q.command, r, now);
+  if (connection == connection_.number() && r.answer == answer::replica) {
+    // It was a master when it was set up: the name may lead to another server by now.
+    handler_.fail({"not a master any more: " + std::string(r.text), answer::replica}, now);
+  }
+}
+
+// True if the node did not start the oldest call, and may accept it in another form. The batch
+// scripts catch every error, so a denial of a batch concerns one of its keys.
+bool command_pipeline::reject_call(std::size_t items, const redisReply& error) noexcept {
+  const bool is_batch = items > 1;
+  const bool by_text = protocol::is_unknown_script(error) || protocol::lacks_evalsha(error);
+  if (!by_text && !(is_batch && protocol::rejects_keys(error))) return false;
+  if (protocol::lacks_evalsha(error)) server_.forget_digests();
+  if (!by_text) calls_.allow_batches(false);
+  for (; items > 0; --items) {
+    const queued q = take_answered().q;
+    rejected_.on_rejected({q, by_text, is_batch}, q.from->changed_key());
+  }
+  return true;
+}
+
+// All later commands have been answered by now, so those that the node ran are known (B3).
+void command_pipeline::resend_rejected(core::time_point now) noexcept {
+  for (const auto& [one, is_overtaken] : rejected_.take()) {
+    if ((is_overtaken && one.was_batched) || !one.q.from->wants(one.q.command, now)) {
+      settle(one.q, {.answer = answer::unsent}, now);
+    } else {
+      append(one.q, rank_of(one.q.command), {.by_text = one.by_text}, now);
     }
   }
-  if (protocol::is_unknown_script(error) || protocol::lacks_evalsha(error)) {
-    ask_again(take_answered(), true, now);
-    return true;
-  }
-  const core::command oldest = pending_.front().q.command;
-  handler_.on_script_error(oldest, error, now);
-  if (!is_open_) return true;
-  const bool queues = oldest.queue != core::queueing::none;
-  if (queues && oldest.what == core::verb::release && protocol::is_denied(error)) {
-    // A right to the queue, taken away since the set-up, must keep up no release.
-    sent denied = take_answered();
-    denied.q.command.queue = core::queueing::none;
-    ask_again(denied, false, now);
-    return true;
-  }
-  return false;
 }
 
 void command_pipeline::measure(core::nanoseconds took) noexcept {
@@ -243,16 +306,6 @@ void command_pipeline::measure(core::nanoseconds took) noexcept {
   smoothed = smoothed == core::nanoseconds{0} ? took : (smoothed * 7 + took) / 8;
   load_.reply_time.add(took);
   if (took > settings_.node_timeout) ++load_.timeouts;
-}
-
-// Sends a command again that the node did not execute: by its text, or without its queue.
-void command_pipeline::ask_again(const sent& s, bool by_text, core::time_point now) noexcept {
-  if (!s.q.from->wants(s.q.command, now)) {
-    settle(s.q, {.answer = answer::unsent}, now);
-    return;
-  }
-  append(s.q, s.rank, by_text, now);
-  needs_flush_ = true;
 }
 
 void command_pipeline::on_look(const sent& asked, const redisReply& reply,
@@ -278,7 +331,7 @@ void command_pipeline::on_inspected(const sent& asked, const redisReply& reply,
     settle(asked.q, *read, now);
   } else {
     settle(asked.q, {.answer = answer::error}, now);
-    handler_.fail({"the server's reply does not belong to the command"}, now);
+    handler_.fail({unexpected_reply}, now);
   }
 }
 

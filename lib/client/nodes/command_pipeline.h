@@ -1,8 +1,9 @@
 // command_pipeline: writes the commands for one node, and matches its replies to them.
 //
-// The commands queued in one turn leave in one write. While the socket is full, or too many replies
-// are outstanding, they stay queued and can still be withdrawn. A TIME follows the votes of each
-// write, and the votes are reported only once that TIME has been checked (D4).
+// The commands queued in one turn leave in one write, and neighbours of one kind in one script call
+// (rules B). While the socket is full, or too many replies are outstanding, they stay queued and
+// can still be withdrawn. A TIME follows the votes of each write, and the votes are reported only
+// once that TIME has been checked (D4).
 
 #ifndef REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
@@ -11,7 +12,9 @@
 #include <string_view>
 #include <utility>
 
+#include "client/nodes/call_writer.h"
 #include "client/nodes/connection.h"
+#include "client/nodes/resend_list.h"
 #include "client/nodes/send_queue.h"
 #include "client/nodes/sender.h"
 #include "client/scheduler.h"
@@ -71,7 +74,9 @@ class command_pipeline final : private timer {
   void on_event_end() noexcept;
 
   [[nodiscard]] bool has_queued() const noexcept { return !queue_.empty(); }
-  [[nodiscard]] bool is_busy() const noexcept { return !queue_.empty() || !pending_.empty(); }
+  [[nodiscard]] bool is_busy() const noexcept {
+    return !queue_.empty() || !pending_.empty() || !rejected_.empty();
+  }
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 
  private:
@@ -85,22 +90,35 @@ class command_pipeline final : private timer {
   struct sent {
     queued q;
     client::rank rank = client::rank::urgent;
+    bool joins_previous = false;  // both are items of one batch
     core::time_point at{};
+  };
+  // A command that the node did not run, and that can be sent in another form (B3).
+  struct rejected {
+    queued q;
+    bool by_text = false;
+    bool was_batched = false;
   };
 
   void on_time(core::time_point now) noexcept override;
   void publish_load() noexcept;
   void measure(core::nanoseconds took) noexcept;
-  [[nodiscard]] bool ask_differently(const redisReply& error, core::time_point now) noexcept;
-  void ask_again(const sent& s, bool by_text, core::time_point now) noexcept;
+  [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
+  void on_result(const redisReply& reply, core::time_point now) noexcept;
+  void on_batch_result(std::size_t items, const redisReply& reply, core::time_point now) noexcept;
+  void on_batch_error(std::size_t items, const redisReply& error, core::time_point now) noexcept;
+  void deliver(const protocol::node_reply& r, core::time_point now) noexcept;
+  [[nodiscard]] bool reject_call(std::size_t items, const redisReply& error) noexcept;
+  void resend_rejected(core::time_point now) noexcept;
   void on_look(const sent& asked, const redisReply& reply, core::time_point now) noexcept;
   void on_inspected(const sent& asked, const redisReply& reply, core::time_point now) noexcept;
   void on_clock(const redisReply& reply, core::time_point asked, core::time_point now) noexcept;
   void settle_votes(const protocol::node_reply& as, core::time_point now) noexcept;
   [[nodiscard]] static bool is_vote(const queued& q) noexcept;
   static void settle(const queued& q, const protocol::node_reply& r, core::time_point now) noexcept;
-  void expect_reply(const queued& q, rank r, core::time_point now) noexcept;
-  void append(const queued& q, rank r, bool by_text, core::time_point now) noexcept;
+  void expect_reply(const sent& s) noexcept;
+  void append(const queued& q, rank r, call_writer::call_options how,
+              core::time_point now) noexcept;
   void append_clock(core::time_point now) noexcept;
   sent take_answered() noexcept;
 
@@ -114,6 +132,8 @@ class command_pipeline final : private timer {
   bool needs_flush_ = false;
   send_queue<queued> queue_;
   util::ring<sent> pending_;
+  call_writer calls_;
+  resend_list<rejected> rejected_;  // nothing is written until these have been resent
   struct vote {
     queued q;
     std::uint64_t fence = 0;

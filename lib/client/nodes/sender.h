@@ -23,6 +23,9 @@ class sender {
   [[nodiscard]] virtual const protocol::call_words& on_write(const core::command& c,
                                                              core::time_point now) noexcept = 0;
 
+  // The lock that its commands change; empty if they only read.
+  [[nodiscard]] virtual std::string_view changed_key() const noexcept { return {}; }
+
   // The result of the command: the node's reply, `unreachable` or `unsent` (types.h).
   virtual void on_settled(const core::command& c, const protocol::node_reply& r,
                           core::time_point now) noexcept = 0;

@@ -1,0 +1,49 @@
+// call_writer: writes the script calls for one node, and joins neighbours of one kind into a batch
+// (B1). It never reorders calls.
+
+#ifndef REDLOCK_LIB_CLIENT_NODES_CALL_WRITER_H
+#define REDLOCK_LIB_CLIENT_NODES_CALL_WRITER_H
+
+#include <string>
+
+#include "protocol/batch.h"
+#include "protocol/handshake.h"
+
+namespace redlock::client {
+
+// Thread safety: the loop thread.
+class call_writer {
+ public:
+  struct call_options {
+    bool by_text = false;  // the node did not know the script's digest
+    bool is_last = false;  // of its write: it may join a batch, but starts none
+  };
+
+  // Both must outlive the writer.
+  call_writer(const protocol::server_info& server, std::string& out) noexcept
+      : server_(server), out_(out) {}
+
+  void allow_batches(bool is_allowed) noexcept { allows_batches_ = is_allowed; }
+
+  // Returns true if the command has joined the call of the previous one.
+  [[nodiscard]] bool append(protocol::script what, const protocol::call_words& words,
+                            call_options how);
+  // Writes the open batch. Call it before anything else is appended to `out`, or `out` is sent.
+  void finish() {
+    if (batch_.size() > 0) write_batch();
+  }
+
+ private:
+  void write_batch();
+
+  const protocol::server_info& server_;
+  std::string& out_;
+  bool allows_batches_ = true;
+  protocol::batch_writer batch_;
+  protocol::script first_ = protocol::script::acquire;  // in the batch
+  bool is_by_text_ = false;                             // the batch
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_NODES_CALL_WRITER_H

@@ -1,0 +1,67 @@
+// batch: joins script calls into one, and splits its reply (rules B). scripts/modules/batch.lua
+// describes both formats.
+
+#ifndef REDLOCK_LIB_PROTOCOL_BATCH_H
+#define REDLOCK_LIB_PROTOCOL_BATCH_H
+
+#include <hiredis/hiredis.h>
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "protocol/wire.h"
+
+namespace redlock::protocol {
+
+inline constexpr std::size_t batch_items_max = 64;
+inline constexpr std::size_t batch_bytes_max = std::size_t{32} * 1024;  // of keys and arguments
+
+class batch_writer {
+ public:
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
+  [[nodiscard]] bool has_room_for(const call_words& item) const noexcept {
+    return size_ < batch_items_max && bytes_ + item.bytes.size() <= batch_bytes_max;
+  }
+  // REQUIRES: empty, or has_room_for(item).
+  void add(const call_words& item);
+  // Appends the call, and empties the batch. A single item is written as its own call, so `name`
+  // must then be that of its script. REQUIRES: not empty.
+  void finish(std::string& out, std::string_view name);
+
+ private:
+  struct argument_list {
+    std::size_t at = 0, bytes = 0;  // in lists_
+    std::size_t offset = 0;         // in words
+  };
+  [[nodiscard]] std::size_t offset_of_list(std::string_view list, std::size_t words);
+
+  std::string keys_, second_keys_, tokens_, lists_;
+  std::vector<argument_list> known_lists_;
+  std::array<char, 3 * batch_items_max> layout_{};
+  std::size_t size_ = 0, bytes_ = 0, second_key_count_ = 0, list_words_ = 0;
+};
+
+// The replies of a batch's items, each as its own script would give it.
+class batch_reader {
+ public:
+  // `first` is the script of the first item. `reply` must outlive the reader.
+  batch_reader(script first, std::size_t items, const redisReply& reply) noexcept;
+
+  // False unless it has exactly one reply for each item (G5).
+  [[nodiscard]] bool is_valid() const noexcept { return is_valid_; }
+  // All items succeeded, and none has a fence.
+  [[nodiscard]] bool is_usual() const noexcept { return reply_.type == REDIS_REPLY_INTEGER; }
+  // Valid until the next call. REQUIRES: is_valid(), and an item is left.
+  [[nodiscard]] const redisReply& next() noexcept;
+
+ private:
+  const redisReply& reply_;
+  redisReply item_{};
+  std::size_t at_ = 0;
+  bool is_valid_ = false;
+};
+
+}  // namespace redlock::protocol
+
+#endif  // REDLOCK_LIB_PROTOCOL_BATCH_H

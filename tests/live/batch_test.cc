@@ -1,0 +1,211 @@
+// Batches on real servers (rules B). On the test's own loop, all operations that start between two
+// turns leave in one write.
+
+#include <string>
+#include <vector>
+
+#include "documented_rights.h"
+#include "live.h"
+#include "stand_in.h"
+#include "user_loop.h"
+
+namespace redlock::live {
+namespace {
+
+struct batches : testing::Test {
+  void connect(std::vector<endpoint> to) {
+    options o = nodes.options();
+    o.nodes = std::move(to);
+    o.loop = loop.get();
+    locks = std::make_unique<lock_manager>(o);
+    ASSERT_TRUE(loop.run_until([&] {
+      return std::ranges::all_of(locks->nodes(),
+                                 [](const node_status& n) { return n.state == node_state::up; });
+    }));
+    nodes[0].command({"CONFIG", "RESETSTAT"});
+  }
+  void TearDown() override {
+    leases.clear();
+    locks.reset();
+    EXPECT_TRUE(loop.run_out());
+  }
+
+  template <class T>
+  result<T> outcome(pending<T>& one) {
+    EXPECT_TRUE(loop.run_until([&] { return one.ended(); }));
+    return one.take();
+  }
+  // Every third lock is fenced. Returns the numbers of those that failed.
+  std::vector<int> acquire(int count, const std::string& prefix = "") {
+    std::vector<pending<lease>> all;
+    all.reserve(static_cast<std::size_t>(count));
+    for (int i = 0; i < count; ++i) {
+      all.emplace_back(
+          locks->acquire_async(prefix + std::to_string(i), {.ttl = 60s, .fenced = i % 3 == 2}));
+    }
+    std::vector<int> failed;
+    for (int i = 0; i < count; ++i) {
+      result<lease> got = outcome(all[static_cast<std::size_t>(i)]);
+      got ? leases.push_back(std::move(*got)) : failed.push_back(i);
+    }
+    return failed;
+  }
+  // Returns the number of failures.
+  template <class Start>
+  std::ptrdiff_t on_all(Start start) {
+    std::vector<decltype(pending(start(leases[0])))> all;
+    all.reserve(leases.size());
+    for (lease& one : leases) all.emplace_back(start(one));
+    return std::ranges::count_if(all, [&](auto& one) { return !outcome(one); });
+  }
+  std::ptrdiff_t renew() {
+    return on_all([](lease& one) { return one.renew_async(); });
+  }
+  std::ptrdiff_t release() {
+    const auto failed = on_all([](lease& one) { return one.release_async(); });
+    leases.clear();
+    return failed;
+  }
+  void expect_whole_life(int count, const std::string& prefix = "") {
+    EXPECT_EQ(acquire(count, prefix), none);
+    EXPECT_EQ(locked_keys(), static_cast<std::size_t>(count));
+    EXPECT_EQ(renew(), 0);
+    EXPECT_EQ(release(), 0);
+    EXPECT_EQ(locked_keys(), 0U);
+  }
+
+  std::size_t script_calls() { return nodes[0].calls("eval") + nodes[0].calls("evalsha"); }
+  std::size_t locked_keys() { return nodes[0].command({"KEYS", "redlock:*"}).items.size(); }
+
+  const std::vector<int> none;
+  masters nodes{1};
+  user_loop loop;
+  std::unique_ptr<lock_manager> locks;
+  std::vector<lease> leases;
+};
+
+TEST_F(batches, hold_up_to_64_commands_of_a_turn) {
+  connect(nodes.endpoints());
+  expect_whole_life(64);
+  EXPECT_EQ(script_calls(), 3U);
+  expect_whole_life(65);
+  EXPECT_EQ(script_calls(), 3U + 6U);
+  EXPECT_EQ(nodes[0].calls("eval"), 0U) << "the scripts were loaded in the handshake";
+}
+
+TEST_F(batches, are_not_used_for_a_single_command) {
+  connect(nodes.endpoints());
+  expect_whole_life(1);
+  EXPECT_EQ(nodes[0].calls("evalsha"), 3U);
+  EXPECT_EQ(nodes[0].calls("eval"), 0U);
+}
+
+TEST_F(batches, are_limited_in_bytes) {
+  connect(nodes.endpoints());
+  EXPECT_EQ(acquire(60, std::string(1000, 'x')), none);  // 80 keys
+  EXPECT_EQ(script_calls(), 3U);
+}
+
+TEST_F(batches, give_each_item_its_own_result) {  // B1
+  connect(nodes.endpoints());
+  nodes.set(0, key_of("1"), "other", 60s);
+  nodes[0].command({"RPUSH", key_of("3"), "foreign"});
+  nodes.set(0, "redlock-fence:redlock:5", "no counter", 60s);
+  nodes[0].command({"RPUSH", "redlock-fence:redlock:8", "foreign"});
+  nodes.set(0, "redlock-queue:redlock:9", "no queue", 60s);
+  EXPECT_EQ(acquire(12), (std::vector{1, 3, 5, 8}));
+  nodes.set(0, key_of("4"), "thief", 60s);
+  nodes.del(0, key_of("6"));
+  nodes[0].command({"RPUSH", key_of("6"), "foreign"});
+  EXPECT_EQ(renew(), 2);
+  release();
+  EXPECT_EQ(locked_keys(), 4U);
+  EXPECT_EQ(nodes.get(0, key_of("4")), "thief");
+}
+
+TEST_F(batches, work_with_the_documented_acl_and_log_no_violation) {
+  connect({as_user(nodes[0], documented_rights())});
+  expect_whole_life(20);
+  EXPECT_EQ(script_calls(), 3U);
+  EXPECT_TRUE(nodes[0].command({"ACL", "LOG"}).items.empty());
+}
+
+TEST_F(batches, work_without_the_right_to_load_scripts) {
+  connect({as_user(nodes[0], {"~*", "&*", "+@all", "-script", "-evalsha"})});
+  expect_whole_life(20);
+  EXPECT_EQ(script_calls(), 3U);
+}
+
+TEST_F(batches, fail_only_the_items_whose_keys_are_forbidden) {  // B3
+  connect({as_user(nodes[0], {"~redlock:[0-4]", "~redlock-queue:*", "&*", "+@all"})});
+  EXPECT_EQ(acquire(7), (std::vector{2, 5, 6}));
+  EXPECT_EQ(renew(), 0);
+  EXPECT_EQ(release(), 0);
+  EXPECT_EQ(locked_keys(), 0U);
+}
+
+TEST_F(batches, release_after_the_right_to_the_queues_was_revoked) {
+  const endpoint user = as_user(nodes[0], {"~*", "&*", "+@all"});
+  connect({user});
+  EXPECT_EQ(acquire(10), none);
+  nodes[0].command({"ACL", "SETUSER", user.username, "resetkeys", "~redlock:*"});
+  EXPECT_EQ(release(), 0);
+  EXPECT_EQ(locked_keys(), 0U);
+}
+
+TEST_F(batches, survive_a_flushed_script_cache) {  // B3
+  connect(nodes.endpoints());
+  expect_whole_life(129);
+  nodes[0].command({"SCRIPT", "FLUSH"});
+  expect_whole_life(129);
+}
+
+TEST_F(batches, are_not_resent_behind_a_later_command_for_their_key) {  // B3
+  connect({as_user(nodes[0], {"~redlock:[01]", "~redlock-queue:*", "&*", "+@all"})});
+  pending<lease> overtaken(locks->acquire_async("0"));
+  pending<lease> resent(locks->acquire_async("1"));
+  pending<lease> forbidden(locks->acquire_async("2"));
+  pending<lease> later(locks->acquire_shared_async("0"));
+  const result<lease> reader = outcome(later);
+  EXPECT_TRUE(succeeded(reader));
+  EXPECT_TRUE(succeeded(outcome(resent)));
+  EXPECT_TRUE(failed_with(errc::bad_configuration, outcome(forbidden)));
+  const result<lease> dropped = outcome(overtaken);
+  ASSERT_FALSE(dropped);
+  EXPECT_EQ(count(dropped.error(), answer::unsent), 1U) << dropped.error().message();
+}
+
+TEST_F(batches, renew_and_release_on_a_server_out_of_memory) {
+  connect(nodes.endpoints());
+  EXPECT_EQ(acquire(20), none);
+  nodes[0].command({"CONFIG", "SET", "maxmemory", "1"});
+  EXPECT_EQ(acquire(3, "more"), (std::vector{0, 1, 2}));
+  EXPECT_EQ(renew(), 0);
+  EXPECT_EQ(release(), 0);
+  EXPECT_EQ(locked_keys(), 0U);
+}
+
+TEST_F(batches, that_fail_as_a_whole_are_rolled_back) {  // B2
+  stand_in node;
+  node.answer_with("-ERR killed halfway\r\n");
+  connect({node.uri()});
+  EXPECT_EQ(acquire(2), (std::vector{0, 1}));
+  EXPECT_EQ(locks->metrics().rollbacks, 2U);
+  EXPECT_TRUE(loop.run_until([&] { return node.scripts() >= 2; }));
+}
+
+TEST_F(batches, that_fail_as_a_whole_leave_leases_held) {  // B2
+  stand_in node;
+  node.answer_with(":2\r\n");
+  connect({node.uri()});
+  ASSERT_EQ(acquire(2), none);
+  node.answer_with("-ERR killed halfway\r\n");
+  EXPECT_EQ(renew(), 2);
+  node.answer_with(":2\r\n");
+  EXPECT_EQ(renew(), 0);
+  EXPECT_EQ(node.scripts(), 3U) << "nothing was released";
+}
+
+}  // namespace
+
+}  // namespace redlock::live

@@ -1,0 +1,30 @@
+// The ACL that the manual gives for clients.
+
+#ifndef REDLOCK_LIVE_DOCUMENTED_RIGHTS_H
+#define REDLOCK_LIVE_DOCUMENTED_RIGHTS_H
+
+#include <fstream>
+#include <string>
+#include <vector>
+
+namespace redlock::live {
+
+// The arguments of the manual's `ACL SETUSER locker` command.
+inline std::vector<std::string> documented_rights() {
+  std::ifstream manual(REDLOCK_ACCESS);
+  std::string word;
+  while (manual >> word && word != "locker") {
+  }
+  std::vector<std::string> rights;
+  while (manual >> word) {
+    if (word == "\\") continue;
+    std::erase(word, '\'');
+    rights.push_back(word);
+    if (manual.peek() == '\n') break;
+  }
+  return rights;
+}
+
+}  // namespace redlock::live
+
+#endif  // REDLOCK_LIVE_DOCUMENTED_RIGHTS_H
