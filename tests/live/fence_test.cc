@@ -16,6 +16,11 @@ std::uint64_t shown_by(const masters& nodes, std::size_t n) {
   return text.empty() ? 0 : std::stoull(text);
 }
 
+std::uint64_t a_month_from_now() {
+  const auto then = std::chrono::system_clock::now().time_since_epoch() + 30 * 24h;
+  return static_cast<std::uint64_t>(then / 1us);
+}
+
 TEST(a_fence, grows_with_every_grant_whoever_gets_it) {
   masters nodes(3);
   lock_manager one(nodes.options());
@@ -46,25 +51,28 @@ TEST(a_fence, is_above_a_counter_that_is_ahead_on_one_node_of_the_quorum) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   ASSERT_TRUE(all_up(locks));
-  const auto ahead = std::chrono::duration_cast<std::chrono::microseconds>(
-      std::chrono::system_clock::now().time_since_epoch() + std::chrono::hours(24 * 30));
-  for (std::size_t n : {0, 1}) nodes.set(n, counter, std::to_string(ahead.count()), 1h);
+  const std::uint64_t ahead = a_month_from_now();
+  for (std::size_t n : {0, 1}) nodes.set(n, counter, std::to_string(ahead), 1h);
   const result<lease> held = locks.acquire("r", {.fenced = true});
   ASSERT_TRUE(succeeded(held));
-  EXPECT_EQ(held->fence(), static_cast<std::uint64_t>(ahead.count()) + 1);
+  EXPECT_EQ(held->fence(), ahead + 1);
   EXPECT_TRUE(eventually([&] { return shown_by(nodes, 2) == held->fence(); })) << "F2";
   EXPECT_GT(nodes.pttl(2, counter), std::chrono::hours(24 * 30)) << "F4: longer than it is ahead";
 }
 
+// The counters are ahead of the clocks, so that only they can make the fences grow.
 TEST(a_fence, grows_though_counters_are_lost_on_a_minority) {
   masters nodes(5);
   lock_manager locks(nodes.options());
-  std::uint64_t last = 0;
+  std::uint64_t last = a_month_from_now();
+  for (std::size_t n = 0; n < 5; ++n) nodes.set(n, counter, std::to_string(last), 1h);
   for (std::size_t i = 0; i < 30; ++i) {
     const result<lease> held = locks.acquire("r", {.wait = 10s, .fenced = true});
     ASSERT_TRUE(succeeded(held));
     ASSERT_GT(held->fence(), last);
     last = held->fence();
+    // At the grant only three nodes need to have it, and the next quorum could miss the third.
+    ASSERT_TRUE(eventually([&] { return nodes.count(counter, std::to_string(last)) == 5; }));
     for (std::size_t n : {i % 5, (i + 2) % 5}) nodes.del(n, counter);
   }
 }
