@@ -108,19 +108,19 @@ class lease_state final : public client::lock_observer,
 
   // Set before the handle exists, except the text of the token, which is made when first asked for.
   core::base who_{};
-  core::attempt_id attempt_ = 0;
   std::uint64_t fence_ = 0;
   clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};
+  core::attempt_id attempt_ = 0;
 
-  // The end of validity in clock ticks; 0: not held. The first thread that sees the time reached
-  // sets it to 0. It then stays 0, so that no renewal revives a lease that somebody saw end (N4).
-  mutable std::atomic<clock::rep> valid_until_{0};
   std::atomic<std::uint8_t> nodes_held_{0};
   // If not `loop`, the handle has ended it, and the loop may not know yet.
   std::atomic<ended_by> ended_by_{ended_by::loop};
   std::atomic<bool> has_let_go_{false};  // released by the handle, or dropped, also after a loss
   std::atomic<bool> is_shared_{false};   // others may hold it, too
+  // The end of validity in clock ticks; 0: not held. The first thread that sees the time reached
+  // sets it to 0. It then stays 0, so that no renewal revives a lease that somebody saw end (N4).
+  mutable std::atomic<clock::rep> valid_until_{0};
 
   mutable std::mutex mutex_;
   bool ended_ = false;          // guarded by mutex_
@@ -128,7 +128,8 @@ class lease_state final : public client::lock_observer,
   std::optional<std::stop_source> stop_;  // guarded by mutex_; made when first asked for
 
   // Used only on the loop thread.
-  lease_record record_{runtime_->driver().loop(), runtime_->driver().status(), resources_};
+  [[no_unique_address]] lease_record record_{runtime_->driver().loop(), runtime_->driver().status(),
+                                             resources_};
   bool closing_ = false;  // close() waits for the release
   client::session* session_ = nullptr;
   std::unique_ptr<failure> unrenewed_;  // why the last renewal failed, if it did

@@ -10,12 +10,14 @@ void vote_report::remember(const core::command& c, const protocol::node_reply& r
   if (c.what == core::verb::join || c.what == core::verb::leave) return;
   // A successful rollback must not overwrite the reason why the attempt failed.
   if (c.what == core::verb::release && r.text.empty()) return;
-  if (said_.size() <= c.node) said_.resize(c.node + std::size_t{1});
-  said_[c.node] = {std::string(r.text), r.key_left, r.answer};
+  if (said_ == nullptr) said_ = std::make_unique<std::vector<remark>>();
+  if (said_->size() <= c.node) said_->resize(c.node + std::size_t{1});
+  (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer};
 }
 
 failure vote_report::explain(errc code, const core::claim& claim, const node_pool& pool,
                              core::time_point now) const {
+  const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
   if (code == errc::held_by_other && claim.attempt() == 0) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
@@ -46,9 +48,9 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       one.text = "more is asked of it than it answers in time";
     } else if (absent) {
       one.text = pool[n].last_error();
-    } else if (a != answer::yes && n < said_.size() && said_[n].answer == a) {  // not later ones
-      one.text = said_[n].text;
-      one.left = said_[n].key_left;
+    } else if (a != answer::yes && n < said.size() && said[n].answer == a) {  // not later ones
+      one.text = said[n].text;
+      one.left = said[n].key_left;
     }
   }
   std::string detail;

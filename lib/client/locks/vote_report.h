@@ -3,6 +3,7 @@
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_VOTE_REPORT_H
 #define REDLOCK_LIB_CLIENT_LOCKS_VOTE_REPORT_H
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,7 @@ namespace redlock::client {
 class vote_report {
  public:
   void note(const core::command& c, const protocol::node_reply& r) {
-    if (!r.text.empty() || c.node < said_.size()) remember(c, r);
+    if (!r.text.empty() || said_ != nullptr) remember(c, r);
   }
 
   // The code, with the answers in the vote that decided it.
@@ -29,7 +30,7 @@ class vote_report {
   };
   void remember(const core::command& c, const protocol::node_reply& r);
 
-  std::vector<remark> said_;  // by node; empty until a reply has a text
+  std::unique_ptr<std::vector<remark>> said_;  // by node; null until a reply has a text
 };
 
 }  // namespace redlock::client
