@@ -15,9 +15,10 @@ end
 
 local try, keys, arguments, layout = redis.pcall, KEYS, ARGV, ARGV[#ARGV]
 local count, replies = #layout / 3, {}
-local second = count
+local second, varies = count, not is_uniform(layout)
+local before, length, is_fenced = item_layout(layout, 1)
 for item = 1, count do
-  local before, length, is_fenced = item_layout(layout, item)
+  if varies then before, length, is_fenced = item_layout(layout, item) end
   if is_fenced then
     second = second + 1
     local is_ok, fence = pcall(take_free_fenced, item, keys[second], before, length)

@@ -12,26 +12,36 @@ end
 -- Deletes the keys of a run of items with one command.
 local function delete_items(first, last, replies)
   if first > last then return end
-  local result = redis.pcall('DEL', unpack(KEYS, first, last))
-  if type(result) ~= 'table' then return end
-  for item = first, last do replies[item] = result end
+  local deleted, seen = redis.pcall('DEL', unpack(KEYS, first, last)), {}
+  if deleted == last - first + 1 then return end
+  for item = first, last do
+    if type(deleted) == 'table' then
+      replies[item] = deleted
+    elseif seen[KEYS[item]] then
+      replies[item] = {0, 0}  -- the same token again: its key is gone
+    end
+    seen[KEYS[item]] = true
+  end
 end
 
-local keys, arguments, layout = KEYS, ARGV, ARGV[#ARGV]
+-- True if the item's list, which is not empty, asks for no reservation while the queue is empty.
+local function reserves_nothing(layout, item)
+  local before, length = item_layout(layout, item)
+  return length > 1 and ARGV[before + 2] ~= ''
+end
+
+local byte, keys, arguments, layout = string.byte, KEYS, ARGV, ARGV[#ARGV]
 local count, replies = #layout / 3, {}
 local values, is_uncontended = read_locks(count), has_no_queues(count)
-local second, first, touched = count, 1, {}
+local second, first, changed = count, 1, {}  -- `changed`: the keys whose value may be outdated
 for item = 1, count do
-  local before, length, has_queue = item_layout(layout, item)
-  if has_queue then second = second + 1 end
-  local key, queue = keys[item], has_queue and keys[second] or nil
-  -- An earlier item with this key may have changed its value.
-  local only_deletes = values[item] == arguments[item] and not touched[key] and
-    (length == 0 or length > 1 and arguments[before + 2] ~= '') and
-    (is_uncontended or not queue or redis.pcall('LLEN', queue) == 0)
-  touched[key] = true
-  if not only_deletes then
+  local shape, queue = byte(layout, 3 * item) - 48, nil
+  if shape % 2 == 1 then second, queue = second + 1, keys[second + 1] end
+  if values[item] ~= arguments[item] or changed[keys[item]] or
+      shape > 1 and not reserves_nothing(layout, item) or
+      queue and not is_uncontended and redis.pcall('LLEN', queue) ~= 0 then
     delete_items(first, item - 1, replies)
+    for done = first, item do changed[keys[done]] = true end
     first, replies[item] = item + 1, run_alone(release, layout, item, queue)
   end
 end

@@ -17,8 +17,9 @@ end
 local keys, arguments, layout = KEYS, ARGV, ARGV[#ARGV]
 local count, replies = #layout / 3, {}
 local second, values = count, #keys < 2 * count and read_locks(count)
+local varies, before, _, is_fenced = not is_uniform(layout), item_layout(layout, 1)
 for item = 1, count do
-  local before, _, is_fenced = item_layout(layout, item)
+  if varies then before, _, is_fenced = item_layout(layout, item) end
   if is_fenced then
     second = second + 1
     replies[item] = run_alone(renew_fenced, layout, item, keys[second])

@@ -3,13 +3,18 @@
 -- KEYS: each item's lock, then the second keys of the items that have one.
 -- ARGV: each item's token, then lists of further arguments, which items may share, then the layout.
 -- The layout has three bytes for each item, each counted from '0': the offset of its list in base
--- 64, and twice the list's length plus the number of its second keys.
+-- 64, and its shape: twice the list's length plus the number of its second keys.
 
 -- Returns the index in ARGV before the item's list, its length, and whether it has a second key.
 local function item_layout(layout, item)
   local high, low, shape = string.byte(layout, 3 * item - 2, 3 * item)
   local second_keys = shape % 2
   return #layout / 3 + (high - 48) * 64 + low - 48, (shape - 48 - second_keys) / 2, second_keys == 1
+end
+
+-- True if all items have the same list and shape, so that one item_layout() serves for all.
+local function is_uniform(layout)
+  return string.sub(layout, 4) == string.sub(layout, 1, -4)
 end
 
 -- Turns the results of pcall into a reply, so that an error stays with its item.
