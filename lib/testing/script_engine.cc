@@ -82,7 +82,7 @@ void set_global_list(lua_State* lua, const char* name, command_words words) {
 
 }  // namespace
 
-script_engine::script_engine() : lua_(luaL_newstate(), lua_close) {
+script_engine::script_engine() : lua_(lua_newstate(lua_heap::reallocate, &heap_), lua_close) {
   lua_State* const lua = lua_.get();
   util::check(lua != nullptr);
   for (const lua_CFunction open : {luaopen_base, luaopen_math, luaopen_string, luaopen_table}) {

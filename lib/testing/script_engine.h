@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "testing/lua_heap.h"
 #include "testing/resp.h"
 
 struct lua_State;
@@ -39,6 +40,7 @@ class script_engine {
   static int on_call(lua_State* lua);
   [[nodiscard]] bool push_reply_to_call();
 
+  lua_heap heap_;
   const std::unique_ptr<lua_State, void (*)(lua_State*)> lua_;
   std::map<std::string, script, std::less<>> scripts_;
   const command_runner* runner_ = nullptr;

@@ -29,7 +29,10 @@ add_library(sim_world STATIC
 target_include_directories(sim_world PUBLIC ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/lib)
 target_link_libraries(sim_world PUBLIC redlock::testing PRIVATE redlock_flags)
 redlock_compile_together(sim_world)
-target_compile_options(sim_world PRIVATE $<$<CONFIG:Release>:-O1>)  # compiles in half the time
+target_compile_options(sim_world PRIVATE $<$<CONFIG:Release>:-O2>)  # compiles faster than -O3
+# The linker keeps the first copy of a template, and the programs below are not optimised.
+target_link_options(sim_world INTERFACE
+  "LINKER:--whole-archive,$<TARGET_FILE:sim_world>,--no-whole-archive")
 
 find_package(CLI11 REQUIRED)
 find_package(Threads REQUIRED)
