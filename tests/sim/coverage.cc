@@ -71,6 +71,7 @@ coverage& coverage::operator+=(const coverage& o) noexcept {
   add(watched_, o.watched_);
   add(turns_, o.turns_);
   add(sharings_, o.sharings_);
+  add(batches_, o.batches_);
   saw_free(o.free_);
   saw_overtaken(o.overtaken_);
   add(news_, o.news_);
@@ -93,6 +94,8 @@ std::string coverage::summary() const {
   append(text, "most_overtaken", overtaken_);
   text += "\nsharing:";
   for (std::size_t i = 0; i < sharings_.size(); ++i) append(text, sharing_words[i], sharings_[i]);
+  text += "\nbatches:";
+  for (std::size_t i = 0; i < batches_.size(); ++i) append(text, batching_words[i], batches_[i]);
   text += "\nnews:";
   for (std::size_t i = 1; i < news_.size(); ++i) append(text, core::news_words[i], news_[i]);
   text += "\nmoves:";
@@ -126,6 +129,9 @@ std::vector<std::string> coverage::missing() const {
   }
   for (std::size_t i = 0; i < sharings_.size(); ++i) {
     if (sharings_[i] == 0) none.push_back("sharing " + std::string(sharing_words[i]));
+  }
+  for (std::size_t i = 0; i < batches_.size(); ++i) {
+    if (batches_[i] == 0) none.push_back("batch " + std::string(batching_words[i]));
   }
   for (std::size_t i = 1; i < news_.size(); ++i) {
     if (news_[i] == 0) none.push_back("news " + std::string(core::news_words[i]));

@@ -54,11 +54,17 @@ enum class sharing : std::uint8_t {
 inline constexpr std::array<std::string_view, 6> sharing_words{"readers", "one_owner", "permits",
                                                                "sets",    "flagged",   "deadlock"};
 
+// The batches that servers get (rules B). The first three are protocol::batch_kind.
+enum class batching : std::uint8_t { acquires, renewals, releases, rejected, item_failed };
+inline constexpr std::array<std::string_view, 5> batching_words{"acquires", "renewals", "releases",
+                                                                "rejected", "item_failed"};
+
 // What befalls a world. The names are printed.
 enum class fault : std::uint8_t {
   delayed,
   cut,
   cut_reply,
+  batch_error,
   executed_late,
   lost,
   hung,
@@ -92,14 +98,15 @@ enum class fault : std::uint8_t {
   overwrite,
   clock_forward,
 };
-inline constexpr std::array<std::string_view, 35> fault_words{
-    "delayed",    "cut",           "cut_reply",      "executed_late", "lost",
-    "hung",       "block",         "part",           "stop_node",     "slow_node",
-    "crash_node", "flush_scripts", "out_of_memory",  "errors",        "replica",
-    "deny",       "stranger",      "stuck_key",      "clock_back",    "suspend",
-    "pause",      "die",           "cut_wakeups",    "lose_wakeups",  "lose_queue",
-    "fragment",   "deny_queues",   "restart_client", "rollout",       "amnesia",
-    "failover",   "flush_all",     "lose_key",       "overwrite",     "clock_forward"};
+inline constexpr std::array<std::string_view, 36> fault_words{
+    "delayed",      "cut",        "cut_reply",     "batch_error",    "executed_late",
+    "lost",         "hung",       "block",         "part",           "stop_node",
+    "slow_node",    "crash_node", "flush_scripts", "out_of_memory",  "errors",
+    "replica",      "deny",       "stranger",      "stuck_key",      "clock_back",
+    "suspend",      "pause",      "die",           "cut_wakeups",    "lose_wakeups",
+    "lose_queue",   "fragment",   "deny_queues",   "restart_client", "rollout",
+    "amnesia",      "failover",   "flush_all",     "lose_key",       "overwrite",
+    "clock_forward"};
 
 class coverage {
  public:
@@ -109,6 +116,7 @@ class coverage {
   void saw(watched w) noexcept { ++watched_[static_cast<std::size_t>(w)]; }
   void saw(queueing_event t) noexcept { ++turns_[static_cast<std::size_t>(t)]; }
   void saw(sharing s) noexcept { ++sharings_[static_cast<std::size_t>(s)]; }
+  void saw(batching b) noexcept { ++batches_[static_cast<std::size_t>(b)]; }
   void saw_free(std::int64_t span) noexcept { free_ = std::max(free_, span); }
   void saw_overtaken(std::uint64_t by) noexcept { overtaken_ = std::max(overtaken_, by); }
   void saw(core::news n) noexcept { ++news_[static_cast<std::size_t>(n)]; }
@@ -141,6 +149,7 @@ class coverage {
   std::array<count, watched_words.size()> watched_{};
   std::array<count, turn_words.size()> turns_{};
   std::array<count, sharing_words.size()> sharings_{};
+  std::array<count, batching_words.size()> batches_{};
   std::int64_t free_ = 0;  // the longest that it was free while somebody waited, after all faults
   count overtaken_ = 0;    // how often one of an orderly queue was, at most
   std::array<count, 9> news_{};

@@ -65,8 +65,9 @@ struct fault_profile {
   knob_value fragment = 0;  // writes and replies that are split
   knob_value slow = 0;      // take slow_ms at most instead
   knob_value slow_ms = 0;
-  knob_value cut = 0;        // requests with which the connection breaks
-  knob_value cut_reply = 0;  // executed requests with which the connection breaks
+  knob_value cut = 0;  // requests with which the connection breaks
+  // Executed requests with which the connection breaks. Four times as many batches end in an error.
+  knob_value cut_reply = 0;
   knob_value after_cut = 0;  // requests on a broken connection that are executed all the same, and
   knob_value late_ms = 0;    // how late, at most: also behind what is sent on the next connection
   knob_value fresh = 0;      // of 1000 connections, those whose first set-up is still under way

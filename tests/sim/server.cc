@@ -29,6 +29,14 @@ struct known_scripts {
       by_name.emplace(engine.compile(protocol::text_of(s)).digest, s);
     }
   }
+  void add_variant(std::string_view original, std::string_view changed) {
+    const std::string& digest = engine.compile(changed).digest;
+    if (const auto batch = batches.find(original); batch != batches.end()) {
+      batches[digest] = batch->second;
+    } else {
+      by_name[digest] = find(original).value();
+    }
+  }
   [[nodiscard]] std::optional<protocol::script> find(std::string_view name) const {
     const auto found = by_name.find(name);
     return found != by_name.end() ? std::optional(found->second) : std::nullopt;
@@ -69,11 +77,10 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
   std::optional<std::string> broken;
   std::vector<std::string_view> changed;
   const std::size_t text_at = words[0] == "EVAL" ? 1 : 2;
-  if ((words[0] == "EVAL" || words[0] == "SCRIPT") && scripts_of_thread().find(words[text_at]))
+  if (words[0] == "EVAL" || words[0] == "SCRIPT")
     broken = broken_script(run_.profile, words[text_at]);
   if (broken) {
-    known_scripts& known = scripts_of_thread();
-    known.by_name[known.engine.compile(*broken).digest] = known.find(words[text_at]).value();
+    scripts_of_thread().add_variant(words[text_at], *broken);
     changed.assign(words.begin(), words.end());
     changed[text_at] = *broken;
   }
@@ -84,6 +91,11 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
       node_.execute(from, broken ? changed : words, nanoseconds{local_time()});
   node_.state().run_id ^= as.run_id_mask;
   if (words[0].starts_with("EVAL")) after_script(words, reply);
+  // The reply to a batch that has run can be an error, for example from a proxy (B2).
+  if (words[0] == "EVALSHA" && scripts_of_thread().batches.contains(words[1]) &&
+      run_.strikes(fault::batch_error, run_.profile.cut_reply * 4)) {
+    return testing::resp_value::error("ERR the call was interrupted");
+  }
   return reply;
 }
 
@@ -120,14 +132,16 @@ void server::after_script(testing::command_words words, const testing::resp_valu
 void server::after_batch(protocol::batch_kind kind, testing::command_words words,
                          const testing::resp_value& reply) {
   using enum protocol::script;
-  if (reply.text.starts_with("NOSCRIPT")) return;
+  if (reply.text.starts_with("NOSCRIPT")) return run_.seen.saw(batching::rejected);
   if (reply.is == testing::resp_value::type::error) return run_.violated("B2", reply.text);
   const protocol::script what =
       std::array{acquire, renew, release}.at(static_cast<std::size_t>(kind));
+  run_.seen.saw(static_cast<batching>(kind));
   const std::size_t keys = std::stoul(std::string(words[2]));
   for (std::size_t item = 0, at = 0; item < words.back().size() / 3; ++item) {
     const testing::resp_value& own = reply.items.empty() ? reply : reply.items.at(at);
     at += 1 + static_cast<std::size_t>(std::max<std::int64_t>(-own.number, 0));
+    if (own.is == testing::resp_value::type::error) run_.seen.saw(batching::item_failed);
     if (own.text.find("user_script") != std::string::npos) run_.violated("script", own.text);
     report(what, index_of_key(words[3 + item]), words.subspan(3 + keys + item, 1), own);
   }

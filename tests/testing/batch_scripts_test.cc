@@ -70,10 +70,7 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
     return {what, execute(twin, bytes)};
   }
 
-  void compare_one_batch(script verb) {
-    std::vector<std::pair<script, std::string>> alone(pick({2U, 2U, 3U, 5U, 64U}));
-    for (auto& one : alone) one = add_item(verb);
-    const protocol::batch_kind kind = protocol::batch_kind_of(verb).value();
+  std::string run_batch(protocol::batch_kind kind) {
     std::string text = GetParam() ? ""
                                   : "local redis = {call = redis.call, pcall = redis.pcall, "
                                     "error_reply = redis.error_reply}\n";
@@ -81,7 +78,13 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
     protocol::append_word(name, "EVAL");
     protocol::append_word(name, text.append(protocol::text_of(kind)));
     batch.finish(bytes, name);
-    const protocol::parsed reply(execute(node, bytes));
+    return execute(node, bytes);
+  }
+
+  void compare_one_batch(script verb) {
+    std::vector<std::pair<script, std::string>> alone(pick({2U, 2U, 3U, 5U, 64U}));
+    for (auto& one : alone) one = add_item(verb);
+    const protocol::parsed reply(run_batch(protocol::batch_kind_of(verb).value()));
     protocol::batch_reader items(verb, alone.size(), *reply);
     ASSERT_TRUE(items.is_valid());
     const auto parts = [](const node_reply& r) {
@@ -116,6 +119,19 @@ TEST_P(a_batch, equals_its_items_called_one_by_one) {
     }
     ASSERT_FALSE(HasFailure()) << "step " << step;
   }
+}
+
+TEST_P(a_batch, that_releases_a_token_twice_reports_one_deletion) {
+  on_both({"SET", "0", alice.token(), "PX", "1000"});
+  protocol::call_words words;
+  words.write({.what = script::release, .key = "0", .token = alice.token()});
+  batch.add(words);
+  batch.add(words);
+  const protocol::parsed reply(run_batch(protocol::batch_kind::release));
+  protocol::batch_reader items(script::release, 2, *reply);
+  ASSERT_TRUE(items.is_valid());
+  EXPECT_EQ(protocol::read_reply(script::release, items.next()).value().answer, yes);
+  EXPECT_EQ(protocol::read_reply(script::release, items.next()).value().answer, absent);
 }
 
 TEST(a_batch_reply, needs_exactly_one_result_for_each_item) {  // G5
