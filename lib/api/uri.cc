@@ -43,7 +43,7 @@ std::string percent_decode(std::string_view text, std::string_view what) {
       continue;
     }
     const std::string_view digits = text.substr(i + 1, 2);
-    const auto byte = util::number_in<unsigned>(digits, 16);
+    const auto byte = util::number_in<unsigned, 16>(digits);
     if (digits.size() != 2 || !byte) {
       reject_uri("'%' in the " + std::string(what) +
                  " is not followed by two hexadecimal digits: percent-encode it as %25");

@@ -66,7 +66,7 @@ std::optional<token_parts> parse_token(std::string_view text) noexcept {
   parts.client_name = text.substr(at + 1);
   if (parts.client_name.empty() || parts.client_name.size() > client_name_bytes_max) return {};
   for (std::size_t half = 0; half < parts.base.size(); ++half) {
-    const auto n = util::number_in<std::uint64_t>(base.substr(half * half_digits, half_digits), 16);
+    const auto n = util::number_in<std::uint64_t, 16>(base.substr(half * half_digits, half_digits));
     if (!n) return {};
     parts.base.at(half) = *n;
   }

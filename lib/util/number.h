@@ -10,12 +10,12 @@
 
 namespace redlock::util {
 
-// All of the text, or nothing.
-template <class Number>
-[[nodiscard]] std::optional<Number> number_in(std::string_view text, int radix = 10) noexcept {
+// All of the text, or nothing. A constant radix lets the compiler specialise the loop.
+template <class Number, int Radix = 10>
+[[nodiscard]] std::optional<Number> number_in(std::string_view text) noexcept {
   Number n = 0;
   const char* const end = text.data() + text.size();
-  const auto [after, error] = std::from_chars(text.data(), end, n, radix);
+  const auto [after, error] = std::from_chars(text.data(), end, n, Radix);
   if (error != std::errc{} || after != end) return {};
   return n;
 }
