@@ -77,7 +77,7 @@ struct batches : testing::Test {
   std::size_t script_calls() { return nodes[0].calls("eval") + nodes[0].calls("evalsha"); }
   std::size_t locked_keys() { return nodes[0].command({"KEYS", "redlock:*"}).items.size(); }
 
-  const std::vector<int> none;
+  const std::vector<int> none = {};
   masters nodes{1};
   user_loop loop;
   std::unique_ptr<lock_manager> locks;
