@@ -86,7 +86,7 @@ std::optional<plan::step> plan::next_in_order(time_point now) noexcept {
     const bool is_asked = parts_[i].is == part::state::asked;
     if (const auto later = let_go_from(is_asked ? i + 1 : i)) return later;
     if (is_asked) return {};
-    if (now >= give_up_at_ || (max_attempts_ != 0 && attempts_ >= max_attempts_)) {
+    if (!may_ask_again(now)) {
       cancel();
       return let_go_from(0);
     }
@@ -135,6 +135,10 @@ std::optional<plan::step> plan::let_go_from(std::size_t first) noexcept {
     return step{.what = step::kind::let_go, .resource = i};
   }
   return {};
+}
+
+bool plan::may_ask_again(time_point now) const noexcept {
+  return now < give_up_at_ && (max_attempts_ == 0 || attempts_ < max_attempts_);
 }
 
 std::size_t plan::first_missing() const noexcept {
@@ -191,6 +195,12 @@ void plan::on_renewed(std::size_t i, std::uint64_t fence, time_point valid_until
   p.is_fresh = true;
   p.renews = false;
   settle(now);
+}
+
+// Those nodes are refilled only after a renewal has succeeded (N2), which may never happen. A new
+// acquire can use them at once (S2).
+void plan::on_key_missing(std::size_t i, time_point now) noexcept {
+  if (may_ask_again(now)) on_expiring(i, now);
 }
 
 void plan::on_expiring(std::size_t i, time_point now) noexcept {

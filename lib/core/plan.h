@@ -52,6 +52,8 @@ class plan {
   void on_refused(std::size_t i, errc why, time_point now, std::uint32_t attempts = 1) noexcept;
   void on_renewed(std::size_t i, std::uint64_t fence, time_point valid_until,
                   time_point now) noexcept;
+  // A renewal has failed, and some nodes lack the key.
+  void on_key_missing(std::size_t i, time_point now) noexcept;
   void on_expiring(std::size_t i, time_point now) noexcept;  // no more renewals: its time ends
   void on_lost(std::size_t i, time_point now) noexcept;
   void cancel() noexcept;  // no-op once it has ended
@@ -78,6 +80,7 @@ class plan {
   [[nodiscard]] std::optional<step> next_renewal(time_point now) noexcept;
   [[nodiscard]] std::optional<step> ask(std::size_t i, nanoseconds wait) noexcept;
   [[nodiscard]] std::optional<step> let_go_from(std::size_t first) noexcept;
+  [[nodiscard]] bool may_ask_again(time_point now) const noexcept;
   [[nodiscard]] std::size_t first_missing() const noexcept;
   [[nodiscard]] bool is_short(const part& p, time_point now) const noexcept;
   [[nodiscard]] bool is_ready(const part& p, time_point now) const noexcept;

@@ -132,6 +132,20 @@ TEST(APlan, StartsAgainFromWhatItLosesOnTheWay) {
   }
 }
 
+TEST(APlan, AsksAgainForAResourceThatNodesLackWhileItMayWait) {  // S2
+  for (const nanoseconds wait : {10s, 1s}) {
+    plan p(2, waiting(wait), start);
+    static_cast<void>(all_steps(p, start));
+    p.on_granted(0, 1, 0, at(5s), start);
+    p.on_refused(1, errc::held_by_other, start);
+    EXPECT_EQ(all_steps(p, start), "ask 1 waiting");
+    p.on_granted(1, 1, 0, at(5s), at(1s));
+    EXPECT_EQ(all_steps(p, at(1s)), "renew 0");
+    p.on_key_missing(0, at(1s));
+    EXPECT_EQ(all_steps(p, at(1s)), wait > 1s ? "let go 1, let go 0, ask 0 waiting" : "");
+  }
+}
+
 TEST(APlan, GivesUpWhenItsWaitIsOver) {
   plan p(2, waiting(1s), start);
   static_cast<void>(all_steps(p, start));

@@ -26,6 +26,25 @@ TEST_F(cluster_faults, a_lease_survives_one_stopped_node_but_not_two) {
   EXPECT_EQ(error_of(rival.acquire("r")), errc::no_quorum);
 }
 
+TEST(a_waiting_set, takes_a_resource_again_whose_bare_quorum_has_lost_a_node) {  // S2
+  for (const bool is_fenced : {false, true}) {
+    cluster nodes(5);
+    options minority = nodes.options();
+    minority.nodes.resize(2);
+    lock_manager locks(nodes.options()), holder(nodes.options()), rival(minority);
+    lease split_vote = rival.acquire("a").value();
+    lease b = holder.acquire("b").value();
+    const started set(locks.acquire_async({"a", "b"}, {.wait = 30s, .fenced = is_fenced}));
+    nodes.advance(500ms);
+    nodes.stop(4);
+    ASSERT_TRUE(split_vote.release());
+    ASSERT_TRUE(b.release());
+    nodes.advance(300ms);
+    ASSERT_TRUE(set.has_ended());
+    EXPECT_EQ(set.outcome().value().nodes_held(), 4U);
+  }
+}
+
 TEST_F(cluster_faults, restarted_nodes_are_guarded_for_old_and_new_managers) {
   nodes.restart(0);
   nodes.stop(1);

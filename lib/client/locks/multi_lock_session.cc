@@ -62,6 +62,9 @@ class multi_lock_session::member_observer final : public lock_observer {
     if (!is_current()) return;
     if (!is_complete()) {
       all_->why_ = all_->named(i_, why);
+      if (why.votes().refused == 0) return;
+      all_->plan_.on_key_missing(i_, all_->scheduler_.now());
+      all_->follow_plan();
       return;
     }
     me().is_unrenewed = true;
