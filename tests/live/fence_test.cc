@@ -88,11 +88,17 @@ TEST(a_counter, is_kept_for_a_week) {  // F4
 TEST(a_counter, that_is_none_stops_fenced_grants_and_no_others) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  for (std::size_t n = 0; n < 3; ++n) nodes.set(n, counter, "many", 1h);
-  const result<lease> refused = locks.acquire("r", {.fenced = true});
-  ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-  EXPECT_NE(refused.error().message().find("is no counter"), std::string::npos)
-      << refused.error().message();
+  nodes.set(0, counter, "many", 1h);
+  nodes[1].command({"RPUSH", counter, "1"});
+  nodes[2].command({"HSET", counter, "1", "1"});
+  for (const char* owner : {"", "me"}) {
+    const result<lease> refused = locks.acquire("r", {.fenced = true, .owner = owner});
+    ASSERT_TRUE(failed_with(errc::no_quorum, refused));
+    EXPECT_EQ(count(refused.error(), answer::foreign), 0U);
+    EXPECT_NE(refused.error().message().find(std::string(counter) + " is no counter"),
+              std::string::npos)
+        << refused.error().message();
+  }
   EXPECT_EQ(nodes.count("redlock:r"), 0U) << "nothing was written";
   EXPECT_TRUE(succeeded(locks.acquire("r")));
 }

@@ -3,8 +3,10 @@
 -- Returns the counter, or nil and an error reply. Call it before any write. Lua's integers end at
 -- 2^53.
 local function read_counter(key)
-  local stored = tonumber(key and redis.call('GET', key) or 0)
+  local value = key and redis.pcall('GET', key) or 0
+  local stored = tonumber(value)
   if stored and stored % 1 == 0 and stored < 9007199254740991 then return stored end
+  if type(value) == 'table' and not string.find(value.err, 'WRONGTYPE') then return nil, value end
   return nil, redis.error_reply('ERR ' .. key .. ' is no counter')
 end
 
