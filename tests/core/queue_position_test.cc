@@ -40,6 +40,7 @@ class one_who_waits {
                       pause());
     });
   }
+  void shorten_pause(nanoseconds span) { until_ = now_ + span; }
   void pass(nanoseconds span) { now_ += span; }
 
   [[nodiscard]] queue_position& others() { return others_; }
@@ -85,6 +86,15 @@ TEST(AQueuePosition, BeginsWithTheAnswerOfAQuorum) {  // W5
   one.join();
   EXPECT_EQ(one.sent(), verbs{verb::join});
   EXPECT_TRUE(one.others().is_listed(1));
+}
+
+TEST(AQueuePosition, AwaitsTheReplyToItsJoinEvenIfThePolicyWouldRetryEarlier) {  // W5
+  one_who_waits w;
+  w.hear_all();
+  w.shorten_pause(1ms);
+  w.lose();
+  EXPECT_EQ(w.sent(), std::vector{verb::join});
+  EXPECT_EQ(w.pauses_for(), 50ms);
 }
 
 TEST(AQueuePosition, EndsThePauseWhenTheKeyIsFreeOrItIsCalled) {  // W4, W5
