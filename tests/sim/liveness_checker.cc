@@ -19,7 +19,7 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
   for (traced_claim& c : claims_) {
     if (!script.token.starts_with(c.base)) continue;
     c.joined = std::min(c.joined, run_.now());
-    if (c.host.paths[on.id].has_subscriber()) {
+    if (!script.is_look && c.host.paths[on.id].has_subscriber()) {
       c.queued_since = std::min(c.queued_since, run_.now());
     }
   }

@@ -161,7 +161,8 @@ void server::report(protocol::script what, std::size_t key, testing::command_wor
     return line + ": " + text_of_reply(reply);
   });
   const bool may_set = what != release && what != release_entry && what != leave;
-  on_script_(*this, {what, key, arguments[0], may_set && is_number && reply.number > 0});
+  const bool is_look = what == join && arguments.size() > 1 && arguments[1] == "0";
+  on_script_(*this, {what, key, arguments[0], may_set && is_number && reply.number > 0, is_look});
 }
 
 bool server::is_free(std::size_t key) const {

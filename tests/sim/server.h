@@ -31,6 +31,7 @@ struct script_run {
   std::size_t key = 0;
   std::string_view token;  // join and leave: the waiter, which also starts with the base
   bool has_set_key = false;
+  bool is_look = false;  // a join that only looks for waiters on another lead (W10)
 };
 
 class server {

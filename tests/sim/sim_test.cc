@@ -149,6 +149,15 @@ TEST(a_waiter, is_not_starved_by_a_client_whose_quorum_is_nearer_than_the_lead) 
   }
 }
 
+TEST(a_waiter, is_not_queued_by_a_look_at_another_node) {  // W10, W13
+  const fault_profile world = turned(
+      {},
+      "nodes=3 clients=4 claims=24 users=12 ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 hold_ms=9 "
+      "fair=1 wakeups=1 delay_us=300 cancels=0 spread_us=10000 zone_us=1121 contended=1 "
+      "readers=500 permits=3 permit_claims=700");
+  EXPECT_FALSE(run_world(world, 8420009079));
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }
