@@ -8,7 +8,7 @@ namespace redlock::core {
 namespace {
 
 constexpr nanoseconds shortest = milliseconds{1};
-constexpr nanoseconds longest = std::chrono::hours{1};
+constexpr nanoseconds pause_max = std::chrono::hours{1};
 
 // Half to three halves, so that those who failed together do not try together.
 nanoseconds about(nanoseconds middle, std::uint64_t random) noexcept {
@@ -49,7 +49,7 @@ std::optional<nanoseconds> pacing::next(const backoff& how, const pause_request&
       return no_later_than(at.key_left, exponential(how, random), random);
     case retry_policy::custom:
       check(how.own != nullptr);
-      return std::clamp(how.own(at, how.context), shortest, longest);
+      return std::clamp(how.own(at, how.context), shortest, pause_max);
   }
   return how.max;
 }
