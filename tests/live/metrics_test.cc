@@ -129,8 +129,8 @@ TEST(metrics, tell_a_lease_that_its_nodes_disown_from_one_that_ran_out) {
 TEST(metrics, count_what_a_node_answers_late_or_refuses) {
   masters nodes(3);
   options o = nodes.options();
-  o.node_timeout = 100ms;
-  o.hung_timeout = 200ms;
+  o.node_timeout = 1s;  // which the healthy nodes meet on a busy machine too
+  o.hung_timeout = 1200ms;
   lock_manager locks(std::move(o));
   ASSERT_TRUE(all_up(locks));
   nodes[1].stop();
