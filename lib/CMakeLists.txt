@@ -20,17 +20,17 @@ endif()
 add_library(redlock_core OBJECT
   core/backoff.cc
   core/claim.cc
-  core/debt.cc
   core/guard.cc
+  core/key_tracker.cc
   core/lead.cc
-  core/ledger.cc
-  core/local_queues.cc
   core/local_queue.cc
-  core/plan.cc
+  core/local_queues.cc
   core/node_table.cc
   core/outcome.cc
-  core/slots.cc
+  core/pending_release.cc
+  core/plan.cc
   core/queue_position.cc
+  core/slots.cc
   core/tie_break.cc)
 target_include_directories(redlock_core PUBLIC
   ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)

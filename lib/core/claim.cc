@@ -174,7 +174,7 @@ void claim::release(time_point now, outbox& out) noexcept {
 
 void claim::owner_saw_expiry(time_point now, outbox& out) noexcept {
   if (state_ == state::held) lose(now, out);
-  wake_debts(now, out);
+  resend_releases(now, out);
 }
 
 void claim::stop_signalled(outbox& out) noexcept {
@@ -185,7 +185,7 @@ void claim::stop_signalled(outbox& out) noexcept {
 
 void claim::on_wake(time_point now, outbox& out) noexcept {
   advance(now, out);
-  wake_debts(now, out);
+  resend_releases(now, out);
   refill(now, out);  // a node that see() has shown to be back
 }
 
@@ -460,7 +460,7 @@ void claim::on_reach(const reach& nodes, time_point now, outbox& out) noexcept {
   } else if (std::exchange(starved_, false)) {
     on_nodes_back(now);
   }
-  wake_debts(now, out);
+  resend_releases(now, out);
   advance(now, out);
   if (new_lead) others_.on_lead_changed(is_between_tries(), scene(now, out), pause_left());
   refill(now, out);  // a node that the last success missed, for want of a connection (N2)
@@ -1192,7 +1192,7 @@ void claim::forget_releases() noexcept {
   for (const node_id n : keys_.owing() - reach_.up) keys_.forget_release(n);
 }
 
-void claim::wake_debts(time_point now, outbox& out) noexcept {
+void claim::resend_releases(time_point now, outbox& out) noexcept {
   for (const node_id n : keys_.owing()) {
     if (keys_.is_release_due(n, reachable(n), now)) send_release(n, queueing::none, true, out);
   }

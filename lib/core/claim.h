@@ -58,7 +58,7 @@
 #include "core/backoff.h"
 #include "core/drift.h"
 #include "core/fencing.h"
-#include "core/ledger.h"
+#include "core/key_tracker.h"
 #include "core/queue_position.h"
 #include "core/refill_backoff.h"
 #include "core/round.h"
@@ -320,7 +320,7 @@ class claim {
   void release_touched(outbox& out, bool prompts = false) noexcept;
   void owe_release(node_id n, queueing how, outbox& out) noexcept;
   void send_release(node_id n, queueing how, bool again, outbox& out) noexcept;
-  void wake_debts(time_point now, outbox& out) noexcept;
+  void resend_releases(time_point now, outbox& out) noexcept;
 
   const terms* terms_;
   base base_;
@@ -365,7 +365,7 @@ class claim {
   time_point success_start_{};
   refill_backoff refills_;
 
-  ledger keys_;
+  key_tracker keys_;
   std::unique_ptr<fencing> fence_;  // null without fencing
   std::unique_ptr<slots> slots_;    // null but for a semaphore
   std::unique_ptr<tie_break> tie_;  // null before the first refusal, and after the tie-break

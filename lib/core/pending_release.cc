@@ -1,6 +1,6 @@
-// The stages of a debt.
+// The stages of a pending release.
 
-#include "core/debt.h"
+#include "core/pending_release.h"
 
 #include <algorithm>
 
@@ -12,7 +12,7 @@ constexpr std::uint8_t doublings_max = 12;
 
 }  // namespace
 
-bool debt::owe(attempt_id k, bool up) noexcept {
+bool pending_release::owe(attempt_id k, bool up) noexcept {
   check(k > last_);
   last_ = k;
   tries_ = 0;
@@ -21,8 +21,8 @@ bool debt::owe(attempt_id k, bool up) noexcept {
   return up;
 }
 
-void debt::on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,
-                     time_point now) noexcept {
+void pending_release::on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,
+                                time_point now) noexcept {
   if (stage_ == stage::silent && k == last_) settle();
   if (!owes(k)) return;
   const bool gone = a == answer::yes || a == answer::absent || a == answer::foreign;
@@ -40,11 +40,11 @@ void debt::on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,
   tries_ = std::min<std::uint8_t>(static_cast<std::uint8_t>(tries_ + 1), doublings_max);
 }
 
-void debt::on_up() noexcept {
+void pending_release::on_up() noexcept {
   if (stage_ == stage::waiting && again_ == never) again_ = time_point{};
 }
 
-bool debt::on_wake(bool up, time_point now) noexcept {
+bool pending_release::on_wake(bool up, time_point now) noexcept {
   if (settled()) return false;
   if (now >= until_) {
     const bool is_silent = is_asked();
@@ -58,9 +58,11 @@ bool debt::on_wake(bool up, time_point now) noexcept {
   return up;
 }
 
-time_point debt::wake() const noexcept { return settled() ? never : std::min(again_, until_); }
+time_point pending_release::wake() const noexcept {
+  return settled() ? never : std::min(again_, until_);
+}
 
-void debt::settle() noexcept {
+void pending_release::settle() noexcept {
   stage_ = stage::settled;
   again_ = never;
 }

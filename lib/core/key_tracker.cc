@@ -1,48 +1,48 @@
 // What becomes of a key on each node.
 
-#include "core/ledger.h"
+#include "core/key_tracker.h"
 
 #include <algorithm>
 
 namespace redlock::core {
 
-void ledger::begin() noexcept {
+void key_tracker::begin() noexcept {
   touched_ = {};
   for (at_node& one : at_) one.confirmed = {};
 }
 
 // A renewal sets nothing.
-void ledger::on_written(const command& c, time_point gone) noexcept {
+void key_tracker::on_written(const command& c, time_point gone) noexcept {
   if (c.what != verb::renew) touched_.insert(c.node);
   at_[c.node].owed.key_may_stand(gone);
 }
 
-void ledger::on_answered(node_id n) noexcept {
+void key_tracker::on_answered(node_id n) noexcept {
   check(at_[n].unanswered > 0);
   --at_[n].unanswered;
 }
 
-bool ledger::is_any_busy() const noexcept {
+bool key_tracker::is_any_busy() const noexcept {
   return std::ranges::any_of(at_, [](const at_node& one) { return one.unanswered > 0; });
 }
 
-void ledger::expect_everywhere(time_point gone) noexcept {
+void key_tracker::expect_everywhere(time_point gone) noexcept {
   touched_ = node_set::first(at_.size());
   for (at_node& one : at_) one.owed.key_may_stand(gone);
 }
 
 // Also where this attempt set nothing: another node may have been the same server then (D1).
-void ledger::confirm(node_id n, time_point until) noexcept {
+void key_tracker::confirm(node_id n, time_point until) noexcept {
   touched_.insert(n);
   at_[n].confirmed = std::max(at_[n].confirmed, until);
 }
 
-std::size_t ledger::confirmed_until(time_point t) const noexcept {
+std::size_t key_tracker::confirmed_until(time_point t) const noexcept {
   const auto stands = [t](const at_node& one) { return one.confirmed >= t; };
   return static_cast<std::size_t>(std::ranges::count_if(at_, stands));
 }
 
-node_set ledger::where_confirmed_until(time_point t) const noexcept {
+node_set key_tracker::where_confirmed_until(time_point t) const noexcept {
   node_set where;
   for (node_id n = 0; n < at_.size(); ++n) {
     if (at_[n].confirmed >= t) where.insert(n);
@@ -50,12 +50,12 @@ node_set ledger::where_confirmed_until(time_point t) const noexcept {
   return where;
 }
 
-void ledger::on_owner(node_id n, vote says_ours) noexcept {
+void key_tracker::on_owner(node_id n, vote says_ours) noexcept {
   if (says_ours == vote::no) disowned_by_.insert(n);
   if (says_ours == vote::yes) disowned_by_.erase(n);
 }
 
-node_set ledger::take_refills(node_set up) noexcept {
+node_set key_tracker::take_refills(node_set up) noexcept {
   node_set now;
   for (const node_id n : refill_due_& up) {
     if (!is_busy(n)) now.insert(n);
@@ -66,46 +66,46 @@ node_set ledger::take_refills(node_set up) noexcept {
 }
 
 // A node that said it lacks the key counts only if a refill is due there.
-std::size_t ledger::able_to_renew(node_set up) const noexcept {
+std::size_t key_tracker::able_to_renew(node_set up) const noexcept {
   std::size_t able = 0;
   for (const node_id n : up - (disowned_by_ - refill_due_)) able += is_busy(n) ? 0 : 1;
   return able;
 }
 
-bool ledger::owe_release(node_id n, attempt_id k, bool up) noexcept {
+bool key_tracker::owe_release(node_id n, attempt_id k, bool up) noexcept {
   const bool at_once = at_[n].owed.owe(k, up);
-  note_debt(n);
+  update_owing(n);
   return at_once;
 }
 
-void ledger::on_released(const reply& r, bool up, nanoseconds node_timeout,
-                         time_point now) noexcept {
+void key_tracker::on_released(const reply& r, bool up, nanoseconds node_timeout,
+                              time_point now) noexcept {
   at_[r.to.node].owed.on_answer(r.to.attempt, r.answer, up, node_timeout, now);
-  note_debt(r.to.node);
+  update_owing(r.to.node);
 }
 
-bool ledger::is_release_due(node_id n, bool up, time_point now) noexcept {
+bool key_tracker::is_release_due(node_id n, bool up, time_point now) noexcept {
   const bool due = at_[n].owed.on_wake(up, now);
-  note_debt(n);
+  update_owing(n);
   return due;
 }
 
-void ledger::forget_release(node_id n) noexcept {
+void key_tracker::forget_release(node_id n) noexcept {
   at_[n].owed.settle();
-  note_debt(n);
+  update_owing(n);
 }
 
-void ledger::on_up(node_set up) noexcept {
+void key_tracker::on_up(node_set up) noexcept {
   for (const node_id n : owing_& up) at_[n].owed.on_up();
 }
 
-time_point ledger::wake() const noexcept {
+time_point key_tracker::wake() const noexcept {
   time_point at = never;
   for (const node_id n : owing_) at = std::min(at, at_[n].owed.wake());
   return at;
 }
 
-void ledger::note_debt(node_id n) noexcept {
+void key_tracker::update_owing(node_id n) noexcept {
   if (at_[n].owed.settled()) {
     owing_.erase(n);
   } else {

@@ -1,24 +1,25 @@
-// ledger: on which nodes the key of one claim is set, may be set, and must be released (rules R1,
-// R2, R4, N2, N3). A part of the claim, which tells it what was written and what the nodes said.
+// key_tracker: on which nodes the key of one claim is set, may be set, and must be released (rules
+// R1, R2, R4, N2, N3). A part of the claim, which tells it what was written and what the nodes
+// said.
 //
 // For each node it knows until when the key is confirmed to be set; whether it may have been set
-// (touched), and so must be released; which release is owed (debt.h); and how many commands the
-// node has yet to answer.
+// (touched), and so must be released; which release is owed (pending_release.h); and how many
+// commands the node has yet to answer.
 
-#ifndef REDLOCK_LIB_CORE_LEDGER_H
-#define REDLOCK_LIB_CORE_LEDGER_H
+#ifndef REDLOCK_LIB_CORE_KEY_TRACKER_H
+#define REDLOCK_LIB_CORE_KEY_TRACKER_H
 
 #include <vector>
 
 #include "core/ballot.h"
-#include "core/debt.h"
+#include "core/pending_release.h"
 #include "core/types.h"
 
 namespace redlock::core {
 
-class ledger {
+class key_tracker {
  public:
-  explicit ledger(std::size_t nodes) : at_(nodes) {}
+  explicit key_tracker(std::size_t nodes) : at_(nodes) {}
 
   // An attempt begins, under a token that no node has seen.
   void begin() noexcept;
@@ -68,17 +69,17 @@ class ledger {
   [[nodiscard]] bool is_release_due(node_id n, bool up, time_point now) noexcept;
   void forget_release(node_id n) noexcept;
   [[nodiscard]] node_set owing() const noexcept { return owing_; }
-  [[nodiscard]] const debt& owed(node_id n) const noexcept { return at_[n].owed; }
+  [[nodiscard]] const pending_release& owed(node_id n) const noexcept { return at_[n].owed; }
   void on_up(node_set up) noexcept;
   [[nodiscard]] time_point wake() const noexcept;  // when a release is due, or the key has expired
 
  private:
-  void note_debt(node_id n) noexcept;
+  void update_owing(node_id n) noexcept;
 
   struct at_node {
     time_point confirmed{};
-    [[no_unique_address]] debt owed;
-    std::uint16_t unanswered = 0;  // where debt ends early
+    [[no_unique_address]] pending_release owed;
+    std::uint16_t unanswered = 0;  // in the tail padding of `owed`
   };
   std::vector<at_node> at_;
   node_set touched_;
@@ -89,4 +90,4 @@ class ledger {
 
 }  // namespace redlock::core
 
-#endif  // REDLOCK_LIB_CORE_LEDGER_H
+#endif  // REDLOCK_LIB_CORE_KEY_TRACKER_H

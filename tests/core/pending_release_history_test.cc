@@ -1,11 +1,11 @@
-// debt, in every short history: nothing that is owed is ever slept over (rule R2).
+// pending_release, in every short history: nothing that is owed is ever slept over (rule R2).
 
 #include <gtest/gtest.h>
 
 #include <utility>
 #include <vector>
 
-#include "core/debt.h"
+#include "core/pending_release.h"
 #include "core/setting.h"
 #include "exhaustive.h"
 
@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 // Whatever happens, and in whatever order: what is owed is asked for in the end.
 TEST(Debt, NeverSleepsOverWhatIsOwed) {
   for (exhaustive ways; ways.next();) {
-    debt d;
+    pending_release d;
     nanoseconds now = 0ns;
     attempt_id last = 0;
     bool connected = true;
@@ -58,12 +58,12 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
       ASSERT_TRUE(d.settled() ? d.wake() == never : d.wake() < never);
       // Owed, but nothing on its way: then a timer, or the next connection, starts it.
       if (!d.settled() && connected && asked.empty()) {
-        debt later = d;
+        pending_release later = d;
         ASSERT_TRUE(later.on_wake(connected, d.wake()) || later.settled());
         ASSERT_LE(d.wake(), at(now + node_timeout * 4096));
       }
       if (!d.settled() && !connected) {
-        debt later = d;
+        pending_release later = d;
         later.on_up();
         ASSERT_TRUE(later.on_wake(true, std::max(at(now), later.wake())) || later.settled());
       }

@@ -1,6 +1,6 @@
-// debt: the release that one node owes an answer to (rules R1, R2, R4).
+// pending_release: the release that one node owes an answer to (rules R1, R2, R4).
 
-#include "core/debt.h"
+#include "core/pending_release.h"
 
 #include <gtest/gtest.h>
 
@@ -12,16 +12,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A debt whose keys may stand for 10 s, with attempt 1 owed and its release sent.
-debt asked_once() {
-  debt d;
+// A pending_release whose keys may stand for 10 s, with attempt 1 owed and its release sent.
+pending_release asked_once() {
+  pending_release d;
   d.key_may_stand(at(10s));
   EXPECT_TRUE(d.owe(1, up));
   return d;
 }
 
 TEST(Debt, OwesNothingAtFirstAndNeedsNoTimer) {
-  debt d;
+  pending_release d;
   EXPECT_TRUE(d.settled());
   EXPECT_FALSE(d.owes(1));
   EXPECT_EQ(d.wake(), never);
@@ -30,7 +30,7 @@ TEST(Debt, OwesNothingAtFirstAndNeedsNoTimer) {
 }
 
 TEST(Debt, SendsTheReleaseAtOnceBehindTheAcquire) {  // R1
-  debt d = asked_once();
+  pending_release d = asked_once();
   EXPECT_TRUE(d.owes(1));
   EXPECT_FALSE(d.owes(2));
   EXPECT_TRUE(d.is_asked());
@@ -39,7 +39,7 @@ TEST(Debt, SendsTheReleaseAtOnceBehindTheAcquire) {  // R1
 
 TEST(Debt, EndsWithDeletedAbsentOrForeign) {  // R4
   for (const answer a : {answer::yes, answer::absent, answer::foreign}) {
-    debt d = asked_once();
+    pending_release d = asked_once();
     d.on_answer(1, a, up, node_timeout, at(1ms));
     EXPECT_TRUE(d.settled()) << word(a);
     EXPECT_FALSE(d.owes(1));
@@ -51,7 +51,7 @@ TEST(Debt, AsksAgainAfterAnyOtherAnswer) {  // R2
   for (const answer a :
        {answer::refused, answer::guarded, answer::duplicate, answer::replica, answer::denied,
         answer::error, answer::timed_out, answer::unreachable, answer::unsent}) {
-    debt d = asked_once();
+    pending_release d = asked_once();
     d.on_answer(1, a, up, node_timeout, at(1ms));
     EXPECT_FALSE(d.settled());
     EXPECT_FALSE(d.is_asked());
@@ -63,7 +63,7 @@ TEST(Debt, AsksAgainAfterAnyOtherAnswer) {  // R2
 }
 
 TEST(Debt, PausesOneTwoFourNodeTimeoutsUntilTheKeyMustHaveExpired) {  // R4
-  debt d = asked_once();
+  pending_release d = asked_once();
   nanoseconds t = 0ns;
   nanoseconds step = node_timeout;
   int asked = 0;
@@ -84,7 +84,7 @@ TEST(Debt, PausesOneTwoFourNodeTimeoutsUntilTheKeyMustHaveExpired) {  // R4
 }
 
 TEST(Debt, IsOverWithTheKeyButTheNodeHasYetToAnswer) {  // R4
-  debt d = asked_once();
+  pending_release d = asked_once();
   EXPECT_FALSE(d.on_wake(up, at(10s)));
   EXPECT_TRUE(d.settled());
   EXPECT_TRUE(d.is_asked());
@@ -94,7 +94,7 @@ TEST(Debt, IsOverWithTheKeyButTheNodeHasYetToAnswer) {  // R4
 }
 
 TEST(Debt, DoublesNoFurtherThanItCanCount) {
-  debt d;
+  pending_release d;
   d.key_may_stand(never - 1h);
   EXPECT_TRUE(d.owe(1, up));
   nanoseconds t = 0ns;
@@ -111,7 +111,7 @@ TEST(Debt, DoublesNoFurtherThanItCanCount) {
 }
 
 TEST(Debt, BeginsTheNextAttemptWithShortPausesAgain) {
-  debt d = asked_once();
+  pending_release d = asked_once();
   for (int i = 0; i < 3; ++i) {
     d.on_answer(1, answer::error, up, node_timeout, at(0s));
     EXPECT_TRUE(d.on_wake(up, at(1s)));
@@ -123,7 +123,7 @@ TEST(Debt, BeginsTheNextAttemptWithShortPausesAgain) {
 }
 
 TEST(Debt, StandsForAllAttemptsUpToTheLast) {  // R4
-  debt d = asked_once();
+  pending_release d = asked_once();
   EXPECT_TRUE(d.owe(2, up));
   EXPECT_FALSE(d.owes(1)) << "the later release deletes the earlier key, too";
   EXPECT_TRUE(d.owes(2));
@@ -135,7 +135,7 @@ TEST(Debt, StandsForAllAttemptsUpToTheLast) {  // R4
 
 TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B29
   for (const answer a : {answer::yes, answer::absent, answer::foreign}) {
-    debt d;
+    pending_release d;
     d.key_may_stand(at(10s));
     d.unsure(at(10s));
     EXPECT_TRUE(d.owe(1, up));
@@ -148,7 +148,7 @@ TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B
 }
 
 TEST(Debt, TakesAnAnswerForFinalAgainOnceTheLostCommandsKeyMustHaveExpired) {  // R4
-  debt d;
+  pending_release d;
   d.key_may_stand(at(10s));
   d.unsure(at(10s));
   d.key_may_stand(at(30s));  // a later command, and its answer came
@@ -161,7 +161,7 @@ TEST(Debt, TakesAnAnswerForFinalAgainOnceTheLostCommandsKeyMustHaveExpired) {  /
 }
 
 TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only then
-  debt d;
+  pending_release d;
   d.key_may_stand(at(10s));
   d.unsure(at(15s));
   EXPECT_FALSE(d.owe(1, down));
@@ -173,7 +173,7 @@ TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only
 }
 
 TEST(Debt, WaitsForTheNodeToComeUp) {  // R2
-  debt d;
+  pending_release d;
   d.key_may_stand(at(10s));
   EXPECT_FALSE(d.owe(1, down));
   EXPECT_TRUE(d.owes(1));
@@ -188,7 +188,7 @@ TEST(Debt, WaitsForTheNodeToComeUp) {  // R2
 
 TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R2
   {  // the reply, and then that the node is down
-    debt d = asked_once();
+    pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, up, node_timeout, at(1ms));
     EXPECT_FALSE(d.on_wake(down, at(51ms)));
     EXPECT_EQ(d.wake(), at(10s));
@@ -196,14 +196,14 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
     EXPECT_TRUE(d.on_wake(up, at(60ms)));
   }
   {  // the other way round
-    debt d = asked_once();
+    pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, down, node_timeout, at(1ms));
     EXPECT_EQ(d.wake(), at(10s));
     d.on_up();
     EXPECT_TRUE(d.on_wake(up, at(60ms)));
   }
   {  // up again before the pause ends
-    debt d = asked_once();
+    pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, up, node_timeout, at(1ms));
     d.on_up();
     EXPECT_EQ(d.wake(), at(51ms)) << "it waits for its time, not for the node";
@@ -211,7 +211,7 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
 }
 
 TEST(Debt, ForgetsAtExpiryWithoutAConnection) {  // R2: the memory is bounded
-  debt d;
+  pending_release d;
   d.key_may_stand(at(10s));
   EXPECT_FALSE(d.owe(1, down));
   EXPECT_FALSE(d.on_wake(down, at(10s)));
@@ -221,7 +221,7 @@ TEST(Debt, ForgetsAtExpiryWithoutAConnection) {  // R2: the memory is bounded
 }
 
 TEST(Debt, IsDeafToAnswersThatItDidNotAskFor) {
-  debt d = asked_once();
+  pending_release d = asked_once();
   d.on_answer(7, answer::yes, up, node_timeout, at(1ms));
   d.on_answer(0, answer::yes, up, node_timeout, at(1ms));
   EXPECT_TRUE(d.owes(1));
@@ -229,7 +229,7 @@ TEST(Debt, IsDeafToAnswersThatItDidNotAskFor) {
 }
 
 TEST(DebtDeathTest, EndsTheProcessForAnAttemptThatIsOwedTwice) {
-  debt d = asked_once();
+  pending_release d = asked_once();
   EXPECT_DEATH(static_cast<void>(d.owe(1, up)), "");
 }
 

@@ -1,5 +1,5 @@
-// debt: the release that one node has yet to answer (rules R1, R2, R4). A pure state machine, like
-// the claim it belongs to.
+// pending_release: the release that one node has yet to answer (rules R1, R2, R4). A pure state
+// machine, like the claim it belongs to.
 //
 //            owe()          no final answer
 //   settled ───────► asked ─────────────────────► waiting
@@ -7,12 +7,12 @@
 //                      └─────────────────────────────┘
 //
 // Without a connection, owe() leads to waiting. A final answer, or the expiry of the keys, settles
-// the debt from either state; but a node that was asked still has to answer (silent). One release
+// it from either state; but a node that was asked still has to answer (silent). One release
 // stands for all attempts up to its own, so there is never more than one to send. Without a final
 // answer, it is sent again after 1, 2, 4, … node time-outs.
 
-#ifndef REDLOCK_LIB_CORE_DEBT_H
-#define REDLOCK_LIB_CORE_DEBT_H
+#ifndef REDLOCK_LIB_CORE_PENDING_RELEASE_H
+#define REDLOCK_LIB_CORE_PENDING_RELEASE_H
 
 #include <algorithm>
 
@@ -20,7 +20,7 @@
 
 namespace redlock::core {
 
-class debt {
+class pending_release {
  public:
   // A command that may set or extend the key was emitted; the key must have expired by `until`.
   void key_may_stand(time_point until) noexcept { until_ = std::max(until_, until); }
@@ -72,4 +72,4 @@ class debt {
 
 }  // namespace redlock::core
 
-#endif  // REDLOCK_LIB_CORE_DEBT_H
+#endif  // REDLOCK_LIB_CORE_PENDING_RELEASE_H

@@ -1,7 +1,7 @@
-// ledger: what a claim knows of its key on each node. In the claim as a whole:
+// key_tracker: what a claim knows of its key on each node. In the claim as a whole:
 // claim_release_test.cc and claim_refill_test.cc.
 
-#include "core/ledger.h"
+#include "core/key_tracker.h"
 
 #include <gtest/gtest.h>
 
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 command of(verb what, node_id n) { return {.node = n, .what = what, .attempt = 1}; }
 
 TEST(ALedger, SaysWhereAKeyMayHaveBeenSet) {  // R1
-  ledger keys(4);
+  key_tracker keys(4);
   keys.on_written(of(verb::acquire, 0), at(1s));
   keys.on_written(of(verb::refill, 1), at(1s));
   keys.on_written(of(verb::renew, 2), at(1s));  // sets nothing
@@ -26,7 +26,7 @@ TEST(ALedger, SaysWhereAKeyMayHaveBeenSet) {  // R1
 }
 
 TEST(ALedger, CountsNodesWhoseKeyStandsLongEnough) {  // N2
-  ledger keys(3);
+  key_tracker keys(3);
   keys.confirm(0, at(2s));
   keys.confirm(0, at(1s));  // an older one
   keys.confirm(1, at(1s));
@@ -39,7 +39,7 @@ TEST(ALedger, CountsNodesWhoseKeyStandsLongEnough) {  // N2
 }
 
 TEST(ALedger, RefillsEachNodeOnceWhenItIsUpAndOwesNoAnswer) {  // N2
-  ledger keys(4);
+  key_tracker keys(4);
   keys.owe_refills({0, 1, 2});
   keys.on_sent(1);
   EXPECT_EQ(keys.take_refills({0, 1, 3}), node_set{0});
@@ -49,7 +49,7 @@ TEST(ALedger, RefillsEachNodeOnceWhenItIsUpAndOwesNoAnswer) {  // N2
 }
 
 TEST(ALedger, ForgetsThatANodeDisownedTheKeyOnceItIsRefilled) {  // N3
-  ledger keys(3);
+  key_tracker keys(3);
   keys.on_owner(0, vote::no);
   keys.on_owner(1, vote::no);
   keys.on_owner(1, vote::fault);  // says nothing
@@ -62,7 +62,7 @@ TEST(ALedger, ForgetsThatANodeDisownedTheKeyOnceItIsRefilled) {  // N3
 }
 
 TEST(ALedger, KeepsTheReleasesThatNodesOwe) {  // R2
-  ledger keys(2);
+  key_tracker keys(2);
   keys.key_may_stand(0, at(10s));
   keys.key_may_stand(1, at(10s));
   EXPECT_TRUE(keys.owe_release(0, 1, up));
