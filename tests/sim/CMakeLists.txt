@@ -8,16 +8,17 @@ endif()
 add_library(sim_world STATIC
   broken_scripts.cc
   claim_checker.cc
-  claim_checker_queue.cc
-  claim_checker_rounds.cc
-  claim_checker_votes.cc
-  contention_checker.cc coverage.cc
+  contention_checker.cc
+  coverage.cc
   fault_injector.cc
   fault_profile.cc
   invariant_checker.cc
   link.cc
   liveness_checker.cc
   machine.cc
+  place_checker.cc
+  refill_checker.cc
+  release_checker.cc
   server.cc
   service.cc
   shrink.cc
