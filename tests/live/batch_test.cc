@@ -153,6 +153,21 @@ TEST_F(batches, release_after_the_right_to_the_queues_was_revoked) {
   EXPECT_EQ(locked_keys(), 0U);
 }
 
+TEST_F(batches, repeat_a_denied_release_without_harm_to_a_later_holder) {  // B3
+  const endpoint user = as_user(nodes[0], {"~*", "&*", "+@all"});
+  connect({user});
+  ASSERT_EQ(acquire(1), none);
+  nodes.del(0, key_of("0"));
+  nodes[0].command({"ACL", "SETUSER", user.username, "resetkeys", "~redlock:*"});
+  pending overtaken(leases[0].release_async());
+  pending<lease> later(locks->acquire_async("0", {.ttl = 60s}));
+  const result<lease> holder = outcome(later);
+  ASSERT_TRUE(succeeded(holder));
+  EXPECT_TRUE(succeeded(outcome(overtaken)));
+  EXPECT_EQ(nodes[0].command({"ACL", "LOG"}).items.size(), 1U) << "the first release was denied";
+  EXPECT_EQ(nodes.get(0, key_of("0")), holder->token());
+}
+
 TEST_F(batches, survive_a_flushed_script_cache) {  // B3
   connect(nodes.endpoints());
   expect_whole_life(129);
