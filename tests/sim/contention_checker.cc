@@ -16,12 +16,13 @@ constexpr ns poll_interval = 300 * ms;
 
 }  // namespace
 
-void contention_checker::on_script(const script_run& script) {
+void contention_checker::on_script(const server& on, const script_run& script) {
   using enum protocol::script;
   const fault_profile& p = run_.profile;
   if (p.contended == 0 || script.what == renew || script.what == renew_fenced ||
       script.what == renew_entry)
     return;
+  if (script.what == acquire_entry && script.has_set_key) note_reader(on, script);
   if (++scripts_ > p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_)) {
     run_.violated("W13", "too many commands for each grant");
   }
@@ -41,6 +42,16 @@ void contention_checker::on_input(const traced_claim& c, const core::outbox& out
     check_idle_time(c);
   }
   if (c.is_held() != (c.was == traced_claim::state::held)) changed_at_.at(c.key) = run_.now();
+}
+
+// Readers can overlap on a node but not in their clients, while a release is on its way.
+void contention_checker::note_reader(const server& on, const script_run& script) {
+  const auto readers =
+      std::ranges::count(on.holders(script.key), stored_holder::role::reader, &stored_holder::as);
+  if (readers < 2) return;
+  for (traced_claim& c : claims_) {
+    if (script.token.starts_with(c.base)) c.joined_readers = run_.now();
+  }
 }
 
 // A node may also show the entry of a failed attempt, or one whose release is on its way.
@@ -76,9 +87,11 @@ void contention_checker::check_order(const traced_claim& granted) {
       continue;
     if (c.queued_since >= std::min(start, granted.joined)) continue;
     // Any number of readers may join those that hold the lock, until a flag stops them (E3).
+    const bool is_before_flag = start < c.queued_since + poll_interval;
     if (granted.kind.mode == core::lock_mode::shared && has_other_holder(granted) &&
-        (granted.claim.is_early() || start < c.queued_since + poll_interval))
+        (granted.claim.is_early() || is_before_flag))
       continue;
+    if (granted.joined_readers >= start && is_before_flag) continue;
     // Beside a waiter that is on its way, the rest of the lock is free for others.
     if (c.kind.may_share_with(granted.kind) && has_room(c)) continue;
     // A client that is granted without a distant lead learns of the waiter a round trip later.

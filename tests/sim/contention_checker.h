@@ -13,7 +13,7 @@ class contention_checker {
   contention_checker(run_state& run, const server_list& servers, claim_list& claims) noexcept
       : run_(run), servers_(servers), claims_(claims) {}
 
-  void on_script(const script_run& script);
+  void on_script(const server& on, const script_run& script);
   // After each input, while `was` is the state before it.
   void on_input(const traced_claim& c, const core::outbox& out);
 
@@ -22,6 +22,7 @@ class contention_checker {
   void check_idle_time(const traced_claim& granted);
   [[nodiscard]] bool has_other_holder(const traced_claim& granted) const;
   [[nodiscard]] bool has_room(const traced_claim& waiter) const;
+  void note_reader(const server& on, const script_run& script);
   void note_holding_owner(const traced_claim& c);
 
   run_state& run_;

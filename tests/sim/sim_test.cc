@@ -158,6 +158,14 @@ TEST(a_waiter, is_not_queued_by_a_look_at_another_node) {  // W10, W13
   EXPECT_FALSE(run_world(world, 8420009079));
 }
 
+TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  // E3, W13
+  const fault_profile world =
+      turned({},
+             "claims=7 users=3 node_timeout_ms=85 wait_ms=-1 hold_ms=9 fair=1 wakeups=1 cancels=2 "
+             "far_us=5581 contended=1 readers=295 owners=596");
+  EXPECT_FALSE(run_world(world, 7));
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }

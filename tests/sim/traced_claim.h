@@ -54,6 +54,7 @@ struct traced_claim {
   real queued_since = no_time;  // on a node that can wake it
   std::size_t overtaken = 0;    // since then
   real overtaken_at = 0;
+  real joined_readers = -1;   // when a node last admitted it beside another reader
   bool may_overtake = false;  // its owner has held the lock while it waited (E6)
 
   [[nodiscard]] const core::terms& terms() const noexcept { return claim.current_terms(); }

@@ -23,7 +23,7 @@ class world {
       servers_.emplace_back(run, i, [this](const server& on, const script_run& script) {
         checkers_.safety.on_script(on, script);
         checkers_.liveness.on_script(on, script);
-        checkers_.contention.on_script(script);
+        checkers_.contention.on_script(on, script);
       });
     }
     std::array<std::array<ns, zones>, zones> latencies{};
