@@ -196,6 +196,8 @@ void cluster::lose(const lease& held) {
 }
 
 std::size_t cluster::lose(std::string_view resource) {
+  require(!resource.empty() && resource.size() <= resource_bytes_max,
+          "cluster::lose() takes a resource name of 1 to 4096 bytes");
   const std::shared_ptr<state> alive = state_;
   auto victims = alive->leases_on(resource);
   for (cluster_access::borrowed_lease& victim : victims) alive->lose(victim.handle);

@@ -79,6 +79,8 @@ TEST_F(cluster_setup, refuses_foreign_managers_and_leases) {
   expect_refused("manager", [&] { other.reconnect(locks); });
   expect_refused("does not belong", [&] { other.lose(held); });
   expect_refused("empty", [&] { nodes.lose(lease()); });
+  expect_refused("1 to 4096 bytes", [&] { nodes.lose(""); });
+  expect_refused("1 to 4096 bytes", [&] { nodes.lose(std::string(resource_bytes_max + 1, 'r')); });
   EXPECT_TRUE(held.held());
 }
 
