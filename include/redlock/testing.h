@@ -45,7 +45,7 @@ class cluster {
   // behind.
   [[nodiscard]] clock::time_point now() const noexcept;
   // Lets 0 to 24 h pass, rounded up to whole microseconds, without sleeping. A callback that blocks
-  // can move the time further.
+  // can move the time further: it runs to its end before this returns.
   void advance(nanoseconds time);
   // Makes blocking calls wait at about real speed, as they do once a second thread has used the
   // cluster. Call it before you start threads, or a wait can jump to its end before they run.
@@ -70,7 +70,8 @@ class cluster {
   // token are lost too; other holders of the lock are not. Does nothing if the lease has ended.
   void lose(const lease& held);
   // Loses every lease that is now held on the resource, in any manager, and returns their number.
-  // `resource` is the name without options::key_prefix. A detached lock has no lease, and stays.
+  // `resource` is the name without options::key_prefix, 1 to resource_bytes_max bytes. A detached
+  // lock has no lease, and stays.
   std::size_t lose(std::string_view resource);
 
  private:

@@ -2,6 +2,10 @@
 
 #include <asio/bind_executor.hpp>
 #include <asio/io_context.hpp>
+#include <asio/post.hpp>
+#include <asio/thread_pool.hpp>
+#include <atomic>
+#include <string>
 #include <vector>
 
 #include "redlock/asio.h"
@@ -44,6 +48,44 @@ TEST_F(cluster_calls, completions_and_events_of_one_manager_do_not_nest) {
   }
   nodes.advance(0s);
   EXPECT_GE(elapsed(), 3s);
+}
+
+TEST_F(cluster_calls, a_blocked_callback_returns_only_after_those_that_start_meanwhile) {
+  block("a", 1s);
+  block("b", 5s);
+  std::string order;
+  const auto inner = [&](const result<lease>&) {
+    EXPECT_TRUE(rival.acquire("b", {.wait = 1min}));
+    order += "inner, ";
+  };
+  locks.acquire_async("outer").then([&](const result<lease>&) {
+    rival.acquire_async("inner").then(inner);
+    EXPECT_TRUE(locks.acquire("a", {.wait = 1min}));
+    order += "outer";
+  });
+  nodes.advance(0s);
+  EXPECT_EQ(order, "inner, outer");
+  EXPECT_EQ(std::chrono::round<std::chrono::seconds>(elapsed()), 5s);
+}
+
+TEST_F(cluster_calls, completions_on_threads_of_their_own_can_wait_for_each_other) {
+  nodes.expect_threads();
+  nodes.delay(0, 1ms);
+  nodes.delay(1, 1ms);
+  asio::thread_pool pool(2);
+  options o = nodes.options();
+  o.executor = [&](std::function<void()> f) { asio::post(pool, std::move(f)); };
+  lock_manager first(o);
+  lock_manager second(o);
+  std::atomic<int> granted = 0;
+  for (lock_manager* manager : {&first, &second}) {
+    manager->inspect_async("r").then([&granted, manager](const result<lock_status>&) {
+      if (manager->acquire("r", {.wait = wait_forever}).has_value()) ++granted;
+    });
+  }
+  nodes.advance(1s);
+  pool.join();
+  EXPECT_EQ(granted, 2);
 }
 
 task acquire_and_release(lock_manager& locks, bool& is_released) {
