@@ -195,6 +195,7 @@ void claim::advance(time_point now, outbox& out) noexcept {
   if (state_ == state::lost && now >= waits_until_) stop_signalled(out);
   if (state_ == state::queued && now >= give_up_at()) give_up(why_, now, out);
   if (state_ == state::queued && now >= retry_at_) skip_attempt(now, out);
+  if (state_ == state::contacting && attempt_ > 0 && now >= give_up_at()) give_up(why_, now, out);
   if (state_ == state::contacting && contact_is_over(now)) begin(now, out);
   if (state_ == state::contacting && now >= contact_until()) give_up(errc::no_quorum, now, out);
   if (tie_ && tie_->is_counting()) settle_tie(now, out);
@@ -300,10 +301,11 @@ time_point claim::give_up_at() const noexcept {
   return patience() < never - started_ ? started_ + patience() : never;
 }
 
-// A wait that is shorter than a node time-out counts as one: it could not have an answer (G4).
+// Before the first attempt, a wait that is shorter than a node time-out counts as one: it could not
+// have an answer (G4).
 time_point claim::contact_until() const noexcept {
   const time_point end = give_up_at();
-  return end == never ? never : std::max(end, started_ + terms_->effective_timeout());
+  return end == never || attempt_ > 0 ? end : std::max(end, started_ + terms_->effective_timeout());
 }
 
 // Rather a last try at the end of the wait than to give up early; but none so short that a busy

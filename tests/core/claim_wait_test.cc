@@ -291,6 +291,24 @@ TEST(Claim, CountsItsTimeInTheQueueAsWaiting) {
   EXPECT_EQ(c.times(news::gave_up), 1);
 }
 
+TEST(Claim, OpensNoSecondAttemptWhenContactOutlastsItsWait) {  // G4
+  terms t = plain_terms();
+  t.wait = 10ms;
+  conversation c(t);
+  c.attempt_early();
+  c.answer_all(answer::refused);
+  ASSERT_EQ(c.where(), state::queued);
+  c.set_reach({.up = {}, .fresh = node_set::first(3), .denied = {}});
+  c.admit();
+  ASSERT_EQ(c.where(), state::contacting);
+  EXPECT_EQ(c.wakes_at() - c.clock(), 10ms);
+  c.skip(10ms);
+  c.set_reach(all_up(3));
+  EXPECT_EQ(c.told(), news::gave_up);
+  EXPECT_EQ(c.claim().attempt(), 1U);
+  EXPECT_EQ(c.claim().why(), errc::held_by_other);
+}
+
 TEST(Claim, DoesNotQueueWithoutAWait) {
   conversation c(plain_terms());
   c.queue();

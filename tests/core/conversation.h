@@ -66,6 +66,9 @@ class conversation {
   void queue() {
     say([&] { claim_.queue(now_, out_); });
   }
+  void attempt_early() {
+    say([&] { claim_.attempt_early(early_attempt::reader, now_, out_); });
+  }
   void admit(nanoseconds pause = 0ns) {
     say([&] { claim_.admit(now_ + pause, now_, out_); });
   }
