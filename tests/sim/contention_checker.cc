@@ -3,7 +3,6 @@
 #include "sim/contention_checker.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace redlock::sim {
 namespace {
@@ -23,7 +22,7 @@ void contention_checker::on_script(const server& on, const script_run& script) {
   if (p.contended == 0 || script.what == renew || script.what == renew_fenced ||
       script.what == renew_entry)
     return;
-  note_races(on, script);
+  if (script.what == acquire_entry && script.has_set_key) note_reader(on, script);
   if (++scripts_ > p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_)) {
     run_.violated("W13", "too many commands for each grant");
   }
@@ -35,7 +34,6 @@ void contention_checker::on_input(const traced_claim& c, const core::outbox& out
   for (const traced_claim& other : claims_) {
     if (other.kind.owner == c.kind.owner) note_holding_owner(other);
   }
-  for (traced_claim& one : claims_) one.was_granted = one.was_granted || one.is_held();
   for (const core::command& sent : out.commands()) {
     if (sent.queue == core::queueing::free && !sent.options.is_rollback) opened_at_ = run_.now();
   }
@@ -46,35 +44,13 @@ void contention_checker::on_input(const traced_claim& c, const core::outbox& out
   if (c.is_held() != (c.was == traced_claim::state::held)) changed_at_.at(c.key) = run_.now();
 }
 
-// Records the races that W13 does not count.
-void contention_checker::note_races(const server& on, const script_run& script) {
-  using enum protocol::script;
-  using role = stored_holder::role;
-  const auto c = std::ranges::find_if(
-      claims_, [&](const traced_claim& one) { return script.token.starts_with(one.base); });
-  if (c == claims_.end()) return;
-  const std::vector<stored_holder>& holders = on.holders(script.key);
-  const bool releases = script.what == release || script.what == release_entry;
-  if (script.what == join && !script.is_look) c->lead = on.id;
-
-  // Readers can overlap on a node but not in their clients, while a release is on its way.
-  if (script.has_set_key && std::ranges::count(holders, role::reader, &stored_holder::as) > 1) {
-    c->joined_readers = run_.now();
-  }
-
-  core::node_set& rolled_back = rolled_back_.at(script.key);
-  const bool was_held = std::exchange(is_held_.at(script.key).at(on.id), !holders.empty());
-  if (script.has_set_key && script.what != join && rolled_back.contains(on.id)) {
-    c->followed_rollback.insert(on.id);
-  }
-  if (!holders.empty()) rolled_back.erase(on.id);
-  if (holders.empty() && was_held && releases && !c->was_granted) rolled_back.insert(on.id);
-
-  const bool meets_reservation = std::ranges::any_of(holders, [&](const stored_holder& h) {
-    return h.as == role::kept && h.token.find(c->base) == std::string::npos;
-  });
-  if (releases && c->was_granted && meets_reservation && run_.profile.zone_us > 0) {
-    may_have_woken_two_at_ = run_.now();
+// Readers can overlap on a node but not in their clients, while a release is on its way.
+void contention_checker::note_reader(const server& on, const script_run& script) {
+  const auto readers =
+      std::ranges::count(on.holders(script.key), stored_holder::role::reader, &stored_holder::as);
+  if (readers < 2) return;
+  for (traced_claim& c : claims_) {
+    if (script.token.starts_with(c.base)) c.joined_readers = run_.now();
   }
 }
 
@@ -121,13 +97,9 @@ void contention_checker::check_order(const traced_claim& granted) {
     // A client that is granted without a distant lead learns of the waiter a round trip later.
     const ns to_learn = 2 * run_.profile.zone_us * us;
     if (to_learn > 0 && c.overtaken > 0 && start < c.overtaken_at + to_learn) continue;
-    // Its release may also have woken a second waiter, while this one was on its way.
-    if (granted.joined != no_time && start < may_have_woken_two_at_ + round_trip) continue;
-    if (granted.followed_rollback.contains(c.lead)) continue;
     c.overtaken_at = run_.now();
-    c.holders_max = std::max<std::size_t>(c.holders_max, granted.kind.permits);
     run_.seen.saw_overtaken(++c.overtaken);
-    if (c.overtaken > overtaken_max * c.holders_max) {
+    if (c.overtaken > overtaken_max * std::max<std::size_t>(granted.kind.permits, 1)) {
       run_.note([&] { return c.name() + " is overtaken"; });
       run_.violated("W13", "a waiter is overtaken too often");
     }

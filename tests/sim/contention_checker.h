@@ -22,17 +22,13 @@ class contention_checker {
   void check_idle_time(const traced_claim& granted);
   [[nodiscard]] bool has_other_holder(const traced_claim& granted) const;
   [[nodiscard]] bool has_room(const traced_claim& waiter) const;
-  void note_races(const server& on, const script_run& script);
+  void note_reader(const server& on, const script_run& script);
   void note_holding_owner(const traced_claim& c);
 
   run_state& run_;
   const server_list& servers_;
   claim_list& claims_;
   knob_value scripts_ = 0, acquires_ = 0, stalls_ = 0;
-  // By key: the servers on which it exists, and those on which a rollback has left it free.
-  std::array<std::array<bool, nodes_max>, lock_keys.size()> is_held_{};
-  std::array<core::node_set, lock_keys.size()> rolled_back_{};
-  real may_have_woken_two_at_ = -1'000 * ms;
   real opened_at_ = 0;  // the last release that left the lock free (W11)
   std::array<real, lock_keys.size()> changed_at_{};  // the last grant or release
 };

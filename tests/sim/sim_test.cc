@@ -166,29 +166,6 @@ TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  //
   EXPECT_FALSE(run_world(world, 7));
 }
 
-TEST(a_waiter, is_overtaken_more_often_only_as_the_rule_allows) {  // W13
-  struct race {
-    const char* what;
-    std::uint64_t seed;
-    std::string knobs;
-  };
-  const std::string common =
-      " ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 fair=1 wakeups=1 delay_us=300 cancels=0 "
-      "spread_us=10000 contended=1 permits=2";
-  for (const race& r : std::vector<race>{
-           {"its own rollback frees the lead", 9640014864,
-            "nodes=3 clients=2 claims=15 users=3 hold_ms=12 far_us=9795"},
-           {"the rollback of a set frees the lead", 9750012513,
-            "nodes=5 clients=3 claims=14 users=2 hold_ms=7 sets=1000 far_us=4239"},
-           {"a permit and plain locks pass it", 9750002652,
-            "nodes=5 clients=2 claims=24 users=12 hold_ms=12 fenced=1 far_us=9420 readers=500 "
-            "permit_claims=700"},
-           {"a release wakes a second waiter", 9750187041,
-            "nodes=3 clients=3 claims=15 users=3 hold_ms=5 zone_us=2317 far_us=9494"}}) {
-    EXPECT_FALSE(run_world(turned({}, r.knobs + common), r.seed)) << r.what;
-  }
-}
-
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }

@@ -53,13 +53,8 @@ struct traced_claim {
   real joined = no_time;        // a queue, for the first time
   real queued_since = no_time;  // on a node that can wake it
   std::size_t overtaken = 0;    // since then
-  std::size_t holders_max = 1;  // the most that the lock admitted when it was overtaken
   real overtaken_at = 0;
-  real joined_readers = -1;  // when a node last admitted it beside another reader
-  core::node_id lead = 0;    // the server whose queue it last joined
-  core::node_set followed_rollback =
-      {};  // servers on which it took a key that a rollback had freed
-  bool was_granted = false;
+  real joined_readers = -1;   // when a node last admitted it beside another reader
   bool may_overtake = false;  // its owner has held the lock while it waited (E6)
 
   [[nodiscard]] const core::terms& terms() const noexcept { return claim.current_terms(); }
