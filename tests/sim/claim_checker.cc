@@ -373,7 +373,7 @@ void claim_checker::on_reply(const core::reply& r, core::node_set guarded, ns no
   const bool no_vote = r.to.what == core::verb::acquire && guarded.contains(n);  // D3, D4
   const bool since_success = held_once_ && r.to.round >= hold_.success.id;
   if (r.answer == answer::yes && !no_vote && (since_success || r.to.round == round_.id)) {
-    // Who has a lower number has missed the grant (F2).
+    // A node with a lower number has missed the grant (F2).
     if (!held_once_ || r.fence >= number_) hold_.has_key.insert(n);
     hold_.confirmed.insert(n);
   }
@@ -440,7 +440,7 @@ bool claim_checker::is_disowned() const noexcept {
   return disowned_by_.size() > terms_.nodes - terms_.quorum;
 }
 
-// Whom it has yet to ask does not count once it is gone.
+// A node that has not been asked yet does not count once it is disconnected.
 bool claim_checker::is_surely_lost() const noexcept {
   return is_lost(round_.to_ask & (seen_.up | seen_.fresh));
 }
@@ -504,7 +504,7 @@ void claim_checker::begin_attempt(const core::reach& nodes, ns now) noexcept {
             .open = true};
 }
 
-// Whom an attempt has not asked yet owes an answer.
+// An attempt may only skip a node that still owes an answer.
 void claim_checker::judge_asked(const core::reach& nodes) {
   if (!round_.open || round_.what != core::verb::acquire) return;
   for (const core::node_id n : (round_.to_ask - round_.gone) & (nodes.up | nodes.fresh)) {
@@ -672,7 +672,7 @@ void claim_checker::judge_grant(const core::claim& c, ns now) {
   hold_.success = round_;
   hold_.success_confirmed = hold_.success.yes;
   grant_start_ = round_.start;
-  // Also who says so with this very input, after the deadline at which it was granted.
+  // This includes a yes in this input, after the deadline at which the lock was granted.
   hold_.has_key = hold_.has_key | hold_.success.yes;
   hold_.confirmed = hold_.confirmed | hold_.success.yes;
   round_.open = false;

@@ -70,8 +70,8 @@ class claim_checker {
  private:
   using state = core::claim::state;
 
-  // Who said yes, and has accepted the greatest number where the round is to give one.
-  [[nodiscard]] bool is_numbered() const noexcept;
+  [[nodiscard]] bool is_numbered() const noexcept;  // the round must agree on a fence
+  // The nodes that said yes, and in a numbered round have accepted the greatest fence.
   [[nodiscard]] core::node_set backers() const noexcept;
   void note_number(core::node_id n, std::uint64_t number) noexcept;
   void judge_raise(const core::command& cmd, state is, ns now);
