@@ -1018,7 +1018,9 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
     }
     keys_.on_answered(n);
     if (r.answer == answer::unreachable) keys_.on_unsure(n, gone_by(now, r.to.ttl));
-    if (r.answer == answer::yes) keys_.key_may_stand(n, now + r.to.ttl + terms_->drift(r.to.ttl));
+    if (r.answer == answer::yes) {
+      keys_.on_key_set(r.to, now + r.to.ttl + terms_->drift(r.to.ttl), now);
+    }
     if (r.to.attempt == attempt_) {
       // Perhaps a renewal of another node's key, whose server it was (D1).
       if (r.answer == answer::unreachable) keys_.touch(n);

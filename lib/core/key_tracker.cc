@@ -22,6 +22,11 @@ void key_tracker::on_answered(node_id n) noexcept {
   --at_[n].unanswered;
 }
 
+void key_tracker::on_key_set(const command& c, time_point gone, time_point now) noexcept {
+  at_[c.node].owed.on_key_set(c.attempt, gone, now);
+  update_owing(c.node);
+}
+
 bool key_tracker::is_any_busy() const noexcept {
   return std::ranges::any_of(at_, [](const at_node& one) { return one.unanswered > 0; });
 }

@@ -33,6 +33,8 @@ class key_tracker {
   void on_unsure(node_id n, time_point gone) noexcept { at_[n].owed.unsure(gone); }
   // The key may be set until `gone`, for another reason than a command of ours.
   void key_may_stand(node_id n, time_point gone) noexcept { at_[n].owed.key_may_stand(gone); }
+  // The node has answered yes: the key must have expired by `gone`.
+  void on_key_set(const command& c, time_point gone, time_point now) noexcept;
   [[nodiscard]] bool is_busy(node_id n) const noexcept { return at_[n].unanswered > 0; }
   [[nodiscard]] bool is_any_busy() const noexcept;
 

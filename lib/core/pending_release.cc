@@ -12,6 +12,15 @@ constexpr std::uint8_t doublings_max = 12;
 
 }  // namespace
 
+void pending_release::on_key_set(attempt_id k, time_point until, time_point now) noexcept {
+  if (settled() && k <= last_ && now >= until_) {
+    stage_ = is_asked() ? stage::asked : stage::waiting;
+    again_ = is_asked() ? never : now;
+    tries_ = 0;
+  }
+  key_may_stand(until);
+}
+
 bool pending_release::owe(attempt_id k, bool up) noexcept {
   check(k > last_);
   last_ = k;

@@ -32,6 +32,10 @@ class pending_release {
     unsure_until_ = std::max(unsure_until_, until);
   }
 
+  // The node has confirmed the key of attempt k, which now stands until `until`. If its release was
+  // given up because the key should have expired, it is owed again.
+  void on_key_set(attempt_id k, time_point until, time_point now) noexcept;
+
   // All attempts up to k are to be released. Returns whether to send the release now; without a
   // connection it is remembered. REQUIRES: k is greater than in all earlier calls.
   [[nodiscard]] bool owe(attempt_id k, bool up) noexcept;

@@ -211,5 +211,19 @@ TEST(Claim, SaysTheLossBeforeAnyReleaseWhoeverSeesItFirst) {  // N5, R5, C4
   EXPECT_TRUE(c.sent().empty());
 }
 
+TEST(Claim, ReleasesAKeyThatWasSetMoreThanATtlLate) {  // R2
+  conversation c(plain_terms());
+  c.acquire();
+  c.pass(1h);
+  ASSERT_TRUE(c.claim().finished());
+  c.answer(0, answer::yes);
+  EXPECT_FALSE(c.claim().finished());
+  c.answer(0, answer::unsent);  // the release, which seemed unnecessary when it was due
+  c.pass(plain_terms().node_timeout);
+  EXPECT_EQ(c.sent(verb::release).size(), 1U);
+  c.answer(0, answer::yes);
+  EXPECT_TRUE(c.claim().finished());
+}
+
 }  // namespace
 }  // namespace redlock::core

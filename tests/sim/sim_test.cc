@@ -166,6 +166,17 @@ TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  //
   EXPECT_FALSE(run_world(world, 7));
 }
 
+TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  // R2
+  const fault_profile world = turned(
+      {},
+      "nodes=5 clients=3 claims=3 users=3 ttl_ms=102 wait_ms=-1 policy=4 renews=1 max_hold_ms=306 "
+      "min_validity_ms=91 hold_ms=300 delay_us=15000 after_cut=500 late_ms=4 fresh=300 "
+      "chaos_ms=855 fault_gap_ms=70 fault_ms=96 replica=10 pause=10 pause_ms=204 cancels=60 "
+      "fragment=100 restart_client=5 readers=330 owners=428 permits=3 permit_claims=765 "
+      "clock_ppm=4000");
+  EXPECT_FALSE(run_world(world, 9860122565));
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }
