@@ -202,7 +202,7 @@ TEST(whoever_does_not_wait, gets_a_free_permit_though_others_of_its_manager_wait
   const result<lease> a = other.acquire("r", one_of(4));
   ASSERT_TRUE(succeeded(a));
   pending alone(locks.acquire_async("r", {.wait = 20s}));
-  EXPECT_TRUE(throughout(30ms, [&] { return !alone.ended(); }));
+  ASSERT_TRUE(eventually([&] { return !places(nodes).empty(); })) << "a quorum has refused it";
   const result<lease> refused = locks.acquire("r", one_of(4));
   ASSERT_TRUE(failed_with(errc::held_by_other, refused)) << "by the flag of the writer (E3)";
   EXPECT_GE(refused.error().nodes().size(), 2U) << "which the nodes have told";
