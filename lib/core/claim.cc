@@ -1024,7 +1024,9 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
     if (r.to.attempt == attempt_) {
       // Perhaps a renewal of another node's key, whose server it was (D1).
       if (r.answer == answer::unreachable) keys_.touch(n);
-      if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) others_.on_vote(r);
+      if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
+        others_.on_vote(r, n == reach_.lead);
+      }
       // It was executed, and has set nothing: there is nothing to take back.
       if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) keys_.untouch(n);
       if (round_.is_open() && r.to.round == round_.id) {
@@ -1176,8 +1178,9 @@ void claim::send_release(node_id n, queueing how, bool again, outbox& out) noexc
   command_options options{.is_by_token = entry_ == entry::take_back};
   if (state_ == state::acquiring) options.keeps_flag = flagged_.contains(n);
   if (how == queueing::call || how == queueing::free) {
-    options.was_shared = !is_writer(terms_->mode);
+    options.ignores_stale_key = is_writer(terms_->mode) && others_.suspects_stale_key();
     options.overtook = others_.overtook();
+    options.has_turn = others_.has_turn();
     options.is_rollback = state_ != state::releasing;
   }
   out.send({.node = n,

@@ -50,15 +50,18 @@ void leave(node_id n, queueing how, const queue_position::scene& s,
 
 void queue_position::on_attempt() noexcept {
   called_ = std::exchange(call_, false) || called_;
+  has_reservation_ = called_;
   wish_ = wish::none;
   look_at_ = never;
   heard_ = reserved_ = {};
+  was_refused_by_lead_ = false;
   has_turn_ = is_next_;
   is_next_ = is_prompted_ = false;
 }
 
-void queue_position::on_vote(const reply& r) noexcept {
+void queue_position::on_vote(const reply& r, bool is_lead) noexcept {
   heard_.insert(r.to.node);
+  if (is_lead) was_refused_by_lead_ = r.answer != answer::yes;
   if (r.is_reserved) reserved_.insert(r.to.node);
 }
 
@@ -74,6 +77,7 @@ void queue_position::on_attempt_lost(errc why, const scene& s, const pause& p) n
     wish_ = wish::last;  // W5
   } else if (why != errc::too_slow && ++calls_in_vain_ < tolerated_calls(s, p)) {
     wish_ = wish::first;  // W7, if a quorum answers
+    if (heard_.size() >= s.quorum) rejoin_before_rollback(s);
   } else {
     hand_on(s);  // W8
   }
@@ -82,9 +86,23 @@ void queue_position::on_attempt_lost(errc why, const scene& s, const pause& p) n
 
 // Its rollback may free the lead, where newcomers must still see that it is next (W13).
 void queue_position::keep_turn(const scene& s) noexcept {
-  if (!s.may_queue || !(call_ || called_) || caller_ != s.nodes.lead) return;
-  ask_to_join(*caller_, queueing::first, s);
+  if (!was_woken_by_lead(s)) return;
+  if (!rejoin_before_rollback(s)) ask_to_join(*caller_, queueing::first, s);
   may_have_rejoined_ = true;
+}
+
+bool queue_position::was_woken_by_lead(const scene& s) const noexcept {
+  return s.may_queue && (call_ || called_) && caller_ == s.nodes.lead;
+}
+
+// A release that ran between the rollback and the join would find no trace of this waiter (W7).
+// Returns false if there is no rollback for the lead.
+bool queue_position::rejoin_before_rollback(const scene& s) noexcept {
+  if (!was_woken_by_lead(s)) return false;
+  const command c = next_join(*caller_, queueing::first, s);
+  if (!s.out.send_before_release(c)) return false;
+  note_join(c);
+  return true;
 }
 
 // Not before a quorum has answered: who reaches the lead and no quorum would only be called in
@@ -128,14 +146,28 @@ void queue_position::join(queueing how, const scene& s, const pause& p) noexcept
 }
 
 round_id queue_position::ask_to_join(node_id n, queueing how, const scene& s) noexcept {
-  listed_.insert(n);
-  s.out.send({.node = n,
-              .what = verb::join,
-              .queue = how,
-              .mode = s.mode,
-              .attempt = s.attempt,
-              .round = ++last_join_});
-  return last_join_;
+  const command c = next_join(n, how, s);
+  s.out.send(c);
+  note_join(c);
+  return c.round;
+}
+
+// Only the first join after a failed turn gives the reservation back. A later one could cross the
+// next wake-up, and take its reservation away (W7).
+command queue_position::next_join(node_id n, queueing how, const scene& s) const noexcept {
+  return {.node = n,
+          .what = verb::join,
+          .queue = how,
+          .mode = s.mode,
+          .attempt = s.attempt,
+          .round = last_join_ + 1,
+          .options = {.returns_turn = how == queueing::first && has_reservation_ && !call_}};
+}
+
+void queue_position::note_join(const command& c) noexcept {
+  listed_.insert(c.node);
+  last_join_ = c.round;
+  if (c.options.returns_turn) has_reservation_ = false;
 }
 
 // W10: those who cannot reach our lead may be served all the time. One node after the other is
@@ -296,7 +328,11 @@ void queue_position::on_release(bool holds, time_point confirmed_at, const scene
   hands_on_ = holds && is_unbroken;
   if (!caller_ || !is_fair_) return;
   others_ = others_ || reserved_.contains(*caller_);
-  overtook_ = !call_ && reserved_.contains(*caller_) && s.now - confirmed_at < 2 * kept_for;
+  const bool is_recent = s.now - confirmed_at < 2 * kept_for;
+  overtook_ = !call_ && reserved_.contains(*caller_) && is_recent;
+  // Without any such sign, another key there is the attempt of a waiter that it has overtaken.
+  suspects_stale_key_ =
+      !overtook_ && (knows_others() || was_refused_by_lead_ || !is_recent || !holds);
   if (others_) others_at_.insert(*caller_);  // until its reply says otherwise
 }
 

@@ -46,7 +46,7 @@ class queue_position {
 
   // ---- as it waits ----
   void on_attempt() noexcept;
-  void on_vote(const reply& r) noexcept;  // also a late one
+  void on_vote(const reply& r, bool is_lead) noexcept;  // also a late one
   void on_attempt_lost(errc why, const scene& s, const pause& p) noexcept;
   // The attempt was refused, and the next one follows without a pause.
   void keep_turn(const scene& s) noexcept;
@@ -78,6 +78,7 @@ class queue_position {
   // there is nothing to hand on.
   void on_release(bool holds, time_point confirmed_at, const scene& s) noexcept;
   [[nodiscard]] bool overtook() const noexcept { return overtook_; }
+  [[nodiscard]] bool suspects_stale_key() const noexcept { return suspects_stale_key_; }
   [[nodiscard]] queueing of_release(node_id n) const noexcept;
   [[nodiscard]] milliseconds handed_for() const noexcept { return milliseconds{handed_for_ms_}; }
   void on_released(const reply& r) noexcept;
@@ -94,6 +95,10 @@ class queue_position {
 
   void join(queueing how, const scene& s, const pause& p) noexcept;
   round_id ask_to_join(node_id n, queueing how, const scene& s) noexcept;
+  [[nodiscard]] command next_join(node_id n, queueing how, const scene& s) const noexcept;
+  void note_join(const command& c) noexcept;
+  [[nodiscard]] bool was_woken_by_lead(const scene& s) const noexcept;
+  bool rejoin_before_rollback(const scene& s) noexcept;
   void look_elsewhere(const scene& s) noexcept;
   [[nodiscard]] static bool gives_way(const wakeup& c, const scene& s) noexcept;
   [[nodiscard]] time_point earliest_attempt(const pause& p) const noexcept;
@@ -106,12 +111,15 @@ class queue_position {
   bool is_prompted_ : 1 = false;     // since it last joined
   // A join may have crossed a wake-up, and added the entry again that the wake-up removed (W9).
   bool may_have_rejoined_ : 1 = false;
-  bool is_rejoining_ : 1 = false;        // the same, for the join that has no reply yet
-  bool has_tried_flag_ : 1 = false;      // it has made an attempt only to set one
-  bool has_turn_ : 1 = false;            // in this attempt
-  bool is_next_ : 1 = false;             // in the next attempt
-  bool is_other_mode_next_ : 1 = false;  // by the last wake-up
-  bool overtook_ : 1 = false;            // on release (W13)
+  bool is_rejoining_ : 1 = false;         // the same, for the join that has no reply yet
+  bool has_tried_flag_ : 1 = false;       // it has made an attempt only to set one
+  bool has_turn_ : 1 = false;             // in this attempt
+  bool was_refused_by_lead_ : 1 = false;  // in this attempt
+  bool has_reservation_ : 1 = false;      // perhaps, from the wake-up of this attempt
+  bool is_next_ : 1 = false;              // in the next attempt
+  bool is_other_mode_next_ : 1 = false;   // by the last wake-up
+  bool overtook_ : 1 = false;             // on release (W13)
+  bool suspects_stale_key_ : 1 = false;   // on release (W3)
   bool called_ : 1 = false;         // this attempt was called: it may take the keys kept for it
   bool heard_calls_ : 1 = false;    // its lead could call it when it last joined
   bool was_followed_ : 1 = false;   // its release called somebody

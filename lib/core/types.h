@@ -4,6 +4,7 @@
 #ifndef REDLOCK_LIB_CORE_TYPES_H
 #define REDLOCK_LIB_CORE_TYPES_H
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <chrono>
@@ -166,18 +167,21 @@ struct command_options {
   // Acquires and refills.
   bool sets_flag : 1 = false;  // if readers or permits refuse it (E3)
   bool ignores_flags : 1 = false;
-  bool has_turn : 1 = false;        // takes a reservation (W4); a leave: it was granted
+  // Takes a reservation (W4). On a release: its acquire did so. On a leave: it was granted.
+  bool has_turn : 1 = false;
   bool flags_for_next : 1 = false;  // sets a flag for the waiter of another mode behind it (E5)
   bool reenters_only : 1 = false;   // is refused unless its owner holds the lock (E6)
   bool is_unqueued : 1 = false;     // waits without a queue
   // Releases.
-  bool is_by_token : 1 = false;  // the token may be any kind of holder's, or none's
-  bool was_shared : 1 = false;   // of a reader or permit
-  bool overtook : 1 = false;     // a woken waiter may still be on its way (W13)
-  bool keeps_flag : 1 = false;   // the claim is still waiting (E3)
-  bool is_rollback : 1 = false;  // only prompts the first waiter, if it deletes the key (W9)
+  bool is_by_token : 1 = false;        // the token may be any kind of holder's, or none's
+  bool ignores_stale_key : 1 = false;  // wakes a waiter even if the key is another's (W3)
+  bool overtook : 1 = false;           // a woken waiter may still be on its way (W13)
+  bool keeps_flag : 1 = false;         // the claim is still waiting (E3)
+  bool is_rollback : 1 = false;        // only prompts the first waiter, if it deletes the key (W9)
+  // Joins at the front.
+  bool returns_turn : 1 = false;  // gives back the reservation that it could not use (W7)
 
-  std::uint8_t unused : 5 = 0;  // so that all bits can be compared at once
+  std::uint8_t unused : 4 = 0;  // so that all bits can be compared at once
 
   friend bool operator==(command_options a, command_options b) noexcept {
     return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);
@@ -263,6 +267,18 @@ class outbox {
     check(count_ < commands_.size());
     commands_[count_++] = c;
   }
+  // Puts `c` ahead of this input's release for the same node. If there is no such release, it sends
+  // nothing and returns false.
+  bool send_before_release(const command& c) noexcept {
+    for (std::size_t i = 0; i < count_; ++i) {
+      if (commands_[i].node != c.node || commands_[i].what != verb::release) continue;
+      send(c);
+      const std::span moved = std::span(commands_).subspan(i, count_ - i);
+      std::rotate(moved.begin(), moved.end() - 1, moved.end());
+      return true;
+    }
+    return false;
+  }
   void tell(news n) noexcept {
     check(told_ == news::none);  // one input, one piece of news
     told_ = n;
@@ -275,8 +291,8 @@ class outbox {
 
  private:
   // An input opens at most one round, releases at most one token, refills or raises at most once,
-  // and leaves every queue at most once.
-  std::array<command, 4 * nodes_max + 1> commands_;
+  // leaves every queue at most once, and joins the lead's at most twice.
+  std::array<command, 4 * nodes_max + 2> commands_;
   std::size_t count_ = 0;
   news told_ = news::none;
 };

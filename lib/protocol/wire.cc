@@ -89,7 +89,7 @@ std::string option_letters(core::command_options o) {
   if (o.reenters_only) letters += 'o';
   if (o.is_unqueued) letters += 'u';
   if (o.is_by_token) letters += 'a';
-  if (o.was_shared) letters += 's';
+  if (o.ignores_stale_key) letters += 's';
   if (o.overtook) letters += 'v';
   if (o.is_rollback) letters += 'b';
   if (o.keeps_flag) letters += 'k';
@@ -154,9 +154,10 @@ void call_words::write(const script_call& call) {
     }
     case script::join: {
       const bool has_owner = call.field.size() > base_digits;
+      const std::string_view front = call.options.returns_turn ? "1" : "2";
       return put(call.key, call.queue,
                  {call.waiter,
-                  how == core::queueing::first  ? "1"
+                  how == core::queueing::first  ? front
                   : how == core::queueing::look ? "0"
                                                 : "",
                   has_owner ? call.token : "", has_owner ? call.field : ""});

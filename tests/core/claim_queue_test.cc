@@ -249,9 +249,25 @@ TEST(ACallInVain, PutsItInFrontAgain) {  // W7
   c.call(1);
   c.answer(0, answer::refused, 900ms);
   c.answer(2, answer::refused, 900ms);
-  EXPECT_EQ(c.sent(verb::join), (nodes{1}));
+  EXPECT_EQ(c.sent(verb::join), (nodes{1, 1}));
   EXPECT_EQ(queue_of(c, verb::join, 1), queueing::first);
   EXPECT_EQ(c.sent(verb::leave), (nodes{}));
+}
+
+TEST(ACallInVain, PutsItInFrontBeforeItsRollbackFreesTheLead) {  // W7, W13
+  conversation c = one_who_waits();
+  c.answer_all(answer::refused);
+  c.call(1);
+  c.answer(1, answer::yes);
+  c.answer(0, answer::refused, 900ms);
+  c.answer(2, answer::refused, 900ms);
+  const auto& to_lead = c.unanswered(1);
+  ASSERT_EQ(to_lead.size(), 3U);
+  EXPECT_EQ(to_lead[0].queue, queueing::first);
+  EXPECT_TRUE(to_lead[0].options.returns_turn);
+  EXPECT_EQ(to_lead[1].what, verb::release);
+  EXPECT_EQ(to_lead[2].queue, queueing::first);
+  EXPECT_FALSE(to_lead[2].options.returns_turn) << "it may cross the next wake-up";
 }
 
 TEST(ACallInVain, IsHandedOnWithoutAQuorumOfAnswers) {  // W8

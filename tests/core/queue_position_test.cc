@@ -22,7 +22,8 @@ class one_who_waits {
   }
 
   void hear_all() {
-    for (const node_id n : nodes_.up) others_.on_vote({.to = {.node = n}});
+    for (const node_id n : nodes_.up)
+      others_.on_vote({.to = {.node = n}, .answer = answer::yes}, n == nodes_.lead);
   }
   void lose(errc why = errc::held_by_other) {
     say([&] { others_.on_attempt_lost(why, scene(), pause()); });
@@ -178,10 +179,27 @@ TEST(AQueuePosition, SpacesItsAttemptsAfterManyWakeUps) {  // W14
 
 TEST(AQueuePosition, ReservesTheLockForAWaiterThatItOvertook) {  // W13
   one_who_waits one;
-  one.others().on_vote({.to = {.node = 1}, .answer = answer::refused, .is_reserved = true});
+  one.others().on_vote({.to = {.node = 1}, .answer = answer::refused, .is_reserved = true}, true);
   one.others().on_release(true, {}, one.scene());
   EXPECT_TRUE(one.others().overtook());
   EXPECT_EQ(one.others().of_release(0), queueing::keep);
+}
+
+TEST(AQueuePosition, SuspectsAStaleKeyOnlyWithAReason) {  // W3, W13
+  one_who_waits unanswered;
+  unanswered.others().on_release(true, {}, unanswered.scene());
+  EXPECT_FALSE(unanswered.others().suspects_stale_key());
+
+  one_who_waits refused;
+  refused.others().on_vote({.to = {.node = 1}, .answer = answer::refused}, true);
+  one_who_waits long_hold;
+  long_hold.pass(200ms);
+  one_who_waits woken;
+  woken.call();
+  for (one_who_waits* const one : {&refused, &long_hold, &woken}) {
+    one->others().on_release(true, {}, one->scene());
+    EXPECT_TRUE(one->others().suspects_stale_key());
+  }
 }
 
 }  // namespace

@@ -34,6 +34,32 @@ class two_who_wait : public testing::Test {
   std::size_t lead_ = 0;
 };
 
+TEST(a_manager, queues_behind_a_waiter_that_only_its_rollback_has_seen) {  // W2, W13
+  masters nodes(3);
+  std::size_t lead = 0;
+  {
+    lock_manager holder(nodes.options());
+    const result<lease> held = holder.acquire("r");
+    crowd one(nodes);
+    ASSERT_TRUE(one.join());
+    lead = lead_of(nodes);
+  }
+  ASSERT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  lock_manager locks(nodes.options());
+  ASSERT_TRUE(all_up(locks));
+  nodes[lead].command({"RPUSH", queue_key, std::string(32, 'a') + " 0"});
+  for (const std::size_t step : {1U, 2U}) nodes.set((lead + step) % 3, key_of("r"), "other", 60s);
+  ASSERT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.max_attempts = 1})));
+  const result<lease> later = locks.acquire("s");
+  ASSERT_TRUE(succeeded(later));
+  ASSERT_TRUE(eventually([&] { return later->nodes_held() == 3; })) << "behind the rollback";
+
+  for (const std::size_t step : {1U, 2U}) nodes.del((lead + step) % 3, key_of("r"));
+  const std::size_t joins = nodes[lead].calls("rpush");
+  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = 20s})));
+  EXPECT_GT(nodes[lead].calls("rpush"), joins);
+}
+
 TEST_F(two_who_wait, are_served_although_their_queue_is_deleted) {
   nodes_.del(lead_, queue_key);
   ASSERT_TRUE(succeeded(held_->release()));

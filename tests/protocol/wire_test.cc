@@ -91,7 +91,7 @@ TEST(WireCall, GivesEachScriptItsArguments) {
       {script::release, queueing::call, {"2", key, "queue", "base.7@me", "100", "900"}},
       {script::release, queueing::free, {"2", key, "queue", "base.7@me", "0", "900"}},
       {script::join, queueing::none, {"2", key, "queue", "base channel"}},
-      {script::join, queueing::first, {"2", key, "queue", "base channel", "1"}},
+      {script::join, queueing::first, {"2", key, "queue", "base channel", "2"}},
       {script::join, queueing::look, {"2", key, "queue", "base channel", "0"}},
       {script::leave, queueing::none, {"2", key, "queue", "base channel", "100"}},
       {script::acquire_fenced,
@@ -133,6 +133,16 @@ TEST(WireCall, GivesEachScriptItsArguments) {
     expected.insert(expected.end(), row.words.begin(), row.words.end());
     EXPECT_EQ(called(call, "digest"), expected);
   }
+}
+
+TEST(WireCall, TellsAJoinToReturnTheReservation) {  // W7
+  const script_call call{.what = script::join,
+                         .key = "key",
+                         .queueing = core::queueing::first,
+                         .queue = "queue",
+                         .waiter = "base channel",
+                         .options = {.returns_turn = true}};
+  EXPECT_EQ(called(call, "digest").back(), "1");
 }
 
 TEST(WireCallMessage, SaysWhoIsCalledAndWhatWasHandedOn) {

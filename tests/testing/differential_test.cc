@@ -121,8 +121,10 @@ struct a_memory_node : ::testing::Test {
                                      .ignores_flags = one_in(3),
                                      .has_turn = one_in(3),
                                      .flags_for_next = one_in(6),
+                                     .ignores_stale_key = one_in(2),
                                      .overtook = one_in(6),
-                                     .is_rollback = one_in(6)}});
+                                     .is_rollback = one_in(6),
+                                     .returns_turn = one_in(2)}});
   }
 
   void run_sequences(const std::function<resp_value(unsigned seed)>& step) {

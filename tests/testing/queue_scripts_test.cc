@@ -126,6 +126,51 @@ TEST_P(scripts_that_hand_over, wake_no_second_waiter_after_overtaking) {  // W13
   EXPECT_EQ(woken, "");
 }
 
+TEST_P(scripts_that_hand_over, wake_a_waiter_past_another_key_only_on_request) {  // W3, W13
+  hold({another('b')});
+  join(another('c'));
+  protocol::script_call call{.what = script::release, .queueing = queueing::call};
+  EXPECT_EQ(run(holder, call).waiting, 1U);
+  EXPECT_EQ(woken, "");
+  call.options.ignores_stale_key = true;
+  run(holder, call);
+  EXPECT_EQ(woken, "c");
+}
+
+TEST_P(scripts_that_hand_over, keep_a_reservation_until_its_waiter_returns_it) {  // W7
+  hold({holder});
+  join(another('b'));
+  release(holder, queueing::call);
+  run(another('b'), {.what = script::join, .queueing = queueing::first});
+  EXPECT_TRUE(run(another('c')).is_reserved) << "the join crossed the wake-up";
+}
+
+TEST_F(scripts, a_waiter_trades_its_reserved_slot_for_the_first_place) {  // W7
+  hold({permit('a', "1"), permit('b', "2"), permit('c', "3")});
+  join(permit('d', ""));
+  join(permit('e', ""));
+  release(permit('a', "1"), queueing::call);
+  const node_reply reply =
+      run(permit('d', ""),
+          {.what = script::join, .queueing = queueing::first, .options = {.returns_turn = true}});
+  EXPECT_EQ(reply.waiting, 0U);
+  EXPECT_EQ(reply.free_slots, core::bit_of(1));
+}
+
+TEST_F(scripts, a_release_wakes_no_second_waiter_past_a_reservation) {  // W13
+  hold({alice});
+  join(bob);
+  join(carol);
+  release(alice, queueing::call);
+  protocol::script_call call{
+      .what = script::release, .queueing = queueing::call, .options = {.ignores_stale_key = true}};
+  EXPECT_EQ(run({'d'}, call).waiting, 2U);
+  EXPECT_EQ(woken, "b");
+  call.options.has_turn = true;  // the woken waiter, whose acquire did not reach this node
+  run(bob, call);
+  EXPECT_EQ(woken, "bc");
+}
+
 TEST_P(scripts_that_hand_over, prompt_the_first_waiter_after_a_rollback) {  // W9
   hold({holder});
   join(another('b'));

@@ -345,9 +345,18 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   }
   step({input_kind::on_reply, 0, &reply}, now,
        [&](core::outbox& out) { claim_.on_reply(reply, now, out); });
-  const bool tells_who_waits =
-      c.what == core::verb::release && c.queue != core::queueing::none && !c.options.is_rollback;
-  if (tells_who_waits) note_others();
+  learn_of_waiters(c, r);
+}
+
+void lock_session::learn_of_waiters(const core::command& c, const protocol::node_reply& r) {
+  const bool is_release = c.what == core::verb::release;
+  if (is_release && c.queue != core::queueing::none && !c.options.is_rollback) return note_others();
+  // These replies come too late for this claim, but not for the manager's next one (W13).
+  const bool is_late_refusal =
+      c.what == core::verb::acquire && r.is_reserved && c.node == lead_ && is_over();
+  if (is_late_refusal || (is_release && c.options.is_rollback && r.waiting > 0)) {
+    services_.keys.note_others(key(), services_.keys.others_at(key()) | core::node_set{c.node});
+  }
 }
 
 void lock_session::on_time(core::time_point now) noexcept {

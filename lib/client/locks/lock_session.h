@@ -146,6 +146,7 @@ class lock_session final : public session,
   void look_for_others() noexcept;
   [[nodiscard]] bool knew_of_others() const noexcept;
   void note_others();
+  void learn_of_waiters(const core::command& c, const protocol::node_reply& r);
   void invite_readers(core::claim::state before) noexcept;
   void report_owners(const core::command& c, const protocol::node_reply& r);
   [[nodiscard]] core::reach reach() const noexcept;

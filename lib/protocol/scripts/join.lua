@@ -1,13 +1,14 @@
 -- Joins the queue, or keeps the waiter's place in it (W5, W6).
--- KEYS: the lock, the queue. ARGV: the queue entry (modules/queue.lua); '1' to go to the front, '0'
--- to join only if others wait, or ''; with an owner, the token and the field.
+-- KEYS: the lock, the queue. ARGV: the queue entry (modules/queue.lua); '2' to go to the front, '1'
+-- to give back its reservation as well, '0' to join only if others wait, or ''; with an owner, the
+-- token and the field.
 -- Returns {waiters ahead, holder or 0, ms left, bits}. Bit 1: the waiter should set a flag. Bit 2:
 -- it was still in the queue. A hash adds the free slots and some owners.
 
 -- Returns the number of waiters ahead, and whether the entry was there.
 local function enqueue(queue, entry, how)
   local ahead, was_there = 0, false
-  if how == '1' then
+  if how == '1' or how == '2' then
     was_there = redis.call('LREM', queue, 1, entry) > 0
     redis.call('LPUSH', queue, entry)
   elseif how ~= '0' or redis.call('LLEN', queue) > 0 then

@@ -26,11 +26,13 @@ end
 
 -- `other` is the value of the key, if it has one that the release did not delete.
 local function wake_after_string_release(request, other, waiting)
-  if other and has_option(request, 'v') then
+  if other and string.find(other, '^~%x+%.%d+@') and not has_option(request, 't') then
+    return waiting + 1  -- reserved for a waiter that is on its way (W13)
+  elseif other and has_option(request, 'v') then
     -- The waiter that this lease overtook is still on its way, unless it has rejoined (W13).
     local first = waiter_at(request.queue, 0)
     if not first or first.base ~= base_of(other) then return waiting + 1 end
-  elseif other and has_option(request, 's') then
+  elseif other and not has_option(request, 's') then
     return waiting
   end
   -- A broken queue costs a turn, and not the release.
