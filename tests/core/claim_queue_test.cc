@@ -328,6 +328,21 @@ TEST(ARelease, CallsOnTheLeadAndDeletesElsewhere) {  // W2
   EXPECT_EQ(c.told(), news::released) << "without waiting for the lead";
 }
 
+TEST(ARelease, WakesPastAnotherKeyOnlyIfItKnowsOfWaiters) {  // W3, W13
+  conversation newcomer(fair_terms(), led_by(1));
+  newcomer.acquire();
+  newcomer.answer(0, answer::yes);
+  newcomer.answer(2, answer::yes);
+  newcomer.release();
+  ASSERT_EQ(newcomer.unanswered(1).back().queue, queueing::call);
+  EXPECT_EQ(newcomer.unanswered(1).back().options, command_options{});
+
+  conversation woken = one_who_was_called();
+  woken.release();
+  EXPECT_EQ(woken.unanswered(1).back().options,
+            (command_options{.has_turn = true, .ignores_stale_key = true}));
+}
+
 TEST(ARelease, KeepsTheKeysWhereWaitersAreKnown) {  // W2, W3
   conversation c = one_who_was_called();
   c.release();
