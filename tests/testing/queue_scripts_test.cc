@@ -127,14 +127,18 @@ TEST_P(scripts_that_hand_over, wake_no_second_waiter_after_overtaking) {  // W13
 }
 
 TEST_P(scripts_that_hand_over, wake_a_waiter_past_another_key_only_on_request) {  // W3, W13
-  hold({another('b')});
-  join(another('c'));
-  protocol::script_call call{.what = script::release, .queueing = queueing::call};
-  EXPECT_EQ(run(holder, call).waiting, 1U);
-  EXPECT_EQ(woken, "");
-  call.options.ignores_stale_key = true;
-  run(holder, call);
-  EXPECT_EQ(woken, "c");
+  for (const script_client& other : {bob, another('b')}) {  // a string, then a hash
+    woken.clear();
+    hold({other});
+    join(another('c'));
+    protocol::script_call call{.what = script::release, .queueing = queueing::call};
+    EXPECT_EQ(run(holder, call).waiting, 1U);
+    EXPECT_EQ(woken, "");
+    call.options.ignores_stale_key = true;
+    run(holder, call);
+    EXPECT_EQ(woken, "c");
+    release(other);
+  }
 }
 
 TEST_P(scripts_that_hand_over, keep_a_reservation_until_its_waiter_returns_it) {  // W7
