@@ -180,8 +180,10 @@ struct command_options {
   bool is_rollback : 1 = false;        // only prompts the first waiter, if it deletes the key (W9)
   // Joins at the front.
   bool returns_turn : 1 = false;  // gives back the reservation that it could not use (W7)
+  // Joins and leaves. Set by the driver.
+  bool is_polling : 1 = false;  // the queue entry says that the waiter cannot subscribe (W6)
 
-  std::uint8_t unused : 4 = 0;  // so that all bits can be compared at once
+  std::uint8_t unused : 3 = 0;  // so that all bits can be compared at once
 
   friend bool operator==(command_options a, command_options b) noexcept {
     return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);

@@ -9,7 +9,9 @@ std::vector<std::string> places(masters& nodes) {
   for (const redis_server& node : nodes) {
     if (!node.answers()) continue;
     for (const reply& place : node.command({"LRANGE", queue_key, "0", "-1"}).items) {
-      if (std::ranges::find(all, place.text) == all.end()) all.push_back(place.text);
+      const std::string base = place.text.substr(0, place.text.find(' '));
+      const auto is_same = [&](const std::string& other) { return other.starts_with(base); };
+      if (std::ranges::none_of(all, is_same)) all.push_back(place.text);
     }
   }
   return all;

@@ -2,6 +2,7 @@
 // and nothing is left of it.
 
 #include <algorithm>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -194,6 +195,68 @@ TEST_F(whoever_comes_after_a_process_that_was, killed_gets_its_turn) {
 
 TEST_F(whoever_comes_after_a_process_that_was, stopped_gets_its_turn) {
   first_->process().stop();
+  ASSERT_TRUE(succeeded(held_->release()));
+  EXPECT_TRUE(all_.is_served());
+  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+}
+
+// A queue entry says whether its waiter can subscribe, and that can change while it waits.
+class a_waiter_whose_right_to_subscribe : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(all_up(holder_));
+    held_ = holder_.acquire("r", {.ttl = 60s});
+    ASSERT_TRUE(succeeded(held_));
+  }
+
+  options grant(const std::string& right) {
+    options o = nodes_.options();
+    o.nodes.clear();
+    for (redis_server& node : nodes_) {
+      o.nodes.push_back(as_user(node, {"~*", "&*", "+@all", right}));
+    }
+    return o;
+  }
+
+  void cut_connections(const std::string& type) {
+    for (redis_server& node : nodes_) node.command({"CLIENT", "KILL", "USER", "app", "TYPE", type});
+  }
+
+  // While its connections return, the waiter may also have joined on other nodes.
+  bool has_one_entry(bool polls) {
+    return eventually([&] {
+      bool is_found = false;
+      for (redis_server& node : nodes_) {
+        const reply all = node.command({"LRANGE", queue_key, "0", "-1"});
+        if (all.items.size() > 1) return false;
+        for (const reply& entry : all.items) is_found |= entry.text.ends_with(" 0") == polls;
+      }
+      return is_found;
+    });
+  }
+
+  masters nodes_ = masters(3);
+  lock_manager holder_ = lock_manager(nodes_.options());
+  result<lease> held_ = errc::not_held;
+  crowd all_ = crowd(nodes_);
+};
+
+TEST_F(a_waiter_whose_right_to_subscribe, is_revoked_keeps_one_entry) {  // W6
+  std::stop_source stop;
+  ASSERT_TRUE(all_.join(grant("+subscribe"), {.wait = wait_forever, .stop = stop.get_token()}));
+  grant("-subscribe");
+  cut_connections("pubsub");
+  EXPECT_TRUE(has_one_entry(true));
+  stop.request_stop();
+  EXPECT_TRUE(wait_for_places(nodes_, 0));
+}
+
+TEST_F(a_waiter_whose_right_to_subscribe, is_restored_keeps_one_entry) {  // W6
+  ASSERT_TRUE(all_.start(grant("-subscribe")));
+  ASSERT_TRUE(has_one_entry(true));
+  grant("+subscribe");
+  cut_connections("normal");
+  EXPECT_TRUE(has_one_entry(false));
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
   EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));

@@ -63,7 +63,7 @@ void command_encoder::write(const core::command& c, const command_source& from,
   if (queues && c.what != core::verb::release) {
     waiter_.clear();
     protocol::append_hexadecimal(waiter_, from.who);
-    waiter_.append(1, ' ').append(from.may_subscribe ? channel_ : "0");
+    waiter_.append(1, ' ').append(c.options.is_polling ? "0" : channel_);
     if (!core::is_writer(c.mode)) waiter_.append(1, ' ').append(mode_);
   }
   if (c.fenced) counter_.assign("redlock-fence:").append(from.key);

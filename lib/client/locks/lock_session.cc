@@ -68,8 +68,8 @@ void lock_session::carry_out(core::claim::state before, core::time_point now) no
   const core::outbox& out = services_.outbox;
   const bool was_held = before == core::claim::state::held;
   for (const core::command& c : out.commands()) {
-    services_.nodes.send(*this, c, now);
-    ++pending_;
+    const bool names_entry = c.what == core::verb::join || c.what == core::verb::leave;
+    names_entry ? send_to_queue(c, now) : send(c, now);
   }
   if (!out.commands().empty() || claim_.attempt() != attempts_) count_attempts(before);
   const core::news news = out.told();
@@ -88,6 +88,31 @@ void lock_session::carry_out(core::claim::state before, core::time_point now) no
   }
   if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
   if (is_finished()) services_.registry.retire(*this);
+}
+
+void lock_session::send(const core::command& c, core::time_point now) noexcept {
+  services_.nodes.send(*this, c, now);
+  ++pending_;
+}
+
+// A node finds a queue entry by its text, which says whether the waiter can subscribe. If that has
+// changed since the last join, the old entry is removed first (W6).
+void lock_session::send_to_queue(core::command c, core::time_point now) noexcept {
+  const core::node_id n = c.node;
+  const bool was_polling = polls_at_.contains(n);
+  const bool is_join = c.what == core::verb::join;
+  c.options.is_polling = is_join ? !services_.nodes[n].may_subscribe() : was_polling;
+  if (c.options.is_polling != was_polling && joined_at_.contains(n)) {
+    send({.node = n,
+          .what = core::verb::leave,
+          .mode = c.mode,
+          .attempt = c.attempt,
+          .options = {.has_turn = true, .is_polling = was_polling}},  // it passes no turn on
+         now);
+  }
+  if (is_join) joined_at_.insert(n);
+  c.options.is_polling ? polls_at_.insert(n) : polls_at_.erase(n);
+  send(c, now);
 }
 
 void lock_session::watch_nodes() noexcept {
@@ -427,7 +452,6 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
                             .owner_name = owner_name_.view(),
                             .given_token = keeps_token_ ? old_token_.view() : std::string_view(),
                             .handed_token = old_token_.view(),
-                            .may_subscribe = services_.nodes[c.node].may_subscribe(),
                             .permits = terms_->permits,
                             .fence_time = c.fenced ? time_of(c.attempt, now) : 0};
   return services_.encoder.encode(c, self, encoded_);

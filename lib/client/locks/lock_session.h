@@ -140,6 +140,8 @@ class lock_session final : public session,
   template <class Input>
   void step(claim_input traced, core::time_point now, Input input) noexcept;
   void carry_out(core::claim::state before, core::time_point now) noexcept;
+  void send(const core::command& c, core::time_point now) noexcept;
+  void send_to_queue(core::command c, core::time_point now) noexcept;
   void trace(const claim_input& input) const noexcept;
   void tell(core::news n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
@@ -176,6 +178,8 @@ class lock_session final : public session,
   std::uint64_t time_ = 0;             // of a fenced attempt: the same for all nodes (F1)
   core::attempt_id timed_ = 0;         // that attempt
   core::node_set others_at_;           // when it began to compete
+  core::node_set joined_at_;           // has ever sent a join there
+  core::node_set polls_at_;            // the last of them had `is_polling`
   std::optional<core::node_id> lead_;  // as told to the claim
   std::uint8_t nodes_held_ = 0;
   core::claim::interest interest_ = core::claim::interest::none;  // as told to the registry
