@@ -150,7 +150,8 @@ void call_words::write(const script_call& call) {
       const bool wakes = how == core::queueing::call || how == core::queueing::free;
       return put(call.key, how == core::queueing::look || !window.empty() ? call.queue : "",
                  {call.token, window, wakes ? handed_for.view() : "", options,
-                  call.what == script::release_entry ? call.field : ""});
+                  call.what == script::release_entry ? call.field : "",
+                  call.options.ignores_stale_key ? ttl.view() : ""});
     }
     case script::join: {
       const bool has_owner = call.field.size() > base_digits;

@@ -20,7 +20,7 @@ struct script_call {
   script what = script::acquire;
   std::string_view key = {};
   std::string_view token = {};
-  core::milliseconds ttl{0};     // acquire, renew
+  core::milliseconds ttl{0};     // acquire, renew; release: the lease's
   std::string_view handed = {};  // acquire, leave: the token that was handed on to us
   core::queueing queueing = core::queueing::none;
   std::string_view queue = {};       // the queue's key; also probe's only one

@@ -135,10 +135,71 @@ TEST_P(scripts_that_hand_over, wake_a_waiter_past_another_key_only_on_request) {
     EXPECT_EQ(run(holder, call).waiting, 1U);
     EXPECT_EQ(woken, "");
     call.options.ignores_stale_key = true;
+    now += 200ms;
     run(holder, call);
     EXPECT_EQ(woken, "c");
     release(other);
   }
+}
+
+TEST_P(scripts_that_hand_over, wake_no_waiter_past_a_new_key) {  // W3, W13
+  for (const script_client& other : {bob, another('b')}) {
+    woken.clear();
+    hold({other});
+    join(another('c'));
+    now += 199ms;
+    protocol::script_call call{.what = script::release,
+                               .queueing = queueing::call,
+                               .options = {.ignores_stale_key = true}};
+    EXPECT_EQ(run(holder, call).waiting, 1U);
+    EXPECT_EQ(woken, "");
+    call.ttl = 5s;  // the other key's TTL is longer, so its age is unknown
+    run(holder, call);
+    EXPECT_EQ(woken, "c");
+    release(other);
+  }
+}
+
+TEST_F(scripts, a_key_without_expiry_is_never_new) {  // W3
+  send({"SET", "lock", "foreign"});
+  join(bob);
+  run(alice, {.what = script::release,
+              .ttl = 50ms,
+              .queueing = queueing::call,
+              .options = {.ignores_stale_key = true}});
+  EXPECT_EQ(woken, "b");
+}
+
+TEST_F(scripts, a_release_that_overtook_leaves_the_rejoined_waiter_in_the_queue) {  // W7, W13
+  hold({bob});  // its attempt, which it is about to roll back
+  join(bob);
+  run(alice, {.what = script::release, .queueing = queueing::call, .options = {.overtook = true}});
+  EXPECT_EQ(woken, "");
+  release(bob);
+  EXPECT_EQ(join(carol), refused);
+}
+
+TEST_F(scripts, a_waiter_that_takes_anothers_slot_leaves_it_its_own) {  // E5, W13
+  hold({permit('a', "1"), permit('b', "2"), permit('c', "3")});
+  join(permit('d', ""));
+  join(permit('e', ""));
+  release(permit('a', "1"), queueing::call);
+  release(permit('b', "2"), queueing::call);
+  EXPECT_EQ(take_turn(permit('d', "2")), yes);
+  EXPECT_EQ(acquire(permit('f', "1")), refused);
+  EXPECT_EQ(take_turn(permit('e', "1")), yes);
+  release(permit('d', "2"));
+  EXPECT_EQ(acquire(permit('f', "2")), yes);
+}
+
+TEST_F(scripts, a_reservation_outlasts_another_holder_of_the_last_slot) {  // E5, W13
+  hold({permit('a', "1"), permit('b', "2"), permit('c', "3")});
+  join(permit('d', ""));
+  release(permit('a', "1"), queueing::call);
+  EXPECT_EQ(take_turn(permit('e', "1")), yes);
+  release(permit('e', "1"));
+  EXPECT_EQ(acquire(permit('f', "1")), refused);
+  EXPECT_EQ(take_turn(permit('d', "1")), yes);
 }
 
 TEST_P(scripts_that_hand_over, keep_a_reservation_until_its_waiter_returns_it) {  // W7

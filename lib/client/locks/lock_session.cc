@@ -452,6 +452,7 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
                             .owner_name = owner_name_.view(),
                             .given_token = keeps_token_ ? old_token_.view() : std::string_view(),
                             .handed_token = old_token_.view(),
+                            .ttl = terms_->ttl,
                             .permits = terms_->permits,
                             .fence_time = c.fenced ? time_of(c.attempt, now) : 0};
   return services_.encoder.encode(c, self, encoded_);

@@ -1,7 +1,7 @@
 -- Releases a plain lock or a plain writer's flag, or any holder by its token (R4).
 -- KEYS: the lock; to count the waiters, the queue. ARGV: token, window, elapsed, options
--- (modules/queue.lua). It reserves the lock if there is a window, and wakes waiters if there is an
--- elapsed time.
+-- (modules/queue.lua); with the option 's', also '' and the lease's TTL. It reserves the lock if
+-- there is a window, and wakes waiters if there is an elapsed time.
 -- Returns the number of waiters if it deleted a holder, else {another holder or 0, that number}.
 local held = redis.pcall('GET', KEYS[1])
 local queued = KEYS[2] and tonumber(redis.pcall('LLEN', KEYS[2])) or 0

@@ -33,8 +33,11 @@ local function slot_of(entry) return entry and #entry.mode > 1 and tonumber(entr
 
 -- If a writer held the lock without this node, the entries here hold no quorum (W3).
 local function has_stale_holders(lock, request, released)
-  return not released and has_option(request, 's') and not has_option(request, 'a') and
-    next(lock.holders) and not is_holding(lock, owner_of(request.field))
+  if released or not has_option(request, 's') or has_option(request, 'a') then return false end
+  for _, entry in pairs(lock.holders) do
+    if is_new_key(request, entry.deadline - lock.now) then return false end
+  end
+  return next(lock.holders) and not is_holding(lock, owner_of(request.field))
 end
 
 local function wake_after_hash_release(lock, request, released)

@@ -1,6 +1,8 @@
 -- Releasing and handing over a lock whose key is a string or missing (R4, W2). Needs clock.lua and
 -- queue.lua. Each path starts with a write that a server out of memory allows.
 
+local new_key_ms = 200
+
 -- Several waiters need a hash, so that the first to arrive does not use up the others' turn.
 local function reserve_free_key(request, woken)
   redis.call('DEL', request.key)
@@ -24,15 +26,22 @@ local function hand_over_string(request, is_free)
   return #woken + redis.call('LLEN', request.queue)
 end
 
+-- True if a key with `ms_left` may belong to an attempt under way, whose rollback or release will
+-- reach the first waiter (W3). Its age is only known if its TTL is the releaser's, but with any TTL
+-- this holds for a short time only.
+local function is_new_key(request, ms_left)
+  return ms_left > math.max(request.ttl - new_key_ms, 0) and ms_left <= request.ttl
+end
+
 -- `other` is the value of the key, if it has one that the release did not delete.
 local function wake_after_string_release(request, other, waiting)
-  if other and string.find(other, '^~%x+%.%d+@') and not has_option(request, 't') then
-    return waiting + 1  -- reserved for a waiter that is on its way (W13)
-  elseif other and has_option(request, 'v') then
-    -- The waiter that this lease overtook is still on its way, unless it has rejoined (W13).
-    local first = waiter_at(request.queue, 0)
-    if not first or first.base ~= base_of(other) then return waiting + 1 end
+  local is_reserved = other and string.find(other, '^~%x+%.%d+@')
+  if is_reserved and not has_option(request, 't') or other and has_option(request, 'v') then
+    return waiting + 1  -- a woken waiter is on its way (W13)
   elseif other and not has_option(request, 's') then
+    return waiting
+  elseif other and not is_reserved and
+    is_new_key(request, tonumber(redis.pcall('PTTL', request.key)) or 0) then
     return waiting
   end
   -- A broken queue costs a turn, and not the release.
@@ -59,5 +68,6 @@ local function release_request(keys, arguments)
   local token, window = arguments[1], tonumber(arguments[2] or 0) and arguments[2] or '0'
   return {key = keys[1], queue = keys[2], token = token, handed = window == '0' and '' or token,
     window = window, elapsed = arguments[3] or '', options = arguments[4] or '',
-    field = arguments[5] or base_of(token)}
+    field = arguments[5] ~= '' and arguments[5] or base_of(token),
+    ttl = tonumber(arguments[6] or 0)}
 end

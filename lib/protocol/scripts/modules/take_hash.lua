@@ -50,12 +50,25 @@ local function take_hash(request)
   return refusal
 end
 
+-- If the slot was reserved for another waiter by name, that waiter gets a free slot instead.
+-- Without one it keeps the reservation, since the queue no longer lists it (W13).
+local function displace_reservation(lock, request, reservation)
+  if string.find(reservation.token, '^~%x+%.') then return delete_entry(lock, reservation) end
+  local slot = string.find(free_slots(lock, request.mode), '1', 1, true)
+  if not slot then return end
+  put_entry(lock, reservation_field(request.mode, slot), reservation.deadline - lock.now, 'f',
+    reservation.token)
+  delete_entry(lock, reservation)
+end
+
 -- Keeps only the reservations of the other readers or permits that were woken.
 local function use_reservations(lock, request)
   for field, reservation in pairs(lock.reservations) do
-    local is_own = #request.mode > 1 and field == reservation_field(request.mode, request.field)
-    if is_own or not is_reserved_for(field, request.mode) then delete_entry(lock, reservation) end
+    if not is_reserved_for(field, request.mode) then delete_entry(lock, reservation) end
   end
+  local on_slot = #request.mode > 1 and
+    lock.reservations[reservation_field(request.mode, request.field)]
+  if on_slot then displace_reservation(lock, request, on_slot) end
 end
 
 -- The flag '?' stands for the waiter of another kind that is next in the queue (E5).
