@@ -246,6 +246,7 @@ void queue_position::on_call(const wakeup& c, bool pauses, const scene& s,
   if (!may_have_rejoined_ && !is_rejoining_) listed_.erase(c.from);
   caller_ = c.from;
   call_ = others_ = true;
+  tries_in_vain_ = 0;
   calls_ = static_cast<std::uint8_t>(std::min(calls_ + 1, 100));
   is_other_mode_next_ = c.is_other_mode_next;
   handed_since_ = s.now - c.handed_for;

@@ -98,6 +98,21 @@ TEST(AQueuePosition, AwaitsTheReplyToItsJoinEvenIfThePolicyWouldRetryEarlier) { 
   EXPECT_EQ(w.pauses_for(), 50ms);
 }
 
+TEST(AQueuePosition, RetriesAFreeLockAtOnceAgainAfterAWakeUp) {  // W5
+  one_who_waits one;
+  const auto fail_and_find_it_free = [&] {
+    one.others().on_attempt();
+    one.hear_all();
+    one.lose();
+    one.answer(answer::absent);
+    return one.pauses_for();
+  };
+  EXPECT_EQ(fail_and_find_it_free(), 0ns);
+  EXPECT_GT(fail_and_find_it_free(), 0ns);
+  one.call();
+  EXPECT_EQ(fail_and_find_it_free(), 0ns);
+}
+
 TEST(AQueuePosition, EndsThePauseWhenTheKeyIsFreeOrItIsCalled) {  // W4, W5
   one_who_waits one;
   one.hear_all();
