@@ -148,7 +148,8 @@ TEST(a_set, is_renewed_by_hand_as_a_whole) {
     ASSERT_TRUE(succeeded(held->renew()));
     EXPECT_GT(held->expires_at(), before);
   }
-  for (std::size_t n : {0, 1}) nodes.del(n, key_of("b"));
+  // Not deleted: a refill that is still on its way would restore the key (N2).
+  for (std::size_t n : {0, 1}) nodes.set(n, key_of("b"), "another", 1h);
   EXPECT_TRUE(failed_with(errc::lost, held->renew()));
 }
 
