@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <stop_token>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "actor.h"
@@ -164,6 +165,20 @@ TEST_F(two_who_wait, are_served_although_the_holder_says_nothing) {
   for (std::size_t i = 0; i < 3; ++i) nodes_.del(i, key_of("r"));
   EXPECT_TRUE(all_.is_served());
   EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+}
+
+TEST(a_release, sends_the_ttl_by_which_the_lead_recognizes_a_new_key) {  // W3
+  masters nodes(1);
+  lock_manager locks(nodes.options());
+  result<lease> held = locks.acquire("r", {.ttl = 54321ms});
+  ASSERT_TRUE(succeeded(held));
+  std::this_thread::sleep_for(250ms);  // from now on, another key on the lead could be stale
+  nodes[0].command({"SLOWLOG", "RESET"});
+  nodes[0].command({"CONFIG", "SET", "slowlog-log-slower-than", "0"});
+  ASSERT_TRUE(succeeded(held->release()));
+  const reply log = nodes[0].command({"SLOWLOG", "GET", "100"});
+  EXPECT_TRUE(std::ranges::any_of(
+      log.items, [](const reply& call) { return call.items.at(3).items.back().text == "54321"; }));
 }
 
 // A process that is first in line, and another behind it.
