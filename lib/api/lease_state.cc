@@ -35,7 +35,7 @@ nanoseconds lease_state::limit_wait(nanoseconds wait) {
   return limit;
 }
 
-void lease_state::acquire(const core::terms& terms, origin from, std::stop_token stop,
+void lease_state::acquire(const core::terms& terms, origin&& from, std::stop_token stop,
                           waiter<lease> w) {
   is_shared_ = terms.mode != core::lock_mode::exclusive;
   std::stop_token abandoned = w.target->abandoned();
@@ -201,7 +201,7 @@ void lease_state::deliver(waiter<T>& to, result<T> r) {
   if (w.target != nullptr) runtime_->deliver(w, std::move(r));
 }
 
-void lease_state::start(const core::terms& terms, origin from, std::stop_token stop,
+void lease_state::start(const core::terms& terms, origin&& from, std::stop_token stop,
                         std::stop_token abandoned) {
   client::driver& driver = runtime_->driver();
   if (driver.is_closing()) {
@@ -220,7 +220,7 @@ void lease_state::start(const core::terms& terms, origin from, std::stop_token s
 }
 
 // Fails before any node is asked.
-result<void> lease_state::open(const core::terms& terms, origin from) {
+result<void> lease_state::open(const core::terms& terms, origin&& from) {
   client::driver& driver = runtime_->driver();
   const std::string& prefix = driver.config().key_prefix;
   if (resources_.size() > 1) {

@@ -48,7 +48,7 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] nanoseconds limit_wait(nanoseconds wait);
 
   // Any thread. Delivers to the waiter exactly once.
-  void acquire(const core::terms& terms, origin from, std::stop_token stop, waiter<lease> w);
+  void acquire(const core::terms& terms, origin&& from, std::stop_token stop, waiter<lease> w);
   void renew(waiter<void> w);
   void release(waiter<void> w);
   [[nodiscard]] result<std::string> detach();
@@ -87,9 +87,9 @@ class lease_state final : public client::lock_observer,
   void on_retired() noexcept override;
 
   // On the loop.
-  void start(const core::terms& terms, origin from, std::stop_token stop,
+  void start(const core::terms& terms, origin&& from, std::stop_token stop,
              std::stop_token abandoned);
-  [[nodiscard]] result<void> open(const core::terms& terms, origin from);
+  [[nodiscard]] result<void> open(const core::terms& terms, origin&& from);
   void start_release(waiter<void> w);
   void let_go();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_at(std::stop_token stop);

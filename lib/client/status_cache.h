@@ -53,6 +53,11 @@ class status_cache {
   void report_to(std::function<void(event)> f) { report_to_ = std::move(f); }
   void publish(core::node_id n, notice s);
   void publish(core::node_id n, const load& l) noexcept;
+  // Updates load::pending alone, which is all that a write changes.
+  void publish_pending(core::node_id n, std::size_t commands) noexcept {
+    const std::lock_guard lock(mutex_);
+    nodes_[n].work.pending = commands;
+  }
   // `text`: the server's words.
   void count_error(core::node_id n, std::string_view text);
   [[nodiscard]] bool reports() const noexcept { return report_to_ != nullptr; }

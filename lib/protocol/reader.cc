@@ -22,6 +22,11 @@ constexpr std::size_t bytes_max = std::size_t{1} << 20;
 constexpr std::size_t elements_max = 2 * hash_fields_max;
 constexpr std::size_t elements_usual = 64;
 
+[[gnu::cold, gnu::noinline]] void describe_error(const redisReader& failed, std::string& out) {
+  out = failed.err == REDIS_ERR_OOM ? "the server's reply is too long"
+                                    : std::string("this is not a Redis server: ") + failed.errstr;
+}
+
 }  // namespace
 
 // What hiredis calls for each piece of a reply. A null result is what it takes for a failure to
@@ -86,7 +91,7 @@ class reader::builder {
     }
   }
 
-  void make_room(std::size_t elements) {
+  [[gnu::noinline]] void make_room(std::size_t elements) {
     elements_ = std::vector<redisReply*>(elements);
     replies_ = std::vector<redisReply>(elements + 1);
   }
@@ -143,11 +148,10 @@ void reader::feed(std::string_view bytes) {
 const redisReply* reader::next() {
   if (!error_.empty()) return nullptr;
   if (reader_->ridx == -1) builder_->start_anew();  // it is not in the middle of one
+  if (reader_->pos == reader_->len) return nullptr;
   void* parsed = nullptr;
   if (redisReaderGetReply(reader_, &parsed) != REDIS_OK) {
-    error_ = reader_->err == REDIS_ERR_OOM
-                 ? "the server's reply is too long"
-                 : std::string("this is not a Redis server: ") + reader_->errstr;
+    describe_error(*reader_, error_);
     return nullptr;
   }
   return static_cast<const redisReply*>(parsed);

@@ -12,7 +12,7 @@ namespace redlock::util {
 
 class rare_text {
  public:
-  explicit rare_text(std::string text)
+  explicit rare_text(std::string&& text)
       : text_(text.empty() ? nullptr : std::make_unique<const std::string>(std::move(text))) {}
 
   [[nodiscard]] bool empty() const noexcept { return text_ == nullptr; }

@@ -18,8 +18,8 @@ core::holder_id holder_of(const protocol::node_reply& refusal) noexcept {
 }  // namespace
 
 lock_session::lock_session(session_services& services, std::shared_ptr<const core::terms> terms,
-                           const core::base& who, std::string key, std::string token,
-                           std::shared_ptr<lock_observer> observer, std::string name)
+                           const core::base& who, std::string&& key, std::string&& token,
+                           std::shared_ptr<lock_observer> observer, std::string&& name)
     : services_(services),
       terms_(std::move(terms)),
       entry_(services.keys.open(std::move(key))),

@@ -60,8 +60,8 @@ class lock_session final : public session,
   // `token`: one that came from elsewhere, for adopt() and take_back(); else empty.
   // `name`: of whom the lock belongs to (lock_options::owner); may be empty.
   lock_session(session_services& services, std::shared_ptr<const core::terms> terms,
-               const core::base& who, std::string key, std::string token,
-               std::shared_ptr<lock_observer> observer, std::string name);
+               const core::base& who, std::string&& key, std::string&& token,
+               std::shared_ptr<lock_observer> observer, std::string&& name);
   lock_session(const lock_session&) = delete;
   lock_session& operator=(const lock_session&) = delete;
   ~lock_session();

@@ -138,7 +138,7 @@ void command_pipeline::flush(core::time_point now) noexcept {
   append_clock(now);
   if (connection_.out().empty()) return;
   connection_.write(now);
-  publish_load();
+  handler_.on_pending_changed(pending_.size());
 }
 
 void command_pipeline::append(const queued& q, rank r, call_writer::call_options how,

@@ -41,6 +41,7 @@ class command_pipeline final : private timer {
     virtual void on_role(const redisReply& info, core::time_point now) noexcept = 0;
     virtual void on_silence(core::time_point now) noexcept = 0;  // for a node timeout
     virtual void on_load_changed() noexcept = 0;
+    virtual void on_pending_changed(std::size_t commands) noexcept = 0;
     // Must end the connection.
     virtual void fail(protocol::refusal why, core::time_point now) noexcept = 0;
 

@@ -104,6 +104,9 @@ class node_session final : private timer,
   void on_role(const redisReply& reply, core::time_point now) noexcept override;
   void on_silence(core::time_point now) noexcept override;
   void on_load_changed() noexcept override { status_.publish(id_, pipeline_.current_load()); }
+  void on_pending_changed(std::size_t commands) noexcept override {
+    status_.publish_pending(id_, commands);
+  }
   void fail(protocol::refusal why, core::time_point now) noexcept override;
 
   // wakeup_subscriber::handler

@@ -32,8 +32,9 @@ void inbox::wake() noexcept {
 bool inbox::drain() noexcept {
   {
     const std::lock_guard lock(mutex_);
-    running_.swap(jobs_);
     woken_ = false;
+    if (jobs_.empty()) return false;
+    running_.swap(jobs_);
   }
   for (job& j : running_) j.run();
   running_.clear();
