@@ -21,6 +21,7 @@
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
 #   mutants     runs tests/mutants/run
+#   model       runs tests/model/run
 #   lint        checks the sources
 #   roots       makes a bare Debian to test in
 #
@@ -55,6 +56,7 @@ sets_of() {
         ;;
       coverage) echo gcovr ;;
       mutants) echo python3 ;;
+      model) echo spin gcc libc6-dev python3 ;;
       lint) echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv ;;
       roots) echo mmdebstrap debian-archive-keyring util-linux git tar ;;
       *)
