@@ -16,6 +16,7 @@ add_library(live_fixture STATIC
   proxy.cc
   proxy_run.cc
   redis_server.cc
+  sharding_proxy.cc
   sockets.cc
   stand_in.cc
   temp_dir.cc)

@@ -14,6 +14,7 @@
 #include "process.h"
 #include "proxy.h"
 #include "redis_server.h"
+#include "sharding_proxy.h"
 #include "temp_dir.h"
 
 namespace redlock::live {
@@ -238,6 +239,36 @@ TEST(a_black_hole, neither_accepts_nor_refuses) {
   const context_ptr c = connect(hole.uri(), 50ms);
   EXPECT_NE(c->err, 0);
   EXPECT_EQ(std::string(c->errstr).find("refused"), std::string::npos) << c->errstr;
+}
+
+// The text of the reply; empty if it has none.
+std::string text_from(redisContext* c, const char* command) {
+  const std::unique_ptr<void, decltype(&freeReplyObject)> r(redisCommand(c, command),
+                                                            &freeReplyObject);
+  const char* text = r ? static_cast<redisReply*>(r.get())->str : nullptr;
+  return text != nullptr ? text : "";
+}
+
+TEST(a_sharding_proxy, runs_a_script_on_the_shard_of_its_first_key) {
+  EXPECT_EQ(slot_of("foo"), 12182U);
+  EXPECT_EQ(slot_of("x{bar}y"), 5061U);
+  redis_server low;
+  redis_server high;
+  const sharding_proxy front({low.port(), high.port()});
+  const context_ptr c = connect(front.name());
+  EXPECT_EQ(text_from(c.get(), "EVAL return(redis.call('SET',KEYS[2],'v')) 2 foo bar"), "OK");
+  EXPECT_EQ(high.command({"GET", "bar"}).text, "v");
+  EXPECT_EQ(text_from(c.get(), "GET bar"), "");
+  EXPECT_EQ(front.calls("eval"), 1U);
+  EXPECT_EQ(front.cross_slot_calls(), 1U);
+}
+
+TEST(a_sharding_proxy, can_reject_scripts_with_keys_of_different_slots) {
+  redis_server only;
+  const sharding_proxy front({only.port()}, {.cross_slot_error = "ERR no"});
+  const context_ptr c = connect(front.name());
+  EXPECT_EQ(text_from(c.get(), "EVAL return'ran' 2 foo bar"), "ERR no");
+  EXPECT_EQ(text_from(c.get(), "EVAL return'ran' 2 foo {foo}bar"), "ran");
 }
 
 }  // namespace
