@@ -5,7 +5,7 @@
 
 #include "redlock/detail/export.h"
 
-#define REDLOCK_VERSION "0.2.0"
+#define REDLOCK_VERSION "0.3.0"
 
 namespace redlock {
 

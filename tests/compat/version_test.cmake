@@ -16,9 +16,10 @@ function(expect found installed)  # followed by the arguments of find_package
   endif()
 endfunction()
 
-foreach(installed 0.1.0 0.1.7 0.2.0 0.10.0 1.0.0 2.3.4)
+foreach(installed 0.1.0 0.1.7 0.2.0 0.3.0 0.10.0 1.0.0 2.3.4)
   expect(1 ${installed} 0.1)
 endforeach()
+expect(1 0.3.0 0.2)
 expect(0 0.1.0 0.2)
 expect(1 0.1.0 0.1.0 EXACT)
 expect(0 0.2.0 0.1.0 EXACT)
