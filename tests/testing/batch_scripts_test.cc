@@ -76,7 +76,7 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
                                     "error_reply = redis.error_reply}\n";
     std::string name, bytes;
     protocol::append_word(name, "EVAL");
-    protocol::append_word(name, text.append(protocol::text_of(kind)));
+    protocol::append_word(name, with_odd_number_printing(text.append(protocol::text_of(kind))));
     batch.finish(bytes, name);
     return execute(node, bytes);
   }

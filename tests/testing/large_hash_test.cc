@@ -66,7 +66,7 @@ struct a_large_hash : scripts {
       static const std::string text = released_script("release_entry.lua");
       words = {"EVAL", text, "1", "lock", who.token(), who.base() + who.owner};
     }
-    const resp_value reply = send(words);
+    const resp_value reply = who.name == 'e' ? send_unchanged(words) : send(words);
     EXPECT_NE(reply.is, resp_value::type::error) << reply.text;
     EXPECT_NE(ttl_ms(), -1);
     return reply.is == resp_value::type::integer;
@@ -153,6 +153,39 @@ TEST_F(a_large_hash, admits_the_same_clients_as_a_full_scan) {
     }
   }
   EXPECT_GT(indexed, 2000);
+}
+
+TEST_F(a_large_hash, refuses_a_rival_however_few_fields_a_sample_has) {
+  for (const int fields_max : {0, 1, 3}) {
+    for (const int holders : {1, 3, 12, 40}) {
+      SCOPED_TRACE(::testing::Message() << fields_max << " fields of " << holders << " holders");
+      sample_fields_max = fields_max;
+      send({"DEL", "lock"});
+      for (int i = 1; i <= holders; ++i) hold({{'a', "r", "job", 1, i}});
+      hold({reader('b')});
+      EXPECT_EQ(acquire(writer('c', "job")), refused);
+      for (int i = 1; i <= holders; ++i) EXPECT_EQ(release({'a', "r", "job", 1, i}), yes);
+      for (const script_client& rival : {carol, writer('c', "job"), permit('c', "1")}) {
+        EXPECT_EQ(acquire(rival), refused);
+      }
+      EXPECT_EQ(renew(reader('b')), yes);
+    }
+  }
+}
+
+TEST_F(a_large_hash, of_expired_holders_is_free_although_samples_are_empty) {
+  for (int i = 1; i <= 40; ++i) hold({{'a', "r", "", 1, i}});
+  send({"PEXPIRE", "lock", "60000"});
+  now += 20s;
+  sample_fields_max = 0;
+  EXPECT_EQ(acquire(bob), yes);
+}
+
+TEST_F(a_large_hash, of_another_program_gets_no_reader_although_samples_are_empty) {
+  send({"HSET", "lock", "name", "value"});
+  sample_fields_max = 0;
+  EXPECT_NE(acquire(reader('a')), yes);
+  EXPECT_EQ(send({"HLEN", "lock"}).number, 1);
 }
 
 TEST_F(a_large_hash, costs_little_work_and_leaves_nothing_behind) {

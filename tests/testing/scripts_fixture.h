@@ -1,4 +1,5 @@
-// Runs the Lua scripts on one in-memory node.
+// Runs the Lua scripts on one in-memory node. A script fails its test if it leaves it to the server
+// to print a number.
 
 #ifndef REDLOCK_TESTS_TESTING_SCRIPTS_FIXTURE_H
 #define REDLOCK_TESTS_TESTING_SCRIPTS_FIXTURE_H
@@ -11,6 +12,7 @@
 #include "protocol/replies.h"
 #include "testing/memory_node.h"
 #include "testing/script_command.h"
+#include "testing/server_quirks.h"
 
 namespace redlock::testing {
 
@@ -28,7 +30,16 @@ inline script_client writer(char name, const char* owner) { return {name, "w", o
 inline script_client permit(char name, const char* slot) { return {name, "p3", slot}; }
 
 struct scripts : ::testing::Test, memory_node::peer {
-  resp_value send(const command& words) {
+  resp_value send(command words) {
+    if (words[0] == "EVAL") {
+      if (sample_fields_max) words[1] = with_short_samples(words[1], *sample_fields_max);
+      words[1] = with_odd_number_printing(words[1]);
+    }
+    resp_value reply = send_unchanged(words);
+    EXPECT_FALSE(reply.text.starts_with(printed_number_error)) << reply.text;
+    return reply;
+  }
+  resp_value send_unchanged(const command& words) {
     return node.execute(*this, std::vector<std::string_view>(words.begin(), words.end()), now);
   }
   // The texts in the reply are valid until the next call.
@@ -81,6 +92,7 @@ struct scripts : ::testing::Test, memory_node::peer {
   script_engine engine;
   memory_node node{engine};
   std::chrono::nanoseconds now = 1'900'000'000s;
+  std::optional<int> sample_fields_max;  // limits the replies of HRANDFIELD
   std::optional<protocol::parsed> last;
   std::string woken;  // the clients' names, in order
   std::string prompted;

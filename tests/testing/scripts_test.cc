@@ -198,6 +198,20 @@ TEST_P(a_shared_fence, follows_a_raise) {  // E4, F2
   EXPECT_EQ(fence(entry('b')), 15U);
 }
 
+TEST_F(scripts, the_queue_probe_succeeds_and_leaves_no_key) {
+  EXPECT_EQ(send({"EVAL", protocol::script_text::probe, "1", "queue"}).number, 1);
+  EXPECT_EQ(send({"PTTL", "queue"}).number, -2);
+}
+
+TEST_F(scripts, fail_their_test_if_they_let_the_server_print_a_number) {
+  for (const char* bad :
+       {"return redis.pcall('PEXPIRE', 'k', 1)", "return 'a' .. 1 .. 'b'", "return #KEYS ..\n'a'",
+        "return string.format('%d %s', 1, 2)", "return table.concat({1})", "return tostring(1)"}) {
+    const resp_value reply = send_unchanged({"EVAL", with_odd_number_printing(bad), "0"});
+    EXPECT_TRUE(reply.text.starts_with(printed_number_error)) << bad << ": " << reply.text;
+  }
+}
+
 // ---- Promotions ----
 
 TEST_F(scripts, a_promotion_record_counts_only_with_a_past_time_of_this_identity) {  // D7

@@ -15,8 +15,10 @@ local function create_hash(key, field, value, mode, fence)
   redis.call('HSET', key, field, value, '!', summary)
 end
 
-local function is_sample_of_live_readers(key, now)
-  local sample = redis.call('HRANDFIELD', key, 2, 'WITHVALUES')
+-- The hash has at least `size` fields. A sample with too few of them shows nothing.
+local function is_sample_of_live_readers(key, size, now)
+  local sample = redis.call('HRANDFIELD', key, '2', 'WITHVALUES')
+  if #sample < 4 and #sample < 2 * size then return false end
   for i = 1, #sample, 2 do
     local deadline = tonumber(string.match(sample[i + 1], '^(%d+) r ') or 0)
     local is_index = string.find(sample[i], '^#') and string.find(sample[i + 1], '^0 r ')
@@ -34,8 +36,9 @@ local function join_holders(key, field, value, mode, fence, now)
   if mode ~= 'r' then return values[1] == mode and redis.call('HSET', key, field, value) end
   local shared, mark = string.match(values[1] or '-', '^%-(%d*)(#?)$')
   if not shared or (fence and tonumber(shared) ~= fence) then return false end
-  if mark == '' and redis.call('HLEN', key) > unindexed_max then return false end
-  if not is_sample_of_live_readers(key, now) then return false end
+  local size = mark == '' and redis.call('HLEN', key) or 2  -- an indexed hash has '!' and '#'
+  if size > unindexed_max and mark == '' then return false end
+  if not is_sample_of_live_readers(key, size, now) then return false end
   if mark == '' or #field == 32 then return redis.call('HSET', key, field, value) end
   local bases = (values[3] or index_prefix) .. string.sub(field, 1, 32) .. ' '
   return redis.call('HSET', key, field, value, list, bases)

@@ -9,13 +9,13 @@
 local function enqueue(queue, entry, how)
   local ahead, was_there = 0, false
   if how == '1' or how == '2' then
-    was_there = redis.call('LREM', queue, 1, entry) > 0
+    was_there = redis.call('LREM', queue, '1', entry) > 0
     redis.call('LPUSH', queue, entry)
   elseif how ~= '0' or redis.call('LLEN', queue) > 0 then
     was_there = redis.call('LPOS', queue, entry)
     ahead = was_there or redis.call('RPUSH', queue, entry) - 1
   end
-  redis.call('PEXPIRE', queue, 60000)
+  redis.call('PEXPIRE', queue, '60000')
   return ahead, was_there
 end
 

@@ -2,7 +2,7 @@
 -- KEYS: the lock, the queue. ARGV: the queue entry, window, handed (modules/queue.lua); 't' if the
 -- waiter was granted, perhaps without this node.
 -- Returns 1.
-local was_queued = redis.call('LREM', KEYS[2], 1, ARGV[1]) > 0
+local was_queued = redis.call('LREM', KEYS[2], '1', ARGV[1]) > 0
 local held = redis.pcall('GET', KEYS[1])
 local is_granted = ARGV[4] == 't'
 if type(held) ~= 'table' and (is_granted or was_queued and held) then return 1 end

@@ -4,6 +4,7 @@
 -- 1: extended | 0: absent | holder
 local held = redis.call('GET', KEYS[1])
 if held == ARGV[1] then
-  return redis.call('PEXPIRE', KEYS[1], math.max(ARGV[2], redis.call('PTTL', KEYS[1])))
+  local ttl = math.max(ARGV[2], redis.call('PTTL', KEYS[1]))
+  return redis.call('PEXPIRE', KEYS[1], string.format('%.0f', ttl))
 end
 return held and string.sub(held, 1, 512) or 0

@@ -20,8 +20,9 @@ local deadline, mode, same = string.match(value, '^(%d+) (%l%d*) (.*)$')
 if not deadline or mode == 'f' or tonumber(deadline) <= now then return 0 end
 if same ~= token then return string.sub(same, 1, 512) end
 -- A server out of memory allows PEXPIRE, and then the rest of the script.
-redis.call('PEXPIRE', key, math.max(ttl, redis.call('PTTL', key)))
-redis.call('HSET', key, field, math.max(now + ttl, deadline) .. ' ' .. mode .. ' ' .. token)
+redis.call('PEXPIRE', key, string.format('%.0f', math.max(ttl, redis.call('PTTL', key))))
+deadline = math.max(now + ttl, deadline)
+redis.call('HSET', key, field, string.format('%.0f %s ', deadline, mode) .. token)
 if not KEYS[2] then return 1 end
 local raised = raise_counter(KEYS[2], counter, ARGV[4], ARGV[5])
 if raised > counter then move_shared_fence(key, counter, raised) end

@@ -6,5 +6,6 @@ local counter, bad_counter = read_counter(KEYS[2])
 if not counter then return bad_counter end
 local held = redis.call('GET', KEYS[1])
 if held ~= ARGV[1] then return held and string.sub(held, 1, 512) or 0 end
-redis.call('PEXPIRE', KEYS[1], math.max(ARGV[2], redis.call('PTTL', KEYS[1])))
+local ttl = math.max(ARGV[2], redis.call('PTTL', KEYS[1]))
+redis.call('PEXPIRE', KEYS[1], string.format('%.0f', ttl))
 return raise_counter(KEYS[2], counter, ARGV[3], ARGV[4])

@@ -80,7 +80,7 @@ local function slot_obstacle(lock, request)
   if string.find(free, '1', 1, true) then
     return taken and {text = taken.token, deadline = taken.deadline, free = free}
   end
-  return {text = 'others, who have all ' .. #free .. ' permits', deadline = next_end,
+  return {text = string.format('others, who have all %d permits', #free), deadline = next_end,
     slot_token = taken and taken.token}
 end
 

@@ -14,8 +14,10 @@ end
 -- microseconds. The counter lasts a week, plus the time by which it is ahead (F4).
 local function raise_counter(key, stored, time, fence)
   local raised = fence and math.max(fence, stored) or math.max(time, stored + 1)
-  local days, ahead = 7, raised - time
-  if ahead > 0 then days = days + math.ceil(ahead / 86400000000) end
-  redis.call('SET', key, string.format('%.0f', raised), 'EX', days * 86400)
+  local seconds, ahead = '604800', raised - time
+  if ahead > 0 then
+    seconds = string.format('%.0f', seconds + math.ceil(ahead / 86400000000) * 86400)
+  end
+  redis.call('SET', key, string.format('%.0f', raised), 'EX', seconds)
   return raised
 end

@@ -84,14 +84,20 @@ local function load_all(lock)
   lock.is_complete = true
 end
 
-local function load_sample(lock, count)
-  local reply = redis.call('HRANDFIELD', lock.key, count, 'WITHVALUES')
-  lock.is_complete = #reply < 2 * count
-  load_reply(lock, reply)
+-- The number of fields when it was first asked for. It only decides how to read the hash.
+local function size_of(lock)
+  lock.size = lock.size or redis.call('HLEN', lock.key)
+  return lock.size
 end
 
--- Loads a holder that does not belong to `owner`, if there is one. Only a sample that covers the
--- hash proves that there is none.
+-- Some servers return fewer fields than asked for, so a sample never completes the view.
+local function load_sample(lock, count)
+  if count > size_of(lock) then return load_all(lock) end
+  load_reply(lock, redis.call('HRANDFIELD', lock.key, string.format('%d', count), 'WITHVALUES'))
+end
+
+-- Loads a holder that does not belong to `owner`, if there is one. Only the whole hash proves that
+-- there is none. The loop ends at the latest when `count` exceeds the size of the hash.
 local function load_other_holder(lock, owner)
   local count = 4
   while not lock.is_complete do
@@ -117,7 +123,9 @@ end
 local function save_index(lock)
   local index, writer = index_prefix, find_writer(lock)
   for _, entries in ipairs({lock.flags, lock.reservations, {writer}}) do
-    for _, entry in pairs(entries) do index = index .. #entry.field .. ':' .. entry.field end
+    for _, entry in pairs(entries) do
+      index = index .. string.format('%d:', #entry.field) .. entry.field
+    end
   end
   if index ~= lock.index then redis.pcall('HSET', lock.key, '#', index) end
 end
@@ -146,7 +154,7 @@ end
 local function is_sample_enough(lock, request)
   if string.find(lock.summary, '^[+p]') then return false end
   if #request.field > 32 and (request.mode == 'w' or has_option(request, 'o')) then return false end
-  local size = redis.call('HLEN', lock.key)
+  local size = size_of(lock)
   return size <= unindexed_max or size > 2 * unindexed_max
 end
 
@@ -176,7 +184,8 @@ local function put_entry(lock, field, ttl, mode, token)
   local entry = {field = field, owner = owner_of(field), deadline = lock.now + ttl, mode = mode,
     token = token}
   redis.call('HSET', lock.key, field, string.format('%.0f %s ', entry.deadline, mode) .. token)
-  redis.call('PEXPIRE', lock.key, math.max(ttl, redis.call('PTTL', lock.key)))
+  local key_ttl = math.max(ttl, redis.call('PTTL', lock.key))
+  redis.call('PEXPIRE', lock.key, string.format('%.0f', key_ttl))
   if lock.is_indexed and mode ~= 'f' and not lock.holders[field] then index_holder(lock, entry) end
   lock.flags[field] = nil
   table_of(lock, entry)[field] = entry
@@ -188,7 +197,7 @@ local function expire_if_unheld(lock)
   local last = lock.now
   for _, entry in pairs(lock.flags) do last = math.max(last, entry.deadline) end
   for _, entry in pairs(lock.reservations) do last = math.max(last, entry.deadline) end
-  redis.call('PEXPIRE', lock.key, last - lock.now)
+  redis.call('PEXPIRE', lock.key, string.format('%.0f', last - lock.now))
 end
 
 -- Writes the summary and the index. Every script that keeps the hash ends with this. These writes

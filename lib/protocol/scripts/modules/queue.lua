@@ -20,7 +20,7 @@ end
 
 -- If LINDEX is not allowed, every waiter looks like a writer.
 local function waiter_at(queue, position)
-  local entry = redis.pcall('LINDEX', queue, position)
+  local entry = redis.pcall('LINDEX', queue, string.format('%d', position))
   return entry and parse_waiter(entry.err and '' or entry)
 end
 
@@ -70,7 +70,7 @@ local function wake_group(request, mode, room)
     local slot = room.slots and room.slots[#woken + 1] or #woken + 1
     waiter.field = reservation_field(mode, slot)
     local can_learn = waiter.channel ~= '0' or request.window ~= '0'
-    if can_learn and deliver(waiter, waiter.base .. ' ' .. slot .. ending) then
+    if can_learn and deliver(waiter, waiter.base .. string.format(' %d', slot) .. ending) then
       woken[#woken + 1] = waiter
     end
     if #woken == count or (waiter_at(request.queue, 0) or {}).mode ~= mode then break end

@@ -32,5 +32,6 @@ end
 -- A reservation in a hash is for the whole lock ('~'), for readers ('~r') or for a slot ('~p10:3').
 local function reservation_field(mode, slot)
   if mode == 'w' then return '~' end
-  return mode == 'r' and '~r' or '~' .. mode .. ':' .. slot
+  if mode == 'r' then return '~r' end
+  return '~' .. mode .. ':' .. (type(slot) == 'number' and string.format('%d', slot) or slot)
 end

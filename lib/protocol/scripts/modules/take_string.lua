@@ -11,7 +11,8 @@ end
 -- For a plain lock. Returns a refusal, or nil if the key now has the request's token.
 local function take_string(request, value)
   if value == request.token then
-    redis.call('PEXPIRE', request.key, math.max(request.ttl, redis.call('PTTL', request.key)))
+    local ttl = math.max(request.ttl, redis.call('PTTL', request.key))
+    redis.call('PEXPIRE', request.key, string.format('%.0f', ttl))
     return nil
   end
   local refusal = refusal_by_string(request, value)
