@@ -71,6 +71,8 @@ std::string encode_reply(const redisReply& reply) {
   return bytes;
 }
 
+}  // namespace
+
 // A connection that carries RESP. Its calls block, and throw session_ended.
 class resp_socket {
  public:
@@ -127,8 +129,6 @@ class resp_socket {
   std::unique_ptr<redisReader, decltype(&redisReaderFree)> reader_{redisReaderCreate(),
                                                                    &redisReaderFree};
 };
-
-}  // namespace
 
 // One client, with its own connection to each shard. Runs one command at a time.
 class sharding_proxy::session {
