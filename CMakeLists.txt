@@ -29,7 +29,9 @@ target_compile_options(redlock_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 if(REDLOCK_SANITIZE)
-  target_compile_options(redlock_flags INTERFACE -fsanitize=${REDLOCK_SANITIZE} -fno-omit-frame-pointer)
+  # By default UBSan prints a report and goes on, so the test would pass.
+  target_compile_options(redlock_flags INTERFACE
+    -fsanitize=${REDLOCK_SANITIZE} -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   target_link_options(redlock_flags INTERFACE -fsanitize=${REDLOCK_SANITIZE})
 endif()
 

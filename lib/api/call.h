@@ -30,8 +30,8 @@ class call final : public starter<T> {
     }
   }
   void wait(blocked<T>& target) noexcept override {
-    if (!runtime_->in_child()) runtime_->help([&target] { return target.has_ended(); });
-    target.wait();
+    if (!runtime_->in_child()) runtime_->help([&target] { return has_completed(target); });
+    await_completion(target);
   }
   [[nodiscard]] bool would_deadlock() const noexcept override { return runtime_->is_loop_thread(); }
 

@@ -38,7 +38,7 @@ nanoseconds lease_state::limit_wait(nanoseconds wait) {
 void lease_state::acquire(const core::terms& terms, origin&& from, std::stop_token stop,
                           waiter<lease> w) {
   is_shared_ = terms.mode != core::lock_mode::exclusive;
-  std::stop_token abandoned = w.target->abandoned();
+  std::stop_token abandoned = abandonment_of(*w.target);
   const bool taken = runtime_->post(w, [self = shared_from_this(), terms, from = std::move(from),
                                         stop = std::move(stop), abandoned, w]() mutable {
     self->acquiring_ = w;

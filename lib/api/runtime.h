@@ -10,6 +10,7 @@
 #include <memory>
 #include <utility>
 
+#include "api/completions.h"
 #include "api/fork_guard.h"
 #include "client/driver.h"
 #include "platform/uv/thread.h"
@@ -30,10 +31,10 @@ struct waiter {
 template <class T>
 void deliver_without_runtime(completion<T>& target, delivery how, failure why) {
   if (how != delivery::executor) {
-    target.complete(std::move(why));
+    complete<T>(target, std::move(why));
   } else {
     platform::uv::quiet_thread([&target, why = std::move(why)]() mutable {
-      target.complete(std::move(why));
+      complete<T>(target, std::move(why));
     }).detach();
   }
 }
@@ -73,14 +74,14 @@ class runtime : public std::enable_shared_from_this<runtime> {
     --calls_;
     if (to.is_external) virtual_time()->count_external_waits(-1);
     if (to.how != delivery::executor) {
-      to.target->complete(std::move(r));
+      complete(*to.target, std::move(r));
     } else if (options_.executor) {
       hand_over([to, shared = std::make_shared<result<T>>(std::move(r))] {
-        to.target->complete(std::move(*shared));
+        complete(*to.target, std::move(*shared));
       });
     } else {
       call_back(
-          platform::job([to, r = std::move(r)]() mutable { to.target->complete(std::move(r)); }));
+          platform::job([to, r = std::move(r)]() mutable { complete(*to.target, std::move(r)); }));
     }
   }
 

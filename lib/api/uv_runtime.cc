@@ -124,7 +124,7 @@ void uv_runtime::on_gone() noexcept {
     if (options().executor) {
       deliver(w, outcome_of_close());
     } else {
-      w.target->complete(outcome_of_close());
+      complete(*w.target, outcome_of_close());
     }
   }
 }

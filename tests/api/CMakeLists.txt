@@ -25,6 +25,15 @@ add_dependencies(unit plain_api_test)
 add_test(NAME plain_api_test COMMAND plain_api_test)
 set_tests_properties(plain_api_test PROPERTIES LABELS unit TIMEOUT 60)
 
+if(REDLOCK_SANITIZE MATCHES "undefined")
+  add_executable(planted_overflow planted_overflow.cc)
+  target_link_libraries(planted_overflow PRIVATE redlock_flags)
+  add_dependencies(unit planted_overflow)
+  add_test(NAME ubsan_test
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ubsan_test.sh $<TARGET_FILE:planted_overflow>)
+  set_tests_properties(ubsan_test PROPERTIES LABELS unit TIMEOUT 60)
+endif()
+
 # What compiles and what must not, with this compiler and with clang++ where there is one.
 if(NOT REDLOCK_SANITIZE)
   add_test(NAME api_compile_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compile_test.sh)
