@@ -18,12 +18,14 @@ add_executable(redlock_tool
   redlock/commands/sandbox.cc
   redlock/commands/status.cc
   redlock/commands/waiting.cc
+  redlock/diagnostics/behaviours.cc
   redlock/diagnostics/census.cc
   redlock/diagnostics/client_view.cc
   redlock/diagnostics/diagnosis.cc
   redlock/diagnostics/each_node.cc
   redlock/diagnostics/list_change.cc
   redlock/diagnostics/node_reports.cc
+  redlock/diagnostics/sharding.cc
   redlock/exit_code.cc
   redlock/main.cc
   redlock/output/complaint.cc

@@ -19,10 +19,17 @@ if(REDLOCK_TLS)
   target_compile_definitions(tool_tls PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
 endif()
 
+redlock_test(tool_doctor_servers SOURCES doctor_servers_test.cc LINK live_fixture LABEL live)
+target_compile_definitions(tool_doctor_servers PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>"
+  REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md")
+
+add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)
+set_tests_properties(tool_harness PROPERTIES LABELS unit TIMEOUT 60)
+
 foreach(subject completion doctor job list nodes run status sandbox token)
   add_test(NAME tool_${subject}
     COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.sh $<TARGET_FILE:redlock_tool>)
-  set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600)
+  set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600 SKIP_RETURN_CODE 77)
 endforeach()
 set_tests_properties(tool_run PROPERTIES COST 100)  # it takes long, so it goes first
 add_dependencies(live clock_shim)

@@ -1,39 +1,14 @@
 // The tool against nodes that are distant, paused, fresh or crippled, and against changing lists.
 
-#include <fstream>
 #include <future>
-#include <sstream>
 
 #include "live/authority.h"
 #include "live/live.h"
 #include "live/paths.h"
+#include "tool/run_tool.h"
 
 namespace redlock::live {
 namespace {
-
-using strings = std::vector<std::string>;
-
-struct outcome {
-  int code;
-  std::string text;  // standard output and error
-
-  [[nodiscard]] testing::AssertionResult is(int wanted, const strings& parts = {}) const {
-    const bool has_all = std::ranges::all_of(parts, [&](const auto& p) { return says(p); });
-    return testing::AssertionResult(code == wanted && has_all) << "exit " << code << ": " << text;
-  }
-  [[nodiscard]] bool says(const std::string& part) const { return text.find(part) != text.npos; }
-};
-
-// `arguments` are read by a shell, in which $0 is the tool.
-outcome tool(const std::string& nodes, const std::string& arguments) {
-  const temp_dir dir;
-  const std::string file = dir.path() / "output";
-  const std::string line = R"(export REDLOCK_NODES="$1"; exec >"$2" 2>&1 "$0" )" + arguments;
-  const int code = process({"sh", "-c", line, REDLOCK_TOOL, nodes, file}).wait();
-  std::ostringstream text;
-  text << std::ifstream(file).rdbuf();
-  return {code, text.str()};
-}
 
 server_options durable(strings arguments = {}) {
   return {.arguments = std::move(arguments), .password = {}, .keeps_data = true};

@@ -66,7 +66,9 @@ std::vector<finding> examine_nodes(const options& o) {
   const client_view client = try_as_new_client(o);
   if (client.refusal && client.refusal->code() == errc::invalid_argument)
     throw failed_on({}, *client.refusal);
-  return diagnose(reports.get(), client, o);
+  const std::vector<node_report> all = reports.get();
+  delete_from_sharded_nodes(o, all, client.resource);
+  return diagnose(all, client, o);
 }
 
 std::vector<finding> examine_change(const doctor_request& r) {

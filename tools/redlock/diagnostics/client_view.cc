@@ -94,8 +94,9 @@ client_view try_as_new_client(const options& o) {
   static_cast<void>(settled_nodes(locks, setup_limit(o)));
   // The shortest ttl that leaves the nodes their whole time-out: the release may be denied.
   const auto ttl = std::max<std::chrono::nanoseconds>(2 * o.node_timeout, std::chrono::seconds{1});
-  const result<lease> taken = locks.acquire(scratch_resource(), {.ttl = std::min(ttl, o.max_ttl)});
-  client_view seen{.nodes = locks.nodes(), .refusal = {}};
+  const std::string resource = scratch_resource();
+  const result<lease> taken = locks.acquire(resource, {.ttl = std::min(ttl, o.max_ttl)});
+  client_view seen{.nodes = locks.nodes(), .refusal = {}, .resource = resource};
   if (!taken) seen.refusal = taken.error();
   return seen;
 }

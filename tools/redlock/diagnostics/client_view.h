@@ -28,6 +28,7 @@ namespace redlock::tool {
 struct client_view {
   std::vector<node_status> nodes;
   std::optional<failure> refusal;  // why it got no lock
+  std::string resource = {};       // of the scratch lock
 };
 
 // Takes and releases a short lock on a scratch resource.

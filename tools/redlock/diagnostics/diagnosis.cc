@@ -75,6 +75,8 @@ class diagnosis {
       check_clock(n);
       check_rights(n);
       check_failures(n);
+      check_behaviours(n);
+      check_sharding(n);
       check_round_trip(n);
       check_vote(n, client_.nodes[i]);
     }
@@ -211,6 +213,21 @@ class diagnosis {
       add(severity::weak, "failure", n, fmt::format("does not let clients {}: {}", purpose, error),
           "");
     }
+  }
+
+  void check_behaviours(const node_report& n) {
+    if (is_replica(n) || is_in_cluster(n)) return;
+    for (const std::string& one : n.deviations) {
+      add(severity::unsafe, "behaviour", n, "fails the test that " + one,
+          "use Redis or Valkey: the lock scripts rely on this");
+    }
+  }
+
+  void check_sharding(const node_report& n) {
+    if (n.sharding.empty() || is_in_cluster(n)) return;
+    add(severity::unsafe, "sharded", n,
+        "is sharded, and the guards see only one shard: " + n.sharding,
+        "name a standalone master, without a proxy that routes by key");
   }
 
   void check_round_trip(const node_report& n) {

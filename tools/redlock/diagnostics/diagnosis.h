@@ -20,6 +20,12 @@ struct denial {
   std::string purpose;  // what locks lack without it: "wait in turn"; empty: everything
 };
 
+// Purposes for which several commands are needed.
+namespace purpose {
+inline constexpr const char* share = "share locks";
+inline constexpr const char* queue = "wait in turn";
+}  // namespace purpose
+
 // Empty where the node did not tell, or did not let us ask.
 struct node_report {
   std::string node;                           // endpoint::name()
@@ -33,6 +39,8 @@ struct node_report {
   std::vector<denial> denials;
   std::vector<std::string> failures;          // errors that no healthy node replies
   std::map<std::string, std::string> limits;  // errors that cost only one purpose (see denial)
+  std::vector<std::string> deviations;        // behaviours that the scripts need, and it lacks
+  std::string sharding;                       // the evidence that it is sharded
   std::chrono::nanoseconds round_trip{0};
   bool is_declared_durable = false;
 };

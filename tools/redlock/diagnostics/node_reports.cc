@@ -11,8 +11,10 @@
 #include <string_view>
 #include <utility>
 
+#include "diagnostics/behaviours.h"
 #include "diagnostics/client_view.h"
 #include "diagnostics/each_node.h"
+#include "diagnostics/sharding.h"
 #include "output/text.h"
 
 namespace redlock::tool {
@@ -21,9 +23,9 @@ namespace {
 using std::chrono::system_clock;
 
 // Tries each command that the library's scripts need, on a string, a hash and a list (KEYS) under
-// the key prefix, whose ACL rule is ARGV[1]. Gives three texts for each that fails: the server's;
-// if it is denied, what ACL SETUSER has to give; and what locks lack without it. Nothing is written
-// that could not be removed.
+// the key prefix, whose ACL rule is ARGV[1]. ARGV[2] and ARGV[3] are purposes. Gives three texts
+// for each that fails: the server's; if it is denied, what ACL SETUSER has to give; and what locks
+// lack without it. Nothing is written that could not be removed.
 constexpr const char* try_commands = R"(
 local failed = {}
 local function try(purpose, names, ...)
@@ -40,31 +42,31 @@ local function try(purpose, names, ...)
   return of_names
 end
 local names, lock, hash, queue = ARGV[1], KEYS[1], KEYS[2], KEYS[3]
-try('', names, 'SET', lock, '', 'PX', 1)
+try('', names, 'SET', lock, '', 'PX', '1')
 try('', names, 'GET', lock)
-try('inspect locks', names, 'GETRANGE', lock, 0, 1)
+try('inspect locks', names, 'GETRANGE', lock, '0', '1')
 try('', names, 'PTTL', lock)
-local expires = try('', names, 'PEXPIRE', lock, 1)
+local expires = try('', names, 'PEXPIRE', lock, '1')
 local goes = try('', names, 'DEL', lock)
-local shared, turn = 'share locks', 'wait in turn'
+local shared, turn = ARGV[2], ARGV[3]
 if expires or goes then
   try(shared, names, 'HSET', hash, '!', '')
-  redis.pcall('PEXPIRE', hash, 1)
+  redis.pcall('PEXPIRE', hash, '1')
   try(turn, names, 'LPUSH', queue, '')
   try(turn, names, 'RPUSH', queue, '')
-  redis.pcall('PEXPIRE', queue, 1)
+  redis.pcall('PEXPIRE', queue, '1')
 end
 try(shared, names, 'HGET', hash, '!')
 try(shared, names, 'HMGET', hash, '!')
 try(shared, names, 'HGETALL', hash)
 try(shared, names, 'HLEN', hash)
-try(shared, names, 'HRANDFIELD', hash, 1)
+try(shared, names, 'HRANDFIELD', hash, '1')
 try(shared, names, 'HDEL', hash, '!')
 redis.pcall('DEL', hash)
 try(turn, names, 'LLEN', queue)
-try(turn, names, 'LINDEX', queue, 0)
+try(turn, names, 'LINDEX', queue, '0')
 try(turn, names, 'LPOS', queue, '')
-try(turn, names, 'LREM', queue, 0, '')
+try(turn, names, 'LREM', queue, '0', '')
 try(turn, names, 'LPOP', queue)
 redis.pcall('DEL', queue)
 try(turn, '&redlock-wake:*', 'PUBLISH', 'redlock-wake:doctor', '')
@@ -112,12 +114,13 @@ std::vector<question> reading_questions() {
 }
 
 // A server whose writes are paused answers none of these.
-std::vector<question> writing_questions(const std::string& key_prefix) {
-  const std::string key = key_prefix + scratch_resource();
+std::vector<question> writing_questions(const std::string& key_prefix, const std::string& name) {
+  const std::string key = key_prefix + name + "{0}";  // one slot, for a node that insists on it
   const std::string keys = fmt::format("~{}*", glob_escaped(key_prefix));
   return {{{"SCRIPT", "LOAD", "return 1"}, "+script|load", "call scripts by their names"},
           {{"EVALSHA", std::string(40, '0'), "0"}, "+evalsha", "call scripts by their names"},
-          {{"EVAL", try_commands, "3", key, key + "/hash", key + "/list", keys},
+          {{"EVAL", try_commands, "3", key, key + "/hash", key + "/list", keys, purpose::share,
+            purpose::queue},
            "+eval",
            "",
            keys,
@@ -128,10 +131,13 @@ std::vector<question> writing_questions(const std::string& key_prefix) {
            "~redlock-fence:*"},
           {{"EVAL", "return 1", "1", "redlock-queue:" + key},
            "+eval",
-           "wait in turn",
-           "~redlock-queue:*"},
-          // The last, since nothing else can be asked after it.
-          {{"SUBSCRIBE", "redlock-wake:doctor"}, "+subscribe", "wait in turn", "&redlock-wake:*"}};
+           purpose::queue,
+           "~redlock-queue:*"}};
+}
+
+// Nothing else can be asked after it.
+question last_question() {
+  return {{"SUBSCRIBE", "redlock-wake:doctor"}, "+subscribe", purpose::queue, "&redlock-wake:*"};
 }
 
 void take(node_report& n, const question& asked, const reply& r) {
@@ -167,7 +173,11 @@ void ask(node_report& n, detail::node_connection& to, const std::string& key_pre
   n.round_trip = answered - asked;
   ask_all(n, to, reading_questions());
   try {
-    ask_all(n, to, writing_questions(key_prefix));
+    const std::string name = scratch_resource();
+    ask_all(n, to, writing_questions(key_prefix, name));
+    test_behaviours(n, to, key_prefix + name);
+    n.sharding = test_sharding(to, key_prefix, name);
+    ask_all(n, to, {last_question()});
   } catch (const std::runtime_error& why) {
     n.failures.push_back(
         fmt::format("it answers reads, but no write (CLIENT PAUSE WRITE?): {}", why.what()));
@@ -202,6 +212,19 @@ std::vector<node_report> ask_nodes(const options& o) {
     }
   });
   return all;
+}
+
+void delete_from_sharded_nodes(const options& o, const std::vector<node_report>& reports,
+                               const std::string& resource) {
+  std::vector<detail::node_connection> nodes = connections_to(o);
+  for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
+    if (reports[i].sharding.empty()) return;
+    try {
+      to.ask({words{"DEL", o.key_prefix + resource}});
+    } catch (const std::runtime_error&) {
+      return;
+    }
+  });
 }
 
 listed_nodes identify_nodes(const options& o) {

@@ -3,6 +3,7 @@
 #ifndef REDLOCK_TOOLS_NODE_REPORTS_H
 #define REDLOCK_TOOLS_NODE_REPORTS_H
 
+#include <string>
 #include <vector>
 
 #include "diagnostics/diagnosis.h"
@@ -14,6 +15,11 @@ namespace redlock::tool {
 // Tries on each node what locks need there, on keys of no lock, and leaves no key. Throws
 // lock_error(invalid_argument).
 [[nodiscard]] std::vector<node_report> ask_nodes(const options& o);
+
+// Deletes the lock from the nodes that `reports` calls sharded. They may have rejected its release,
+// which also names the lock's queue. Ignores errors: the lock expires anyway.
+void delete_from_sharded_nodes(const options& o, const std::vector<node_report>& reports,
+                               const std::string& resource);
 
 // Asks each node only for its run_id.
 [[nodiscard]] listed_nodes identify_nodes(const options& o);

@@ -1,0 +1,45 @@
+// Runs the command-line tool, REDLOCK_TOOL, from a test.
+
+#ifndef REDLOCK_TESTS_TOOL_RUN_TOOL_H
+#define REDLOCK_TESTS_TOOL_RUN_TOOL_H
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "live/process.h"
+#include "live/temp_dir.h"
+
+namespace redlock::live {
+
+using strings = std::vector<std::string>;
+
+struct outcome {
+  int code;
+  std::string text;  // standard output and error
+
+  [[nodiscard]] testing::AssertionResult is(int wanted, const strings& parts = {}) const {
+    const bool has_all = std::ranges::all_of(parts, [&](const auto& p) { return says(p); });
+    return testing::AssertionResult(code == wanted && has_all) << "exit " << code << ": " << text;
+  }
+  [[nodiscard]] bool says(const std::string& part) const { return text.find(part) != text.npos; }
+};
+
+// `arguments` are read by a shell, in which $0 is the tool.
+inline outcome tool(const std::string& nodes, const std::string& arguments) {
+  const temp_dir dir;
+  const std::string file = dir.path() / "output";
+  const std::string line = R"(export REDLOCK_NODES="$1"; exec >"$2" 2>&1 "$0" )" + arguments;
+  const int code = process({"sh", "-c", line, REDLOCK_TOOL, nodes, file}).wait();
+  std::ostringstream text;
+  text << std::ifstream(file).rdbuf();
+  return {code, text.str()};
+}
+
+}  // namespace redlock::live
+
+#endif  // REDLOCK_TESTS_TOOL_RUN_TOOL_H
