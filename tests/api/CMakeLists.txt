@@ -36,9 +36,11 @@ endif()
 
 # What compiles and what must not, with this compiler and with clang++ where there is one.
 if(NOT REDLOCK_SANITIZE)
-  add_test(NAME api_compile_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compile_test.sh)
-  set_tests_properties(api_compile_test PROPERTIES LABELS unit TIMEOUT 300
-    ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
+  set(compile_test ${CMAKE_CURRENT_SOURCE_DIR}/compile_test.sh)
+  add_test(NAME api_compile_test COMMAND ${compile_test} ${CMAKE_CXX_COMPILER})
+  add_test(NAME api_compile_test_clang COMMAND ${compile_test} clang++)
+  set_tests_properties(api_compile_test api_compile_test_clang
+    PROPERTIES LABELS unit TIMEOUT 300 SKIP_RETURN_CODE 77)
 endif()
 
 # The parts of api. A shared library hides them.

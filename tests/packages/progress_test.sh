@@ -2,6 +2,10 @@
 # progress_test.sh: what tools/progress prints to a log, to a terminal, and after a failure.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+if ! command -v script >/dev/null; then
+  echo "SKIPPED: script is not installed"
+  exit 77
+fi
 OUTPUT=$(mktemp)
 export OUTPUT
 trap 'rm -f "$OUTPUT"' EXIT

@@ -2,8 +2,9 @@
 # What the tests of the command-line tool share: running each test by itself, and waiting for
 # conditions. Sourced, never run.
 #
-# A test is a function whose name begins with it_. Under load a node may miss its time-out at any
-# moment, so a test that needs a success gives it time (--wait, await), and never counts on one try.
+# A test is a function whose name begins with it_. It waits for a state with `await`, and checks the
+# command under test with `expect` or `answers`. It never awaits that command's exit code, because
+# that would hide a wrong answer.
 
 readonly patience=60  # seconds; only a failing test ever waits so long
 readonly start="$SECONDS"
@@ -12,6 +13,15 @@ fail() {
   echo "FAILED: ${FUNCNAME[1]}: $*" >&2
   exit 1
 }
+
+# Ends a test that cannot run on this machine.
+skip() {
+  echo "SKIPPED: $*" >&2
+  exit 77
+}
+
+# Skips the test unless this program is installed.
+need() { type "$1" >/dev/null 2>&1 || skip "$1 is not installed"; }
 
 # Runs a command until it succeeds.
 await() {
@@ -35,6 +45,22 @@ exits() {
   shift
   "$@" >"$scratch/exits.out" 2>"$scratch/exits.err" || got=$?
   [ "$got" -eq "$code" ]
+}
+
+# Checks the exit code of the tool's first answer, and keeps the output as `exits` does. Under load a
+# node may miss its timeout at any moment. Only that is no answer, and repeats the command.
+answers() {
+  local code=$1 got
+  shift
+  while :; do
+    got=0
+    "$@" >"$scratch/exits.out" 2>"$scratch/exits.err" || got=$?
+    if [ "$got" -eq "$code" ]; then return; fi
+    if [ "$got" -ne 69 ] || ((SECONDS - start >= patience)) ||
+      ! grep -qE 'timed.out|timeout|too.slow' "$scratch/exits.out" "$scratch/exits.err"; then
+      fail "exit code $got instead of $code: $*: $(cat "$scratch/exits.out" "$scratch/exits.err")"
+    fi
+  done
 }
 
 # Waits for the end of our child and checks its exit code.
@@ -69,10 +95,10 @@ kill_servers() {
 
 # main REDLOCK TEST [AROUND...]: runs one test; or, if TEST is empty, all in turn, each by the
 # command AROUND (a sandbox of its own, say) and within 150 seconds, and shows the output of those
-# that fail.
+# that fail. Returns 77, which ctest reports as a skip, if none failed and some were skipped.
 main() {
   redlock=$(realpath "$1")
-  local name=$2 failures=0 count=0
+  local name=$2 failures=0 skips=0 count=0 code
   shift 2
   scratch=$(mktemp -d)
   trap 'clean_up' EXIT
@@ -82,16 +108,22 @@ main() {
   fi
   for name in $(compgen -A function it_); do
     count=$((count + 1))
-    if timeout 150 "$@" bash "$0" "$redlock" "$name" >"$scratch/output" 2>&1; then
+    code=0
+    timeout 150 "$@" bash "$0" "$redlock" "$name" >"$scratch/output" 2>&1 || code=$?
+    if [ "$code" -eq 0 ]; then
       echo "ok $name"
+    elif [ "$code" -eq 77 ] && grep -q '^SKIPPED: ' "$scratch/output"; then
+      echo "skipped $name: $(sed -n 's/^SKIPPED: //p' "$scratch/output")"
+      skips=$((skips + 1))
     else
       echo "not ok $name"
       sed 's/^/    /' "$scratch/output"
       failures=$((failures + 1))
     fi
   done
-  echo "$((count - failures)) passed, $failures failed"
-  [ "$failures" -eq 0 ]
+  echo "$((count - failures - skips)) passed, $failures failed, $skips skipped"
+  [ "$failures" -eq 0 ] || return 1
+  [ "$skips" -eq 0 ] || return 77
 }
 
 clean_up() {

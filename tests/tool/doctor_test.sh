@@ -58,6 +58,7 @@ it_names_what_a_user_lacks_for_fenced_locks() {
 }
 
 it_shows_colours_only_on_a_terminal() {
+  need script
   exits 1 "$redlock" doctor || fail "$(cat "$scratch/exits.err")"
   if grep -q $'\x1b' "$scratch/exits.out"; then fail "colours in a pipe"; fi
   expect_line "$scratch/exits.out" '^8 things are unsafe\.$'

@@ -223,7 +223,7 @@ it_works_as_pid_1_with_its_own_proc_or_an_outer_one() {
   for proc in --mount-proc --mount; do
     # LeakSanitizer needs a /proc that matches the namespace.
     launcher=(env ASAN_OPTIONS=detect_leaks=0 unshare --map-root-user --pid --kill-child "$proc")
-    "${launcher[@]}" true || return 0  # namespaces are not allowed here
+    "${launcher[@]}" true || skip "namespaces are not allowed here"
     start_job '(sleep 0.05 & echo $! >orphan.pid)
       while [ -e orphan.pid ] && kill -0 "$(cat orphan.pid)"; do sleep 0.05; done
       "$WORKER" a drain & setsid "$WORKER" b drain &
@@ -270,16 +270,16 @@ it_uses_the_conflict_exit_code_only_for_conflicts() {
   for code in -1 256 1x ''; do expect 64 "$redlock" run --conflict-exit-code "$code" r -- true; done
   expect 75 "$redlock" run --wait 30s -E 0 r -- sh -c 'exit 75'
   start_job 'exec "$WORKER" a'
-  await exits 0 "$redlock" run --conflict-exit-code 0 r -- false
-  await exits 255 "$redlock" run --wait 100ms -E 255 r -- false
+  answers 0 "$redlock" run --conflict-exit-code 0 r -- false
+  answers 255 "$redlock" run --wait 100ms -E 255 r -- false
   kill_servers 1
   expect 69 "$redlock" run -E 0 r -- true
 }
 
 it_warns_about_wait_with_hold_at_least() {
-  await exits 0 "$redlock" run --wait 30s --hold-at-least 1ms r -- true
+  answers 0 "$redlock" run --wait 30s --hold-at-least 1ms r -- true
   expect_line "$scratch/exits.err" 'once on each host'
-  await exits 0 "$redlock" run --hold-at-least 1ms r -- true
+  answers 0 "$redlock" run --hold-at-least 1ms r -- true
   ! contains "$scratch/exits.err" 'each host' || fail "it warns without --wait"
 }
 

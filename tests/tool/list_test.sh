@@ -7,11 +7,11 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=common.sh
 . "$here/common.sh"
 
-# Whether a command exits with 0 and shows this line.
+# Checks that a command exits with 0, and tells whether it shows this line.
 shows() {
   local pattern=$1
   shift
-  exits 0 "$@" && grep -qE -e "$pattern" "$scratch/exits.out"
+  answers 0 "$@" && grep -qE -e "$pattern" "$scratch/exits.out"
 }
 
 it_shows_who_holds_what_and_how_many_wait() {

@@ -6,10 +6,10 @@ here=$(dirname "$(realpath "$0")")
 . "$here/common.sh"
 
 nodes() { "$redlock" nodes "$@"; }
-doctor_says() { exits 1 "$redlock" doctor "${@:2}" && contains "$scratch/exits.out" "$1"; }
+doctor_says() { answers 1 "$redlock" doctor "${@:2}" && contains "$scratch/exits.out" "$1"; }
 
 it_shows_each_node() {
-  await exits 0 nodes
+  answers 0 nodes
   [ "$(grep -cE '^  127\.0\.0\.1:[0-9]+ +up +yes +(Redis|Valkey) [0-9.]+ +[0-9.]+ ms$' "$scratch/exits.out")" = 3 ] ||
     fail "$(cat "$scratch/exits.out")"
   exits 0 nodes --json
@@ -21,7 +21,7 @@ it_shows_each_node() {
 it_says_what_speaks_against_a_node() {
   local first=${REDLOCK_NODES%%,*}
   redis-cli -u "${first%%[?]*}" CONFIG SET maxmemory-policy allkeys-lru >"$scratch/out"
-  await exits 0 nodes --node "$first"
+  answers 0 nodes --node "$first"
   expect_line "$scratch/exits.out" 'may drop locks before their time: maxmemory-policy is allkeys-lru'
   expect_line "$scratch/exits.out" '^One node tolerates no failure'
   redis-cli -u "${first%%[?]*}" CONFIG SET maxmemory-policy noeviction >"$scratch/out"
@@ -33,7 +33,7 @@ it_reports_the_guard_that_max_ttl_asks_for() {
   local fresh=(--node "${REDLOCK_NODES%%[?]*}") guard='no vote for another 3[56][0-9]{2}[. ]'
   exits 69 nodes "${fresh[@]}" --max-ttl 1h
   expect_line "$scratch/exits.out" "$guard"
-  await exits 1 "$redlock" status "${fresh[@]}" --max-ttl 1h r
+  answers 1 "$redlock" status "${fresh[@]}" --max-ttl 1h r
   expect_line "$scratch/exits.out" "$guard"
   expect 64 "$redlock" doctor --max-ttl 0
   await doctor_says 'has just started' "${fresh[@]}" --max-ttl 1h

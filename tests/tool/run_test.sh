@@ -114,7 +114,7 @@ it_takes_a_name_that_begins_with_a_dash() {
 it_holds_the_lock_while_cmd_runs_and_not_after() {
   hold :
   await exits 0 "$redlock" status r
-  await exits 75 run r -- true
+  answers 75 run r -- true
   "$redlock" run --wait forever r -- touch "$scratch/next" &
   local next=$!
   kill -TERM "$holder"
@@ -160,7 +160,7 @@ it_keeps_the_lock_after_a_quick_cmd() {
   "$redlock" run --wait 30s --hold-at-least 1h r -- touch "$scratch/done" &
   local keeper=$!
   await test -e "$scratch/done"
-  await exits 75 run r -- true
+  answers 75 run r -- true
   kill -0 "$keeper" || fail "it has ended"
   kill -TERM "$keeper"
   expect_end 0 "$keeper"
@@ -263,9 +263,9 @@ it_says_when_there_is_no_quorum() {
 
 it_says_when_the_nodes_are_misconfigured() {
   export REDLOCK_NODES=${REDLOCK_NODES//redis:\/\//redis://nobody:secret@}
-  await exits 78 run r -- true
+  answers 78 run r -- true
   ! contains "$scratch/exits.err" secret || fail "it shows a password"
-  await exits 78 "$redlock" bench
+  answers 78 "$redlock" bench
   expect_line "$scratch/exits.err" '[0-9], 127.*: left out: .*WRONGPASS'
 }
 
@@ -336,7 +336,7 @@ it_takes_durations() {
 }
 
 it_lends_the_terminal_to_cmd() {
-  type script >/dev/null 2>&1 || return 0
+  need script
   (sleep 0.2; echo hello; await test -e "$scratch/done") |
     script -qec "'$redlock' run --wait 30s r -- sh -c 'read x; echo got=\$x; touch $scratch/done'" \
       /dev/null >"$scratch/out"
@@ -344,7 +344,7 @@ it_lends_the_terminal_to_cmd() {
 }
 
 it_takes_the_terminal_back_from_cmd() {
-  type script >/dev/null 2>&1 || return 0
+  need script
   # Ctrl-C once CMD has read a line and ended, while the lock is kept.
   (trap '' PIPE  # the last one may find nobody there
     sleep 0.2; echo hello; await test -e "$scratch/done"; await exits 0 "$redlock" status r
@@ -355,7 +355,7 @@ it_takes_the_terminal_back_from_cmd() {
 
 # Else it would be stopped for ever, and the lock held.
 it_ends_a_cmd_that_cannot_have_the_terminal() {
-  type script >/dev/null 2>&1 || return 0
+  need script
   local prepare
   for prepare in : 'trap "" HUP'; do
     rm -f "$scratch/go" "$scratch/status"

@@ -21,17 +21,17 @@ let_go() {
   expect_end 143 "$holder"
 }
 
-# Whether the JSON that status prints matches, once it exits as it should.
+# Checks the exit code of status, and tells whether its JSON matches.
 shows() {
   local code=$1 pattern=$2
   shift 2
-  exits "$code" status --json "$@" && grep -qE -e "$pattern" "$scratch/exits.out"
+  answers "$code" status --json "$@" && grep -qE -e "$pattern" "$scratch/exits.out"
 }
 
 readonly node_pattern='\{"node":"127\.0\.0\.1:[0-9]+"'
 
 it_shows_a_free_resource() {
-  await exits 1 status r
+  answers 1 status r
   expect_line "$scratch/exits.out" '^r: not held \(0 of 3 nodes, 2 needed\)$'
   local node="$node_pattern,\"answer\":\"absent\",\"holder\":null,\"ttl_ms\":null\\}"
   local lock='"resource":"r","held":false,"holder":null,"holders":\[\],"shared":false,"permits":null,"votes":0'
@@ -44,7 +44,7 @@ it_shows_who_holds_a_resource() {
   local node="$node_pattern,\"answer\":\"held\",\"holder\":$name,\"ttl_ms\":[0-9]+\\}"
   local lock="\"resource\":\"r\",\"held\":true,\"holder\":$name,\"holders\":\\[$name\\],\"shared\":false,\"permits\":null,\"votes\":3"
   await shows 0 "^\\[\\{$lock,\"nodes\":\\[$node,$node,$node\\]\\}\\]\$" r
-  await exits 0 status r
+  answers 0 status r
   expect_line "$scratch/exits.out" '^r: held by .+:[0-9]+ \([23] of 3 nodes, 2 needed\)$'
   let_go
 }
@@ -57,15 +57,15 @@ it_shows_which_nodes_have_no_vote() {
 
 it_is_zero_only_if_every_resource_is_held() {
   hold r
-  await exits 0 status r r
-  await exits 1 status r free
-  await exits 1 status free r
+  answers 0 status r r
+  answers 1 status r free
+  answers 1 status free r
   let_go
 }
 
 it_says_when_it_does_not_know() {
   kill_servers 1 2
-  await exits 69 status r
+  answers 69 status r
   expect_line "$scratch/exits.out" '^r: unknown'
   await shows 69 '^\[\{"resource":"r","held":null,"holder":null,"holders":\[\],"shared":false,"permits":null,"votes":0,' r
 }
@@ -81,7 +81,7 @@ it_does_without_a_minority() {
 it_is_safe_with_any_name() {
   local name=$'\e[31m\n\xc2\x9b\xff\\"'
   hold "$name"
-  await exits 0 status "--resource=$name"
+  answers 0 status "--resource=$name"
   contains "$scratch/exits.out" '\x1b[31m\x0a\xc2\x9b\xff\\": held by' || fail "$(cat "$scratch/exits.out")"
   await shows 0 '^\[\{"resource":"\\u001b\[31m\\n\\u009b\\ufffd\\\\\\"","held":true,' "--resource=$name"
   [ "$(wc -l <"$scratch/exits.out")" -eq 1 ] || fail "more than one line"

@@ -42,16 +42,16 @@ it_prints_the_token_of_a_lock_that_outlives_it() {
   [ "$(wc -l <"$scratch/out")" -eq 1 ] || fail "not one line"
   expect_line "$scratch/out" '^[0-9a-f]{32}\.[0-9]+@.+:[0-9]+$'
   await renews_everywhere "$(cat "$scratch/out")"
-  exits 75 "$redlock" acquire r || exits 69 "$redlock" acquire r || fail "taken twice"
+  answers 75 "$redlock" acquire r
   release_for_sure r "$(cat "$scratch/out")"
 }
 
 it_ends_with_its_ttl() {
   acquire --ttl 1s r >"$scratch/out"
   await free
-  await exits 74 renew r "$(cat "$scratch/out")"
+  answers 74 renew r "$(cat "$scratch/out")"
   expect_line "$scratch/exits.err" '^redlock: r: the lease was lost'
-  await exits 74 release r "$(cat "$scratch/out")"
+  answers 74 release r "$(cat "$scratch/out")"
 }
 
 it_prints_json() {
@@ -59,14 +59,14 @@ it_prints_json() {
   expect_line "$scratch/out" '^\{"resource":"r","token":"[^"]+","valid_ms":5[0-9]{4}\}$'
   local token
   token=$(sed 's/.*"token":"//; s/".*//' "$scratch/out")
-  await exits 0 renew --json --ttl 50s r "$token"
+  answers 0 renew --json --ttl 50s r "$token"
   expect_line "$scratch/exits.out" '^\{"resource":"r","token":"[^"]+","valid_ms":4[0-9]{4}\}$'
 }
 
 it_renews() {
   local token
   token=$(acquire --ttl 5s r)
-  await exits 0 renew --ttl 60s r "$token"
+  answers 0 renew --ttl 60s r "$token"
   [ ! -s "$scratch/exits.out" ] || fail "it prints something"
   local n renewed=0
   for n in 1 2 3 4 5; do
@@ -90,33 +90,35 @@ it_releases_what_a_minority_has() {
   cli 1 DEL redlock:r
   cli 2 DEL redlock:r
   cli 3 DEL redlock:r
-  await exits 74 renew r "$token"
+  answers 74 renew r "$token"
   has_keys 2 || fail "renewing a lost lock took keys away"
-  until free; do release r "$token" 2>/dev/null || true; done
+  # The exit code depends on which nodes reply first.
+  release r "$token" || [[ $? =~ ^(69|74)$ ]] || fail "the release failed"
+  await free
 }
 
 it_leaves_the_locks_of_others_alone() {
   local token
   token=$(acquire --ttl 60s r)
   await renews_everywhere "$token"
-  await exits 74 release r "x${token:1}"
-  await exits 74 renew r "$(printf '%032d' 0).1@somebody"
+  answers 74 release r "x${token:1}"
+  answers 74 renew r "$(printf '%032d' 0).1@somebody"
   has_keys 5 || fail "another token took keys away"
 }
 
 it_forces_a_release_only_when_told_to() {
   acquire --ttl 60s r >"$scratch/out"
   await renews_everywhere "$(cat "$scratch/out")"
-  await exits 64 release --force r </dev/null
+  answers 64 release --force r </dev/null
   expect_line "$scratch/exits.err" "^  127\.0\.0\.1:$(port 3): delete $(cat "$scratch/out"), which has"
   has_keys 5 || fail "deleted without having been told to"
   "$redlock" release --force --yes r 2>/dev/null || true
   await free
-  await exits 0 release --force r
+  answers 0 release --force r
 }
 
 it_takes_the_whole_answer_from_the_terminal() {
-  type script >/dev/null 2>&1 || return 0
+  need script
   "$redlock" acquire --wait 30s --ttl 60s r >"$scratch/token"
   (sleep 0.2; echo yes; await exits 1 "$redlock" status r; echo next) |
     script -qec "'$redlock' release --force r; read x; echo got=\$x" /dev/null >"$scratch/out"
@@ -128,10 +130,9 @@ it_forces_a_release_on_all_holders_but_of_locks_only() {
   cli 2 SET redlock:r yours PX 60000
   cli 3 SET redlock:r forever
   cli 4 LPUSH redlock:r list
-  until [ "$(cli 1 EXISTS redlock:r)$(cli 2 EXISTS redlock:r)" = 00 ]; do
-    "$redlock" release --force --yes r 2>"$scratch/err" || true
-  done
-  await exits 0 release --force r
+  answers 0 release --force --yes r
+  await has_keys 2
+  answers 0 release --force r
   expect_line "$scratch/exits.err" 'leave alone: a key without expiry'
   [ "$(cli 3 GET redlock:r)$(cli 4 LLEN redlock:r)" = forever1 ] || fail "it deleted what is no lock"
 }
@@ -155,7 +156,7 @@ it_forces_a_release_on_all_who_share_a_lock() {
 it_says_which_values_it_cannot_delete() {
   cli 1 SET redlock:r '' PX 60000
   cli 2 SET redlock:r "$(printf '%0600d' 0)" PX 60000
-  await exits 69 release --force --yes r
+  answers 69 release --force --yes r
   [ "$(grep -c 'cannot delete: its value is no token' "$scratch/exits.err")" -eq 2 ] ||
     fail "not said: $(cat "$scratch/exits.err")"
   has_keys 2 || fail "it deleted what it cannot know"
@@ -164,7 +165,7 @@ it_says_which_values_it_cannot_delete() {
 }
 
 it_asks_on_a_terminal() {
-  type script >/dev/null 2>&1 || return 0
+  need script
   acquire --ttl 60s r >"$scratch/out"
   await renews_everywhere "$(cat "$scratch/out")"
   local code=0
@@ -215,7 +216,7 @@ it_takes_the_lock_back_if_its_token_cannot_be_written() {
 }
 
 it_speaks_of_options_and_names_the_resource() {
-  await exits 64 "$redlock" acquire --ttl 2m r
+  answers 64 "$redlock" acquire --ttl 2m r
   expect_line "$scratch/exits.err" '^redlock: r: invalid argument: --ttl is 120 s, above 60 s: '
   exits 64 "$redlock" run --stop-margin 9s r -- true || fail "a margin that leaves no renewal"
   expect_line "$scratch/exits.err" '^redlock: r: .*--stop-margin of 9 s leaves no room for .*, at most 6564 ms$'
