@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "live.h"
@@ -45,16 +44,25 @@ TEST(ten_thousand_locks, are_held_renewed_and_released_at_once) {
   EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
 }
 
-// All renewals fall into the outage. It must cost no lease, and leave the nodes little to do.
-TEST(a_thousand_leases, outlive_an_outage_of_all_nodes) {
-  constexpr std::size_t many = 1'000;
+constexpr std::chrono::milliseconds short_node_timeout{200};
+
+options with_short_timeout(const masters& nodes) {
+  options o = nodes.options();
+  o.node_timeout = short_node_timeout;
+  o.hung_timeout = 60s;  // the connections stay, so each command that is sent is also executed
+  return o;
+}
+
+// The outage lasts for many node timeouts and renewal periods. It must cost no lease, and leave the
+// nodes little to do.
+void expect_leases_to_outlive_an_outage(std::size_t many) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
+  lock_manager locks(with_short_timeout(nodes));
   ASSERT_TRUE(all_up(locks));
   std::vector<pending<lease>> acquiring;
   for (std::size_t i = 0; i < many; ++i) {
     acquiring.emplace_back(locks.acquire_async(
-        std::to_string(i), {.ttl = 30s, .wait = 10s, .renewal = renewal::every(1s)}));
+        std::to_string(i), {.ttl = 60s, .wait = patience, .renewal = renewal::every(1s)}));
   }
   std::vector<lease> leases;
   for (pending<lease>& one : acquiring) {
@@ -62,32 +70,49 @@ TEST(a_thousand_leases, outlive_an_outage_of_all_nodes) {
     ASSERT_TRUE(succeeded(r));
     leases.push_back(std::move(*r));
   }
-  const std::size_t before = nodes[0].calls("evalsha");
+  // Each renewal of a lock is one PEXPIRE, whether it is batched or not.
+  const std::size_t before = nodes[0].calls("pexpire");
+  const std::uint64_t failed_before = locks.metrics().failed_renewals;
   const clock::time_point from = clock::now();
   for (redis_server& n : nodes) n.stop();
-  std::this_thread::sleep_for(1500ms);
+  EXPECT_TRUE(eventually([&] { return locks.metrics().failed_renewals >= failed_before + many; }));
+  EXPECT_TRUE(throughout(15 * short_node_timeout, [&] { return locks.metrics().leases == many; }));
+  const clock::time_point until = clock::now();
   for (redis_server& n : nodes) n.cont();
   EXPECT_TRUE(eventually([&] {
     return std::ranges::all_of(
-        leases, [&](const lease& l) { return l.held() && l.expires_at() > from + 30s; });
+        leases, [&](const lease& l) { return l.held() && l.expires_at() > from + 60s; });
   }));
-  // As many as in as much time without an outage, and not one for each node time-out.
-  const auto took = std::chrono::duration<double>(clock::now() - from).count();
-  const std::size_t executed = nodes[0].calls("evalsha") - before;
-  EXPECT_LT(static_cast<double>(executed), many * (took / 0.9 + 4));
+  const std::size_t executed = nodes[0].calls("pexpire") - before;
+  const auto recovery = std::chrono::duration<double>(clock::now() - until).count();
+  // A lease sends one request during the outage, and not one for each node timeout (N3). It may add
+  // one just before, a retry, and the regular ones afterwards.
+  EXPECT_GE(executed, many / 2) << "the count misses the renewals";
+  EXPECT_LT(static_cast<double>(executed), static_cast<double>(many) * (4 + recovery / 0.9));
+}
+
+TEST(a_thousand_leases, outlive_an_outage_of_all_nodes) {
+  expect_leases_to_outlive_an_outage(1'000);
+}
+
+// These never fill a connection's window, which would hold back repeated requests and hide them.
+TEST(ten_leases, do_not_repeat_their_renewals_during_an_outage) {
+  expect_leases_to_outlive_an_outage(10);
 }
 
 TEST(a_thousand_waiting_acquires, get_their_locks_when_the_nodes_are_back) {
   constexpr std::size_t many = 1'000;
   masters nodes(3);
-  lock_manager locks(nodes.options());
+  lock_manager locks(with_short_timeout(nodes));
   ASSERT_TRUE(all_up(locks));
   std::vector<pending<lease>> acquiring;
   for (redis_server& n : nodes) n.stop();
   for (std::size_t i = 0; i < many; ++i) {
     acquiring.emplace_back(locks.acquire_async(std::to_string(i), {.wait = wait_forever}));
   }
-  std::this_thread::sleep_for(1s);
+  EXPECT_TRUE(eventually([&] { return locks.metrics().attempts >= many; }));
+  EXPECT_TRUE(
+      throughout(5 * short_node_timeout, [&] { return locks.metrics().acquiring == many; }));
   for (redis_server& n : nodes) n.cont();
   for (pending<lease>& one : acquiring) ASSERT_TRUE(succeeded(one.take()));
 }
