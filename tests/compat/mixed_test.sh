@@ -11,6 +11,7 @@ here=$(dirname "$(realpath "$0")")
 current=$(realpath "$1")
 plain_only=$REDLOCK_RELEASES/bd41aff/bin/redlock
 all_kinds=$REDLOCK_RELEASES/20a68ef/bin/redlock
+batching=$REDLOCK_RELEASES/afa8315/bin/redlock
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -19,19 +20,8 @@ kinds_of() {  # TOOL
   echo --fence,r q,r --shared,r --owner=a,r --owner=b,r --permits=1,r --permits=2,r
 }
 
-# Succeeds if the tool got a definite answer, which is then in $code. 69 is a missed timeout.
-try_run() {  # TOOL KIND
-  local arguments
-  IFS=, read -ra arguments <<<"$2"
-  code=0
-  "$1" run "${arguments[@]}" -- true || code=$?
-  [ "$code" != 69 ]
-}
-
-is_granted() { try_run "$@" && [ "$code" = 0 ]; }
-
 expect_exclusion() {  # HOLDER RIVAL
-  local held wanted arguments holder
+  local held wanted arguments holder code
   for held in $(kinds_of "$1"); do
     IFS=, read -ra arguments <<<"$held"
     "$1" run --wait 30s "${arguments[@]}" -- \
@@ -40,11 +30,12 @@ expect_exclusion() {  # HOLDER RIVAL
     await test -e "$scratch/held"
     for wanted in $(kinds_of "$2"); do
       if [[ $held = "$wanted" && $held =~ shared|owner|permits=2 ]]; then
-        await is_granted "$2" "$wanted"
+        code=0
       else
-        await try_run "$2" "$wanted"
-        [ "$code" = 75 ] || fail "$1 holds $held, and $2 exits with $code for $wanted"
+        code=75
       fi
+      IFS=, read -ra arguments <<<"$wanted"
+      answers "$code" "$2" run "${arguments[@]}" -- true
     done
     rm "$scratch/held"
     expect_end 0 "$holder"
@@ -55,20 +46,23 @@ it_excludes_bd41aff() { expect_exclusion "$current" "$plain_only"; }
 it_is_excluded_by_bd41aff() { expect_exclusion "$plain_only" "$current"; }
 it_excludes_20a68ef() { expect_exclusion "$current" "$all_kinds"; }
 it_is_excluded_by_20a68ef() { expect_exclusion "$all_kinds" "$current"; }
+it_excludes_afa8315() { expect_exclusion "$current" "$batching"; }
+it_is_excluded_by_afa8315() { expect_exclusion "$batching" "$current"; }
 
 pass_token() {  # FROM TO
   local token
   token=$("$1" acquire --wait 30s --ttl 1m r)
-  await exits 0 "$2" renew --ttl 1m r "$token"
-  await exits 0 "$2" status --json r
+  answers 0 "$2" renew --ttl 1m r "$token"
+  answers 0 "$2" status --json r
   contains "$scratch/exits.out" "\"holder\":\"${token#*@}\"" || fail "$2 names another holder"
   "$2" release r "$token" || [ $? = 69 ]
-  await exits 74 "$1" renew r "$token"
+  await exits 1 "$2" status r
+  answers 74 "$1" renew r "$token"
 }
 
 it_exchanges_tokens() {
   local released
-  for released in "$plain_only" "$all_kinds"; do
+  for released in "$plain_only" "$all_kinds" "$batching"; do
     pass_token "$released" "$current"
     pass_token "$current" "$released"
   done
@@ -82,7 +76,7 @@ it_continues_the_fences_of_a_release() {
     redis-cli -p "$port" SET redlock-fence:redlock:r "$(cat "$scratch/fences")" EX 600
   done
   for kind in --ttl=10s --resource=q --owner=a --shared; do
-    for tool in "$all_kinds" "$current" "$all_kinds"; do
+    for tool in "$all_kinds" "$current" "$batching" "$current" "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
@@ -92,7 +86,8 @@ it_continues_the_fences_of_a_release() {
 # bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
 it_serves_waiters_of_all_versions_one_at_a_time() {
   local tool worker workers=()
-  for tool in "$plain_only" "$all_kinds" "$current" "$plain_only" "$all_kinds" "$current"; do
+  for tool in "$plain_only" "$all_kinds" "$batching" "$current" \
+    "$plain_only" "$all_kinds" "$batching" "$current"; do
     for _ in {1..15}; do
       "$tool" run --wait 60s r -- sh -ec 'mkdir "$0"; sleep 0.02; rmdir "$0"' "$scratch/inside"
     done &
@@ -109,7 +104,7 @@ it_confirms_a_release_while_bd41aff_waits() {
   "$plain_only" run --wait 50s r -- true &
   waiter=$!
   await has_queue "$(node_ports)"
-  await exits 75 "$current" acquire --wait 300ms r
+  answers 75 "$current" acquire --wait 300ms r
   "$current" release r "$token" 2>"$scratch/error" || expect_line "$scratch/error" timed_out
   expect_end 0 "$waiter"
 }

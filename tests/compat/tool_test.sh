@@ -6,7 +6,7 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=../tool/common.sh
 . "$here/../tool/common.sh"
 
-gives() { await exits "$1" "$redlock" "${@:2}"; }  # CODE ARGUMENT…
+gives() { answers "$1" "$redlock" "${@:2}"; }  # CODE ARGUMENT…
 
 expect_fields() {
   local field
@@ -20,7 +20,7 @@ expect_flags() {  # COMMAND FLAG…
 }
 
 use_common_interface() {  # TTL_FLAG…
-  local command token flags=("$@" --no-restart-guard --no-clock-guard)
+  local command port token flags=("$@" --no-restart-guard --no-clock-guard)
   for command in run acquire renew release status; do
     expect_flags "$command" node password-file resource
   done
@@ -42,7 +42,10 @@ use_common_interface() {  # TTL_FLAG…
   gives 75 acquire --policy spin r
   gives 0 status --json r
   expect_fields resource held holder votes nodes node answer ttl_ms
-  gives 74 release r "$token"  # once it is gone
+  "$redlock" release r "$token" || [ $? = 69 ]  # an unconfirmed release still takes effect
+  await exits 1 "$redlock" status r
+  for port in $(node_ports); do redis-cli -p "$port" DEL redlock:r; done  # a slow node's key
+  gives 74 release r "$token"
   gives 74 renew r "$token"
   gives 0 acquire --ttl 1m r
   gives 0 release --force --yes r
@@ -81,6 +84,34 @@ it_keeps_the_interface_of_20a68ef() {
   expect_flags bench plot
   gives 0 bench --no-restart-guard --no-clock-guard --for 50ms --at-once 2 --json
   expect_fields nodes quorum median_ms p99_ms per_second failed
+}
+
+it_keeps_the_interface_of_afa8315() {
+  it_keeps_the_interface_of_20a68ef
+  local command first=${REDLOCK_NODES%%,*}
+  local flags=(--key-prefix app: --client-name frozen --quorum 2 --node-timeout 5s
+    --connect-timeout 1m30s)
+  for command in run acquire renew release status list top nodes doctor; do
+    expect_flags "$command" node-timeout connect-timeout key-prefix client-name quorum
+  done
+  expect_flags bench node-timeout connect-timeout key-prefix client-name
+  for command in run acquire renew status nodes doctor; do expect_flags "$command" max-ttl; done
+
+  gives 0 acquire "${flags[@]}" --ttl 1h --max-ttl 1h taken
+  gives 0 status "${flags[@]}" --json taken
+  expect_line "$scratch/exits.out" '"holder":"frozen"'
+  gives 1 status taken
+  gives 9 run "${flags[@]}" --conflict-exit-code 9 taken -- true
+  gives 0 run "${flags[@]}" -E 0 taken -- false
+  gives 0 run --max-hold 1h free -- true
+
+  gives 0 nodes --require all --wait 30s
+  gives 69 nodes --require quorum --node "unix:$scratch/missing"
+  gives 0 doctor
+  gives 0 doctor --change-to "$REDLOCK_NODES"
+  gives 1 doctor --change-to "$first" --json
+  expect_line "$scratch/exits.out" '"severity":"unsafe","finding":"change"'
+  expect_fields steps
 }
 
 main "$1" "${2-}" "$1" sandbox -n 3 --
