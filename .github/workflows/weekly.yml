@@ -1,0 +1,50 @@
+# The long stages of .ci/run, one job each. `bench` is left out: its limits need a quiet machine.
+name: Weekly
+
+on:
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+
+jobs:
+  stage:
+    name: ${{ matrix.stage }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [tidy, model, mutants, sim, coverage, fault, storm, asan, repeat, quickstart, builds,
+                monitoring, libcxx, compat, fuzz, valkey]
+        # These create namespaces and mounts, or turn off address randomisation.
+        include:
+          - {stage: tsan, options: --privileged}
+          - {stage: packages, options: --privileged}
+          - {stage: same, options: --privileged}
+          - {stage: other, options: --privileged}
+    container:
+      # Debian 12 has no Valkey. The stage `other` tests that release.
+      image: debian:13
+      # The process tests need an init process that reaps orphans.
+      options: --init ${{ matrix.options }}
+    env:
+      LANG: C.UTF-8
+    steps:
+      # Without git, the checkout action downloads an archive that has no history.
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends ca-certificates git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          # `compat` builds the earlier releases, and `tidy` compares with one.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: .ci/run ${{ matrix.stage }}
