@@ -44,7 +44,9 @@ use_common_interface() {  # TTL_FLAG…
   expect_fields resource held holder votes nodes node answer ttl_ms
   "$redlock" release r "$token" || [ $? = 69 ]  # an unconfirmed release still takes effect
   await exits 1 "$redlock" status r
-  for port in $(node_ports); do redis-cli -p "$port" DEL redlock:r; done  # a slow node's key
+  for port in $(node_ports); do  # a slow node may still have the key
+    redis-cli -p "$port" DEL redlock:r >/dev/null
+  done
   gives 74 release r "$token"
   gives 74 renew r "$token"
   gives 0 acquire --ttl 1m r

@@ -10,7 +10,7 @@ first_finding, Stopped = RUN["first_finding"], RUN["Stopped"]
 first_finding.__globals__["CPU_SECONDS"] = 1
 
 
-def shell(command):
+def shell(command: str) -> tuple[Path, tuple[str, ...]]:
     return Path("/bin/sh"), ("-c", command)
 
 
@@ -20,20 +20,20 @@ SPINS = shell("while :; do :; done")
 
 
 class Verdicts(unittest.TestCase):
-    def test_a_failed_test_or_a_crash_kills(self):
+    def test_a_failed_test_or_a_crash_kills(self) -> None:
         self.assertEqual(first_finding([PASSES, FAILS]), "sh: suite.name")
         self.assertEqual(first_finding([shell("kill -ABRT $$")]), "sh: signal 6")
 
-    def test_a_mutant_that_passes_survives(self):
+    def test_a_mutant_that_passes_survives(self) -> None:
         self.assertEqual(first_finding([PASSES]), "")
 
-    def test_a_slow_mutant_is_not_killed(self):
+    def test_a_slow_mutant_is_not_killed(self) -> None:
         self.assertRaisesRegex(Stopped, "SIGXCPU", first_finding, [SPINS, PASSES])
 
-    def test_a_test_ended_from_outside_kills_nothing(self):
+    def test_a_test_ended_from_outside_kills_nothing(self) -> None:
         self.assertRaisesRegex(Stopped, "SIGKILL", first_finding, [shell("kill -KILL $$")])
 
-    def test_a_later_test_can_kill_a_slow_mutant(self):
+    def test_a_later_test_can_kill_a_slow_mutant(self) -> None:
         self.assertEqual(first_finding([SPINS, FAILS]), "sh: suite.name")
 
 
