@@ -39,7 +39,8 @@ target_link_libraries(redlock_core PRIVATE $<BUILD_INTERFACE:redlock_flags>)
 
 # The scripts, as C++ string literals.
 set(scripts acquire renew release join leave probe acquire_fenced renew_fenced
-  acquire_entry renew_entry release_entry record_promotion acquire_batch renew_batch release_batch)
+  acquire_entry renew_entry release_entry record_promotion acquire_batch renew_batch release_batch
+  probe_shards)
 set(script_parts admission batch clock counter hash index_format queue release_hash
   release_string request take_hash take_string wake_hash)
 list(TRANSFORM script_parts REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/protocol/scripts/modules/\\1.lua")
@@ -120,6 +121,7 @@ add_library(redlock
   protocol/reader.cc
   protocol/replies.cc
   protocol/scripts.cc
+  protocol/shard_probe.cc
   protocol/token.cc
   protocol/wire.cc
   util/typed_text.cc

@@ -120,6 +120,10 @@ class REDLOCK_API lock_manager {
   // bad_configuration: nothing is changed but that keys may have been extended, and it may be tried
   // again; cancelled, shut_down, limit_reached; invalid_argument, also for what is no token of this
   // library. After a failure the keys stay (rule N3).
+  //
+  // Guarded nodes have no vote, so this can fail with no_quorum for a minute after a restart. Nodes
+  // that deny INFO do vote, which is unsafe in that minute. No release of the token may still be in
+  // flight (rule T3).
   result<lease> adopt(std::string_view resource, std::string_view token,
                       const lock_options& o = {});
   operation<lease> adopt_async(std::string_view resource, std::string_view token,

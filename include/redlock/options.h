@@ -122,7 +122,8 @@ struct options {
   std::size_t quorum = 0;
 
   // The time that a node has to answer in one round, or ttl/2 if that is less. A node that takes
-  // longer has no vote in that round. Keep it far below every ttl. 1 ms to 1 h.
+  // longer has no vote in that round. Keep it far below every ttl. 1 ms to 1 h. An attempt that
+  // wins its quorum after more than 5 s is repeated within this time (rule G8).
   nanoseconds node_timeout = std::chrono::milliseconds{50};
 
   // The time to connect to a node and to set the connection up. It starts again when a name,
@@ -244,6 +245,12 @@ struct options {
 
   // Set by testing::cluster::options(), to replace the network and the clock. Leave it as it is.
   std::shared_ptr<detail::virtual_platform> platform = {};
+
+  // If true, commands for different locks may share one script call, which halves the load on the
+  // nodes. A connection does that only after a probe has shown that keys of different slots reach
+  // one server (rule B4). Set it to false behind a proxy that routes keys by their prefix, or that
+  // may be given more shards: the probe cannot detect these, and two clients could hold one lock.
+  bool batching = true;
 };
 
 // How long to pause between two attempts while others hold the lock. All policies but custom add

@@ -11,6 +11,7 @@
 
 #include "api/password_file.h"
 #include "api/ttl_limit.h"
+#include "api/virtual_platform.h"
 #include "platform/uv/tls.h"
 
 namespace redlock::detail {
@@ -200,6 +201,10 @@ result<void> check_ttl(const options& o, nanoseconds ttl) {
 std::size_t majority_of(const options& o) { return o.nodes.size() / 2 + 1; }  // G1
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
 
+client::internal_limits limits_of(const options& o) {
+  return o.platform ? o.platform->limits() : client::internal_limits{};
+}
+
 core::terms common_terms_of(const options& all) {
   core::terms t;
   t.nodes = all.nodes.size();
@@ -208,6 +213,7 @@ core::terms common_terms_of(const options& all) {
   t.connect_timeout = all.connect_timeout;
   t.max_ttl = guarded_ttl_of(all);
   t.drift_factor = all.drift_factor;
+  t.attempt_limit = limits_of(all).attempt;
   t.fair = all.fairness;
   return t;
 }
@@ -275,11 +281,14 @@ result<client::settings> settings_of(const options& o) {
   s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
   s.read_only_setup = o.read_only_setup;
   s.wakeups = o.wakeups;
+  s.batching = o.batching;
+  s.limits = limits_of(o);
   s.guard = {.restarts = o.restart_guard,
              .clocks = o.clock_guard,
              .max_ttl = guarded_ttl_of(o),
              .drift_factor = o.drift_factor,
-             .max_clock_offset = o.max_clock_offset};
+             .max_clock_offset = o.max_clock_offset,
+             .attempt_limit = s.limits.attempt};
   s.tls = o.tls;
   s.credentials = o.credentials;
   if (!o.password_file.empty()) {

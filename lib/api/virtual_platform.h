@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "client/settings.h"
 #include "platform/virtual_loop.h"
 
 namespace redlock::client {
@@ -22,6 +23,7 @@ class virtual_platform {
   // The loop of one new lock_manager. Throws lock_error for options that it cannot serve.
   [[nodiscard]] virtual std::unique_ptr<platform::virtual_loop> make_loop(const options& o) = 0;
   [[nodiscard]] virtual client::claim_tracer* tracer() noexcept { return nullptr; }
+  [[nodiscard]] virtual client::internal_limits limits() const noexcept { return {}; }
 
   // Called on the loop, before the result is delivered.
   virtual void on_acquired(const std::weak_ptr<lease_state>& /*granted*/) {}

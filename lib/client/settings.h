@@ -9,9 +9,17 @@
 
 #include "core/guard.h"
 #include "platform/stream.h"
+#include "protocol/batch.h"
 #include "redlock/options.h"
 
 namespace redlock::client {
+
+// Only the simulator changes these, so that its small worlds reach them.
+struct internal_limits {
+  core::milliseconds attempt = core::default_attempt_limit;  // G8
+  std::size_t watchers_per_turn = 1000;
+  std::size_t batch_items = protocol::batch_items_max;
+};
 
 struct settings {
   std::vector<endpoint> nodes;
@@ -21,7 +29,9 @@ struct settings {
   core::nanoseconds hung_timeout{0};
   std::size_t max_locks = 0;
   bool wakeups = true;
+  bool batching = true;
   bool read_only_setup = false;
+  internal_limits limits;
   core::guard_terms guard;
   std::string key_prefix;
   std::string client_name;      // in tokens

@@ -14,8 +14,10 @@ namespace redlock::core {
 
 namespace {
 
-// How much of a wait its last attempt gets, at most.
+// How much of a wait its last ordinary attempt gets, at most.
 constexpr nanoseconds last_attempt_max = milliseconds{10};
+// Further attempts start this long before the end of a wait, for a lock that is freed late.
+constexpr std::array closing_attempts{milliseconds{3}, milliseconds{1}};
 
 }  // namespace
 
@@ -67,7 +69,7 @@ void claim::attempt_early(early_attempt how, time_point now, outbox& out) noexce
 // If it was admitted meanwhile, its ordinary attempt follows at once.
 void claim::end_early_attempt(time_point now, outbox& out) noexcept {
   early_ = early_attempt::none;
-  if (!is_behind_ && has_attempts_left() && now < last_start()) {
+  if (!is_behind_ && has_attempts_left() && now < give_up_at()) {
     retry_at_ = now + nanoseconds{1};  // one input opens one round at most
     return;
   }
@@ -201,18 +203,22 @@ void claim::advance(time_point now, outbox& out) noexcept {
   if (tie_ && tie_->is_counting()) settle_tie(now, out);
   if (state_ == state::pausing && now >= give_up_at()) give_up(why_, now, out);  // woken too late
   if (state_ == state::pausing && now >= attempt_at()) open_attempt(now, out);
-  if (is_between_tries()) others_.join_when_due(scene(now, out), pause_left());
+  if (is_between_tries()) others_.join_when_due(scene(now, out), pause_left(now));
 
-  if (is_round(round_kind::acquire)) void_guarded_votes();
+  if (is_round(round_kind::acquire) || state_ == state::adopting) void_guarded_votes();
   pass_over_absent();
   const bool open = round_.is_open() && state_ != state::held;
   if (is_numbered()) raise_those_behind(out);
   if (open && now >= round_.deadline) close_round_at_deadline();
-  const bool settled = is_settled();
+  const bool settled = is_settled(now);
   if (settled && is_round(round_kind::acquire)) settle_acquire(now, out);
   if (settled && is_round(round_kind::release)) settle_release(now, out);
   if (settled && state_ == state::adopting) settle_adoption(now, out);
   if (state_ == state::held) advance_held(now, out);
+  if (lead_changed_) {
+    lead_changed_ = false;
+    others_.on_lead_changed(is_between_tries(), scene(now, out), pause_left(now));
+  }
 }
 
 void claim::advance_held(time_point now, outbox& out) noexcept {
@@ -228,7 +234,7 @@ void claim::advance_held(time_point now, outbox& out) noexcept {
   }
   if (expiring_) return;
   if (is_round(round_kind::renew)) {
-    const bool settled = is_settled();
+    const bool settled = is_settled(now);
     if (out.told() != news::none) {
       if (settled) round_.deadline = now + nanoseconds{1};  // one input, one piece of news
     } else if (settled) {
@@ -249,7 +255,7 @@ void claim::begin(time_point now, outbox& out) noexcept {
         state_ = state::pausing;
         why_ = errc::held_by_other;
         retry_at_ = last_start();
-        others_.join(scene(now, out), pause_left());
+        others_.join(scene(now, out), pause_left(now));
       } else if (terms_->first_pause > nanoseconds{0}) {
         state_ = state::pausing;
         why_ = errc::held_by_other;
@@ -291,14 +297,16 @@ void claim::lose(time_point now, outbox& out) noexcept {
 
 // First contact: nobody is asked before as many nodes as make a quorum can be.
 bool claim::contact_is_over(time_point now) const noexcept {
-  const node_set able = entry_ == entry::acquire ? reach_.up - reach_.guarded : reach_.up;
+  const node_set able = entry_ == entry::take_back ? reach_.up : reach_.up - voteless();
   return able.size() >= terms_->quorum || reach_.fresh.empty() || now >= waits_until_;
 }
 
 time_point claim::give_up_at() const noexcept {
   if (breaks_tie()) return tie_->deadline();
-  if (patience() == nanoseconds{0}) return never;
-  return patience() < never - started_ ? started_ + patience() : never;
+  if (patience() == nanoseconds{0} || patience() >= never - started_) return never;
+  const time_point end = started_ + patience();
+  // A first attempt may overrun the wait (G4), and so may its repetition (G8).
+  return repeats_attempt_ ? std::max(end, round_.deadline) : end;
 }
 
 // Before the first attempt, a wait that is shorter than a node time-out counts as one: it could not
@@ -316,11 +324,22 @@ time_point claim::last_start() const noexcept {
   return end - std::min({terms_->effective_timeout(), last_attempt_max, patience() / 10});
 }
 
+// When a pause that includes `now` ends at the latest: for one of the last attempts, or with the
+// wait.
+time_point claim::pause_limit(time_point now) const noexcept {
+  if (const time_point last = last_start(); now < last) return last;
+  const time_point end = give_up_at();
+  for (const milliseconds before : closing_attempts) {
+    if (now < end - before) return end - before;
+  }
+  return end;
+}
+
 // Not before a quorum has answered the releases of the last one. [Asked only then, they would
 // answer too late: an attempt that fails once fails for ever, where a round trip takes half a
 // time-out.]
 time_point claim::attempt_at() const noexcept {
-  if (tries_another_slot()) return retry_at_;
+  if (continues_try()) return retry_at_;
   if (tie_ && tie_->is_counting()) return tie_->counts_until();
   const node_set able = reach_.up - reach_.guarded;
   std::size_t free = 0;
@@ -334,15 +353,15 @@ bool claim::wants(const command& c, time_point now) const noexcept {
     case verb::acquire:
       // In the last quarter the answer would come too late, and the release only cost the node
       // time.
-      return is_round(round_kind::acquire) && c.round == round_.id &&
-             now < round_.deadline - (round_.deadline - round_.start) / 4 &&
-             !reach_.guarded.contains(c.node);
+      return is_round(round_kind::acquire) && c.round == round_.id && now < round_.last_quarter() &&
+             !voteless().contains(c.node);
     case verb::raise:
       return is_numbered() && c.round == round_.id &&
              now < (state_ == state::held ? signal_at() : round_.deadline);
     case verb::renew:
-      return is_round(round_kind::renew) && c.round == round_.id &&
-             now < (state_ == state::adopting ? round_.deadline : signal_at());
+      if (!is_round(round_kind::renew) || c.round != round_.id) return false;
+      if (state_ != state::adopting) return now < signal_at();
+      return now < round_.deadline && !voteless().contains(c.node);
     case verb::refill:
       if (c.again && !may_repeat_refill(c.node)) return false;
       return state_ == state::held && c.round == refill_round_ && !expiring_ && now < signal_at();
@@ -414,7 +433,7 @@ std::size_t claim::nodes_held() const noexcept {
 void claim::on_call(const wakeup& c, time_point now, outbox& out) noexcept {
   if (is_early() || (state_ != state::acquiring && state_ != state::pausing)) return;
   if (slots_) slots_->on_named(c.free_slot);
-  others_.on_call(c, is_between_tries(), scene(now, out), pause_left());
+  others_.on_call(c, is_between_tries(), scene(now, out), pause_left(now));
   advance(now, out);
 }
 
@@ -439,9 +458,9 @@ queue_position::scene claim::scene(time_point now, outbox& out) noexcept {
           .out = out};
 }
 
-queue_position::pause claim::pause_left() noexcept {
+queue_position::pause claim::pause_left(time_point now) noexcept {
   return {.until = retry_at_,
-          .latest = last_start(),
+          .latest = pause_limit(now),
           .node_timeout = terms_->effective_timeout(),
           .has_limit = is_limited(),
           .votes_were_split = attempt_ > 0 && !earlier_.yes().empty(),
@@ -454,9 +473,8 @@ queue_position::pause claim::pause_left() noexcept {
 // ---- Nodes that connect, disconnect, or step their clocks ----
 
 void claim::on_reach(const reach& nodes, time_point now, outbox& out) noexcept {
-  const bool new_lead = nodes.lead != reach_.lead;
+  if (std::exchange(reach_.lead, nodes.lead) != nodes.lead) lead_changed_ = true;
   see(nodes);
-  reach_.lead = nodes.lead;
   if (!may_reach_quorum()) {
     starved_ = true;
   } else if (std::exchange(starved_, false)) {
@@ -464,7 +482,6 @@ void claim::on_reach(const reach& nodes, time_point now, outbox& out) noexcept {
   }
   resend_releases(now, out);
   advance(now, out);
-  if (new_lead) others_.on_lead_changed(is_between_tries(), scene(now, out), pause_left());
   refill(now, out);  // a node that the last success missed, for want of a connection (N2)
 }
 
@@ -473,6 +490,11 @@ void claim::see(const reach& nodes) noexcept {
   const std::optional<node_id> lead = reach_.lead;
   reach_ = nodes;
   reach_.lead = lead;
+  // Among many waiters, this one may get a reply or a timer before it is told of the next lead.
+  if (lead && !reachable(*lead)) {
+    reach_.lead.reset();
+    lead_changed_ = true;
+  }
   for (const node_id n : reach_.duplicate) keys_.doubt(n);  // it counts under another (D1)
 }
 
@@ -515,9 +537,15 @@ void claim::on_step(node_id n, time_point now, outbox& out) noexcept {
   on_wake(now, out);
 }
 
-// D3, D4: no acquire vote of theirs counts, neither one already given nor one on its way.
+// The nodes that have no vote on a grant (D3, D4, T3). A new process finds every unverified node
+// guarded, and could never adopt there.
+node_set claim::voteless() const noexcept {
+  return entry_ == entry::adopt ? reach_.guarded - reach_.unverified : reach_.guarded;
+}
+
+// No vote of theirs counts, neither one already given nor one on its way.
 void claim::void_guarded_votes() noexcept {
-  for (const node_id n : reach_.guarded) {
+  for (const node_id n : voteless()) {
     round_.votes.retract(n, answer::guarded);
     round_.votes.cast(n, vote::fault, answer::guarded);
   }
@@ -570,10 +598,20 @@ void claim::open_adoption(time_point now, outbox& out) noexcept {
 }
 
 void claim::settle_adoption(time_point now, outbox& out) noexcept {
+  if (round_.votes.result() == verdict::won && is_overdue(now)) {
+    was_overdue_ = true;
+    const time_point deadline = round_.deadline;
+    open_adoption(now, out);
+    round_.deadline = deadline;
+    if (!is_settled(now)) return;
+  }
   if (round_.votes.result() == verdict::lost) {
-    give_up(why_not_renewed(), now, out);
+    const errc why = why_not_renewed();
+    const bool ran_out = was_overdue_ && why == errc::no_quorum && now >= round_.deadline;
+    give_up(ran_out ? errc::too_slow : why, now, out);
     return;
   }
+  was_overdue_ = false;
   const time_point valid_until = confirmed_by(round_.start, round_.ttl);
   if (!leaves_enough(valid_until, now)) {
     give_up(errc::too_slow, now, out);
@@ -599,9 +637,9 @@ constexpr nanoseconds flag_renewal = milliseconds{250};
 
 void claim::open_attempt(time_point now, outbox& out) noexcept {
   time_point end = give_up_at();
-  // Another slot gets no new time-out (E7), unless the process stood still beyond the old one.
-  if (tries_another_slot() && now < round_.deadline) end = std::min(end, round_.deadline);
-  if (!tries_another_slot()) ++tries_;
+  // One try has one timeout (E7, G8), unless the process stood still beyond it.
+  if (continues_try() && now < round_.deadline) end = std::min(end, round_.deadline);
+  if (!continues_try()) ++tries_;
   if (tie_) tie_->on_attempt(tries_another_slot(), now);
   state_ = state::acquiring;
   others_.on_attempt();
@@ -632,7 +670,7 @@ void claim::open_renewal(time_point now, outbox& out) noexcept {
   open_round(round_kind::renew, ttl, now);
   if (raises_) fence_->ask_again();
   ask_all(verb::renew, out);
-  if (round_.votes.result() == verdict::pending) return;
+  if (!is_settled(now)) return;
   // No node to ask: failed already, to be told now or with the next input.
   if (out.told() == news::none) {
     settle_renewal(now, out);
@@ -691,8 +729,8 @@ void claim::ask_all(verb what, outbox& out) noexcept {
   for (const node_id n : node_set::first(terms_->nodes)) {
     if (!reachable(n)) round_.votes.cast(n, vote::fault, absence(n));
   }
-  if (what == verb::acquire) void_guarded_votes();
-  if (round_.votes.result() != verdict::pending) return;  // no answer could help
+  if (state_ != state::held) void_guarded_votes();
+  if (round_.votes.result() != verdict::pending && !may_prove_loss()) return;  // no answer matters
   command c = command_for(0, what);
   for (const node_id n : round_.votes.pending()) {
     c.node = n;
@@ -787,10 +825,13 @@ node_set claim::backers() const noexcept {
 }
 
 // A release that may have called somebody waits for the answer (W3), and a grant with a number
-// until a quorum has accepted it (F2).
-bool claim::is_settled() const noexcept {
-  if (!round_.is_open()) return false;
-  if (round_.votes.result() != verdict::won) return round_.votes.result() == verdict::lost;
+// until a quorum has accepted it (F2). A failed renewal waits for the replies that decide its
+// reason (N3).
+bool claim::is_settled(time_point now) const noexcept {
+  if (!round_.is_open() || round_.votes.result() == verdict::pending) return false;
+  if (round_.votes.result() == verdict::lost) {
+    return told_late_ || now >= round_.deadline || !may_prove_loss();
+  }
   if (is_numbered()) return backers().size() >= terms_->quorum;
   const std::optional<node_id> caller = others_.caller();
   return !is_round(round_kind::release) || !caller || !round_.votes.pending().contains(*caller);
@@ -800,7 +841,7 @@ void claim::settle_acquire(time_point now, outbox& out) noexcept {
   if (round_.votes.result() != verdict::won) {
     errc why = reason(round_.votes);
     const bool cut_short = round_.deadline < round_.start + terms_->effective_timeout();
-    if (why == errc::no_quorum && cut_short && now >= round_.deadline && attempt_ > 1) {
+    if (why == errc::no_quorum && cut_short && now >= round_.last_quarter() && attempt_ > 1) {
       // The end of the wait, or of the try, left the nodes too little time: the attempt before says
       // more.
       why = why_;
@@ -810,11 +851,17 @@ void claim::settle_acquire(time_point now, outbox& out) noexcept {
     return;
   }
   const time_point valid_until = confirmed_by(round_.start, round_.ttl);
-  if (leaves_enough(valid_until, now)) {
+  was_overdue_ = is_overdue(now);
+  if (leaves_enough(valid_until, now) && !was_overdue_) {
     hold(valid_until, now, out);
   } else {
     fail_attempt(errc::too_slow, now, out);
   }
+}
+
+// G8: a node may have forgotten its vote by now, and count for a rival's renewal.
+bool claim::is_overdue(time_point now) const noexcept {
+  return now - round_.start > terms_->attempt_limit;
 }
 
 // G3
@@ -850,7 +897,14 @@ void claim::settle_renewal(time_point now, outbox& out) noexcept {
 
 // So many do not have our key that no quorum can (N3).
 bool claim::is_disowned() const noexcept {
-  return keys_.disowned() > terms_->nodes - terms_->quorum;
+  return keys_.disowned_by().size() > terms_->nodes - terms_->quorum;
+}
+
+// Whether the replies that a renewal or adoption still lacks could show that.
+bool claim::may_prove_loss() const noexcept {
+  const node_set may_lack_key = keys_.disowned_by() | round_.votes.pending();
+  return is_round(round_kind::renew) && !is_disowned() &&
+         may_lack_key.size() > terms_->nodes - terms_->quorum;
 }
 
 errc claim::why_not_renewed() const noexcept {
@@ -884,9 +938,10 @@ void claim::fail_attempt(errc why, time_point now, outbox& out) noexcept {
   }
   state_ = state::pausing;
   if (is_early()) return end_early_attempt(now, out);
+  repeats_attempt_ = why == errc::too_slow && was_overdue_ && now < round_.deadline;
   const bool has_time = now < std::min(round_.deadline, give_up_at());
-  if (slots_ && has_time && why == errc::held_by_other &&
-      slots_->choose_another(earlier_, random_())) {
+  if (repeats_attempt_ || (slots_ && has_time && why == errc::held_by_other &&
+                           slots_->choose_another(earlier_, random_()))) {
     retry_at_ = now + nanoseconds{1};  // one input opens one round at most
     others_.keep_turn(scene(now, out));
     return;
@@ -918,7 +973,7 @@ void claim::settle_tie(time_point now, outbox& out) noexcept {
 void claim::wait_or_give_up(time_point now, outbox& out) noexcept {
   tie_.reset();
   pause(now, out);
-  if (state_ == state::pausing) others_.on_attempt_lost(why_, scene(now, out), pause_left());
+  if (state_ == state::pausing) others_.on_attempt_lost(why_, scene(now, out), pause_left(now));
 }
 
 bool claim::has_attempts_left() const noexcept {
@@ -939,8 +994,8 @@ void claim::pause(time_point now, outbox& out) noexcept {
                         random_());
   }
   if (span && !flagged_.empty()) span = std::min(*span, flag_renewal);
-  if (span) retry_at_ = std::min(now + *span, last_start());
-  if (!span || retry_at_ < now + milliseconds{1}) give_up(why_, now, out);
+  if (!span || now >= give_up_at()) return give_up(why_, now, out);
+  retry_at_ = std::min(now + *span, pause_limit(now));
 }
 
 void claim::succeed(time_point now, outbox& out) noexcept {
@@ -999,6 +1054,31 @@ bool claim::reachable(node_id n) const noexcept {
 
 void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   check(r.to.node < terms_->nodes);
+  if (r.answer != answer::yes || r.to.attempt != attempt_) return take_reply(r, now, out);
+  if (discounts(r)) {
+    reply discounted = r;
+    discounted.answer = answer::guarded;
+    return take_reply(discounted, now, out);
+  }
+  if (is_trusted(r)) keys_.on_trusted(r.to.node);
+  take_reply(r, now, out);
+}
+
+bool claim::discounts(const reply& r) const noexcept {
+  return r.to.what == verb::renew && r.answer == answer::yes && state_ == state::held &&
+         start_of(r.to) && !is_trusted(r);
+}
+
+// N9: whether every attempt with a vote that the node has forgotten was over when this yes was
+// requested. G8 limits how long such an attempt can still be granted.
+bool claim::is_trusted(const reply& yes) const noexcept {
+  const node_id n = yes.to.node;
+  if (yes.to.what == verb::acquire || state_ == state::adopting) return !voteless().contains(n);
+  if (yes.to.what == verb::raise) return false;
+  return start_of(yes.to) >= (keys_.is_kept(n) ? yes.guard.until_if_kept : yes.guard.until);
+}
+
+void claim::take_reply(const reply& r, time_point now, outbox& out) noexcept {
   const bool paused = state_ == state::pausing;
   const bool is_in_time = state_ != state::held || now < signal_at();
   if (r.to.what == verb::renew && r.to.attempt == attempt_ && is_in_time) on_owner(r);
@@ -1010,7 +1090,7 @@ void claim::on_reply(const reply& r, time_point now, outbox& out) noexcept {
     // One input opens one round at most.
     const time_point then = paused ? now : now + nanoseconds{1};
     if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots, random_());
-    others_.on_joined(r, is_between_tries(), scene(then, out), pause_left());
+    others_.on_joined(r, is_between_tries(), scene(then, out), pause_left(now));
   } else if (r.to.what != verb::leave) {
     const node_id n = r.to.node;
     if (r.to.options.sets_flag && vote_of(r.answer) != vote::fault) {
@@ -1071,7 +1151,8 @@ void claim::on_vote(const reply& r) noexcept {
 // G7. Late votes count here, too. An acquire that nobody refuses never needs a tie_break.
 void claim::note_for_tie_break(const reply& r, time_point now) noexcept {
   if (!tie_) {
-    if (state_ != state::acquiring || attempt_ != 1 || is_early()) return;
+    const bool is_first = attempt_ == 1 || (repeats_attempt_ && tries_ == 1);
+    if (state_ != state::acquiring || !is_first || is_early()) return;
     const nanoseconds timeout = terms_->effective_timeout();
     if (vote_of(r.answer) != vote::no || !may_break_tie(timeout)) return;
     tie_ = std::make_unique<tie_break>(holder_id_of(base_, attempt_), terms_->quorum, timeout,
@@ -1097,6 +1178,7 @@ void claim::on_late_reply(const reply& r, time_point now) noexcept {
   const bool no_vote = r.to.what == verb::acquire && reach_.guarded.contains(n);
   const std::optional<time_point> start = start_of(r.to);
   if (r.answer != answer::yes && r.to.round == refill_round_) refills_.on_failed(n, now);
+  if (r.to.options.extends_only && vote_of(r.answer) == vote::no) keys_.on_not_kept(n);
   if (r.answer != answer::yes || no_vote || !start) return;
   if (r.fence >= fence()) keys_.needs_no_refill(n);  // F2
   refills_.on_confirmed(n);
@@ -1125,7 +1207,13 @@ void claim::on_released(const reply& r, time_point now) noexcept {
 void claim::refill(time_point now, outbox& out) noexcept {
   if (state_ != state::held || round_.is_open()) return;
   if (expiring_ || now >= signal_at()) return;
-  for (const node_id n : keys_.take_refills(reach_.up)) emit(n, verb::refill, out);
+  for (const node_id n : keys_.take_refills(reach_.up)) {
+    command c = command_for(n, verb::refill);
+    // Setting a key that has survived a reconnection would suspend the node's renewal vote (N9).
+    c.options.extends_only = reach_.unverified.contains(n) && keys_.is_kept(n);
+    out.send(c);
+    keys_.on_sent(n);
+  }
   if (now >= refills_.due_at()) repeat_refills(now, out);
 }
 

@@ -40,7 +40,7 @@
 //          take_back()
 //     idle ──────────► contacting ──────────► releasing ──────► ended
 //
-// `adopting` is one round of renewal under the token of the detached handle. If it fails, no key is
+// `adopting` is a round of renewal under the token of the detached handle. If it fails, no key is
 // released: the keys may belong to a live handle (N3). A claim starts in only one of these ways,
 // and never makes an attempt under a token that came from outside (T1).
 //
@@ -76,6 +76,7 @@ struct terms {
   nanoseconds connect_timeout{0};
   milliseconds max_ttl{0};  // that the guards cover (D6)
   double drift_factor = 0.01;
+  milliseconds attempt_limit = default_attempt_limit;  // G8
 
   milliseconds ttl{0};
   nanoseconds wait{0};  // wait_forever: no end
@@ -155,13 +156,15 @@ class claim {
 
   // The driver's inputs.
   void on_reply(const reply& r, time_point now, outbox& out) noexcept;
+  // Whether on_reply() would take this yes for `guarded`, since it was requested too early (N9).
+  [[nodiscard]] bool discounts(const reply& r) const noexcept;
   void on_wake(time_point now, outbox& out) noexcept;  // early and late calls are harmless
   void on_reach(const reach& nodes, time_point now, outbox& out) noexcept;
   // Which changes the driver must report with on_reach(). For others, see() before the next input
   // is enough.
   enum class interest : std::uint8_t { none, nodes, nodes_and_lead };
   [[nodiscard]] interest listens_for() const noexcept;
-  void see(const reach& nodes) noexcept;  // all but who leads
+  void see(const reach& nodes) noexcept;  // takes no new lead, but drops one that is down
   // Before acquire() and release().
   void see_lead(std::optional<node_id> n) noexcept { reach_.lead = n; }
   // The clock of node n went forward: what it said before is void (D4).
@@ -198,6 +201,11 @@ class claim {
   [[nodiscard]] bool is_woken() const noexcept { return others_.is_called(); }
   // Pausing: the next attempt belongs to the same try, since another slot may be free (E7).
   [[nodiscard]] bool tries_another_slot() const noexcept { return slots_ && slots_->has_another(); }
+  // The same, or because the last attempt won its quorum too late (G8).
+  [[nodiscard]] bool continues_try() const noexcept {
+    return repeats_attempt_ || tries_another_slot();
+  }
+  [[nodiscard]] bool is_adoption() const noexcept { return entry_ == entry::adopt; }
   // It is resolving what may be a split vote, also beyond its wait (G7).
   [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
   [[nodiscard]] time_point wake() const noexcept;  // `never`: no timer
@@ -216,6 +224,7 @@ class claim {
   // Why it gave up, was lost, or was not renewed, and the vote that decided it.
   [[nodiscard]] errc why() const noexcept { return why_; }
   [[nodiscard]] ballot votes() const noexcept;
+  [[nodiscard]] bool was_overdue() const noexcept { return was_overdue_; }
 
  private:
   enum class entry : std::uint8_t { acquire, adopt, take_back };
@@ -238,6 +247,7 @@ class claim {
   [[nodiscard]] time_point give_up_at() const noexcept;
   [[nodiscard]] time_point contact_until() const noexcept;
   [[nodiscard]] time_point last_start() const noexcept;
+  [[nodiscard]] time_point pause_limit(time_point now) const noexcept;
   [[nodiscard]] time_point attempt_at() const noexcept;
   // Pausing: when a node that has not answered the releases of the last attempt counts as silent.
   [[nodiscard]] time_point releases_answered_by() const noexcept { return waits_until_; }
@@ -245,11 +255,12 @@ class claim {
 
   [[nodiscard]] bool may_queue() const noexcept;
   [[nodiscard]] queue_position::scene scene(time_point now, outbox& out) noexcept;
-  [[nodiscard]] queue_position::pause pause_left() noexcept;
+  [[nodiscard]] queue_position::pause pause_left(time_point now) noexcept;
 
   // Nodes that come and go.
   [[nodiscard]] bool may_reach_quorum() const noexcept;
   void on_nodes_back(time_point now) noexcept;
+  [[nodiscard]] node_set voteless() const noexcept;
   void void_guarded_votes() noexcept;
 
   // Tokens that come from another claim, or go to one.
@@ -272,7 +283,7 @@ class claim {
   void settle_release(time_point now, outbox& out) noexcept;
   void fail_attempt(errc why, time_point now, outbox& out) noexcept;
   [[nodiscard]] bool is_between_tries() const noexcept {
-    return state_ == state::pausing && !tries_another_slot() && !breaks_tie();
+    return state_ == state::pausing && !continues_try() && !breaks_tie();
   }
   [[nodiscard]] bool may_break_tie(nanoseconds round_trip) const noexcept;
   void end_early_attempt(time_point now, outbox& out) noexcept;
@@ -282,7 +293,8 @@ class claim {
   void pause(time_point now, outbox& out) noexcept;
   [[nodiscard]] bool leaves_enough(time_point until, time_point now) const noexcept;
   [[nodiscard]] bool is_disowned() const noexcept;
-  [[nodiscard]] errc why_not_granted() const noexcept;
+  [[nodiscard]] bool may_prove_loss() const noexcept;
+  [[nodiscard]] bool is_overdue(time_point now) const noexcept;
   [[nodiscard]] errc why_not_renewed() const noexcept;
   void hold(time_point until, time_point now, outbox& out) noexcept;
   void succeed(time_point now, outbox& out) noexcept;
@@ -295,7 +307,7 @@ class claim {
   void schedule_renewal() noexcept;
   [[nodiscard]] bool is_numbered() const noexcept;
   [[nodiscard]] node_set backers() const noexcept;
-  [[nodiscard]] bool is_settled() const noexcept;
+  [[nodiscard]] bool is_settled(time_point now) const noexcept;
   void close_round_at_deadline() noexcept;
   [[nodiscard]] time_point confirmed_by(time_point start, milliseconds ttl) const noexcept;
   [[nodiscard]] time_point gone_by(time_point written_by, milliseconds ttl) const noexcept;
@@ -305,6 +317,8 @@ class claim {
   [[nodiscard]] command_options options_to_take(verb what) const noexcept;
 
   // Replies, refills, and the releases owed.
+  [[nodiscard]] bool is_trusted(const reply& yes) const noexcept;
+  void take_reply(const reply& r, time_point now, outbox& out) noexcept;
   void on_owner(const reply& r) noexcept;
   void on_vote(const reply& r) noexcept;
   void note_for_tie_break(const reply& r, time_point now) noexcept;
@@ -332,9 +346,12 @@ class claim {
   state state_ = state::idle;
   entry entry_ = entry::acquire;
   early_attempt early_ = early_attempt::none;
-  bool is_behind_ : 1 = false;       // in a local queue
-  bool owes_nothing_ : 1 = false;    // its releases are not sent again
-  bool would_deadlock_ : 1 = false;  // to wait: whoever has the lock waits for us (E3)
+  bool is_behind_ : 1 = false;        // in a local queue
+  bool owes_nothing_ : 1 = false;     // its releases are not sent again
+  bool would_deadlock_ : 1 = false;   // to wait: whoever has the lock waits for us (E3)
+  bool lead_changed_ : 1 = false;     // and the queue position has not been told yet
+  bool was_overdue_ : 1 = false;      // the last quorum that it won came too late (G8)
+  bool repeats_attempt_ : 1 = false;  // for that reason
   errc why_ = errc::not_held;
   time_point started_{};
   // One for all three, since there may be a million claims.

@@ -27,8 +27,7 @@ nanoseconds rise(time_point at) noexcept { return at.time_since_epoch() / rate_b
 
 void guard::on_set_up(const introduction& who, time_point now) noexcept {
   durable_ = who.durable;
-  // D7: the record only stands in for a change that we did not see.
-  const time_point promoted_by = std::exchange(was_seen_, true) ? now : now - who.promoted_for;
+  const bool was_seen = std::exchange(was_seen_, true);
   if (!who.spoke) {
     // Each of its connections may be the first to another process.
     contacted_ = now;
@@ -37,12 +36,28 @@ void guard::on_set_up(const introduction& who, time_point now) noexcept {
   }
   contacted_.reset();
   if (who.changed) changed_ = now;
+  if (who.changed || !born_by_) noticed_ = now;
   // Of one process the youngest age that it ever gave: its uptime follows its wall clock.
   const time_point born_by = now - who.uptime;
   born_by_ = born_by_ && !who.changed ? std::max(*born_by_, born_by) : born_by;
   // What we have found outlasts the server's own memory of it, which ends with its backlog or with
   // a restart.
-  if (who.promoted && (!promoted_ || who.changed || who.again)) promoted_ = promoted_by;
+  const bool is_new = !promoted_ || who.changed || who.again;
+  const nanoseconds age = who.record_age.value_or(nanoseconds{0});
+  if (who.promoted && is_new) {
+    // D7: the record only stands in for a change that we did not see.
+    promoted_ = was_seen ? now : now - age;
+    noticed_ = now;
+  } else if (!who.promoted && who.record_age && age < length()) {
+    // The promotion has vanished from INFO, but a client has seen it.
+    promoted_ = who.changed ? now : std::max(promoted_.value_or(now - age), now - age);
+    if (is_new) noticed_ = now;
+  }
+}
+
+void guard::on_promoted(time_point now) noexcept {
+  promoted_ = now;
+  noticed_ = now;
 }
 
 clock_change guard::on_sample(const clock_sample& s) noexcept {
@@ -81,7 +96,12 @@ bool guard::compare(nanoseconds median, time_point now) noexcept {
 
 void guard::note_step(nanoseconds by, time_point now) noexcept {
   stepped_ = now;
+  noticed_ = std::max(noticed_, now);
   step_ = by;
+}
+
+nanoseconds guard::length() const noexcept {
+  return terms_.max_ttl + drift_of(terms_.max_ttl, terms_.drift_factor);
 }
 
 guard::standing guard::vote() const noexcept {
@@ -89,16 +109,28 @@ guard::standing guard::vote() const noexcept {
   const auto extend = [&worst](no_vote_reason why, time_point until) {
     if (until > worst.until) worst = {why, until};
   };
-  const nanoseconds longest = terms_.max_ttl + drift_of(terms_.max_ttl, terms_.drift_factor);
+  const nanoseconds longest = length();
   if (terms_.restarts && !durable_) {
     const auto age = std::chrono::ceil<std::chrono::seconds>(longest) + std::chrono::seconds{1};
     if (born_by_) extend(no_vote_reason::restarted, *born_by_ + age);
     if (changed_) extend(no_vote_reason::restarted, *changed_ + longest);
   }
   // Durability does not help where another server may have taken its place (D3).
-  if (terms_.restarts && contacted_) extend(no_vote_reason::unverified, *contacted_ + longest);
   if (terms_.restarts && promoted_) extend(no_vote_reason::promoted, *promoted_ + longest);
   if (stepped_) extend(no_vote_reason::clock_stepped, *stepped_ + longest);
+  const time_point verified_until = worst.until;
+
+  // N9: by then, every attempt that has a vote from before the event is over.
+  const nanoseconds pause =
+      terms_.attempt_limit + drift_of(terms_.attempt_limit, terms_.drift_factor);
+  const time_point if_kept = std::min(noticed_ + pause, verified_until);
+  renewal_guard renewals{.until = if_kept, .until_if_kept = if_kept};
+  if (terms_.restarts && contacted_) {
+    extend(no_vote_reason::unverified, *contacted_ + longest);
+    renewals.until = std::max(if_kept, *contacted_ + std::min(pause, longest));
+  }
+  worst.adoptions_until = verified_until;
+  worst.renewals = renewals;
   return worst;
 }
 

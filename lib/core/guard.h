@@ -26,6 +26,7 @@ struct guard_terms {
   milliseconds max_ttl{0};  // that the guards cover (D6)
   double drift_factor = 0.01;
   nanoseconds max_clock_offset{0};
+  milliseconds attempt_limit = default_attempt_limit;  // G8
 };
 
 // What a server said about itself when a connection was set up.
@@ -36,8 +37,9 @@ struct introduction {
   bool promoted = false;  // it may have been a replica
   bool again = false;     // if so: it may have been promoted since last time
   std::chrono::seconds uptime{0};
-  bool durable = false;         // declared to lose nothing in a crash, unless its settings differ
-  nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
+  bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
+  // The least age of its promotion record, if it has one for this process (D7).
+  std::optional<nanoseconds> record_age = {};
 };
 
 // One look at a node's clock: it showed `shown` at some instant between `sent` and `received`.
@@ -62,13 +64,15 @@ class guard {
   struct standing {
     no_vote_reason why = no_vote_reason::none;
     time_point until{};
+    time_point adoptions_until{};  // the same, if being unverified were no reason (T3)
+    renewal_guard renewals = {};
   };
 
   explicit guard(const guard_terms& t) noexcept : terms_(t) {}
 
   void on_set_up(const introduction& who, time_point now) noexcept;
   // Promoted since on_set_up(), on the same connection.
-  void on_promoted(time_point now) noexcept { promoted_ = now; }
+  void on_promoted(time_point now) noexcept;
   void on_seen_as_replica() noexcept { was_seen_ = true; }
 
   [[nodiscard]] clock_change on_sample(const clock_sample& s) noexcept;
@@ -95,7 +99,10 @@ class guard {
  private:
   void note_step(nanoseconds by, time_point now) noexcept;
 
+  [[nodiscard]] nanoseconds length() const noexcept;
+
   guard_terms terms_;
+  time_point noticed_{};  // when we learned of the latest restart, promotion or step (N9)
 
   // D3
   bool durable_ = false;

@@ -7,13 +7,14 @@
 namespace redlock::core {
 
 void key_tracker::begin() noexcept {
-  touched_ = {};
+  touched_ = kept_ = {};
   for (at_node& one : at_) one.confirmed = {};
 }
 
 // A renewal sets nothing.
 void key_tracker::on_written(const command& c, time_point gone) noexcept {
   if (c.what != verb::renew) touched_.insert(c.node);
+  if (c.what == verb::refill && !c.options.extends_only) kept_.erase(c.node);
   at_[c.node].owed.key_may_stand(gone);
 }
 
@@ -56,8 +57,15 @@ node_set key_tracker::where_confirmed_until(time_point t) const noexcept {
 }
 
 void key_tracker::on_owner(node_id n, vote says_ours) noexcept {
-  if (says_ours == vote::no) disowned_by_.insert(n);
   if (says_ours == vote::yes) disowned_by_.erase(n);
+  if (says_ours != vote::no) return;
+  disowned_by_.insert(n);
+  kept_.erase(n);
+}
+
+void key_tracker::on_not_kept(node_id n) noexcept {
+  kept_.erase(n);
+  refill_due_.insert(n);
 }
 
 node_set key_tracker::take_refills(node_set up) noexcept {

@@ -47,13 +47,22 @@ class key_tracker {
 
   // Where the key is known to be set.
   void confirm(node_id n, time_point until) noexcept;
-  void doubt(node_id n) noexcept { at_[n].confirmed = {}; }
+  void doubt(node_id n) noexcept {
+    at_[n].confirmed = {};
+    kept_.erase(n);
+  }
   [[nodiscard]] std::size_t confirmed_until(time_point t) const noexcept;  // on how many nodes
   [[nodiscard]] node_set where_confirmed_until(time_point t) const noexcept;
 
   // Whose key it is, by a node's last answer to a renewal.
   void on_owner(node_id n, vote says_ours) noexcept;
-  [[nodiscard]] std::size_t disowned() const noexcept { return disowned_by_.size(); }
+  [[nodiscard]] node_set disowned_by() const noexcept { return disowned_by_; }
+
+  // Whether a node has kept the key, without a refill, since a yes that counted (N9).
+  [[nodiscard]] bool is_kept(node_id n) const noexcept { return kept_.contains(n); }
+  void on_trusted(node_id n) noexcept { kept_.insert(n); }
+  // A refill that only extends has found no key, so another one is due.
+  void on_not_kept(node_id n) noexcept;
 
   // Refills (N2): a round has succeeded, and these nodes missed it.
   void owe_refills(node_set missed) noexcept { refill_due_ = missed; }
@@ -88,6 +97,7 @@ class key_tracker {
   node_set owing_;
   node_set refill_due_;   // not confirmed in the last successful round, nor refilled since
   node_set disowned_by_;  // last said that the key is not ours; not refilled since
+  node_set kept_;
 };
 
 }  // namespace redlock::core

@@ -40,7 +40,7 @@ node_table::effects node_table::on_set_up(node_id n, const server& who, const cl
     self.uptime = *who.uptime;
     self.changed = node.told_process != 0 && node.told_process != node.process;
     self.promoted = who.promoted;
-    self.promoted_for = who.promoted_for;
+    self.record_age = who.record_age;
     self.again = who.replication == 0 || node.told_replication != who.replication;
     node.told_process = node.process;
     node.told_replication = who.replication;
@@ -64,8 +64,8 @@ node_table::effects node_table::on_down(node_id n, answer why) noexcept {
   nodes_[n].absence = why;
   nodes_[n].asked = nodes_[n].silent = false;
   for (node_set* const without :
-       {&reach_.up, &reach_.fresh, &reach_.guarded, &reach_.calls, &reach_.queues, &reach_.denied,
-        &reach_.duplicate, &reach_.replica})
+       {&reach_.up, &reach_.fresh, &reach_.guarded, &reach_.unverified, &reach_.calls,
+        &reach_.queues, &reach_.denied, &reach_.duplicate, &reach_.replica})
     without->erase(n);
   if (why == answer::denied) reach_.denied.insert(n);
   if (why == answer::replica) {
@@ -136,7 +136,9 @@ time_point node_table::wake() const noexcept {
   time_point at = never;
   for (const node_id n : reach_.up) {
     if (!nodes_[n].asked) at = std::min(at, nodes_[n].next_look);
-    if (reach_.guarded.contains(n)) at = std::min(at, nodes_[n].voteless_until);
+    if (!reach_.guarded.contains(n)) continue;
+    const guard::standing& standing = nodes_[n].standing;
+    at = std::min(at, reach_.unverified.contains(n) ? standing.until : standing.adoptions_until);
   }
   return at;
 }
@@ -197,12 +199,15 @@ void node_table::note_step(node_id n, time_point now, effects& e) noexcept {
 // Whether its votes count by now.
 void node_table::review(node_id n, time_point now, effects& e) noexcept {
   if (!reach_.up.contains(n)) return;
-  const time_point until = nodes_[n].guard.vote().until;
-  const bool guarded = until > now;
-  const bool moved = std::exchange(nodes_[n].voteless_until, until) != until;
-  const bool turned = reach_.guarded.contains(n) != guarded;
+  const guard::standing standing = nodes_[n].guard.vote();
+  const bool guarded = standing.until > now;
+  const bool unverified = guarded && standing.adoptions_until <= now;
+  const bool moved = std::exchange(nodes_[n].standing, standing).until != standing.until;
+  const bool turned =
+      reach_.guarded.contains(n) != guarded || reach_.unverified.contains(n) != unverified;
   if (!turned && !(moved && guarded)) return;
   guarded ? reach_.guarded.insert(n) : reach_.guarded.erase(n);
+  unverified ? reach_.unverified.insert(n) : reach_.unverified.erase(n);
   e.revalued.insert(n);
   e.reach = true;
 }

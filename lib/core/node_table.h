@@ -33,8 +33,8 @@ class node_table {
     std::uint64_t replication = 0;               // also drawn anew when a replica becomes a master
     bool promoted = false;                       // it may have been a replica
     std::optional<std::chrono::seconds> uptime;  // `nullopt`: it did not say who it is
-    bool durable = false;         // declared to lose nothing in a crash, unless its settings differ
-    nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
+    bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
+    std::optional<nanoseconds> record_age = {};  // at least, if it has a promotion record (D7)
   };
 
   // What the owner must do after an input. It tells the claims in this order.
@@ -77,6 +77,9 @@ class node_table {
   [[nodiscard]] bool is_silent(node_id n) const noexcept { return nodes_[n].silent; }
   [[nodiscard]] bool allows_queues(node_id n) const noexcept { return nodes_[n].allows_queues; }
   [[nodiscard]] guard::standing vote(node_id n) const noexcept { return nodes_[n].guard.vote(); }
+  [[nodiscard]] const renewal_guard& renewals(node_id n) const noexcept {
+    return nodes_[n].standing.renewals;
+  }
 
   // How far the nodes' wall clocks are ahead of the clock of `now`: the median, so that no few
   // wrong ones matter. A node that was never seen counts as having ours, which is `wall` ahead.
@@ -114,7 +117,7 @@ class node_table {
 
     core::guard guard;
     std::uint64_t told_process = 0, told_replication = 0;  // by the last that said who it is
-    time_point voteless_until = never;
+    guard::standing standing{.until = never};              // as last reviewed
     time_point next_look{};
     time_point heard{};  // when its clock was last seen, or it was set up
     bool asked = false;  // a look is under way

@@ -21,6 +21,9 @@ struct round {
   time_point deadline{};  // of a renewal: when to check its result
 
   [[nodiscard]] bool is_open() const noexcept { return what != round_kind::none; }
+  [[nodiscard]] time_point last_quarter() const noexcept {
+    return deadline - (deadline - start) / 4;
+  }
   void close() noexcept { what = round_kind::none; }
 };
 

@@ -30,6 +30,10 @@ using util::check;
 
 inline constexpr time_point never = time_point::max();
 
+// An attempt or adoption is granted only within this time of its start (G8). Renewals rely on all
+// clients having the same limit (N9).
+inline constexpr milliseconds default_attempt_limit{5000};
+
 using node_id = std::uint8_t;  // 0 … nodes-1
 
 // A set of nodes.
@@ -96,14 +100,15 @@ class node_set {
 
 // What is known of the nodes. A node in neither set has no connection.
 struct reach {
-  node_set up = {};         // connected and set up: takes commands
-  node_set fresh = {};      // its first set-up is still under way: commands wait for its end
-  node_set denied = {};     // not up, and for a reason that lasts until an operator acts
-  node_set duplicate = {};  // not up: the same server as a node before it in the list (D1)
-  node_set replica = {};    // not up: not a master (D2)
-  node_set guarded = {};    // up, and without a vote on acquires for a while (D3, D4)
-  node_set calls = {};      // up, and their wake-ups reach us
-  node_set queues = {};     // up, and able to keep a queue: not silent, and they let us
+  node_set up = {};          // connected and set up: takes commands
+  node_set fresh = {};       // its first set-up is still under way: commands wait for its end
+  node_set denied = {};      // not up, and for a reason that lasts until an operator acts
+  node_set duplicate = {};   // not up: the same server as a node before it in the list (D1)
+  node_set replica = {};     // not up: not a master (D2)
+  node_set guarded = {};     // up, and without a vote on acquires for a while (D3, D4)
+  node_set unverified = {};  // guarded, but only because they do not identify themselves
+  node_set calls = {};       // up, and their wake-ups reach us
+  node_set queues = {};      // up, and able to keep a queue: not silent, and they let us
   // The node that keeps the queue of the resource (lead.h), while one can be asked; none without
   // fairness.
   std::optional<node_id> lead = {};
@@ -172,6 +177,7 @@ struct command_options {
   bool flags_for_next : 1 = false;  // sets a flag for the waiter of another mode behind it (E5)
   bool reenters_only : 1 = false;   // is refused unless its owner holds the lock (E6)
   bool is_unqueued : 1 = false;     // waits without a queue
+  bool extends_only : 1 = false;    // a refill that does not set a missing key (N9)
   // Releases.
   bool is_by_token : 1 = false;        // the token may be any kind of holder's, or none's
   bool ignores_stale_key : 1 = false;  // wakes a waiter even if the key is another's (W3)
@@ -183,7 +189,7 @@ struct command_options {
   // Joins and leaves. Set by the driver.
   bool is_polling : 1 = false;  // the queue entry says that the waiter cannot subscribe (W6)
 
-  std::uint8_t unused : 3 = 0;  // so that all bits can be compared at once
+  std::uint8_t unused : 2 = 0;  // so that all bits can be compared at once
 
   friend bool operator==(command_options a, command_options b) noexcept {
     return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);
@@ -214,6 +220,12 @@ struct command {
   std::uint64_t fence = 0;  // fenced: what the counter is to show at least; 0: more than ever (F1)
 };
 
+// A node's renewal vote counts only if it was requested at or after these times (N9).
+struct renewal_guard {
+  time_point until{};
+  time_point until_if_kept{};  // for a key that the node has kept since a vote that counted
+};
+
 // Driver to core: the result of a command. Every command gets exactly one.
 //   granted, refused, absent, foreign, replica, denied, error: what the node said. To a join:
 //   refused, or absent if the key is free.
@@ -233,6 +245,7 @@ struct reply {
   slot_set free_slots = 0;            // refused, or a join: those that are free on this node
   holder_id holder = 0;               // a refused acquire: what is in its way
   nanoseconds slowest_round_trip{0};  // likewise: the usual one of the slowest responsive node
+  renewal_guard guard = {};           // of the node, as known now
 };
 
 // Driver to core: it is our turn, says the queue of a node (W2).

@@ -19,9 +19,12 @@ inline constexpr std::size_t batch_bytes_max = std::size_t{32} * 1024;  // of ke
 
 class batch_writer {
  public:
+  // REQUIRES: 2 to batch_items_max.
+  explicit batch_writer(std::size_t items_max = batch_items_max) noexcept : items_max_(items_max) {}
+
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] bool has_room_for(const call_words& item) const noexcept {
-    return size_ < batch_items_max && bytes_ + item.bytes.size() <= batch_bytes_max;
+    return size_ < items_max_ && bytes_ + item.bytes.size() <= batch_bytes_max;
   }
   // REQUIRES: empty, or has_room_for(item).
   void add(const call_words& item);
@@ -36,6 +39,7 @@ class batch_writer {
   };
   [[nodiscard]] std::size_t offset_of_list(std::string_view list, std::size_t words);
 
+  std::size_t items_max_;
   std::string keys_, second_keys_, tokens_, lists_;
   std::vector<argument_list> known_lists_;
   std::array<char, 3 * batch_items_max> layout_{};

@@ -118,6 +118,13 @@ bool rejects_keys(const redisReply& reply) noexcept {
   return reply.type == REDIS_REPLY_ERROR && (code == "NOPERM" || code == "CROSSSLOT");
 }
 
+bool is_transient(const redisReply& reply) noexcept {
+  static constexpr std::array<std::string_view, 7> codes{
+      "LOADING", "BUSY", "OOM", "MISCONF", "NOREPLICAS", "TRYAGAIN", "MASTERDOWN"};
+  return reply.type == REDIS_REPLY_ERROR &&
+         std::ranges::find(codes, code_of_error(text_of(reply))) != codes.end();
+}
+
 bool is_denied(const redisReply& reply) noexcept {
   return reply.type == REDIS_REPLY_ERROR && classify_error(text_of(reply)) == answer::denied;
 }

@@ -42,6 +42,9 @@ namespace redlock::protocol {
 // True for an error that lasts until an operator acts.
 [[nodiscard]] bool is_denied(const redisReply& reply) noexcept;
 
+// True for an error that usually passes by itself, such as LOADING, BUSY or OOM.
+[[nodiscard]] bool is_transient(const redisReply& reply) noexcept;
+
 // The server refused a call before it started, perhaps only because of some of its keys.
 [[nodiscard]] bool rejects_keys(const redisReply& reply) noexcept;
 

@@ -5,6 +5,7 @@
 #include <hiredis/hiredis.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/errors.h"
 #include "protocol/reader.h"
@@ -25,6 +26,8 @@ std::string_view digest_in(const redisReply& loaded) noexcept {
   return loaded.type != REDIS_REPLY_ERROR && text_of(loaded).size() == 40 ? text_of(loaded) : "";
 }
 
+std::string recorded_identity(const identity& who) { return who.run_id + ' ' + who.replid; }
+
 }  // namespace
 
 void server_info::forget_digests() {
@@ -41,6 +44,11 @@ void append_auth(std::string& out, const credentials& who) {
   } else {
     append_command(out, {"AUTH", who.username, who.password});
   }
+}
+
+void append_record_promotion(std::string& out, const identity& who) {
+  append_command(
+      out, {"EVAL", script_text::record_promotion, "1", promotion_record, recorded_identity(who)});
 }
 
 refusal refused(std::string_view what, const redisReply& reply) {
@@ -63,7 +71,9 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   has_password_ = !who.password.empty();
   password_hint_ = password_hint(who.password);
   is_read_only_ = s.read_only;
-  may_record_ = s.records_promotion;
+  was_replica_ = s.was_replica;
+  checks_record_ = s.records_promotion;
+  record_.clear();
 
   append_auth(out, who);
   due_.push_back(&handshake::on_auth);
@@ -80,6 +90,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
     for (const batch_kind one : batch_kinds)
       ask(out, {"SCRIPT", "LOAD", text_of(one)}, &handshake::on_batch_script);
   }
+  if (checks_record_) ask(out, {"GET", promotion_record}, &handshake::on_record_read);
   ask(out, {"TIME"}, &handshake::on_time);
   if (!is_read_only_) {
     ask(out, {"EVAL", text_of(script::probe), "1", "redlock-queue:" + s.key_prefix},
@@ -92,10 +103,8 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
 }
 
 void handshake::record_promotion(std::string& out) {
-  may_record_ = false;
-  if (is_read_only_) return ask(out, {"GET", promotion_record}, &handshake::on_record_read);
-  ask(out, {"EVAL", script_text::record_promotion, "1", promotion_record, recorded_identity()},
-      &handshake::on_record);
+  append_record_promotion(out, server_.who);
+  due_.push_back(&handshake::on_record);
 }
 
 void handshake::ask(std::string& out, std::initializer_list<std::string_view> command,
@@ -110,9 +119,9 @@ handshake::step handshake::on_reply(const redisReply& reply, core::time_point no
   if (why_) return step::failed;
   if (is_known_) return step::known;
   if (read_ < due_.size()) return step::more;
-  const identity& who = server_.who;
-  const bool is_identified = who.is_verified() && !who.replid.empty();
-  return may_record_ && who.promoted && is_identified ? step::promoted : step::done;
+  if (was_replica_) server_.who.promoted = true;  // even if INFO no longer shows it
+  const bool needs_record = std::exchange(checks_record_, false) && apply_record();
+  return needs_record && !is_read_only_ ? step::promoted : step::done;
 }
 
 void handshake::on_auth(const redisReply& reply, core::time_point now) {
@@ -205,24 +214,32 @@ void handshake::disregard_durable(std::string_view setting, std::string_view val
   server_.complaint = "it is not durable, as declared: " + server_.not_durable;
 }
 
-std::string handshake::recorded_identity() const {
-  return server_.who.run_id + ' ' + server_.who.replid;
+// A user without the right to read the record sees none. But a busy server may be hiding one.
+void handshake::on_record_read(const redisReply& reply, core::time_point /*now*/) {
+  if (reply.type == REDIS_REPLY_STRING) record_ = text_of(reply);
+  if (is_transient(reply)) why_ = refused("GET", reply);
 }
 
-// As record_promotion.lua reads it.
-void handshake::on_record_read(const redisReply& reply, core::time_point /*now*/) {
-  const std::string start = recorded_identity() + ' ';
-  if (reply.type != REDIS_REPLY_STRING || !text_of(reply).starts_with(start)) return;
-  const auto since = util::number_in<std::int64_t>(text_of(reply).substr(start.size()));
-  const std::int64_t shown = server_.clock.shown / core::milliseconds{1};
-  if (!since || *since < 0 || *since >= shown) return;
-  server_.promoted_for = std::min(core::milliseconds{shown - *since - 1}, record_age_max);
+// D7. Returns true if the record must be written. A server can forget its promotion, and changes
+// its replication id when it does, so the run_id alone then identifies the record.
+bool handshake::apply_record() {
+  const identity& who = server_.who;
+  if (!who.has_ids()) return false;
+  const std::size_t time_at = record_.rfind(' ');
+  const auto since = util::number_in<std::uint64_t>(std::string_view(record_).substr(time_at + 1));
+  const bool is_ours = who.promoted ? record_.substr(0, time_at) == recorded_identity(who)
+                                    : record_.starts_with(who.run_id + ' ');
+  if (!is_ours || !since) return who.promoted;
+  const auto shown = static_cast<std::uint64_t>(server_.clock.shown / core::milliseconds{1});
+  const core::milliseconds age{shown > *since ? static_cast<std::int64_t>(shown - *since - 1) : 0};
+  server_.record_age = std::min(age, record_age_max);
+  return *since > shown;  // the clock went back, and the record would stay young for that long
 }
 
 // Without a record, the guard counts from now.
 void handshake::on_record(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type == REDIS_REPLY_INTEGER) {
-    server_.promoted_for = std::clamp(core::milliseconds{reply.integer}, {}, record_age_max);
+    server_.record_age = std::clamp(core::milliseconds{reply.integer}, {}, record_age_max);
   } else if (server_.complaint.empty()) {
     server_.complaint = "the promotion record: " + std::string(text_of(reply));
   }

@@ -26,10 +26,14 @@ struct handshake_options {
   std::string key_prefix;
   bool read_only = false;
   bool records_promotion = false;  // D7
+  bool was_replica = false;        // when this client last reached the node
 };
 
 // AUTH, or PING, which asks whether a password is needed.
 void append_auth(std::string& out, const credentials& who);
+
+// Writes the promotion record, unless the server has it already (D7). REQUIRES: who.has_ids().
+void append_record_promotion(std::string& out, const identity& who);
 
 // A refusal in the server's own words. It is for good if only an operator can end it.
 [[nodiscard]] refusal refused(std::string_view what, const redisReply& reply);
@@ -43,10 +47,11 @@ struct server_info {
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
-  bool durable = false;               // as declared, unless the server says otherwise
-  std::string not_durable;            // what it says instead: "appendfsync is everysec"
-  core::nanoseconds promoted_for{0};  // at least, by its promotion record (D7)
-  std::string complaint;              // about a server that may be a node all the same; empty: none
+  bool durable = false;     // as declared, unless the server says otherwise
+  std::string not_durable;  // what it says instead: "appendfsync is everysec"
+  // The least age of its promotion record, if that applies to this process (D7).
+  std::optional<core::nanoseconds> record_age;
+  std::string complaint;  // about a server that may be a node all the same; empty: none
 
   // Makes every call send its script's text.
   void forget_digests();
@@ -65,7 +70,7 @@ class handshake {
   enum class step : std::uint8_t { more, known, promoted, failed, done };
   [[nodiscard]] step on_reply(const redisReply& reply, core::time_point now);
 
-  // Appends the command that reads or writes the promotion record (D7), which ends the set-up.
+  // Appends the command that writes the promotion record (D7), which ends the set-up.
   void record_promotion(std::string& out);
 
   [[nodiscard]] const refusal& why() const noexcept { return *why_; }
@@ -89,7 +94,7 @@ class handshake {
   void on_persistence(const redisReply& reply, core::time_point now);
   void on_record(const redisReply& reply, core::time_point now);
   void on_record_read(const redisReply& reply, core::time_point now);
-  [[nodiscard]] std::string recorded_identity() const;
+  [[nodiscard]] bool apply_record();
   void disregard_durable(std::string_view setting, std::string_view value);
 
   server_info& server_;
@@ -101,7 +106,9 @@ class handshake {
   bool is_known_ = false;     // since the last reply
   bool has_password_ = false;
   bool is_read_only_ = false;
-  bool may_record_ = false;  // the restart guard is on, and the record was not asked for yet
+  bool was_replica_ = false;
+  bool checks_record_ = false;  // the restart guard is on, and the record was not applied yet
+  std::string record_;          // as read; empty if there is none
 };
 
 }  // namespace redlock::protocol

@@ -42,6 +42,8 @@ struct identity {
   [[nodiscard]] bool update_replication(const identity& later);
 
   [[nodiscard]] bool is_verified() const noexcept { return !run_id.empty() && !role.empty(); }
+  // Whether it gives all that a promotion record names (D7).
+  [[nodiscard]] bool has_ids() const noexcept { return is_verified() && !replid.empty(); }
   // Its random ids as numbers, for core/node_table.h; 0: it did not say.
   [[nodiscard]] std::uint64_t process() const noexcept;
   [[nodiscard]] std::uint64_t replication() const noexcept;

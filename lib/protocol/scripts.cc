@@ -6,7 +6,7 @@ namespace redlock::protocol {
 
 script script_of(const core::command& c) noexcept {
   const bool is_alone = c.mode == core::lock_mode::exclusive;
-  switch (c.what) {
+  switch (c.options.extends_only ? core::verb::renew : c.what) {
     case core::verb::acquire:
     case core::verb::refill:
       if (!is_alone) return script::acquire_entry;

@@ -65,7 +65,9 @@ extern const char release_entry[];
 extern const char acquire_batch[];
 extern const char renew_batch[];
 extern const char release_batch[];
-extern const char record_promotion[];  // rare, so it is sent as text and never loaded
+// These are rare, so they are sent as text and never loaded.
+extern const char record_promotion[];
+extern const char probe_shards[];
 }  // namespace script_text
 
 }  // namespace redlock::protocol

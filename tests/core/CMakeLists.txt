@@ -9,7 +9,7 @@ redlock_test(claim_test
   SOURCES claim_grant_test.cc claim_wait_test.cc claim_hold_test.cc claim_loss_test.cc claim_refill_test.cc
           claim_release_test.cc claim_bounds_test.cc claim_guard_test.cc claim_handover_test.cc
           claim_fence_test.cc claim_queue_test.cc claim_semaphore_test.cc claim_shared_test.cc
-          claim_tie_test.cc
+          claim_tie_test.cc claim_forgotten_vote_test.cc
   LINK redlock_core LABEL unit)
 set_tests_properties(claim_test PROPERTIES COST 100)  # it takes long, so it goes first
 

@@ -29,7 +29,7 @@ namespace {
 using state = claim::state;
 
 TEST(Claim, IsSmall) {
-  static_assert(sizeof(claim) <= 448, "there may be a million leases: mind the memory of each");
+  static_assert(sizeof(claim) <= 464, "there may be a million leases: mind the memory of each");
 }
 
 TEST(Claim, TriesForEverInConstantMemoryAndWithoutAllocating) {

@@ -208,8 +208,50 @@ TEST(Claim, AdoptsNothingOnVotesFromBeforeAStep) {  // D4
   c.answer(0, answer::yes);
   c.step(0);
   c.answer(1, answer::absent);
+  c.answer(2, answer::yes);
   EXPECT_EQ(c.told(), news::gave_up);
   EXPECT_EQ(c.claim().why(), errc::no_quorum);
+}
+
+TEST(Claim, SendsAGuardedNodeNoAdoption) {  // T3
+  conversation c(plain_terms(), guarded(3, {1}));
+  c.adopt(1);
+  EXPECT_EQ(c.sent(verb::renew), (std::vector<node_id>{0, 2}));
+  c.answer(0, answer::absent);
+  c.answer(2, answer::yes);
+  EXPECT_EQ(c.told(), news::gave_up);
+  EXPECT_EQ(c.claim().why(), errc::no_quorum);
+  EXPECT_EQ(c.claim().votes().said(1), answer::guarded);
+}
+
+TEST(Claim, WritesNoAdoptionToANodeThatProvesGuardedAtFirstContact) {  // T3
+  conversation c(plain_terms(), {.up = {0, 1}, .fresh = {2}});
+  c.adopt(1);
+  c.connect(2);
+  c.guard(2);
+  c.write(2);
+  EXPECT_TRUE(c.unanswered(2).empty());
+}
+
+TEST(Claim, CountsNoAdoptionVoteOfANodeThatIsGuardedBeforeTheGrant) {  // T3
+  conversation c(plain_terms());
+  c.adopt(1);
+  c.answer(0, answer::yes);
+  c.guard(0);
+  c.answer(1, answer::yes);
+  EXPECT_EQ(c.where(), state::adopting);
+}
+
+TEST(Claim, AdoptsAndRenewsOnNodesThatAreOnlyUnverified) {  // T3
+  conversation c(plain_terms());
+  for (node_id n = 0; n < 3; ++n) c.reconnect_unverified(n, 5s);
+  c.adopt(1);
+  c.answer_all(answer::yes);
+  ASSERT_EQ(c.where(), state::held);
+  c.answer_all(answer::yes);
+  c.renew();
+  c.answer_all(answer::yes);
+  EXPECT_EQ(c.times(news::renewed), 1);
 }
 
 TEST(Claim, TakesNoConfirmedReleaseBack) {  // D4 is about votes

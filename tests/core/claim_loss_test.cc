@@ -50,10 +50,46 @@ TEST(Claim, IsLostAlsoIfTheLastNodeDisownsItAfterTheRenewalHasFailed) {  // N3
   c.renew();
   c.answer(0, answer::error);
   c.answer(1, answer::absent);
+  c.pass(50ms);
   ASSERT_EQ(c.told(), news::renew_failed);
   ASSERT_EQ(c.where(), state::held);
   c.answer(2, answer::absent);
   EXPECT_EQ(c.told(), news::lost);
+}
+
+// Some nodes are down, and all others have a rival's token.
+TEST(Claim, WaitsForTheRepliesThatShowALoss) {  // N3
+  for (const auto& [nodes, down] : {std::pair{3U, 1U}, {5U, 1U}, {5U, 2U}, {2U, 1U}, {4U, 2U}}) {
+    for (const bool adopts : {false, true}) {
+      conversation c = adopts ? conversation(plain_terms(nodes)) : held(plain_terms(nodes));
+      for (node_id n = 0; n < down; ++n) c.cut(n);
+      adopts ? c.adopt(1) : c.renew();
+      c.answer_all(answer::foreign);
+      EXPECT_EQ(c.times(news::renew_failed), 0) << nodes << down << adopts;
+      EXPECT_EQ(c.times(adopts ? news::gave_up : news::lost), 1) << nodes << down << adopts;
+      EXPECT_EQ(c.claim().why(), errc::lost) << nodes << down << adopts;
+    }
+  }
+}
+
+TEST(Claim, WaitsForNoReplyThatCannotShowALoss) {  // N3
+  conversation c = held(plain_terms());
+  c.renew();
+  c.answer(0, answer::error);
+  c.answer(1, answer::error);
+  EXPECT_EQ(c.told(), news::renew_failed);
+}
+
+TEST(Claim, WaitsForTheReasonOfAFailedAdoptionOnlyForANodeTimeout) {  // N3
+  conversation c(plain_terms());
+  c.cut(0);
+  c.adopt(1);
+  c.answer(1, answer::absent);
+  c.pass(49ms);
+  EXPECT_EQ(c.where(), state::adopting);
+  c.pass(1ms);
+  EXPECT_EQ(c.told(), news::gave_up);
+  EXPECT_EQ(c.claim().why(), errc::no_quorum);
 }
 
 TEST(Claim, RenewsNothingThatIsLostWhenItHasStoodStill) {  // R5
@@ -61,6 +97,7 @@ TEST(Claim, RenewsNothingThatIsLostWhenItHasStoodStill) {  // R5
   c.pass(c.wakes_at() - c.clock());
   c.answer(0, answer::error);
   c.answer(1, answer::absent);
+  c.pass(50ms);
   ASSERT_EQ(c.told(), news::renew_failed);
   c.skip(c.wakes_at() - c.clock());  // the next renewal is due
   c.answer(2, answer::absent);

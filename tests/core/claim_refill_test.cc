@@ -151,6 +151,7 @@ TEST(Claim, RefillsANodeThatComesUpAfterARoundForWhichTooFewWereUp) {  // N2
   for (node_id n = 0; n < 3; ++n) c.answer(n, answer::yes);
   c.cut(2);
   c.renew();
+  c.answer(0, answer::yes);
   EXPECT_EQ(c.told(), news::renew_failed);
   c.connect(3);
   ASSERT_EQ(c.sent().size(), 1U);

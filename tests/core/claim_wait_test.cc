@@ -29,6 +29,70 @@ TEST(Claim, EndsAfterMaxAttemptsHoweverLongItMayWait) {
   EXPECT_TRUE(c.claim().finished());
 }
 
+// Refuses every attempt that starts before `freed`, and grants the others.
+void wait_until_freed(conversation& c, nanoseconds freed) {
+  c.acquire();
+  while (c.where() == state::acquiring || c.where() == state::pausing) {
+    c.answer_all(c.clock() >= freed ? answer::yes : answer::refused);
+    c.answer_all(answer::absent);
+    if (c.where() == state::pausing) c.pass(c.wakes_at() - c.clock());
+  }
+}
+
+TEST(Claim, GivesUpExactlyAtTheEndOfItsWait) {  // G4
+  for (const nanoseconds wait : {1ms, 2ms, 7ms, 35ms, 300ms, 5000ms}) {
+    terms t = plain_terms();
+    t.wait = wait;
+    conversation c(t);
+    wait_until_freed(c, 1h);
+    EXPECT_EQ(c.clock(), wait);
+    EXPECT_EQ(c.claim().why(), errc::held_by_other);
+  }
+}
+
+TEST(Claim, GetsALockThatIsFreedJustBeforeTheEndOfItsWait) {  // G4
+  for (const nanoseconds before : {9ms, 5ms, 2ms, 1ms}) {
+    terms t = plain_terms();
+    t.wait = 300ms;
+    conversation c(t);
+    wait_until_freed(c, t.wait - before);
+    EXPECT_EQ(c.where(), state::held) << before.count();
+  }
+}
+
+TEST(Claim, BlamesTheHolderIfItsLastAttemptWasTooShortToBeSent) {  // G4, R3
+  terms t = plain_terms();
+  t.wait = 300ms;
+  conversation c(t);
+  c.acquire();
+  while (c.clock() < 297ms) {
+    c.answer_all(answer::refused);
+    c.answer_all(answer::absent);
+    c.pass(c.wakes_at() - c.clock());
+  }
+  c.answer_all(answer::refused);
+  c.answer_all(answer::absent);
+  for (node_id n = 0; n < 3; ++n) c.block(n);
+  c.pass(2ms + 900us);
+  for (node_id n = 0; n < 3; ++n) c.write(n);
+  c.pass(100us);
+  EXPECT_EQ(c.times(news::gave_up), 1);
+  EXPECT_EQ(c.claim().why(), errc::held_by_other);
+}
+
+TEST(Claim, JoinsNoLeadThatIsDownBeforeItIsToldOfTheNextOne) {
+  terms t = plain_terms();
+  t.wait = wait_forever;
+  t.fair = true;
+  conversation c(t, led_by(0));
+  c.acquire();
+  c.answer(1, answer::refused);
+  c.cut_unnoticed(0);
+  c.answer(2, answer::refused);
+  EXPECT_TRUE(c.sent(verb::join).empty());
+  EXPECT_NE(c.claim().wake(), never);
+}
+
 TEST(Claim, TriesExactlyOnceWithoutAWait) {
   conversation c(plain_terms());
   c.acquire();

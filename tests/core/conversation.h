@@ -110,7 +110,8 @@ class conversation {
   void answer(node_id n, redlock::answer a, milliseconds key_left = 0ms) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
-    say([&] { claim_.on_reply({.to = c, .answer = a, .key_left = key_left}, now_, out_); });
+    const reply r{.to = c, .answer = a, .key_left = key_left, .guard = renewal_guards_[n]};
+    say([&] { claim_.on_reply(r, now_, out_); });
   }
   void refuse_for(node_id n, holder_id holder) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
@@ -227,6 +228,18 @@ class conversation {
     r.guarded.insert(n);
     set_reach(r);
   }
+  // It has restarted, and its renewal votes count only after `pause` (N9).
+  void restart(node_id n, nanoseconds pause) {
+    renewal_guards_[n] = {now_ + pause, now_ + pause};
+    guard(n);
+  }
+  // The same for an unverified node, which may have restarted.
+  void reconnect_unverified(node_id n, nanoseconds pause) {
+    renewal_guards_[n].until = now_ + pause;
+    reach_.guarded.insert(n);
+    reach_.unverified.insert(n);
+    connect(n);
+  }
   void trust(node_id n) {
     reach r = reach_;
     r.guarded.erase(n);
@@ -264,6 +277,11 @@ class conversation {
   // It is back, and the claim has not been told yet: it sees that before its next input.
   void connect_unnoticed(node_id n) {
     reach_.up.insert(n);
+    claim_.see(reach_);
+  }
+
+  void cut_unnoticed(node_id n) {
+    for (node_set* const from : {&reach_.up, &reach_.queues, &reach_.calls}) from->erase(n);
     claim_.see(reach_);
   }
 
@@ -379,6 +397,7 @@ class conversation {
   outbox out_;
   std::array<std::deque<command>, nodes_max> unanswered_;
   std::array<std::size_t, nodes_max> written_{};  // the first so many of these
+  std::array<renewal_guard, nodes_max> renewal_guards_{};
   node_set blocked_;
   std::array<int, news_words.size()> told_{};
   std::set<attempt_id> released_;

@@ -282,7 +282,7 @@ TEST(LowerMedian, IsTheLowerOfTwoInTheMiddle) {
 }
 
 TEST(Guard, CountsFromThePromotionRecordUnlessItSawTheChangeItself) {  // D7
-  const introduction recorded{.spoke = true, .promoted = true, .uptime = 24h, .promoted_for = 40s};
+  const introduction recorded{.spoke = true, .promoted = true, .uptime = 24h, .record_age = 40s};
   guard newcomer(both());
   newcomer.on_set_up(recorded, start);
   EXPECT_EQ(newcomer.vote().until, start + longest - 40s);
@@ -293,6 +293,63 @@ TEST(Guard, CountsFromThePromotionRecordUnlessItSawTheChangeItself) {  // D7
     g.on_set_up(recorded, at(2s));
     EXPECT_EQ(g.vote().until, at(1s) + longest);
   }
+}
+
+TEST(Guard, HonoursAYoungRecordOfAPromotionThatInfoNoLongerShows) {  // D7
+  for (guard g : {guard(both()), trusted()}) {
+    g.on_set_up({.spoke = true, .again = true, .uptime = 24h, .record_age = 61s}, start);
+    EXPECT_LE(g.vote().until, start);
+    g.on_set_up({.spoke = true, .again = true, .uptime = 24h, .record_age = 40s}, start);
+    EXPECT_EQ(g.vote().why, no_vote_reason::promoted);
+    EXPECT_EQ(g.vote().until, start + longest - 40s);
+  }
+}
+
+constexpr nanoseconds renewal_pause = 5s + 50ms + 2ms;  // with the drift of 1 %
+
+TEST(Guard, SuspendsRenewalVotesAfterEachEventEvenDuringAGuard) {  // N9
+  guard g = trusted();
+  EXPECT_LE(g.vote().renewals.until, start);
+  const auto expect_pause_from = [&g](time_point event) {
+    EXPECT_EQ(g.vote().renewals.until, event + renewal_pause);
+    EXPECT_EQ(g.vote().renewals.until_if_kept, event + renewal_pause);
+  };
+  for (const time_point restart : {at(1s), at(10s)}) {
+    g.on_set_up({.spoke = true, .changed = true}, restart);
+    expect_pause_from(restart);
+  }
+  g.on_set_up(ran_for(5s), at(15s));
+  expect_pause_from(at(10s));  // a new connection to the same process is no event
+  g.on_promoted(at(20s));
+  expect_pause_from(at(20s));
+  g.on_set_up({.spoke = true, .promoted = true, .again = true, .uptime = 20s}, at(30s));
+  expect_pause_from(at(30s));
+  EXPECT_EQ(g.on_sample(sample(at(39s), 0s)), clock_change::none);
+  EXPECT_EQ(g.on_sample(sample(at(40s), 1h)), clock_change::forward);
+  expect_pause_from(at(40s));
+}
+
+TEST(Guard, SuspendsRenewalVotesAtFirstContactButNotBeyondTheGuard) {  // N9
+  guard young(both());
+  young.on_set_up(ran_for(30s), start);
+  EXPECT_EQ(young.vote().renewals.until, start + renewal_pause);
+  guard older(both());
+  older.on_set_up(ran_for(age - 1s), start);
+  EXPECT_EQ(older.vote().renewals.until, at(1s));
+}
+
+TEST(Guard, ExemptsKeptKeysAndAdoptionsOnlyFromBeingUnverified) {  // N9, T3
+  guard g(both());
+  g.on_set_up({}, start);
+  EXPECT_EQ(g.vote().renewals.until, start + renewal_pause);
+  EXPECT_LE(g.vote().renewals.until_if_kept, start);
+  EXPECT_LE(g.vote().adoptions_until, start);
+  EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
+  EXPECT_EQ(g.on_sample(sample(at(1s), 1h)), clock_change::forward);
+  g.on_set_up({}, at(2s));
+  EXPECT_EQ(g.vote().renewals.until, at(2s) + renewal_pause);
+  EXPECT_EQ(g.vote().renewals.until_if_kept, at(1s) + renewal_pause);
+  EXPECT_EQ(g.vote().adoptions_until, at(1s) + longest);
 }
 
 }  // namespace

@@ -53,12 +53,12 @@ TEST(ALedger, ForgetsThatANodeDisownedTheKeyOnceItIsRefilled) {  // N3
   keys.on_owner(0, vote::no);
   keys.on_owner(1, vote::no);
   keys.on_owner(1, vote::fault);  // says nothing
-  EXPECT_EQ(keys.disowned(), 2U);
+  EXPECT_EQ(keys.disowned_by().size(), 2U);
   EXPECT_EQ(keys.able_to_renew(node_set::first(3)), 1U);
   keys.owe_refills({0});
   EXPECT_EQ(keys.able_to_renew(node_set::first(3)), 2U) << "with the one that gets it back";
   EXPECT_EQ(keys.take_refills({0}), node_set{0});
-  EXPECT_EQ(keys.disowned(), 1U);
+  EXPECT_EQ(keys.disowned_by().size(), 1U);
 }
 
 TEST(ALedger, KeepsTheReleasesThatNodesOwe) {  // R2

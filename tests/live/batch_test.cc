@@ -6,6 +6,7 @@
 
 #include "documented_rights.h"
 #include "live.h"
+#include "sharding_proxy.h"
 #include "stand_in.h"
 #include "user_loop.h"
 
@@ -13,9 +14,17 @@ namespace redlock::live {
 namespace {
 
 struct batches : testing::Test {
+  // Returns once the connection has been probed (B4).
   void connect(std::vector<endpoint> to) {
+    connect_only(std::move(to));
+    ASSERT_EQ(acquire(2), none);
+    ASSERT_EQ(release(), 0);  // these replies follow the probe's
+    nodes[0].command({"CONFIG", "RESETSTAT"});
+  }
+  void connect_only(std::vector<endpoint> to, bool batching = true) {
     options o = nodes.options();
     o.nodes = std::move(to);
+    o.batching = batching;
     o.loop = loop.get();
     locks = std::make_unique<lock_manager>(o);
     ASSERT_TRUE(loop.run_until([&] {
@@ -23,6 +32,15 @@ struct batches : testing::Test {
                                  [](const node_status& n) { return n.state == node_state::up; });
     }));
     nodes[0].command({"CONFIG", "RESETSTAT"});
+  }
+  // The stand-in then confirms every batch of two.
+  void connect_to(stand_in& node) {
+    node.answer_with(":1\r\n");
+    connect_only({node.uri()});
+    ASSERT_EQ(acquire(2), none);
+    ASSERT_TRUE(loop.run_until([&] { return locks->nodes()[0].pending == 0; }));
+    node.answer_with(":2\r\n");
+    ASSERT_EQ(release(), 0);
   }
   void TearDown() override {
     leases.clear();
@@ -94,10 +112,75 @@ TEST_F(batches, hold_up_to_64_commands_of_a_turn) {
 }
 
 TEST_F(batches, are_not_used_for_a_single_command) {
-  connect(nodes.endpoints());
+  connect_only(nodes.endpoints());
   expect_whole_life(1);
   EXPECT_EQ(nodes[0].calls("evalsha"), 3U);
   EXPECT_EQ(nodes[0].calls("eval"), 0U);
+}
+
+TEST_F(batches, begin_after_one_probe_of_each_connection_that_leaves_no_key) {  // B4
+  connect_only(nodes.endpoints());
+  for (const std::uint64_t connects : {1U, 2U}) {
+    ASSERT_TRUE(loop.run_until([&] { return locks->nodes()[0].connects == connects; }));
+    nodes[0].command({"CONFIG", "RESETSTAT"});
+    expect_whole_life(2);
+    expect_whole_life(2);
+    EXPECT_EQ(nodes[0].calls("evalsha"), 2U + 5U) << "only the first acquires are sent singly";
+    EXPECT_EQ(nodes[0].calls("eval"), 41U);
+    EXPECT_EQ(nodes.keys(), 0U);
+    nodes[0].command({"CLIENT", "KILL", "TYPE", "normal"});
+  }
+}
+
+TEST_F(batches, begin_later_if_the_probe_meets_a_transient_error) {  // B4
+  connect_only(nodes.endpoints());
+  nodes[0].command({"CONFIG", "SET", "maxmemory", "1"});
+  EXPECT_EQ(acquire(2), (std::vector{0, 1}));
+  ASSERT_TRUE(loop.run_until([&] { return locks->nodes()[0].pending == 0; }));
+  nodes[0].command({"CONFIG", "SET", "maxmemory", "0"});
+  EXPECT_TRUE(eventually([&] {
+    const std::size_t before = script_calls();
+    expect_whole_life(2);
+    return script_calls() == before + 3;
+  }));
+}
+
+TEST_F(batches, are_neither_probed_for_nor_sent_if_they_are_switched_off) {  // B4
+  connect_only(nodes.endpoints(), false);
+  expect_whole_life(20);
+  EXPECT_EQ(nodes[0].calls("evalsha"), 60U);
+  EXPECT_EQ(nodes[0].calls("eval"), 0U);
+}
+
+TEST_F(batches, are_not_sent_to_a_proxy_that_has_several_shards) {  // B4
+  masters shards(2);
+  const sharding_proxy front({shards[0].port(), shards[1].port()});
+  connect({front.uri()});
+  ASSERT_EQ(acquire(40), none);
+  for (const lease& one : leases) {
+    const std::string key = key_of(one.resource());
+    EXPECT_EQ(shards.get(front.shard_of(key), key), one.token()) << key;
+  }
+  EXPECT_EQ(renew(), 0);
+  EXPECT_EQ(release(), 0);
+}
+
+TEST_F(batches, are_not_sent_to_a_service_that_rejects_keys_of_different_slots) {  // B4
+  for (const char* error : {"CROSSSLOT Keys don't hash to the same slot", "ERR 'EVAL' says no"}) {
+    const sharding_proxy front({nodes[0].port()}, {.cross_slot_error = error});
+    options o = nodes.options();
+    o.nodes = {front.uri()};
+    o.fairness = false;  // a lock and its queue have different slots too
+    lock_manager plain(o);
+    ASSERT_TRUE(all_up(plain));
+    for (int round = 0; round < 3; ++round) {
+      result<lease> set = plain.acquire({"a", "b", "c", "d"});
+      ASSERT_TRUE(succeeded(set));
+      EXPECT_TRUE(succeeded(set->renew()));
+      EXPECT_TRUE(succeeded(set->release()));
+    }
+    EXPECT_EQ(front.cross_slot_calls(), 1U) << "only the probe";
+  }
 }
 
 TEST_F(batches, are_limited_in_bytes) {
@@ -202,23 +285,24 @@ TEST_F(batches, renew_and_release_on_a_server_out_of_memory) {
 
 TEST_F(batches, that_fail_as_a_whole_are_rolled_back) {  // B2
   stand_in node;
+  connect_to(node);
   node.answer_with("-ERR killed halfway\r\n");
-  connect({node.uri()});
+  const std::size_t before = node.scripts();
   EXPECT_EQ(acquire(2), (std::vector{0, 1}));
   EXPECT_EQ(locks->metrics().rollbacks, 2U);
-  EXPECT_TRUE(loop.run_until([&] { return node.scripts() >= 2; }));
+  EXPECT_TRUE(loop.run_until([&] { return node.scripts() >= before + 2; }));
 }
 
 TEST_F(batches, that_fail_as_a_whole_leave_leases_held) {  // B2
   stand_in node;
-  node.answer_with(":2\r\n");
-  connect({node.uri()});
+  connect_to(node);
+  const std::size_t before = node.scripts();
   ASSERT_EQ(acquire(2), none);
   node.answer_with("-ERR killed halfway\r\n");
   EXPECT_EQ(renew(), 2);
   node.answer_with(":2\r\n");
   EXPECT_EQ(renew(), 0);
-  EXPECT_EQ(node.scripts(), 3U) << "nothing was released";
+  EXPECT_EQ(node.scripts(), before + 3) << "nothing was released";
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // The promotion record, which lets later clients count their guard from the first one's (D7).
 
 #include "live.h"
+#include "proxy.h"
 #include "short_ttls.h"
 
 namespace redlock::live {
@@ -28,6 +29,17 @@ class a_promoted_node : public testing::Test {
     return locks.nodes()[0].no_vote;
   }
 
+  // A server that gets its first replica no longer shows a promotion.
+  void erase_promotion_from_info() {
+    replica_.emplace(
+        server_options{.arguments = {"--replicaof", "127.0.0.1", std::to_string(nodes_[0].port())},
+                       .password = {}});
+    ASSERT_TRUE(eventually([&] {
+      const std::string info = nodes_[0].command({"INFO", "replication"}).text;
+      return info.find("second_repl_offset:-1") != std::string::npos;
+    }));
+  }
+
   void age_record() {
     const std::string record = nodes_.get(0, record_key);
     const std::size_t time = record.rfind(' ') + 1;
@@ -37,6 +49,7 @@ class a_promoted_node : public testing::Test {
 
   reserved_port old_master_;
   masters nodes_{1, {.arguments = {}, .password = {}, .keeps_data = true}};
+  std::optional<redis_server> replica_;
   options options_ = nodes_.options();
 };
 
@@ -54,6 +67,40 @@ TEST_F(a_promoted_node, is_guarded_anew_after_another_promotion) {
   age_record();
   EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::none);
   promote();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+}
+
+TEST_F(a_promoted_node, stays_guarded_by_its_record_when_info_forgets_the_promotion) {
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  erase_promotion_from_info();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  options_.read_only_setup = true;
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  age_record();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::none);
+}
+
+TEST_F(a_promoted_node, gets_its_record_from_a_client_that_stayed_connected) {
+  const lock_manager witness(options_);
+  ASSERT_TRUE(all_up(witness));
+  const std::string record = nodes_.get(0, record_key);
+  promote();
+  EXPECT_TRUE(eventually([&] { return nodes_.get(0, record_key) != record; }));
+}
+
+TEST_F(a_promoted_node, is_guarded_and_recorded_by_a_client_that_only_saw_it_as_a_replica) {
+  nodes_[0].command({"REPLICAOF", "127.0.0.1", std::to_string(old_master_.number())});
+  proxy path(nodes_[0].port());
+  options o = options_;
+  o.nodes = {path.uri() + "?durable=1"};
+  const lock_manager witness(o);
+  ASSERT_TRUE(eventually([&] { return witness.nodes()[0].state == node_state::replica; }));
+  path.refuse();
+  nodes_[0].command({"REPLICAOF", "NO", "ONE"});
+  erase_promotion_from_info();
+  path.accept();
+  ASSERT_TRUE(all_up(witness));
+  EXPECT_EQ(witness.nodes()[0].no_vote, no_vote_reason::promoted);
   EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
 }
 

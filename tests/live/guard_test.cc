@@ -218,6 +218,60 @@ TEST(a_server_that_does_not_tell_who_it_is, has_no_vote_at_first) {
   EXPECT_GE(clock::now() - before, 1s);
 }
 
+TEST(a_server_that_restarts, has_no_vote_on_renewals_for_five_seconds) {  // N9
+  masters nodes({durable_server(), {}, durable_server()});
+  options o = guarding(nodes);
+  o.nodes[0].durable = o.nodes[2].durable = true;
+  lock_manager locks(o);
+  result<lease> r = locks.acquire("r", {.ttl = 60s});
+  ASSERT_TRUE(succeeded(r));
+  const clock::time_point restarted = clock::now();
+  nodes[1].restart();
+  ASSERT_TRUE(eventually([&] { return r->renew() && nodes.count(key_of("r")) == 3; }));
+  nodes[2].kill();
+  EXPECT_TRUE(eventually([&] { return r->renew().has_value(); }));
+  EXPECT_GE(clock::now() - restarted, 5s);
+}
+
+TEST(a_server_that_restarts, is_sent_no_adoption_of_the_token_that_it_brings_back) {  // T3
+  masters nodes(3, durable_server());
+  options o = guarding(nodes);
+  o.nodes = declared_durable(nodes);
+  o.nodes[1].durable = false;
+  lock_manager locks(o);
+  const std::string token = std::string(32, 'a') + ".1@gone";
+  nodes.set(0, key_of("r"), "rival", 60s);
+  nodes.set(1, key_of("r"), token, 30s);
+  nodes.set(2, key_of("r"), token, 30s);
+  const result<lease> r = locks.adopt("r", token, {.ttl = 60s});
+  ASSERT_TRUE(failed_with(errc::no_quorum, r));
+  for (const char* part : {"guarded node", "restarted"}) {
+    EXPECT_NE(r.error().message().find(part), std::string::npos) << r.error().message();
+  }
+  EXPECT_LE(nodes.pttl(1, key_of("r")), 30s);
+}
+
+TEST(a_server_that_does_not_tell_who_it_is, lets_a_new_client_adopt_and_survive_blips) {  // T3, N9
+  masters nodes(2);  // so that every vote is needed
+  std::deque<proxy> paths;
+  options o = guarding(nodes);
+  const std::string token = std::string(32, 'a') + ".1@before";
+  for (std::size_t i = 0; i < 2; ++i) {
+    o.nodes[i] = as_user(nodes[i], {"~*", "&*", "+@all", "-info"});
+    o.nodes[i].port = endpoint(paths.emplace_back(nodes[i].port()).uri()).port;
+    nodes.set(i, key_of("r"), token, 60s);
+  }
+  lock_manager locks(o);
+  result<lease> r = locks.adopt("r", token, {.ttl = 60s});
+  ASSERT_TRUE(succeeded(r));
+  for (std::uint64_t connects = 2; connects <= 3; ++connects) {
+    paths[0].cut();
+    ASSERT_TRUE(eventually([&] { return status_of(locks, 0).connects >= connects; }));
+    ASSERT_TRUE(all_up(locks));
+    EXPECT_TRUE(succeeded(r->renew()));
+  }
+}
+
 TEST(slow_connections, make_no_clock_look_ahead_of_the_others) {  // D4
   masters nodes(3);
   std::deque<proxy> paths;

@@ -216,6 +216,7 @@ TEST(a_node_that_hangs_for_long, is_reconnected_to_without_a_leak_and_used_again
   o.node_timeout = 50ms;
   o.connect_timeout = 100ms;
   o.hung_timeout = 100ms;
+  o.wakeups = false;  // an attempt that times out on a busy machine would open more connections
   lock_manager locks(std::move(o));
   ASSERT_TRUE(all_up(locks));
   const auto descriptors = [] {

@@ -79,7 +79,8 @@ std::string stand_in::on_command(const std::vector<std::string>& words) {
     return "*2\r\n" + bulk(shown.substr(0, shown.size() - 6)) +
            bulk(shown.substr(shown.size() - 6));
   }
-  if (runs && words.size() == 4 && words[3].starts_with("redlock-queue:")) return ":1\r\n";
+  const bool is_probe = runs && words.size() >= 4 && words[3].starts_with("redlock-queue:");
+  if (is_probe) return ":1\r\n";
   if (runs) {
     ++scripts_;
     return reply_;

@@ -190,7 +190,7 @@ TEST_F(setup_of, a_promoted_server_reads_the_record_only_with_both_identity_fiel
     answers_["INFO server"] = bulk(server);
     answers_["INFO replication"] = bulk("role:master\n" + replication);
     EXPECT_EQ(run(), step::done);
-    return server_.promoted_for / core::milliseconds{1};
+    return server_.record_age.value_or(core::nanoseconds{0}) / core::milliseconds{1};
   };
   EXPECT_EQ(age_with("run_id:a", "master_replid:b"), 5000);
   EXPECT_EQ(asked_.back().back(), "a b");
@@ -201,6 +201,26 @@ TEST_F(setup_of, a_promoted_server_reads_the_record_only_with_both_identity_fiel
     answers_["EVAL"] = odd;
     EXPECT_EQ(age_with("run_id:a", "master_replid:b"), 0) << odd;
   }
+}
+
+TEST_F(setup_of, a_server_that_shows_no_promotion_still_has_its_record_read) {  // D7
+  answers_["INFO replication"] = bulk("role:master\nmaster_replid:new\nsecond_repl_offset:-1");
+  const auto age_with = [&](const std::string& reply) {
+    answers_["GET"] = reply;
+    EXPECT_EQ(run(), step::done) << reply;
+    return server_.record_age;
+  };
+  EXPECT_EQ(age_with(bulk("abc old 2499")), core::milliseconds{10'000});
+  for (const std::string& none :
+       {bulk("abcd old 2499"), bulk("abc old x"), bulk("abc"), bulk(""), std::string("$-1\r\n"),
+        std::string("-NOPERM no permissions\r\n"), std::string("-WRONGTYPE a list\r\n")}) {
+    EXPECT_EQ(age_with(none), std::nullopt) << none;
+  }
+  // A record from the future is written anew, so that it ages from now.
+  EXPECT_EQ(age_with(bulk("abc old 99999")), core::milliseconds{0});
+  EXPECT_EQ(asked_.back().back(), "abc new");
+  answers_["GET"] = "-BUSY Redis is busy running a script\r\n";
+  EXPECT_EQ(run(), step::failed);
 }
 
 }  // namespace

@@ -219,5 +219,35 @@ TEST_F(cluster_time, advance_stops_a_leader_on_another_thread) {
   candidate.resign();
 }
 
+TEST_F(on_cluster, every_kind_of_wait_lasts_as_long_as_it_was_asked_to) {  // G4
+  for (const bool fairness : {true, false}) {
+    options o = nodes.options();
+    o.fairness = fairness;
+    lock_manager waiting(o);
+    const auto expect_whole_wait = [&](const char* kind, auto wait_for_it) {
+      block("r", 1s);
+      const clock::time_point from = nodes.now();
+      EXPECT_FALSE(wait_for_it(lock_options{.wait = 300ms})) << kind;
+      EXPECT_GE(nodes.now() - from, 300ms) << kind;
+      EXPECT_LE(nodes.now() - from, 301ms) << kind;
+      nodes.advance(1s);
+      block("r", 296ms);
+      EXPECT_TRUE(wait_for_it(lock_options{.wait = 300ms})) << kind;
+      nodes.advance(1s);
+    };
+    expect_whole_wait("plain", [&](auto w) { return waiting.acquire("r", w).has_value(); });
+    expect_whole_wait("set", [&](auto w) { return waiting.acquire({"q", "r"}, w).has_value(); });
+    expect_whole_wait("reader", [&](auto w) { return waiting.acquire_shared("r", w).has_value(); });
+    expect_whole_wait("owner", [&](auto w) {
+      w.owner = "me";
+      return waiting.acquire("r", w).has_value();
+    });
+    expect_whole_wait("permit", [&](auto w) {
+      w.permits = 3;
+      return waiting.acquire("r", w).has_value();
+    });
+  }
+}
+
 }  // namespace
 }  // namespace redlock::testing

@@ -37,7 +37,8 @@ struct claim_input {
     forget_releases
   };
   kind what;
-  std::uint64_t number = 0;  // its attempt, fence or node, if it takes one
+  // Its attempt, fence or node, if it takes one. For a reply: 1 if the claim discounts it (N9).
+  std::uint64_t number = 0;
   const core::reply* reply = nullptr;
 };
 

@@ -362,13 +362,15 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
                     .is_reserved = r.is_reserved,
                     .was_queued = r.was_queued,
                     .would_deadlock = r.would_deadlock,
-                    .free_slots = r.free_slots};
+                    .free_slots = r.free_slots,
+                    .guard = services_.nodes.table().renewals(c.node)};
   if (c.what == core::verb::acquire && r.answer != answer::yes) {
     if (!lead_ && terms_->wait == core::nanoseconds{0}) look_for_lead();
     reply.holder = holder_of(r);
     reply.slowest_round_trip = services_.nodes.slowest_round_trip();
   }
-  step({input_kind::on_reply, 0, &reply}, now,
+  const bool is_discounted = services_.tracer != nullptr && claim_.discounts(reply);
+  step({input_kind::on_reply, is_discounted ? 1U : 0U, &reply}, now,
        [&](core::outbox& out) { claim_.on_reply(reply, now, out); });
   learn_of_waiters(c, r);
 }

@@ -14,7 +14,9 @@ session_table::session_table(scheduler& loop, const settings& config, node_pool&
                 .status = status,
                 .registry = *this,
                 .tracer = tracer,
-                .encoder = {config.client_name, nodes.channel()}} {}
+                .encoder = {config.client_name, nodes.channel()}},
+      node_watchers_(config.limits.watchers_per_turn),
+      lead_watchers_(config.limits.watchers_per_turn) {}
 
 lock_session* session_table::open(const core::terms& t, const core::base& who, std::string key,
                                   std::string token, std::shared_ptr<lock_observer> its_observer,

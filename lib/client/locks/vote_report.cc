@@ -5,6 +5,20 @@
 #include "client/locks/lock_observer.h"
 
 namespace redlock::client {
+namespace {
+
+std::string why_too_slow(const core::claim& claim, core::time_point now) {
+  const core::terms& t = claim.current_terms();
+  if (claim.was_overdue()) {
+    return "a quorum answered only after " + std::to_string(t.attempt_limit.count()) +
+           " ms, the limit for one attempt";
+  }
+  const auto took = std::chrono::ceil<core::milliseconds>(now - claim.attempt_start());
+  return "it took " + std::to_string(took.count()) + " ms, of a ttl of " +
+         std::to_string(t.ttl.count()) + " ms";
+}
+
+}  // namespace
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
   if (c.what == core::verb::join || c.what == core::verb::leave) return;
@@ -27,6 +41,8 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
                              .refused = static_cast<std::uint8_t>(b.no().size()),
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
+  const bool is_renewal = claim.where() == core::claim::state::held;
+  std::string detail;
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
     const answer a = b.said(n);
@@ -41,7 +57,14 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       if (vote.why == no_vote_reason::restarted && !lack.empty()) {
         one.text += "; durable=1 is disregarded because " + lack;
       }
-      one.left = std::max(core::nanoseconds{0}, vote.until - now);
+      const core::time_point until = is_renewal            ? vote.renewals.until
+                                     : claim.is_adoption() ? vote.adoptions_until
+                                                           : vote.until;
+      one.left = std::max(core::nanoseconds{0}, until - now);
+      if (code == errc::no_quorum && (is_renewal || claim.is_adoption())) {
+        detail = is_renewal ? "a guarded node has no vote on renewals for its first 5 s"
+                            : "a guarded node has no vote on an adoption";
+      }
     } else if (a == answer::timed_out) {
       one.text = pool[n].why_timed_out(claim.current_terms().effective_timeout());
     } else if (a == answer::unsent && pool[n].is_up()) {
@@ -53,13 +76,9 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       one.left = said[n].key_left;
     }
   }
-  std::string detail;
-  if (code == errc::too_slow && claim.where() != core::claim::state::held) {
-    const auto took = std::chrono::ceil<core::milliseconds>(now - claim.attempt_start());
-    detail = "it took " + std::to_string(took.count()) + " ms, of a ttl of " +
-             std::to_string(claim.current_terms().ttl.count()) + " ms";
-  }
-  if (code == errc::lost && now >= claim.valid_until()) detail = ran_out;
+  if (code == errc::too_slow && !is_renewal) detail = why_too_slow(claim, now);
+  const bool was_held = claim.valid_until() != core::time_point{};
+  if (code == errc::lost && was_held && now >= claim.valid_until()) detail = ran_out;
   return {code, votes, std::move(nodes), std::move(detail)};
 }
 

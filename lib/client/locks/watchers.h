@@ -21,6 +21,8 @@ class watchers {
     std::size_t index = 0;
   };
 
+  explicit watchers(std::size_t slice) noexcept : slice_(slice) {}
+
   // Moves a session from the list where it stands to this one.
   void enter(lock_session& t);
   static void leave(lock_session& t) noexcept;
@@ -32,6 +34,7 @@ class watchers {
   [[nodiscard]] bool has_untold() const noexcept { return untold_ > 0; }
 
  private:
+  const std::size_t slice_;
   std::vector<lock_session*> all_;
   std::size_t untold_ = 0;  // how many, from the front
 };

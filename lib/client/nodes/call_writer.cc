@@ -6,7 +6,11 @@ namespace redlock::client {
 
 bool call_writer::append(protocol::script what, const protocol::call_words& words,
                          call_options how) {
-  const auto kind = allows_batches_ ? protocol::batch_kind_of(what) : std::nullopt;
+  auto kind = protocol::batch_kind_of(what);
+  if (!allows_batches_) {
+    if (kind && kind == previous_) has_missed_batch_ = true;
+    previous_ = std::exchange(kind, std::nullopt);
+  }
   if (batch_.size() > 0) {
     if (kind == protocol::batch_kind_of(first_) && batch_.has_room_for(words)) {
       batch_.add(words);

@@ -4,7 +4,9 @@
 #ifndef REDLOCK_LIB_CLIENT_NODES_CALL_WRITER_H
 #define REDLOCK_LIB_CLIENT_NODES_CALL_WRITER_H
 
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "protocol/batch.h"
 #include "protocol/handshake.h"
@@ -20,10 +22,14 @@ class call_writer {
   };
 
   // Both must outlive the writer.
-  call_writer(const protocol::server_info& server, std::string& out) noexcept
-      : server_(server), out_(out) {}
+  call_writer(const protocol::server_info& server, std::string& out, std::size_t items_max) noexcept
+      : server_(server), out_(out), batch_(items_max) {}
 
   void allow_batches(bool is_allowed) noexcept { allows_batches_ = is_allowed; }
+  // True once if, since the last call, two calls were written singly that could have been a batch.
+  [[nodiscard]] bool take_missed_batch() noexcept {
+    return std::exchange(has_missed_batch_, false);
+  }
 
   // Returns true if the command has joined the call of the previous one.
   [[nodiscard]] bool append(protocol::script what, const protocol::call_words& words,
@@ -31,6 +37,7 @@ class call_writer {
   // Writes the open batch. Call it before anything else is appended to `out`, or `out` is sent.
   void finish() {
     if (batch_.size() > 0) write_batch();
+    previous_.reset();
   }
 
  private:
@@ -38,7 +45,9 @@ class call_writer {
 
   const protocol::server_info& server_;
   std::string& out_;
-  bool allows_batches_ = true;
+  bool allows_batches_ = false;
+  bool has_missed_batch_ = false;
+  std::optional<protocol::batch_kind> previous_;  // of the last call, while batches are not allowed
   protocol::batch_writer batch_;
   protocol::script first_ = protocol::script::acquire;  // in the batch
   bool is_by_text_ = false;                             // the batch

@@ -40,12 +40,13 @@ command_pipeline::command_pipeline(scheduler& loop, const settings& config, conn
       connection_(to),
       server_(server),
       handler_(h),
-      calls_(server, to.out()),
+      calls_(server, to.out(), config.limits.batch_items),
       window_(config.node_timeout / 4) {}
 
 void command_pipeline::open() noexcept {
   is_open_ = true;
-  calls_.allow_batches(true);
+  calls_.allow_batches(false);
+  probe_.on_connected();
   needs_flush_ = true;  // commands may have waited for the first handshake
   measure(server_.round_trip);
   publish_load();
@@ -104,6 +105,11 @@ void command_pipeline::enqueue_health_check() noexcept {
   needs_flush_ = true;
 }
 
+void command_pipeline::enqueue_promotion_record() noexcept {
+  queue_.push(rank::urgent, {.command = {}, .kind = request::record});
+  needs_flush_ = true;
+}
+
 void command_pipeline::settle(const queued& q, const protocol::node_reply& r,
                               core::time_point now) noexcept {
   if (q.from != nullptr) q.from->on_settled(q.command, r, now);
@@ -130,12 +136,12 @@ void command_pipeline::flush(core::time_point now) noexcept {
     }
     append(q, r, {.is_last = queue_.empty()}, now);
     if (connection_.out().size() < write_max) continue;
-    append_clock(now);
+    end_write(now);
     connection_.write(now);
     if (!is_open_ || connection_.is_blocked()) return;
     now = scheduler_.now();  // so much takes its time, and some of the rest may be late by now
   }
-  append_clock(now);
+  end_write(now);
   if (connection_.out().empty()) return;
   connection_.write(now);
   handler_.on_pending_changed(pending_.size());
@@ -154,6 +160,8 @@ void command_pipeline::append(const queued& q, rank r, call_writer::call_options
     clock_is_due_ = false;
   } else if (q.kind == request::role) {
     protocol::append_command(connection_.out(), {"INFO", "replication"});
+  } else if (q.kind == request::record) {
+    protocol::append_record_promotion(connection_.out(), server_.who);
   } else {
     connection_.out() += q.from->on_write(q.command, now).bytes;
     expect_reply({.q = {.command = {}, .kind = request::key_left}, .rank = r, .at = now});
@@ -161,10 +169,15 @@ void command_pipeline::append(const queued& q, rank r, call_writer::call_options
   expect_reply({.q = q, .rank = r, .at = now});
 }
 
-// Behind the votes of a write (D4).
-void command_pipeline::append_clock(core::time_point now) noexcept {
+// A TIME follows the votes of a write (D4). The probe comes last, so that it delays no vote (B4).
+void command_pipeline::end_write(core::time_point now) noexcept {
   calls_.finish();
   if (clock_is_due_) append({.command = {}, .kind = request::clock}, rank::urgent, {}, now);
+  if (!calls_.take_missed_batch() || !settings_.batching || !probe_.is_due(now)) return;
+  probe_.begin(connection_.out(), scheduler_.jitter(), now);
+  for (std::size_t i = 0; i < protocol::shard_probe::commands; ++i) {
+    expect_reply({.q = {.command = {}, .kind = request::shard_probe}, .at = now});
+  }
 }
 
 void command_pipeline::expect_reply(const sent& s) noexcept {
@@ -312,6 +325,7 @@ void command_pipeline::on_look(const sent& asked, const redisReply& reply,
                                core::time_point now) noexcept {
   switch (asked.q.kind) {
     case request::script:
+    case request::record:
       break;
     case request::clock:
       return on_clock(reply, asked.at, now);
@@ -322,6 +336,9 @@ void command_pipeline::on_look(const sent& asked, const redisReply& reply,
       break;
     case request::inspect:
       return on_inspected(asked, reply, now);
+    case request::shard_probe:
+      if (probe_.on_reply(reply)) calls_.allow_batches(true);
+      break;
   }
 }
 

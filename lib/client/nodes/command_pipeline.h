@@ -1,9 +1,9 @@
 // command_pipeline: writes the commands for one node, and matches its replies to them.
 //
 // The commands queued in one turn leave in one write, and neighbours of one kind in one script call
-// (rules B). While the socket is full, or too many replies are outstanding, they stay queued and
-// can still be withdrawn. A TIME follows the votes of each write, and the votes are reported only
-// once that TIME has been checked (D4).
+// where that is safe (rules B). While the socket is full, or too many replies are outstanding, they
+// stay queued and can still be withdrawn. A TIME follows the votes of each write, and the votes are
+// reported only once that TIME has been checked (D4).
 
 #ifndef REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
@@ -21,6 +21,7 @@
 #include "client/settings.h"
 #include "client/status_cache.h"
 #include "protocol/handshake.h"
+#include "protocol/shard_probe.h"
 #include "util/ring.h"
 
 namespace redlock::client {
@@ -64,6 +65,7 @@ class command_pipeline final : private timer {
   void enqueue_inspect(sender& from, const core::command& c);
   // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3).
   void enqueue_health_check() noexcept;
+  void enqueue_promotion_record() noexcept;
 
   // True once for each time that flush() has got new work.
   [[nodiscard]] bool take_flush_request() noexcept { return std::exchange(needs_flush_, false); }
@@ -81,7 +83,7 @@ class command_pipeline final : private timer {
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 
  private:
-  enum class request : std::uint8_t { script, clock, role, key_left, inspect };
+  enum class request : std::uint8_t { script, clock, role, record, key_left, inspect, shard_probe };
   struct queued {
     sender* from = nullptr;  // of a script or an inspection
     core::command command;
@@ -120,7 +122,7 @@ class command_pipeline final : private timer {
   void expect_reply(const sent& s) noexcept;
   void append(const queued& q, rank r, call_writer::call_options how,
               core::time_point now) noexcept;
-  void append_clock(core::time_point now) noexcept;
+  void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
 
   scheduler& scheduler_;
@@ -134,6 +136,7 @@ class command_pipeline final : private timer {
   send_queue<queued> queue_;
   util::ring<sent> pending_;
   call_writer calls_;
+  protocol::shard_probe probe_;
   resend_list<rejected> rejected_;  // nothing is written until these have been resent
   struct vote {
     queued q;

@@ -60,7 +60,8 @@ void node_session::on_connected(core::time_point now) noexcept {
                    {.connection_name = settings_.connection_name,
                     .key_prefix = settings_.key_prefix,
                     .read_only = settings_.read_only_setup,
-                    .records_promotion = settings_.guard.restarts},
+                    .records_promotion = settings_.guard.restarts,
+                    .was_replica = was_replica_},
                    now);
   connection_.write(now);
 }
@@ -118,6 +119,7 @@ void node_session::become_duplicate_of(core::node_id first, core::time_point now
 void node_session::come_up(core::time_point now) noexcept {
   state_ = state::up;
   ++connects_;
+  was_replica_ = false;
   if (!server_.complaint.empty()) last_error_ = server_.complaint;
   scheduler_.timers().clear(*this);
   table_.on_queues(id_, server_.allows_queues);  // nothing follows before it is up
@@ -127,7 +129,7 @@ void node_session::come_up(core::time_point now) noexcept {
                         .promoted = server_.who.promoted,
                         .uptime = server_.who.is_verified() ? server_.who.uptime : std::nullopt,
                         .durable = server_.durable,
-                        .promoted_for = server_.promoted_for},
+                        .record_age = server_.record_age},
                        server_.clock, scheduler_.wall_ahead_of(now), now);
   pipeline_.open();  // first, so that the latency is published before the state
   publish();
@@ -158,6 +160,7 @@ bool node_session::credentials_may_change() const noexcept {
 // Every way in which a connection ends, or does not come about.
 void node_session::fail(protocol::refusal why, core::time_point now) noexcept {
   is_denied_for_now_ = why.is_about_credentials && credentials_may_change();
+  was_replica_ = was_replica_ || why.absence == answer::replica;
   rest(std::move(why.why), why.absence, now);
 }
 
@@ -261,6 +264,10 @@ void node_session::on_role(const redisReply& reply, core::time_point now) noexce
   if (const auto objection = server_.who.objection()) {
     fail(*objection, now);
   } else if (promoted) {
+    // Later clients may find no trace of it in INFO (D7).
+    if (settings_.guard.restarts && !settings_.read_only_setup && server_.who.has_ids()) {
+      pipeline_.enqueue_promotion_record();
+    }
     pool_.apply(table_.on_promoted(id_, server_.who.replication(), now), now);
   }
 }

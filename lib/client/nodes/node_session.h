@@ -127,6 +127,7 @@ class node_session final : private timer,
   state state_ = state::idle;
   std::string last_error_;
   bool is_denied_for_now_ = false;
+  bool was_replica_ = false;  // since it was last up
   std::uint64_t connects_ = 0;
 
   platform::route route_;

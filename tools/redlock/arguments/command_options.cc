@@ -118,6 +118,9 @@ void add_client_options(CLI::App& app, options& o) {
       app, "--client-name", [&o](const std::string& s) { o.client_name = s; },
       "Name shown as the holder and in CLIENT LIST (default host:pid)")
       ->type_name("NAME");
+  app.add_flag_callback(
+      "--no-batching", [&o] { o.batching = false; },
+      "Send one script call for each lock; for proxies that route keys by prefix");
 }
 
 void add_quorum(CLI::App& app, options& o) {
