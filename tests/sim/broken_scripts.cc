@@ -11,7 +11,9 @@ std::optional<std::string> broken_script(const fault_profile& p, std::string_vie
     knob_value is_on;
     std::string_view piece, replacement;
   };
+  const std::string threshold = "unindexed_max = " + std::to_string(p.unindexed);
   const std::array edits{
+      edit{p.unindexed - fault_profile{}.unindexed, "unindexed_max = 8", threshold},
       edit{p.blind_release, "held == ARGV[1] and (not ARGV[2]", "(not ARGV[2]"},
       edit{p.idle_release, "redis.call('DEL', KEYS[1])", ""},
       edit{p.any_own_attempt, "is_earlier_attempt(value, request.token)",

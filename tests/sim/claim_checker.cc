@@ -13,7 +13,8 @@ ns claim_checker::timeout() const noexcept {
 }
 
 ns claim_checker::budget_end() const noexcept {
-  return ties_.is_active() ? ties_.deadline() : started_ + terms_.wait.count();
+  if (ties_.is_active()) return ties_.deadline();
+  return std::max(started_ + terms_.wait.count(), repeats_until_);
 }
 
 bool claim_checker::limited() const noexcept {
@@ -87,11 +88,12 @@ void claim_checker::judge(const core::claim& c, const core::outbox& out, const c
          "so many nodes disown the lease that no quorum can be, and it is not lost");
   if (lost_before_ && round_.what == core::verb::renew) round_.open = false;
   if (is == state::acquiring && was_ != state::acquiring) begin_attempt(nodes, now);
-  if (round_.what == core::verb::acquire && round_.open) {  // D3, D4
-    round_.yes = round_.yes - nodes.guarded;
-    hold_.has_key = hold_.has_key - nodes.guarded;
-    round_.answered = round_.answered | (round_.asked & nodes.guarded);
-    round_.to_ask = round_.to_ask - nodes.guarded;
+  if (is == state::adopting && was_ != state::adopting) try_end_ = now + timeout();
+  if (!held_once_ && round_.open) {  // D3, D4, T3
+    round_.yes = round_.yes - voteless(nodes);
+    hold_.has_key = hold_.has_key - voteless(nodes);
+    round_.answered = round_.answered | (round_.asked & voteless(nodes));
+    round_.to_ask = round_.to_ask - voteless(nodes);
   }
   round_.gone = round_.gone | (round_.to_ask - (nodes.up | nodes.fresh));
   const bool releases = is == state::releasing || is == state::ended;
@@ -114,7 +116,8 @@ void claim_checker::judge(const core::claim& c, const core::outbox& out, const c
     judge_attempt(c, out, nodes, now);
   }
   if (was_ == state::adopting && round_.open) judge_adoption(is, now);
-  releases_.judge_owed(out, nodes_, nodes, now, found_);
+  // A claim that sees a node back before it is told leaves the release to its timer.
+  if (local(c.wake()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
   judge_commands(c, out, nodes, now);
   judge_asked(nodes);
   places_.judge(is, out, nodes, found_);
@@ -138,14 +141,14 @@ void claim_checker::judge(const core::claim& c, const core::outbox& out, const c
   judge_patience(is, now);
   judge_timer(c, now);
   was_ = is;
-  goes_on_ = is == state::pausing && c.tries_another_slot();
+  goes_on_ = is == state::pausing && c.continues_try();
   nodes_ = nodes;
   owner_saw_expiry_ = false;
   asked_to_renew_ = false;
   stepped_ = false;
   won_before_ = round_.open && backers().size() >= terms_.quorum;
   disowned_before_ = is == state::held && is_disowned();
-  lost_before_ = hold_.renew_failed && round_.open && is_surely_lost();
+  lost_before_ = hold_.renew_failed && round_.open && is_surely_lost() && !may_prove_loss();
 }
 
 // No path leads back (N4), and nothing but the picture of claim.h.
@@ -196,6 +199,7 @@ void claim_checker::judge_news(const core::claim& c, core::news told, ns now) {
     case core::news::gave_up:
       expect(!ended_acquire_, "H1", "an acquire ends twice");
       ended_acquire_ = true;
+      judge_giving_up(c, now);
       break;
     case core::news::renewed:
       judge_renewed(c, now);
@@ -222,6 +226,14 @@ void claim_checker::judge_news(const core::claim& c, core::news told, ns now) {
   }
   expect(c.where() != state::held || told == core::news::acquired || ended_acquire_, "H1",
          "a grant that nobody was told of");
+}
+
+void claim_checker::judge_giving_up(const core::claim& c, ns now) {
+  const bool may_pass = c.why() == errc::held_by_other || c.why() == errc::no_quorum;
+  const bool counts_attempts =
+      terms_.max_attempts != 0 || terms_.retry.policy == retry_policy::spin;
+  if (!may_pass || counts_attempts || adopts_ || takes_back_) return;
+  expect(now - started_ >= terms_.wait.count(), "G4", "a wait ends early");
 }
 
 void claim_checker::judge_loss(const core::claim& c, ns now) {
@@ -339,6 +351,8 @@ void claim_checker::judge_write(const core::command& cmd, ns now) {
       expect(current && (was_ == state::held || was_ == state::adopting), "R3",
              "a renewal is written after its round");
       expect(now < deadline(), "R3", "a renewal is written after its deadline, or the stop signal");
+      expect(held_once_ || !voteless(nodes_).contains(cmd.node), "T3",
+             "an adoption is written to a guarded node");
       break;
     case core::verb::refill:
       expect(was_ == state::held && released_at_ == 0, "R5",
@@ -386,7 +400,7 @@ void claim_checker::on_reply(const core::reply& r, core::node_set guarded, ns no
     }
     if (r.answer == answer::yes) note_number(n, r.fence);
   }
-  if (r.to.what == core::verb::renew && now < signal_at()) {
+  if (r.to.what == core::verb::renew && (!held_once_ || now < signal_at())) {
     if (is_no(r.answer)) disowned_by_.insert(n);
     if (r.answer == answer::yes) disowned_by_.erase(n);
   }
@@ -422,7 +436,7 @@ core::node_set claim_checker::backers() const noexcept {
 // From then on what a node says changes nothing (G4, D5, N1).
 ns claim_checker::deadline() const noexcept {
   const ns late = round_.start + timeout();
-  if (adopts_ && !held_once_) return late;
+  if (adopts_ && !held_once_) return try_end_;
   if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
   const bool first = attempts_ <= 1 && round_.attempt <= 1;
   const ns last = round_.what == core::verb::acquire ? std::min(late, try_end_) : late;
@@ -438,6 +452,12 @@ bool claim_checker::is_lost(core::node_set to_ask) const noexcept {
 // So many do not have the key that no quorum can, in whichever renewal they said so.
 bool claim_checker::is_disowned() const noexcept {
   return disowned_by_.size() > terms_.nodes - terms_.quorum;
+}
+
+// The replies that a renewal or adoption lacks could still show that it is disowned.
+bool claim_checker::may_prove_loss() const noexcept {
+  const core::node_set open = (round_.asked - round_.answered) | round_.to_ask;
+  return !is_disowned() && (disowned_by_ | open).size() > terms_.nodes - terms_.quorum;
 }
 
 // A node that has not been asked yet does not count once it is disconnected.
@@ -569,6 +589,7 @@ void claim_checker::judge_renew(const core::command& cmd, const core::reach& nod
            "two renewals under way");
     expect(start <= now, "G2", "a renewal that counts from later than it was sent");
     open(cmd, nodes, start);
+    if (adopting) round_.to_ask = round_.to_ask - voteless(nodes);
     if (start < now) round_.gone = round_.to_ask;  // any of them may have been, when it began
   }
   expect(length(cmd.ttl) == renewal_ttl(round_.start), "N1",
@@ -632,10 +653,16 @@ void claim_checker::judge_attempt(const core::claim& c, const core::outbox& out,
     return;
   }
   round_.open = false;
+  const bool is_overdue_win = won && is_overdue(now);
+  repeats_until_ = is_overdue_win && c.continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
+  expect(!is_overdue_win || late || cancelled_ || is_early_ || c.continues_try() ||
+             c.where() == state::pausing,
+         "G8", "an overdue attempt is not repeated");
   expect(won || may_be_lost() || late || cancelled_, "G4", "gives up while a quorum is possible");
   const ns left = round_.start + round_.ttl - drift(round_.ttl) - now;
-  expect(!won || cancelled_ || left <= std::max(terms_.min_validity, terms_.stop_margin).count(),
+  expect(!won || cancelled_ || is_overdue_win ||
+             left <= std::max(terms_.min_validity, terms_.stop_margin).count(),
          "G3", "gives up what a quorum granted in time");
   releases_.judge_rollback(out, round_.attempt, nodes_, nodes, found_);
 }
@@ -644,9 +671,13 @@ void claim_checker::judge_attempt(const core::claim& c, const core::outbox& out,
 void claim_checker::judge_adoption(state is, ns now) {
   const bool won = round_.yes.size() >= terms_.quorum;
   const bool late = now >= deadline();
+  if (won && is_overdue(now)) {  // the next round begins, if it can
+    round_.open = false;
+    return;
+  }
   if (is == state::adopting) {
     expect(!won, "G4", "a quorum said yes, and it is not adopted");
-    expect(!is_surely_lost(), "G4", "waits for what cannot change the outcome");
+    expect(!is_surely_lost() || may_prove_loss(), "G4", "waits for what cannot change the outcome");
     expect(!late, "G4", "an adoption outlives its deadline");
     return;
   }
@@ -655,6 +686,8 @@ void claim_checker::judge_adoption(state is, ns now) {
   const bool too_slow = left <= std::max(terms_.min_validity, terms_.stop_margin).count();
   expect(may_be_lost() || late || cancelled_ || (won && too_slow), "G4",
          "gives up an adoption while a quorum is possible");
+  expect(won || late || cancelled_ || !round_.to_ask.empty() || !may_prove_loss(), "N3",
+         "an adoption fails before its reason is known");
 }
 
 void claim_checker::judge_grant(const core::claim& c, ns now) {
@@ -664,6 +697,7 @@ void claim_checker::judge_grant(const core::claim& c, ns now) {
          "a validity that is not start + ttl - drift");
   expect(until - now > std::max(terms_.min_validity, terms_.stop_margin).count(), "G3",
          "a grant that came too late");
+  expect(!is_overdue(now), "G8", "a grant after the attempt limit");
   expect(!cancelled_, "G3", "a grant after it was cancelled");
   number_ = c.fence();
   hold_.confirmed = hold_.confirmed | round_.yes;
@@ -708,6 +742,8 @@ void claim_checker::judge_renew_failed(const core::claim& c, ns now) {
   const bool asked = round_.what == core::verb::renew && round_.open;
   expect(!asked || may_be_lost() || late, "N3", "a renewal fails while a quorum is possible");
   expect(!asked || late || !is_disowned(), "N3", "a renewal fails that is a loss");
+  expect(!asked || late || !round_.to_ask.empty() || !may_prove_loss(), "N3",
+         "a renewal fails before its reason is known");
   hold_.renew_failed = true;
 }
 

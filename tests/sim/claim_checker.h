@@ -101,10 +101,18 @@ class claim_checker {
   void judge_refilled(const core::reach& nodes, ns now);
   void judge_timer(const core::claim& c, ns now);
   [[nodiscard]] ns patience_until(core::claim::state is) const noexcept;
+  void judge_giving_up(const core::claim& c, ns now);
   void judge_patience(state is, ns now);
   [[nodiscard]] bool is_lost(core::node_set to_ask) const noexcept;
   [[nodiscard]] bool is_surely_lost() const noexcept;
   [[nodiscard]] bool is_disowned() const noexcept;
+  [[nodiscard]] bool may_prove_loss() const noexcept;
+  [[nodiscard]] bool is_overdue(ns now) const noexcept {
+    return now - round_.start > length(terms_.attempt_limit);
+  }
+  [[nodiscard]] core::node_set voteless(const core::reach& nodes) const noexcept {
+    return adopts_ ? nodes.guarded - nodes.unverified : nodes.guarded;
+  }
   [[nodiscard]] bool may_be_lost() const noexcept { return is_lost(round_.to_ask - round_.gone); }
   [[nodiscard]] bool may_begin_anew(ns now) const noexcept;
   [[nodiscard]] bool limited() const noexcept;  // by a wait budget, or that of a tie-break
@@ -133,6 +141,7 @@ class claim_checker {
   core::reach seen_;      // with it
   bool goes_on_ = false;  // the next attempt belongs to the same try (E7)
   ns try_end_ = 0;        // when that must have settled
+  ns repeats_until_ = 0;  // while it repeats an overdue attempt, perhaps beyond its wait (G8)
   core::attempt_id last_attempt_ = 0;
   std::size_t attempts_ = 0;  // begun
   round_record round_;        // the last acquire or renew round

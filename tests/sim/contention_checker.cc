@@ -11,7 +11,6 @@ namespace {
 // a share of the joins and polls.
 constexpr knob_value scripts_per_acquire_max = 6;
 constexpr knob_value scripts_at_start_max = 30;
-constexpr std::size_t overtaken_max = 2;  // for each holder that the lock admits
 constexpr ns poll_interval = 300 * ms;
 
 }  // namespace
@@ -23,6 +22,7 @@ void contention_checker::on_script(const server& on, const script_run& script) {
       script.what == renew_entry)
     return;
   if (script.what == acquire_entry && script.has_set_key) note_reader(on, script);
+  note_places(on, script.key);
   if (++scripts_ > p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_)) {
     run_.violated("W13", "too many commands for each grant");
   }
@@ -42,6 +42,20 @@ void contention_checker::on_input(const traced_claim& c, const core::outbox& out
     check_idle_time(c);
   }
   if (c.is_held() != (c.was == traced_claim::state::held)) changed_at_.at(c.key) = run_.now();
+}
+
+// The lead forgets a waiter when it wakes it. If that waiter loses, it starts with a new place.
+void contention_checker::note_places(const server& on, std::size_t key) {
+  for (traced_claim& c : claims_) {
+    const std::optional<core::node_id> lead = c.claim.known_nodes().lead;
+    if (c.key != key || !lead || c.nodes[*lead] != on.id) continue;
+    if (on.has_waiter(key, c.base)) {
+      c.placed_since = std::min(c.placed_since, run_.now());
+    } else {
+      c.placed_since = no_time;
+      c.overtaken = 0;
+    }
+  }
 }
 
 // Readers can overlap on a node but not in their clients, while a release is on its way.
@@ -85,9 +99,10 @@ void contention_checker::check_order(const traced_claim& granted) {
   for (traced_claim& c : claims_) {
     if (!c.is_waiting() || c.key != granted.key || c.queued_since < opened_at_ + round_trip)
       continue;
-    if (c.queued_since >= std::min(start, granted.joined)) continue;
+    const real since = std::max(c.queued_since, c.placed_since);
+    if (since >= std::min(start, granted.joined)) continue;
     // Any number of readers may join those that hold the lock, until a flag stops them (E3).
-    const bool is_before_flag = start < c.queued_since + poll_interval;
+    const bool is_before_flag = start < since + poll_interval;
     if (granted.kind.mode == core::lock_mode::shared && has_other_holder(granted) &&
         (granted.claim.is_early() || is_before_flag))
       continue;
@@ -99,7 +114,10 @@ void contention_checker::check_order(const traced_claim& granted) {
     if (to_learn > 0 && c.overtaken > 0 && start < c.overtaken_at + to_learn) continue;
     c.overtaken_at = run_.now();
     run_.seen.saw_overtaken(++c.overtaken);
-    if (c.overtaken > overtaken_max * std::max<std::size_t>(granted.kind.permits, 1)) {
+    // Each manager may get in before it has learned of the waiter, and once more while the reply
+    // that tells it is on its way (W13).
+    const auto per_holder = static_cast<std::size_t>(2 * run_.profile.clients);
+    if (c.overtaken > per_holder * std::max<std::size_t>(granted.kind.permits, 1)) {
       run_.note([&] { return c.name() + " is overtaken"; });
       run_.violated("W13", "a waiter is overtaken too often");
     }

@@ -22,6 +22,7 @@ class contention_checker {
   void check_idle_time(const traced_claim& granted);
   [[nodiscard]] bool has_other_holder(const traced_claim& granted) const;
   [[nodiscard]] bool has_room(const traced_claim& waiter) const;
+  void note_places(const server& on, std::size_t key);
   void note_reader(const server& on, const script_run& script);
   void note_holding_owner(const traced_claim& c);
 

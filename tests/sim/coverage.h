@@ -26,10 +26,13 @@ enum class watched : std::uint8_t {
   voided,      // … by the look behind a vote
   waited_out,  // a guard ended, and its node is asked again
   duplicate,   // a node is the same server as one before it
+  overdue,     // an attempt or adoption won its quorum too late (G8)
+  discounted,  // a renewal vote was requested too early (N9)
+  extended,    // a refill found the key that an unverified node has kept (N9)
 };
-inline constexpr std::array<std::string_view, 8> watched_words{
-    "vote_refused", "restarted", "promoted",   "unverified",
-    "stepped",      "voided",    "waited_out", "duplicate",
+inline constexpr std::array<std::string_view, 11> watched_words{
+    "vote_refused", "restarted", "promoted", "unverified", "stepped",  "voided",
+    "waited_out",   "duplicate", "overdue",  "discounted", "extended",
 };
 
 // What happens to those who wait in a queue. The names are printed.
@@ -97,16 +100,19 @@ enum class fault : std::uint8_t {
   lose_key,
   overwrite,
   clock_forward,
+  aimed,
+  snapshot,
+  erase_promotion,
 };
-inline constexpr std::array<std::string_view, 36> fault_words{
-    "delayed",      "cut",        "cut_reply",     "batch_error",    "executed_late",
-    "lost",         "hung",       "block",         "part",           "stop_node",
-    "slow_node",    "crash_node", "flush_scripts", "out_of_memory",  "errors",
-    "replica",      "deny",       "stranger",      "stuck_key",      "clock_back",
-    "suspend",      "pause",      "die",           "cut_wakeups",    "lose_wakeups",
-    "lose_queue",   "fragment",   "deny_queues",   "restart_client", "rollout",
-    "amnesia",      "failover",   "flush_all",     "lose_key",       "overwrite",
-    "clock_forward"};
+inline constexpr std::array<std::string_view, 39> fault_words{
+    "delayed",       "cut",        "cut_reply",     "batch_error",    "executed_late",
+    "lost",          "hung",       "block",         "part",           "stop_node",
+    "slow_node",     "crash_node", "flush_scripts", "out_of_memory",  "errors",
+    "replica",       "deny",       "stranger",      "stuck_key",      "clock_back",
+    "suspend",       "pause",      "die",           "cut_wakeups",    "lose_wakeups",
+    "lose_queue",    "fragment",   "deny_queues",   "restart_client", "rollout",
+    "amnesia",       "failover",   "flush_all",     "lose_key",       "overwrite",
+    "clock_forward", "aimed",      "snapshot",      "erase_promotion"};
 
 class coverage {
  public:

@@ -56,11 +56,38 @@ fault_injector::fault_injector(run_state& run, server_list& servers, std::deque<
 }
 
 void fault_injector::schedule_next() {
-  run_.at(run_.now() + 1 + run_.random.upto(2 * run_.profile.fault_gap_ms * ms),
-          [this] { strike(); });
+  run_.at(run_.now() + 1 + run_.random.upto(2 * run_.profile.fault_gap_ms * ms), [this] {
+    if (run_.is_calm) return;
+    server& s = servers_[static_cast<std::size_t>(run_.random.upto(std::ssize(servers_) - 1))];
+    const auto client = static_cast<std::size_t>(run_.random.upto(run_.profile.clients - 1));
+    strike(s, client, run_.profile.fault_ms * ms);
+    schedule_next();
+  });
 }
 
-void fault_injector::strike() {
+// The vote gets back to its client, and the node is hit while the other requests are on their way.
+void fault_injector::on_script(const server& on, const script_run& script) {
+  const fault_profile& p = run_.profile;
+  if (!script.has_set_key || p.aimed == 0) return;
+  const auto voter = std::ranges::find_if(checkers_.claims, [&](const traced_claim& c) {
+    return script.token.starts_with(c.base) && c.claim.where() != traced_claim::state::ended;
+  });
+  if (voter == checkers_.claims.end()) return;
+  if (!run_.strikes(fault::aimed, voter->is_waiting() ? p.aimed : p.aimed / 8)) return;
+  std::size_t client = 0;
+  while (&machines_[client] != &voter->host) ++client;
+  const real end = std::min(run_.now() + run_.random.upto(p.node_timeout_ms * ms), p.chaos_ms * ms);
+  for (path& other : machines_[client].paths) {
+    if (&other.to != &on) other.blocked_out = std::max(other.blocked_out, end);
+  }
+  run_.at(run_.now() + 3 * p.delay_max(), [this, client, end, id = on.id] {
+    path& own = machines_[client].paths[id];
+    if (run_.random.of_1000(700)) own.blocked_out = std::max(own.blocked_out, end);
+    strike(servers_[id], client, run_.profile.node_timeout_ms * ms / 8);
+  });
+}
+
+void fault_injector::strike(server& s, std::size_t client, ns longest) {
   const fault_profile& p = run_.profile;
   knob_value sum = 0;
   for (const weight& w : weights) sum += p.*w.knob;
@@ -69,9 +96,7 @@ void fault_injector::strike() {
   const fault f = std::ranges::find_if(weights, [&](const weight& w) {
                     return (drawn -= p.*w.knob) < 0;
                   })->what;
-  server& s = servers_[static_cast<std::size_t>(run_.random.upto(std::ssize(servers_) - 1))];
-  const auto client = static_cast<std::size_t>(run_.random.upto(p.clients - 1));
-  const real end = std::min(run_.now() + ms + run_.random.upto(p.fault_ms * ms), p.chaos_ms * ms);
+  const real end = std::min(run_.now() + ms + run_.random.upto(longest), p.chaos_ms * ms);
   run_.seen.saw(f);
   run_.note([&] {
     return std::string("FAULT ").append(fault_words.at(static_cast<std::size_t>(f))) + ", server " +
@@ -80,7 +105,6 @@ void fault_injector::strike() {
   });
   afflict_client(f, client, s, end);
   afflict_server(f, s, end);
-  schedule_next();
 }
 
 void fault_injector::afflict_client(fault f, std::size_t client, const server& s, real end) {
@@ -151,14 +175,14 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
     case fault::lose_queue:
       return s.lose_queues();
     case fault::amnesia:
-      lose_keys(s, run_.profile.notices_restarts());
       s.lose_queues();
+      forget(s);
       [[fallthrough]];
     case fault::crash_node:
       disconnect_all(s);
       return s.restart(end);
     case fault::failover:
-      lose_keys(s, run_.profile.notices_restarts());
+      forget(s);
       disconnect_all(s);
       return s.replace_by_replica(end);
     case fault::flush_all:
@@ -198,6 +222,11 @@ void fault_injector::step_clock_forward() {
       servers_[static_cast<std::size_t>(run_.random.upto((is_noticed ? quorum / 2 : p.nodes) - 1))];
   s.clock.offset += (is_noticed ? 2'500 * ms : 0) + run_.random.upto(2 * p.ttl_ms * ms);
   s.stepped = run_.now();
+}
+
+void fault_injector::forget(server& s) {
+  lose_keys(s, run_.profile.notices_restarts());
+  if (run_.strikes(fault::snapshot, run_.profile.snapshots)) s.restore_snapshot();
 }
 
 void fault_injector::lose_keys(server& s, bool is_noticed) {

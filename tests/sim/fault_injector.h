@@ -14,14 +14,18 @@ class fault_injector {
   fault_injector(run_state& run, server_list& servers, std::deque<machine>& machines,
                  std::deque<service>& services, checkers& all);
 
+  // Aims faults between the votes of a round.
+  void on_script(const server& on, const script_run& script);
+
  private:
   void schedule_next();
-  void strike();
+  void strike(server& s, std::size_t client, ns longest);
   void afflict_client(fault f, std::size_t client, const server& s, real end);
   void afflict_server(fault f, server& s, real end);
   void cut_wakeups(path& p, real end);
   void disconnect_all(const server& s);
   void step_clock_forward();
+  void forget(server& s);
   void lose_keys(server& s, bool is_noticed);
   void calm_down();
 

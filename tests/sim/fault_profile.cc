@@ -112,6 +112,14 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(shortening),
     REDLOCK_SIM_KNOB(blind_reading),
     REDLOCK_SIM_KNOB(counts_permits),
+    REDLOCK_SIM_KNOB(attempt_limit_ms),
+    REDLOCK_SIM_KNOB(watchers),
+    REDLOCK_SIM_KNOB(batch_items),
+    REDLOCK_SIM_KNOB(unindexed),
+    REDLOCK_SIM_KNOB(stale_tokens),
+    REDLOCK_SIM_KNOB(aimed),
+    REDLOCK_SIM_KNOB(snapshots),
+    REDLOCK_SIM_KNOB(erase_promotion),
 };
 
 #undef REDLOCK_SIM_KNOB
@@ -321,6 +329,57 @@ void draw_failovers(fault_profile& w, chance& c) {
   w.restart_guard = 1;
   w.failover = 1;
   w.restart_client = 2;
+  w.erase_promotion = c.of_1000(500) ? 700 : 0;
+}
+
+// Slow attempts of a rival, and leases on a bare quorum, while nodes forget their votes (G8, N9).
+void draw_forgotten_votes(fault_profile& w, chance& c) {
+  w = {.nodes = 3, .clients = 2, .claims = 6, .ttl_ms = 400, .wait_ms = -1, .renews = 1};
+  w.node_timeout_ms = w.ttl_ms / 2;
+  w.attempt_limit_ms = c.between(20, 60);
+  w.hold_ms = 500;
+  w.cancels = 30;
+  w.delay_us = 1'000;
+  w.chaos_ms = 4'000;
+  w.fault_gap_ms = 200;
+  w.fault_ms = 500;
+  w.part = 10;
+  w.restart_guard = 1;
+  (c.of_1000(500) ? w.amnesia : w.failover) = 2;
+  w.no_info = c.of_1000(300) ? 500 : 0;
+  w.aimed = 300;
+}
+
+// Tokens that are released while a node is away, and that another node brings back (T3).
+void draw_returning_tokens(fault_profile& w, chance& c) {
+  w = {.nodes = 3, .clients = 3, .claims = 12, .ttl_ms = 1'000, .wait_ms = 300, .hold_ms = 30};
+  w.stale_tokens = 700;
+  w.hand_over = 500;
+  w.delay_us = 1'000;
+  w.chaos_ms = 1'500;
+  w.fault_gap_ms = 60;
+  w.fault_ms = 100;
+  w.part = w.restart_client = 4;
+  w.restart_guard = 1;
+  w.failover = 1;
+  w.snapshots = 1'000;
+  w.fair = c.of_1000(300) ? 1 : 0;
+}
+
+// Long node timeouts, faults in the middle of a round, and limits that a small world reaches.
+void draw_limits(fault_profile& w, chance& c) {
+  if (c.of_1000(500)) w.watchers = c.between(1, 2);
+  if (c.of_1000(300)) w.batch_items = c.between(2, 3);
+  if (w.readers + w.owners > 0 && c.of_1000(400)) w.unindexed = c.between(1, 2);
+  if (w.is_orderly()) return;
+  const knob_value shortest_ttl = w.short_ttl_ms != 0 ? w.short_ttl_ms : w.ttl_ms;
+  if (c.of_1000(250)) w.node_timeout_ms = c.between(w.node_timeout_ms, shortest_ttl / 2);
+  if (c.of_1000(600)) {
+    w.attempt_limit_ms = c.between(3 * w.delay_max() / ms + 1, w.node_timeout_ms);
+  }
+  if (c.of_1000(200)) w.aimed = c.between(10, 100);
+  // The promise does not cover an adoption on unverified nodes that return with older keys (T3).
+  if (w.no_info == 0 || w.hand_over == 0) w.snapshots = c.of_1000(500) ? 700 : 0;
 }
 
 // Zones a few milliseconds apart, regions up to 150 ms apart, and changes of the node list.
@@ -374,6 +433,9 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(50)) draw_late_refills(w, c);
   if (c.of_1000(20)) draw_failovers(w, c);
   if (!w.is_orderly()) draw_deployment(w, c);
+  draw_limits(w, c);
+  if (c.of_1000(20)) draw_forgotten_votes(w, c);
+  if (c.of_1000(20)) draw_returning_tokens(w, c);
   if (c.of_1000(40)) draw_contention(w, c);
   return w;
 }

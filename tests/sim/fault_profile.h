@@ -39,6 +39,7 @@ struct fault_profile {
   knob_value stop_margin_ms = 0;
   knob_value min_validity_ms = 1;
   knob_value hand_over = 0;       // of 1000 acts on a lease: its token goes to another client
+  knob_value stale_tokens = 0;    // of 1000 released tokens, those that a client then adopts
   knob_value short_ttl_ms = 0;    // 0: ttl_ms; of half the clients
   knob_value max_ttl_ms = 0;      // that any client may ask for (D6); less than ttl_ms: that
   knob_value hold_ms = 100;       // how long a user keeps it, at most, between two actions
@@ -46,6 +47,12 @@ struct fault_profile {
   knob_value spread_us = 50'000;  // of the users' first acquires
   knob_value odd_options = 0;     // of 1000 clients, for each of some rarely used options
   knob_value rollouts = 0;        // changes of the node list
+
+  // The library's internal limits, which small worlds reach only if they are small too.
+  knob_value attempt_limit_ms = 5'000;  // G8
+  knob_value watchers = 1'000;          // told of a node's change in one turn
+  knob_value batch_items = 64;
+  knob_value unindexed = 8;  // holders in a hash without an index (E8)
 
   // The queue.
   knob_value fair = 0;
@@ -95,6 +102,8 @@ struct fault_profile {
   knob_value deny_queues = 0;  // one client loses its right to them on one node
   knob_value restart_client = 0;
   knob_value lose_queue = 0;  // of one node
+  // Of 1000 votes, those whose node gets one of these faults while the round's other requests wait.
+  knob_value aimed = 0;
 
   // Clients. Cases per thousand events of a client.
   knob_value pause = 0;
@@ -105,10 +114,12 @@ struct fault_profile {
   // can be noticed, and of so few nodes that the median is of the others.
   knob_value restart_guard = 0;
   knob_value clock_guard = 0;
-  knob_value durable = 0;  // the nodes are declared so
-  knob_value no_info = 0;  // of 1000 clients, those that nodes do not tell who they are
-  knob_value young = 0;    // of 1000 nodes, those that have only just been started
-  knob_value twins = 0;    // two nodes are one server (D1)
+  knob_value durable = 0;    // the nodes are declared so
+  knob_value no_info = 0;    // of 1000 clients, those that nodes do not tell who they are
+  knob_value young = 0;      // of 1000 nodes, those that have only just been started
+  knob_value twins = 0;      // two nodes are one server (D1)
+  knob_value snapshots = 0;  // of 1000 amnesias and failovers, those that bring older keys back
+  knob_value erase_promotion = 0;  // of 1000 recorded promotions, those that vanish from INFO
 
   knob_value fenced = 0;         // grants have numbers
   knob_value sets = 0;           // of 1000 acquires, those of both resources
@@ -189,7 +200,7 @@ struct fault_profile {
   }
   // Whether without faults an attempt ends well in time, also one that asks the lead first.
   [[nodiscard]] bool is_quick() const noexcept {
-    return delay_max() * 5 <= node_timeout_ms * ms &&
+    return delay_max() * 5 <= std::min(node_timeout_ms, attempt_limit_ms) * ms &&
            std::max(min_validity_ms, stop_margin_ms) <= ttl_ms / 2;
   }
   // Whether nothing ever hinders those who wait from being served in order.

@@ -14,7 +14,11 @@ void invariant_checker::on_script(const server& on, const script_run& script) {
   for (traced_claim& c : claims_) {
     if (script.has_set_key && script.token.starts_with(c.base) &&
         script.token.starts_with(c.token_start())) {
+      using enum protocol::script;
       c.key_set.at(on.id) = run_.now();
+      if (script.what != renew && script.what != renew_fenced && script.what != renew_entry) {
+        c.key_written.at(on.id) = run_.now();
+      }
     }
     if (c.key == script.key) check_backing(c);
   }
@@ -45,8 +49,9 @@ void invariant_checker::on_success(traced_claim& c, core::news what) {
       std::ranges::count_if(c.key_set, [&c](real at) { return at >= c.confirmed_since; }));
   check_exclusion(c);
   check_backing(c);
-  if (c.rules.is_adoption()) return;
-  if (what == core::news::acquired) check_guards(c);
+  if (run_.profile.holders_only == 0) {
+    what == core::news::acquired ? check_guards(c) : check_renewal_votes(c);
+  }
   if (c.terms().fenced) check_fence(c);
 }
 
@@ -120,13 +125,37 @@ void invariant_checker::check_guards(const traced_claim& c) {
       return c.voted.at(n) >= fault_at && nanoseconds{c.voted.at(n) - fault_at} < p.longest_ttl();
     };
     const server& s = servers_[c.nodes[n]];
-    if (p.notices_restarts() && !p.clocks_go_wrong() && is_recent(s.forgot)) {
+    const bool is_exempt = c.rules.is_adoption() && !c.host.paths[s.id].user.may_use_info;  // T3
+    if (p.notices_restarts() && !p.clocks_go_wrong() && !is_exempt && is_recent(s.forgot)) {
       run_.violated("D3", "a vote of a node that may have forgotten a lock");
     }
     if (p.notices_steps() && is_recent(s.stepped)) {
       run_.violated("D4", "a vote of a node whose clock has just gone forward");
     }
   }
+}
+
+// N9: a rival may have a vote from before the fault, and be granted until the attempt limit.
+void invariant_checker::check_renewal_votes(const traced_claim& c) {
+  const fault_profile& p = run_.profile;
+  const nanoseconds limit = std::min(c.terms().attempt_limit, p.longest_ttl());
+  for (const core::node_id n : c.rules.counted()) {
+    const server& s = servers_[c.nodes[n]];
+    const auto is_early = [&](real fault_at) {
+      return c.voted.at(n) >= fault_at && nanoseconds{c.confirmed_since - fault_at} < limit;
+    };
+    const bool is_kept = !c.host.paths[s.id].user.may_use_info && c.key_written.at(s.id) < s.forgot;
+    if ((p.notices_restarts() && !p.clocks_go_wrong() && !is_kept && is_early(s.forgot)) ||
+        (p.notices_steps() && is_early(s.stepped))) {
+      run_.violated("N9", "a renewal counts a node whose forgotten vote may still win");
+    }
+  }
+}
+
+bool invariant_checker::is_unused(std::string_view token) const {
+  return run_.late_commands == 0 && std::ranges::none_of(claims_, [token](const traced_claim& c) {
+           return token.starts_with(c.base);
+         });
 }
 
 void invariant_checker::check_guard_after_failover(const node_status& seen) {

@@ -27,6 +27,9 @@ class invariant_checker {
   void allow_leftovers(const traced_claim& c) { may_leave_keys_.insert(c.base); }
   void on_unnoticed_loss() { losses_.push_back(run_.now()); }
 
+  // Whether no client still has the token, and no command for it can be in flight.
+  [[nodiscard]] bool is_unused(std::string_view token) const;
+
   // The user's view must rest on the claims.
   void check_lease(const machine& host, const lease& l, const lock_kind& asked_for);
   // When a lock_manager finds another process behind a node.
@@ -46,6 +49,7 @@ class invariant_checker {
   [[nodiscard]] bool withstands_losses(const traced_claim& c) const;
   void check_backing(const traced_claim& c);
   void check_guards(const traced_claim& c);
+  void check_renewal_votes(const traced_claim& c);
   void check_fence(traced_claim& c);
   [[nodiscard]] bool repeats_a_fence(const traced_claim& c, core::node_id n,
                                      std::uint64_t number) const;

@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/scripts.h"
+#include "protocol/shard_probe.h"
+
 namespace redlock::sim {
 
 void path::sever_all() const {
@@ -49,8 +52,13 @@ std::size_t link::send(std::string_view bytes) {
   }
   unsent_ += bytes;
   while (const std::size_t length = testing::parse_command(unsent_, words_)) {
-    if (is_open_) transmit(unsent_.substr(0, length));
+    // The shard probe travels as one piece, or its many commands would draw most of the cuts.
+    const bool is_probe = words_.size() > 1 && words_[1] == protocol::script_text::probe_shards;
+    probe_parts_ = is_probe ? probe_parts_ + 1 : 0;
+    piece_.append(unsent_, 0, length);
     unsent_.erase(0, length);
+    if (probe_parts_ % protocol::shard_probe::commands != 0) continue;
+    if (is_open_) transmit(std::exchange(piece_, {}));
   }
   return bytes.size();
 }
@@ -127,6 +135,8 @@ void link::deliver_late(const std::string& commands) {
   }
   --run_.late_commands;
   if (path_.to.down > run_.now()) return;
+  // Only a proxy could carry a command across a restart. N9 excludes that for unverified nodes.
+  if (!path_.user.may_use_info && path_.to.restarted > opened_) return;
   run_.seen.saw(fault::executed_late);
   static_cast<void>(execute(commands));
   unsubscribe();

@@ -57,7 +57,10 @@ class link final : public testing::transport, private testing::memory_node::peer
   run_state& run_;
   path& path_;
   const std::shared_ptr<testing::stream_port> port_;
-  std::string unsent_;                  // an incomplete command
+  std::string unsent_;  // an incomplete command
+  std::string piece_;   // commands that wait for the rest of the shard probe
+  std::size_t probe_parts_ = 0;
+  const real opened_ = run_.now();
   std::deque<std::string> in_transit_;  // whole commands
   std::vector<std::string_view> words_;
   real last_request_ = 0, last_reply_ = 0;  // arrival times

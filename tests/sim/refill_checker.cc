@@ -21,6 +21,7 @@ void refill_checker::on_reconnected(core::node_id n, ns now) noexcept {
 void refill_checker::on_reply(const core::reply& r, bool is_vote, ns now) noexcept {
   const core::node_id n = r.to.node;
   if (r.answer == answer::yes && is_vote) to_refill_.erase(n);
+  if (r.to.options.extends_only && is_no(r.answer)) refilled_.erase(n);  // N9
   if (r.answer != answer::yes && r.to.what == core::verb::refill) {
     to_refill_.insert(n);
     refill_by_[n] = now + (now - succeeded_at_) + 50 * ms;  // the pauses double

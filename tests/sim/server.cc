@@ -123,9 +123,23 @@ void server::after_script(testing::command_words words, const testing::resp_valu
   const bool is_number = reply.is == testing::resp_value::type::integer;
   if (reply.text.starts_with("ERR")) run_.violated("script", reply.text);
   const std::optional<protocol::script> what = scripts_of_thread().find(words[1]);
-  if (!what && is_number && reply.number == 0) recorded = run_.now();
+  if (words[1] == protocol::script_text::record_promotion && is_number && reply.number == 0) {
+    on_promotion_recorded();
+  }
   if (!what || what == protocol::script::probe) return;
   report(*what, index_of_key(words[3]), words.subspan(words[2] == "1" ? 4 : 5), reply);
+}
+
+// As when another server starts to replicate from it. Without a record, no client could know (D7).
+void server::on_promotion_recorded() {
+  const real at = recorded = run_.now();
+  if (!run_.strikes(fault::erase_promotion, run_.profile.erase_promotion)) return;
+  run_.at(at + run_.random.upto(run_.profile.ttl_ms * ms / 2), [this, at] {
+    if (recorded != at) return;
+    run_.note([&] { return "server " + std::to_string(id) + " forgets its promotion"; });
+    node_.state().was_promoted = false;
+    node_.state().replication_id = run_.random.next();
+  });
 }
 
 // Reports each item with its token and the first part of its reply.
@@ -152,6 +166,7 @@ void server::report(protocol::script what, std::size_t key, testing::command_wor
   using enum protocol::script;
   const bool is_number = reply.is == testing::resp_value::type::integer;
   locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
+  if (run_.profile.snapshots != 0 && run_.random.of_1000(200)) snapshot_ = node_.keys();
   run_.log.mix(static_cast<std::uint64_t>(reply.number) + reply.items.size());
   run_.note([&] {
     std::string line = std::string("server ") + std::to_string(id) + " runs " +
@@ -170,9 +185,18 @@ bool server::is_free(std::size_t key) const {
                               [this](const stored_holder& h) { return h.until > local_time(); });
 }
 
+bool server::has_waiter(std::size_t key, std::string_view base) const {
+  const std::string name = std::string("redlock-queue:").append(lock_keys.at(key));
+  const testing::keyspace::entry* const queue = node_.keys().find(name, local_time() / ms);
+  return queue != nullptr &&
+         std::ranges::any_of(std::get<testing::keyspace::list>(queue->value),
+                             [base](const std::string& one) { return one.starts_with(base); });
+}
+
 void server::restart(real up_at) {
   down = up_at;
   stopped = 0;
+  restarted = run_.now();
   promoted = recorded = no_time;
   node_.restart({.run_id = run_.random.next(),
                  .replication_id = run_.random.next(),
@@ -213,6 +237,11 @@ void server::lose_locks() {
     node_.keys().erase(key);
     node_.keys().erase(std::string("redlock-fence:").append(key));
   }
+  read_locks();
+}
+
+void server::restore_snapshot() {
+  node_.keys() = snapshot_;
   read_locks();
 }
 

@@ -48,6 +48,7 @@ class server {
     return locks_.at(key);
   }
   [[nodiscard]] bool is_free(std::size_t key) const;
+  [[nodiscard]] bool has_waiter(std::size_t key, std::string_view base) const;
 
   // Faults. A restart keeps the keys.
   void restart(real up_at);
@@ -58,6 +59,7 @@ class server {
   void remove_stuck_key();
   void lose_locks();  // and their counters
   void lose_queues();
+  void restore_snapshot();  // the keys of some earlier moment
 
   const core::node_id id;
   skewed_clock clock;
@@ -65,6 +67,7 @@ class server {
   real down = 0, stopped = 0, slow = 0, out_of_memory = 0, errors = 0;
   // When it last forgot keys or stepped its clock in a way that guards notice.
   real forgot = no_time, stepped = no_time;
+  real restarted = no_time;
   real lost_counter = no_time;
   real promoted = no_time;  // since when it has been a promoted replica
   real recorded = no_time;  // when a client first recorded that (D7)
@@ -77,10 +80,12 @@ class server {
   void report(protocol::script what, std::size_t key, testing::command_words arguments,
               const testing::resp_value& reply);
   void read_locks();
+  void on_promotion_recorded();
 
   run_state& run_;
   const script_observer on_script_;
   testing::memory_node node_;
+  testing::keyspace snapshot_;
   real replica_until_ = 0;
   std::array<std::vector<stored_holder>, lock_keys.size()> locks_;
 };

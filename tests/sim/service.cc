@@ -48,14 +48,14 @@ lock_options acquire_options(const fault_profile& p, chance& random) {
 }  // namespace
 
 service::service(run_state& run, machine& host, const node_list& nodes, checkers& all,
-                 std::vector<std::string>& detached)
+                 loose_tokens& tokens)
     : run_(run),
       host_(host),
       checkers_(all),
       options_(manager_options(run.profile, run.random)),
       nodes_(nodes),
       work_{[this]() -> lock_manager& { return managers_.back(); }, [this] { replace_manager(); },
-            acquire_options(run.profile, run.random), run.profile.claims, detached} {
+            acquire_options(run.profile, run.random), run.profile.claims, tokens} {
   start_manager(nodes);
   for (knob_value i = 0; i < run.profile.users; ++i)
     users_.emplace_back(run, host, work_, all.safety);

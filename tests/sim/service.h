@@ -13,7 +13,7 @@ namespace redlock::sim {
 class service {
  public:
   service(run_state& run, machine& host, const node_list& nodes, checkers& all,
-          std::vector<std::string>& detached);
+          loose_tokens& tokens);
 
   // Closes its lock_manager, as at the end of a process, and starts another with this list.
   void restart(const node_list& nodes);

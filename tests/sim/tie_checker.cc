@@ -23,7 +23,8 @@ const char* tie_checker::check(const core::claim& c, core::news told, bool expec
     if (has_seen_holder()) wrong = "a holder on a quorum does not refuse at once";
   }
   was_acquiring_ = is_acquiring;
-  changes_slot_ = c.tries_another_slot();
+  changes_slot_ = c.continues_try();
+  if (changes_slot_ && !c.tries_another_slot() && !is_acquiring) won_ = {};  // G8
   is_active_ = c.breaks_tie();
   if (is_active_ && terms_.wait.count() >= 4 * timeout()) return "a tie-break replaces a long wait";
   return wrong;

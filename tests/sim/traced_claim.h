@@ -41,10 +41,11 @@ struct traced_claim {
   claim_checker rules{claim.current_terms()};
   state was = state::idle;
 
-  std::array<real, nodes_max> key_set{};  // by server: when it last set or extended the key
-  std::array<real, nodes_max> voted{};    // by node: the same, for the last yes received
-  real confirmed_since = 0;               // the start of its last successful round
-  std::size_t confirmed_on = 0;           // servers
+  std::array<real, nodes_max> key_set{};      // by server: when it last set or extended the key
+  std::array<real, nodes_max> key_written{};  // the same, by an acquire or refill that may set it
+  std::array<real, nodes_max> voted{};        // by node: the same, for the last yes received
+  real confirmed_since = 0;                   // the start of its last successful round
+  std::size_t confirmed_on = 0;               // servers
   bool is_excused = false;    // it lost more keys than it can withstand, and has a rival holder
   bool is_passed_on = false;  // detached, although a paused client may not have told the claim yet
   std::uint64_t fence = 0;    // as last checked
@@ -52,6 +53,7 @@ struct traced_claim {
   real written = no_time;       // its last command, if it has had no input since
   real joined = no_time;        // a queue, for the first time
   real queued_since = no_time;  // on a node that can wake it
+  real placed_since = no_time;  // in the lead's queue, without a break
   std::size_t overtaken = 0;    // since then
   real overtaken_at = 0;
   real joined_readers = -1;   // when a node last admitted it beside another reader

@@ -33,6 +33,13 @@ std::string describe_step(const traced_claim& c, const client::claim_input& inpu
 
 }  // namespace
 
+client::internal_limits traced_platform::limits() const noexcept {
+  const fault_profile& p = run_.profile;
+  return {.attempt = core::milliseconds{p.attempt_limit_ms},
+          .watchers_per_turn = static_cast<std::size_t>(p.watchers),
+          .batch_items = static_cast<std::size_t>(p.batch_items)};
+}
+
 traced_claim& traced_platform::find(const core::claim& c) noexcept {
   return *std::ranges::find_if(checkers_.claims,
                                [&c](const traced_claim& one) { return &one.claim == &c; });
@@ -86,6 +93,7 @@ void traced_platform::on_input(const core::claim& c, const client::claim_input& 
   checkers_.liveness.on_input(traced, out.told());
   checkers_.contention.on_input(traced, out);
   run_.seen.saw(out.told());
+  if (c.was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.known_nodes());
 }
@@ -131,7 +139,9 @@ void traced_platform::pass_on(traced_claim& c, const client::claim_input& input,
       run_.seen.saw(queueing_event::told);
       return c.rules.on_call(node);
     case kind::on_reply:
-      return on_reply(c, *input.reply, now);
+      if (input.number == 0) return on_reply(c, *input.reply, now);
+      run_.seen.saw(watched::discounted);
+      return on_reply(c, {.to = input.reply->to, .answer = answer::guarded}, now);
     case kind::forget_releases:
       checkers_.safety.allow_leftovers(c);
       return c.rules.on_forget_releases();
@@ -150,6 +160,7 @@ void traced_platform::on_reply(traced_claim& c, const core::reply& r, ns now) {
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
   if (r.answer != answer::yes) return;
   checkers_.safety.on_vote(c, r);
+  if (r.to.options.extends_only) run_.seen.saw(watched::extended);
   if (r.to.what != core::verb::acquire) return;
   if (guarded.contains(r.to.node)) run_.seen.saw(watched::vote_refused);
   if (r.to.queue == core::queueing::handed) run_.seen.saw(queueing_event::took_over);
@@ -176,6 +187,7 @@ void traced_platform::on_close(const core::claim& c) noexcept {
 }
 
 void traced_platform::report(const traced_claim& c) {
+  if (run_.profile.holders_only != 0) return;
   if (const auto& found = c.rules.found()) run_.violated(found->rule, found->what);
 }
 

@@ -31,6 +31,7 @@ class traced_platform final : public detail::virtual_platform, private client::c
     return host_.make_loop();
   }
   client::claim_tracer* tracer() noexcept override { return this; }
+  [[nodiscard]] client::internal_limits limits() const noexcept override;
 
  private:
   void on_open(const core::claim& c, std::string_view key, std::string_view owner,

@@ -2,6 +2,8 @@
 
 #include "sim/user.h"
 
+#include <algorithm>
+
 namespace redlock::sim {
 
 user::user(run_state& run, machine& host, workload& work, invariant_checker& checker)
@@ -28,10 +30,17 @@ void user::begin() {
   cancel_ = {};
   lock_options o = work_.options;
   o.stop = cancel_.get_token();
-  if (!work_.detached.empty() && run_.random.of_1000(600)) {
+  auto& [detached, released] = work_.tokens;
+  const auto stale = std::ranges::find_if(
+      released, [this](const std::string& token) { return checker_.is_unused(token); });
+  if (!detached.empty() && run_.random.of_1000(600)) {
     if (run_.random.of_1000(300)) work_.restart();  // as the tool does for each command
-    take_over(work_.detached.back(), o);
-    work_.detached.pop_back();
+    take_over(detached.back(), o);
+    detached.pop_back();
+  } else if (stale != released.end() && run_.random.of_1000(300)) {
+    o.fenced = false;
+    await(work_.locks().adopt_async(lock_keys[0], *stale, o));
+    released.erase(stale);
   } else {
     acquire(o);
   }
@@ -42,6 +51,11 @@ void user::take_over(const std::string& token, lock_options o) {
   o.fenced = false;
   if (run_.random.of_1000(600)) return await(work_.locks().adopt_async(lock_keys[0], token, o));
   call(work_.locks().release_async(lock_keys[0], token));
+  note_release(token);
+}
+
+void user::note_release(const std::string& token) {
+  if (run_.random.of_1000(run_.profile.stale_tokens)) work_.tokens.released.push_back(token);
 }
 
 void user::acquire(lock_options o) {
@@ -101,8 +115,9 @@ void user::use_lease() {
   if (lease_->held() && random.of_1000(300)) return call(lease_->renew_async());
   if (lease_->held() && random.of_1000(300)) return;
   if (lease_->resource() == lock_keys[0] && random.of_1000(run_.profile.hand_over)) {
-    if (auto token = lease_->detach()) work_.detached.push_back(*token);
+    if (auto token = lease_->detach()) work_.tokens.detached.push_back(*token);
   } else if (random.of_1000(700)) {
+    if (kind_.mode == core::lock_mode::exclusive) note_release(std::string(lease_->token()));
     call(lease_->release_async());
   }
   lease_.reset();

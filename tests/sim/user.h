@@ -14,13 +14,19 @@
 
 namespace redlock::sim {
 
+// Tokens that any client may take, once.
+struct loose_tokens {
+  std::vector<std::string> detached;
+  std::vector<std::string> released;  // adopting one is a mistake, but must be safe (T3)
+};
+
 // What the users of one client share.
 struct workload {
   std::function<lock_manager&()> locks;
   std::function<void()> restart;  // replaces the lock_manager
   lock_options options;
   knob_value locks_left = 0;
-  std::vector<std::string>& detached;  // tokens that any client may adopt, once
+  loose_tokens& tokens;
 };
 
 class user {
@@ -33,6 +39,7 @@ class user {
  private:
   void begin();
   void take_over(const std::string& token, lock_options o);
+  void note_release(const std::string& token);
   void acquire(lock_options o);
   void await(operation<lease> op);
   void act();

@@ -24,6 +24,7 @@ class world {
         checkers_.safety.on_script(on, script);
         checkers_.liveness.on_script(on, script);
         checkers_.contention.on_script(on, script);
+        faults_.on_script(on, script);
       });
     }
     std::array<std::array<ns, zones>, zones> latencies{};
@@ -38,7 +39,7 @@ class world {
       std::array<ns, zones> distances = latencies.at(i % zones);
       for (ns& one : distances) one += i == 0 ? p.far_us * us : 0;
       machine& host = machines_.emplace_back(run, i, servers_, distances);
-      services_.emplace_back(run, host, nodes, checkers_, detached_);
+      services_.emplace_back(run, host, nodes, checkers_, tokens_);
     }
   }
   world(const world&) = delete;
@@ -92,7 +93,7 @@ class world {
   run_state& run_;
   server_list servers_;
   checkers checkers_{run_, servers_};
-  std::vector<std::string> detached_;
+  loose_tokens tokens_;
   std::deque<machine> machines_;
   std::deque<service> services_;
   fault_injector faults_{run_, servers_, machines_, services_, checkers_};
