@@ -65,26 +65,43 @@ void fault_injector::schedule_next() {
   });
 }
 
-// The vote gets back to its client, and the node is hit while the other requests are on their way.
 void fault_injector::on_script(const server& on, const script_run& script) {
-  const fault_profile& p = run_.profile;
-  if (!script.has_set_key || p.aimed == 0) return;
+  if (!script.has_set_key || run_.profile.aimed == 0) return;
   const auto voter = std::ranges::find_if(checkers_.claims, [&](const traced_claim& c) {
     return script.token.starts_with(c.base) && c.claim.where() != traced_claim::state::ended;
   });
-  if (voter == checkers_.claims.end()) return;
-  if (!run_.strikes(fault::aimed, voter->is_waiting() ? p.aimed : p.aimed / 8)) return;
+  if (voter == checkers_.claims.end() || !run_.strikes(fault::aimed, run_.profile.aimed)) return;
   std::size_t client = 0;
   while (&machines_[client] != &voter->host) ++client;
-  const real end = std::min(run_.now() + run_.random.upto(p.node_timeout_ms * ms), p.chaos_ms * ms);
+  voter->is_waiting() ? hit_voting_node(on.id, client) : thin_out_quorum(on.id, client);
+}
+
+// The vote gets back to its client, and the node is hit while the other requests are on their way.
+void fault_injector::hit_voting_node(core::node_id id, std::size_t client) {
+  const ns timeout = run_.profile.node_timeout_ms * ms;
+  const real end = fault_end(timeout);
   for (path& other : machines_[client].paths) {
-    if (&other.to != &on) other.blocked_out = std::max(other.blocked_out, end);
+    if (other.to.id != id) other.blocked_out = std::max(other.blocked_out, end);
   }
-  run_.at(run_.now() + 3 * p.delay_max(), [this, client, end, id = on.id] {
-    path& own = machines_[client].paths[id];
-    if (run_.random.of_1000(700)) own.blocked_out = std::max(own.blocked_out, end);
-    strike(servers_[id], client, run_.profile.node_timeout_ms * ms / 8);
+  run_.at(run_.now() + 3 * run_.profile.delay_max(), [this, id, client, end, timeout] {
+    if (run_.is_calm) return;
+    // The node then serves the other clients, while this one may keep counting its old vote.
+    for (machine& m : machines_) m.paths[id].blocked_out = m.paths[id].blocked_back = 0;
+    if (run_.random.of_1000(700)) machines_[client].paths[id].blocked_out = end;
+    strike(servers_[id], client, timeout / 16);
   });
+}
+
+// One node misses a holder's round, and a node that has confirmed it is cut off right afterwards.
+void fault_injector::thin_out_quorum(core::node_id id, std::size_t client) {
+  std::deque<path>& paths = machines_[client].paths;
+  const real end = fault_end(4 * run_.profile.ttl_ms * ms);
+  paths[static_cast<std::size_t>(run_.random.upto(std::ssize(paths) - 1))].blocked_out = end;
+  paths[id].blocked_out = end;
+}
+
+real fault_injector::fault_end(ns longest) {
+  return std::min(run_.now() + ms + run_.random.upto(longest), run_.profile.chaos_ms * ms);
 }
 
 void fault_injector::strike(server& s, std::size_t client, ns longest) {
@@ -96,7 +113,7 @@ void fault_injector::strike(server& s, std::size_t client, ns longest) {
   const fault f = std::ranges::find_if(weights, [&](const weight& w) {
                     return (drawn -= p.*w.knob) < 0;
                   })->what;
-  const real end = std::min(run_.now() + ms + run_.random.upto(longest), p.chaos_ms * ms);
+  const real end = fault_end(longest);
   run_.seen.saw(f);
   run_.note([&] {
     return std::string("FAULT ").append(fault_words.at(static_cast<std::size_t>(f))) + ", server " +

@@ -19,6 +19,9 @@ class fault_injector {
 
  private:
   void schedule_next();
+  void hit_voting_node(core::node_id id, std::size_t client);
+  void thin_out_quorum(core::node_id id, std::size_t client);
+  [[nodiscard]] real fault_end(ns longest);
   void strike(server& s, std::size_t client, ns longest);
   void afflict_client(fault f, std::size_t client, const server& s, real end);
   void afflict_server(fault f, server& s, real end);

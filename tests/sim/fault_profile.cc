@@ -329,40 +329,47 @@ void draw_failovers(fault_profile& w, chance& c) {
   w.restart_guard = 1;
   w.failover = 1;
   w.restart_client = 2;
-  w.erase_promotion = c.of_1000(500) ? 700 : 0;
+  if (c.of_1000(500)) return;
+  // Leases on a bare quorum outlive promotions that vanish from INFO (D7).
+  w.erase_promotion = 1'000;
+  w.ttl_ms = 2'000;
+  w.hold_ms = 1'500;
+  w.wait_ms = 100;
+  w.renews = 1;
+  w.aimed = 200;
+  w.chaos_ms = 6'000;
+  w.fault_gap_ms = 100;
+  w.fault_ms = 50;
+  w.restart_client = 4;
 }
 
 // Slow attempts of a rival, and leases on a bare quorum, while nodes forget their votes (G8, N9).
 void draw_forgotten_votes(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 2, .claims = 6, .ttl_ms = 400, .wait_ms = -1, .renews = 1};
+  w = {.nodes = 3, .clients = 2, .claims = 4, .ttl_ms = 1'000, .wait_ms = -1, .renews = 1};
   w.node_timeout_ms = w.ttl_ms / 2;
-  w.attempt_limit_ms = c.between(20, 60);
-  w.hold_ms = 500;
+  w.attempt_limit_ms = c.between(20, 200);
+  w.hold_ms = 2'000;
   w.cancels = 30;
   w.delay_us = 1'000;
-  w.chaos_ms = 4'000;
-  w.fault_gap_ms = 200;
-  w.fault_ms = 500;
-  w.part = 10;
+  w.chaos_ms = 6'000;
   w.restart_guard = 1;
-  (c.of_1000(500) ? w.amnesia : w.failover) = 2;
+  (c.of_1000(700) ? w.amnesia : w.failover) = 1;
   w.no_info = c.of_1000(300) ? 500 : 0;
-  w.aimed = 300;
+  w.aimed = 100;
 }
 
 // Tokens that are released while a node is away, and that another node brings back (T3).
 void draw_returning_tokens(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 3, .claims = 12, .ttl_ms = 1'000, .wait_ms = 300, .hold_ms = 30};
-  w.stale_tokens = 700;
-  w.hand_over = 500;
+  w = {.nodes = 3, .clients = 3, .claims = 15, .ttl_ms = 3'000, .wait_ms = 50, .hold_ms = 60};
+  w.stale_tokens = w.snapshots = 1'000;
+  w.hand_over = 900;
   w.delay_us = 1'000;
-  w.chaos_ms = 1'500;
-  w.fault_gap_ms = 60;
-  w.fault_ms = 100;
-  w.part = w.restart_client = 4;
+  w.chaos_ms = 2'000;
+  w.fault_gap_ms = 40;
+  w.fault_ms = 150;
+  w.block = 8;
   w.restart_guard = 1;
   w.failover = 1;
-  w.snapshots = 1'000;
   w.fair = c.of_1000(300) ? 1 : 0;
 }
 

@@ -152,10 +152,15 @@ void invariant_checker::check_renewal_votes(const traced_claim& c) {
   }
 }
 
-bool invariant_checker::is_unused(std::string_view token) const {
-  return run_.late_commands == 0 && std::ranges::none_of(claims_, [token](const traced_claim& c) {
-           return token.starts_with(c.base);
-         });
+bool invariant_checker::may_come_back(std::string_view token) const {
+  const auto uses_it = [token](const traced_claim& c) { return token.starts_with(c.base); };
+  const auto has_it = [token](const server& s) {
+    return std::ranges::any_of(s.holders(0), [&](const stored_holder& h) {
+      return h.token == token && h.until > s.local_time();
+    });
+  };
+  return run_.late_commands == 0 && std::ranges::none_of(claims_, uses_it) &&
+         std::ranges::any_of(servers_, has_it);
 }
 
 void invariant_checker::check_guard_after_failover(const node_status& seen) {

@@ -27,8 +27,8 @@ class invariant_checker {
   void allow_leftovers(const traced_claim& c) { may_leave_keys_.insert(c.base); }
   void on_unnoticed_loss() { losses_.push_back(run_.now()); }
 
-  // Whether no client still has the token, and no command for it can be in flight.
-  [[nodiscard]] bool is_unused(std::string_view token) const;
+  // Whether a server still has the token, while no client uses it and no command can be in flight.
+  [[nodiscard]] bool may_come_back(std::string_view token) const;
 
   // The user's view must rest on the claims.
   void check_lease(const machine& host, const lease& l, const lock_kind& asked_for);

@@ -166,7 +166,7 @@ void server::report(protocol::script what, std::size_t key, testing::command_wor
   using enum protocol::script;
   const bool is_number = reply.is == testing::resp_value::type::integer;
   locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
-  if (run_.profile.snapshots != 0 && run_.random.of_1000(200)) snapshot_ = node_.keys();
+  if (run_.profile.snapshots != 0 && run_.random.of_1000(40)) snapshot_ = node_.keys();
   run_.log.mix(static_cast<std::uint64_t>(reply.number) + reply.items.size());
   run_.note([&] {
     std::string line = std::string("server ") + std::to_string(id) + " runs " +

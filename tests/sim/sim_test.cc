@@ -109,6 +109,19 @@ TEST(a_world_with_guards, survives_nodes_that_forget_and_clocks_that_go_forward)
       few_seeds));
 }
 
+TEST(a_world_that_must_fail, is_one_that_adopts_on_unverified_nodes_with_older_keys) {  // T3
+  const fault_profile world = turned(
+      {},
+      "nodes=3 clients=3 claims=60 ttl_ms=300 wait_ms=50 hold_ms=30 hand_over=900 "
+      "stale_tokens=1000 "
+      "delay_us=1000 chaos_ms=3000 fault_gap_ms=40 fault_ms=60 block=8 failover=1 snapshots=1000 "
+      "restart_guard=1 no_info=1000 holders_only=1");
+  std::optional<violation> found;
+  for (std::uint64_t seed = 1; seed <= seeds && !found; ++seed) found = run_world(world, seed);
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->broken.what, "two holders");
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_release_without_looking_at_the_token) {  // R4, B61
   EXPECT_TRUE(first_to_break("promise", "blind_release=1"));
 }

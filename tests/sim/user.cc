@@ -32,14 +32,14 @@ void user::begin() {
   o.stop = cancel_.get_token();
   auto& [detached, released] = work_.tokens;
   const auto stale = std::ranges::find_if(
-      released, [this](const std::string& token) { return checker_.is_unused(token); });
+      released, [this](const std::string& token) { return checker_.may_come_back(token); });
   if (!detached.empty() && run_.random.of_1000(600)) {
     if (run_.random.of_1000(300)) work_.restart();  // as the tool does for each command
     take_over(detached.back(), o);
     detached.pop_back();
   } else if (stale != released.end() && run_.random.of_1000(300)) {
     o.fenced = false;
-    await(work_.locks().adopt_async(lock_keys[0], *stale, o));
+    await(work_.locks().adopt_async(lock_keys[0], *stale, o), *stale);
     released.erase(stale);
   } else {
     acquire(o);
@@ -52,6 +52,12 @@ void user::take_over(const std::string& token, lock_options o) {
   if (run_.random.of_1000(600)) return await(work_.locks().adopt_async(lock_keys[0], token, o));
   call(work_.locks().release_async(lock_keys[0], token));
   note_release(token);
+  // The tool exits, and never sends the release to a node that was away.
+  if (run_.random.of_1000(run_.profile.stale_tokens)) {
+    host_.at(run_.now() + 10 * run_.profile.delay_max(), [this] {
+      if (!run_.is_over) work_.restart();
+    });
+  }
 }
 
 void user::note_release(const std::string& token) {
@@ -82,9 +88,10 @@ void user::acquire(lock_options o) {
                                               : work_.locks().acquire_async(key, o));
 }
 
-void user::await(operation<lease> op) {
+void user::await(operation<lease> op, std::string stale_token) {
   is_waiting_ = true;
-  std::move(op).then([this](result<lease> r) {
+  std::move(op).then([this, stale_token = std::move(stale_token)](result<lease> r) {
+    if (!r && !stale_token.empty()) work_.tokens.released.push_back(stale_token);
     if (!std::exchange(is_waiting_, false)) run_.violated("H1", "an acquire ends twice");
     if (!r) return run_.note([&] { return host_.name + " is refused: " + r.error().message(); });
     lease_ = std::move(*r);

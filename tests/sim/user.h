@@ -41,7 +41,7 @@ class user {
   void take_over(const std::string& token, lock_options o);
   void note_release(const std::string& token);
   void acquire(lock_options o);
-  void await(operation<lease> op);
+  void await(operation<lease> op, std::string stale_token = {});  // which is tried again
   void act();
   void use_lease();
   template <class T>
