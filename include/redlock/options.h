@@ -131,7 +131,7 @@ struct options {
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
   // If commands are pending and no byte has arrived for this time, the connection is closed and
-  // made anew. 1 ms to 1 h.
+  // made anew. A longer node_timeout takes its place. 1 ms to 1 h.
   nanoseconds hung_timeout = std::chrono::seconds{1};
 
   // The largest difference between the rates of two clocks. The validity of a lease is ttl - (ttl *

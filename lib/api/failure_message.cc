@@ -193,6 +193,8 @@ std::string describe_failure(const failure& why, std::string_view explanation) {
   const std::string count = vote_count(code, why.votes());
   if (!explanation.empty()) {
     if (code == errc::too_slow) outcome = "too slow";  // it may be about a renewal, not a grant
+    const auto is_guarded = [](const answer_group& g) { return g.kind == answer::guarded; };
+    if (code == errc::no_quorum && std::ranges::any_of(groups, is_guarded)) outcome = "no quorum";
     if (code == errc::would_deadlock) outcome = "it would wait for ever";  // omits the usual causes
     append_printable(outcome.append(": "), explanation);
     return joined(outcome + count, groups);

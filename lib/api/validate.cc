@@ -277,7 +277,7 @@ result<client::settings> settings_of(const options& o) {
   s.quorum = quorum_of(o);
   s.node_timeout = o.node_timeout;
   s.connect_timeout = o.connect_timeout;
-  s.hung_timeout = o.hung_timeout;
+  s.hung_timeout = std::max(o.hung_timeout, o.node_timeout);  // D5
   s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
   s.read_only_setup = o.read_only_setup;
   s.wakeups = o.wakeups;

@@ -38,6 +38,17 @@ TEST_F(node_loss, a_renewal_names_the_restarted_node_that_it_cannot_count_yet) {
   EXPECT_TRUE(held.renew());
 }
 
+TEST_F(node_loss, a_lease_that_expires_meanwhile_names_the_end_of_the_pause) {  // N9
+  const lease held = locks.acquire("r", {.ttl = 3s}).value();
+  nodes.restart(1);
+  nodes.advance(1500ms);
+  nodes.stop(2);
+  nodes.advance(3s);
+  ASSERT_FALSE(held.held());
+  const std::string message = held.why().value().message();
+  EXPECT_NE(message.find("for up to 1."), std::string::npos) << message;
+}
+
 TEST_F(node_loss, an_acquire_is_not_granted_on_votes_that_took_six_seconds) {  // G8
   options o = nodes.options();
   o.node_timeout = o.hung_timeout = 20s;
@@ -54,6 +65,18 @@ TEST_F(node_loss, an_acquire_is_not_granted_on_votes_that_took_six_seconds) {  /
   nodes.advance(16s);
   ASSERT_TRUE(recovering.outcome());
   EXPECT_NE(recovering.outcome()->token().find(".2@"), std::string::npos);
+}
+
+TEST_F(node_loss, a_connection_is_not_taken_for_hung_within_the_node_timeout) {  // D5
+  options o = nodes.options();
+  o.node_timeout = 4s;
+  for (nanoseconds idle = 500ms; idle < 5s; idle += 500ms) {
+    lock_manager patient(o);
+    nodes.advance(idle);
+    for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 3s);
+    EXPECT_TRUE(patient.acquire(std::to_string(idle.count()), {.ttl = 60s})) << idle.count();
+    for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 0s);
+  }
 }
 
 TEST_F(node_loss, renew_and_adopt_report_a_loss_with_one_node_down) {  // N3

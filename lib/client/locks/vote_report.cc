@@ -10,8 +10,8 @@ namespace {
 std::string why_too_slow(const core::claim& claim, core::time_point now) {
   const core::terms& t = claim.current_terms();
   if (claim.was_overdue()) {
-    return "a quorum answered only after " + std::to_string(t.attempt_limit.count()) +
-           " ms, the limit for one attempt";
+    return "no attempt won a quorum within the limit of " +
+           std::to_string(t.attempt_limit.count()) + " ms";
   }
   const auto took = std::chrono::ceil<core::milliseconds>(now - claim.attempt_start());
   return "it took " + std::to_string(took.count()) + " ms, of a ttl of " +
@@ -41,7 +41,7 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
                              .refused = static_cast<std::uint8_t>(b.no().size()),
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
-  const bool is_renewal = claim.where() == core::claim::state::held;
+  const bool was_held = claim.valid_until() != core::time_point{};
   std::string detail;
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
@@ -57,13 +57,14 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       if (vote.why == no_vote_reason::restarted && !lack.empty()) {
         one.text += "; durable=1 is disregarded because " + lack;
       }
-      const core::time_point until = is_renewal            ? vote.renewals.until
+      const core::time_point until = was_held              ? vote.renewals.until
                                      : claim.is_adoption() ? vote.adoptions_until
                                                            : vote.until;
       one.left = std::max(core::nanoseconds{0}, until - now);
-      if (code == errc::no_quorum && (is_renewal || claim.is_adoption())) {
-        detail = is_renewal ? "a guarded node has no vote on renewals for its first 5 s"
-                            : "a guarded node has no vote on an adoption";
+      const bool renews = claim.where() == core::claim::state::held;
+      if (code == errc::no_quorum && (renews || (claim.is_adoption() && !was_held))) {
+        detail = renews ? "a guarded node has no vote on renewals for its first 5 s"
+                        : "a guarded node cannot confirm a token that was handed over";
       }
     } else if (a == answer::timed_out) {
       one.text = pool[n].why_timed_out(claim.current_terms().effective_timeout());
@@ -76,8 +77,7 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       one.left = said[n].key_left;
     }
   }
-  if (code == errc::too_slow && !is_renewal) detail = why_too_slow(claim, now);
-  const bool was_held = claim.valid_until() != core::time_point{};
+  if (code == errc::too_slow && !was_held) detail = why_too_slow(claim, now);
   if (code == errc::lost && was_held && now >= claim.valid_until()) detail = ran_out;
   return {code, votes, std::move(nodes), std::move(detail)};
 }

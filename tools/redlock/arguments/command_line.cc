@@ -400,7 +400,6 @@ class command_line {
     o.nodes = node_list(nodes_.uris);
     o.password_file = nodes_.password_file;
     o.tls = nodes_.tls;
-    o.hung_timeout = std::max(o.hung_timeout, o.node_timeout);
   }
 
   [[nodiscard]] const CLI::App& chosen() const {
