@@ -373,6 +373,20 @@ void draw_returning_tokens(fault_profile& w, chance& c) {
   w.fair = c.of_1000(300) ? 1 : 0;
 }
 
+// Waiters of several kinds in each manager, which is slow to tell them that a connection broke.
+void draw_broken_leads(fault_profile& w, chance& c) {
+  w = {.nodes = 3, .clients = 2, .claims = 12, .users = 6, .ttl_ms = 400, .wait_ms = -1};
+  w.fair = w.watchers = 1;
+  w.pause = 100;  // so that polls fall due between two turns
+  w.pause_ms = 30;
+  w.chaos_ms = 1'500;
+  w.sets = w.readers = w.permit_claims = 300;
+  w.cancels = 30;
+  w.hold_ms = 30;
+  w.delay_us = 3'000;
+  w.cut = c.between(10, 40);
+}
+
 // Long node timeouts, faults in the middle of a round, and limits that a small world reaches.
 void draw_limits(fault_profile& w, chance& c) {
   if (c.of_1000(500)) w.watchers = c.between(1, 2);
@@ -444,6 +458,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(20)) draw_forgotten_votes(w, c);
   if (c.of_1000(20)) draw_returning_tokens(w, c);
   if (c.of_1000(40)) draw_contention(w, c);
+  if (c.of_1000(10)) draw_broken_leads(w, c);
   return w;
 }
 
