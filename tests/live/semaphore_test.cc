@@ -201,6 +201,8 @@ TEST(whoever_does_not_wait, gets_a_free_permit_though_others_of_its_manager_wait
   lock_manager locks(nodes.options()), other(nodes.options());
   const result<lease> a = other.acquire("r", one_of(4));
   ASSERT_TRUE(succeeded(a));
+  // The writer sets its flag only where the permit refuses it.
+  ASSERT_TRUE(all_up(locks) && eventually([&] { return a->nodes_held() == 3; }));
   pending alone(locks.acquire_async("r", {.wait = 20s}));
   ASSERT_TRUE(eventually([&] { return !places(nodes).empty(); })) << "a quorum has refused it";
   const result<lease> refused = locks.acquire("r", one_of(4));

@@ -77,8 +77,10 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
   std::optional<std::string> broken;
   std::vector<std::string_view> changed;
   const std::size_t text_at = words[0] == "EVAL" ? 1 : 2;
-  if (words[0] == "EVAL" || words[0] == "SCRIPT")
+  const bool has_text = words[0] == "EVAL" || words[0] == "SCRIPT";
+  if (has_text && words[text_at] != protocol::script_text::probe_shards) {
     broken = broken_script(run_.profile, words[text_at]);
+  }
   if (broken) {
     scripts_of_thread().add_variant(words[text_at], *broken);
     changed.assign(words.begin(), words.end());
