@@ -71,9 +71,9 @@ TEST(AnAdoption, ThatWinsAfterFiveSecondsNeedsAnotherRound) {
 }
 
 // The tests cut node 0, so that the vote of node 1 decides.
-class ARenewal : public testing::Test {
+class a_renewal : public testing::Test {
  protected:
-  ARenewal() {
+  a_renewal() {
     c_.acquire();
     c_.answer_all(answer::yes);
   }
@@ -96,7 +96,7 @@ class ARenewal : public testing::Test {
   conversation c_{slow_terms()};
 };
 
-TEST_F(ARenewal, CountsARestartedNodeOnlyIfItWasRequestedAfterThePause) {
+TEST_F(a_renewal, CountsARestartedNodeOnlyIfItWasRequestedAfterThePause) {
   c_.cut(0);
   c_.restart(1, 5s);
   EXPECT_FALSE(succeeds());
@@ -108,14 +108,14 @@ TEST_F(ARenewal, CountsARestartedNodeOnlyIfItWasRequestedAfterThePause) {
   EXPECT_TRUE(succeeds());
 }
 
-TEST_F(ARenewal, CountsAKeyAtOnceThatAnUnverifiedNodeHasKept) {
+TEST_F(a_renewal, CountsAKeyAtOnceThatAnUnverifiedNodeHasKept) {
   c_.cut(0);
   c_.cut(1);
   c_.reconnect_unverified(1, 5s);
   EXPECT_TRUE(succeeds());
 }
 
-TEST_F(ARenewal, CountsAKeptKeyAlsoIfItsNodeHasMissedARound) {
+TEST_F(a_renewal, CountsAKeptKeyAlsoIfItsNodeHasMissedARound) {
   miss_a_round();
   EXPECT_TRUE(c_.sent()[0].options.extends_only);
   c_.answer(1, answer::yes);
@@ -124,7 +124,7 @@ TEST_F(ARenewal, CountsAKeptKeyAlsoIfItsNodeHasMissedARound) {
   EXPECT_TRUE(succeeds());
 }
 
-TEST_F(ARenewal, CountsARefilledKeyOnlyAfterThePauseHoweverOftenItsNodeReconnects) {
+TEST_F(a_renewal, CountsARefilledKeyOnlyAfterThePauseHoweverOftenItsNodeReconnects) {
   miss_a_round();
   c_.answer(1, answer::absent);
   ASSERT_EQ(c_.sent(verb::refill), std::vector<node_id>{1});
@@ -142,7 +142,7 @@ TEST_F(ARenewal, CountsARefilledKeyOnlyAfterThePauseHoweverOftenItsNodeReconnect
   EXPECT_TRUE(succeeds());
 }
 
-TEST_F(ARenewal, TakesNoKeyForKeptAfterARefillWhoseReplyWasLost) {
+TEST_F(a_renewal, TakesNoKeyForKeptAfterARefillWhoseReplyWasLost) {
   c_.cut(1);
   c_.connect(1);  // not guarded, so N8 refills it
   ASSERT_EQ(c_.sent(verb::refill), std::vector<node_id>{1});

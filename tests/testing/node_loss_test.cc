@@ -97,6 +97,8 @@ TEST_F(node_loss, more_waiters_than_are_told_in_one_turn_survive_the_end_of_thei
   constexpr int count = 2500;
   std::vector<lease> held;
   std::vector<started<lease>> waiters;
+  held.reserve(count);
+  waiters.reserve(count);
   nodes.delay(0, 20ms);  // so that many of them have a command pending there
   for (int i = 0; i < count; ++i) {
     held.push_back(rival.acquire(std::to_string(i), {.ttl = 60s}).value());

@@ -8,6 +8,9 @@
 #include "tool/run_tool.h"
 
 namespace redlock::live {
+
+const char* const tool_program = REDLOCK_TOOL;
+
 namespace {
 
 server_options durable(strings arguments = {}) {

@@ -9,6 +9,9 @@
 #include "tool/run_tool.h"
 
 namespace redlock::live {
+
+const char* const tool_program = REDLOCK_TOOL;
+
 namespace {
 
 outcome doctor_on(const std::string& uri, const std::string& flags = "") {

@@ -1,4 +1,4 @@
-// Runs the command-line tool, REDLOCK_TOOL, from a test.
+// Runs the command-line tool from a test.
 
 #ifndef REDLOCK_TESTS_TOOL_RUN_TOOL_H
 #define REDLOCK_TESTS_TOOL_RUN_TOOL_H
@@ -15,6 +15,8 @@
 #include "live/temp_dir.h"
 
 namespace redlock::live {
+
+extern const char* const tool_program;  // each test program defines it
 
 using strings = std::vector<std::string>;
 
@@ -34,7 +36,7 @@ inline outcome tool(const std::string& nodes, const std::string& arguments) {
   const temp_dir dir;
   const std::string file = dir.path() / "output";
   const std::string line = R"(export REDLOCK_NODES="$1"; exec >"$2" 2>&1 "$0" )" + arguments;
-  const int code = process({"sh", "-c", line, REDLOCK_TOOL, nodes, file}).wait();
+  const int code = process({"sh", "-c", line, tool_program, nodes, file}).wait();
   std::ostringstream text;
   text << std::ifstream(file).rdbuf();
   return {code, text.str()};
