@@ -2,6 +2,7 @@
 //
 //   redlock-sim --seeds 1..100000           all of them; a summary of what they met
 //   redlock-sim --seed 4711 --trace         the history of one
+//   redlock-sim --seeds 1..1000 --hashes    a hash of each history, to compare two builds
 //   redlock-sim --shrink 4711               the smallest world that still fails as that one does
 //   redlock-sim … --with 'amnesia=10 strict=1'   with these knobs turned
 //   redlock-sim --world 'nodes=3 …' --seed 1     with these knobs and no others
@@ -33,6 +34,7 @@ struct arguments {
   std::string with;
   std::string world;
   bool fail_fast = false;
+  bool hashes = false;
 };
 
 void turn_knobs(fault_profile& c, const std::string& assignments) {
@@ -104,6 +106,19 @@ int run_many(const arguments& a) {
   return end(report.violations);
 }
 
+int print_hashes(const arguments& a) {
+  const seed_range range = range_of(a.seeds);
+  coverage seen;
+  std::uint64_t violations = 0;
+  for (std::uint64_t seed = range.first; seed <= range.last; ++seed) {
+    const run_outcome outcome = simulate(profile_of(a, seed), seed, seen);
+    violations += outcome.found ? 1 : 0;
+    std::printf("%llu %016llx\n", static_cast<unsigned long long>(seed),
+                static_cast<unsigned long long>(outcome.hash));
+  }
+  return end(violations);
+}
+
 int run_one(const arguments& a) {
   const fault_profile c = profile_of(a, a.seed);
   history::printer printer;
@@ -140,6 +155,7 @@ int run(int argc, char** argv) {
   seed->excludes(shrink);
   app.add_flag("--trace", a.trace, "Print its history")->needs(seed);
   app.add_flag("--fail-fast", a.fail_fast, "Stop after the first violation")->needs(seeds);
+  app.add_flag("--hashes", a.hashes, "Print a hash of each history")->needs(seeds);
   app.add_option("--jobs", a.jobs, "Threads")->check(CLI::Range(1U, 1024U));
   app.add_option("--with", a.with, "Knobs to turn: 'name=value …'");
   app.add_option("--world", a.world, "A world with these knobs turned and no others");
@@ -147,7 +163,7 @@ int run(int argc, char** argv) {
     app.parse(argc, argv);
     fault_profile checked;
     turn_knobs(checked, a.world + " " + a.with);
-    if (!a.seeds.empty()) return run_many(a);
+    if (!a.seeds.empty()) return a.hashes ? print_hashes(a) : run_many(a);
     if (seed->count() > 0) return run_one(a);
     if (shrink->count() > 0) return run_shrink(a);
     throw CLI::ValidationError("one of --seeds, --seed and --shrink is needed");

@@ -3,6 +3,7 @@
 #include "sim/traced_platform.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "core/words.h"
 #include "protocol/token.h"
@@ -29,6 +30,27 @@ std::string describe_step(const traced_claim& c, const client::claim_input& inpu
   if (out.told() != core::news::none) line.append("; tells ").append(word(out.told()));
   for (const core::command& one : out.commands()) line.append("; ").append(describe_command(one));
   return line;
+}
+
+void record(history& log, const core::command& c) {
+  for (const std::uint64_t field : std::initializer_list<std::uint64_t>{
+           c.node, static_cast<std::uint64_t>(c.what), static_cast<std::uint64_t>(c.queue),
+           c.attempt, c.round, c.again, std::bit_cast<std::uint16_t>(c.options), c.slot,
+           static_cast<std::uint64_t>(c.ttl.count()), c.fence}) {
+    log.mix(field);
+  }
+}
+
+void record(history& log, const core::claim& c, const core::outbox& out) {
+  for (const core::command& one : out.commands()) record(log, one);
+  log.mix(static_cast<std::uint64_t>(c.where()));
+  log.mix(static_cast<std::uint64_t>(out.told()));
+  log.mix(static_cast<std::uint64_t>(c.wake().time_since_epoch().count()));
+  log.mix(static_cast<std::uint64_t>(c.valid_until().time_since_epoch().count()));
+  if (out.told() == core::news::gave_up || out.told() == core::news::renew_failed) {
+    log.mix(static_cast<std::uint64_t>(c.why()));
+    log.mix(c.votes().no().size());
+  }
 }
 
 }  // namespace
@@ -71,6 +93,7 @@ void traced_platform::on_input(const core::claim& c, const client::claim_input& 
   traced_claim& traced = find(c);
   const ns local_now = now.time_since_epoch().count();
   run_.note([&] { return describe_step(traced, input, out); });
+  record(run_.log, c, out);
   // R2's limit: a client that pauses right after a write may send that command a TTL late.
   const real written = std::exchange(traced.written, no_time);
   if (run_.profile.pause != 0 && written != no_time &&
