@@ -18,20 +18,20 @@ endif()
 
 # No dependency, and no other layer beside it: the core cannot do I/O or read a clock.
 add_library(redlock_core OBJECT
-  core/backoff.cc
-  core/claim.cc
-  core/guard.cc
-  core/key_tracker.cc
-  core/lead.cc
-  core/local_queue.cc
-  core/local_queues.cc
-  core/node_table.cc
-  core/outcome.cc
-  core/pending_release.cc
-  core/plan.cc
-  core/queue_position.cc
-  core/slots.cc
-  core/tie_break.cc)
+  core/waiting/backoff.cc
+  core/lock_operation.cc
+  core/safety/guard.cc
+  core/safety/key_tracker.cc
+  core/waiting/lead.cc
+  core/waiting/local_queue.cc
+  core/waiting/local_queues.cc
+  core/safety/node_table.cc
+  core/safety/outcome.cc
+  core/safety/pending_release.cc
+  core/multi_lock_fsm.cc
+  core/waiting/queue_position.cc
+  core/waiting/slots.cc
+  core/waiting/tie_break.cc)
 target_include_directories(redlock_core PUBLIC
   ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
 target_compile_features(redlock_core PUBLIC cxx_std_20)
@@ -86,7 +86,7 @@ add_library(redlock
   client/driver.cc
   client/locks/command_encoder.cc
   client/locks/inspection.cc
-  client/locks/key_table.cc
+  client/waiting/key_table.cc
   client/locks/lock_session.cc
   client/locks/multi_lock_session.cc
   client/locks/reentrant_session.cc
@@ -99,7 +99,7 @@ add_library(redlock
   client/nodes/connection.cc
   client/nodes/node_pool.cc
   client/nodes/node_session.cc
-  client/nodes/wakeup_subscriber.cc
+  client/waiting/wakeup_subscriber.cc
   client/status_cache.cc
   client/timer_queue.cc
   platform/uv/alarm.cc

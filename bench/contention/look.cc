@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/lead.h"
+#include "core/waiting/lead.h"
 
 namespace redlock::bench {
 namespace {

@@ -9,7 +9,7 @@
 #include "api/runtime.h"
 #include "api/timed_wait.h"
 #include "api/validate.h"
-#include "core/outcome.h"
+#include "core/safety/outcome.h"
 
 namespace redlock {
 namespace {
@@ -97,8 +97,8 @@ election::election(lock_manager& locks, std::string_view name, const election_op
   // Checked here, since run() is often on a thread whose result nobody looks at until shutdown.
   const options& all = locks.runtime_->options();
   detail::check_resource(all.key_prefix, name).value();
-  if (const auto terms = detail::terms_of(all, campaign_options(o, {})); !terms) {
-    throw lock_error(about_election_options(terms.error()));
+  if (const auto config = detail::config_of(all, campaign_options(o, {})); !config) {
+    throw lock_error(about_election_options(config.error()));
   }
   if (o.poll_interval < std::chrono::milliseconds{1} || o.poll_interval > std::chrono::hours{1}) {
     throw lock_error(

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/printable.h"
-#include "core/outcome.h"
+#include "core/safety/outcome.h"
 
 namespace redlock::detail {
 namespace {

@@ -35,18 +35,18 @@ nanoseconds lease_state::limit_wait(nanoseconds wait) {
   return limit;
 }
 
-void lease_state::acquire(const core::terms& terms, origin&& from, std::stop_token stop,
+void lease_state::acquire(const core::lock_config& config, origin&& from, std::stop_token stop,
                           waiter<lease> w) {
-  is_shared_ = terms.mode != core::lock_mode::exclusive;
+  is_shared_ = config.mode != core::lock_mode::exclusive;
   std::stop_token abandoned = abandonment_of(*w.target);
-  const bool taken = runtime_->post(w, [self = shared_from_this(), terms, from = std::move(from),
+  const bool taken = runtime_->post(w, [self = shared_from_this(), config, from = std::move(from),
                                         stop = std::move(stop), abandoned, w]() mutable {
     self->acquiring_ = w;
     self->record_.began();
     if (abandoned.stop_requested()) {
       self->on_gave_up(errc::cancelled);
     } else {
-      self->start(terms, std::move(from), std::move(stop), std::move(abandoned));
+      self->start(config, std::move(from), std::move(stop), std::move(abandoned));
     }
   });
   if (!taken) refuse(*runtime_, w, errc::shut_down);
@@ -201,32 +201,32 @@ void lease_state::deliver(waiter<T>& to, result<T> r) {
   if (w.target != nullptr) runtime_->deliver(w, std::move(r));
 }
 
-void lease_state::start(const core::terms& terms, origin&& from, std::stop_token stop,
+void lease_state::start(const core::lock_config& config, origin&& from, std::stop_token stop,
                         std::stop_token abandoned) {
   client::driver& driver = runtime_->driver();
   if (driver.is_closing()) {
     on_gave_up(errc::shut_down);
     return;
   }
-  if (auto opened = open(terms, std::move(from)); !opened) {
+  if (auto opened = open(config, std::move(from)); !opened) {
     on_gave_up(std::move(opened).error());
     return;
   }
   if (acquiring_.target == nullptr) return;
   const core::nanoseconds long_wait = runtime_->options().long_wait;
-  if (terms.wait > long_wait) record_.watch(*session_, long_wait);
+  if (config.wait > long_wait) record_.watch(*session_, long_wait);
   cancel_ = cancel_at(std::move(stop));
   abandon_ = cancel_at(std::move(abandoned));
 }
 
 // Fails before any node is asked.
-result<void> lease_state::open(const core::terms& terms, origin&& from) {
+result<void> lease_state::open(const core::lock_config& config, origin&& from) {
   client::driver& driver = runtime_->driver();
   const std::string& prefix = driver.config().key_prefix;
   if (resources_.size() > 1) {
     std::vector<std::string> keys;
     for (const std::string& resource : resources_) keys.push_back(prefix + resource);
-    const auto several = driver.open_set(terms, std::move(keys), shared_from_this());
+    const auto several = driver.open_set(config, std::move(keys), shared_from_this());
     session_ = several.get();
     several->acquire();
     return {};
@@ -234,7 +234,7 @@ result<void> lease_state::open(const core::terms& terms, origin&& from) {
   std::string key = prefix + resources_.front();
   if (!from.owner_name.empty()) {
     const auto entered =
-        driver.reentrant_locks().of(key, from.owner_name).enter(terms, shared_from_this());
+        driver.reentrant_locks().of(key, from.owner_name).enter(config, shared_from_this());
     if (!entered) return entered.error();
     session_ = *entered;
     (*entered)->acquire(runtime_->now());
@@ -242,9 +242,9 @@ result<void> lease_state::open(const core::terms& terms, origin&& from) {
   }
   const core::attempt_id adopted = from.attempt;
   if (adopted != 0) token_ = new std::string(from.token);
-  const core::base who = adopted != 0 ? from.who : driver.loop().draw_base();
-  client::lock_session* const one =
-      driver.sessions().open(terms, who, std::move(key), std::move(from.token), shared_from_this());
+  const core::operation_id who = adopted != 0 ? from.who : driver.loop().draw_base();
+  client::lock_session* const one = driver.sessions().open(
+      config, who, std::move(key), std::move(from.token), shared_from_this());
   if (one == nullptr) return client::session_table::too_many();
   session_ = one;
   adopted != 0 ? one->adopt(adopted, runtime_->now()) : one->acquire(runtime_->now());

@@ -34,7 +34,7 @@ class lease_state final : public client::lock_observer,
   // An adopted token and its parts; or, if `attempt` is 0, for whom the lock is to be acquired
   // (lock_options::owner), which may be empty.
   struct origin {
-    core::base who{};
+    core::operation_id who{};
     core::attempt_id attempt = 0;
     std::string token = {};
     std::string owner_name = {};
@@ -48,7 +48,8 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] nanoseconds limit_wait(nanoseconds wait);
 
   // Any thread. Delivers to the waiter exactly once.
-  void acquire(const core::terms& terms, origin&& from, std::stop_token stop, waiter<lease> w);
+  void acquire(const core::lock_config& config, origin&& from, std::stop_token stop,
+               waiter<lease> w);
   void renew(waiter<void> w);
   void release(waiter<void> w);
   [[nodiscard]] result<std::string> detach();
@@ -87,9 +88,9 @@ class lease_state final : public client::lock_observer,
   void on_retired() noexcept override;
 
   // On the loop.
-  void start(const core::terms& terms, origin&& from, std::stop_token stop,
+  void start(const core::lock_config& config, origin&& from, std::stop_token stop,
              std::stop_token abandoned);
-  [[nodiscard]] result<void> open(const core::terms& terms, origin&& from);
+  [[nodiscard]] result<void> open(const core::lock_config& config, origin&& from);
   void start_release(waiter<void> w);
   void let_go();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_at(std::stop_token stop);
@@ -107,7 +108,7 @@ class lease_state final : public client::lock_observer,
   const std::vector<std::string> resources_;
 
   // Set before the handle exists, except the text of the token, which is made when first asked for.
-  core::base who_{};
+  core::operation_id who_{};
   std::uint64_t fence_ = 0;
   clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};

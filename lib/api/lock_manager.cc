@@ -34,14 +34,14 @@ class kept_options {
 void acquire_checked(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
                      const lock_options& o, waiter<lease> w,
                      core::lock_mode mode = core::lock_mode::exclusive) {
-  auto terms = detail::terms_of(rt->options(), o, mode);
-  if (!terms) return lease_state::refuse(*rt, w, terms.error());
+  auto config = detail::config_of(rt->options(), o, mode);
+  if (!config) return lease_state::refuse(*rt, w, config.error());
   if (o.stop.stop_requested()) return lease_state::refuse(*rt, w, errc::cancelled);
   const auto state = std::make_shared<lease_state>(rt, std::move(resources));
   if (w.how != detail::delivery::executor && rt->virtual_time() != nullptr) {
-    terms->wait = state->limit_wait(terms->wait);
+    config->wait = state->limit_wait(config->wait);
   }
-  state->acquire(*terms, {.owner_name = std::string(o.owner)}, o.stop, w);
+  state->acquire(*config, {.owner_name = std::string(o.owner)}, o.stop, w);
 }
 
 void acquire_one(const std::shared_ptr<runtime>& rt, std::string resource, const lock_options& o,

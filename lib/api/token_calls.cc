@@ -80,11 +80,11 @@ void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource
     return lease_state::refuse(
         *rt, w, {errc::invalid_argument, "a permit is neither detached nor adopted"});
   }
-  const auto terms = terms_of(rt->options(), o);
-  if (!terms) return lease_state::refuse(*rt, w, terms.error());
+  const auto config = config_of(rt->options(), o);
+  if (!config) return lease_state::refuse(*rt, w, config.error());
   if (o.stop.stop_requested()) return lease_state::refuse(*rt, w, errc::cancelled);
   std::make_shared<lease_state>(rt, std::vector{resource})
-      ->acquire(*terms, {parts->base, parts->attempt, token}, o.stop, w);
+      ->acquire(*config, {parts->base, parts->attempt, token}, o.stop, w);
 }
 
 void release_token(const std::shared_ptr<runtime>& rt, const std::string& resource,
@@ -101,12 +101,12 @@ void release_token(const std::shared_ptr<runtime>& rt, const std::string& resour
     client::driver& driver = rt->driver();
     if (driver.is_closing()) return rt->deliver(w, result<void>(errc::shut_down));
     client::lock_session* session =
-        driver.sessions().open(release_terms_of(rt->options()), driver.loop().draw_base(), key,
+        driver.sessions().open(release_config_of(rt->options()), driver.loop().draw_base(), key,
                                token, std::make_shared<released_token>(rt, w));
     if (session == nullptr) {
       return rt->deliver(w, result<void>(client::session_table::too_many()));
     }
-    session->take_back(rt->now());
+    session->release_by_token(rt->now());
   });
   if (!taken) rt->deliver(w, result<void>(errc::shut_down));
 }

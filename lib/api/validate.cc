@@ -116,7 +116,7 @@ result<void> check_distinct(const std::vector<endpoint>& nodes) {
   return wrong("options::nodes has " + *twice + " twice: every node needs a server of its own");
 }
 
-std::string too_short(const core::terms& t, nanoseconds validity) {
+std::string too_short(const core::lock_config& t, nanoseconds validity) {
   const bool margin = t.stop_margin >= t.min_validity;
   return "lock_options::ttl of " + shown(t.ttl) + " leaves " +
          shown(std::max(validity, nanoseconds{0})) + " after the allowance for clock drift (" +
@@ -125,7 +125,7 @@ std::string too_short(const core::terms& t, nanoseconds validity) {
                  : shown(t.min_validity) + " (min_validity)");
 }
 
-std::string no_room_to_renew(const core::terms& t, nanoseconds validity) {
+std::string no_room_to_renew(const core::lock_config& t, nanoseconds validity) {
   const nanoseconds room = validity - t.renew_every;  // for a stop_margin below it
   if (room <= nanoseconds{0}) {
     return "lock_options::ttl of " + shown(t.ttl) + " leaves no room for automatic renewal";
@@ -135,7 +135,7 @@ std::string no_room_to_renew(const core::terms& t, nanoseconds validity) {
          shown(std::chrono::floor<milliseconds>(room - nanoseconds{1}));
 }
 
-std::string bad_interval(const core::terms& t, nanoseconds validity) {
+std::string bad_interval(const core::lock_config& t, nanoseconds validity) {
   return "lock_options::renewal at " + shown(t.renew_every) +
          " is not from 1 ms to before the stop signal, at " + shown(validity - t.stop_margin) +
          " (ttl less drift and stop_margin)";
@@ -205,8 +205,8 @@ client::internal_limits limits_of(const options& o) {
   return o.platform ? o.platform->limits() : client::internal_limits{};
 }
 
-core::terms common_terms_of(const options& all) {
-  core::terms t;
+core::lock_config common_config_of(const options& all) {
+  core::lock_config t;
   t.nodes = all.nodes.size();
   t.quorum = quorum_of(all);
   t.node_timeout = all.node_timeout;
@@ -303,7 +303,8 @@ result<client::settings> settings_of(const options& o) {
   return s;
 }
 
-result<core::terms> terms_of(const options& all, const lock_options& one, core::lock_mode mode) {
+result<core::lock_config> config_of(const options& all, const lock_options& one,
+                                    core::lock_mode mode) {
   if (auto ok = check_ttl(all, one.ttl); !ok) return ok.error();
   if (one.wait < nanoseconds{0}) return wrong("lock_options::wait is negative");
   if (!within(one.retry_delay, shortest, longest)) {
@@ -333,7 +334,7 @@ result<core::terms> terms_of(const options& all, const lock_options& one, core::
   if (one.min_validity < nanoseconds{0}) return wrong("lock_options::min_validity is negative");
   if (one.stop_margin < nanoseconds{0}) return wrong("lock_options::stop_margin is negative");
 
-  core::terms t = common_terms_of(all);
+  core::lock_config t = common_config_of(all);
   t.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
   t.fenced = one.fenced;
   const bool has_owner = !one.owner.empty() && mode == core::lock_mode::exclusive;
@@ -374,8 +375,8 @@ result<core::terms> terms_of(const options& all, const lock_options& one, core::
   return t;
 }
 
-core::terms release_terms_of(const options& all) {
-  core::terms t = common_terms_of(all);
+core::lock_config release_config_of(const options& all) {
+  core::lock_config t = common_config_of(all);
   t.ttl = t.max_ttl;
   return t;
 }

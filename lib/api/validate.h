@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "client/settings.h"
-#include "core/claim.h"
+#include "core/lock_operation.h"
 #include "redlock/options.h"
 #include "redlock/result.h"
 
@@ -17,12 +17,12 @@ namespace redlock::detail {
 // The settings of the driver. Error: invalid_argument.
 [[nodiscard]] result<client::settings> settings_of(const options& o);
 
-// The terms of a claim. Error: invalid_argument.
-[[nodiscard]] result<core::terms> terms_of(const options& all, const lock_options& one,
-                                           core::lock_mode mode = core::lock_mode::exclusive);
+// The terms of an operation. Error: invalid_argument.
+[[nodiscard]] result<core::lock_config> config_of(
+    const options& all, const lock_options& one, core::lock_mode mode = core::lock_mode::exclusive);
 
 // The terms for releasing a token whose ttl is unknown. REQUIRES: settings_of(all) succeeds.
-[[nodiscard]] core::terms release_terms_of(const options& all);
+[[nodiscard]] core::lock_config release_config_of(const options& all);
 
 // Error: invalid_argument.
 [[nodiscard]] result<void> check_resource(std::string_view prefix, std::string_view resource);

@@ -9,7 +9,7 @@
 #include "platform/virtual_loop.h"
 
 namespace redlock::client {
-class claim_tracer;
+class operation_tracer;
 }  // namespace redlock::client
 
 namespace redlock::detail {
@@ -22,7 +22,7 @@ class virtual_platform {
 
   // The loop of one new lock_manager. Throws lock_error for options that it cannot serve.
   [[nodiscard]] virtual std::unique_ptr<platform::virtual_loop> make_loop(const options& o) = 0;
-  [[nodiscard]] virtual client::claim_tracer* tracer() noexcept { return nullptr; }
+  [[nodiscard]] virtual client::operation_tracer* tracer() noexcept { return nullptr; }
   [[nodiscard]] virtual client::internal_limits limits() const noexcept { return {}; }
 
   // Called on the loop, before the result is delivered.

@@ -6,7 +6,7 @@
 
 namespace redlock::client {
 
-driver::driver(platform::event_loop& loop, settings s, claim_tracer* tracer)
+driver::driver(platform::event_loop& loop, settings s, operation_tracer* tracer)
     : settings_(std::move(s)),
       scheduler_(loop),
       status_(loop, settings_.nodes.size(), settings_.quorum),
@@ -19,7 +19,7 @@ void driver::start() noexcept {
   scheduler_.loop().open(*this);
 }
 
-std::shared_ptr<multi_lock_session> driver::open_set(const core::terms& t,
+std::shared_ptr<multi_lock_session> driver::open_set(const core::lock_config& t,
                                                      std::vector<std::string> keys,
                                                      std::shared_ptr<lock_observer> observer) {
   return std::make_shared<multi_lock_session>(scheduler_, sessions_, nodes_,

@@ -20,7 +20,7 @@ class driver final : private timer, private platform::loop_handler {
  public:
   // The loop and the tracer must outlive the driver. It may be destroyed on any thread, before
   // start() or once is_closed().
-  driver(platform::event_loop& loop, settings s, claim_tracer* tracer);
+  driver(platform::event_loop& loop, settings s, operation_tracer* tracer);
 
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
   [[nodiscard]] scheduler& loop() noexcept { return scheduler_; }
@@ -32,7 +32,8 @@ class driver final : private timer, private platform::loop_handler {
   [[nodiscard]] session_table& sessions() noexcept { return sessions_; }
   [[nodiscard]] owned_locks& reentrant_locks() noexcept { return owned_locks_; }
   [[nodiscard]] std::shared_ptr<multi_lock_session> open_set(
-      const core::terms& t, std::vector<std::string> keys, std::shared_ptr<lock_observer> observer);
+      const core::lock_config& t, std::vector<std::string> keys,
+      std::shared_ptr<lock_observer> observer);
   void inspect(std::string_view key, inspection::callback then);
 
   // Writes what is queued now, instead of at the end of this turn.

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "client/timer_queue.h"
-#include "core/jitter.h"
+#include "core/safety/jitter.h"
 #include "platform/event_loop.h"
 
 namespace redlock::client {
@@ -38,7 +38,7 @@ class scheduler {
   [[nodiscard]] std::uint64_t jitter() noexcept { return jitter_(); }
 
   // The random part of a token (T1). A forked child must not call this: it has the same buffer.
-  [[nodiscard]] core::base draw_base() noexcept {
+  [[nodiscard]] core::operation_id draw_base() noexcept {
     if (random_left_ == 0) {
       loop_.fill_random(random_);
       random_left_ = random_.size();

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/guard.h"
+#include "core/safety/guard.h"
 #include "platform/stream.h"
 #include "protocol/batch.h"
 #include "redlock/options.h"
@@ -32,7 +32,7 @@ struct settings {
   bool batching = true;
   bool read_only_setup = false;
   internal_limits limits;
-  core::guard_terms guard;
+  core::guard_config guard;
   std::string key_prefix;
   std::string client_name;      // in tokens
   std::string connection_name;  // the same, as CLIENT SETNAME takes it

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/guard.h"
+#include "core/safety/guard.h"
 #include "protocol/identity.h"
 #include "protocol/scripts.h"
 #include "redlock/options.h"

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 #include "redlock/status.h"
 
 namespace redlock::protocol {

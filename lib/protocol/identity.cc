@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/lead.h"
+#include "core/waiting/lead.h"
 #include "util/number.h"
 
 namespace redlock::protocol {

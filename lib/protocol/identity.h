@@ -13,7 +13,7 @@
 
 namespace redlock::protocol {
 
-// Why a server cannot be a node: a text for people, and the answer that claims get.
+// Why a server cannot be a node: a text for people, and the answer that operations get.
 struct refusal {
   std::string why;
   redlock::answer absence = redlock::answer::unreachable;
@@ -44,7 +44,7 @@ struct identity {
   [[nodiscard]] bool is_verified() const noexcept { return !run_id.empty() && !role.empty(); }
   // Whether it gives all that a promotion record names (D7).
   [[nodiscard]] bool has_ids() const noexcept { return is_verified() && !replid.empty(); }
-  // Its random ids as numbers, for core/node_table.h; 0: it did not say.
+  // Its random ids as numbers, for core/safety/node_table.h; 0: it did not say.
   [[nodiscard]] std::uint64_t process() const noexcept;
   [[nodiscard]] std::uint64_t replication() const noexcept;
 

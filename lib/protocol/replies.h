@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 #include "protocol/scripts.h"
 
 struct redisReply;

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string_view>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 
 namespace redlock::protocol {
 

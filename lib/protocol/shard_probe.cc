@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-#include "core/jitter.h"
+#include "core/safety/jitter.h"
 #include "protocol/errors.h"
 #include "protocol/token.h"
 #include "protocol/wire.h"

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 
 struct redisReply;
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t half_digits = base_digits / 2;
 
-void write_hexadecimal(char* at, const core::base& who) noexcept {
+void write_hexadecimal(char* at, const core::operation_id& who) noexcept {
   static constexpr auto pairs = [] {
     constexpr std::string_view digit = "0123456789abcdef";
     std::array<std::array<char, 2>, 256> all{};
@@ -33,14 +33,14 @@ bool is_all_of(std::string_view text, std::string_view allowed) noexcept {
 
 }  // namespace
 
-std::string hexadecimal(const core::base& who) {
+std::string hexadecimal(const core::operation_id& who) {
   std::string text;
   text.reserve(base_digits);
   append_hexadecimal(text, who);
   return text;
 }
 
-void append_hexadecimal(std::string& to, const core::base& who) {
+void append_hexadecimal(std::string& to, const core::operation_id& who) {
   std::array<char, base_digits> text;
   write_hexadecimal(text.data(), who);
   to.append(text.data(), text.size());

@@ -7,20 +7,20 @@
 #include <string>
 #include <string_view>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 
 namespace redlock::protocol {
 
 struct token_parts {
-  core::base base{};
+  core::operation_id base{};
   core::attempt_id attempt = 0;  // from 1
   std::string_view client_name;  // of 1 to 256 bytes, any bytes
 };
 
 // The base in hexadecimal.
 inline constexpr std::size_t base_digits = 32;
-[[nodiscard]] std::string hexadecimal(const core::base& who);
-void append_hexadecimal(std::string& to, const core::base& who);
+[[nodiscard]] std::string hexadecimal(const core::operation_id& who);
+void append_hexadecimal(std::string& to, const core::operation_id& who);
 
 // The whole token.
 void append_token(std::string& to, const token_parts& parts);

@@ -6,7 +6,7 @@
 #include <array>
 #include <charconv>
 
-#include "core/lead.h"
+#include "core/waiting/lead.h"
 #include "protocol/reader.h"
 #include "protocol/token.h"
 

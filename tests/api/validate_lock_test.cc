@@ -37,7 +37,7 @@ void expect_taken(const std::vector<change>& changes) {
   for (const change& c : changes) {
     setup s = good();
     c.apply(s);
-    const auto t = terms_of(s.all, s.one);
+    const auto t = config_of(s.all, s.one);
     EXPECT_TRUE(t.has_value()) << c.what << ": " << t.error().message();
   }
 }
@@ -47,7 +47,7 @@ void expect_refused(const std::string& part, const std::vector<change>& changes)
   for (const change& c : changes) {
     setup s = good();
     c.apply(s);
-    const auto t = terms_of(s.all, s.one);
+    const auto t = config_of(s.all, s.one);
     ASSERT_FALSE(t.has_value()) << c.what;
     EXPECT_EQ(t.error().code(), errc::invalid_argument) << c.what;
     EXPECT_NE(t.error().message().find("lock_options::" + part), std::string::npos)
@@ -161,7 +161,7 @@ TEST(ValidateLock, TakesARenewalFromOneMillisecondToBeforeTheStopSignal) {
 std::string words_for(void (*apply)(setup&)) {
   setup s = good();
   apply(s);
-  return terms_of(s.all, s.one).error().message();
+  return config_of(s.all, s.one).error().message();
 }
 
 TEST(ValidateLock, SaysWhichNumbersDoNotGoTogether) {
@@ -223,17 +223,17 @@ TEST(ValidateLock, RoundsTheTtlUpToWholeMilliseconds) {  // C3
   for (const auto& row : table) {
     setup s = good();
     s.one.ttl = row.asked;
-    EXPECT_EQ(terms_of(s.all, s.one).value().ttl, row.given);
+    EXPECT_EQ(config_of(s.all, s.one).value().ttl, row.given);
   }
 }
 
 TEST(ValidateLock, RenewsAtAThirdOfTheTtlUnlessToldOtherwise) {
   setup s = good();
-  EXPECT_EQ(terms_of(s.all, s.one).value().renew_every, 3'333'333'333ns);
+  EXPECT_EQ(config_of(s.all, s.one).value().renew_every, 3'333'333'333ns);
   s.one.renewal = renewal::manual();
-  EXPECT_EQ(terms_of(s.all, s.one).value().renew_every, 0ns);
+  EXPECT_EQ(config_of(s.all, s.one).value().renew_every, 0ns);
   s.one.renewal = renewal::every(5s);
-  EXPECT_EQ(terms_of(s.all, s.one).value().renew_every, 5s);
+  EXPECT_EQ(config_of(s.all, s.one).value().renew_every, 5s);
 }
 
 TEST(ValidateLock, HandsOnWhatItWasGiven) {
@@ -249,7 +249,7 @@ TEST(ValidateLock, HandsOnWhatItWasGiven) {
   s.one.max_hold = 17s;
   s.one.min_validity = 18ms;
   s.one.stop_margin = 19ms;
-  const core::terms t = terms_of(s.all, s.one).value();
+  const core::lock_config t = config_of(s.all, s.one).value();
   EXPECT_EQ(t.nodes, 3U);
   EXPECT_EQ(t.quorum, 2U);
   EXPECT_EQ(t.node_timeout, 11ms);
@@ -264,7 +264,7 @@ TEST(ValidateLock, HandsOnWhatItWasGiven) {
   EXPECT_EQ(t.min_validity, 18ms);
   EXPECT_EQ(t.stop_margin, 19ms);
   s.all.quorum = 3;
-  EXPECT_EQ(terms_of(s.all, s.one).value().quorum, 3U);
+  EXPECT_EQ(config_of(s.all, s.one).value().quorum, 3U);
 }
 
 }  // namespace

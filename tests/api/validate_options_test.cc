@@ -288,9 +288,9 @@ TEST(ValidateOptions, GuardsAndReleasesCoverMaxTtlAndAtLeastAMinute) {
     options o = good();
     o.max_ttl = max_ttl;
     EXPECT_EQ(settings_of(o)->guard.max_ttl, covered);
-    EXPECT_EQ(terms_of(o, {.ttl = max_ttl})->max_ttl, covered);
-    EXPECT_EQ(release_terms_of(o).ttl, covered);
-    EXPECT_FALSE(terms_of(o, {.ttl = max_ttl + 1ns}));
+    EXPECT_EQ(config_of(o, {.ttl = max_ttl})->max_ttl, covered);
+    EXPECT_EQ(release_config_of(o).ttl, covered);
+    EXPECT_FALSE(config_of(o, {.ttl = max_ttl + 1ns}));
   };
   expect_covered(1s, 60s);
   expect_covered(60s, 60s);

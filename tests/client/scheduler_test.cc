@@ -12,7 +12,7 @@ namespace redlock::client {
 namespace {
 
 TEST(Random, DrawsAnotherBaseEveryTime) {  // T1
-  std::set<core::base> seen;
+  std::set<core::operation_id> seen;
   platform::uv::loop loop(nullptr);
   scheduler source(loop), other(loop);
   for (int i = 0; i < 1000; ++i) {
@@ -25,16 +25,16 @@ TEST(Random, DrawsAnotherBaseEveryTime) {  // T1
 TEST(Random, FillsEveryBitOfTheBase) {  // T1: a bit that stays the same misses with 1 in 2^99
   platform::uv::loop loop(nullptr);
   scheduler source(loop);
-  core::base ones{};
-  core::base zeros{};
+  core::operation_id ones{};
+  core::operation_id zeros{};
   for (int i = 0; i < 100; ++i) {
-    const core::base b = source.draw_base();
+    const core::operation_id b = source.draw_base();
     for (std::size_t half = 0; half < b.size(); ++half) {
       ones[half] |= b[half];
       zeros[half] |= ~b[half];
     }
   }
-  const core::base all{~std::uint64_t{0}, ~std::uint64_t{0}};
+  const core::operation_id all{~std::uint64_t{0}, ~std::uint64_t{0}};
   EXPECT_EQ(ones, all);
   EXPECT_EQ(zeros, all);
 }

@@ -1,6 +1,6 @@
 // backoff: how long each policy pauses, for every random number that matters and at every extreme.
 
-#include "core/backoff.h"
+#include "core/waiting/backoff.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "core/hold_times.h"
+#include "core/waiting/hold_times.h"
 
 namespace redlock::core {
 namespace {

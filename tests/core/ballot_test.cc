@@ -1,6 +1,6 @@
 // ballot: rules G1, G4, G5, on every vote that up to seven nodes can give.
 
-#include "core/ballot.h"
+#include "core/safety/ballot.h"
 
 #include <gtest/gtest.h>
 

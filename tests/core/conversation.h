@@ -1,5 +1,5 @@
-// conversation: one claim, a clock, and what its nodes have not answered yet, led by a test word by
-// word. What must hold whatever the test says is checked after every word.
+// conversation: one operation, a clock, and what its nodes have not answered yet, led by a test
+// word by word. What must hold whatever the test says is checked after every word.
 
 #ifndef REDLOCK_TESTS_CORE_CONVERSATION_H
 #define REDLOCK_TESTS_CORE_CONVERSATION_H
@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/claim.h"
+#include "core/lock_operation.h"
 #include "core/words.h"
 
 namespace redlock::core {
@@ -23,8 +23,8 @@ namespace redlock::core {
 using namespace std::chrono_literals;
 
 // Three nodes, a ttl of one second, one try, no renewal: tests change what they are about.
-inline terms plain_terms(std::size_t nodes = 3) {
-  terms t;
+inline lock_config plain_config(std::size_t nodes = 3) {
+  lock_config t;
   t.nodes = nodes;
   t.quorum = nodes / 2 + 1;
   t.node_timeout = 50ms;
@@ -36,18 +36,18 @@ inline terms plain_terms(std::size_t nodes = 3) {
 }
 
 // The same without the retries of a split vote (G7).
-inline terms one_attempt(terms t) {
+inline lock_config one_attempt(lock_config t) {
   t.max_attempts = 1;
   return t;
 }
 
-inline reach all_up(std::size_t nodes) {
+inline node_view all_up(std::size_t nodes) {
   return {.up = node_set::first(nodes), .fresh = {}, .denied = {}};
 }
 
 // Three nodes, of which that one keeps the queue.
-inline reach led_by(std::optional<node_id> lead) {
-  reach r = all_up(3);
+inline node_view led_by(std::optional<node_id> lead) {
+  node_view r = all_up(3);
   r.calls = r.queues = r.up;
   r.lead = lead;
   return r;
@@ -55,55 +55,55 @@ inline reach led_by(std::optional<node_id> lead) {
 
 class conversation {
  public:
-  explicit conversation(const terms& t) : conversation(t, all_up(t.nodes)) {}
-  conversation(const terms& t, const reach& nodes, base who = {1, 2})
-      : terms_(t), reach_(nodes), claim_(terms_, who, nodes) {}
+  explicit conversation(const lock_config& t) : conversation(t, all_up(t.nodes)) {}
+  conversation(const lock_config& t, const node_view& nodes, operation_id who = {1, 2})
+      : config_(t), reach_(nodes), op_(config_, who, nodes) {}
 
   // The user.
   void acquire() {
-    say([&] { claim_.acquire(now_, out_); });
+    say([&] { op_.acquire(now_, out_); });
   }
   void queue() {
-    say([&] { claim_.queue(now_, out_); });
+    say([&] { op_.queue(now_, out_); });
   }
   void attempt_early() {
-    say([&] { claim_.attempt_early(early_attempt::reader, now_, out_); });
+    say([&] { op_.attempt_early(early_attempt::reader, now_, out_); });
   }
   void admit(nanoseconds pause = 0ns) {
-    say([&] { claim_.admit(now_ + pause, now_, out_); });
+    say([&] { op_.admit(now_ + pause, now_, out_); });
   }
   void cancel() {
-    say([&] { claim_.cancel(now_, out_); });
+    say([&] { op_.cancel(now_, out_); });
   }
   void adopt(attempt_id k) {
-    say([&] { claim_.adopt(k, now_, out_); });
+    say([&] { op_.adopt(k, now_, out_); });
   }
-  void take_value_back() {
-    say([&] { claim_.take_value_back(now_, out_); });
+  void release_by_value() {
+    say([&] { op_.release_by_value(now_, out_); });
   }
-  void take_back(attempt_id k) {
-    say([&] { claim_.take_back(k, now_, out_); });
+  void release_by_token(attempt_id k) {
+    say([&] { op_.release_by_token(k, now_, out_); });
   }
   void detach() {
-    say([&] { claim_.detach(); });
+    say([&] { op_.detach(); });
   }
   void renew() {
-    say([&] { claim_.renew(now_, out_); });
+    say([&] { op_.renew(now_, out_); });
   }
   void renew(std::uint64_t fence) {
-    say([&] { claim_.renew(now_, out_, fence); });
+    say([&] { op_.renew(now_, out_, fence); });
   }
-  void keep_under(const terms& t) {
-    say([&] { claim_.keep_under(t, now_); });
+  void set_config(const lock_config& t) {
+    say([&] { op_.set_config(t, now_); });
   }
   void release() {
-    say([&] { claim_.release(now_, out_); });
+    say([&] { op_.release(now_, out_); });
   }
   void signalled() {
-    say([&] { claim_.stop_signalled(out_); });
+    say([&] { op_.stop_signalled(out_); });
   }
   void expired() {
-    say([&] { claim_.owner_saw_expiry(now_, out_); });
+    say([&] { op_.holder_saw_expiry(now_, out_); });
   }
 
   // A node answers the oldest command that it has not answered yet.
@@ -111,20 +111,18 @@ class conversation {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     const reply r{.to = c, .answer = a, .key_left = key_left, .guard = renewal_guards_[n]};
-    say([&] { claim_.on_reply(r, now_, out_); });
+    say([&] { op_.on_reply(r, now_, out_); });
   }
   void refuse_for(node_id n, holder_id holder) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
-    say([&] {
-      claim_.on_reply({.to = c, .answer = answer::refused, .holder = holder}, now_, out_);
-    });
+    say([&] { op_.on_reply({.to = c, .answer = answer::refused, .holder = holder}, now_, out_); });
   }
   // The same with how many wait: before us, to a join; at all, to a release.
   void answer_waiting(node_id n, redlock::answer a, std::uint32_t waiting) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
-    say([&] { claim_.on_reply({.to = c, .answer = a, .waiting = waiting}, now_, out_); });
+    say([&] { op_.on_reply({.to = c, .answer = a, .waiting = waiting}, now_, out_); });
   }
   // Others have the lock there that may share it, and wait for us, too, if it `would_deadlock`. To
   // a join: so many are before us.
@@ -132,13 +130,13 @@ class conversation {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     say([&] {
-      claim_.on_reply({.to = c,
-                       .answer = answer::refused,
-                       .key_left = 900ms,
-                       .waiting = before,
-                       .is_shared = true,
-                       .would_deadlock = would_deadlock},
-                      now_, out_);
+      op_.on_reply({.to = c,
+                    .answer = answer::refused,
+                    .key_left = 900ms,
+                    .waiting = before,
+                    .is_shared = true,
+                    .would_deadlock = would_deadlock},
+                   now_, out_);
     });
   }
   // Others have the slot there that it asked for, and these are free.
@@ -146,12 +144,12 @@ class conversation {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     say([&] {
-      claim_.on_reply({.to = c,
-                       .answer = answer::refused,
-                       .key_left = 900ms,
-                       .is_shared = true,
-                       .free_slots = free},
-                      now_, out_);
+      op_.on_reply({.to = c,
+                    .answer = answer::refused,
+                    .key_left = 900ms,
+                    .is_shared = true,
+                    .free_slots = free},
+                   now_, out_);
     });
   }
   // Answers what came before, and then the join, as refuse_as_shared() does.
@@ -166,13 +164,13 @@ class conversation {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     EXPECT_TRUE(c.fenced);
-    say([&] { claim_.on_reply({.to = c, .answer = answer::yes, .fence = number}, now_, out_); });
+    say([&] { op_.on_reply({.to = c, .answer = answer::yes, .fence = number}, now_, out_); });
   }
-  void expect_others(node_set at) { claim_.expect_others(at); }
+  void expect_others(node_set at) { op_.expect_others(at); }
   void call(node_id from, bool handed = true, nanoseconds handed_for = 0ns, slot_id free = 0) {
     say([&] {
-      claim_.on_call({.from = from, .handed = handed, .handed_for = handed_for, .free_slot = free},
-                     now_, out_);
+      op_.on_wakeup({.from = from, .handed = handed, .handed_for = handed_for, .free_slot = free},
+                    now_, out_);
     });
   }
   // All nodes answer all that they have been asked by now.
@@ -198,13 +196,11 @@ class conversation {
       unanswered_[n].pop_front();
       if (kept.size() < written) {
         kept.push_back(c);
-      } else if (claim_.wants(c, now_)) {
+      } else if (op_.wants(c, now_)) {
         kept.push_back(c);
-        claim_.on_written(c, now_);
+        op_.on_written(c, now_);
       } else {
-        say([&] {
-          claim_.on_reply({.to = c, .answer = answer::unsent, .key_left = {}}, now_, out_);
-        });
+        say([&] { op_.on_reply({.to = c, .answer = answer::unsent, .key_left = {}}, now_, out_); });
       }
     }
     written_[n] = kept.size();
@@ -212,19 +208,19 @@ class conversation {
     unanswered_[n] = std::move(kept);
   }
 
-  void set_reach(const reach& nodes) {
+  void set_reach(const node_view& nodes) {
     reach_ = nodes;
-    say([&] { claim_.on_reach(nodes, now_, out_); });
+    say([&] { op_.on_nodes_changed(nodes, now_, out_); });
   }
 
   // The clock of node n goes forward, and it has no vote for a while (D4).
   void step(node_id n) {
-    say([&] { claim_.on_step(n, now_, out_); });
+    say([&] { op_.on_clock_step(n, now_, out_); });
     guard(n);
   }
   // It has no vote on acquires, or has it again.
   void guard(node_id n) {
-    reach r = reach_;
+    node_view r = reach_;
     r.guarded.insert(n);
     set_reach(r);
   }
@@ -241,14 +237,14 @@ class conversation {
     connect(n);
   }
   void trust(node_id n) {
-    reach r = reach_;
+    node_view r = reach_;
     r.guarded.erase(n);
     set_reach(r);
   }
 
   // The connection breaks: whatever was written may have been executed, or may yet be.
   void cut(node_id n) {
-    reach r = reach_;
+    node_view r = reach_;
     r.up.erase(n);
     r.guarded.erase(n);
     set_reach(r);
@@ -256,40 +252,40 @@ class conversation {
     for (const command& c : std::exchange(unanswered_[n], {})) {
       const redlock::answer a = written > 0 ? answer::unreachable : answer::unsent;
       if (written > 0) --written;
-      say([&] { claim_.on_reply({.to = c, .answer = a, .key_left = {}}, now_, out_); });
+      say([&] { op_.on_reply({.to = c, .answer = a, .key_left = {}}, now_, out_); });
     }
   }
   // Its server turns out to be another node's.
   void become_duplicate(node_id n) {
-    reach r = reach_;
+    node_view r = reach_;
     r.up.erase(n);
     r.duplicate.insert(n);
     set_reach(r);
   }
   void connect(node_id n) {
-    reach r = reach_;
+    node_view r = reach_;
     r.up.insert(n);
     r.fresh.erase(n);
-    claim_.on_reconnected(n);
+    op_.on_reconnected(n);
     set_reach(r);
   }
 
-  // It is back, and the claim has not been told yet: it sees that before its next input.
+  // It is back, and the operation has not been told yet: it sees that before its next input.
   void connect_unnoticed(node_id n) {
     reach_.up.insert(n);
-    claim_.see(reach_);
+    op_.see(reach_);
   }
 
   void cut_unnoticed(node_id n) {
     for (node_set* const from : {&reach_.up, &reach_.queues, &reach_.calls}) from->erase(n);
-    claim_.see(reach_);
+    op_.see(reach_);
   }
 
   // Time passes, with every wake-up on its way.
   void pass(nanoseconds span) {
     const time_point end = now_ + span;
-    while (claim_.wake() != never && claim_.wake() <= end) {
-      now_ = std::max(now_, claim_.wake());
+    while (op_.wake() != never && op_.wake() <= end) {
+      now_ = std::max(now_, op_.wake());
       wake();
     }
     now_ = end;
@@ -297,28 +293,28 @@ class conversation {
   // The process stands still: it wakes late, and only once.
   void stand_still(nanoseconds span) {
     now_ += span;
-    if (claim_.wake() <= now_) wake();
+    if (op_.wake() <= now_) wake();
   }
   void skip(nanoseconds span) { now_ += span; }  // and does not even wake
   void wake() {
-    say([&] { claim_.on_wake(now_, out_); });
-    EXPECT_GT(claim_.wake(), now_) << "a busy loop";
+    say([&] { op_.on_timer(now_, out_); });
+    EXPECT_GT(op_.wake(), now_) << "a busy loop";
   }
 
-  [[nodiscard]] const core::claim& claim() const { return claim_; }
-  [[nodiscard]] claim::state where() const { return claim_.where(); }
+  [[nodiscard]] const core::lock_operation& op() const { return op_; }
+  [[nodiscard]] lock_operation::state where() const { return op_.where(); }
   [[nodiscard]] time_point now() const { return now_; }
   [[nodiscard]] nanoseconds clock() const { return now_ - time_point{}; }
-  [[nodiscard]] nanoseconds valid_until() const { return claim_.valid_until() - time_point{}; }
-  [[nodiscard]] nanoseconds wakes_at() const { return claim_.wake() - time_point{}; }
+  [[nodiscard]] nanoseconds valid_until() const { return op_.valid_until() - time_point{}; }
+  [[nodiscard]] nanoseconds wakes_at() const { return op_.wake() - time_point{}; }
   [[nodiscard]] bool held() const {
-    return where() == claim::state::held && now_ < claim_.valid_until();
+    return where() == lock_operation::state::held && now_ < op_.valid_until();
   }
   [[nodiscard]] const std::deque<command>& unanswered(node_id n) const { return unanswered_[n]; }
-  [[nodiscard]] const core::reach& nodes() const { return reach_; }
+  [[nodiscard]] const core::node_view& nodes() const { return reach_; }
 
   // What the last word led to, and what was ever told.
-  [[nodiscard]] news told() const { return out_.told(); }
+  [[nodiscard]] event told() const { return out_.told(); }
   [[nodiscard]] std::span<const command> sent() const { return out_.commands(); }
   [[nodiscard]] std::vector<node_id> sent(verb v) const {
     std::vector<node_id> to;
@@ -327,7 +323,7 @@ class conversation {
     }
     return to;
   }
-  [[nodiscard]] int times(news n) const { return told_.at(static_cast<std::size_t>(n)); }
+  [[nodiscard]] int times(event n) const { return told_.at(static_cast<std::size_t>(n)); }
 
   std::function<void()> listen = [] {};  // called after every word
 
@@ -342,7 +338,7 @@ class conversation {
       unanswered_[c.node].push_back(c);
       if (written_[c.node] + 1 < unanswered_[c.node].size()) continue;  // behind others
       if (!reach_.up.contains(c.node) || blocked_.contains(c.node)) continue;
-      claim_.on_written(c, now_);
+      op_.on_written(c, now_);
       ++written_[c.node];
     }
     check_news();
@@ -355,66 +351,66 @@ class conversation {
     if (written_[n] > 0) {
       --written_[n];
     } else {
-      claim_.on_written(c, now_);
+      op_.on_written(c, now_);
     }
     return c;
   }
 
   void check_command(const command& c) {
-    const bool is_held = claim_.where() == claim::state::held;
+    const bool is_held = op_.where() == lock_operation::state::held;
     EXPECT_TRUE(reach_.up.contains(c.node) || reach_.fresh.contains(c.node)) << "node is down";
     if (c.what == verb::join || c.what == verb::leave) return;
     EXPECT_FALSE(c.what == verb::acquire && reach_.guarded.contains(c.node)) << "D3, D4";
     if (c.what == verb::release) {
-      EXPECT_FALSE(is_held && c.attempt == claim_.attempt()) << "release of a held lease (R5)";
+      EXPECT_FALSE(is_held && c.attempt == op_.attempt()) << "release of a held lease (R5)";
       released_.insert(c.attempt);
     } else {
       EXPECT_FALSE(released_.contains(c.attempt)) << word(c.what) << " after release (R5)";
-      EXPECT_EQ(c.attempt, claim_.attempt());
+      EXPECT_EQ(c.attempt, op_.attempt());
       EXPECT_GT(c.ttl, 0ms) << "a key without a TTL (G6)";
-      EXPECT_LE(c.ttl, terms_.ttl);
+      EXPECT_LE(c.ttl, config_.ttl);
     }
-    const bool adopts = c.what == verb::renew && claim_.where() == claim::state::adopting;
+    const bool adopts = c.what == verb::renew && op_.where() == lock_operation::state::adopting;
     if ((c.what == verb::renew && !adopts) || c.what == verb::refill) {
-      EXPECT_TRUE(is_held && now_ < claim_.valid_until() - terms_.stop_margin) << "N1, N2, N5";
+      EXPECT_TRUE(is_held && now_ < op_.valid_until() - config_.stop_margin) << "N1, N2, N5";
     }
   }
 
   void check_news() {
-    for (const news n : {news::acquired, news::gave_up, news::expiring, news::lost}) {
+    for (const event n : {event::acquired, event::gave_up, event::expiring, event::lost}) {
       EXPECT_LE(times(n), 1) << word(n) << " was told twice (N4, N5)";
     }
-    EXPECT_LE(times(news::released) + times(news::unconfirmed), 1);
-    EXPECT_LE(times(news::acquired) + times(news::gave_up), 1);
-    EXPECT_FALSE(claim_.where() == claim::state::held && times(news::lost) > 0) << "N4";
-    EXPECT_LE(claim_.nodes_held(), terms_.nodes);
+    EXPECT_LE(times(event::released) + times(event::unconfirmed), 1);
+    EXPECT_LE(times(event::acquired) + times(event::gave_up), 1);
+    EXPECT_FALSE(op_.where() == lock_operation::state::held && times(event::lost) > 0) << "N4";
+    EXPECT_LE(op_.nodes_held(), config_.nodes);
   }
 
-  terms terms_;
-  reach reach_;
-  core::claim claim_;
+  lock_config config_;
+  node_view reach_;
+  core::lock_operation op_;
   time_point now_{};
   outbox out_;
   std::array<std::deque<command>, nodes_max> unanswered_;
   std::array<std::size_t, nodes_max> written_{};  // the first so many of these
   std::array<renewal_guard, nodes_max> renewal_guards_{};
   node_set blocked_;
-  std::array<int, news_words.size()> told_{};
+  std::array<int, event_words.size()> told_{};
   std::set<attempt_id> released_;
 };
 
-inline terms renewing(nanoseconds every = 333ms) {
-  terms t = plain_terms();
+inline lock_config renewing(nanoseconds every = 333ms) {
+  lock_config t = plain_config();
   t.renew_every = every;
   return t;
 }
 
 // All nodes have granted it.
-inline conversation held(const terms& t) {
+inline conversation held(const lock_config& t) {
   conversation c(t);
   c.acquire();
   c.answer_all(answer::yes);
-  EXPECT_EQ(c.where(), claim::state::held);
+  EXPECT_EQ(c.where(), lock_operation::state::held);
   return c;
 }
 

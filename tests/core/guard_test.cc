@@ -1,6 +1,6 @@
 // guard: when a node has a vote on acquires. The rules D3, D4 and D6, sentence by sentence.
 
-#include "core/guard.h"
+#include "core/safety/guard.h"
 
 #include <gtest/gtest.h>
 
@@ -20,12 +20,12 @@ constexpr milliseconds max_ttl = 60s;
 constexpr nanoseconds longest = 60s + 600ms + 2ms;  // with the drift of 1 %
 constexpr std::chrono::seconds age = 62s;           // ceil(longest) + 1 s
 
-guard_terms both() { return {.max_ttl = max_ttl, .max_clock_offset = 1s}; }
+guard_config both() { return {.max_ttl = max_ttl, .max_clock_offset = 1s}; }
 
 introduction ran_for(std::chrono::seconds uptime) { return {.spoke = true, .uptime = uptime}; }
 
 // A node that was set up at `start` and has run for ages.
-guard trusted(const guard_terms& t = both()) {
+guard trusted(const guard_config& t = both()) {
   guard g(t);
   g.on_set_up(ran_for(24h), start);
   return g;
@@ -127,7 +127,7 @@ TEST(Guard, WaitsForANodeThatDoesNotSayWhoItIsEvenIfItIsDurable) {  // D3
 }
 
 TEST(Guard, TakesNoRestartOrPromotionAmissWhenItIsTurnedOff) {
-  guard_terms t = both();
+  guard_config t = both();
   t.restarts = false;
   guard g(t);
   introduction i = ran_for(0s);
@@ -244,7 +244,7 @@ TEST(Guard, CountsAClockAsUnwatchedAfterASecondWithoutASample) {  // D4
 }
 
 TEST(Guard, LooksAtNoClockWhenItIsTurnedOff) {
-  guard_terms t = both();
+  guard_config t = both();
   t.clocks = false;
   guard g = trusted(t);
   EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
@@ -259,15 +259,15 @@ TEST(Yardstick, IsTheMedianOfTheNodesSampledSoFarOrOurOwnClockForASingleOne) {  
     EXPECT_EQ(g.on_sample(sample(start, ahead)), clock_change::none);
     return g;
   };
-  yardstick none;
+  median_offset none;
   none.add(trusted());
   EXPECT_FALSE(none.length(3, 7s));
-  yardstick two;
+  median_offset two;
   two.add(sampled(9s));
   two.add(trusted());  // not sampled yet
   two.add(sampled(1s));
   EXPECT_EQ(two.length(3, 7s), 1s);
-  yardstick single;
+  median_offset single;
   single.add(sampled(9s));
   EXPECT_EQ(single.length(1, 7s), 7s);
 }

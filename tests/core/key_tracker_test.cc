@@ -1,7 +1,7 @@
-// key_tracker: what a claim knows of its key on each node. In the claim as a whole:
-// claim_release_test.cc and claim_refill_test.cc.
+// key_tracker: what an operation knows of its key on each node. In the operation as a whole:
+// operation_release_test.cc and operation_refill_test.cc.
 
-#include "core/key_tracker.h"
+#include "core/safety/key_tracker.h"
 
 #include <gtest/gtest.h>
 

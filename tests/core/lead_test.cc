@@ -1,4 +1,4 @@
-#include "core/lead.h"
+#include "core/waiting/lead.h"
 
 #include <gtest/gtest.h>
 

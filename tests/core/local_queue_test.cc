@@ -9,8 +9,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/local_queues.h"
 #include "core/setting.h"
+#include "core/waiting/local_queues.h"
 
 namespace redlock::core {
 namespace {

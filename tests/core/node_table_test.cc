@@ -1,14 +1,14 @@
 // node_table: who takes commands, who has a vote, who leads, and who is the same server. Rules D1
 // to D4, W2.
 
-#include "core/node_table.h"
+#include "core/safety/node_table.h"
 
 #include <gtest/gtest.h>
 
 #include <array>
 
-#include "core/lead.h"
 #include "core/setting.h"
+#include "core/waiting/lead.h"
 
 namespace redlock::core {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::array<std::uint64_t, 3> names{1, 2, 3};
-constexpr guard_terms both{.max_ttl = 60s, .max_clock_offset = 1s};
+constexpr guard_config both{.max_ttl = 60s, .max_clock_offset = 1s};
 constexpr std::uint64_t key = hash_of("redlock:r");
 
 // Three nodes, of which a test sets up those that it is about.
@@ -67,11 +67,11 @@ TEST_F(NodeTable, GivesARestartedNodeItsVoteBackWhenItsTimeHasCome) {  // D3
   const time_point until = table_.vote(0).until;
   ASSERT_GT(until, now_ + 50s);
   for (now_ = table_.wake(); now_ < until; now_ = table_.wake()) {
-    EXPECT_FALSE(table_.on_wake(now_).reach);
+    EXPECT_FALSE(table_.on_timer(now_).reach);
     show(0, 0ns);
   }
   EXPECT_EQ(now_, until);
-  EXPECT_TRUE(table_.on_wake(now_).reach);
+  EXPECT_TRUE(table_.on_timer(now_).reach);
   EXPECT_TRUE(table_.known().guarded.empty());
 }
 
@@ -105,13 +105,13 @@ TEST_F(NodeTable, LooksAtEachClockMoreOftenThanOnceASecondAndNotAgainBeforeAnAns
   set_up(0, 7);
   EXPECT_EQ(table_.wake(), now_ + sample_every);
   now_ = table_.wake();
-  EXPECT_EQ(table_.on_wake(now_).look_at, node_set{0});
+  EXPECT_EQ(table_.on_timer(now_).look_at, node_set{0});
   EXPECT_EQ(table_.wake(), never);
-  EXPECT_TRUE(table_.on_wake(now_ + 10s).look_at.empty());
+  EXPECT_TRUE(table_.on_timer(now_ + 10s).look_at.empty());
   show(0, 0ns);
   EXPECT_EQ(table_.wake(), now_ + sample_every);
   now_ = table_.wake();
-  table_.on_wake(now_);
+  table_.on_timer(now_);
   table_.on_no_clock(0, now_);
   EXPECT_EQ(table_.wake(), now_ + sample_every) << "it did not say";
   table_.on_down(0, answer::unreachable);

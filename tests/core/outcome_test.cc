@@ -1,6 +1,6 @@
 // outcome: what each answer is worth, and the order of reasons.
 
-#include "core/outcome.h"
+#include "core/safety/outcome.h"
 
 #include <gtest/gtest.h>
 

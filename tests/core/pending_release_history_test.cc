@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/pending_release.h"
+#include "core/safety/pending_release.h"
 #include "core/setting.h"
 #include "exhaustive.h"
 
@@ -48,10 +48,10 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
           if (connected) break;
           connected = true;
           d.on_up();
-          send(d.on_wake(connected, at(now)));
+          send(d.on_timer(connected, at(now)));
           break;
         case 4:
-          send(d.on_wake(connected, at(now)));
+          send(d.on_timer(connected, at(now)));
           break;
       }
       ASSERT_TRUE(connected || asked.empty()) << "nothing is sent without a connection";
@@ -59,13 +59,13 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
       // Owed, but nothing on its way: then a timer, or the next connection, starts it.
       if (!d.settled() && connected && asked.empty()) {
         pending_release later = d;
-        ASSERT_TRUE(later.on_wake(connected, d.wake()) || later.settled());
+        ASSERT_TRUE(later.on_timer(connected, d.wake()) || later.settled());
         ASSERT_LE(d.wake(), at(now + node_timeout * 4096));
       }
       if (!d.settled() && !connected) {
         pending_release later = d;
         later.on_up();
-        ASSERT_TRUE(later.on_wake(true, std::max(at(now), later.wake())) || later.settled());
+        ASSERT_TRUE(later.on_timer(true, std::max(at(now), later.wake())) || later.settled());
       }
     }
   }

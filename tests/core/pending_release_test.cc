@@ -1,6 +1,6 @@
 // pending_release: the release that one node owes an answer to (rules R1, R2, R4).
 
-#include "core/pending_release.h"
+#include "core/safety/pending_release.h"
 
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ TEST(Debt, OwesNothingAtFirstAndNeedsNoTimer) {
   EXPECT_FALSE(d.owes(1));
   EXPECT_EQ(d.wake(), never);
   d.on_up();
-  EXPECT_FALSE(d.on_wake(up, at(1h)));
+  EXPECT_FALSE(d.on_timer(up, at(1h)));
 }
 
 TEST(Debt, SendsTheReleaseAtOnceBehindTheAcquire) {  // R1
@@ -56,9 +56,9 @@ TEST(Debt, AsksAgainAfterAnyOtherAnswer) {  // R2
     EXPECT_FALSE(d.settled());
     EXPECT_FALSE(d.is_asked());
     EXPECT_EQ(d.wake(), at(51ms)) << word(a);
-    EXPECT_FALSE(d.on_wake(up, at(50ms))) << "too early";
-    EXPECT_TRUE(d.on_wake(up, at(51ms))) << word(a);
-    EXPECT_FALSE(d.on_wake(up, at(51ms))) << "asked already";
+    EXPECT_FALSE(d.on_timer(up, at(50ms))) << "too early";
+    EXPECT_TRUE(d.on_timer(up, at(51ms))) << word(a);
+    EXPECT_FALSE(d.on_timer(up, at(51ms))) << "asked already";
   }
 }
 
@@ -73,19 +73,19 @@ TEST(Debt, PausesOneTwoFourNodeTimeoutsUntilTheKeyMustHaveExpired) {  // R4
     EXPECT_EQ(d.wake(), at(t + step));
     t += step;
     step *= 2;
-    ASSERT_TRUE(d.on_wake(up, at(t)));
+    ASSERT_TRUE(d.on_timer(up, at(t)));
     ++asked;
   }
   EXPECT_EQ(asked, 7);  // 50 + 100 + … + 3200 ms
   EXPECT_EQ(d.wake(), at(10s));
-  EXPECT_FALSE(d.on_wake(up, at(10s)));
+  EXPECT_FALSE(d.on_timer(up, at(10s)));
   EXPECT_TRUE(d.settled());
   EXPECT_FALSE(d.owes(1));
 }
 
 TEST(Debt, IsOverWithTheKeyButTheNodeHasYetToAnswer) {  // R4
   pending_release d = asked_once();
-  EXPECT_FALSE(d.on_wake(up, at(10s)));
+  EXPECT_FALSE(d.on_timer(up, at(10s)));
   EXPECT_TRUE(d.settled());
   EXPECT_TRUE(d.is_asked());
   d.on_answer(1, answer::unreachable, up, node_timeout, at(11s));
@@ -105,7 +105,7 @@ TEST(Debt, DoublesNoFurtherThanItCanCount) {
     EXPECT_GE(pause, longest);
     longest = pause;
     t += pause;
-    ASSERT_TRUE(d.on_wake(up, at(t)));
+    ASSERT_TRUE(d.on_timer(up, at(t)));
   }
   EXPECT_EQ(longest, 4096 * 30min);
 }
@@ -114,7 +114,7 @@ TEST(Debt, BeginsTheNextAttemptWithShortPausesAgain) {
   pending_release d = asked_once();
   for (int i = 0; i < 3; ++i) {
     d.on_answer(1, answer::error, up, node_timeout, at(0s));
-    EXPECT_TRUE(d.on_wake(up, at(1s)));
+    EXPECT_TRUE(d.on_timer(up, at(1s)));
   }
   d.on_answer(1, answer::error, up, node_timeout, at(1s));
   EXPECT_TRUE(d.owe(2, up));
@@ -141,7 +141,7 @@ TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B
     EXPECT_TRUE(d.owe(1, up));
     d.on_answer(1, a, up, node_timeout, at(1ms));
     EXPECT_FALSE(d.settled()) << word(a);
-    EXPECT_TRUE(d.on_wake(up, at(51ms)));
+    EXPECT_TRUE(d.on_timer(up, at(51ms)));
     d.on_answer(1, a, up, node_timeout, at(52ms));
     EXPECT_EQ(d.wake(), at(152ms));
   }
@@ -155,7 +155,7 @@ TEST(Debt, TakesAnAnswerForFinalAgainOnceTheLostCommandsKeyMustHaveExpired) {  /
   EXPECT_TRUE(d.owe(1, up));
   d.on_answer(1, answer::absent, up, node_timeout, at(10s) - 1ns);
   EXPECT_FALSE(d.settled());
-  EXPECT_TRUE(d.on_wake(up, at(11s)));
+  EXPECT_TRUE(d.on_timer(up, at(11s)));
   d.on_answer(1, answer::absent, up, node_timeout, at(11s));
   EXPECT_TRUE(d.settled());
 }
@@ -166,9 +166,9 @@ TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only
   d.unsure(at(15s));
   EXPECT_FALSE(d.owe(1, down));
   EXPECT_EQ(d.wake(), at(15s));
-  EXPECT_FALSE(d.on_wake(down, at(10s)));
+  EXPECT_FALSE(d.on_timer(down, at(10s)));
   EXPECT_FALSE(d.settled());
-  EXPECT_FALSE(d.on_wake(down, at(15s)));
+  EXPECT_FALSE(d.on_timer(down, at(15s)));
   EXPECT_TRUE(d.settled());
 }
 
@@ -180,8 +180,8 @@ TEST(Debt, WaitsForTheNodeToComeUp) {  // R2
   EXPECT_EQ(d.wake(), at(10s));
   d.on_up();
   EXPECT_LE(d.wake(), at(0s)) << "at once";
-  EXPECT_TRUE(d.on_wake(up, at(1s)));
-  EXPECT_FALSE(d.on_wake(up, at(1s))) << "asked already";
+  EXPECT_TRUE(d.on_timer(up, at(1s)));
+  EXPECT_FALSE(d.on_timer(up, at(1s))) << "asked already";
   d.on_answer(1, answer::yes, up, node_timeout, at(1s));
   EXPECT_TRUE(d.settled());
 }
@@ -190,17 +190,17 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
   {  // the reply, and then that the node is down
     pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, up, node_timeout, at(1ms));
-    EXPECT_FALSE(d.on_wake(down, at(51ms)));
+    EXPECT_FALSE(d.on_timer(down, at(51ms)));
     EXPECT_EQ(d.wake(), at(10s));
     d.on_up();
-    EXPECT_TRUE(d.on_wake(up, at(60ms)));
+    EXPECT_TRUE(d.on_timer(up, at(60ms)));
   }
   {  // the other way round
     pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, down, node_timeout, at(1ms));
     EXPECT_EQ(d.wake(), at(10s));
     d.on_up();
-    EXPECT_TRUE(d.on_wake(up, at(60ms)));
+    EXPECT_TRUE(d.on_timer(up, at(60ms)));
   }
   {  // up again before the pause ends
     pending_release d = asked_once();
@@ -214,7 +214,7 @@ TEST(Debt, ForgetsAtExpiryWithoutAConnection) {  // R2: the memory is bounded
   pending_release d;
   d.key_may_stand(at(10s));
   EXPECT_FALSE(d.owe(1, down));
-  EXPECT_FALSE(d.on_wake(down, at(10s)));
+  EXPECT_FALSE(d.on_timer(down, at(10s)));
   EXPECT_TRUE(d.settled());
   d.on_up();
   EXPECT_EQ(d.wake(), never);

@@ -1,7 +1,7 @@
-// queue_position: the place of a claim among those who wait. In the claim as a whole:
-// claim_queue_test.cc.
+// queue_position: the place of an operation among those who wait. In the operation as a whole:
+// operation_queue_test.cc.
 
-#include "core/queue_position.h"
+#include "core/waiting/queue_position.h"
 
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A claim that was refused by three nodes, of which node 1 leads.
+// An operation that was refused by three nodes, of which node 1 leads.
 class one_who_waits {
  public:
   one_who_waits() {
@@ -37,8 +37,8 @@ class one_who_waits {
   }
   void call(bool handed = true, nanoseconds handed_for = 0ns) {
     say([&] {
-      others_.on_call({.from = 1, .handed = handed, .handed_for = handed_for}, true, scene(),
-                      pause());
+      others_.on_wakeup({.from = 1, .handed = handed, .handed_for = handed_for}, true, scene(),
+                        pause());
     });
   }
   void shorten_pause(nanoseconds span) { until_ = now_ + span; }
@@ -68,10 +68,10 @@ class one_who_waits {
     }
   }
 
-  reach nodes_;
+  node_view nodes_;
   jitter random_{1};
   outbox out_;
-  queue_position others_{base{1, 1}};
+  queue_position others_{operation_id{1, 1}};
   time_point now_{1ms};
   time_point until_{1h};
   command asked_;

@@ -1,7 +1,8 @@
-// Runs tests/scenarios/*.txt: a claim as a conversation. A scenario is a list of blocks: what is
-// said to the claim, a line of dashes, what comes of it. Lines that begin with # tell the story.
+// Runs tests/scenarios/*.txt: an operation as a conversation. A scenario is a list of blocks: what
+// is said to the operation, a line of dashes, what comes of it. Lines that begin with # tell the
+// story.
 //
-//   claim nodes=3 up=0,1 fresh=2 ttl=1000 …   makes the claim; times are in milliseconds
+//   operation nodes=3 up=0,1 fresh=2 ttl=1000 …   makes the operation; times are in milliseconds
 //   acquire | cancel | renew | release        the user
 //   adopt 7 | take back 7 | detach            the user, of a token whose attempt is 7
 //   signalled                                 the owner has been told of the loss
@@ -88,15 +89,15 @@ class scenario {
   std::string say(const std::string& line) {
     const sentence s(line);
     heard_.str("");
-    if (s.verb == "claim") return make(s);
-    if (!talk_) return "there is no claim yet\n";
+    if (s.verb == "operation") return make(s);
+    if (!talk_) return "there is no operation yet\n";
     if (!obey(s)) return "not understood\n";
     return heard_.str().empty() ? "nothing\n" : heard_.str();
   }
 
  private:
   std::string make(const sentence& s) {
-    terms t;
+    lock_config t;
     t.nodes = static_cast<std::size_t>(s.number("nodes", 3));
     t.quorum = static_cast<std::size_t>(s.number("quorum", static_cast<long>(t.nodes / 2 + 1)));
     t.node_timeout = s.time("timeout", 50);
@@ -117,7 +118,7 @@ class scenario {
     return "ready\n";
   }
 
-  static reach known(const sentence& s, node_set otherwise) {
+  static node_view known(const sentence& s, node_set otherwise) {
     const auto set = [&](const char* name, node_set or_else) {
       const auto it = s.named.find(name);
       return it == s.named.end() ? or_else : nodes_in(it->second);
@@ -134,7 +135,7 @@ class scenario {
     if (s.verb == "cancel") return t.cancel(), true;
     if (s.verb == "renew") return t.renew(), true;
     if (s.verb == "adopt") return t.adopt(static_cast<attempt_id>(s.numbers.at(0))), true;
-    if (s.verb == "take") return t.take_back(static_cast<attempt_id>(s.numbers.at(0))), true;
+    if (s.verb == "take") return t.release_by_token(static_cast<attempt_id>(s.numbers.at(0))), true;
     if (s.verb == "detach") return t.detach(), true;
     if (s.verb == "release") return t.release(), true;
     if (s.verb == "signalled") return t.signalled(), true;
@@ -173,31 +174,31 @@ class scenario {
     }
   }
 
-  // Writes down what the claim says, unless it says nothing and is as it was.
+  // Writes down what the operation says, unless it says nothing and is as it was.
   void hear() {
     const conversation& t = *talk_;
     std::ostringstream state;
     state << word(t.where());
-    if (t.where() == claim::state::held) {
-      state << " until " << in_ms(t.valid_until()) << " on " << t.claim().nodes_held()
-            << (t.claim().nodes_held() == 1 ? " node" : " nodes");
+    if (t.where() == lock_operation::state::held) {
+      state << " until " << in_ms(t.valid_until()) << " on " << t.op().nodes_held()
+            << (t.op().nodes_held() == 1 ? " node" : " nodes");
     }
-    if (t.claim().finished()) state << ", finished";
-    if (t.claim().wake() != never) state << ", wakes at " << in_ms(t.wakes_at());
-    if (state.str() == before_ && t.told() == news::none && t.sent().empty()) return;
+    if (t.op().finished()) state << ", finished";
+    if (t.op().wake() != never) state << ", wakes at " << in_ms(t.wakes_at());
+    if (state.str() == before_ && t.told() == event::none && t.sent().empty()) return;
     before_ = state.str();
     heard_ << in_ms(t.clock()) << " ms: " << before_ << '\n';
-    if (t.told() != news::none) heard_ << "  tells: " << word(t.told()) << because() << '\n';
+    if (t.told() != event::none) heard_ << "  tells: " << word(t.told()) << because() << '\n';
     hear_commands();
   }
 
   std::string because() const {
     const conversation& t = *talk_;
-    const news n = t.told();
-    if (n != news::gave_up && n != news::renew_failed && n != news::lost) return {};
+    const event n = t.told();
+    if (n != event::gave_up && n != event::renew_failed && n != event::lost) return {};
     std::ostringstream text;
-    const ballot& b = t.claim().votes();
-    text << " (" << word(t.claim().why()) << "; " << b.yes().size() << " yes, " << b.no().size()
+    const ballot& b = t.op().votes();
+    text << " (" << word(t.op().why()) << "; " << b.yes().size() << " yes, " << b.no().size()
          << " no, " << b.faults().size() << " faults)";
     return text.str();
   }

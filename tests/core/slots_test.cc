@@ -1,4 +1,4 @@
-#include "core/slots.h"
+#include "core/waiting/slots.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <ostream>
 #include <string_view>
 
-#include "core/claim.h"
+#include "core/lock_operation.h"
 
 namespace redlock {
 
@@ -36,7 +36,7 @@ inline void PrintTo(answer a, std::ostream* out) { *out << word(a); }  // NOLINT
 
 namespace core {
 
-inline constexpr std::array<std::string_view, 9> news_words{
+inline constexpr std::array<std::string_view, 9> event_words{
     "nothing",  "acquired", "gave_up",  "renewed",    "renew_failed",
     "expiring", "lost",     "released", "unconfirmed"};
 
@@ -47,12 +47,14 @@ inline constexpr std::array<std::string_view, 10> state_words{
 inline constexpr std::array<std::string_view, 7> verb_words{"acquire", "renew", "refill", "raise",
                                                             "release", "join",  "leave"};
 
-inline std::string_view word(news n) { return news_words.at(static_cast<std::size_t>(n)); }
+inline std::string_view word(event n) { return event_words.at(static_cast<std::size_t>(n)); }
 inline std::string_view word(verb v) { return verb_words.at(static_cast<std::size_t>(v)); }
-inline std::string_view word(claim::state s) { return state_words.at(static_cast<std::size_t>(s)); }
-inline void PrintTo(news n, std::ostream* out) { *out << word(n); }          // NOLINT
-inline void PrintTo(verb v, std::ostream* out) { *out << word(v); }          // NOLINT
-inline void PrintTo(claim::state s, std::ostream* out) { *out << word(s); }  // NOLINT
+inline std::string_view word(lock_operation::state s) {
+  return state_words.at(static_cast<std::size_t>(s));
+}
+inline void PrintTo(event n, std::ostream* out) { *out << word(n); }                  // NOLINT
+inline void PrintTo(verb v, std::ostream* out) { *out << word(v); }                   // NOLINT
+inline void PrintTo(lock_operation::state s, std::ostream* out) { *out << word(s); }  // NOLINT
 
 }  // namespace core
 }  // namespace redlock

@@ -6,10 +6,10 @@
 
 namespace redlock::fuzz {
 
-using core::claim;
 using core::command;
+using core::event;
+using core::lock_operation;
 using core::milliseconds;
-using core::news;
 using core::node_id;
 using core::verb;
 
@@ -28,7 +28,7 @@ std::span<const answer> answers_to(verb v) {
 }
 
 // The first node that is up leads, and tells whoever waits of its turn.
-core::reach led(core::reach r) {
+core::node_view led(core::node_view r) {
   r.calls = r.up;
   r.lead.reset();
   if (!r.up.empty()) r.lead = *r.up.begin();
@@ -37,8 +37,8 @@ core::reach led(core::reach r) {
 
 }  // namespace
 
-world::world(const core::terms& t, const core::reach& nodes)
-    : terms_(t), reach_(led(nodes)), claim_(terms_, {1, 2}, reach_) {}
+world::world(const core::lock_config& t, const core::node_view& nodes)
+    : config_(t), reach_(led(nodes)), op_(config_, {1, 2}, reach_) {}
 
 template <class Input>
 void world::say(Input input) {
@@ -55,79 +55,82 @@ void world::say(Input input) {
 void world::check_command(const command& c) {
   must(reach_.up.contains(c.node) || reach_.fresh.contains(c.node), "the node takes commands");
   if (c.what == verb::join || c.what == verb::leave) return;
-  const bool held = is_in(claim::state::held);
+  const bool held = is_in(lock_operation::state::held);
   if (c.what == verb::release) {
-    must(!held || c.attempt != claim_.attempt(), "no release of a lease that is held (R5)");
+    must(!held || c.attempt != op_.attempt(), "no release of a lease that is held (R5)");
     released_.insert(c.attempt);
     return;
   }
   must(!released_.contains(c.attempt), "nothing is set after its release (R5)");
-  must(c.attempt == claim_.attempt(), "one attempt at a time");
-  must(c.ttl > milliseconds{0} && c.ttl <= terms_.ttl, "a key with an expiry (G6)");
+  must(c.attempt == op_.attempt(), "one attempt at a time");
+  must(c.ttl > milliseconds{0} && c.ttl <= config_.ttl, "a key with an expiry (G6)");
   if (c.what == verb::refill) {
-    must(held && now_ < claim_.valid_until(), "only a lease that is held is filled up (N2)");
+    must(held && now_ < op_.valid_until(), "only a lease that is held is filled up (N2)");
   } else {
     // A node that owes an answer, or comes after the lead, is asked later than the round begins.
-    const auto [it, first] = rounds_.try_emplace(c.round, round{claim_.attempt_start(), c.ttl, {}});
+    const auto [it, first] = rounds_.try_emplace(c.round, round{op_.attempt_start(), c.ttl, {}});
     must(it->second.start <= now_, "nobody is asked before the round begins");
   }
 }
 
 void world::check_news() {
-  for (const news n : {news::acquired, news::gave_up, news::expiring, news::lost}) {
+  for (const event n : {event::acquired, event::gave_up, event::expiring, event::lost}) {
     must(told_[n] <= 1, "once");
   }
-  must(told_[news::acquired] + told_[news::gave_up] <= 1, "one end of an acquire");
-  must(told_[news::released] + told_[news::unconfirmed] <= 1, "one end of a release");
-  must(!is_in(claim::state::held) || told_[news::lost] == 0, "a lost lease stays lost (N4)");
-  if (out_.told() != news::acquired && out_.told() != news::renewed) return;
+  must(told_[event::acquired] + told_[event::gave_up] <= 1, "one end of an acquire");
+  must(told_[event::released] + told_[event::unconfirmed] <= 1, "one end of a release");
+  must(!is_in(lock_operation::state::held) || told_[event::lost] == 0,
+       "a lost lease stays lost (N4)");
+  if (out_.told() != event::acquired && out_.told() != event::renewed) return;
   // Some round was confirmed by a quorum, and the validity is not counted from later (G2, N1).
   const bool confirmed = std::ranges::any_of(rounds_, [&](const auto& r) {
-    const auto end = r.second.start + r.second.ttl - terms_.drift(r.second.ttl);
-    return r.second.yes.size() >= terms_.quorum && claim_.valid_until() <= end;
+    const auto end = r.second.start + r.second.ttl - config_.drift(r.second.ttl);
+    return r.second.yes.size() >= config_.quorum && op_.valid_until() <= end;
   });
   must(confirmed, "validity that a quorum confirmed");
-  must(now_ < claim_.valid_until(), "validity that is not over");
+  must(now_ < op_.valid_until(), "validity that is not over");
 }
 
 void world::acquire() {
-  say([&] { claim_.acquire(now_, out_); });
+  say([&] { op_.acquire(now_, out_); });
 }
 void world::adopt() {
-  say([&] { claim_.adopt(1, now_, out_); });
+  say([&] { op_.adopt(1, now_, out_); });
 }
-void world::take_back() {
-  say([&] { claim_.take_back(1, now_, out_); });
+void world::release_by_token() {
+  say([&] { op_.release_by_token(1, now_, out_); });
 }
 
-bool world::may_release() const { return is_in(claim::state::held) || is_in(claim::state::lost); }
+bool world::may_release() const {
+  return is_in(lock_operation::state::held) || is_in(lock_operation::state::lost);
+}
 
 void world::cancel() {
-  say([&] { claim_.cancel(now_, out_); });
+  say([&] { op_.cancel(now_, out_); });
 }
 void world::call(node_id from, bool handed, milliseconds handed_for) {
   say([&] {
-    claim_.on_call({.from = from, .handed = handed, .handed_for = handed_for}, now_, out_);
+    op_.on_wakeup({.from = from, .handed = handed, .handed_for = handed_for}, now_, out_);
   });
 }
 void world::renew() {
-  if (is_in(claim::state::held)) say([&] { claim_.renew(now_, out_); });
+  if (is_in(lock_operation::state::held)) say([&] { op_.renew(now_, out_); });
 }
 void world::release() {
-  if (may_release()) say([&] { claim_.release(now_, out_); });
+  if (may_release()) say([&] { op_.release(now_, out_); });
 }
 void world::detach() {
-  if (may_release()) say([&] { claim_.detach(); });
+  if (may_release()) say([&] { op_.detach(); });
 }
 void world::see_expiry() {
-  if (!is_in(claim::state::held) || now_ < claim_.valid_until()) return;
-  say([&] { claim_.owner_saw_expiry(now_, out_); });
+  if (!is_in(lock_operation::state::held) || now_ < op_.valid_until()) return;
+  say([&] { op_.holder_saw_expiry(now_, out_); });
 }
 void world::signal_stop() {
-  if (is_in(claim::state::lost)) say([&] { claim_.stop_signalled(out_); });
+  if (is_in(lock_operation::state::lost)) say([&] { op_.stop_signalled(out_); });
 }
 void world::forget_releases() {
-  if (is_in(claim::state::ended)) say([&] { claim_.forget_releases(); });
+  if (is_in(lock_operation::state::ended)) say([&] { op_.forget_releases(); });
 }
 
 void world::settle(node_id n, answer a, milliseconds key_left) {
@@ -139,8 +142,8 @@ void world::settle(node_id n, answer a, milliseconds key_left) {
     r->second.yes.insert(n);
   }
   say([&] {
-    claim_.on_reply({.to = c, .answer = a, .key_left = key_left, .waiting = waiting_++ % 3}, now_,
-                    out_);
+    op_.on_reply({.to = c, .answer = a, .key_left = key_left, .waiting = waiting_++ % 3}, now_,
+                 out_);
   });
 }
 
@@ -156,8 +159,8 @@ void world::respond(node_id n, std::size_t which, milliseconds key_left) {
 void world::write(node_id n) {
   if (unanswered_[n].size() <= written_[n]) return;
   const command next = unanswered_[n][written_[n]];
-  if (claim_.wants(next, now_)) {
-    claim_.on_written(next, now_);
+  if (op_.wants(next, now_)) {
+    op_.on_written(next, now_);
     ++written_[n];
   } else if (written_[n] == 0) {
     settle(n, answer::unsent, {});
@@ -170,7 +173,7 @@ void world::cut(node_id n, bool written, std::size_t absence) {
   const std::array lasting{&reach_.denied, &reach_.duplicate, &reach_.replica};
   if (absence % 4 < lasting.size()) lasting[absence % 4]->insert(n);
   reach_ = led(reach_);
-  say([&] { claim_.on_reach(reach_, now_, out_); });
+  say([&] { op_.on_nodes_changed(reach_, now_, out_); });
   if (written) write(n);
   for (std::size_t left = unanswered_[n].size(); left > 0; --left) {
     settle(n, written_[n] > 0 ? answer::unreachable : answer::unsent, {});
@@ -184,32 +187,32 @@ void world::connect(node_id n) {
     s->erase(n);
   }
   reach_ = led(reach_);
-  say([&] { claim_.on_reach(reach_, now_, out_); });
+  say([&] { op_.on_nodes_changed(reach_, now_, out_); });
 }
 
 void world::pass(core::nanoseconds span, bool awake) {
   now_ += span;
-  if (!awake || claim_.wake() > now_) return;
-  say([&] { claim_.on_wake(now_, out_); });
-  must(claim_.wake() > now_, "no busy loop");
-  must(!is_in(claim::state::held) || now_ < claim_.valid_until(), "not held past its validity");
+  if (!awake || op_.wake() > now_) return;
+  say([&] { op_.on_timer(now_, out_); });
+  must(op_.wake() > now_, "no busy loop");
+  must(!is_in(lock_operation::state::held) || now_ < op_.valid_until(),
+       "not held past its validity");
 }
 
 bool world::comes_to_an_end() {
   constexpr int turns = 10'000;
   for (int turn = 0; turn < turns; ++turn) {
-    for (node_id n = 0; n < terms_.nodes; ++n) {
+    for (node_id n = 0; n < config_.nodes; ++n) {
       connect(n);
       while (!unanswered_[n].empty()) {
         write(n);
         if (written_[n] > 0) settle(n, answer::yes, {});
       }
     }
-    if (claim_.finished()) return true;
+    if (op_.finished()) return true;
     if (turn == 0) cancel();
     release();
-    if (claim_.wake() != core::never)
-      pass(std::max(claim_.wake() - now_, core::nanoseconds{0}), true);
+    if (op_.wake() != core::never) pass(std::max(op_.wake() - now_, core::nanoseconds{0}), true);
   }
   return false;
 }

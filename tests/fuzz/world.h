@@ -1,5 +1,5 @@
-// world: one claim, its nodes and a clock, all moved by whoever has the bytes to decide; and what
-// must hold whatever is decided, checked without a look into the claim.
+// world: one operation, its nodes and a clock, all moved by whoever has the bytes to decide; and
+// what must hold whatever is decided, checked without a look into the operation.
 
 #ifndef REDLOCK_TESTS_FUZZ_WORLD_H
 #define REDLOCK_TESTS_FUZZ_WORLD_H
@@ -10,21 +10,21 @@
 #include <set>
 #include <vector>
 
-#include "core/claim.h"
+#include "core/lock_operation.h"
 #include "fuzz/target.h"
 
 namespace redlock::fuzz {
 
 class world {
  public:
-  world(const core::terms& t, const core::reach& nodes);
+  world(const core::lock_config& t, const core::node_view& nodes);
 
   // How it begins; one of them, first.
   void acquire();
   void adopt();
-  void take_back();
+  void release_by_token();
 
-  // The user. Each does nothing where the claim may not be asked for it.
+  // The user. Each does nothing where the operation may not be asked for it.
   void cancel();
   void call(core::node_id from, bool handed, core::milliseconds handed_for);
   void renew();
@@ -41,10 +41,11 @@ class world {
   void cut(core::node_id n, bool written, std::size_t absence);
   void connect(core::node_id n);
 
-  // Time passes; the claim is woken if it is due, or not even then.
+  // Time passes; the operation is woken if it is due, or not even then.
   void pass(core::nanoseconds span, bool awake);
 
-  // Nothing goes wrong any more: everything is answered, and lets go. Whether the claim finishes.
+  // Nothing goes wrong any more: everything is answered, and lets go. Whether the operation
+  // finishes.
   [[nodiscard]] bool comes_to_an_end();
 
  private:
@@ -59,12 +60,12 @@ class world {
   void check_command(const core::command& c);
   void check_news();
   void settle(core::node_id n, answer a, core::milliseconds key_left);
-  [[nodiscard]] bool is_in(core::claim::state s) const { return claim_.where() == s; }
+  [[nodiscard]] bool is_in(core::lock_operation::state s) const { return op_.where() == s; }
   [[nodiscard]] bool may_release() const;
 
-  const core::terms terms_;
-  core::reach reach_;
-  core::claim claim_;
+  const core::lock_config config_;
+  core::node_view reach_;
+  core::lock_operation op_;
   core::time_point now_{};
   std::uint32_t waiting_ = 0;
   core::outbox out_;
@@ -72,7 +73,7 @@ class world {
   std::array<std::size_t, nodes_max> written_{};  // the first so many of these
   std::map<core::round_id, round> rounds_;
   std::set<core::attempt_id> released_;
-  std::map<core::news, int> told_;
+  std::map<core::event, int> told_;
 };
 
 }  // namespace redlock::fuzz

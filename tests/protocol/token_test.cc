@@ -16,7 +16,7 @@ TEST(AToken, IsTakenApart) {
   const std::string text = base + ".12@web-1:4711";
   const auto parts = parse_token(text);
   ASSERT_TRUE(parts);
-  EXPECT_EQ(parts->base, (core::base{0xf0d5ace659a4f6f1U, 0xc5dc41ecada8607fU}));
+  EXPECT_EQ(parts->base, (core::operation_id{0xf0d5ace659a4f6f1U, 0xc5dc41ecada8607fU}));
   EXPECT_EQ(parts->attempt, 12U);
   EXPECT_EQ(parts->client_name, "web-1:4711");
   EXPECT_EQ(hexadecimal(parts->base), base);

@@ -7,7 +7,7 @@ endif()
 
 add_library(sim_world STATIC
   broken_scripts.cc
-  claim_checker.cc
+  operation_checker.cc
   contention_checker.cc
   coverage.cc
   fault_injector.cc

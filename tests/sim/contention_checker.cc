@@ -28,26 +28,26 @@ void contention_checker::on_script(const server& on, const script_run& script) {
   }
 }
 
-void contention_checker::on_input(const traced_claim& c, const core::outbox& out) {
+void contention_checker::on_input(const traced_operation& c, const core::outbox& out) {
   if (run_.profile.contended == 0) return;
-  if (c.was == traced_claim::state::idle) ++acquires_;
-  for (const traced_claim& other : claims_) {
+  if (c.was == traced_operation::state::idle) ++acquires_;
+  for (const traced_operation& other : operations_) {
     if (other.kind.owner == c.kind.owner) note_holding_owner(other);
   }
   for (const core::command& sent : out.commands()) {
     if (sent.queue == core::queueing::free && !sent.options.is_rollback) opened_at_ = run_.now();
   }
-  if (out.told() == core::news::acquired) {
+  if (out.told() == core::event::acquired) {
     check_order(c);
     check_idle_time(c);
   }
-  if (c.is_held() != (c.was == traced_claim::state::held)) changed_at_.at(c.key) = run_.now();
+  if (c.is_held() != (c.was == traced_operation::state::held)) changed_at_.at(c.key) = run_.now();
 }
 
 // The lead forgets a waiter when it wakes it. If that waiter loses, it starts with a new place.
 void contention_checker::note_places(const server& on, std::size_t key) {
-  for (traced_claim& c : claims_) {
-    const std::optional<core::node_id> lead = c.claim.known_nodes().lead;
+  for (traced_operation& c : operations_) {
+    const std::optional<core::node_id> lead = c.op.known_nodes().lead;
     if (c.key != key || !lead || c.nodes[*lead] != on.id) continue;
     if (on.has_waiter(key, c.base)) {
       c.placed_since = std::min(c.placed_since, run_.now());
@@ -63,27 +63,27 @@ void contention_checker::note_reader(const server& on, const script_run& script)
   const auto readers =
       std::ranges::count(on.holders(script.key), stored_holder::role::reader, &stored_holder::as);
   if (readers < 2) return;
-  for (traced_claim& c : claims_) {
+  for (traced_operation& c : operations_) {
     if (script.token.starts_with(c.base)) c.joined_readers = run_.now();
   }
 }
 
 // A node may also show the entry of a failed attempt, or one whose release is on its way.
-void contention_checker::note_holding_owner(const traced_claim& c) {
+void contention_checker::note_holding_owner(const traced_operation& c) {
   if (c.kind.owner.empty() || !has_room(c)) return;
-  for (traced_claim& other : claims_) {
+  for (traced_operation& other : operations_) {
     if (&other != &c && other.kind.owner == c.kind.owner) other.may_overtake = true;
   }
 }
 
-bool contention_checker::has_other_holder(const traced_claim& granted) const {
-  return std::ranges::any_of(claims_, [&](const traced_claim& c) {
+bool contention_checker::has_other_holder(const traced_operation& granted) const {
+  return std::ranges::any_of(operations_, [&](const traced_operation& c) {
     return &c != &granted && c.key == granted.key && c.is_held();
   });
 }
 
 // True if a node has reserved or granted its part of the lock.
-bool contention_checker::has_room(const traced_claim& waiter) const {
+bool contention_checker::has_room(const traced_operation& waiter) const {
   return std::ranges::any_of(servers_, [&](const server& s) {
     return std::ranges::any_of(s.holders(waiter.key), [&](const stored_holder& h) {
       return h.as != stored_holder::role::flag && h.token.find(waiter.base) != std::string::npos;
@@ -91,12 +91,11 @@ bool contention_checker::has_room(const traced_claim& waiter) const {
   });
 }
 
-void contention_checker::check_order(const traced_claim& granted) {
+void contention_checker::check_order(const traced_operation& granted) {
   if (granted.may_overtake) return;
-  const real start =
-      granted.host.clock.when(granted.claim.attempt_start().time_since_epoch().count());
+  const real start = granted.host.clock.when(granted.op.attempt_start().time_since_epoch().count());
   const ns round_trip = 2 * run_.profile.delay_max();
-  for (traced_claim& c : claims_) {
+  for (traced_operation& c : operations_) {
     if (!c.is_waiting() || c.key != granted.key || c.queued_since < opened_at_ + round_trip)
       continue;
     const real since = std::max(c.queued_since, c.placed_since);
@@ -104,7 +103,7 @@ void contention_checker::check_order(const traced_claim& granted) {
     // Any number of readers may join those that hold the lock, until a flag stops them (E3).
     const bool is_before_flag = start < since + poll_interval;
     if (granted.kind.mode == core::lock_mode::shared && has_other_holder(granted) &&
-        (granted.claim.is_early() || is_before_flag))
+        (granted.op.is_early() || is_before_flag))
       continue;
     if (granted.joined_readers >= start && is_before_flag) continue;
     // Beside a waiter that is on its way, the rest of the lock is free for others.
@@ -126,7 +125,7 @@ void contention_checker::check_order(const traced_claim& granted) {
 
 // A hand-over that waits for a poll, or for a reservation to expire, takes 100 ms. Polls exist for
 // rare races, so one is tolerated.
-void contention_checker::check_idle_time(const traced_claim& granted) {
+void contention_checker::check_idle_time(const traced_operation& granted) {
   const real since = std::max(changed_at_.at(granted.key), granted.queued_since);
   if (since == no_time || has_other_holder(granted)) return;
   const bool is_stall = run_.now() - since > 70 * ms + 4 * run_.profile.delay_max();

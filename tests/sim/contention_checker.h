@@ -4,31 +4,32 @@
 #ifndef REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H
 #define REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H
 
-#include "sim/traced_claim.h"
+#include "sim/traced_operation.h"
 
 namespace redlock::sim {
 
 class contention_checker {
  public:
-  contention_checker(run_state& run, const server_list& servers, claim_list& claims) noexcept
-      : run_(run), servers_(servers), claims_(claims) {}
+  contention_checker(run_state& run, const server_list& servers,
+                     operation_list& operations) noexcept
+      : run_(run), servers_(servers), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
   // After each input, while `was` is the state before it.
-  void on_input(const traced_claim& c, const core::outbox& out);
+  void on_input(const traced_operation& c, const core::outbox& out);
 
  private:
-  void check_order(const traced_claim& granted);
-  void check_idle_time(const traced_claim& granted);
-  [[nodiscard]] bool has_other_holder(const traced_claim& granted) const;
-  [[nodiscard]] bool has_room(const traced_claim& waiter) const;
+  void check_order(const traced_operation& granted);
+  void check_idle_time(const traced_operation& granted);
+  [[nodiscard]] bool has_other_holder(const traced_operation& granted) const;
+  [[nodiscard]] bool has_room(const traced_operation& waiter) const;
   void note_places(const server& on, std::size_t key);
   void note_reader(const server& on, const script_run& script);
-  void note_holding_owner(const traced_claim& c);
+  void note_holding_owner(const traced_operation& c);
 
   run_state& run_;
   const server_list& servers_;
-  claim_list& claims_;
+  operation_list& operations_;
   knob_value scripts_ = 0, acquires_ = 0, stalls_ = 0;
   real opened_at_ = 0;  // the last release that left the lock free (W11)
   std::array<real, lock_keys.size()> changed_at_{};  // the last grant or release

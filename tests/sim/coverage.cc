@@ -10,9 +10,9 @@
 namespace redlock::sim {
 namespace {
 
-using state = core::claim::state;
+using state = core::lock_operation::state;
 
-// The arrows of the picture in claim.h, and those that one input takes at once.
+// The arrows of the picture in lock_operation.h, and those that one input takes at once.
 constexpr std::array<std::pair<state, state>, 29> arrows{{
     {state::idle, state::contacting},      {state::idle, state::acquiring},
     {state::idle, state::pausing},         {state::idle, state::ended},
@@ -97,7 +97,7 @@ std::string coverage::summary() const {
   text += "\nbatches:";
   for (std::size_t i = 0; i < batches_.size(); ++i) append(text, batching_words[i], batches_[i]);
   text += "\nnews:";
-  for (std::size_t i = 1; i < news_.size(); ++i) append(text, core::news_words[i], news_[i]);
+  for (std::size_t i = 1; i < news_.size(); ++i) append(text, core::event_words[i], news_[i]);
   text += "\nmoves:";
   for (const auto& [from, to] : arrows) {
     append(text, std::string(word(from)) + "->" + std::string(word(to)),
@@ -134,7 +134,7 @@ std::vector<std::string> coverage::missing() const {
     if (batches_[i] == 0) none.push_back("batch " + std::string(batching_words[i]));
   }
   for (std::size_t i = 1; i < news_.size(); ++i) {
-    if (news_[i] == 0) none.push_back("news " + std::string(core::news_words[i]));
+    if (news_[i] == 0) none.push_back("news " + std::string(core::event_words[i]));
   }
   for (const auto& [from, to] : arrows) {
     if (moves_[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)] != 0) continue;

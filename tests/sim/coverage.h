@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/claim.h"
+#include "core/lock_operation.h"
 #include "core/words.h"
 
 namespace redlock::sim {
@@ -125,8 +125,8 @@ class coverage {
   void saw(batching b) noexcept { ++batches_[static_cast<std::size_t>(b)]; }
   void saw_free(std::int64_t span) noexcept { free_ = std::max(free_, span); }
   void saw_overtaken(std::uint64_t by) noexcept { overtaken_ = std::max(overtaken_, by); }
-  void saw(core::news n) noexcept { ++news_[static_cast<std::size_t>(n)]; }
-  void saw(core::claim::state from, core::claim::state to) noexcept {
+  void saw(core::event n) noexcept { ++news_[static_cast<std::size_t>(n)]; }
+  void saw(core::lock_operation::state from, core::lock_operation::state to) noexcept {
     ++moves_[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)];
   }
   void saw(core::verb v, answer a) noexcept {
@@ -141,7 +141,9 @@ class coverage {
 
   [[nodiscard]] count worlds() const noexcept { return worlds_; }
   [[nodiscard]] count of(fault f) const noexcept { return faults_[static_cast<std::size_t>(f)]; }
-  [[nodiscard]] count of(core::news n) const noexcept { return news_[static_cast<std::size_t>(n)]; }
+  [[nodiscard]] count of(core::event n) const noexcept {
+    return news_[static_cast<std::size_t>(n)];
+  }
 
   // For people, several lines.
   [[nodiscard]] std::string summary() const;

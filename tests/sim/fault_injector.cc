@@ -67,10 +67,11 @@ void fault_injector::schedule_next() {
 
 void fault_injector::on_script(const server& on, const script_run& script) {
   if (!script.has_set_key || run_.profile.aimed == 0) return;
-  const auto voter = std::ranges::find_if(checkers_.claims, [&](const traced_claim& c) {
-    return script.token.starts_with(c.base) && c.claim.where() != traced_claim::state::ended;
+  const auto voter = std::ranges::find_if(checkers_.operations, [&](const traced_operation& c) {
+    return script.token.starts_with(c.base) && c.op.where() != traced_operation::state::ended;
   });
-  if (voter == checkers_.claims.end() || !run_.strikes(fault::aimed, run_.profile.aimed)) return;
+  if (voter == checkers_.operations.end() || !run_.strikes(fault::aimed, run_.profile.aimed))
+    return;
   std::size_t client = 0;
   while (&machines_[client] != &voter->host) ++client;
   voter->is_waiting() ? hit_voting_node(on.id, client) : thin_out_quorum(on.id, client);
@@ -257,8 +258,8 @@ void fault_injector::calm_down() {
   run_.note([] { return std::string("all faults stop"); });
   for (server& s : servers_) s.remove_stuck_key();  // as an operator would
   core::node_id lead = 0;
-  for (const traced_claim& c : checkers_.claims) {
-    if (const auto n = c.claim.known_nodes().lead) lead = c.nodes[*n];
+  for (const traced_operation& c : checkers_.operations) {
+    if (const auto n = c.op.known_nodes().lead) lead = c.nodes[*n];
   }
   if (run_.profile.stale != 0 && servers_[lead].is_free(0)) put_stranger(servers_[lead], aftermath);
   for (machine& m : machines_) {

@@ -11,7 +11,7 @@ namespace redlock::sim {
 
 void invariant_checker::on_script(const server& on, const script_run& script) {
   const fault_profile& p = run_.profile;
-  for (traced_claim& c : claims_) {
+  for (traced_operation& c : operations_) {
     if (script.has_set_key && script.token.starts_with(c.base) &&
         script.token.starts_with(c.token_start())) {
       using enum protocol::script;
@@ -29,12 +29,12 @@ void invariant_checker::on_script(const server& on, const script_run& script) {
     }
   }
   if (script.has_set_key && finished_.contains(script.token.substr(0, protocol::base_digits))) {
-    run_.violated("R2", "a key of a claim that owes nothing");
+    run_.violated("R2", "a key of an operation that owes nothing");
   }
 }
 
-void invariant_checker::on_vote(traced_claim& c, const core::reply& yes) {
-  if (yes.to.attempt != c.claim.attempt()) return;
+void invariant_checker::on_vote(traced_operation& c, const core::reply& yes) {
+  if (yes.to.attempt != c.op.attempt()) return;
   const core::node_id n = yes.to.node;
   c.voted.at(n) = c.key_set.at(c.nodes[n]);
   // Any node may be the only one that two quorums share, so each must count up by itself.
@@ -43,20 +43,20 @@ void invariant_checker::on_vote(traced_claim& c, const core::reply& yes) {
   }
 }
 
-void invariant_checker::on_success(traced_claim& c, core::news what) {
-  c.confirmed_since = c.host.clock.when(c.claim.attempt_start().time_since_epoch().count());
+void invariant_checker::on_success(traced_operation& c, core::event what) {
+  c.confirmed_since = c.host.clock.when(c.op.attempt_start().time_since_epoch().count());
   c.confirmed_on = static_cast<std::size_t>(
       std::ranges::count_if(c.key_set, [&c](real at) { return at >= c.confirmed_since; }));
   check_exclusion(c);
   check_backing(c);
   if (run_.profile.holders_only == 0) {
-    what == core::news::acquired ? check_guards(c) : check_renewal_votes(c);
+    what == core::event::acquired ? check_guards(c) : check_renewal_votes(c);
   }
-  if (c.terms().fenced) check_fence(c);
+  if (c.config().fenced) check_fence(c);
 }
 
 // R1, R2, R4.
-void invariant_checker::on_finished(const traced_claim& c) {
+void invariant_checker::on_finished(const traced_operation& c) {
   if (!run_.profile.cleans_up() || may_leave_keys_.contains(c.base)) return;
   finished_.insert(c.base);
   for (const server& s : servers_) {
@@ -70,9 +70,9 @@ void invariant_checker::on_finished(const traced_claim& c) {
 
 // The promise. Where nodes lose keys unnoticed, it holds until a holder has lost more of them than
 // it can withstand. Holders that got in then may stay.
-void invariant_checker::check_exclusion(traced_claim& c) {
-  std::vector<traced_claim*> holders, in_conflict;
-  for (traced_claim& other : claims_) {
+void invariant_checker::check_exclusion(traced_operation& c) {
+  std::vector<traced_operation*> holders, in_conflict;
+  for (traced_operation& other : operations_) {
     if (&other == &c || other.key != c.key || !other.is_held()) continue;
     holders.push_back(&other);
     if (!c.kind.may_share_with(other.kind)) in_conflict.push_back(&other);
@@ -84,41 +84,40 @@ void invariant_checker::check_exclusion(traced_claim& c) {
     return run_.seen.saw(c.kind.permits != 0 ? sharing::permits : sharing::readers);
   }
   in_conflict.push_back(&c);
-  const bool is_excused = std::ranges::any_of(in_conflict, [this](const traced_claim* one) {
+  const bool is_excused = std::ranges::any_of(in_conflict, [this](const traced_operation* one) {
     return one->is_excused || !withstands_losses(*one);
   });
-  for (traced_claim* const one : in_conflict) one->is_excused = is_excused;
+  for (traced_operation* const one : in_conflict) one->is_excused = is_excused;
   if (run_.profile.within_promise() || (!run_.profile.clocks_go_wrong() && !is_excused)) {
     run_.violated("promise", "two holders");
   }
 }
 
-bool invariant_checker::withstands_losses(const traced_claim& c) const {
+bool invariant_checker::withstands_losses(const traced_operation& c) const {
   // A rival's lost keys count, too: it may still have their votes.
-  const real since = c.confirmed_since - c.terms().effective_timeout().count() - ms;
+  const real since = c.confirmed_since - c.config().effective_timeout().count() - ms;
   const auto losses = std::ranges::count_if(losses_, [since](real at) { return at >= since; });
-  return c.confirmed_on + c.terms().quorum > c.terms().nodes + static_cast<std::size_t>(losses);
+  return c.confirmed_on + c.config().quorum > c.config().nodes + static_cast<std::size_t>(losses);
 }
 
 // A holder has a quorum of keys that outlive its validity (G2, G3, N1).
-void invariant_checker::check_backing(const traced_claim& c) {
+void invariant_checker::check_backing(const traced_operation& c) {
   const fault_profile& p = run_.profile;
   if (!c.is_held() || p.holders_only != 0 || !p.keys_stand()) return;
   // No client can know that a restarted server is the one that it knew as another node.
   if (p.twins != 0 && p.crash_node != 0) return;
-  const real end = c.host.clock.when(c.claim.valid_until().time_since_epoch().count());
+  const real end = c.host.clock.when(c.op.valid_until().time_since_epoch().count());
   const std::string token = c.token_start();
   const auto keys = static_cast<std::size_t>(std::ranges::count_if(servers_, [&](const server& s) {
     return std::ranges::any_of(s.holders(c.key), [&](const stored_holder& h) {
       return h.is_lease() && h.token.starts_with(token) && s.clock.at(end) <= h.until;
     });
   }));
-  if (keys < c.terms().quorum) run_.violated("promise", "a holder without a quorum of keys");
-  if (keys < c.claim.nodes_held())
-    run_.violated("N2", "nodes_held() counts nodes that do not hold");
+  if (keys < c.config().quorum) run_.violated("promise", "a holder without a quorum of keys");
+  if (keys < c.op.nodes_held()) run_.violated("N2", "nodes_held() counts nodes that do not hold");
 }
 
-void invariant_checker::check_guards(const traced_claim& c) {
+void invariant_checker::check_guards(const traced_operation& c) {
   const fault_profile& p = run_.profile;
   for (const core::node_id n : c.rules.counted()) {
     const auto is_recent = [&](real fault_at) {
@@ -136,9 +135,9 @@ void invariant_checker::check_guards(const traced_claim& c) {
 }
 
 // N9: a rival may have a vote from before the fault, and be granted until the attempt limit.
-void invariant_checker::check_renewal_votes(const traced_claim& c) {
+void invariant_checker::check_renewal_votes(const traced_operation& c) {
   const fault_profile& p = run_.profile;
-  const nanoseconds limit = std::min(c.terms().attempt_limit, p.longest_ttl());
+  const nanoseconds limit = std::min(c.config().attempt_limit, p.longest_ttl());
   for (const core::node_id n : c.rules.counted()) {
     const server& s = servers_[c.nodes[n]];
     const auto is_early = [&](real fault_at) {
@@ -153,13 +152,13 @@ void invariant_checker::check_renewal_votes(const traced_claim& c) {
 }
 
 bool invariant_checker::may_come_back(std::string_view token) const {
-  const auto uses_it = [token](const traced_claim& c) { return token.starts_with(c.base); };
+  const auto uses_it = [token](const traced_operation& c) { return token.starts_with(c.base); };
   const auto has_it = [token](const server& s) {
     return std::ranges::any_of(s.holders(0), [&](const stored_holder& h) {
       return h.token == token && h.until > s.local_time();
     });
   };
-  return run_.late_commands == 0 && std::ranges::none_of(claims_, uses_it) &&
+  return run_.late_commands == 0 && std::ranges::none_of(operations_, uses_it) &&
          std::ranges::any_of(servers_, has_it);
 }
 
@@ -184,9 +183,9 @@ void invariant_checker::check_first_guard(const server& of, const node_status& s
 }
 
 // F2, F3, E4. A set may raise its fence with a renewal.
-void invariant_checker::check_fence(traced_claim& c) {
-  if (c.claim.fence() == 0) run_.violated("F3", "a fenced grant without a number");
-  if (std::exchange(c.fence, c.claim.fence()) == c.claim.fence()) return;
+void invariant_checker::check_fence(traced_operation& c) {
+  if (c.op.fence() == 0) run_.violated("F3", "a fenced grant without a number");
+  if (std::exchange(c.fence, c.op.fence()) == c.op.fence()) return;
   granted_fence granted{c.key, c.kind, c.fence};
   for (const core::node_id n : c.rules.counted()) {
     granted.accepted.at(c.nodes[n]) = c.voted.at(n);
@@ -198,7 +197,7 @@ void invariant_checker::check_fence(traced_claim& c) {
 
 // A node knows an earlier fence if it accepted that before this vote, and has kept its counter.
 // Holders that may share the lock can come in any order.
-bool invariant_checker::repeats_a_fence(const traced_claim& c, core::node_id n,
+bool invariant_checker::repeats_a_fence(const traced_operation& c, core::node_id n,
                                         std::uint64_t number) const {
   const server& s = servers_[c.nodes[n]];
   return std::ranges::any_of(fences_, [&](const granted_fence& earlier) {
@@ -216,13 +215,13 @@ void invariant_checker::check_lease(const machine& host, const lease& l,
   const clock::time_point end = l.expires_at();
   if (end == clock::time_point{}) return;
   for (const std::string& resource : l.resources()) {
-    const bool is_backed = std::ranges::any_of(claims_, [&](const traced_claim& c) {
+    const bool is_backed = std::ranges::any_of(operations_, [&](const traced_operation& c) {
       return &c.host == &host && c.key == index_of_key(resource) && c.is_held() &&
-             c.claim.valid_until() >= end && c.claim.fence() == l.fence() &&
+             c.op.valid_until() >= end && c.op.fence() == l.fence() &&
              c.kind.owner == asked_for.owner &&
              (c.kind.mode == asked_for.mode || core::is_writer(c.kind.mode));
     });
-    if (!is_backed) run_.violated("promise", "a held lease without a claim for each resource");
+    if (!is_backed) run_.violated("promise", "a held lease without an operation for each resource");
   }
 }
 

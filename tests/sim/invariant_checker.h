@@ -1,5 +1,5 @@
-// invariant_checker: the safety rules that concern several claims, or claims and servers together.
-// claim_checker.h has the rules of one claim.
+// invariant_checker: the safety rules that concern several operations, or operations and servers
+// together. operation_checker.h has the rules of one operation.
 
 #ifndef REDLOCK_TESTS_SIM_INVARIANT_CHECKER_H
 #define REDLOCK_TESTS_SIM_INVARIANT_CHECKER_H
@@ -10,27 +10,27 @@
 
 #include "redlock/lease.h"
 #include "redlock/status.h"
-#include "sim/traced_claim.h"
+#include "sim/traced_operation.h"
 
 namespace redlock::sim {
 
 class invariant_checker {
  public:
-  invariant_checker(run_state& run, const server_list& servers, claim_list& claims) noexcept
-      : run_(run), servers_(servers), claims_(claims) {}
+  invariant_checker(run_state& run, const server_list& servers, operation_list& operations) noexcept
+      : run_(run), servers_(servers), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
-  void on_vote(traced_claim& c, const core::reply& yes);
-  void on_success(traced_claim& c, core::news what);  // acquired or renewed
-  void on_finished(const traced_claim& c);
+  void on_vote(traced_operation& c, const core::reply& yes);
+  void on_success(traced_operation& c, core::event what);  // acquired or renewed
+  void on_finished(const traced_operation& c);
   // Its token changes hands, or max_locks has made it give up its releases.
-  void allow_leftovers(const traced_claim& c) { may_leave_keys_.insert(c.base); }
+  void allow_leftovers(const traced_operation& c) { may_leave_keys_.insert(c.base); }
   void on_unnoticed_loss() { losses_.push_back(run_.now()); }
 
   // Whether a server still has the token, while no client uses it and no command can be in flight.
   [[nodiscard]] bool may_come_back(std::string_view token) const;
 
-  // The user's view must rest on the claims.
+  // The user's view must rest on the operations.
   void check_lease(const machine& host, const lease& l, const lock_kind& asked_for);
   // When a lock_manager finds another process behind a node.
   void check_guard_after_failover(const node_status& seen);
@@ -45,18 +45,18 @@ class invariant_checker {
     std::array<real, nodes_max> accepted{};  // by server; 0: it was not counted
   };
 
-  void check_exclusion(traced_claim& c);
-  [[nodiscard]] bool withstands_losses(const traced_claim& c) const;
-  void check_backing(const traced_claim& c);
-  void check_guards(const traced_claim& c);
-  void check_renewal_votes(const traced_claim& c);
-  void check_fence(traced_claim& c);
-  [[nodiscard]] bool repeats_a_fence(const traced_claim& c, core::node_id n,
+  void check_exclusion(traced_operation& c);
+  [[nodiscard]] bool withstands_losses(const traced_operation& c) const;
+  void check_backing(const traced_operation& c);
+  void check_guards(const traced_operation& c);
+  void check_renewal_votes(const traced_operation& c);
+  void check_fence(traced_operation& c);
+  [[nodiscard]] bool repeats_a_fence(const traced_operation& c, core::node_id n,
                                      std::uint64_t number) const;
 
   run_state& run_;
   const server_list& servers_;
-  claim_list& claims_;
+  operation_list& operations_;
   std::vector<granted_fence> fences_;
   std::vector<real> losses_;                                      // of keys, that no guard notices
   std::set<std::string, std::less<>> finished_, may_leave_keys_;  // bases

@@ -16,7 +16,7 @@ constexpr ns poll_interval_max = 300 * ms;
 
 void liveness_checker::on_script(const server& on, const script_run& script) {
   if (script.what != protocol::script::join) return;
-  for (traced_claim& c : claims_) {
+  for (traced_operation& c : operations_) {
     if (!script.token.starts_with(c.base)) continue;
     c.joined = std::min(c.joined, run_.now());
     if (!script.is_look && c.host.paths[on.id].has_subscriber()) {
@@ -25,19 +25,19 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
   }
 }
 
-void liveness_checker::on_input(const traced_claim& c, core::news told) {
-  const bool has_let_go = c.was == traced_claim::state::held && c.claim.where() != c.was;
+void liveness_checker::on_input(const traced_operation& c, core::event told) {
+  const bool has_let_go = c.was == traced_operation::state::held && c.op.where() != c.was;
   if (has_let_go && core::is_writer(c.kind.mode)) sharing_since_ = run_.now();
-  if (told == core::news::lost) has_expired_ = true;
-  if (told != core::news::acquired) return;
+  if (told == core::event::lost) has_expired_ = true;
+  if (told != core::event::acquired) return;
   free_since_.at(c.key) = no_time;
   if (run_.profile.is_orderly() && run_.profile.contended == 0) check_order(c);
 }
 
-void liveness_checker::check_order(const traced_claim& granted) {
+void liveness_checker::check_order(const traced_operation& granted) {
   bool is_shared = false;
   bool is_reentry = false;
-  for (const traced_claim& c : claims_) {
+  for (const traced_operation& c : operations_) {
     if (&c == &granted || !c.is_held()) continue;
     is_shared = is_shared || !core::is_writer(c.kind.mode);
     is_reentry = is_reentry || (!c.kind.owner.empty() && c.kind.owner == granted.kind.owner);
@@ -45,7 +45,7 @@ void liveness_checker::check_order(const traced_claim& granted) {
   if (!is_shared) sharing_since_ = run_.now();
   // An expiry wakes nobody, so the first waiter that polls gets the lock.
   if (std::exchange(has_expired_, false) || is_reentry) return;
-  for (traced_claim& c : claims_) {
+  for (traced_operation& c : operations_) {
     if (!c.is_waiting() || c.queued_since >= granted.asked) continue;
     // More holders may join until a waiter polls and leaves its flag (E3).
     const bool is_unseen =
@@ -60,12 +60,12 @@ void liveness_checker::check_order(const traced_claim& granted) {
 
 void liveness_checker::check() {
   const fault_profile& p = run_.profile;
-  for (const traced_claim& c : claims_) check_local_queue(c);
+  for (const traced_operation& c : operations_) check_local_queue(c);
   if (!run_.is_calm || p.fair == 0 || !p.is_quick() || p.clock_back != 0) return;
   for (std::size_t key = 0; key < lock_keys.size(); ++key) {
     real& since = free_since_.at(key);
     const bool is_wanted = std::ranges::any_of(
-        claims_, [&](const traced_claim& c) { return c.key == key && could_have_it(c); });
+        operations_, [&](const traced_operation& c) { return c.key == key && could_have_it(c); });
     since = is_wanted ? std::min(since, run_.now()) : no_time;
     if (!is_wanted) continue;
     run_.seen.saw_free(run_.now() - since);
@@ -74,24 +74,25 @@ void liveness_checker::check() {
   }
 }
 
-void liveness_checker::check_local_queue(const traced_claim& c) {
-  if (c.claim.where() != traced_claim::state::queued || !c.host.is_running()) return;
-  const bool is_behind_another = std::ranges::any_of(claims_, [&c](const traced_claim& other) {
-    return &other.nodes == &c.nodes && other.key == c.key &&
-           other.claim.where() > traced_claim::state::queued &&
-           other.claim.where() <= traced_claim::state::held;
-  });
+void liveness_checker::check_local_queue(const traced_operation& c) {
+  if (c.op.where() != traced_operation::state::queued || !c.host.is_running()) return;
+  const bool is_behind_another =
+      std::ranges::any_of(operations_, [&c](const traced_operation& other) {
+        return &other.nodes == &c.nodes && other.key == c.key &&
+               other.op.where() > traced_operation::state::queued &&
+               other.op.where() <= traced_operation::state::held;
+      });
   if (!is_behind_another) run_.violated("W12", "nobody's turn, and somebody waits");
 }
 
-bool liveness_checker::could_have_it(const traced_claim& c) const {
-  if (!c.is_waiting() || c.claim.where() == traced_claim::state::queued || !c.host.is_running() ||
+bool liveness_checker::could_have_it(const traced_operation& c) const {
+  if (!c.is_waiting() || c.op.where() == traced_operation::state::queued || !c.host.is_running() ||
       c.host.is_sick)
     return false;
   bool is_held = false;
   bool is_one_semaphore = true;
-  for (const traced_claim& other : claims_) {
-    if (other.key != c.key || other.claim.where() > traced_claim::state::held) continue;
+  for (const traced_operation& other : operations_) {
+    if (other.key != c.key || other.op.where() > traced_operation::state::held) continue;
     is_held = is_held || other.is_held();
     is_one_semaphore = is_one_semaphore && other.kind.permits == c.kind.permits;
   }
@@ -103,8 +104,8 @@ bool liveness_checker::could_have_it(const traced_claim& c) const {
 }
 
 // Whether a quorum of its voting nodes has that slot free; 0 means the whole lock.
-bool liveness_checker::is_free_for(const traced_claim& c, int slot) const {
-  const core::reach& known = c.claim.known_nodes();
+bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
+  const core::node_view& known = c.op.known_nodes();
   std::size_t free = 0;
   for (const core::node_id n : known.up - known.guarded) {
     const server& s = servers_[c.nodes[n]];
@@ -115,7 +116,7 @@ bool liveness_checker::is_free_for(const traced_claim& c, int slot) const {
     };
     if (std::ranges::none_of(s.holders(c.key), blocks)) ++free;
   }
-  return free >= c.terms().quorum;
+  return free >= c.config().quorum;
 }
 
 }  // namespace redlock::sim

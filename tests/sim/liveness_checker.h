@@ -3,30 +3,30 @@
 #ifndef REDLOCK_TESTS_SIM_LIVENESS_CHECKER_H
 #define REDLOCK_TESTS_SIM_LIVENESS_CHECKER_H
 
-#include "sim/traced_claim.h"
+#include "sim/traced_operation.h"
 
 namespace redlock::sim {
 
 class liveness_checker {
  public:
-  liveness_checker(run_state& run, const server_list& servers, claim_list& claims) noexcept
-      : run_(run), servers_(servers), claims_(claims) {}
+  liveness_checker(run_state& run, const server_list& servers, operation_list& operations) noexcept
+      : run_(run), servers_(servers), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
   // After each input, while `was` is the state before it.
-  void on_input(const traced_claim& c, core::news told);
+  void on_input(const traced_operation& c, core::event told);
   // Before time passes.
   void check();
 
  private:
-  void check_order(const traced_claim& granted);
-  void check_local_queue(const traced_claim& c);
-  [[nodiscard]] bool could_have_it(const traced_claim& c) const;
-  [[nodiscard]] bool is_free_for(const traced_claim& c, int slot) const;
+  void check_order(const traced_operation& granted);
+  void check_local_queue(const traced_operation& c);
+  [[nodiscard]] bool could_have_it(const traced_operation& c) const;
+  [[nodiscard]] bool is_free_for(const traced_operation& c, int slot) const;
 
   run_state& run_;
   const server_list& servers_;
-  claim_list& claims_;
+  operation_list& operations_;
   std::array<real, lock_keys.size()> free_since_{no_time, no_time};
   real sharing_since_ = 0;    // since when more readers or permits could come in
   bool has_expired_ = false;  // the last lease was not released in time

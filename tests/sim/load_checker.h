@@ -1,4 +1,5 @@
-// load_checker: checks that one claim leaves a stopped node little work to catch up on (rule R4).
+// load_checker: checks that one operation leaves a stopped node little work to catch up on (rule
+// R4).
 
 #ifndef REDLOCK_TESTS_SIM_LOAD_CHECKER_H
 #define REDLOCK_TESTS_SIM_LOAD_CHECKER_H
@@ -6,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/claim_facts.h"
+#include "sim/operation_facts.h"
 
 namespace redlock::sim {
 

@@ -1,4 +1,4 @@
-// The places of a claim in the queues of nodes.
+// The places of an operation in the queues of nodes.
 
 #include "sim/place_checker.h"
 
@@ -27,9 +27,9 @@ void place_checker::judge_command(const core::command& cmd, bool may_join, bool 
 }
 
 // A place is left when its owner waits no more, unless it was called from there.
-void place_checker::judge(core::claim::state is, const core::outbox& out, const core::reach& nodes,
-                          findings& found) {
-  using state = core::claim::state;
+void place_checker::judge(core::lock_operation::state is, const core::outbox& out,
+                          const core::node_view& nodes, findings& found) {
+  using state = core::lock_operation::state;
   for (const core::command& cmd : out.commands()) {
     if (cmd.what == core::verb::leave) places_.erase(cmd.node);
   }

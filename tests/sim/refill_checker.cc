@@ -29,7 +29,7 @@ void refill_checker::on_reply(const core::reply& r, bool is_vote, ns now) noexce
 }
 
 void refill_checker::judge_command(const core::command& cmd, const hold_record& hold,
-                                   const core::reach& nodes, ns now, findings& found) {
+                                   const core::node_view& nodes, ns now, findings& found) {
   refill_round_ = cmd.round;
   refill_of_ = hold.success.id;
   if (cmd.again) return judge_extra(cmd, hold, nodes, now, found);
@@ -41,7 +41,7 @@ void refill_checker::judge_command(const core::command& cmd, const hold_record& 
 }
 
 void refill_checker::judge_extra(const core::command& cmd, const hold_record& hold,
-                                 const core::reach& nodes, ns now, findings& found) const {
+                                 const core::node_view& nodes, ns now, findings& found) const {
   found.expect(to_refill_.contains(cmd.node), "N8", "an extra refill without a reason");
   found.expect(now >= refill_not_before_, "N8", "a refill is repeated without a pause");
   found.expect(!nodes.guarded.contains(cmd.node), "N8", "an extra refill of a guarded node");
@@ -62,15 +62,15 @@ void refill_checker::judge_write(const core::command& cmd, const hold_record& ho
 
 // N2: after a success every node that is not known to have the key gets it, once it can.
 void refill_checker::judge_first_due(const hold_record& hold, const load_checker& load,
-                                     const core::reach& nodes, findings& found) const {
+                                     const core::node_view& nodes, findings& found) const {
   for (const core::node_id n : nodes.up) {
     if (n >= nodes_ || hold.has_key.contains(n) || refilled_.contains(n)) continue;
     found.expect(load.owes_vote(n), "N2", "a node that misses the key stays so");
   }
 }
 
-void refill_checker::judge_extra_due(const core::claim& c, const hold_record& hold,
-                                     const load_checker& load, const core::reach& nodes, ns now,
+void refill_checker::judge_extra_due(const core::lock_operation& c, const hold_record& hold,
+                                     const load_checker& load, const core::node_view& nodes, ns now,
                                      findings& found) const {
   const bool has_later_round = local(c.attempt_start()) != hold.success.start;
   if (hold.capped || has_later_round) return;

@@ -1,4 +1,4 @@
-// The keys that a claim may have set, and the releases that it owes for them.
+// The keys that an operation may have set, and the releases that it owes for them.
 
 #include "sim/release_checker.h"
 
@@ -32,7 +32,7 @@ void release_checker::on_release_reply(const core::reply& r, bool is_current,
 
 // R1: at once, everywhere the acquire may have gone.
 void release_checker::judge_rollback(const core::outbox& out, core::attempt_id attempt,
-                                     const core::reach& before, const core::reach& nodes,
+                                     const core::node_view& before, const core::node_view& nodes,
                                      findings& found) const {
   core::node_set released;
   for (const core::command& cmd : out.commands()) {
@@ -45,8 +45,8 @@ void release_checker::judge_rollback(const core::outbox& out, core::attempt_id a
 
 // R2: a release that was lost with its connection goes out with the next one. Only where no answer
 // can have settled it, and the key that it was about may still be there.
-void release_checker::judge_owed(const core::outbox& out, const core::reach& before,
-                                 const core::reach& nodes, ns now, findings& found) const {
+void release_checker::judge_owed(const core::outbox& out, const core::node_view& before,
+                                 const core::node_view& nodes, ns now, findings& found) const {
   core::node_set released;
   for (const core::command& cmd : out.commands()) {
     if (cmd.what == core::verb::release) released.insert(cmd.node);

@@ -1,4 +1,4 @@
-// release_checker: checks that one claim releases its key wherever it may have set it, also
+// release_checker: checks that one operation releases its key wherever it may have set it, also
 // after a reconnection (rules R1, R2).
 
 #ifndef REDLOCK_TESTS_SIM_RELEASE_CHECKER_H
@@ -6,7 +6,7 @@
 
 #include <array>
 
-#include "sim/claim_facts.h"
+#include "sim/operation_facts.h"
 
 namespace redlock::sim {
 
@@ -19,17 +19,18 @@ class release_checker {
   // Any reply but that to a release. `is_current`: it is about the last attempt.
   void on_vote(const core::reply& r, bool is_current) noexcept;
 
-  // `was_granted`: the claim has held the lock, or releases for one that has.
+  // `was_granted`: the operation has held the lock, or releases for one that has.
   void on_release_reply(const core::reply& r, bool is_current, bool was_granted) noexcept;
   void on_forget_releases(std::size_t nodes) noexcept {
     maybe_free_ = core::node_set::first(nodes);
   }
 
   // `before` and `nodes` are the connections before and after the input.
-  void judge_rollback(const core::outbox& out, core::attempt_id attempt, const core::reach& before,
-                      const core::reach& nodes, findings& found) const;
-  void judge_owed(const core::outbox& out, const core::reach& before, const core::reach& nodes,
-                  ns now, findings& found) const;
+  void judge_rollback(const core::outbox& out, core::attempt_id attempt,
+                      const core::node_view& before, const core::node_view& nodes,
+                      findings& found) const;
+  void judge_owed(const core::outbox& out, const core::node_view& before,
+                  const core::node_view& nodes, ns now, findings& found) const;
 
  private:
   core::node_set unsure_;                     // acquire written, and not known to be in vain

@@ -37,7 +37,7 @@ struct run_state {
   history log;
   testing::timeline timeline = {};
   std::uint64_t events = 0;
-  std::uint64_t inputs_in_event = 0;  // to claims
+  std::uint64_t inputs_in_event = 0;  // to operations
   std::size_t late_commands = 0;      // in transit on closed connections
   bool is_calm = false;               // the faults have stopped
   bool is_over = false;               // the verdict is final, and the clients shut down

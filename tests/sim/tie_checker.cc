@@ -1,4 +1,4 @@
-// When a claim must retry a refused attempt, and when it must not.
+// When an operation must retry a refused attempt, and when it must not.
 
 #include "sim/tie_checker.h"
 
@@ -12,21 +12,23 @@ void tie_checker::on_vote(const core::reply& r) {
   if (is_refusal && r.to.attempt == attempt_) rivals_.push_back(r.holder);
 }
 
-const char* tie_checker::check(const core::claim& c, core::news told, bool expects_votes, ns now) {
+const char* tie_checker::check(const core::lock_operation& c, core::event told, bool expects_votes,
+                               ns now) {
   const char* wrong = nullptr;
-  const bool is_acquiring = c.where() == core::claim::state::acquiring;
+  const bool is_acquiring = c.where() == core::lock_operation::state::acquiring;
   if (std::exchange(attempt_, c.attempt()) != c.attempt()) {
     wrong = check_attempt(now);
-  } else if (told == core::news::gave_up && c.why() == errc::held_by_other && attempt_ > 0) {
+  } else if (told == core::event::gave_up && c.why() == errc::held_by_other && attempt_ > 0) {
     wrong = check_refusal(c.votes().faults(), expects_votes, now);
-  } else if (was_acquiring_ && !is_acquiring && c.breaks_tie() && terms_.permits == 0) {
+  } else if (was_acquiring_ && !is_acquiring && c.breaks_tie() && config_.permits == 0) {
     if (has_seen_holder()) wrong = "a holder on a quorum does not refuse at once";
   }
   was_acquiring_ = is_acquiring;
   changes_slot_ = c.continues_try();
   if (changes_slot_ && !c.tries_another_slot() && !is_acquiring) won_ = {};  // G8
   is_active_ = c.breaks_tie();
-  if (is_active_ && terms_.wait.count() >= 4 * timeout()) return "a tie-break replaces a long wait";
+  if (is_active_ && config_.wait.count() >= 4 * timeout())
+    return "a tie-break replaces a long wait";
   return wrong;
 }
 
@@ -35,7 +37,7 @@ const char* tie_checker::check_attempt(ns now) {
   start_ = now;
   rivals_.clear();
   if (changes_slot_) return nullptr;
-  const bool is_retry = tries_ > 0 && (is_active_ || terms_.wait.count() == 0);
+  const bool is_retry = tries_ > 0 && (is_active_ || config_.wait.count() == 0);
   if (is_retry && !has_tries_left()) return "too many attempts";
   if (is_retry && won_.empty()) return "a retry without having won a vote";
   ++tries_;
@@ -46,7 +48,7 @@ const char* tie_checker::check_attempt(ns now) {
 // A vote that a guard or a failed raise has voided calls for no retry.
 const char* tie_checker::check_refusal(core::node_set voided, bool expects_votes, ns now) const {
   const bool has_time = now < deadline() - timeout();
-  if (terms_.wait.count() != 0 || !has_time || !has_tries_left() || has_seen_holder())
+  if (config_.wait.count() != 0 || !has_time || !has_tries_left() || has_seen_holder())
     return nullptr;
   if (!(won_ - voided).empty()) return "a split vote is not retried";
   const bool is_hasty = was_acquiring_ && expects_votes && now < start_ + timeout();
@@ -55,12 +57,12 @@ const char* tie_checker::check_refusal(core::node_set voided, bool expects_votes
 
 bool tie_checker::has_seen_holder() const {
   return std::ranges::any_of(rivals_, [this](core::holder_id one) {
-    return static_cast<std::size_t>(std::ranges::count(rivals_, one)) >= terms_.quorum;
+    return static_cast<std::size_t>(std::ranges::count(rivals_, one)) >= config_.quorum;
   });
 }
 
 bool tie_checker::has_tries_left() const noexcept {
-  return tries_ < 5 && (terms_.max_attempts == 0 || tries_ < terms_.max_attempts);
+  return tries_ < 5 && (config_.max_attempts == 0 || tries_ < config_.max_attempts);
 }
 
 }  // namespace redlock::sim

@@ -1,25 +1,25 @@
-// tie_checker: checks that one claim retries a split vote, and nothing else, within the limits of
-// rule G7. It keeps its own count of the votes.
+// tie_checker: checks that one operation retries a split vote, and nothing else, within the limits
+// of rule G7. It keeps its own count of the votes.
 
 #ifndef REDLOCK_TESTS_SIM_TIE_CHECKER_H
 #define REDLOCK_TESTS_SIM_TIE_CHECKER_H
 
 #include <vector>
 
-#include "core/claim.h"
+#include "core/lock_operation.h"
 #include "sim/skewed_clock.h"
 
 namespace redlock::sim {
 
 class tie_checker {
  public:
-  explicit tie_checker(const core::terms& t) noexcept : terms_(t) {}
+  explicit tie_checker(const core::lock_config& t) noexcept : config_(t) {}
 
-  // A reply to an acquire, before the claim gets it.
+  // A reply to an acquire, before the operation gets it.
   void on_vote(const core::reply& r);
   // After every input. Returns what is wrong, or null.
-  [[nodiscard]] const char* check(const core::claim& c, core::news told, bool expects_votes,
-                                  ns now);
+  [[nodiscard]] const char* check(const core::lock_operation& c, core::event told,
+                                  bool expects_votes, ns now);
 
   [[nodiscard]] bool is_active() const noexcept { return is_active_; }
   [[nodiscard]] ns deadline() const noexcept { return first_start_ + 4 * timeout(); }
@@ -29,9 +29,9 @@ class tie_checker {
   [[nodiscard]] const char* check_refusal(core::node_set voided, bool expects_votes, ns now) const;
   [[nodiscard]] bool has_seen_holder() const;
   [[nodiscard]] bool has_tries_left() const noexcept;
-  [[nodiscard]] ns timeout() const noexcept { return terms_.effective_timeout().count(); }
+  [[nodiscard]] ns timeout() const noexcept { return config_.effective_timeout().count(); }
 
-  core::terms terms_;
+  core::lock_config config_;
   core::attempt_id attempt_ = 0;
   std::uint32_t tries_ = 0;
   ns first_start_ = 0;

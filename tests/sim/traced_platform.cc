@@ -16,18 +16,18 @@ std::string describe_command(const core::command& c) {
          std::to_string(c.node);
 }
 
-std::string describe_step(const traced_claim& c, const client::claim_input& input,
+std::string describe_step(const traced_operation& c, const client::operation_input& input,
                           const core::outbox& out) {
   constexpr std::array names{
       "acquire",        "queue",         "early attempt",  "admit",       "adopt",   "take_back",
-      "detach",         "cancel",        "renew",          "keep_under",  "release", "saw expiry",
+      "detach",         "cancel",        "renew",          "set_config",  "release", "saw expiry",
       "stop signalled", "nodes changed", "clock step",     "reconnected", "wake-up", "prompt",
       "reply to ",      "timer",         "forget releases"};
   std::string line = c.name() + ": " + names.at(static_cast<std::size_t>(input.what));
   if (input.reply != nullptr)
     line += describe_command(input.reply->to) + ": " + std::string(word(input.reply->answer));
-  if (c.claim.where() != c.was) line.append(" -> ").append(word(c.claim.where()));
-  if (out.told() != core::news::none) line.append("; tells ").append(word(out.told()));
+  if (c.op.where() != c.was) line.append(" -> ").append(word(c.op.where()));
+  if (out.told() != core::event::none) line.append("; tells ").append(word(out.told()));
   for (const core::command& one : out.commands()) line.append("; ").append(describe_command(one));
   return line;
 }
@@ -41,13 +41,13 @@ void record(history& log, const core::command& c) {
   }
 }
 
-void record(history& log, const core::claim& c, const core::outbox& out) {
+void record(history& log, const core::lock_operation& c, const core::outbox& out) {
   for (const core::command& one : out.commands()) record(log, one);
   log.mix(static_cast<std::uint64_t>(c.where()));
   log.mix(static_cast<std::uint64_t>(out.told()));
   log.mix(static_cast<std::uint64_t>(c.wake().time_since_epoch().count()));
   log.mix(static_cast<std::uint64_t>(c.valid_until().time_since_epoch().count()));
-  if (out.told() == core::news::gave_up || out.told() == core::news::renew_failed) {
+  if (out.told() == core::event::gave_up || out.told() == core::event::renew_failed) {
     log.mix(static_cast<std::uint64_t>(c.why()));
     log.mix(c.votes().no().size());
   }
@@ -62,56 +62,56 @@ client::internal_limits traced_platform::limits() const noexcept {
           .batch_items = static_cast<std::size_t>(p.batch_items)};
 }
 
-traced_claim& traced_platform::find(const core::claim& c) noexcept {
-  return *std::ranges::find_if(checkers_.claims,
-                               [&c](const traced_claim& one) { return &one.claim == &c; });
+traced_operation& traced_platform::find(const core::lock_operation& c) noexcept {
+  return *std::ranges::find_if(checkers_.operations,
+                               [&c](const traced_operation& one) { return &one.op == &c; });
 }
 
-void traced_platform::on_open(const core::claim& c, std::string_view key, std::string_view owner,
-                              std::string_view token) noexcept {
-  const core::terms& terms = c.current_terms();
-  checkers_.claims.push_back({.claim = c,
-                              .host = host_,
-                              .nodes = nodes_,
-                              .key = index_of_key(key),
-                              .kind = {terms.mode, terms.permits, std::string(owner)},
-                              .base = token.empty()
-                                          ? protocol::hexadecimal(c.who())
-                                          : std::string(token.substr(0, protocol::base_digits)),
-                              .asked = run_.now()});
+void traced_platform::on_open(const core::lock_operation& c, std::string_view key,
+                              std::string_view owner, std::string_view token) noexcept {
+  const core::lock_config& config = c.config();
+  checkers_.operations.push_back({.op = c,
+                                  .host = host_,
+                                  .nodes = nodes_,
+                                  .key = index_of_key(key),
+                                  .kind = {config.mode, config.permits, std::string(owner)},
+                                  .base = token.empty()
+                                              ? protocol::hexadecimal(c.who())
+                                              : std::string(token.substr(0, protocol::base_digits)),
+                                  .asked = run_.now()});
   if (token.empty()) return;
-  checkers_.safety.allow_leftovers(checkers_.claims.back());
-  for (traced_claim& earlier : checkers_.claims) {
-    if (&earlier.claim != &c && token.starts_with(earlier.base)) earlier.is_passed_on = true;
+  checkers_.safety.allow_leftovers(checkers_.operations.back());
+  for (traced_operation& earlier : checkers_.operations) {
+    if (&earlier.op != &c && token.starts_with(earlier.base)) earlier.is_passed_on = true;
   }
 }
 
-void traced_platform::on_input(const core::claim& c, const client::claim_input& input,
+void traced_platform::on_input(const core::lock_operation& c, const client::operation_input& input,
                                const core::outbox& out, core::time_point now) noexcept {
-  if (++run_.inputs_in_event > 100'000) run_.abandon("a claim spins");
+  if (++run_.inputs_in_event > 100'000) run_.abandon("an operation spins");
   if (run_.is_over) return;
-  traced_claim& traced = find(c);
+  traced_operation& traced = find(c);
   const ns local_now = now.time_since_epoch().count();
   run_.note([&] { return describe_step(traced, input, out); });
   record(run_.log, c, out);
   // R2's limit: a client that pauses right after a write may send that command a TTL late.
   const real written = std::exchange(traced.written, no_time);
   if (run_.profile.pause != 0 && written != no_time &&
-      nanoseconds{run_.now() - written} > traced.terms().ttl) {
+      nanoseconds{run_.now() - written} > traced.config().ttl) {
     checkers_.safety.allow_leftovers(traced);
   }
   pass_on(traced, input, local_now);
   // These change no state, and leave the deadlines to the timer.
-  using enum client::claim_input::kind;
+  using enum client::operation_input::kind;
   const bool is_ignored = (input.what == cancel || input.what == stop_signalled) &&
                           c.where() == traced.was && !traced.is_waiting();
-  if (is_ignored || input.what == keep_under || input.what == on_reconnected ||
+  if (is_ignored || input.what == set_config || input.what == on_reconnected ||
       input.what == forget_releases)
     return;
   traced.rules.judge(c, out, c.known_nodes(), local_now);
-  if (input.what == on_wake) traced.rules.judge_wake(c, local_now);
+  if (input.what == on_timer) traced.rules.judge_wake(c, local_now);
   report(traced);
-  if (out.told() == core::news::acquired || out.told() == core::news::renewed)
+  if (out.told() == core::event::acquired || out.told() == core::event::renewed)
     checkers_.safety.on_success(traced, out.told());
   checkers_.liveness.on_input(traced, out.told());
   checkers_.contention.on_input(traced, out);
@@ -121,8 +121,8 @@ void traced_platform::on_input(const core::claim& c, const client::claim_input& 
   count_nodes(c.known_nodes());
 }
 
-void traced_platform::pass_on(traced_claim& c, const client::claim_input& input, ns now) {
-  using kind = client::claim_input::kind;
+void traced_platform::pass_on(traced_operation& c, const client::operation_input& input, ns now) {
+  using kind = client::operation_input::kind;
   const auto attempt = static_cast<core::attempt_id>(input.number);
   const auto node = static_cast<core::node_id>(input.number);
   switch (input.what) {
@@ -136,7 +136,7 @@ void traced_platform::pass_on(traced_claim& c, const client::claim_input& input,
       return c.rules.on_admit(now);
     case kind::adopt:
       return c.rules.on_adopt(attempt, now);
-    case kind::take_back:
+    case kind::release_by_token:
       return c.rules.on_take_back(attempt, now);
     case kind::detach:
       checkers_.safety.allow_leftovers(c);
@@ -145,22 +145,22 @@ void traced_platform::pass_on(traced_claim& c, const client::claim_input& input,
       return c.rules.on_cancel();
     case kind::renew:
       return c.rules.on_renew(input.number);
-    case kind::keep_under:
-      return c.rules.on_keep_under(c.terms(), now);
+    case kind::set_config:
+      return c.rules.on_keep_under(c.config(), now);
     case kind::release:
       return c.rules.on_release(now);
-    case kind::owner_saw_expiry:
+    case kind::holder_saw_expiry:
       return c.rules.on_owner_saw_expiry();
     case kind::stop_signalled:
       return c.rules.on_stop_signalled();
-    case kind::on_step:
+    case kind::on_clock_step:
       run_.seen.saw(watched::stepped);
-      return c.rules.on_step(node);
+      return c.rules.on_clock_step(node);
     case kind::on_reconnected:
       return c.rules.on_reconnected(node, now);
-    case kind::on_call:
+    case kind::on_wakeup:
       run_.seen.saw(queueing_event::told);
-      return c.rules.on_call(node);
+      return c.rules.on_wakeup(node);
     case kind::on_reply:
       if (input.number == 0) return on_reply(c, *input.reply, now);
       run_.seen.saw(watched::discounted);
@@ -168,15 +168,15 @@ void traced_platform::pass_on(traced_claim& c, const client::claim_input& input,
     case kind::forget_releases:
       checkers_.safety.allow_leftovers(c);
       return c.rules.on_forget_releases();
-    case kind::on_reach:
+    case kind::on_nodes_changed:
     case kind::on_prompt:
-    case kind::on_wake:
+    case kind::on_timer:
       return;
   }
 }
 
-void traced_platform::on_reply(traced_claim& c, const core::reply& r, ns now) {
-  const core::node_set guarded = c.claim.known_nodes().guarded;
+void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now) {
+  const core::node_set guarded = c.op.known_nodes().guarded;
   c.rules.on_reply(r, guarded, now);
   run_.seen.saw(r.to.what, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
@@ -189,27 +189,27 @@ void traced_platform::on_reply(traced_claim& c, const core::reply& r, ns now) {
   if (r.to.queue == core::queueing::handed) run_.seen.saw(queueing_event::took_over);
 }
 
-void traced_platform::count_nodes(const core::reach& known) {
+void traced_platform::count_nodes(const core::node_view& known) {
   const core::node_set before = std::exchange(guarded_, known.guarded);
   if (!((before & known.up) - known.guarded).empty()) run_.seen.saw(watched::waited_out);
   if (!known.duplicate.empty()) run_.seen.saw(watched::duplicate);
   if (!(known.up - known.queues).empty()) run_.seen.saw(queueing_event::silent);
 }
 
-void traced_platform::on_write(const core::claim& c, const core::command& command,
+void traced_platform::on_write(const core::lock_operation& c, const core::command& command,
                                core::time_point now) noexcept {
-  traced_claim& traced = find(c);
+  traced_operation& traced = find(c);
   traced.written = run_.now();
   traced.rules.judge_write(command, now.time_since_epoch().count());
   report(traced);
 }
 
-void traced_platform::on_close(const core::claim& c) noexcept {
+void traced_platform::on_close(const core::lock_operation& c) noexcept {
   if (c.finished()) checkers_.safety.on_finished(find(c));
-  checkers_.claims.remove_if([&c](const traced_claim& one) { return &one.claim == &c; });
+  checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });
 }
 
-void traced_platform::report(const traced_claim& c) {
+void traced_platform::report(const traced_operation& c) {
   if (run_.profile.holders_only != 0) return;
   if (const auto& found = c.rules.found()) run_.violated(found->rule, found->what);
 }

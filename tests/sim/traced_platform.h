@@ -1,10 +1,10 @@
-// traced_platform: runs one lock_manager on a machine, and shows its claims to the checkers.
+// traced_platform: runs one lock_manager on a machine, and shows its operations to the checkers.
 
 #ifndef REDLOCK_TESTS_SIM_TRACED_PLATFORM_H
 #define REDLOCK_TESTS_SIM_TRACED_PLATFORM_H
 
 #include "api/virtual_platform.h"
-#include "client/locks/claim_tracer.h"
+#include "client/locks/operation_tracer.h"
 #include "sim/contention_checker.h"
 #include "sim/invariant_checker.h"
 #include "sim/liveness_checker.h"
@@ -13,16 +13,16 @@ namespace redlock::sim {
 
 struct checkers {
   checkers(run_state& run, const server_list& servers)
-      : safety(run, servers, claims),
-        liveness(run, servers, claims),
-        contention(run, servers, claims) {}
-  claim_list claims;
+      : safety(run, servers, operations),
+        liveness(run, servers, operations),
+        contention(run, servers, operations) {}
+  operation_list operations;
   invariant_checker safety;
   liveness_checker liveness;
   contention_checker contention;
 };
 
-class traced_platform final : public detail::virtual_platform, private client::claim_tracer {
+class traced_platform final : public detail::virtual_platform, private client::operation_tracer {
  public:
   traced_platform(run_state& run, machine& host, node_list nodes, checkers& all)
       : run_(run), host_(host), nodes_(std::move(nodes)), checkers_(all) {}
@@ -30,23 +30,23 @@ class traced_platform final : public detail::virtual_platform, private client::c
   std::unique_ptr<platform::virtual_loop> make_loop(const options& /*o*/) override {
     return host_.make_loop();
   }
-  client::claim_tracer* tracer() noexcept override { return this; }
+  client::operation_tracer* tracer() noexcept override { return this; }
   [[nodiscard]] client::internal_limits limits() const noexcept override;
 
  private:
-  void on_open(const core::claim& c, std::string_view key, std::string_view owner,
+  void on_open(const core::lock_operation& c, std::string_view key, std::string_view owner,
                std::string_view token) noexcept override;
-  void on_input(const core::claim& c, const client::claim_input& input, const core::outbox& out,
+  void on_input(const core::lock_operation& c, const client::operation_input& input,
+                const core::outbox& out, core::time_point now) noexcept override;
+  void on_write(const core::lock_operation& c, const core::command& command,
                 core::time_point now) noexcept override;
-  void on_write(const core::claim& c, const core::command& command,
-                core::time_point now) noexcept override;
-  void on_close(const core::claim& c) noexcept override;
+  void on_close(const core::lock_operation& c) noexcept override;
 
-  [[nodiscard]] traced_claim& find(const core::claim& c) noexcept;
-  void pass_on(traced_claim& c, const client::claim_input& input, ns now);
-  void on_reply(traced_claim& c, const core::reply& r, ns now);
-  void count_nodes(const core::reach& known);
-  void report(const traced_claim& c);
+  [[nodiscard]] traced_operation& find(const core::lock_operation& c) noexcept;
+  void pass_on(traced_operation& c, const client::operation_input& input, ns now);
+  void on_reply(traced_operation& c, const core::reply& r, ns now);
+  void count_nodes(const core::node_view& known);
+  void report(const traced_operation& c);
 
   run_state& run_;
   machine& host_;

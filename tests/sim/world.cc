@@ -86,8 +86,8 @@ class world {
 
   [[nodiscard]] bool is_at_rest() const {
     return run_.late_commands == 0 && std::ranges::all_of(services_, &service::is_done) &&
-           std::ranges::none_of(checkers_.claims,
-                                [](const traced_claim& c) { return c.host.is_alive(); });
+           std::ranges::none_of(checkers_.operations,
+                                [](const traced_operation& c) { return c.host.is_alive(); });
   }
 
   run_state& run_;

@@ -39,7 +39,8 @@ void command_encoder::recycle(std::unique_ptr<encoded_command>& cache) noexcept 
   cache.reset();
 }
 
-std::string_view command_encoder::token_of(const core::base& who, core::attempt_id attempt) {
+std::string_view command_encoder::token_of(const core::operation_id& who,
+                                           core::attempt_id attempt) {
   token_.clear();
   protocol::append_token(token_, {who, attempt, client_name_});
   return token_;

@@ -1,5 +1,5 @@
-// command_encoder: turns the commands of claims into script calls. One encoder serves all sessions,
-// and reuses its buffers.
+// command_encoder: turns the commands of operations into script calls. One encoder serves all
+// sessions, and reuses its buffers.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_COMMAND_ENCODER_H
 #define REDLOCK_LIB_CLIENT_LOCKS_COMMAND_ENCODER_H
@@ -27,9 +27,9 @@ struct encoded_command {
 // What a command needs from its session.
 struct command_source {
   std::string_view key;
-  core::base who{};
+  core::operation_id who{};
   std::string_view owner_name;
-  std::string_view given_token;   // not empty: used instead of the claim's own
+  std::string_view given_token;   // not empty: used instead of the operation's own
   std::string_view handed_token;  // of the previous holder, from a wake-up
   core::milliseconds ttl{0};
   core::slot_id permits = 0;
@@ -51,7 +51,7 @@ class command_encoder {
   void recycle(std::unique_ptr<encoded_command>& cache) noexcept;
 
   // Valid until the next call of any member.
-  [[nodiscard]] std::string_view token_of(const core::base& who, core::attempt_id attempt);
+  [[nodiscard]] std::string_view token_of(const core::operation_id& who, core::attempt_id attempt);
 
  private:
   void write(const core::command& c, const command_source& from, protocol::call_words& words);

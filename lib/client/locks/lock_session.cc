@@ -2,7 +2,7 @@
 
 #include "client/locks/lock_session.h"
 
-#include "core/lead.h"
+#include "core/waiting/lead.h"
 #include "protocol/reader.h"
 #include "protocol/token.h"
 
@@ -17,70 +17,71 @@ core::holder_id holder_of(const protocol::node_reply& refusal) noexcept {
 
 }  // namespace
 
-lock_session::lock_session(session_services& services, std::shared_ptr<const core::terms> terms,
-                           const core::base& who, std::string&& key, std::string&& token,
+lock_session::lock_session(session_services& services,
+                           std::shared_ptr<const core::lock_config> config,
+                           const core::operation_id& who, std::string&& key, std::string&& token,
                            std::shared_ptr<lock_observer> observer, std::string&& name)
     : services_(services),
-      terms_(std::move(terms)),
+      config_(std::move(config)),
       entry_(services.keys.open(std::move(key))),
-      claim_(*terms_, who, services.nodes.reach()),
+      op_(*config_, who, services.nodes.reach()),
       old_token_(std::move(token)),
       owner_name_(std::move(name)),
       observer_(std::move(observer)),
       keeps_token_(!old_token_.empty()) {
   if (services.tracer == nullptr) return;
-  services.tracer->on_open(claim_, *entry_.key, owner_name_.view(), old_token_.view());
+  services.tracer->on_open(op_, *entry_.key, owner_name_.view(), old_token_.view());
 }
 
 lock_session::~lock_session() {
   core::check(pending_ == 0);
-  if (services_.tracer != nullptr) services_.tracer->on_close(claim_);
+  if (services_.tracer != nullptr) services_.tracer->on_close(op_);
   services_.loop.timers().clear(*this);
   watchers::leave(*this);
   services_.keys.close(entry_);
   observer_->on_retired();
 }
 
-// To a waiting claim, a node that may accept the next credentials is only unreachable (D8).
-core::reach lock_session::reach() const noexcept {
-  core::reach nodes = services_.nodes.reach();
-  if (terms_->wait > core::nanoseconds{0} && !is_held()) {
+// To a waiting operation, a node that may accept the next credentials is only unreachable (D8).
+core::node_view lock_session::reach() const noexcept {
+  core::node_view nodes = services_.nodes.reach();
+  if (config_->wait > core::nanoseconds{0} && !is_held()) {
     nodes.denied = nodes.denied - services_.nodes.denied_for_now();
   }
   return nodes;
 }
 
-// One input to the claim, and all that it leads to.
+// One input to the operation, and all that it leads to.
 template <class Input>
-void lock_session::step(claim_input traced, core::time_point now, Input input) noexcept {
+void lock_session::step(operation_input traced, core::time_point now, Input input) noexcept {
   core::outbox& out = services_.outbox;
-  const core::claim::state before = claim_.where();
+  const core::lock_operation::state before = op_.where();
   out.clear();
-  claim_.see(reach());
+  op_.see(reach());
   input(out);
   // A copy, so that `traced` is not built in memory when there is no tracer.
   if (services_.tracer != nullptr)
-    services_.tracer->on_input(claim_, claim_input(traced), out, now);
+    services_.tracer->on_input(op_, operation_input(traced), out, now);
   carry_out(before, now);
 }
 
-void lock_session::carry_out(core::claim::state before, core::time_point now) noexcept {
+void lock_session::carry_out(core::lock_operation::state before, core::time_point now) noexcept {
   const core::outbox& out = services_.outbox;
-  const bool was_held = before == core::claim::state::held;
+  const bool was_held = before == core::lock_operation::state::held;
   for (const core::command& c : out.commands()) {
     const bool names_entry = c.what == core::verb::join || c.what == core::verb::leave;
     names_entry ? send_to_queue(c, now) : send(c, now);
   }
-  if (!out.commands().empty() || claim_.attempt() != attempts_) count_attempts(before);
-  const core::news news = out.told();
-  services_.loop.timers().set(*this, claim_.wake());
+  if (!out.commands().empty() || op_.attempt() != attempts_) count_attempts(before);
+  const core::event event = out.told();
+  services_.loop.timers().set(*this, op_.wake());
   watch_nodes();
   if (is_held()) {
-    const auto count = static_cast<std::uint8_t>(claim_.nodes_held());
+    const auto count = static_cast<std::uint8_t>(op_.nodes_held());
     if (std::exchange(nodes_held_, count) != count) observer_->on_nodes_held(count);
   }
-  if (news != core::news::none) tell(news, now);
-  if (terms_->mode == core::lock_mode::shared) invite_readers(before);
+  if (event != core::event::none) tell(event, now);
+  if (config_->mode == core::lock_mode::shared) invite_readers(before);
   if (is_over() && !std::exchange(over_, true)) {
     if (watches_holds() && was_held) watch_hold({}, now);
     services_.keys.leave(entry_, *this, was_held, now);
@@ -116,20 +117,20 @@ void lock_session::send_to_queue(core::command c, core::time_point now) noexcept
 }
 
 void lock_session::watch_nodes() noexcept {
-  const core::claim::interest in = claim_.listens_for();
+  const core::lock_operation::interest in = op_.listens_for();
   if (std::exchange(interest_, in) != in) services_.registry.watch_nodes(*this, in);
 }
 
 // After each input. An attempt that ends with releases of its own is taken back; those of earlier
 // ones may be sent again at any time.
-void lock_session::count_attempts(core::claim::state before) noexcept {
-  constexpr auto asking = core::claim::state::acquiring;
+void lock_session::count_attempts(core::lock_operation::state before) noexcept {
+  constexpr auto asking = core::lock_operation::state::acquiring;
   const bool begins =
-      claim_.where() == asking && std::exchange(attempts_, claim_.attempt()) != claim_.attempt();
+      op_.where() == asking && std::exchange(attempts_, op_.attempt()) != op_.attempt();
   const bool is_taken_back =
       before == asking &&
       std::ranges::any_of(services_.outbox.commands(), [&](const core::command& c) {
-        return c.what == core::verb::release && c.attempt == claim_.attempt();
+        return c.what == core::verb::release && c.attempt == op_.attempt();
       });
   if (!begins && !is_taken_back) return;
   services_.status.count([&](metrics& m) {
@@ -140,51 +141,51 @@ void lock_session::count_attempts(core::claim::state before) noexcept {
 
 void lock_session::acquire(core::time_point now) noexcept {
   look_for_others();
-  const auto early = terms_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
+  const auto early = config_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
   if (!early) {
-    step({input_kind::acquire}, now, [&](core::outbox& out) { claim_.acquire(now, out); });
+    step({input_kind::acquire}, now, [&](core::outbox& out) { op_.acquire(now, out); });
   } else if (early == core::early_attempt::none) {
-    step({input_kind::queue}, now, [&](core::outbox& out) { claim_.queue(now, out); });
+    step({input_kind::queue}, now, [&](core::outbox& out) { op_.queue(now, out); });
   } else {
     attempt_early(*early, now);
   }
 }
 
 void lock_session::attempt_early(core::early_attempt how, core::time_point now) noexcept {
-  if (claim_.is_early()) return;
-  if (how == core::early_attempt::woken_reader && lead_) claim_.expect_others({*lead_});
+  if (op_.is_early()) return;
+  if (how == core::early_attempt::woken_reader && lead_) op_.expect_others({*lead_});
   step({input_kind::attempt_early}, now,
-       [&](core::outbox& out) { claim_.attempt_early(how, now, out); });
+       [&](core::outbox& out) { op_.attempt_early(how, now, out); });
 }
 
 void lock_session::admit(core::time_point not_before, core::time_point now) noexcept {
-  if (!claim_.is_early()) look_for_others();
-  step({input_kind::admit}, now, [&](core::outbox& out) { claim_.admit(not_before, now, out); });
+  if (!op_.is_early()) look_for_others();
+  step({input_kind::admit}, now, [&](core::outbox& out) { op_.admit(not_before, now, out); });
 }
 
 void lock_session::look_for_others() noexcept {
   others_at_ = services_.keys.others_at(key());
-  claim_.expect_others(others_at_);
+  op_.expect_others(others_at_);
   // Without a wait, it needs the lead only once it is refused or releases.
-  if (terms_->wait > core::nanoseconds{0}) look_for_lead();
+  if (config_->wait > core::nanoseconds{0}) look_for_lead();
 }
 
 bool lock_session::knew_of_others() const noexcept {
-  return !others_at_.empty() || claim_.has_met_others();
+  return !others_at_.empty() || op_.has_met_others();
 }
 
 // A release that reserved nothing must not erase what an earlier one has learned meanwhile (W13).
 void lock_session::note_others() {
-  const core::node_set at = claim_.others_at();
+  const core::node_set at = op_.others_at();
   if (!at.empty() || knew_of_others()) services_.keys.note_others(key(), at);
 }
 
 // The readers behind the first share its wake-up, or follow its grant (W12).
-void lock_session::invite_readers(core::claim::state before) noexcept {
-  if (claim_.where() == before || claim_.is_early() || terms_->wait == core::nanoseconds{0}) return;
+void lock_session::invite_readers(core::lock_operation::state before) noexcept {
+  if (op_.where() == before || op_.is_early() || config_->wait == core::nanoseconds{0}) return;
   if (is_held()) {
     services_.keys.invite_readers(entry_, core::early_attempt::reader);
-  } else if (claim_.where() == core::claim::state::acquiring && claim_.is_woken()) {
+  } else if (op_.where() == core::lock_operation::state::acquiring && op_.is_woken()) {
     services_.keys.invite_readers(entry_, core::early_attempt::woken_reader);
   }
 }
@@ -198,79 +199,81 @@ void lock_session::report_owners(const core::command& c, const protocol::node_re
 }
 
 void lock_session::adopt(core::attempt_id k, core::time_point now) noexcept {
-  if (terms_->fair) entry_.queues.enter_in_front(*this);
+  if (config_->fair) entry_.queues.enter_in_front(*this);
   look_for_lead();
-  step({input_kind::adopt, k}, now, [&](core::outbox& out) { claim_.adopt(k, now, out); });
+  step({input_kind::adopt, k}, now, [&](core::outbox& out) { op_.adopt(k, now, out); });
 }
 
-void lock_session::take_back(core::time_point now) noexcept {
+void lock_session::release_by_token(core::time_point now) noexcept {
   look_for_lead();
-  step({input_kind::take_back, 1}, now, [&](core::outbox& out) {
-    protocol::parse_token(old_token_.view()) ? claim_.take_back(1, now, out)
-                                             : claim_.take_value_back(now, out);
+  step({input_kind::release_by_token, 1}, now, [&](core::outbox& out) {
+    protocol::parse_token(old_token_.view()) ? op_.release_by_token(1, now, out)
+                                             : op_.release_by_value(now, out);
   });
 }
 
 // Before any input that could lead to a release: the keys may be somebody else's lease by now.
 void lock_session::notice_detached(core::time_point now) noexcept {
   if ((is_held() || is_lost()) && observer_->is_detached()) {
-    step({input_kind::detach}, now, [&](core::outbox&) { claim_.detach(); });
+    step({input_kind::detach}, now, [&](core::outbox&) { op_.detach(); });
   }
 }
 
 void lock_session::cancel(core::time_point now) noexcept {
-  step({input_kind::cancel}, now, [&](core::outbox& out) { claim_.cancel(now, out); });
+  step({input_kind::cancel}, now, [&](core::outbox& out) { op_.cancel(now, out); });
 }
 
 void lock_session::renew(core::time_point now, std::uint64_t fence) noexcept {
-  step({input_kind::renew, fence}, now, [&](core::outbox& out) { claim_.renew(now, out, fence); });
+  step({input_kind::renew, fence}, now, [&](core::outbox& out) { op_.renew(now, out, fence); });
 }
 
-void lock_session::keep_under(const core::terms& t, core::time_point now) noexcept {
-  const auto before = std::exchange(terms_, services_.terms.shared(t, key()));
-  step({input_kind::keep_under}, now, [&](core::outbox&) { claim_.keep_under(*terms_, now); });
+void lock_session::set_config(const core::lock_config& t, core::time_point now) noexcept {
+  const auto before = std::exchange(config_, services_.config.shared(t, key()));
+  step({input_kind::set_config}, now, [&](core::outbox&) { op_.set_config(*config_, now); });
 }
 
 void lock_session::release(core::time_point now) noexcept {
   look_for_lead();
   // A distant lead may have answered the previous release only after this acquire began (W13).
-  if (!knew_of_others()) claim_.learn_of_others(services_.keys.others_at(key()));
-  step({input_kind::release}, now, [&](core::outbox& out) { claim_.release(now, out); });
+  if (!knew_of_others()) op_.learn_of_others(services_.keys.others_at(key()));
+  step({input_kind::release}, now, [&](core::outbox& out) { op_.release(now, out); });
   // The next local waiter starts before any reply has arrived.
-  if (claim_.has_met_others()) note_others();
+  if (op_.has_met_others()) note_others();
 }
 
-void lock_session::owner_saw_expiry(core::time_point now) noexcept {
-  step({input_kind::owner_saw_expiry}, now,
-       [&](core::outbox& out) { claim_.owner_saw_expiry(now, out); });
+void lock_session::holder_saw_expiry(core::time_point now) noexcept {
+  step({input_kind::holder_saw_expiry}, now,
+       [&](core::outbox& out) { op_.holder_saw_expiry(now, out); });
 }
 
 void lock_session::stop_signalled(core::time_point now) noexcept {
   notice_detached(now);
   if (is_lost()) {
-    step({input_kind::stop_signalled}, now, [&](core::outbox& out) { claim_.stop_signalled(out); });
+    step({input_kind::stop_signalled}, now, [&](core::outbox& out) { op_.stop_signalled(out); });
   } else if (closing_ && is_held()) {
     release(now);
   }
 }
 
-void lock_session::on_reach(core::time_point now) noexcept {
+void lock_session::on_nodes_changed(core::time_point now) noexcept {
   notice_detached(now);
   // A lease does not ask it, and of many it would take long to find.
   if (!is_held() && !is_over()) lead_ = choose_lead();
-  core::reach nodes = reach();
+  core::node_view nodes = reach();
   nodes.lead = lead_;
-  step({input_kind::on_reach}, now, [&](core::outbox& out) { claim_.on_reach(nodes, now, out); });
+  step({input_kind::on_nodes_changed}, now,
+       [&](core::outbox& out) { op_.on_nodes_changed(nodes, now, out); });
 }
 
-void lock_session::on_step(core::node_id n, core::time_point now) noexcept {
+void lock_session::on_clock_step(core::node_id n, core::time_point now) noexcept {
   notice_detached(now);
-  step({input_kind::on_step, n}, now, [&](core::outbox& out) { claim_.on_step(n, now, out); });
+  step({input_kind::on_clock_step, n}, now,
+       [&](core::outbox& out) { op_.on_clock_step(n, now, out); });
 }
 
 void lock_session::on_reconnected(core::node_id n) noexcept {
   if (!is_held()) return;
-  claim_.on_reconnected(n);
+  op_.on_reconnected(n);
   trace({input_kind::on_reconnected, n});
   watch_nodes();
 }
@@ -287,20 +290,20 @@ void lock_session::close(core::time_point now) noexcept {
 }
 
 bool lock_session::is_over() const noexcept {
-  const auto where = claim_.where();
-  return where == core::claim::state::releasing || where == core::claim::state::lost ||
-         where == core::claim::state::ended;
+  const auto where = op_.where();
+  return where == core::lock_operation::state::releasing ||
+         where == core::lock_operation::state::lost || where == core::lock_operation::state::ended;
 }
 
 void lock_session::forget_releases() noexcept {
-  claim_.forget_releases();
+  op_.forget_releases();
   trace({input_kind::forget_releases});
 }
 
 // For an input that has no outputs.
-void lock_session::trace(const claim_input& input) const noexcept {
+void lock_session::trace(const operation_input& input) const noexcept {
   if (services_.tracer == nullptr) return;
-  services_.tracer->on_input(claim_, input, {}, services_.loop.now());
+  services_.tracer->on_input(op_, input, {}, services_.loop.now());
 }
 
 // A node that has never been connected has nothing of a token that this session drew itself.
@@ -311,18 +314,17 @@ bool lock_session::is_quiet(bool connected_nodes_are_idle) const noexcept {
 
 bool lock_session::wants(const core::command& c, core::time_point now) noexcept {
   const bool for_holder = c.what == core::verb::renew || c.what == core::verb::refill;
-  return claim_.wants(c, now) && (!for_holder || !is_held() || observer_->is_held());
+  return op_.wants(c, now) && (!for_holder || !is_held() || observer_->is_held());
 }
 
 bool lock_session::is_called(const protocol::call_message& m) const {
-  return m.base == protocol::hexadecimal(claim_.who());
+  return m.base == protocol::hexadecimal(op_.who());
 }
 
-void lock_session::on_call(core::node_id from, const protocol::call_message& m,
-                           core::time_point now) noexcept {
+void lock_session::on_wakeup(core::node_id from, const protocol::call_message& m,
+                             core::time_point now) noexcept {
   if (m.is_prompt) {
-    return step({input_kind::on_prompt}, now,
-                [&](core::outbox& out) { claim_.on_prompt(now, out); });
+    return step({input_kind::on_prompt}, now, [&](core::outbox& out) { op_.on_prompt(now, out); });
   }
   // Any other value may be written again by whoever wrote it (T2).
   const bool handed = protocol::parse_token(m.handed).has_value();
@@ -334,11 +336,11 @@ void lock_session::on_call(core::node_id from, const protocol::call_message& m,
                        .is_other_mode_next = m.is_other_mode_next,
                        .handed_for = m.handed_for,
                        .free_slot = m.free_slot};
-  step({input_kind::on_call, from}, now, [&](core::outbox& out) { claim_.on_call(c, now, out); });
+  step({input_kind::on_wakeup, from}, now, [&](core::outbox& out) { op_.on_wakeup(c, now, out); });
 }
 
 std::optional<core::node_id> lock_session::choose_lead() const noexcept {
-  if (!terms_->fair) return {};
+  if (!config_->fair) return {};
   return core::queue_to_join(services_.nodes.table().lead_of(core::hash_of(key())), others_at_,
                              services_.nodes.reach().queues);
 }
@@ -365,20 +367,20 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
                     .free_slots = r.free_slots,
                     .guard = services_.nodes.table().renewals(c.node)};
   if (c.what == core::verb::acquire && r.answer != answer::yes) {
-    if (!lead_ && terms_->wait == core::nanoseconds{0}) look_for_lead();
+    if (!lead_ && config_->wait == core::nanoseconds{0}) look_for_lead();
     reply.holder = holder_of(r);
     reply.slowest_round_trip = services_.nodes.slowest_round_trip();
   }
-  const bool is_discounted = services_.tracer != nullptr && claim_.discounts(reply);
+  const bool is_discounted = services_.tracer != nullptr && op_.discounts(reply);
   step({input_kind::on_reply, is_discounted ? 1U : 0U, &reply}, now,
-       [&](core::outbox& out) { claim_.on_reply(reply, now, out); });
+       [&](core::outbox& out) { op_.on_reply(reply, now, out); });
   learn_of_waiters(c, r);
 }
 
 void lock_session::learn_of_waiters(const core::command& c, const protocol::node_reply& r) {
   const bool is_release = c.what == core::verb::release;
   if (is_release && c.queue != core::queueing::none && !c.options.is_rollback) return note_others();
-  // These replies come too late for this claim, but not for the manager's next one (W13).
+  // These replies come too late for this operation, but not for the manager's next one (W13).
   const bool is_late_refusal =
       c.what == core::verb::acquire && r.is_reserved && c.node == lead_ && is_over();
   if (is_late_refusal || (is_release && c.options.is_rollback && r.waiting > 0)) {
@@ -388,74 +390,73 @@ void lock_session::learn_of_waiters(const core::command& c, const protocol::node
 
 void lock_session::on_time(core::time_point now) noexcept {
   notice_detached(now);
-  step({input_kind::on_wake}, now, [&](core::outbox& out) { claim_.on_wake(now, out); });
+  step({input_kind::on_timer}, now, [&](core::outbox& out) { op_.on_timer(now, out); });
 }
 
 // Empty: nobody.
 void lock_session::watch_hold(std::string_view holder, core::time_point now) {
   const std::uint64_t who = holder.empty() ? 0 : std::hash<std::string_view>{}(holder) | 1;
-  services_.terms.holds_of(key()).saw(who, now);
+  services_.config.holds_of(key()).saw(who, now);
 }
 
-void lock_session::tell(core::news n, core::time_point now) noexcept {
+void lock_session::tell(core::event n, core::time_point now) noexcept {
   switch (n) {
-    case core::news::none:
+    case core::event::none:
       break;
-    case core::news::acquired:
+    case core::event::acquired:
       if (watches_holds()) {
-        watch_hold(keeps_token_ ? old_token_.view()
-                                : services_.encoder.token_of(claim_.who(), claim_.attempt()),
-                   now);
+        watch_hold(
+            keeps_token_ ? old_token_.view() : services_.encoder.token_of(op_.who(), op_.attempt()),
+            now);
       }
       services_.keys.on_granted(entry_, *this, now);
-      observer_->on_acquired(
-          {claim_.who(), claim_.attempt(), claim_.fence(), claim_.valid_until()});
+      observer_->on_acquired({op_.who(), op_.attempt(), op_.fence(), op_.valid_until()});
       break;
-    case core::news::gave_up:
-      observer_->on_gave_up(why(closing_ ? errc::shut_down : claim_.why()));
+    case core::event::gave_up:
+      observer_->on_gave_up(why(closing_ ? errc::shut_down : op_.why()));
       break;
-    case core::news::renewed:
-      if (!observer_->on_renewed(claim_.valid_until(), lock_observer::renewed::as_a_whole))
-        owner_saw_expiry(now);
+    case core::event::renewed:
+      if (!observer_->on_renewed(op_.valid_until(), lock_observer::renewed::as_a_whole))
+        holder_saw_expiry(now);
       break;
-    case core::news::renew_failed:
-      observer_->on_renew_failed(why(claim_.why()));
+    case core::event::renew_failed:
+      observer_->on_renew_failed(why(op_.why()));
       break;
-    case core::news::expiring:
+    case core::event::expiring:
       observer_->on_expiring();
       break;
-    case core::news::lost:
+    case core::event::lost:
       if (observer_->on_lost(why(errc::lost))) stop_signalled(now);
       break;
-    case core::news::released:
-    case core::news::unconfirmed:
+    case core::event::released:
+    case core::event::unconfirmed:
       note_others();
-      observer_->on_released(n == core::news::released, [this] { return why(errc::no_quorum); });
+      observer_->on_released(n == core::event::released, [this] { return why(errc::no_quorum); });
       break;
   }
 }
 
 failure lock_session::why_waiting() const {
   // Before the first vote there is no reason yet but the nodes.
-  return why(claim_.why() == errc::not_held ? errc::no_quorum : claim_.why());
+  return why(op_.why() == errc::not_held ? errc::no_quorum : op_.why());
 }
 
 failure lock_session::why(errc code) const {
-  return report_.explain(code, claim_, services_.nodes, services_.loop.now());
+  return report_.explain(code, op_, services_.nodes, services_.loop.now());
 }
 
 const protocol::call_words& lock_session::on_write(const core::command& c,
                                                    core::time_point now) noexcept {
-  if (services_.tracer != nullptr) services_.tracer->on_write(claim_, c, now);
-  claim_.on_written(c, now);
+  if (services_.tracer != nullptr) services_.tracer->on_write(op_, c, now);
+  op_.on_written(c, now);
   if (encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
   const command_source self{.key = key(),
-                            .who = claim_.who(),
+                            .who = op_.who(),
                             .owner_name = owner_name_.view(),
                             .given_token = keeps_token_ ? old_token_.view() : std::string_view(),
                             .handed_token = old_token_.view(),
-                            .ttl = terms_->ttl,
-                            .permits = terms_->permits,
+                            .ttl = config_->ttl,
+                            .permits = config_->permits,
                             .fence_time = c.fenced ? time_of(c.attempt, now) : 0};
   return services_.encoder.encode(c, self, encoded_);
 }

@@ -1,5 +1,5 @@
-// lock_session: runs a claim: carries its commands to the nodes, their replies back to it, and its
-// news to the observer. Decides nothing.
+// lock_session: runs an operation: carries its commands to the nodes, their replies back to it, and
+// its news to the observer. Decides nothing.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_LOCK_SESSION_H
 #define REDLOCK_LIB_CLIENT_LOCKS_LOCK_SESSION_H
@@ -8,18 +8,18 @@
 #include <string>
 #include <vector>
 
-#include "client/locks/claim_tracer.h"
 #include "client/locks/command_encoder.h"
-#include "client/locks/key_table.h"
+#include "client/locks/config_cache.h"
 #include "client/locks/lock_observer.h"
+#include "client/locks/operation_tracer.h"
 #include "client/locks/session.h"
-#include "client/locks/terms_cache.h"
 #include "client/locks/vote_report.h"
 #include "client/locks/watchers.h"
 #include "client/nodes/sender.h"
 #include "client/timer_queue.h"
-#include "core/claim.h"
-#include "core/local_queue.h"
+#include "client/waiting/key_table.h"
+#include "core/lock_operation.h"
+#include "core/waiting/local_queue.h"
 #include "util/rare_text.h"
 
 namespace redlock::client {
@@ -27,7 +27,7 @@ namespace redlock::client {
 // Keeps track of the sessions, and owns them.
 class session_registry {
  public:
-  virtual void watch_nodes(lock_session& s, core::claim::interest in) noexcept = 0;
+  virtual void watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept = 0;
   virtual void on_over() noexcept = 0;                  // a session neither waits nor holds
   virtual void on_ended(lock_session& s) noexcept = 0;  // only releases are left of it
   virtual void retire(lock_session& s) noexcept = 0;    // destroys it at the end of the turn
@@ -43,10 +43,10 @@ struct session_services {
   node_pool& nodes;
   status_cache& status;
   session_registry& registry;
-  claim_tracer* tracer;  // may be null
+  operation_tracer* tracer;  // may be null
   command_encoder encoder;
   key_table keys = {};
-  terms_cache terms = {};
+  config_cache config = {};
   core::outbox outbox = {};
 };
 
@@ -59,8 +59,8 @@ class lock_session final : public session,
  public:
   // `token`: one that came from elsewhere, for adopt() and take_back(); else empty.
   // `name`: of whom the lock belongs to (lock_options::owner); may be empty.
-  lock_session(session_services& services, std::shared_ptr<const core::terms> terms,
-               const core::base& who, std::string&& key, std::string&& token,
+  lock_session(session_services& services, std::shared_ptr<const core::lock_config> config,
+               const core::operation_id& who, std::string&& key, std::string&& token,
                std::shared_ptr<lock_observer> observer, std::string&& name);
   lock_session(const lock_session&) = delete;
   lock_session& operator=(const lock_session&) = delete;
@@ -69,7 +69,7 @@ class lock_session final : public session,
   // Call one of these three, once.
   void acquire(core::time_point now) noexcept;
   void adopt(core::attempt_id k, core::time_point now) noexcept;
-  void take_back(core::time_point now) noexcept;
+  void release_by_token(core::time_point now) noexcept;
 
   void admit(core::time_point not_before, core::time_point now) noexcept;  // REQUIRES: it queues
   // Does nothing during another early attempt. REQUIRES: it queues.
@@ -79,16 +79,17 @@ class lock_session final : public session,
   void release(core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
   void notice_detached(core::time_point now) noexcept override;
-  // REQUIRES for both: is_held(). The core's claim says what they do.
+  // REQUIRES for both: is_held(). The core's operation says what they do.
   void renew(core::time_point now, std::uint64_t fence) noexcept;
-  void keep_under(const core::terms& t, core::time_point now) noexcept;
-  void on_reach(core::time_point now) noexcept;
-  void on_step(core::node_id n, core::time_point now) noexcept;
-  void on_reconnected(core::node_id n) noexcept;  // takes effect with the next on_reach()
+  void set_config(const core::lock_config& t, core::time_point now) noexcept;
+  void on_nodes_changed(core::time_point now) noexcept;
+  void on_clock_step(core::node_id n, core::time_point now) noexcept;
+  void on_reconnected(core::node_id n) noexcept;  // takes effect with the next on_nodes_changed()
   // Whether it is this one, and not another of this process who has gone.
   [[nodiscard]] bool is_called(const protocol::call_message& m) const;
   // The queue of that node has called us: it is our turn.
-  void on_call(core::node_id from, const protocol::call_message& m, core::time_point now) noexcept;
+  void on_wakeup(core::node_id from, const protocol::call_message& m,
+                 core::time_point now) noexcept;
 
   // Gives up the releases that wait for a node to come back. REQUIRES: ended.
   void forget_releases() noexcept;
@@ -98,26 +99,26 @@ class lock_session final : public session,
 
   [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
   [[nodiscard]] std::string_view owner() const noexcept { return owner_name_.view(); }
-  [[nodiscard]] const core::base& base() const noexcept { return claim_.who(); }
-  [[nodiscard]] const core::terms& terms() const noexcept { return *terms_; }
+  [[nodiscard]] const core::operation_id& base() const noexcept { return op_.who(); }
+  [[nodiscard]] const core::lock_config& config() const noexcept { return *config_; }
   [[nodiscard]] bool is_pausing() const noexcept {
-    return claim_.where() == core::claim::state::pausing;
+    return op_.where() == core::lock_operation::state::pausing;
   }
   [[nodiscard]] failure why_waiting() const override;
   [[nodiscard]] bool is_held() const noexcept override {
-    return claim_.where() == core::claim::state::held;
+    return op_.where() == core::lock_operation::state::held;
   }
   [[nodiscard]] bool is_lost() const noexcept override {
-    return claim_.where() == core::claim::state::lost;
+    return op_.where() == core::lock_operation::state::lost;
   }
   // Neither under way nor held: it is over for its observer.
   [[nodiscard]] bool is_over() const noexcept;
-  [[nodiscard]] std::uint64_t fence() const noexcept { return claim_.fence(); }
-  [[nodiscard]] core::attempt_id attempts() const noexcept { return claim_.attempt(); }
+  [[nodiscard]] std::uint64_t fence() const noexcept { return op_.fence(); }
+  [[nodiscard]] core::attempt_id attempts() const noexcept { return op_.attempt(); }
   [[nodiscard]] bool is_ended() const noexcept override {
-    return claim_.where() == core::claim::state::ended;
+    return op_.where() == core::lock_operation::state::ended;
   }
-  [[nodiscard]] bool is_finished() const noexcept { return claim_.finished() && pending_ == 0; }
+  [[nodiscard]] bool is_finished() const noexcept { return op_.finished() && pending_ == 0; }
 
   // Whether closing need not wait for it: it was detached, or only waits for nodes that are away.
   [[nodiscard]] bool is_quiet(bool connected_nodes_are_idle) const noexcept;
@@ -136,38 +137,38 @@ class lock_session final : public session,
   std::string_view changed_key() const noexcept override { return key(); }
   void on_time(core::time_point now) noexcept override;
 
-  using input_kind = claim_input::kind;
+  using input_kind = operation_input::kind;
   template <class Input>
-  void step(claim_input traced, core::time_point now, Input input) noexcept;
-  void carry_out(core::claim::state before, core::time_point now) noexcept;
+  void step(operation_input traced, core::time_point now, Input input) noexcept;
+  void carry_out(core::lock_operation::state before, core::time_point now) noexcept;
   void send(const core::command& c, core::time_point now) noexcept;
   void send_to_queue(core::command c, core::time_point now) noexcept;
-  void trace(const claim_input& input) const noexcept;
-  void tell(core::news n, core::time_point now) noexcept;
+  void trace(const operation_input& input) const noexcept;
+  void tell(core::event n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
   void look_for_others() noexcept;
   [[nodiscard]] bool knew_of_others() const noexcept;
   void note_others();
   void learn_of_waiters(const core::command& c, const protocol::node_reply& r);
-  void invite_readers(core::claim::state before) noexcept;
+  void invite_readers(core::lock_operation::state before) noexcept;
   void report_owners(const core::command& c, const protocol::node_reply& r);
-  [[nodiscard]] core::reach reach() const noexcept;
-  void count_attempts(core::claim::state before) noexcept;
+  [[nodiscard]] core::node_view reach() const noexcept;
+  void count_attempts(core::lock_operation::state before) noexcept;
   [[nodiscard]] failure why(errc code) const;
   [[nodiscard]] std::optional<core::node_id> choose_lead() const noexcept;
-  void look_for_lead() noexcept { claim_.see_lead(lead_ = choose_lead()); }
+  void look_for_lead() noexcept { op_.see_lead(lead_ = choose_lead()); }
   // Whether its policy depends on how long the resource is held. Permits are held side by side.
   [[nodiscard]] bool watches_holds() const noexcept {
-    return terms_->retry.asks_for_holds() && terms_->mode != core::lock_mode::permit;
+    return config_->retry.asks_for_holds() && config_->mode != core::lock_mode::permit;
   }
   [[nodiscard]] std::uint64_t time_of(core::attempt_id attempt, core::time_point now) noexcept;
-  void owner_saw_expiry(core::time_point now) noexcept;
+  void holder_saw_expiry(core::time_point now) noexcept;
   void watch_hold(std::string_view holder, core::time_point now);
 
   session_services& services_;
-  std::shared_ptr<const core::terms> terms_;
+  std::shared_ptr<const core::lock_config> config_;
   key_table::entry& entry_;
-  core::claim claim_;
+  core::lock_operation op_;
   util::rare_text old_token_;  // we may take its keys; from adopt(), take_back() or a call
   const util::rare_text owner_name_;
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
@@ -180,12 +181,13 @@ class lock_session final : public session,
   core::node_set others_at_;           // when it began to compete
   core::node_set joined_at_;           // has ever sent a join there
   core::node_set polls_at_;            // the last of them had `is_polling`
-  std::optional<core::node_id> lead_;  // as told to the claim
+  std::optional<core::node_id> lead_;  // as told to the operation
   std::uint8_t nodes_held_ = 0;
-  core::claim::interest interest_ = core::claim::interest::none;  // as told to the registry
+  core::lock_operation::interest interest_ =
+      core::lock_operation::interest::none;  // as told to the registry
   const bool keeps_token_;  // it writes only the token it was given: adopt(), take_back()
   bool closing_ = false;
-  bool over_ = false;  // the registry knows that it is over, and that the claim has ended
+  bool over_ = false;  // the registry knows that it is over, and that the operation has ended
   bool ended_ = false;
 };
 

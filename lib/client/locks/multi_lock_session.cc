@@ -131,13 +131,13 @@ class multi_lock_session::member_observer final : public lock_observer {
 
 multi_lock_session::multi_lock_session(scheduler& loop, session_table& sessions,
                                        const node_pool& nodes, std::size_t prefix_size,
-                                       const core::terms& t, std::vector<std::string> keys,
+                                       const core::lock_config& t, std::vector<std::string> keys,
                                        std::shared_ptr<lock_observer> observer)
     : scheduler_(loop),
       sessions_(sessions),
       nodes_(nodes),
       prefix_size_(prefix_size),
-      terms_(t),
+      config_(t),
       keys_(std::move(keys)),
       observer_(std::move(observer)),
       plan_(keys_.size(), t, loop.now()),
@@ -160,7 +160,7 @@ void multi_lock_session::act() noexcept {
   if (!is_lost_) {
     for (const member& m : members_) {
       const bool is_held = m.its_session != nullptr && m.its_session->is_held();
-      if (is_held) m.its_session->keep_under(terms_, now);
+      if (is_held) m.its_session->set_config(config_, now);
     }
   } else if (may_release_) {
     release(now);
@@ -173,31 +173,31 @@ void multi_lock_session::act_later() noexcept {
   scheduler_.post([self = shared_from_this()] { self->act(); });
 }
 
-void multi_lock_session::carry_out(const core::plan::step& s, core::time_point now) {
+void multi_lock_session::carry_out(const core::multi_lock_fsm::step& s, core::time_point now) {
   member& m = members_[s.resource];
   switch (s.what) {
-    case core::plan::step::kind::ask:
+    case core::multi_lock_fsm::step::kind::ask:
       ask(s, now);
       break;
-    case core::plan::step::kind::renew:
+    case core::multi_lock_fsm::step::kind::renew:
       why_ = errc::too_slow;  // what was refused has been granted since
       if (m.its_session->is_held()) m.its_session->renew(now, s.fence);
       break;
-    case core::plan::step::kind::let_go:
+    case core::multi_lock_fsm::step::kind::let_go:
       lock_session* const t = put_down(s.resource);
       if (t != nullptr) t->is_held() ? t->release(now) : t->cancel(now);
       break;
   }
 }
 
-void multi_lock_session::ask(const core::plan::step& s, core::time_point now) {
+void multi_lock_session::ask(const core::multi_lock_fsm::step& s, core::time_point now) {
   failure why = errc::shut_down;
   give_up_place(s.resource);
   if (!sessions_.is_closing()) {
     const auto observer = std::make_shared<member_observer>(shared_from_this(), s.resource);
     members_[s.resource] = {.observer = observer.get()};
     lock_session* const t =
-        sessions_.open(terms_to_ask(s), scheduler_.draw_base(), keys_[s.resource], {}, observer);
+        sessions_.open(config_to_ask(s), scheduler_.draw_base(), keys_[s.resource], {}, observer);
     if (t != nullptr) {
       members_[s.resource].its_session = t;
       t->acquire(now);
@@ -211,9 +211,10 @@ void multi_lock_session::ask(const core::plan::step& s, core::time_point now) {
 }
 
 // Until all are won, each must be renewed, even if the lease is to be renewed by hand: halfway to
-// its end, which leaves time for a second try. max_hold begins with the whole set (keep_under()).
-core::terms multi_lock_session::terms_to_ask(const core::plan::step& s) const noexcept {
-  core::terms t = terms_;
+// its end, which leaves time for a second try. max_hold begins with the whole set (set_config()).
+core::lock_config multi_lock_session::config_to_ask(
+    const core::multi_lock_fsm::step& s) const noexcept {
+  core::lock_config t = config_;
   t.wait = s.wait;
   t.max_attempts = s.max_attempts;
   t.first_pause = s.pause;

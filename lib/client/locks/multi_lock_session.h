@@ -13,7 +13,7 @@
 #include "client/locks/lock_observer.h"
 #include "client/locks/session.h"
 #include "client/timer_queue.h"
-#include "core/plan.h"
+#include "core/multi_lock_fsm.h"
 
 namespace redlock::client {
 
@@ -29,8 +29,8 @@ class multi_lock_session final : public session,
  public:
   // `keys`: in the order that all clients agree on. `prefix_size`: that of options::key_prefix.
   multi_lock_session(scheduler& loop, session_table& sessions, const node_pool& nodes,
-                     std::size_t prefix_size, const core::terms& t, std::vector<std::string> keys,
-                     std::shared_ptr<lock_observer> observer);
+                     std::size_t prefix_size, const core::lock_config& t,
+                     std::vector<std::string> keys, std::shared_ptr<lock_observer> observer);
   multi_lock_session(const multi_lock_session&) = delete;
   multi_lock_session& operator=(const multi_lock_session&) = delete;
   ~multi_lock_session();
@@ -63,13 +63,13 @@ class multi_lock_session final : public session,
   void on_time(core::time_point) noexcept override { act(); }
   void act() noexcept;
   void act_later() noexcept;
-  void carry_out(const core::plan::step& s, core::time_point now);
-  void ask(const core::plan::step& s, core::time_point now);
+  void carry_out(const core::multi_lock_fsm::step& s, core::time_point now);
+  void ask(const core::multi_lock_fsm::step& s, core::time_point now);
   void follow_plan() noexcept;
   lock_session* put_down(std::size_t i) noexcept;
   void give_up_place(std::size_t i) noexcept;
   void fail(failure why) noexcept;
-  [[nodiscard]] core::terms terms_to_ask(const core::plan::step& s) const noexcept;
+  [[nodiscard]] core::lock_config config_to_ask(const core::multi_lock_fsm::step& s) const noexcept;
 
   [[nodiscard]] failure named(std::size_t i, const failure& why) const;
   [[nodiscard]] core::time_point valid_until() const noexcept;
@@ -79,10 +79,10 @@ class multi_lock_session final : public session,
   session_table& sessions_;
   const node_pool& nodes_;
   const std::size_t prefix_size_;
-  const core::terms terms_;
+  const core::lock_config config_;
   const std::vector<std::string> keys_;
   const std::shared_ptr<lock_observer> observer_;
-  core::plan plan_;
+  core::multi_lock_fsm plan_;
   std::vector<member> members_;
   failure why_ = errc::too_slow;  // the last refusal, if there was any
   std::size_t released_ = 0;      // how many releases have ended

@@ -11,21 +11,21 @@ namespace redlock::client {
 // One session, and all who wait for it or hold the lock by it. Owned by the session.
 class hold final : public lock_observer, public std::enable_shared_from_this<hold> {
  public:
-  hold(owned_lock& h, const core::terms& t)
-      : lock_(h), terms_(t), list_(&h.waiting_), position_(list_->insert(list_->end(), this)) {}
+  hold(owned_lock& h, const core::lock_config& t)
+      : lock_(h), config_(t), list_(&h.waiting_), position_(list_->insert(list_->end(), this)) {}
 
   // True if the current hold satisfies `mode`.
   [[nodiscard]] bool covers(core::lock_mode mode) const noexcept {
     return is_granted_ && is_open() && !members_.empty() &&
-           (terms_.mode != core::lock_mode::shared || mode == core::lock_mode::shared);
+           (config_.mode != core::lock_mode::shared || mode == core::lock_mode::shared);
   }
   // Why it cannot be shared by one who asks for this.
-  [[nodiscard]] std::optional<failure> objection(const core::terms& t) const {
+  [[nodiscard]] std::optional<failure> objection(const core::lock_config& t) const {
     constexpr const char* because = "this owner holds the lock already, ";
-    if (t.fenced && !terms_.fenced) {
+    if (t.fenced && !config_.fenced) {
       return failure(errc::invalid_argument, std::string(because) + "without lock_options::fenced");
     }
-    if (t.stop_margin > terms_.stop_margin) {
+    if (t.stop_margin > config_.stop_margin) {
       return failure(errc::invalid_argument,
                      std::string(because) + "with a shorter lock_options::stop_margin");
     }
@@ -105,15 +105,15 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
     }
     move_to(lock_.granted_);
     tell_granted(first);
-    for (auto next = lock_.waiting_.begin(); next != lock_.waiting_.end();) take_along(**next++);
+    for (auto next = lock_.waiting_.begin(); next != lock_.waiting_.end();) join_grant(**next++);
   }
 
   // Those of the same owner who wait for it, too, have it now.
-  void take_along(hold& other) {
+  void join_grant(hold& other) {
     const bool waits = other.is_open() && !other.members_.empty();
-    if (!waits || !covers(other.terms_.mode)) return;
+    if (!waits || !covers(other.config_.mode)) return;
     reentrant_session& e = *other.members_.front();
-    if (auto why = objection(other.terms_)) {
+    if (auto why = objection(other.config_)) {
       other.refuse(e, *std::move(why));
     } else {
       tell_granted(add(other.take_out(e)));
@@ -173,7 +173,7 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   }
 
   owned_lock& lock_;
-  const core::terms terms_;
+  const core::lock_config config_;
   std::list<hold*>* list_;
   const std::list<hold*>::iterator position_;
   lock_session* session_ = nullptr;
@@ -248,7 +248,7 @@ failure owned_lock::lost_before() {
           "leases first"};
 }
 
-result<reentrant_session*> owned_lock::enter(const core::terms& t,
+result<reentrant_session*> owned_lock::enter(const core::lock_config& t,
                                              std::shared_ptr<lock_observer> observer) {
   if (has_lost()) return lost_before();
   lost_.clear();

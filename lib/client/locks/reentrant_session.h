@@ -17,7 +17,7 @@
 
 #include "client/locks/lock_observer.h"
 #include "client/locks/session.h"
-#include "core/claim.h"
+#include "core/lock_operation.h"
 #include "redlock/result.h"
 
 namespace redlock::client {
@@ -63,7 +63,7 @@ class owned_lock {
 
   // The member is to be told acquire(). Errors: lost, if somebody still relies on a hold that was;
   // limit_reached, too_slow, invalid_argument.
-  [[nodiscard]] result<reentrant_session*> enter(const core::terms& t,
+  [[nodiscard]] result<reentrant_session*> enter(const core::lock_config& t,
                                                  std::shared_ptr<lock_observer> observer);
 
   [[nodiscard]] bool is_empty() const noexcept {

@@ -7,7 +7,7 @@
 namespace redlock::client {
 
 session_table::session_table(scheduler& loop, const settings& config, node_pool& nodes,
-                             status_cache& status, claim_tracer* tracer)
+                             status_cache& status, operation_tracer* tracer)
     : max_locks_(config.max_locks),
       services_{.loop = loop,
                 .nodes = nodes,
@@ -18,14 +18,14 @@ session_table::session_table(scheduler& loop, const settings& config, node_pool&
       node_watchers_(config.limits.watchers_per_turn),
       lead_watchers_(config.limits.watchers_per_turn) {}
 
-lock_session* session_table::open(const core::terms& t, const core::base& who, std::string key,
-                                  std::string token, std::shared_ptr<lock_observer> its_observer,
-                                  std::string name) {
+lock_session* session_table::open(const core::lock_config& t, const core::operation_id& who,
+                                  std::string key, std::string token,
+                                  std::shared_ptr<lock_observer> its_observer, std::string name) {
   core::check(!is_closing_);
   if (!has_place()) return nullptr;
   ++active_;
-  auto terms = services_.terms.shared(t, key);
-  return &sessions_.add(std::make_unique<lock_session>(services_, std::move(terms), who,
+  auto config = services_.config.shared(t, key);
+  return &sessions_.add(std::make_unique<lock_session>(services_, std::move(config), who,
                                                        std::move(key), std::move(token),
                                                        std::move(its_observer), std::move(name)));
 }
@@ -34,13 +34,13 @@ failure session_table::too_many() {
   return {errc::limit_reached, "options::max_locks operations and leases at once"};
 }
 
-void session_table::watch_nodes(lock_session& s, core::claim::interest in) noexcept {
+void session_table::watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept {
   switch (in) {
-    case core::claim::interest::none:
+    case core::lock_operation::interest::none:
       return watchers::leave(s);
-    case core::claim::interest::nodes:
+    case core::lock_operation::interest::nodes:
       return node_watchers_.enter(s);
-    case core::claim::interest::nodes_and_lead:
+    case core::lock_operation::interest::nodes_and_lead:
       return lead_watchers_.enter(s);
   }
 }
@@ -53,7 +53,7 @@ void session_table::on_ended(lock_session& s) noexcept {
 void session_table::on_nodes_changed(const core::node_table::effects& e,
                                      core::time_point now) noexcept {
   for (const core::node_id n : e.stepped) {
-    sessions_.for_each([&](lock_session& s) { s.on_step(n, now); });
+    sessions_.for_each([&](lock_session& s) { s.on_clock_step(n, now); });
   }
   for (const core::node_id n : e.connected) {
     sessions_.for_each([&](lock_session& s) { s.on_reconnected(n); });
@@ -69,7 +69,7 @@ void session_table::on_nodes_changed(const core::node_table::effects& e,
 // A waiter that has gone also leaves the node's queue, which then wakes the next one.
 void session_table::on_wakeup(core::node_id from, const protocol::call_message& m,
                               core::time_point now) noexcept {
-  if (lock_session* const waiter = services_.keys.called_by(m)) waiter->on_call(from, m, now);
+  if (lock_session* const waiter = services_.keys.called_by(m)) waiter->on_wakeup(from, m, now);
 }
 
 void session_table::notify_watchers(core::time_point now) noexcept {

@@ -16,12 +16,13 @@ namespace redlock::client {
 class session_table final : public node_pool::observer, private session_registry {
  public:
   session_table(scheduler& loop, const settings& config, node_pool& nodes, status_cache& status,
-                claim_tracer* tracer);
+                operation_tracer* tracer);
 
   // Arguments as for lock_session. Null if there are max_locks already: too_many() says so.
   // REQUIRES: not is_closing().
-  [[nodiscard]] lock_session* open(const core::terms& t, const core::base& who, std::string key,
-                                   std::string token, std::shared_ptr<lock_observer> its_observer,
+  [[nodiscard]] lock_session* open(const core::lock_config& t, const core::operation_id& who,
+                                   std::string key, std::string token,
+                                   std::shared_ptr<lock_observer> its_observer,
                                    std::string name = {});
   [[nodiscard]] static failure too_many();
   [[nodiscard]] bool has_place() const noexcept { return active_ + kept_ < max_locks_; }
@@ -48,7 +49,7 @@ class session_table final : public node_pool::observer, private session_registry
   void on_nodes_changed(const core::node_table::effects& e, core::time_point now) noexcept override;
   void on_wakeup(core::node_id from, const protocol::call_message& m,
                  core::time_point now) noexcept override;
-  void watch_nodes(lock_session& s, core::claim::interest in) noexcept override;
+  void watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept override;
   void on_over() noexcept override { --active_; }
   void on_ended(lock_session& s) noexcept override;
   void retire(lock_session& s) noexcept override { sessions_.retire(s); }

@@ -1,4 +1,4 @@
-// Joins the ballot of a claim with what is known about each node.
+// Joins the ballot of an operation with what is known about each node.
 
 #include "client/locks/vote_report.h"
 
@@ -7,13 +7,13 @@
 namespace redlock::client {
 namespace {
 
-std::string why_too_slow(const core::claim& claim, core::time_point now) {
-  const core::terms& t = claim.current_terms();
-  if (claim.was_overdue()) {
+std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
+  const core::lock_config& t = op.config();
+  if (op.was_overdue()) {
     return "no attempt won a quorum within the limit of " +
            std::to_string(t.attempt_limit.count()) + " ms";
   }
-  const auto took = std::chrono::ceil<core::milliseconds>(now - claim.attempt_start());
+  const auto took = std::chrono::ceil<core::milliseconds>(now - op.attempt_start());
   return "it took " + std::to_string(took.count()) + " ms, of a ttl of " +
          std::to_string(t.ttl.count()) + " ms";
 }
@@ -29,19 +29,19 @@ void vote_report::remember(const core::command& c, const protocol::node_reply& r
   (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer};
 }
 
-failure vote_report::explain(errc code, const core::claim& claim, const node_pool& pool,
+failure vote_report::explain(errc code, const core::lock_operation& op, const node_pool& pool,
                              core::time_point now) const {
   const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
-  if (code == errc::held_by_other && claim.attempt() == 0) {
+  if (code == errc::held_by_other && op.attempt() == 0) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
-  const core::ballot& b = claim.votes();
+  const core::ballot& b = op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
                              .refused = static_cast<std::uint8_t>(b.no().size()),
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
-  const bool was_held = claim.valid_until() != core::time_point{};
+  const bool was_held = op.valid_until() != core::time_point{};
   std::string detail;
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
@@ -57,17 +57,17 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       if (vote.why == no_vote_reason::restarted && !lack.empty()) {
         one.text += "; durable=1 is disregarded because " + lack;
       }
-      const core::time_point until = was_held              ? vote.renewals.until
-                                     : claim.is_adoption() ? vote.adoptions_until
-                                                           : vote.until;
+      const core::time_point until = was_held           ? vote.renewals.until
+                                     : op.is_adoption() ? vote.adoptions_until
+                                                        : vote.until;
       one.left = std::max(core::nanoseconds{0}, until - now);
-      const bool renews = claim.where() == core::claim::state::held;
-      if (code == errc::no_quorum && (renews || (claim.is_adoption() && !was_held))) {
+      const bool renews = op.where() == core::lock_operation::state::held;
+      if (code == errc::no_quorum && (renews || (op.is_adoption() && !was_held))) {
         detail = renews ? "a guarded node has no vote on renewals for its first 5 s"
                         : "a guarded node cannot confirm a token that was handed over";
       }
     } else if (a == answer::timed_out) {
-      one.text = pool[n].why_timed_out(claim.current_terms().effective_timeout());
+      one.text = pool[n].why_timed_out(op.config().effective_timeout());
     } else if (a == answer::unsent && pool[n].is_up()) {
       one.text = "more is asked of it than it answers in time";
     } else if (absent) {
@@ -77,8 +77,8 @@ failure vote_report::explain(errc code, const core::claim& claim, const node_poo
       one.left = said[n].key_left;
     }
   }
-  if (code == errc::too_slow && !was_held) detail = why_too_slow(claim, now);
-  if (code == errc::lost && was_held && now >= claim.valid_until()) detail = ran_out;
+  if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);
+  if (code == errc::lost && was_held && now >= op.valid_until()) detail = ran_out;
   return {code, votes, std::move(nodes), std::move(detail)};
 }
 

@@ -1,4 +1,5 @@
-// vote_report: remembers the text of each node's last reply to a claim, and builds its failures.
+// vote_report: remembers the text of each node's last reply to an operation, and builds its
+// failures.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_VOTE_REPORT_H
 #define REDLOCK_LIB_CLIENT_LOCKS_VOTE_REPORT_H
@@ -8,7 +9,7 @@
 #include <vector>
 
 #include "client/nodes/node_pool.h"
-#include "core/claim.h"
+#include "core/lock_operation.h"
 
 namespace redlock::client {
 
@@ -19,7 +20,7 @@ class vote_report {
   }
 
   // The code, with the answers in the vote that decided it.
-  [[nodiscard]] failure explain(errc code, const core::claim& claim, const node_pool& pool,
+  [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const node_pool& pool,
                                 core::time_point now) const;
 
  private:

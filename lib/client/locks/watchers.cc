@@ -30,7 +30,7 @@ void watchers::leave(lock_session& t) noexcept {
 }
 
 void watchers::tell_some(core::time_point now) noexcept {
-  for (std::size_t i = 0; i < slice_ && untold_ > 0; ++i) all_[--untold_]->on_reach(now);
+  for (std::size_t i = 0; i < slice_ && untold_ > 0; ++i) all_[--untold_]->on_nodes_changed(now);
 }
 
 }  // namespace redlock::client

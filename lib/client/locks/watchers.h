@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 
 namespace redlock::client {
 

@@ -2,7 +2,7 @@
 
 #include "client/nodes/node_pool.h"
 
-#include "core/lead.h"
+#include "core/waiting/lead.h"
 #include "protocol/token.h"
 
 namespace redlock::client {

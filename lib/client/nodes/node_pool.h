@@ -1,4 +1,4 @@
-// node_pool: the sessions of all nodes, and what is known about them (core/node_table.h).
+// node_pool: the sessions of all nodes, and what is known about them (core/safety/node_table.h).
 
 #ifndef REDLOCK_LIB_CLIENT_NODES_NODE_POOL_H
 #define REDLOCK_LIB_CLIENT_NODES_NODE_POOL_H
@@ -42,7 +42,7 @@ class node_pool final : private timer, private node_session::coordinator {
     return *nodes_[n];
   }
   [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
-  [[nodiscard]] const core::reach& reach() const noexcept { return table_.known(); }
+  [[nodiscard]] const core::node_view& reach() const noexcept { return table_.known(); }
   // Those of reach().denied that may accept the next credentials. They end no wait (D8).
   [[nodiscard]] core::node_set denied_for_now() const noexcept;
   [[nodiscard]] core::node_set busy_nodes() const noexcept;
@@ -59,7 +59,7 @@ class node_pool final : private timer, private node_session::coordinator {
   }
 
  private:
-  void on_time(core::time_point now) noexcept override { apply(table_.on_wake(now), now); }
+  void on_time(core::time_point now) noexcept override { apply(table_.on_timer(now), now); }
   void apply(const core::node_table::effects& e, core::time_point now) noexcept override;
   core::node_table::admission admit(core::node_id n, std::uint32_t tries,
                                     core::time_point now) noexcept override;

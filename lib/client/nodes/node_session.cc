@@ -4,7 +4,7 @@
 
 #include <hiredis/hiredis.h>
 
-#include "core/outcome.h"
+#include "core/safety/outcome.h"
 #include "protocol/errors.h"
 
 namespace redlock::client {

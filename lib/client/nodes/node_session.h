@@ -17,8 +17,8 @@
 
 #include "client/nodes/command_pipeline.h"
 #include "client/nodes/reconnect_backoff.h"
-#include "client/nodes/wakeup_subscriber.h"
-#include "core/node_table.h"
+#include "client/waiting/wakeup_subscriber.h"
+#include "core/safety/node_table.h"
 
 namespace redlock::client {
 

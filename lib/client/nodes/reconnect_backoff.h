@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/backoff.h"
+#include "core/waiting/backoff.h"
 
 namespace redlock::client {
 

@@ -11,7 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/types.h"
+#include "core/safety/types.h"
 #include "util/ring.h"
 
 namespace redlock::client {

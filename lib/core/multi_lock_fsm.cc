@@ -1,0 +1,233 @@
+// Whom to ask next, and when all have been won.
+
+#include "core/multi_lock_fsm.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace redlock::core {
+namespace {
+
+// Whether another attempt may go better, although nobody has done anything about it.
+bool may_pass(errc why) noexcept {
+  return why == errc::held_by_other || why == errc::no_quorum || why == errc::too_slow;
+}
+
+// A set with time to wait resolves split votes in order.
+std::uint32_t attempts_to_break_tie(const lock_config& t) noexcept {
+  if (!needs_tie_break(t.wait, t.effective_timeout(), t.effective_timeout())) return 1;
+  return t.max_attempts == 0 ? 1 + tie_retries_max : std::min(t.max_attempts, 1 + tie_retries_max);
+}
+
+}  // namespace
+
+multi_lock_fsm::multi_lock_fsm(std::size_t count, const lock_config& t, time_point now)
+    : parts_(count),
+      ask_until_(count),
+      max_attempts_(t.max_attempts),
+      least_validity_(t.least_validity()),
+      round_time_(t.effective_timeout()),
+      give_up_at_(t.wait < never - now ? now + t.wait : never),
+      wait_(t.wait),
+      validity_(t.ttl - t.drift(t.ttl)),
+      tie_attempts_max_(attempts_to_break_tie(t)),
+      tie_attempts_(count) {}
+
+std::optional<multi_lock_fsm::step> multi_lock_fsm::next(time_point now) noexcept {
+  if (now >= wake()) cancel();
+  switch (phase_) {
+    case phase::at_once:
+      return next_at_once();
+    case phase::retrying:
+      if (const auto later = let_go_from(asked_)) return later;
+      return next_at_once();
+    case phase::in_order:
+      return next_in_order(now);
+    case phase::complete:
+      return {};
+    case phase::failed:
+      return let_go_from(0);
+  }
+  return {};
+}
+
+std::optional<multi_lock_fsm::step> multi_lock_fsm::next_at_once() noexcept {
+  if (asked_ == ask_until_) return {};
+  std::optional<step> s = ask(asked_++, nanoseconds{0});
+  s->max_attempts = tie_attempts_max_ - tie_attempts_[s->resource];
+  s->pause = std::exchange(pause_, {});
+  return s;
+}
+
+// S4: every resource that was asked for has answered. True if some are to be asked for again.
+bool multi_lock_fsm::plan_retry(time_point now) noexcept {
+  const std::size_t missing = first_missing();
+  const auto is_held = [](const part& p) { return p.is == part::state::held; };
+  if (missing == parts_.size() || has_fault_ || std::ranges::none_of(parts_, is_held)) return false;
+  if (!needs_tie_break(wait_, round_trip_, round_time_)) return false;
+  if (std::ranges::max(std::span(tie_attempts_).subspan(missing)) >= tie_attempts_max_)
+    return false;
+  ask_until_ = parts_.size();
+  if (std::exchange(was_refused_, false)) {
+    if (++retries_ >= tie_attempts_max_) return false;
+    // A rival needs that long to learn of its own refusal, and to let go.
+    const nanoseconds pause = 2 * retries_ * std::max(round_trip_, tie_round_trip_min);
+    pause_ = std::min(pause, (retry_until_ - now) / 3);
+    ask_until_ = missing + 1;
+  }
+  asked_ = missing;
+  return now < retry_until_;
+}
+
+std::optional<multi_lock_fsm::step> multi_lock_fsm::next_in_order(time_point now) noexcept {
+  const std::size_t i = first_missing();
+  if (i < parts_.size()) {
+    const bool is_asked = parts_[i].is == part::state::asked;
+    if (const auto later = let_go_from(is_asked ? i + 1 : i)) return later;
+    if (is_asked) return {};
+    if (!may_ask_again(now)) {
+      cancel();
+      return let_go_from(0);
+    }
+    return ask(i, give_up_at_ == never ? wait_forever : give_up_at_ - now);
+  }
+  return next_renewal(now);
+}
+
+// It has all of them, but not all with the same number and for long enough.
+std::optional<multi_lock_fsm::step> multi_lock_fsm::next_renewal(time_point now) noexcept {
+  if (renewed_by_ == never && give_up_at_ != never) {
+    renewed_by_ = std::max(give_up_at_, now + round_time_);
+  }
+  // If one was renewed and is too old again, all must be renewed in step. [Else each is too old by
+  // the time that the others are not.]
+  if (std::ranges::any_of(parts_, [&](const part& p) { return p.is_fresh && is_short(p, now); })) {
+    for (part& p : parts_) p.is_fresh = false;
+  }
+  for (std::size_t i = 0; i < parts_.size(); ++i) {
+    part& p = parts_[i];
+    if (p.renews || is_ready(p, now)) continue;
+    p.renews = true;
+    return step{.what = step::kind::renew, .resource = i, .fence = fence()};
+  }
+  return {};
+}
+
+time_point multi_lock_fsm::wake() const noexcept {
+  if (phase_ == phase::retrying) return retry_until_;
+  return phase_ == phase::in_order ? renewed_by_ : never;
+}
+
+std::optional<multi_lock_fsm::step> multi_lock_fsm::ask(std::size_t i, nanoseconds wait) noexcept {
+  parts_[i] = {.is = part::state::asked};
+  renewed_by_ = never;
+  return step{.what = step::kind::ask,
+              .resource = i,
+              .wait = wait,
+              .max_attempts = max_attempts_ == 0 ? 0 : max_attempts_ - attempts_};
+}
+
+// The last ones first.
+std::optional<multi_lock_fsm::step> multi_lock_fsm::let_go_from(std::size_t first) noexcept {
+  for (std::size_t i = parts_.size(); i-- > first;) {
+    if (std::exchange(parts_[i].is, part::state::out) == part::state::out) continue;
+    return step{.what = step::kind::let_go, .resource = i};
+  }
+  return {};
+}
+
+bool multi_lock_fsm::may_ask_again(time_point now) const noexcept {
+  return now < give_up_at_ && (max_attempts_ == 0 || attempts_ < max_attempts_);
+}
+
+std::size_t multi_lock_fsm::first_missing() const noexcept {
+  const auto missing =
+      std::ranges::find_if(parts_, [](const part& p) { return p.is != part::state::held; });
+  return static_cast<std::size_t>(missing - parts_.begin());
+}
+
+bool multi_lock_fsm::is_short(const part& p, time_point now) const noexcept {
+  return p.valid_until - now <= least_validity_;
+}
+
+bool multi_lock_fsm::is_ready(const part& p, time_point now) const noexcept {
+  return p.is == part::state::held && p.is_fresh && p.fence == fence() && !is_short(p, now);
+}
+
+std::uint64_t multi_lock_fsm::fence() const noexcept {
+  std::uint64_t greatest = 0;
+  for (const part& p : parts_) greatest = std::max(greatest, p.fence);
+  return greatest;
+}
+
+void multi_lock_fsm::on_granted(std::size_t i, std::uint32_t attempts, std::uint64_t fence,
+                                time_point valid_until, time_point now) noexcept {
+  if (phase_ == phase::in_order) {
+    attempts_ += attempts - 1;
+    for (part& p : parts_) p.is_fresh = false;
+  } else {
+    const time_point start = valid_until - validity_;
+    round_trip_ = std::max(round_trip_, now - start);
+    retry_until_ = std::min(retry_until_, start + tie_timeouts_max * round_time_);
+    tie_attempts_[i] += attempts;
+  }
+  parts_[i] = {
+      .is = part::state::held, .is_fresh = true, .fence = fence, .valid_until = valid_until};
+  settle(now);
+}
+
+void multi_lock_fsm::on_refused(std::size_t i, errc why, time_point now,
+                                std::uint32_t attempts) noexcept {
+  parts_[i] = {};
+  tie_attempts_[i] += attempts;
+  was_refused_ = true;
+  has_fault_ = has_fault_ || why != errc::held_by_other;
+  // In order, it has waited for as long as it may.
+  if (!may_pass(why) || phase_ == phase::in_order) cancel();
+  settle(now);
+}
+
+void multi_lock_fsm::on_renewed(std::size_t i, std::uint64_t fence, time_point valid_until,
+                                time_point now) noexcept {
+  part& p = parts_[i];
+  p.fence = fence;
+  p.valid_until = valid_until;
+  p.is_fresh = true;
+  p.renews = false;
+  settle(now);
+}
+
+// Those nodes are refilled only after a renewal has succeeded (N2), which may never happen. A new
+// acquire can use them at once (S2).
+void multi_lock_fsm::on_key_missing(std::size_t i, time_point now) noexcept {
+  if (may_ask_again(now)) on_expiring(i, now);
+}
+
+void multi_lock_fsm::on_expiring(std::size_t i, time_point now) noexcept {
+  parts_[i].is = part::state::expiring;
+  settle(now);
+}
+
+void multi_lock_fsm::on_lost(std::size_t i, time_point now) noexcept {
+  parts_[i] = {};
+  settle(now);
+}
+
+void multi_lock_fsm::cancel() noexcept {
+  if (phase_ != phase::complete) phase_ = phase::failed;
+}
+
+void multi_lock_fsm::settle(time_point now) noexcept {
+  if (phase_ == phase::at_once || phase_ == phase::retrying) {
+    const auto asked = [](const part& p) { return p.is == part::state::asked; };
+    if (asked_ < ask_until_ || std::ranges::any_of(parts_, asked)) return;
+    phase_ = plan_retry(now) ? phase::retrying : phase::in_order;
+    if (phase_ == phase::in_order) attempts_ = std::max(1U, std::ranges::max(tie_attempts_));
+  }
+  if (phase_ != phase::in_order) return;
+  const auto ready = [&](const part& p) { return is_ready(p, now); };
+  if (std::ranges::all_of(parts_, ready)) phase_ = phase::complete;
+}
+
+}  // namespace redlock::core

@@ -1,0 +1,149 @@
+// guard: whether one node may vote on an acquire. It may not while it may have forgotten a live
+// lock (rule D3), nor for a while after its clock went forward (D4). How long depends on the
+// longest TTL that they cover (D6). A pure state machine, one for each node, over all of its
+// connections. It does not know the time: vote() says from when on the node may vote, and why not
+// before.
+
+#ifndef REDLOCK_LIB_CORE_SAFETY_GUARD_H
+#define REDLOCK_LIB_CORE_SAFETY_GUARD_H
+
+#include <optional>
+#include <span>
+
+#include "core/safety/types.h"
+#include "redlock/status.h"
+
+namespace redlock::core {
+
+// How often the owner of a guard must look at the node's clock, which counts as unwatched after a
+// second without a look (D4).
+inline constexpr nanoseconds sample_every = milliseconds{800};
+
+// The settings of the guards of one lock_manager.
+struct guard_config {
+  bool restarts = true;     // D3
+  bool clocks = true;       // D4
+  milliseconds max_ttl{0};  // that the guards cover (D6)
+  double drift_factor = 0.01;
+  nanoseconds max_clock_offset{0};
+  milliseconds attempt_limit = default_attempt_limit;  // G8
+};
+
+// What a server said about itself when a connection was set up.
+struct introduction {
+  // Whether it said anything at all. If not, only `durable` is meaningful below.
+  bool spoke = false;
+  bool changed = false;   // it is another process than last time
+  bool promoted = false;  // it may have been a replica
+  bool again = false;     // if so: it may have been promoted since last time
+  std::chrono::seconds uptime{0};
+  bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
+  // The least age of its promotion record, if it has one for this process (D7).
+  std::optional<nanoseconds> record_age = {};
+};
+
+// One look at a node's clock: it showed `shown` at some instant between `sent` and `received`.
+struct clock_sample {
+  nanoseconds shown{0};  // since 1970
+  time_point sent{};
+  time_point received{};
+};
+
+// What a look at a clock shows.
+enum class clock_change : std::uint8_t {
+  none,
+  forward,  // earlier votes of this node are void, but not what the same reply says
+  back,     // costs liveness only: keys live longer
+};
+
+// Thread safety: one thread at a time.
+class guard {
+ public:
+  // An acquire vote counts from `until` on. `why` is the reason that lasts longest, or none if
+  // there never was any.
+  struct standing {
+    no_vote_reason why = no_vote_reason::none;
+    time_point until{};
+    time_point adoptions_until{};  // the same, if being unverified were no reason (T3)
+    renewal_guard renewals = {};
+  };
+
+  explicit guard(const guard_config& t) noexcept : config_(t) {}
+
+  void on_set_up(const introduction& who, time_point now) noexcept;
+  // Promoted since on_set_up(), on the same connection.
+  void on_promoted(time_point now) noexcept;
+  void on_seen_as_replica() noexcept { was_seen_ = true; }
+
+  [[nodiscard]] clock_change on_sample(const clock_sample& s) noexcept;
+
+  // Whether an unwatched clock is so far ahead of the others that it counts as gone forward. Call
+  // it after any node's first sample after a gap, for as long as an earlier step could matter.
+  [[nodiscard]] bool compare(nanoseconds median, time_point now) noexcept;
+
+  [[nodiscard]] standing vote() const noexcept;
+
+  // How far the node's clock is ahead of ours, at most; the median is taken of these. [Of the lower
+  // bounds, a node that answers quickly would seem ahead of two that answer slowly.] `nullopt` if
+  // never sampled.
+  [[nodiscard]] std::optional<nanoseconds> ahead_at_most() const noexcept { return ahead_at_most_; }
+  // The size of the last step, negative if it went back; 0 if there was none.
+  [[nodiscard]] nanoseconds step() const noexcept { return step_; }
+  // Whether the last sample was the first, or came after a gap in which nobody watched the clock.
+  [[nodiscard]] bool was_unwatched() const noexcept { return last_ && watched_since_ == *last_; }
+  // Whether the last sample took so long that a clock which is too far ahead may not have shown it.
+  [[nodiscard]] bool is_vague() const noexcept {
+    return last_ && *ahead_at_most_ - *ahead_at_least_ > config_.max_clock_offset / 16;
+  }
+
+ private:
+  void note_step(nanoseconds by, time_point now) noexcept;
+
+  [[nodiscard]] nanoseconds length() const noexcept;
+
+  guard_config config_;
+  time_point noticed_{};  // when we learned of the latest restart, promotion or step (N9)
+
+  // D3
+  bool durable_ = false;
+  bool was_seen_ = false;  // in any state: a later promotion is one that we saw ourselves
+  std::optional<time_point> born_by_;    // by its own uptime, it has run since then
+  std::optional<time_point> changed_;    // when we saw that it is another process than before
+  std::optional<time_point> promoted_;   // when we found that it had been a replica
+  std::optional<time_point> contacted_;  // when it was last set up without saying who it is
+
+  // D4. No sample may lie above this line, which goes through the lowest earlier sample and rises
+  // by the rate bound. We store its height at time 0.
+  std::optional<nanoseconds> line_;
+  std::optional<nanoseconds> ahead_at_least_;  // by the last sample
+  std::optional<nanoseconds> ahead_at_most_;
+  std::optional<time_point> last_;  // the last sample
+  time_point watched_since_{};
+  std::optional<time_point> stepped_;
+  nanoseconds step_{0};
+};
+
+// What an unwatched clock is compared with (D4): the clocks of all nodes sampled so far or, if
+// there is a single node, our own wall clock.
+class median_offset {
+ public:
+  // REQUIRES: at most nodes_max calls.
+  void add(const guard& g) noexcept {
+    if (const auto ahead = g.ahead_at_most()) ahead_[count_++] = *ahead;
+  }
+  // How far a node's clock is expected to be ahead of the clock that times the samples. `own`: how
+  // far our own wall clock is ahead of it. `nullopt` if no node was sampled.
+  [[nodiscard]] std::optional<nanoseconds> length(std::size_t nodes, nanoseconds own) noexcept;
+
+ private:
+  std::array<nanoseconds, nodes_max> ahead_{};
+  std::size_t count_ = 0;
+};
+
+// The median; for an even number, the lower of the two in the middle. Sorts the offsets. REQUIRES:
+// not empty.
+[[nodiscard]] nanoseconds lower_median(std::span<nanoseconds> offsets) noexcept;
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_SAFETY_GUARD_H

@@ -1,0 +1,265 @@
+// What each input changes, and who has to know.
+
+#include "core/safety/node_table.h"
+
+#include <algorithm>
+
+#include "core/waiting/lead.h"
+
+namespace redlock::core {
+
+node_table::node_table(std::span<const std::uint64_t> names, const guard_config& t) {
+  for (const std::uint64_t name : names) nodes_.push_back({.name = name, .guard = guard(t)});
+  reach_.fresh = node_set::first(names.size());
+}
+
+// What is known of a server goes with it from one node to another (D1).
+void node_table::on_introduced(node_id n, std::uint64_t process) noexcept {
+  nodes_[n].process = process;
+  const entry& latest = nodes_[latest_of_server(n)];
+  nodes_[n].guard = latest.guard;
+  nodes_[n].told_process = latest.told_process;
+  nodes_[n].told_replication = latest.told_replication;
+}
+
+node_id node_table::latest_of_server(node_id n) const noexcept {
+  node_id latest = n;
+  for (node_id other = 0; other < nodes_.size() && nodes_[n].process != 0; ++other) {
+    if (nodes_[other].process == nodes_[n].process && nodes_[other].heard > nodes_[latest].heard)
+      latest = other;
+  }
+  return latest;
+}
+
+node_table::effects node_table::on_set_up(node_id n, const server& who, const clock_sample& first,
+                                          nanoseconds wall, time_point now) noexcept {
+  entry& node = nodes_[n];
+  introduction self{.durable = who.durable};
+  if (who.uptime) {
+    self.spoke = true;
+    self.uptime = *who.uptime;
+    self.changed = node.told_process != 0 && node.told_process != node.process;
+    self.promoted = who.promoted;
+    self.record_age = who.record_age;
+    self.again = who.replication == 0 || node.told_replication != who.replication;
+    node.told_process = node.process;
+    node.told_replication = who.replication;
+  }
+  node.guard.on_set_up(self, now);
+  node.heard = now;
+  node.next_look = now + sample_every;
+  node.absence = answer::unreachable;
+  for (node_set* const without :
+       {&reach_.fresh, &reach_.denied, &reach_.duplicate, &reach_.replica})
+    without->erase(n);
+  reach_.up.insert(n);
+  review_duplicates();
+  effects e{.connected = {n}, .reach = true};
+  review_queue(n, e);
+  on_sample(n, first, wall, now, e);
+  return e;
+}
+
+node_table::effects node_table::on_down(node_id n, answer why) noexcept {
+  nodes_[n].absence = why;
+  nodes_[n].asked = nodes_[n].silent = false;
+  for (node_set* const without :
+       {&reach_.up, &reach_.fresh, &reach_.guarded, &reach_.unverified, &reach_.calls,
+        &reach_.queues, &reach_.denied, &reach_.duplicate, &reach_.replica})
+    without->erase(n);
+  if (why == answer::denied) reach_.denied.insert(n);
+  if (why == answer::replica) {
+    reach_.replica.insert(n);
+    nodes_[n].guard.on_seen_as_replica();
+  }
+  review_duplicates();
+  return {.reach = true};
+}
+
+// A node that is away, and whose server is up as another, counts nowhere (D1).
+void node_table::review_duplicates() noexcept {
+  for (node_id n = 0; n < nodes_.size(); ++n) {
+    if (reach_.up.contains(n) || reach_.fresh.contains(n)) continue;
+    bool is_duplicate = nodes_[n].absence == answer::duplicate;
+    for (const node_id other : reach_.up) {
+      is_duplicate =
+          is_duplicate || (nodes_[n].process != 0 && nodes_[n].process == nodes_[other].process);
+    }
+    is_duplicate ? reach_.duplicate.insert(n) : reach_.duplicate.erase(n);
+  }
+}
+
+node_table::effects node_table::on_clock(node_id n, const clock_sample& s, nanoseconds wall,
+                                         time_point now) noexcept {
+  effects e;
+  on_sample(n, s, wall, now, e);
+  return e;
+}
+
+node_table::effects node_table::on_no_clock(node_id n, time_point now) noexcept {
+  effects e;
+  nodes_[n].asked = false;
+  review(n, now, e);
+  return e;
+}
+
+node_table::effects node_table::on_promoted(node_id n, std::uint64_t replication,
+                                            time_point now) noexcept {
+  effects e;
+  nodes_[n].told_replication = replication;
+  nodes_[n].guard.on_promoted(now);
+  review(n, now, e);
+  return e;
+}
+
+node_table::effects node_table::on_silence(node_id n, bool silent) noexcept {
+  effects e;
+  nodes_[n].silent = silent;
+  review_queue(n, e);
+  return e;
+}
+
+node_table::effects node_table::on_queues(node_id n, bool allowed) noexcept {
+  effects e;
+  nodes_[n].allows_queues = allowed;
+  review_queue(n, e);
+  return e;
+}
+
+node_table::effects node_table::on_listening(node_id n, bool listens) noexcept {
+  const bool changes = reach_.calls.contains(n) != listens;
+  listens ? reach_.calls.insert(n) : reach_.calls.erase(n);
+  return {.queues = changes};
+}
+
+time_point node_table::wake() const noexcept {
+  time_point at = never;
+  for (const node_id n : reach_.up) {
+    if (!nodes_[n].asked) at = std::min(at, nodes_[n].next_look);
+    if (!reach_.guarded.contains(n)) continue;
+    const guard::standing& standing = nodes_[n].standing;
+    at = std::min(at, reach_.unverified.contains(n) ? standing.until : standing.adoptions_until);
+  }
+  return at;
+}
+
+node_table::effects node_table::on_timer(time_point now) noexcept {
+  effects e;
+  for (const node_id n : reach_.up) {
+    entry& node = nodes_[n];
+    if (now >= node.next_look && !std::exchange(node.asked, true)) {
+      node.next_look = now + sample_every;
+      e.look_at.insert(n);
+    }
+    review(n, now, e);
+  }
+  return e;
+}
+
+void node_table::on_sample(node_id n, const clock_sample& s, nanoseconds wall, time_point now,
+                           effects& e) noexcept {
+  entry& node = nodes_[n];
+  node.asked = false;
+  node.heard = now;
+  if (node.guard.on_sample(s) == clock_change::forward) note_step(n, now, e);
+  if (node.guard.was_unwatched()) is_compared_ = false;
+  if (!is_compared_) compare_clocks(wall, now, e);
+  review(n, now, e);
+}
+
+void node_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
+  median_offset typical;
+  for (node_id n = 0; n < nodes_.size(); ++n) {
+    if (latest_of_server(n) == n) typical.add(nodes_[n].guard);
+  }
+  const auto length = typical.length(nodes_.size(), wall);
+  if (!length) return;
+  for (node_id n = 0; n < nodes_.size(); ++n) {
+    if (nodes_[n].guard.compare(*length, now)) note_step(n, now, e);
+  }
+  // [One look that took .8 s would hide a step of 1.7 s from all that follow.]
+  is_compared_ = true;
+  for (const entry& node : nodes_) is_compared_ = is_compared_ && !node.guard.is_vague();
+}
+
+nanoseconds node_table::wall_ahead(nanoseconds wall) const noexcept {
+  std::array<nanoseconds, nodes_max> ahead{};
+  for (node_id n = 0; n < nodes_.size(); ++n) {
+    ahead[n] = wall_ahead(n, wall);
+  }
+  return lower_median(std::span(ahead).first(nodes_.size()));
+}
+
+void node_table::note_step(node_id n, time_point now, effects& e) noexcept {
+  nodes_[n].next_look = now;
+  e.stepped.insert(n);
+  review(n, now, e);
+}
+
+// Whether its votes count by now.
+void node_table::review(node_id n, time_point now, effects& e) noexcept {
+  if (!reach_.up.contains(n)) return;
+  const guard::standing standing = nodes_[n].guard.vote();
+  const bool guarded = standing.until > now;
+  const bool unverified = guarded && standing.adoptions_until <= now;
+  const bool moved = std::exchange(nodes_[n].standing, standing).until != standing.until;
+  const bool turned =
+      reach_.guarded.contains(n) != guarded || reach_.unverified.contains(n) != unverified;
+  if (!turned && !(moved && guarded)) return;
+  guarded ? reach_.guarded.insert(n) : reach_.guarded.erase(n);
+  unverified ? reach_.unverified.insert(n) : reach_.unverified.erase(n);
+  e.revalued.insert(n);
+  e.reach = true;
+}
+
+// Whether it can keep a queue: one that is silent for so long cannot (G3).
+void node_table::review_queue(node_id n, effects& e) noexcept {
+  const bool can = reach_.up.contains(n) && nodes_[n].allows_queues && !nodes_[n].silent;
+  if (reach_.queues.contains(n) == can) return;
+  can ? reach_.queues.insert(n) : reach_.queues.erase(n);
+  e.queues = true;
+}
+
+std::optional<node_id> node_table::lead_of(std::uint64_t key) const noexcept {
+  std::optional<node_id> lead;
+  std::uint64_t heaviest = 0;
+  for (const node_id n : reach_.queues) {
+    const entry& node = nodes_[n];
+    const std::uint64_t weight = lead_weight(node.process != 0 ? node.process : node.name, key);
+    if (lead && weight <= heaviest) continue;
+    lead = n;
+    heaviest = weight;
+  }
+  return lead;
+}
+
+bool node_table::may_have_voted_behind(node_id n) const noexcept {
+  const std::uint64_t process = nodes_[n].process;
+  for (std::size_t other = n + 1U; other < nodes_.size() && process != 0; ++other) {
+    if (nodes_[other].process == process) return true;
+  }
+  return false;
+}
+
+node_table::admission node_table::admit(node_id n, node_set busy,
+                                        std::uint32_t tries) const noexcept {
+  check(!busy.contains(n) || !may_have_voted_behind(n));
+  constexpr std::uint32_t tries_max = 5;
+  const std::uint64_t process = nodes_[n].process;
+  if (process == 0) return {};
+  for (node_id before = 0; before < n; ++before) {
+    if (nodes_[before].process == process) return {.duplicate_of = before};
+  }
+  admission a;
+  for (const node_id other : reach_.up) {
+    if (other <= n || nodes_[other].process != process) continue;
+    const bool waits = busy.contains(other);
+    if (!waits || tries >= tries_max) a.displaced.insert(other);
+    if (!waits) continue;
+    a.still = other;
+    break;
+  }
+  return a;
+}
+
+}  // namespace redlock::core

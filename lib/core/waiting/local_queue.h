@@ -1,0 +1,87 @@
+// local_queue: the operations of one process that want the same resource in the same way
+// (local_queues.h). One at a time competes for it on the nodes, or has it. The others wait behind
+// it, first in, first out.
+//
+//                 enter()                    next()
+//     outside ─────────────► behind ─────────────────────► in front
+//        ▲  └────────────────────────────────────────────────►  │
+//        │          nobody is in front, or it does not wait      │
+//        └──────────────────────── leave() ◄────────────────────┘
+//
+// This saves the nodes work, and keeps the waiters in order. Exclusion does not depend on it.
+
+#ifndef REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUE_H
+#define REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUE_H
+
+#include "core/safety/types.h"
+
+namespace redlock::core {
+
+class local_queue {
+ public:
+  // One operation's place in the queue. It must have left before it is destroyed.
+  class place {
+   public:
+    place() = default;
+    place(const place&) = delete;
+    place& operator=(const place&) = delete;
+
+    [[nodiscard]] bool is_behind() const noexcept { return spot_ == spot::behind; }
+    [[nodiscard]] place* next_behind() const noexcept { return after_; }
+
+   protected:
+    ~place() = default;
+
+   private:
+    friend class local_queue;
+    enum class spot : std::uint8_t { outside, behind, in_front };
+    spot spot_ = spot::outside;
+    place* before_ = nullptr;
+    place* after_ = nullptr;
+  };
+
+  // Whether it may compete now. Else it waits behind the others or, if `waits` is false, must give
+  // up.
+  [[nodiscard]] bool enter(place& p, bool waits) noexcept;
+  void enter_in_front(place& p) noexcept;  // whoever is there
+  void enter_behind(place& p) noexcept;    // though nobody may be there
+
+  // It has got the resource.
+  void on_served(const place& p) noexcept;
+  // It no longer wants the resource. `held`: it had the resource until now. No-op if it is outside.
+  void leave(place& p, bool held, time_point now) noexcept;
+
+  // The place whose turn it is, or null. If `late`, it must pause first.
+  struct turn {
+    place* of = nullptr;
+    bool late = false;
+  };
+  [[nodiscard]] turn next() noexcept;
+
+  // Whether somebody in front has it, or tries once.
+  [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
+  // The place in front that still waits for the resource, or null.
+  [[nodiscard]] place* waiter() const noexcept { return waiter_; }
+
+  [[nodiscard]] place* first_behind() const noexcept { return first_; }
+
+  // Whether next() would return a place.
+  [[nodiscard]] bool is_due() const noexcept { return in_front_ == 0 && first_ != nullptr; }
+  [[nodiscard]] bool is_empty() const noexcept { return in_front_ == 0 && first_ == nullptr; }
+
+ private:
+  void unlink(place& p) noexcept;
+
+  place* first_ = nullptr;  // of those behind
+  place* last_ = nullptr;
+  place* waiter_ = nullptr;  // in front, and still waiting for the resource
+
+  // Since when the resource has been handed on within this process; `never` if it has not.
+  time_point kept_since_ = never;
+  std::uint32_t in_front_ = 0;
+  bool late_ = false;
+};
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUE_H

@@ -1,0 +1,57 @@
+// local_queues: the queues of one process for one resource: one of those who want it alone, one of
+// readers, and one of those who want a permit. So nobody waits behind another who may have to wait
+// for longer (W12).
+
+#ifndef REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUES_H
+#define REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUES_H
+
+#include <array>
+#include <memory>
+
+#include "core/safety/types.h"
+#include "core/waiting/local_queue.h"
+
+namespace redlock::core {
+
+// A place keeps the mode with which it has entered.
+class local_queues {
+ public:
+  using place = local_queue::place;
+
+  // As local_queue::enter(). Those who would share the resource wait as long as an operation of
+  // this process has it alone: no node needs to say so. REQUIRES: they wait.
+  [[nodiscard]] bool enter(place& p, lock_mode mode, bool waits);
+  // Beside whoever has it: it has a token that came from elsewhere.
+  void enter_in_front(place& p) noexcept { alone_.enter_in_front(p); }
+  void on_served(const place& p, lock_mode mode) noexcept;
+  void leave(place& p, lock_mode mode, bool held, time_point now) noexcept;
+
+  // One whose turn it is; there may be more.
+  [[nodiscard]] local_queue::turn next() noexcept;
+  [[nodiscard]] bool is_due() const noexcept;
+  [[nodiscard]] bool is_empty() const noexcept;
+
+  // Those who compete for it, and wait; null: nobody.
+  [[nodiscard]] std::array<place*, 3> waiters() const noexcept;
+
+  // Null if no reader or permit has waited, or while an operation of this process has the lock
+  // alone.
+  [[nodiscard]] const local_queue* readers() const noexcept {
+    return shared_ != nullptr && !alone_.is_held() ? &shared_->readers : nullptr;
+  }
+
+ private:
+  struct sharing {
+    local_queue readers, permits;
+    local_queue& of(lock_mode mode) noexcept {
+      return mode == lock_mode::permit ? permits : readers;
+    }
+  };
+
+  local_queue alone_;
+  std::unique_ptr<sharing> shared_;  // made for the first of them
+};
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUES_H

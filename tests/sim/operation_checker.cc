@@ -1,0 +1,760 @@
+// Follows the states and rounds of an operation, and passes the rest on to the other checkers.
+
+#include "sim/operation_checker.h"
+
+#include <algorithm>
+
+namespace redlock::sim {
+
+operation_checker::operation_checker(const core::lock_config& t) noexcept
+    : config_(t), ties_(t), refills_(t) {}
+
+ns operation_checker::timeout() const noexcept {
+  return std::min<ns>(config_.node_timeout.count(), core::nanoseconds{config_.ttl}.count() / 2);
+}
+
+ns operation_checker::budget_end() const noexcept {
+  if (ties_.is_active()) return ties_.deadline();
+  return std::max(started_ + config_.wait.count(), repeats_until_);
+}
+
+bool operation_checker::limited() const noexcept {
+  if (ties_.is_active()) return true;
+  return config_.wait > core::nanoseconds{0} && config_.wait != wait_forever && !adopts_ &&
+         !takes_back_;
+}
+
+ns operation_checker::signal_at() const noexcept {
+  return hold_.valid_until - config_.stop_margin.count();
+}
+
+// Inputs.
+
+void operation_checker::on_acquire(ns now) noexcept { started_ = contacted_ = now; }
+
+void operation_checker::on_queue(ns now) noexcept { started_ = now; }
+
+void operation_checker::on_early_attempt(ns now) noexcept {
+  if (was_ == state::idle) started_ = now;
+  contacted_ = now;
+  is_early_ = true;
+}
+
+void operation_checker::on_admit(ns now) noexcept {
+  if (was_ == state::queued) contacted_ = now;
+  is_early_ = false;
+}
+
+void operation_checker::on_adopt(core::attempt_id k, ns now) noexcept {
+  started_ = contacted_ = now;
+  last_attempt_ = k;
+  adopts_ = true;
+}
+
+void operation_checker::on_take_back(core::attempt_id k, ns now) noexcept {
+  started_ = contacted_ = now;
+  last_attempt_ = k;
+  takes_back_ = true;
+}
+
+void operation_checker::on_detach() noexcept {
+  detached_ = true;
+  round_.open = false;
+}
+
+// D4: what the node said before is void.
+void operation_checker::on_clock_step(core::node_id n) noexcept {
+  stepped_ = true;
+  round_.yes.erase(n);
+  hold_.confirmed.erase(n);
+  hold_.success_confirmed.erase(n);
+}
+
+void operation_checker::on_release(ns now) noexcept {
+  released_at_ = now;
+  round_.open = false;
+  if (was_ == state::lost) signalled_ = true;  // whoever releases has stopped
+}
+
+// States, news and timers.
+
+void operation_checker::judge(const core::lock_operation& c, const core::outbox& out,
+                              const core::node_view& nodes, ns now) {
+  const state is = c.where();
+  seen_ = nodes;
+  // From then on it counts under the other name (D1).
+  hold_.confirmed = hold_.confirmed - nodes.duplicate;
+  hold_.success_confirmed = hold_.success_confirmed - nodes.duplicate;
+  expect(!disowned_before_ || is != state::held, "N3",
+         "so many nodes disown the lease that no quorum can be, and it is not lost");
+  if (lost_before_ && round_.what == core::verb::renew) round_.open = false;
+  if (is == state::acquiring && was_ != state::acquiring) begin_attempt(nodes, now);
+  if (is == state::adopting && was_ != state::adopting) try_end_ = now + timeout();
+  if (!held_once_ && round_.open) {  // D3, D4, T3
+    round_.yes = round_.yes - voteless(nodes);
+    hold_.has_key = hold_.has_key - voteless(nodes);
+    round_.answered = round_.answered | (round_.asked & voteless(nodes));
+    round_.to_ask = round_.to_ask - voteless(nodes);
+  }
+  round_.gone = round_.gone | (round_.to_ask - (nodes.up | nodes.fresh));
+  const bool releases = is == state::releasing || is == state::ended;
+  if (takes_back_ && releases && released_at_ == 0) released_at_ = now;
+  const auto is_release = [](const core::command& one) { return one.what == core::verb::release; };
+  expect(is != state::queued || std::ranges::all_of(out.commands(), is_release), "W12",
+         "asks before its turn");
+  judge_state(is);
+  if (std::exchange(to_raise_to_, 0) > number_ && is == state::held && !expiring_) {
+    raises_ = true;
+    number_ = c.fence();
+    round_.open = false;  // another begins, and what this one still hears is too late
+    round_.id = 0;
+  }
+  judge_news(c, out.told(), now);
+  if (out.told() == core::event::acquired || out.told() == core::event::renewed) {
+    refills_.on_success(now);
+  }
+  if (was_ == state::acquiring && round_.what == core::verb::acquire && round_.open) {
+    judge_attempt(c, out, nodes, now);
+  }
+  if (was_ == state::adopting && round_.open) judge_adoption(is, now);
+  // An operation that sees a node back before it is told leaves the release to its timer.
+  if (local(c.wake()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
+  judge_commands(c, out, nodes, now);
+  judge_asked(nodes);
+  places_.judge(is, out, nodes, found_);
+  judge_validity(c, out.told());
+  held_once_ = held_once_ || is == state::held;
+  if (is == state::held) {
+    expect(now < hold_.valid_until, "C4", "held past the end of its validity");
+    expect(expiring_ || now < signal_at(), "N5", "the stop signal is late");
+    judge_refilled(nodes, now);
+    if (!expiring_) refills_.judge_extra_due(c, hold_, load_, nodes, now, found_);
+    expect(!stepped_ || hold_.confirmed.size() >= config_.quorum, "D4",
+           "held without a quorum of nodes whose clocks did not go forward");
+  }
+  if (is == state::releasing) {
+    // A step is no input of a release.
+    expect(stepped_ || now < released_at_ + timeout(), "R4", "a release outlives its time-out");
+  }
+  const bool expects_votes = load_.any_owes_vote();
+  if (const char* wrong = ties_.check(c, out.told(), expects_votes, now))
+    expect(false, "G7", wrong);
+  judge_patience(is, now);
+  judge_timer(c, now);
+  was_ = is;
+  goes_on_ = is == state::pausing && c.continues_try();
+  nodes_ = nodes;
+  owner_saw_expiry_ = false;
+  asked_to_renew_ = false;
+  stepped_ = false;
+  won_before_ = round_.open && acks().size() >= config_.quorum;
+  disowned_before_ = is == state::held && is_disowned();
+  lost_before_ = hold_.renew_failed && round_.open && is_surely_lost() && !may_prove_loss();
+}
+
+// No path leads back (N4), and nothing but the picture of lock_operation.h.
+void operation_checker::judge_state(state is) {
+  const auto rank = [](state s) { return s == state::pausing ? state::acquiring : s; };
+  switch (was_) {
+    case state::idle:
+    case state::queued:
+    case state::contacting:
+    case state::acquiring:
+    case state::adopting:
+    case state::pausing:
+      expect(rank(is) >= rank(was_) || is == state::ended || (is_early_ && is == state::queued),
+             "N4", "an operation goes back");
+      expect(
+          (is == state::releasing && takes_back_) || (is != state::releasing && is != state::lost),
+          "N4", "an end of what never was held");
+      expect(is != state::adopting || adopts_, "T1", "an acquire adopts");
+      expect(is != state::acquiring || !(adopts_ || takes_back_), "T1",
+             "an attempt under a token that came from elsewhere");
+      break;
+    case state::held:
+      expect(is == state::held || is == state::releasing || is == state::lost ||
+                 (is == state::ended && (released_at_ != 0 || detached_)),
+             "N4", "a holder becomes something else");
+      break;
+    case state::releasing:
+      expect(is == state::releasing || is == state::ended, "N4", "released, and back");
+      break;
+    case state::lost:
+      expect(is == state::lost || is == state::ended, "N4", "lost, and back");
+      break;
+    case state::ended:
+      expect(is == state::ended, "N4", "ended, and back");
+      break;
+  }
+}
+
+void operation_checker::judge_news(const core::lock_operation& c, core::event told, ns now) {
+  switch (told) {
+    case core::event::none:
+      break;
+    case core::event::acquired:
+      expect(!ended_acquire_, "H1", "an acquire ends twice");
+      ended_acquire_ = true;
+      judge_grant(c, now);
+      break;
+    case core::event::gave_up:
+      expect(!ended_acquire_, "H1", "an acquire ends twice");
+      ended_acquire_ = true;
+      judge_giving_up(c, now);
+      break;
+    case core::event::renewed:
+      judge_renewed(c, now);
+      break;
+    case core::event::renew_failed:
+      judge_renew_failed(c, now);
+      break;
+    case core::event::expiring:
+      expect(!expiring_, "N5", "the stop signal fires twice");
+      expect(now >= signal_at(), "N5", "the stop signal is early");
+      expiring_ = true;
+      round_.open = false;
+      break;
+    case core::event::lost:
+      judge_loss(c, now);
+      break;
+    case core::event::released:
+    case core::event::unconfirmed:
+      expect(!ended_release_, "H1", "a release ends twice");
+      ended_release_ = true;
+      expect(told != core::event::released || release_answered_.size() >= config_.quorum, "R4",
+             "a release counts as confirmed without a quorum of answers");
+      break;
+  }
+  expect(c.where() != state::held || told == core::event::acquired || ended_acquire_, "H1",
+         "a grant that nobody was told of");
+}
+
+void operation_checker::judge_giving_up(const core::lock_operation& c, ns now) {
+  const bool may_pass = c.why() == errc::held_by_other || c.why() == errc::no_quorum;
+  const bool counts_attempts =
+      config_.max_attempts != 0 || config_.retry.policy == retry_policy::spin;
+  if (!may_pass || counts_attempts || adopts_ || takes_back_) return;
+  expect(now - started_ >= config_.wait.count(), "G4", "a wait ends early");
+}
+
+void operation_checker::judge_loss(const core::lock_operation& c, ns now) {
+  expect(!was_lost_, "N5", "loss is signalled twice");
+  was_lost_ = true;
+  lost_at_ = now;
+  const bool in_time = now >= hold_.valid_until;
+  const bool voided = stepped_ && (hold_.capped || hold_.success_confirmed.size() < config_.quorum);
+  expect(in_time || disowned_before_ || is_disowned() || owner_saw_expiry_ || voided, "N3",
+         "lost while it is valid, and a quorum of keys possible");
+  expect(c.where() == state::lost, "N4", "lost, and not in that state");
+  round_.open = false;
+}
+
+// The end of validity moves by a grant or a renewal only, and never back (N3).
+void operation_checker::judge_validity(const core::lock_operation& c, core::event told) {
+  const ns until = local(c.valid_until());
+  if (told != core::event::acquired && told != core::event::renewed) {
+    expect(until == hold_.valid_until, "N3", "the validity changes by itself");
+  }
+  expect(until >= hold_.valid_until, "N1", "the validity is shortened");
+  hold_.valid_until = until;
+}
+
+// The first attempt has a whole node time-out, and so has first contact.
+ns operation_checker::patience_until(state is) const noexcept {
+  const ns end = budget_end();
+  if (is == state::contacting) return std::max(end, started_ + timeout());
+  return is == state::acquiring ? std::max(end, deadline()) : end;
+}
+
+// Deadlines that no peer can put off. A client that stood still settles with its first input.
+void operation_checker::judge_patience(state is, ns now) {
+  if (is != state::queued && is != state::contacting && is != state::acquiring &&
+      is != state::pausing) {
+    return;
+  }
+  expect(!limited() || now < patience_until(is), "G4", "an acquire outlives its budget");
+  expect(is != state::contacting || now < contacted_ + config_.connect_timeout.count(), "G4",
+         "first contact outlives its time-out");
+  expect(!cancelled_, "G4", "an acquire outlives its cancellation");
+}
+
+void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
+  const core::time_point wake = c.wake();
+  const ns at = wake == core::never ? no_time : local(wake);
+  switch (c.where()) {
+    case state::idle:
+      break;
+    case state::queued:
+      expect(!limited() || at <= budget_end(), "G4", "no timer for its budget");
+      break;
+    case state::contacting:
+      expect(at <= contacted_ + config_.connect_timeout.count(), "G4",
+             "no timer for first contact");
+      break;
+    case state::acquiring:
+    case state::adopting:
+      expect(at <= round_.start + timeout(), "G4", "no timer for an attempt");
+      break;
+    case state::pausing:
+      expect(!limited() || at <= budget_end(), "G4", "no timer for its budget");
+      [[fallthrough]];
+    case state::lost:
+      expect(at != no_time, "G4", "waits, and no timer would end it");
+      break;
+    case state::held: {
+      const bool renews = config_.renew_every > core::nanoseconds{0} && !expiring_ && !hold_.capped;
+      const bool in_round = round_.what == core::verb::renew && round_.open;
+      expect(at <= (expiring_ ? hold_.valid_until : signal_at()), "N5",
+             "no timer for the stop signal");
+      if (renews && !in_round && hold_.renew_failed) {
+        // Or it has been, and all nodes owe an answer: they are asked when they give it.
+        const ns pause = std::max({(signal_at() - now) / 4, ms, timeout()});
+        expect(at <= now + pause, "N3", "a renewal that failed is not tried again");
+      }
+      // A round sends nothing while all nodes owe the answer to a refill.
+      const bool has_begun = local(c.attempt_start()) > hold_.success.start;
+      if (renews && !in_round && !hold_.renew_failed) {
+        // It may be early by a tenth. From then on it may have found nobody to ask.
+        const ns due = hold_.success.start + config_.renew_every.count();
+        const ns early = config_.renew_every.count() / 10;
+        expect(at <= (now < due - early && !raises_ && !has_begun ? due
+                                                                  : std::max(due, now + timeout())),
+               "N6", "a renewal is due later than its interval after the confirmed start");
+      }
+      break;
+    }
+    case state::releasing:
+      expect(at <= released_at_ + timeout(), "R4", "no timer for a release");
+      break;
+    case state::ended:
+      expect(c.finished() || at != no_time, "R2", "owes a release, and no timer ends that");
+      break;
+  }
+}
+
+void operation_checker::judge_wake(const core::lock_operation& c, ns now) {
+  expect(c.wake() == core::never || local(c.wake()) > now, "H1", "a busy loop");
+}
+
+void operation_checker::judge_write(const core::command& cmd, ns now) {
+  const bool current = cmd.round == round_.id && round_.open && was_ != state::ended;
+  switch (cmd.what) {
+    case core::verb::acquire:
+      expect(!nodes_.guarded.contains(cmd.node), "D3", "an acquire is written to a guarded node");
+      expect(current && was_ == state::acquiring, "R3", "an acquire is written after its round");
+      expect(now < round_.start + timeout(), "R3", "an acquire is written after its deadline");
+      releases_.on_acquire_written(cmd.node);
+      break;
+    case core::verb::raise:
+      expect(current && is_numbered() && now < deadline(), "R3",
+             "a raise is written after its round");
+      break;
+    case core::verb::renew:
+      expect(current && (was_ == state::held || was_ == state::adopting), "R3",
+             "a renewal is written after its round");
+      expect(now < deadline(), "R3", "a renewal is written after its deadline, or the stop signal");
+      expect(held_once_ || !voteless(nodes_).contains(cmd.node), "T3",
+             "an adoption is written to a guarded node");
+      break;
+    case core::verb::refill:
+      expect(was_ == state::held && released_at_ == 0, "R5",
+             "a refill is written for what is not held");
+      expect(!expiring_ && now < signal_at(), "N5", "a refill is written after the stop signal");
+      refills_.judge_write(cmd, hold_, found_);
+      break;
+    case core::verb::release:
+    case core::verb::join:
+    case core::verb::leave:
+      break;
+  }
+}
+
+// Votes.
+
+void operation_checker::on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept {
+  const core::node_id n = r.to.node;
+  if (r.to.what == core::verb::join) places_.on_join_reply(r);
+  if (r.to.what == core::verb::join || r.to.what == core::verb::leave) return;
+  load_.on_reply(r);
+  const bool is_current = r.to.attempt == last_attempt_;
+  if (r.to.what == core::verb::release) {
+    releases_.on_release_reply(r, is_current, held_once_ || takes_back_);
+    const bool final = r.answer == answer::yes || is_no(r.answer);
+    if (final && released_at_ != 0 && is_current) release_answered_.insert(n);
+    return;
+  }
+  if (r.to.what == core::verb::acquire) ties_.on_vote(r);
+  releases_.on_vote(r, is_current);
+  if (!is_current) return;
+  const bool no_vote = r.to.what == core::verb::acquire && guarded.contains(n);  // D3, D4
+  const bool since_success = held_once_ && r.to.round >= hold_.success.id;
+  if (r.answer == answer::yes && !no_vote && (since_success || r.to.round == round_.id)) {
+    // A node with a lower number has missed the grant (F2).
+    if (!held_once_ || r.fence >= number_) hold_.has_key.insert(n);
+    hold_.confirmed.insert(n);
+  }
+  if (since_success) refills_.on_reply(r, !no_vote, now);
+  if (r.to.what == core::verb::raise && r.to.round == round_.id && now < deadline()) {
+    if (r.answer != answer::yes) {
+      round_.yes.erase(n);
+      hold_.has_key.erase(n);
+      if (!held_once_) hold_.confirmed.erase(n);  // else it has the key of the last success
+    }
+    if (r.answer == answer::yes) note_number(n, r.fence);
+  }
+  if (r.to.what == core::verb::renew && (!held_once_ || now < signal_at())) {
+    if (is_no(r.answer)) disowned_by_.insert(n);
+    if (r.answer == answer::yes) disowned_by_.erase(n);
+  }
+  if (r.to.what != round_.what || r.to.round != round_.id) return;  // G5
+  if (round_.answered.contains(n) || now >= deadline()) return;
+  round_.answered.insert(n);
+  if (r.answer == answer::yes) round_.yes.insert(n);
+  if (r.answer == answer::yes) note_number(n, r.fence);
+  if (is_no(r.answer)) round_.no.insert(n);
+}
+
+void operation_checker::note_number(core::node_id n, std::uint64_t number) noexcept {
+  // It had something else to tell when a quorum had accepted its number: a greater one is too late.
+  if (won_before_) number = std::min(number, round_.greatest);
+  round_.numbers[n] = number;
+  round_.greatest = std::max(round_.greatest, number);
+  if (raises_ && round_.open) number_ = round_.greatest;  // else it is heard of too late
+}
+
+bool operation_checker::is_numbered() const noexcept {
+  return config_.fenced && (round_.what == core::verb::acquire || raises_);
+}
+
+core::node_set operation_checker::acks() const noexcept {
+  if (!is_numbered()) return round_.yes;
+  core::node_set who;
+  for (const core::node_id n : round_.yes) {
+    if (round_.numbers[n] == round_.greatest) who.insert(n);
+  }
+  return who;
+}
+
+// From then on what a node says changes nothing (G4, D5, N1).
+ns operation_checker::deadline() const noexcept {
+  const ns late = round_.start + timeout();
+  if (adopts_ && !held_once_) return try_end_;
+  if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
+  const bool first = attempts_ <= 1 && round_.attempt <= 1;
+  const ns last = round_.what == core::verb::acquire ? std::min(late, try_end_) : late;
+  return limited() && !first ? std::min(last, budget_end()) : last;
+}
+
+// So many nodes have not said yes that no quorum can (G4).
+bool operation_checker::is_lost(core::node_set to_ask) const noexcept {
+  const core::node_set open = (round_.asked - round_.answered) | to_ask;
+  return round_.yes.size() + open.size() < config_.quorum;
+}
+
+// So many do not have the key that no quorum can, in whichever renewal they said so.
+bool operation_checker::is_disowned() const noexcept {
+  return disowned_by_.size() > config_.nodes - config_.quorum;
+}
+
+// The replies that a renewal or adoption lacks could still show that it is disowned.
+bool operation_checker::may_prove_loss() const noexcept {
+  const core::node_set open = (round_.asked - round_.answered) | round_.to_ask;
+  return !is_disowned() && (disowned_by_ | open).size() > config_.nodes - config_.quorum;
+}
+
+// A node that has not been asked yet does not count once it is disconnected.
+bool operation_checker::is_surely_lost() const noexcept {
+  return is_lost(round_.to_ask & (seen_.up | seen_.fresh));
+}
+
+// Commands.
+
+void operation_checker::judge_commands(const core::lock_operation& c, const core::outbox& out,
+                                       const core::node_view& nodes, ns now) {
+  const state is = c.where();
+  const bool may_join = is == state::pausing && config_.fair && config_.wait > core::nanoseconds{0};
+  for (const core::command& cmd : out.commands()) {
+    expect(nodes.up.contains(cmd.node) || nodes.fresh.contains(cmd.node), "R3",
+           "a command for a node without a connection");
+    places_.judge_command(cmd, may_join, released_at_ != 0 && !was_lost_, found_);
+    if (cmd.what == core::verb::join || cmd.what == core::verb::leave) continue;
+    if (cmd.what != core::verb::release) {
+      expect(cmd.ttl > core::milliseconds{0}, "G6", "a key without a TTL");
+      expect(cmd.ttl <= config_.ttl, "D6", "a TTL above what was asked for");
+      releases_.on_key_command(cmd, now);
+    }
+    load_.judge_command(cmd, found_);
+    switch (cmd.what) {
+      case core::verb::acquire:
+        judge_acquire(cmd, nodes, now);
+        break;
+      case core::verb::raise:
+        judge_raise(cmd, is, now);
+        break;
+      case core::verb::renew:
+        judge_renew(cmd, nodes, is, local(c.attempt_start()), now);
+        break;
+      case core::verb::refill:
+        judge_refill(cmd, is, now);
+        break;
+      case core::verb::release:
+        judge_release(cmd, is, now);
+        break;
+      case core::verb::join:
+      case core::verb::leave:
+        break;
+    }
+  }
+  // It sends nothing before one of those answers, whoever comes up meanwhile.
+  renewal_waits_ =
+      !round_.open && (renewal_waits_ || (asked_to_renew_ && load_.all_owe_votes(nodes.up)));
+  expect(!asked_to_renew_ || was_ != state::held || round_.open || is != state::held || expiring_ ||
+             out.told() != core::event::none || hold_.renew_failed || renewal_waits_,
+         "N6", "a renewal that was asked for is not begun");
+}
+
+// Its first command may come later, if all nodes owe an answer.
+void operation_checker::begin_attempt(const core::node_view& nodes, ns now) noexcept {
+  ++attempts_;
+  const bool is_another = !goes_on_ || now >= try_end_;
+  if (is_another) try_end_ = now + timeout();
+  releases_.on_attempt();
+  hold_.has_key = hold_.confirmed = {};
+  round_ = {.start = now,
+            .ttl = length(config_.ttl),
+            .to_ask = (nodes.up | nodes.fresh) - nodes.guarded,
+            .open = true};
+}
+
+// An attempt may only skip a node that still owes an answer.
+void operation_checker::judge_asked(const core::node_view& nodes) {
+  if (!round_.open || round_.what != core::verb::acquire) return;
+  for (const core::node_id n : (round_.to_ask - round_.gone) & (nodes.up | nodes.fresh)) {
+    expect(is_busy(n), "G4", "a node is not asked");
+  }
+}
+
+void operation_checker::open(const core::command& cmd, const core::node_view& nodes,
+                             ns now) noexcept {
+  round_ = {.what = cmd.what,
+            .id = cmd.round,
+            .attempt = cmd.attempt,
+            .start = now,
+            .ttl = length(cmd.ttl),
+            .asked = {},
+            .answered = {},
+            .yes = {},
+            .no = {},
+            .to_ask = nodes.up | nodes.fresh,
+            .open = true,
+            .greatest = raises_ ? number_ : 0};
+}
+
+void operation_checker::judge_acquire(const core::command& cmd, const core::node_view& nodes,
+                                      ns now) {
+  expect(!nodes.guarded.contains(cmd.node), "D3", "a guarded node is asked");
+  expect(was_ > state::contacting || (nodes.up - nodes.guarded).size() >= config_.quorum ||
+             nodes.fresh.empty() || now >= contacted_ + config_.connect_timeout.count(),
+         "D1", "nodes are asked before first contact is over");
+  if (cmd.round != round_.id) {
+    expect(round_.open && round_.id == 0, "G5", "two attempts at a time");
+    expect(cmd.attempt > last_attempt_, "T1", "a token is used again");
+    round_.id = cmd.round;
+    round_.attempt = last_attempt_ = cmd.attempt;
+  }
+  expect(now < deadline(), "G4", "a node is asked after the deadline");
+  expect(length(cmd.ttl) == length(config_.ttl), "G2", "a TTL that was not asked for");
+  expect(!round_.asked.contains(cmd.node), "G5", "a node is asked twice in one round");
+  round_.asked.insert(cmd.node);
+  round_.to_ask.erase(cmd.node);
+}
+
+void operation_checker::judge_raise(const core::command& cmd, state is, ns now) {
+  expect(is_numbered() && round_.open && (is == state::acquiring || is == state::held), "F2",
+         "a raise outside of what is to give a number");
+  expect(round_.yes.contains(cmd.node), "F2", "a raise of who has not the key");
+  expect(round_.yes.size() >= config_.quorum, "F2", "a raise before a quorum has the key");
+  expect(cmd.fence == round_.greatest && round_.numbers[cmd.node] < round_.greatest, "F2",
+         "a raise to another number than the greatest");
+  expect(now < deadline(), "F2", "a raise after the deadline");
+}
+
+// A round whose nodes all owed an answer began before its first command.
+void operation_checker::judge_renew(const core::command& cmd, const core::node_view& nodes,
+                                    state is, ns start, ns now) {
+  const bool adopting = adopts_ && is == state::adopting;
+  expect(adopting || (is == state::held && released_at_ == 0), "R5",
+         "a renewal of what is not held");
+  expect(!expiring_, "N5", "a renewal after the stop signal");
+  expect(adopting || now < hold_.valid_until, "N1", "a renewal after the end of validity");
+  expect(cmd.attempt == last_attempt_, "T1", "a renewal of another attempt's token");
+  if (cmd.round != round_.id) {
+    expect(round_.what != core::verb::renew || !round_.open || may_begin_anew(now), "N6",
+           "two renewals under way");
+    expect(start <= now, "G2", "a renewal that counts from later than it was sent");
+    open(cmd, nodes, start);
+    if (adopting) round_.to_ask = round_.to_ask - voteless(nodes);
+    if (start < now) round_.gone = round_.to_ask;  // any of them may have been, when it began
+  }
+  expect(length(cmd.ttl) == renewal_ttl(round_.start), "N1",
+         "a renewal for another TTL than is due");
+  round_.asked.insert(cmd.node);
+  round_.to_ask.erase(cmd.node);
+}
+
+void operation_checker::judge_refill(const core::command& cmd, state is, ns now) {
+  expect(is == state::held && released_at_ == 0, "R5", "a refill of what is not held");
+  expect(!expiring_ && now < signal_at(), "N5", "a refill after the stop signal");
+  expect(cmd.attempt == last_attempt_, "T1", "a refill with another attempt's token");
+  expect(!round_.open || may_begin_anew(now), "N2", "a refill within a round");
+  refills_.judge_command(cmd, hold_, seen_, now, found_);
+  if (!cmd.again) disowned_by_.erase(cmd.node);
+}
+
+// Another may begin, whatever the silent would still say; and before it what the nodes missed.
+bool operation_checker::may_begin_anew(ns now) const noexcept {
+  return hold_.renew_failed && (may_be_lost() || now >= round_.start + timeout());
+}
+
+void operation_checker::judge_release(const core::command& cmd, state is, ns now) {
+  // Of an earlier attempt: any time.
+  if (cmd.attempt != last_attempt_ || (round_.open && round_.id == 0)) return;
+  expect(!detached_, "R5", "a release of what was detached");
+  expect(!adopts_ || held_once_, "N3", "an adoption that failed takes keys back");
+  expect(is != state::held, "R5", "a release of a held lease");
+  expect(is != state::acquiring || !round_.open, "R1", "a release within its attempt");
+  // A signal that nobody lets through holds nobody up once the key must have expired.
+  const ns expired =
+      std::max(lost_at_, hold_.valid_until) + length(config_.ttl) + drift(length(config_.ttl));
+  expect(!was_lost_ || signalled_ || now >= expired, "N5",
+         "a release before the loss was signalled");
+}
+
+// What was asked for, or less where max_hold ends it (N7).
+ns operation_checker::renewal_ttl(ns now) const noexcept {
+  const ns ttl = length(config_.ttl);
+  if (config_.max_hold == core::nanoseconds{0} || grant_start_ == 0) return ttl;
+  const ns left = grant_start_ + config_.max_hold.count() - now;
+  return std::clamp(left / ms * ms, ms, ttl);
+}
+
+// How rounds end.
+
+// The attempt was under way before this input: is it still, and should it be?
+void operation_checker::judge_attempt(const core::lock_operation& c, const core::outbox& out,
+                                      const core::node_view& nodes, ns now) {
+  const bool won = acks().size() >= config_.quorum;
+  const bool late = now >= deadline();
+  bool newer = false;
+  for (const core::command& cmd : out.commands()) {
+    const bool of_another = round_.id != 0 && cmd.round != round_.id;
+    newer = newer || (cmd.what == core::verb::acquire && of_another);
+  }
+  if (c.where() == state::acquiring && !newer) {
+    expect(!won, "G4", "a quorum said yes, and it is not granted");
+    expect(!is_surely_lost(), "G4", "waits for what cannot change the outcome");
+    expect(!late, "G4", "an attempt outlives its deadline");
+    return;
+  }
+  round_.open = false;
+  const bool is_overdue_win = won && is_overdue(now);
+  repeats_until_ = is_overdue_win && c.continues_try() ? deadline() : 0;
+  if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
+  expect(!is_overdue_win || late || cancelled_ || is_early_ || c.continues_try() ||
+             c.where() == state::pausing,
+         "G8", "an overdue attempt is not repeated");
+  expect(won || may_be_lost() || late || cancelled_, "G4", "gives up while a quorum is possible");
+  const ns left = round_.start + round_.ttl - drift(round_.ttl) - now;
+  expect(!won || cancelled_ || is_overdue_win ||
+             left <= std::max(config_.min_validity, config_.stop_margin).count(),
+         "G3", "gives up what a quorum granted in time");
+  releases_.judge_rollback(out, round_.attempt, nodes_, nodes, found_);
+}
+
+// One renewal round under a token that came from elsewhere. If it fails, nothing is taken back.
+void operation_checker::judge_adoption(state is, ns now) {
+  const bool won = round_.yes.size() >= config_.quorum;
+  const bool late = now >= deadline();
+  if (won && is_overdue(now)) {  // the next round begins, if it can
+    round_.open = false;
+    return;
+  }
+  if (is == state::adopting) {
+    expect(!won, "G4", "a quorum said yes, and it is not adopted");
+    expect(!is_surely_lost() || may_prove_loss(), "G4", "waits for what cannot change the outcome");
+    expect(!late, "G4", "an adoption outlives its deadline");
+    return;
+  }
+  round_.open = false;
+  const ns left = round_.start + round_.ttl - drift(round_.ttl) - now;
+  const bool too_slow = left <= std::max(config_.min_validity, config_.stop_margin).count();
+  expect(may_be_lost() || late || cancelled_ || (won && too_slow), "G4",
+         "gives up an adoption while a quorum is possible");
+  expect(won || late || cancelled_ || !round_.to_ask.empty() || !may_prove_loss(), "N3",
+         "an adoption fails before its reason is known");
+}
+
+void operation_checker::judge_grant(const core::lock_operation& c, ns now) {
+  const ns until = local(c.valid_until());
+  expect(acks().size() >= config_.quorum, "G1", "a grant without a quorum of yes");
+  expect(until == round_.start + round_.ttl - drift(round_.ttl), "G2",
+         "a validity that is not start + ttl - drift");
+  expect(until - now > std::max(config_.min_validity, config_.stop_margin).count(), "G3",
+         "a grant that came too late");
+  expect(!is_overdue(now), "G8", "a grant after the attempt limit");
+  expect(!cancelled_, "G3", "a grant after it was cancelled");
+  number_ = c.fence();
+  hold_.confirmed = hold_.confirmed | round_.yes;
+  hold_.has_key = hold_.has_key - (round_.yes - acks());  // they have missed the number (F2)
+  round_.yes = acks();
+  hold_.success = round_;
+  hold_.success_confirmed = hold_.success.yes;
+  grant_start_ = round_.start;
+  // This includes a yes in this input, after the deadline at which the lock was granted.
+  hold_.has_key = hold_.has_key | hold_.success.yes;
+  hold_.confirmed = hold_.confirmed | hold_.success.yes;
+  round_.open = false;
+  hold_.valid_until = until;
+}
+
+void operation_checker::judge_renewed(const core::lock_operation& c, ns now) {
+  expect(round_.what == core::verb::renew && round_.open, "N1", "renewed, and no round under way");
+  expect(acks().size() >= config_.quorum, "N1", "renewed without a quorum of yes");
+  expect(c.fence() == number_, "F3", "a renewal changes the number");
+  expect(now < deadline(), "N1", "renewed after the stop signal, or the round's deadline");
+  const ns until = round_.start + round_.ttl - drift(round_.ttl);
+  expect(local(c.valid_until()) == std::max(hold_.valid_until, until), "N1",
+         "a validity that is not start + ttl - drift of the renewal");
+  if (config_.max_hold > core::nanoseconds{0}) {
+    expect(until <= grant_start_ + config_.max_hold.count(), "N7", "held beyond max_hold");
+  }
+  hold_.capped = round_.ttl < length(config_.ttl);
+  hold_.confirmed = round_.yes;
+  round_.yes = acks();
+  hold_.success = round_;
+  hold_.success_confirmed = hold_.success.yes;
+  hold_.has_key = hold_.success.yes;
+  raises_ = false;
+  round_.open = false;
+  hold_.renew_failed = false;
+  hold_.valid_until = local(c.valid_until());
+}
+
+void operation_checker::judge_renew_failed(const core::lock_operation& c, ns now) {
+  expect(c.where() == state::held, "N3", "a failed renewal ends the lease");
+  const bool late = now >= round_.start + timeout();
+  const bool asked = round_.what == core::verb::renew && round_.open;
+  expect(!asked || may_be_lost() || late, "N3", "a renewal fails while a quorum is possible");
+  expect(!asked || late || !is_disowned(), "N3", "a renewal fails that is a loss");
+  expect(!asked || late || !round_.to_ask.empty() || !may_prove_loss(), "N3",
+         "a renewal fails before its reason is known");
+  hold_.renew_failed = true;
+}
+
+void operation_checker::judge_refilled(const core::node_view& nodes, ns now) {
+  // After a failure another round may be open, and all its nodes owe an answer.
+  if (expiring_ || now >= signal_at() || round_.open || hold_.renew_failed || raises_) return;
+  refills_.judge_first_due(hold_, load_, nodes, found_);
+}
+
+}  // namespace redlock::sim
