@@ -1,4 +1,4 @@
-# The library in its layers; docs/architecture.md says who may include whom.
+# The library in its layers; docs/internals/architecture.md says who may include whom.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
@@ -18,20 +18,27 @@ endif()
 
 # No dependency, and no other layer beside it: the core cannot do I/O or read a clock.
 add_library(redlock_core OBJECT
-  core/waiting/backoff.cc
   core/lock_operation.cc
+  core/multi_lock_fsm.cc
   core/safety/guard.cc
+  core/safety/held_lease.cc
   core/safety/key_tracker.cc
-  core/waiting/lead.cc
-  core/waiting/local_queue.cc
-  core/waiting/local_queues.cc
+  core/safety/lease_config.cc
+  core/safety/lock_fsm.cc
   core/safety/node_table.cc
   core/safety/outcome.cc
   core/safety/pending_release.cc
-  core/multi_lock_fsm.cc
-  core/waiting/queue_position.cc
+  core/safety/quorum_round.cc
+  core/safety/release_tracker.cc
+  core/waiting/acquire_scheduler.cc
+  core/waiting/backoff.cc
+  core/waiting/handover.cc
+  core/waiting/lead.cc
+  core/waiting/local_queue.cc
+  core/waiting/local_queues.cc
   core/waiting/slots.cc
-  core/waiting/tie_break.cc)
+  core/waiting/tie_break.cc
+  core/waiting/waiter_fsm.cc)
 target_include_directories(redlock_core PUBLIC
   ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
 target_compile_features(redlock_core PUBLIC cxx_std_20)
@@ -86,7 +93,6 @@ add_library(redlock
   client/driver.cc
   client/locks/command_encoder.cc
   client/locks/inspection.cc
-  client/waiting/key_table.cc
   client/locks/lock_session.cc
   client/locks/multi_lock_session.cc
   client/locks/reentrant_session.cc
@@ -99,9 +105,11 @@ add_library(redlock
   client/nodes/connection.cc
   client/nodes/node_pool.cc
   client/nodes/node_session.cc
-  client/waiting/wakeup_subscriber.cc
   client/status_cache.cc
   client/timer_queue.cc
+  client/waiting/key_table.cc
+  client/waiting/waiter_link.cc
+  client/waiting/wakeup_subscriber.cc
   platform/uv/alarm.cc
   platform/uv/blocking_stream.cc
   platform/uv/clock.cc

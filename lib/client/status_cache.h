@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "client/node_changes.h"
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "platform/event_loop.h"
 #include "redlock/event.h"
 #include "redlock/metrics.h"

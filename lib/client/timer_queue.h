@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 
 namespace redlock::client {
 

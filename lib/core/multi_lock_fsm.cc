@@ -35,7 +35,7 @@ multi_lock_fsm::multi_lock_fsm(std::size_t count, const lock_config& t, time_poi
       tie_attempts_(count) {}
 
 std::optional<multi_lock_fsm::step> multi_lock_fsm::next(time_point now) noexcept {
-  if (now >= wake()) cancel();
+  if (now >= next_timer()) cancel();
   switch (phase_) {
     case phase::at_once:
       return next_at_once();
@@ -114,7 +114,7 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_renewal(time_point now)
   return {};
 }
 
-time_point multi_lock_fsm::wake() const noexcept {
+time_point multi_lock_fsm::next_timer() const noexcept {
   if (phase_ == phase::retrying) return retry_until_;
   return phase_ == phase::in_order ? renewed_by_ : never;
 }

@@ -22,8 +22,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/lock_operation.h"
-#include "core/safety/types.h"
+#include "core/waiting/lock_config.h"
+#include "core/waiting/tie_break.h"
 
 namespace redlock::core {
 
@@ -44,7 +44,7 @@ class multi_lock_fsm {
   // The next thing to do; nullopt if there is none before the next event.
   [[nodiscard]] std::optional<step> next(time_point now) noexcept;
   // Call next() by then, whatever happens.
-  [[nodiscard]] time_point wake() const noexcept;
+  [[nodiscard]] time_point next_timer() const noexcept;
 
   // `attempts`: how many this grant or refusal took.
   void on_granted(std::size_t i, std::uint32_t attempts, std::uint64_t fence,

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "redlock/status.h"
 
 namespace redlock::protocol {

@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "protocol/scripts.h"
 
 struct redisReply;

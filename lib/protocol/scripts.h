@@ -9,7 +9,7 @@
 #include <optional>
 #include <string_view>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 
 namespace redlock::protocol {
 

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 
 struct redisReply;
 

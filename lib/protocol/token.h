@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 
 namespace redlock::protocol {
 

@@ -117,7 +117,7 @@ void append_command(std::string& out, std::initializer_list<std::string_view> ar
 
 void call_words::write(const script_call& call) {
   digits ttl(static_cast<std::uint64_t>(call.ttl.count()));
-  digits kept(static_cast<std::uint64_t>(core::milliseconds{core::kept_for}.count()));
+  digits kept(static_cast<std::uint64_t>(core::milliseconds{core::reserved_for}.count()));
   digits handed_for(static_cast<std::uint64_t>(call.handed_for.count()));
   digits shown(call.time);
   digits number(call.fence);

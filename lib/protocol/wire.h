@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "protocol/scripts.h"
 
 namespace redlock::protocol {

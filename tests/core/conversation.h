@@ -10,6 +10,7 @@
 #include <array>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -42,13 +43,13 @@ inline lock_config one_attempt(lock_config t) {
 }
 
 inline node_view all_up(std::size_t nodes) {
-  return {.up = node_set::first(nodes), .fresh = {}, .denied = {}};
+  return {{.up = node_set::first(nodes), .fresh = {}, .denied = {}}};
 }
 
 // Three nodes, of which that one keeps the queue.
 inline node_view led_by(std::optional<node_id> lead) {
   node_view r = all_up(3);
-  r.calls = r.queues = r.up;
+  r.subscribed = r.queues = r.up;
   r.lead = lead;
   return r;
 }
@@ -57,7 +58,11 @@ class conversation {
  public:
   explicit conversation(const lock_config& t) : conversation(t, all_up(t.nodes)) {}
   conversation(const lock_config& t, const node_view& nodes, operation_id who = {1, 2})
-      : config_(t), reach_(nodes), op_(config_, who, nodes) {}
+      : kept_config_(std::make_unique<const lock_config>(t)),
+        reach_(nodes),
+        owned_(std::make_unique<lock_operation>(*kept_config_, who, nodes)) {}
+  conversation(const lock_config& t, const node_availability& nodes)
+      : conversation(t, node_view{nodes}) {}
 
   // The user.
   void acquire() {
@@ -76,13 +81,13 @@ class conversation {
     say([&] { op_.cancel(now_, out_); });
   }
   void adopt(attempt_id k) {
-    say([&] { op_.adopt(k, now_, out_); });
+    say([&] { op_.use_token(lock_purpose::adopt, k, now_, out_); });
   }
   void release_by_value() {
-    say([&] { op_.release_by_value(now_, out_); });
+    say([&] { op_.use_token(lock_purpose::release_value, 1, now_, out_); });
   }
   void release_by_token(attempt_id k) {
-    say([&] { op_.release_by_token(k, now_, out_); });
+    say([&] { op_.use_token(lock_purpose::release_token, k, now_, out_); });
   }
   void detach() {
     say([&] { op_.detach(); });
@@ -166,7 +171,7 @@ class conversation {
     EXPECT_TRUE(c.fenced);
     say([&] { op_.on_reply({.to = c, .answer = answer::yes, .fence = number}, now_, out_); });
   }
-  void expect_others(node_set at) { op_.expect_others(at); }
+  void expect_others(node_set at) { op_.others().expect_others(at); }
   void call(node_id from, bool handed = true, nanoseconds handed_for = 0ns, slot_id free = 0) {
     say([&] {
       op_.on_wakeup({.from = from, .handed = handed, .handed_for = handed_for, .free_slot = free},
@@ -208,6 +213,7 @@ class conversation {
     unanswered_[n] = std::move(kept);
   }
 
+  void set_reach(const node_availability& nodes) { set_reach(node_view{nodes}); }
   void set_reach(const node_view& nodes) {
     reach_ = nodes;
     say([&] { op_.on_nodes_changed(nodes, now_, out_); });
@@ -273,19 +279,19 @@ class conversation {
   // It is back, and the operation has not been told yet: it sees that before its next input.
   void connect_unnoticed(node_id n) {
     reach_.up.insert(n);
-    op_.see(reach_);
+    op_.set_nodes(reach_);
   }
 
   void cut_unnoticed(node_id n) {
-    for (node_set* const from : {&reach_.up, &reach_.queues, &reach_.calls}) from->erase(n);
-    op_.see(reach_);
+    for (node_set* const from : {&reach_.up, &reach_.queues, &reach_.subscribed}) from->erase(n);
+    op_.set_nodes(reach_);
   }
 
   // Time passes, with every wake-up on its way.
   void pass(nanoseconds span) {
     const time_point end = now_ + span;
-    while (op_.wake() != never && op_.wake() <= end) {
-      now_ = std::max(now_, op_.wake());
+    while (op_.next_timer() != never && op_.next_timer() <= end) {
+      now_ = std::max(now_, op_.next_timer());
       wake();
     }
     now_ = end;
@@ -293,12 +299,12 @@ class conversation {
   // The process stands still: it wakes late, and only once.
   void stand_still(nanoseconds span) {
     now_ += span;
-    if (op_.wake() <= now_) wake();
+    if (op_.next_timer() <= now_) wake();
   }
   void skip(nanoseconds span) { now_ += span; }  // and does not even wake
   void wake() {
     say([&] { op_.on_timer(now_, out_); });
-    EXPECT_GT(op_.wake(), now_) << "a busy loop";
+    EXPECT_GT(op_.next_timer(), now_) << "a busy loop";
   }
 
   [[nodiscard]] const core::lock_operation& op() const { return op_; }
@@ -306,7 +312,7 @@ class conversation {
   [[nodiscard]] time_point now() const { return now_; }
   [[nodiscard]] nanoseconds clock() const { return now_ - time_point{}; }
   [[nodiscard]] nanoseconds valid_until() const { return op_.valid_until() - time_point{}; }
-  [[nodiscard]] nanoseconds wakes_at() const { return op_.wake() - time_point{}; }
+  [[nodiscard]] nanoseconds wakes_at() const { return op_.next_timer() - time_point{}; }
   [[nodiscard]] bool held() const {
     return where() == lock_operation::state::held && now_ < op_.valid_until();
   }
@@ -386,9 +392,12 @@ class conversation {
     EXPECT_LE(op_.nodes_held(), config_.nodes);
   }
 
-  lock_config config_;
+  // On the heap, since an operation does not move.
+  std::unique_ptr<const lock_config> kept_config_;
+  const lock_config& config_ = *kept_config_;
   node_view reach_;
-  core::lock_operation op_;
+  std::unique_ptr<lock_operation> owned_;
+  lock_operation& op_ = *owned_;
   time_point now_{};
   outbox out_;
   std::array<std::deque<command>, nodes_max> unanswered_;

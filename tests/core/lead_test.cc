@@ -50,18 +50,18 @@ TEST(QueueToJoin, IsThatOfThoseWhoMayNotBeAbleToComeToOurs) {  // W10
 TEST(LookAfter, IsBoundedHoweverManyAreBefore) {
   for (std::uint64_t random = 0; random < 1000; ++random) {
     const std::uint64_t r = random * 0x9e3779b97f4a7c15U;
-    EXPECT_GE(look_after(0, true, 0ns, r), 100ms);
-    EXPECT_LE(look_after(0, true, 0ns, r), 120ms);
-    EXPECT_LE(look_after(1'000'000, true, 0ns, r), 260ms);
-    EXPECT_LE(look_after(1'000'000, false, 0ns, r), 20ms) << "it cannot be called";
+    EXPECT_GE(poll_after(0, true, 0ns, r), 100ms);
+    EXPECT_LE(poll_after(0, true, 0ns, r), 120ms);
+    EXPECT_LE(poll_after(1'000'000, true, 0ns, r), 260ms);
+    EXPECT_LE(poll_after(1'000'000, false, 0ns, r), 20ms) << "it cannot be called";
   }
 }
 
 TEST(LookAfter, IsNotLongAfterTheKeyExpires) {
   for (std::uint64_t random = 0; random < 1000; ++random) {
     const std::uint64_t r = random * 0x9e3779b97f4a7c15U;
-    EXPECT_GE(look_after(50, true, 20ms, r), 21ms);
-    EXPECT_LE(look_after(50, true, 20ms, r), 24ms);
+    EXPECT_GE(poll_after(50, true, 20ms, r), 21ms);
+    EXPECT_LE(poll_after(50, true, 20ms, r), 24ms);
   }
 }
 

@@ -71,7 +71,7 @@ TEST(APlan, RetriesFourTimesWithinFourTimeOutsAfterGrowingPauses) {  // S4
     ASSERT_TRUE(s);
     EXPECT_EQ(s->pause, retry * 6ms);
     EXPECT_EQ(s->max_attempts, 5 - retry);
-    EXPECT_EQ(p.wake(), at(200ms));
+    EXPECT_EQ(p.next_timer(), at(200ms));
   }
   p.on_refused(1, errc::held_by_other, at(3ms));
   EXPECT_EQ(all_steps(p, at(3ms)), "let go 0");
@@ -254,10 +254,10 @@ TEST(APlan, ThatHasAllGivesUpWhenTheyAreNotRenewedInTime) {
     static_cast<void>(all_steps(p, start));
     p.on_granted(0, 1, 7, at(1s), start);
     p.on_granted(1, 1, 9, at(1s), start);
-    EXPECT_EQ(p.wake(), never);
+    EXPECT_EQ(p.next_timer(), never);
     EXPECT_EQ(all_steps(p, start), "renew 0");
     const time_point end = start + std::max(nanoseconds(50ms), wait);
-    ASSERT_EQ(p.wake(), end);
+    ASSERT_EQ(p.next_timer(), end);
     EXPECT_EQ(all_steps(p, end), "let go 1, let go 0");
     EXPECT_TRUE(p.has_failed());
   }

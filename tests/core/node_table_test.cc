@@ -5,8 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
-
 #include "core/setting.h"
 #include "core/waiting/lead.h"
 
@@ -15,7 +13,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::array<std::uint64_t, 3> names{1, 2, 3};
 constexpr guard_config both{.max_ttl = 60s, .max_clock_offset = 1s};
 constexpr std::uint64_t key = hash_of("redlock:r");
 
@@ -35,7 +32,8 @@ class NodeTable : public ::testing::Test {
     return {.shown = now_.time_since_epoch() + ahead, .sent = now_, .received = now_};
   }
 
-  node_table table_{names, both};
+  node_table table_{3, both};
+  queue_nodes queues_{{1, 2, 3}};
   time_point now_ = start;
 };
 
@@ -66,7 +64,7 @@ TEST_F(NodeTable, GivesARestartedNodeItsVoteBackWhenItsTimeHasCome) {  // D3
   EXPECT_EQ(table_.known().guarded, node_set{0});
   const time_point until = table_.vote(0).until;
   ASSERT_GT(until, now_ + 50s);
-  for (now_ = table_.wake(); now_ < until; now_ = table_.wake()) {
+  for (now_ = table_.next_timer(); now_ < until; now_ = table_.next_timer()) {
     EXPECT_FALSE(table_.on_timer(now_).reach);
     show(0, 0ns);
   }
@@ -103,19 +101,19 @@ TEST_F(NodeTable, GuardsANodeThatWasPromotedOnTheSameConnection) {  // D3
 
 TEST_F(NodeTable, LooksAtEachClockMoreOftenThanOnceASecondAndNotAgainBeforeAnAnswer) {  // D4
   set_up(0, 7);
-  EXPECT_EQ(table_.wake(), now_ + sample_every);
-  now_ = table_.wake();
+  EXPECT_EQ(table_.next_timer(), now_ + sample_every);
+  now_ = table_.next_timer();
   EXPECT_EQ(table_.on_timer(now_).look_at, node_set{0});
-  EXPECT_EQ(table_.wake(), never);
+  EXPECT_EQ(table_.next_timer(), never);
   EXPECT_TRUE(table_.on_timer(now_ + 10s).look_at.empty());
   show(0, 0ns);
-  EXPECT_EQ(table_.wake(), now_ + sample_every);
-  now_ = table_.wake();
+  EXPECT_EQ(table_.next_timer(), now_ + sample_every);
+  now_ = table_.next_timer();
   table_.on_timer(now_);
   table_.on_no_clock(0, now_);
-  EXPECT_EQ(table_.wake(), now_ + sample_every) << "it did not say";
+  EXPECT_EQ(table_.next_timer(), now_ + sample_every) << "it did not say";
   table_.on_down(0, answer::unreachable);
-  EXPECT_EQ(table_.wake(), never);
+  EXPECT_EQ(table_.next_timer(), never);
 }
 
 TEST_F(NodeTable, TellsOfAClockThatWentForwardAndLooksAtItAtOnce) {  // D4
@@ -127,7 +125,7 @@ TEST_F(NodeTable, TellsOfAClockThatWentForwardAndLooksAtItAtOnce) {  // D4
   EXPECT_EQ(e.stepped, node_set{1});
   EXPECT_TRUE(e.reach);
   EXPECT_EQ(table_.known().guarded, node_set{1});
-  EXPECT_EQ(table_.wake(), now_);
+  EXPECT_EQ(table_.next_timer(), now_);
 }
 
 TEST_F(NodeTable, ComparesAClockThatNobodyWatchedWithThoseOfTheOthers) {  // D4
@@ -151,31 +149,29 @@ TEST_F(NodeTable, ComparesAClockAgainThatItHadToWaitFor) {  // D4
 }
 
 TEST_F(NodeTable, LeadsWithTheSameNodeWhateverItsPlaceInTheList) {  // W2
-  node_table other(names, both);
+  node_table other(3, both);
   for (const node_id n : node_set::first(3)) {
     set_up(n, 7U + n);
     const auto mirrored = static_cast<node_id>(2 - n);
     other.on_introduced(mirrored, 7U + n);
     other.on_set_up(mirrored, {}, sample(0ns), 0ns, now_);
   }
-  EXPECT_EQ(*table_.lead_of(key), 2 - *other.lead_of(key));
+  EXPECT_EQ(*queues_.lead_of(key, table_), 2 - *queues_.lead_of(key, other));
 }
 
 TEST_F(NodeTable, LeadsWithNobodyWhoCannotKeepAQueue) {  // W2, G3
   for (const node_id n : node_set::first(3)) set_up(n, 7U + n);
-  const node_id first = *table_.lead_of(key);
-  const node_table::effects e = table_.on_silence(first, true);
-  EXPECT_TRUE(e.queues);
-  EXPECT_FALSE(e.reach) << "only those who wait need to know";
-  const node_id second = *table_.lead_of(key);
+  const node_id first = *queues_.lead_of(key, table_);
+  queues_.silent = {first};
+  const node_id second = *queues_.lead_of(key, table_);
   EXPECT_NE(second, first);
-  EXPECT_TRUE(table_.on_queues(second, false).queues);
-  const node_id third = *table_.lead_of(key);
+  queues_.forbidden = {second};
+  const node_id third = *queues_.lead_of(key, table_);
   EXPECT_NE(third, second);
   table_.on_down(third, answer::unreachable);
-  EXPECT_EQ(table_.lead_of(key), std::nullopt);
-  table_.on_silence(first, false);
-  EXPECT_EQ(table_.lead_of(key), first);
+  EXPECT_EQ(queues_.lead_of(key, table_), std::nullopt);
+  queues_.silent = {};
+  EXPECT_EQ(queues_.lead_of(key, table_), first);
 }
 
 TEST_F(NodeTable, KnowsAServerUnderTheFirstOfItsNodesAlsoWhileThatIsDown) {  // D1

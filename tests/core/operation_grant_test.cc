@@ -190,7 +190,7 @@ TEST(Operation, EndsAtOnceWhenCancelledAndRollsBackAllTheSame) {  // R1, B26, B7
   for (const state when : {state::idle, state::contacting, state::acquiring, state::pausing}) {
     lock_config t = plain_config();
     t.wait = wait_forever;
-    const node_view fresh{.up = {}, .fresh = node_set::first(3), .denied = {}};
+    const node_view fresh{{.up = {}, .fresh = node_set::first(3), .denied = {}}};
     conversation c(t, when == state::contacting ? fresh : all_up(3));
     if (when != state::idle) c.acquire();
     if (when == state::pausing) {

@@ -21,7 +21,7 @@ void expect_silence(conversation& c) {
   for (int i = 0; i < 10; ++i) {
     c.pass(1s);
     EXPECT_TRUE(c.sent().empty());
-    c.set_reach({});
+    c.set_reach(node_availability{});
     c.set_reach(all_up(3));
     EXPECT_TRUE(c.sent().empty());
   }

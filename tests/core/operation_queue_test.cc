@@ -173,7 +173,7 @@ TEST(AWaiter, ThatIsNotServedJoinsThoseWhoWaitElsewhere) {  // W10
 
 TEST(AWaiter, LooksSoonWhereItCannotBeCalled) {
   node_view r = led_by(1);
-  r.calls = {};
+  r.subscribed = {};
   conversation c(fair_terms(), r);
   c.acquire();
   refuse(c);
@@ -183,7 +183,7 @@ TEST(AWaiter, LooksSoonWhereItCannotBeCalled) {
 
 TEST(AWaiter, JoinsAgainOnceItCanBeCalled) {
   node_view r = led_by(1);
-  r.calls = {};
+  r.subscribed = {};
   conversation c(fair_terms(), r);
   c.acquire();
   refuse(c);
@@ -353,7 +353,7 @@ TEST(ARelease, KeepsTheKeysWhereWaitersAreKnown) {  // W2, W3
   c.answer_waiting(1, answer::yes, 2);
   EXPECT_EQ(c.told(), event::released);
   EXPECT_EQ(c.sent(verb::release), (nodes{}));
-  EXPECT_TRUE(c.op().others_at().contains(1));
+  EXPECT_TRUE(c.op().scheduler().waiter().others.waiters_at.contains(1));
 }
 
 TEST(ARelease, FreesWhatWasKeptIfNobodyWasCalled) {  // W3
@@ -395,7 +395,7 @@ TEST(ARelease, CallsThoseWhoWaitElsewhere) {  // W10
   c.answer_waiting(2, answer::yes, 0);
   c.answer_waiting(1, answer::yes, 0);
   EXPECT_EQ(c.sent(verb::leave), (nodes{0}));
-  EXPECT_TRUE(c.op().others_at().contains(0));
+  EXPECT_TRUE(c.op().scheduler().waiter().others.waiters_at.contains(0));
 }
 
 TEST(ARelease, CallsWhereSomebodyWaitedBeforeOnAnotherNode) {  // W10

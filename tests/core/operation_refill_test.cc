@@ -146,7 +146,7 @@ TEST(Operation, RefillsWhomTheLastSuccessMissedAlsoAfterARoundThatFailed) {  // 
 }
 
 TEST(Operation, RefillsANodeThatComesUpAfterARoundForWhichTooFewWereUp) {  // N2
-  conversation c(plain_config(4), {node_set::first(3), {}, {}});
+  conversation c(plain_config(4), node_availability{node_set::first(3), {}, {}});
   c.acquire();
   for (node_id n = 0; n < 3; ++n) c.answer(n, answer::yes);
   c.cut(2);

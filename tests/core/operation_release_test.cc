@@ -128,7 +128,7 @@ TEST(Operation, ForgetsEverythingOnceItsKeysMustHaveExpired) {  // R2: with no n
   EXPECT_FALSE(c.op().finished());
   c.pass(1ns);
   EXPECT_TRUE(c.op().finished());
-  EXPECT_EQ(c.op().wake(), never);
+  EXPECT_EQ(c.op().next_timer(), never);
 }
 
 TEST(Operation,

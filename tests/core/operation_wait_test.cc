@@ -90,7 +90,7 @@ TEST(Operation, JoinsNoLeadThatIsDownBeforeItIsToldOfTheNextOne) {
   c.cut_unnoticed(0);
   c.answer(2, answer::refused);
   EXPECT_TRUE(c.sent(verb::join).empty());
-  EXPECT_NE(c.op().wake(), never);
+  EXPECT_NE(c.op().next_timer(), never);
 }
 
 TEST(Operation, TriesExactlyOnceWithoutAWait) {
@@ -258,7 +258,7 @@ TEST(Operation, ReportsNoAttemptThatIsUndecided) {
 }
 
 TEST(Operation, AsksNobodyBeforeAQuorumCanBeAskedOrContactHasEnded) {
-  const node_view fresh{.up = {}, .fresh = node_set::first(5), .denied = {}};
+  const node_view fresh{{.up = {}, .fresh = node_set::first(5), .denied = {}}};
   conversation c(plain_config(5), fresh);
   c.acquire();
   c.connect(0);
@@ -279,7 +279,7 @@ TEST(Operation, AsksNobodyBeforeAQuorumCanBeAskedOrContactHasEnded) {
 TEST(Operation, GivesUpAtOnceIfSoManyNodesAreOneServerThatNoQuorumIsLeft) {  // D1
   lock_config t = plain_config(5);
   t.wait = wait_forever;
-  node_view nodes{.up = node_set::first(2)};
+  node_view nodes{{.up = node_set::first(2)}};
   nodes.duplicate = node_set::first(5) - nodes.up;
   conversation c(t, nodes);
   c.acquire();
@@ -291,7 +291,7 @@ TEST(Operation, GivesUpAtOnceIfSoManyNodesAreOneServerThatNoQuorumIsLeft) {  // 
 TEST(Operation, WaitsForReplicasToBecomeMasters) {  // D2: it does not last for good
   lock_config t = plain_config();
   t.wait = wait_forever;
-  node_view nodes{.up = node_set::first(1)};
+  node_view nodes{{.up = node_set::first(1)}};
   nodes.replica = node_set::first(3) - nodes.up;
   conversation c(t, nodes);
   c.acquire();

@@ -55,17 +55,17 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
           break;
       }
       ASSERT_TRUE(connected || asked.empty()) << "nothing is sent without a connection";
-      ASSERT_TRUE(d.settled() ? d.wake() == never : d.wake() < never);
+      ASSERT_TRUE(d.settled() ? d.next_timer() == never : d.next_timer() < never);
       // Owed, but nothing on its way: then a timer, or the next connection, starts it.
       if (!d.settled() && connected && asked.empty()) {
         pending_release later = d;
-        ASSERT_TRUE(later.on_timer(connected, d.wake()) || later.settled());
-        ASSERT_LE(d.wake(), at(now + node_timeout * 4096));
+        ASSERT_TRUE(later.on_timer(connected, d.next_timer()) || later.settled());
+        ASSERT_LE(d.next_timer(), at(now + node_timeout * 4096));
       }
       if (!d.settled() && !connected) {
         pending_release later = d;
         later.on_up();
-        ASSERT_TRUE(later.on_timer(true, std::max(at(now), later.wake())) || later.settled());
+        ASSERT_TRUE(later.on_timer(true, std::max(at(now), later.next_timer())) || later.settled());
       }
     }
   }

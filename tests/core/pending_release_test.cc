@@ -24,7 +24,7 @@ TEST(Debt, OwesNothingAtFirstAndNeedsNoTimer) {
   pending_release d;
   EXPECT_TRUE(d.settled());
   EXPECT_FALSE(d.owes(1));
-  EXPECT_EQ(d.wake(), never);
+  EXPECT_EQ(d.next_timer(), never);
   d.on_up();
   EXPECT_FALSE(d.on_timer(up, at(1h)));
 }
@@ -43,7 +43,7 @@ TEST(Debt, EndsWithDeletedAbsentOrForeign) {  // R4
     d.on_answer(1, a, up, node_timeout, at(1ms));
     EXPECT_TRUE(d.settled()) << word(a);
     EXPECT_FALSE(d.owes(1));
-    EXPECT_EQ(d.wake(), never);
+    EXPECT_EQ(d.next_timer(), never);
   }
 }
 
@@ -55,7 +55,7 @@ TEST(Debt, AsksAgainAfterAnyOtherAnswer) {  // R2
     d.on_answer(1, a, up, node_timeout, at(1ms));
     EXPECT_FALSE(d.settled());
     EXPECT_FALSE(d.is_asked());
-    EXPECT_EQ(d.wake(), at(51ms)) << word(a);
+    EXPECT_EQ(d.next_timer(), at(51ms)) << word(a);
     EXPECT_FALSE(d.on_timer(up, at(50ms))) << "too early";
     EXPECT_TRUE(d.on_timer(up, at(51ms))) << word(a);
     EXPECT_FALSE(d.on_timer(up, at(51ms))) << "asked already";
@@ -70,14 +70,14 @@ TEST(Debt, PausesOneTwoFourNodeTimeoutsUntilTheKeyMustHaveExpired) {  // R4
   while (true) {
     d.on_answer(1, answer::error, up, node_timeout, at(t));
     if (t + step >= 10s) break;
-    EXPECT_EQ(d.wake(), at(t + step));
+    EXPECT_EQ(d.next_timer(), at(t + step));
     t += step;
     step *= 2;
     ASSERT_TRUE(d.on_timer(up, at(t)));
     ++asked;
   }
   EXPECT_EQ(asked, 7);  // 50 + 100 + … + 3200 ms
-  EXPECT_EQ(d.wake(), at(10s));
+  EXPECT_EQ(d.next_timer(), at(10s));
   EXPECT_FALSE(d.on_timer(up, at(10s)));
   EXPECT_TRUE(d.settled());
   EXPECT_FALSE(d.owes(1));
@@ -101,7 +101,7 @@ TEST(Debt, DoublesNoFurtherThanItCanCount) {
   nanoseconds longest = 0ns;
   for (int i = 0; i < 300; ++i) {
     d.on_answer(1, answer::error, up, 30min, at(t));
-    const nanoseconds pause = d.wake() - at(t);
+    const nanoseconds pause = d.next_timer() - at(t);
     EXPECT_GE(pause, longest);
     longest = pause;
     t += pause;
@@ -119,7 +119,7 @@ TEST(Debt, BeginsTheNextAttemptWithShortPausesAgain) {
   d.on_answer(1, answer::error, up, node_timeout, at(1s));
   EXPECT_TRUE(d.owe(2, up));
   d.on_answer(2, answer::error, up, node_timeout, at(2s));
-  EXPECT_EQ(d.wake(), at(2s + 50ms));
+  EXPECT_EQ(d.next_timer(), at(2s + 50ms));
 }
 
 TEST(Debt, StandsForAllAttemptsUpToTheLast) {  // R4
@@ -143,7 +143,7 @@ TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B
     EXPECT_FALSE(d.settled()) << word(a);
     EXPECT_TRUE(d.on_timer(up, at(51ms)));
     d.on_answer(1, a, up, node_timeout, at(52ms));
-    EXPECT_EQ(d.wake(), at(152ms));
+    EXPECT_EQ(d.next_timer(), at(152ms));
   }
 }
 
@@ -165,7 +165,7 @@ TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only
   d.key_may_stand(at(10s));
   d.unsure(at(15s));
   EXPECT_FALSE(d.owe(1, down));
-  EXPECT_EQ(d.wake(), at(15s));
+  EXPECT_EQ(d.next_timer(), at(15s));
   EXPECT_FALSE(d.on_timer(down, at(10s)));
   EXPECT_FALSE(d.settled());
   EXPECT_FALSE(d.on_timer(down, at(15s)));
@@ -177,9 +177,9 @@ TEST(Debt, WaitsForTheNodeToComeUp) {  // R2
   d.key_may_stand(at(10s));
   EXPECT_FALSE(d.owe(1, down));
   EXPECT_TRUE(d.owes(1));
-  EXPECT_EQ(d.wake(), at(10s));
+  EXPECT_EQ(d.next_timer(), at(10s));
   d.on_up();
-  EXPECT_LE(d.wake(), at(0s)) << "at once";
+  EXPECT_LE(d.next_timer(), at(0s)) << "at once";
   EXPECT_TRUE(d.on_timer(up, at(1s)));
   EXPECT_FALSE(d.on_timer(up, at(1s))) << "asked already";
   d.on_answer(1, answer::yes, up, node_timeout, at(1s));
@@ -191,14 +191,14 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
     pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, up, node_timeout, at(1ms));
     EXPECT_FALSE(d.on_timer(down, at(51ms)));
-    EXPECT_EQ(d.wake(), at(10s));
+    EXPECT_EQ(d.next_timer(), at(10s));
     d.on_up();
     EXPECT_TRUE(d.on_timer(up, at(60ms)));
   }
   {  // the other way round
     pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, down, node_timeout, at(1ms));
-    EXPECT_EQ(d.wake(), at(10s));
+    EXPECT_EQ(d.next_timer(), at(10s));
     d.on_up();
     EXPECT_TRUE(d.on_timer(up, at(60ms)));
   }
@@ -206,7 +206,7 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
     pending_release d = asked_once();
     d.on_answer(1, answer::unreachable, up, node_timeout, at(1ms));
     d.on_up();
-    EXPECT_EQ(d.wake(), at(51ms)) << "it waits for its time, not for the node";
+    EXPECT_EQ(d.next_timer(), at(51ms)) << "it waits for its time, not for the node";
   }
 }
 
@@ -217,7 +217,7 @@ TEST(Debt, ForgetsAtExpiryWithoutAConnection) {  // R2: the memory is bounded
   EXPECT_FALSE(d.on_timer(down, at(10s)));
   EXPECT_TRUE(d.settled());
   d.on_up();
-  EXPECT_EQ(d.wake(), never);
+  EXPECT_EQ(d.next_timer(), never);
 }
 
 TEST(Debt, IsDeafToAnswersThatItDidNotAskFor) {

@@ -123,10 +123,10 @@ class scenario {
       const auto it = s.named.find(name);
       return it == s.named.end() ? or_else : nodes_in(it->second);
     };
-    return {.up = set("up", otherwise),
-            .fresh = set("fresh", {}),
-            .denied = set("denied", {}),
-            .guarded = set("guarded", {})};
+    return {{.up = set("up", otherwise),
+             .fresh = set("fresh", {}),
+             .denied = set("denied", {}),
+             .guarded = set("guarded", {})}};
   }
 
   bool obey(const sentence& s) {
@@ -184,7 +184,7 @@ class scenario {
             << (t.op().nodes_held() == 1 ? " node" : " nodes");
     }
     if (t.op().finished()) state << ", finished";
-    if (t.op().wake() != never) state << ", wakes at " << in_ms(t.wakes_at());
+    if (t.op().next_timer() != never) state << ", wakes at " << in_ms(t.wakes_at());
     if (state.str() == before_ && t.told() == event::none && t.sent().empty()) return;
     before_ = state.str();
     heard_ << in_ms(t.clock()) << " ms: " << before_ << '\n';

@@ -3,7 +3,7 @@
 #ifndef REDLOCK_TESTS_CORE_SETTING_H
 #define REDLOCK_TESTS_CORE_SETTING_H
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 
 namespace redlock::core {
 

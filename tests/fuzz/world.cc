@@ -29,7 +29,7 @@ std::span<const answer> answers_to(verb v) {
 
 // The first node that is up leads, and tells whoever waits of its turn.
 core::node_view led(core::node_view r) {
-  r.calls = r.up;
+  r.subscribed = r.up;
   r.lead.reset();
   if (!r.up.empty()) r.lead = *r.up.begin();
   return r;
@@ -95,10 +95,10 @@ void world::acquire() {
   say([&] { op_.acquire(now_, out_); });
 }
 void world::adopt() {
-  say([&] { op_.adopt(1, now_, out_); });
+  say([&] { op_.use_token(core::lock_purpose::adopt, 1, now_, out_); });
 }
 void world::release_by_token() {
-  say([&] { op_.release_by_token(1, now_, out_); });
+  say([&] { op_.use_token(core::lock_purpose::release_token, 1, now_, out_); });
 }
 
 bool world::may_release() const {
@@ -192,9 +192,9 @@ void world::connect(node_id n) {
 
 void world::pass(core::nanoseconds span, bool awake) {
   now_ += span;
-  if (!awake || op_.wake() > now_) return;
+  if (!awake || op_.next_timer() > now_) return;
   say([&] { op_.on_timer(now_, out_); });
-  must(op_.wake() > now_, "no busy loop");
+  must(op_.next_timer() > now_, "no busy loop");
   must(!is_in(lock_operation::state::held) || now_ < op_.valid_until(),
        "not held past its validity");
 }
@@ -212,7 +212,8 @@ bool world::comes_to_an_end() {
     if (op_.finished()) return true;
     if (turn == 0) cancel();
     release();
-    if (op_.wake() != core::never) pass(std::max(op_.wake() - now_, core::nanoseconds{0}), true);
+    if (op_.next_timer() != core::never)
+      pass(std::max(op_.next_timer() - now_, core::nanoseconds{0}), true);
   }
   return false;
 }

@@ -47,7 +47,7 @@ void contention_checker::on_input(const traced_operation& c, const core::outbox&
 // The lead forgets a waiter when it wakes it. If that waiter loses, it starts with a new place.
 void contention_checker::note_places(const server& on, std::size_t key) {
   for (traced_operation& c : operations_) {
-    const std::optional<core::node_id> lead = c.op.known_nodes().lead;
+    const std::optional<core::node_id> lead = c.op.scheduler().nodes().lead;
     if (c.key != key || !lead || c.nodes[*lead] != on.id) continue;
     if (on.has_waiter(key, c.base)) {
       c.placed_since = std::min(c.placed_since, run_.now());
@@ -103,7 +103,7 @@ void contention_checker::check_order(const traced_operation& granted) {
     // Any number of readers may join those that hold the lock, until a flag stops them (E3).
     const bool is_before_flag = start < since + poll_interval;
     if (granted.kind.mode == core::lock_mode::shared && has_other_holder(granted) &&
-        (granted.op.is_early() || is_before_flag))
+        (granted.op.scheduler().is_early() || is_before_flag))
       continue;
     if (granted.joined_readers >= start && is_before_flag) continue;
     // Beside a waiter that is on its way, the rest of the lock is free for others.

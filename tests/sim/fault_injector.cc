@@ -259,7 +259,7 @@ void fault_injector::calm_down() {
   for (server& s : servers_) s.remove_stuck_key();  // as an operator would
   core::node_id lead = 0;
   for (const traced_operation& c : checkers_.operations) {
-    if (const auto n = c.op.known_nodes().lead) lead = c.nodes[*n];
+    if (const auto n = c.op.scheduler().nodes().lead) lead = c.nodes[*n];
   }
   if (run_.profile.stale != 0 && servers_[lead].is_free(0)) put_stranger(servers_[lead], aftermath);
   for (machine& m : machines_) {

@@ -19,7 +19,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(nodes),
     REDLOCK_SIM_KNOB(unanimous),
     REDLOCK_SIM_KNOB(clients),
-    REDLOCK_SIM_KNOB(operations),
+    REDLOCK_SIM_KNOB(claims),
     REDLOCK_SIM_KNOB(users),
     REDLOCK_SIM_KNOB(ttl_ms),
     REDLOCK_SIM_KNOB(node_timeout_ms),
@@ -93,7 +93,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(readers),
     REDLOCK_SIM_KNOB(owners),
     REDLOCK_SIM_KNOB(permits),
-    REDLOCK_SIM_KNOB(permit_operations),
+    REDLOCK_SIM_KNOB(permit_claims),
     REDLOCK_SIM_KNOB(wrong_walls),
     REDLOCK_SIM_KNOB(clock_ppm),
     REDLOCK_SIM_KNOB(amnesia),
@@ -146,7 +146,7 @@ void draw_users(fault_profile& w, chance& c) {
   w.nodes = c.of_1000(100) ? c.between(6, 7) : c.between(1, 5);
   w.unanimous = c.of_1000(100) ? 1 : 0;
   w.clients = c.between(1, 4);
-  w.operations = c.between(1, 3);
+  w.claims = c.between(1, 3);
   w.ttl_ms = c.between(100, 400);
   w.node_timeout_ms = c.of_1000(500) ? 20 : 40;
   w.wait_ms = c.of_1000(200) ? -1 : c.of_1000(250) ? 0 : c.between(1, 500);
@@ -225,7 +225,7 @@ void draw_guards(fault_profile& w, chance& c) {
   w.max_hold_ms = w.max_hold_ms != 0 ? w.ttl_ms * 3 : 0;
   w.stop_margin_ms = 0;
   w.min_validity_ms = 1;
-  w.operations = c.between(2, 6);
+  w.claims = c.between(2, 6);
   if (w.wait_ms > 0) w.wait_ms = c.between(1'000, 8'000);
   if (c.of_1000(400)) w.hold_ms = w.ttl_ms / 2;
   w.chaos_ms = c.between(1'000, 8'000);
@@ -267,7 +267,7 @@ void draw_queue(fault_profile& w, chance& c) {
 
 // Short fenced holds of owners and readers, and commands that arrive several holders late.
 void draw_late_refills(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 2, .operations = 20, .ttl_ms = 400, .wait_ms = -1, .hold_ms = 10};
+  w = {.nodes = 3, .clients = 2, .claims = 20, .ttl_ms = 400, .wait_ms = -1, .hold_ms = 10};
   w.cancels = 30;
   w.delay_us = 3'000;
   w.cut = c.between(30, 80);
@@ -287,7 +287,7 @@ void draw_contention(fault_profile& w, chance& c) {
        .node_timeout_ms = 150,
        .wait_ms = -1};
   w.users = c.of_1000(200) ? 12 : c.between(1, 3);
-  w.operations = 12 + w.users;
+  w.claims = 12 + w.users;
   w.hold_ms = c.between(3, 15);
   w.cancels = 0;
   w.spread_us = 10'000;
@@ -309,10 +309,10 @@ void draw_contention(fault_profile& w, chance& c) {
       w.readers = w.owners = 600;
       break;
     case 4:
-      w.permit_operations = 1000;
+      w.permit_claims = 1000;
       break;
     case 5:
-      w.permit_operations = 700, w.readers = 500;
+      w.permit_claims = 700, w.readers = 500;
       break;
     default:
       w.sets = 1000;
@@ -322,7 +322,7 @@ void draw_contention(fault_profile& w, chance& c) {
 
 // Short-lived clients that meet promoted replicas.
 void draw_failovers(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 3, .operations = 10, .ttl_ms = c.between(300, 1'000), .wait_ms = 500};
+  w = {.nodes = 3, .clients = 3, .claims = 10, .ttl_ms = c.between(300, 1'000), .wait_ms = 500};
   w.delay_us = 3'000;
   w.chaos_ms = 3'000;
   w.fault_gap_ms = w.fault_ms = 200;
@@ -345,7 +345,7 @@ void draw_failovers(fault_profile& w, chance& c) {
 
 // Slow attempts of a rival, and leases on a bare quorum, while nodes forget their votes (G8, N9).
 void draw_forgotten_votes(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 2, .operations = 4, .ttl_ms = 1'000, .wait_ms = -1, .renews = 1};
+  w = {.nodes = 3, .clients = 2, .claims = 4, .ttl_ms = 1'000, .wait_ms = -1, .renews = 1};
   w.node_timeout_ms = w.ttl_ms / 2;
   w.attempt_limit_ms = c.between(20, 200);
   w.hold_ms = 2'000;
@@ -360,7 +360,7 @@ void draw_forgotten_votes(fault_profile& w, chance& c) {
 
 // Tokens that are released while a node is away, and that another node brings back (T3).
 void draw_returning_tokens(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 3, .operations = 15, .ttl_ms = 3'000, .wait_ms = 50, .hold_ms = 60};
+  w = {.nodes = 3, .clients = 3, .claims = 15, .ttl_ms = 3'000, .wait_ms = 50, .hold_ms = 60};
   w.stale_tokens = w.snapshots = 1'000;
   w.hand_over = 900;
   w.delay_us = 1'000;
@@ -375,12 +375,12 @@ void draw_returning_tokens(fault_profile& w, chance& c) {
 
 // Waiters of several kinds in each manager, which is slow to tell them that a connection broke.
 void draw_broken_leads(fault_profile& w, chance& c) {
-  w = {.nodes = 3, .clients = 2, .operations = 12, .users = 6, .ttl_ms = 400, .wait_ms = -1};
+  w = {.nodes = 3, .clients = 2, .claims = 12, .users = 6, .ttl_ms = 400, .wait_ms = -1};
   w.fair = w.watchers = 1;
   w.pause = 100;  // so that polls fall due between two turns
   w.pause_ms = 30;
   w.chaos_ms = 1'500;
-  w.sets = w.readers = w.permit_operations = 300;
+  w.sets = w.readers = w.permit_claims = 300;
   w.cancels = 30;
   w.hold_ms = 30;
   w.delay_us = 3'000;
@@ -419,7 +419,7 @@ void draw_deployment(fault_profile& w, chance& c) {
   }
   if (w.twins + w.clock_forward == 0 && w.within_promise() && c.of_1000(150)) {
     w.rollouts = c.between(1, 4);
-    w.operations += 2 * w.rollouts;
+    w.claims += 2 * w.rollouts;
   }
 }
 
@@ -434,7 +434,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   draw_guards(w, c);
   if (c.of_1000(400)) {
     w.users = c.between(2, 3);
-    w.operations += 2;
+    w.claims += 2;
   }
   draw_queue(w, c);
   // Where a quorum can be without one of them, and all clients can find out.
@@ -449,7 +449,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   }
   if (c.of_1000(300)) {
     w.permits = c.between(1, 4);
-    w.permit_operations = c.between(300, 1000);
+    w.permit_claims = c.between(300, 1000);
   }
   if (c.of_1000(50)) draw_late_refills(w, c);
   if (c.of_1000(20)) draw_failovers(w, c);

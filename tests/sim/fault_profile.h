@@ -27,8 +27,8 @@ struct fault_profile {
   knob_value nodes = 1;
   knob_value unanimous = 0;  // the quorum is all of them
   knob_value clients = 1;
-  knob_value operations = 1;  // of each client
-  knob_value users = 1;       // of each client at once, in one line
+  knob_value claims = 1;  // of each client
+  knob_value users = 1;   // of each client at once, in one line
   knob_value ttl_ms = 100;
   knob_value node_timeout_ms = 20;
   knob_value wait_ms = 0;  // -1: for ever
@@ -126,8 +126,8 @@ struct fault_profile {
   knob_value readers = 0;  // of 1000 operations, those that share the lock with others who read
   knob_value owners = 0;   // of 1000 operations, those of an owner who may have several
   knob_value permits = 0;  // of a semaphore, that may be held at once
-  knob_value permit_operations = 0;  // of 1000 operations, those that ask for one of them
-  knob_value wrong_walls = 0;        // of 1000 clients, those whose wall clock is off by seconds
+  knob_value permit_claims = 0;  // of 1000 operations, those that ask for one of them
+  knob_value wrong_walls = 0;    // of 1000 clients, those whose wall clock is off by seconds
 
   // How far the rates of clocks are off, at most.
   knob_value clock_ppm = 0;
@@ -206,7 +206,7 @@ struct fault_profile {
   // Whether nothing ever hinders those who wait from being served in order.
   [[nodiscard]] bool is_orderly() const noexcept;
   // Whether several may hold it.
-  [[nodiscard]] bool is_shared() const noexcept { return readers + owners + permit_operations > 0; }
+  [[nodiscard]] bool is_shared() const noexcept { return readers + owners + permit_claims > 0; }
   // R2 remembers a release until the key must have expired. It takes a request to be executed
   // within a node time-out after the loss of its connection; one that comes later leaves a key for
   // a ttl.

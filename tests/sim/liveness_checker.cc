@@ -105,7 +105,7 @@ bool liveness_checker::could_have_it(const traced_operation& c) const {
 
 // Whether a quorum of its voting nodes has that slot free; 0 means the whole lock.
 bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
-  const core::node_view& known = c.op.known_nodes();
+  const core::node_view& known = c.op.scheduler().nodes();
   std::size_t free = 0;
   for (const core::node_id n : known.up - known.guarded) {
     const server& s = servers_[c.nodes[n]];

@@ -118,7 +118,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   if (was_ == state::adopting && round_.open) judge_adoption(is, now);
   // An operation that sees a node back before it is told leaves the release to its timer.
-  if (local(c.wake()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
+  if (local(c.next_timer()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
   judge_commands(c, out, nodes, now);
   judge_asked(nodes);
   places_.judge(is, out, nodes, found_);
@@ -142,7 +142,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   judge_patience(is, now);
   judge_timer(c, now);
   was_ = is;
-  goes_on_ = is == state::pausing && c.continues_try();
+  goes_on_ = is == state::pausing && c.scheduler().continues_try();
   nodes_ = nodes;
   owner_saw_expiry_ = false;
   asked_to_renew_ = false;
@@ -279,7 +279,7 @@ void operation_checker::judge_patience(state is, ns now) {
 }
 
 void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
-  const core::time_point wake = c.wake();
+  const core::time_point wake = c.next_timer();
   const ns at = wake == core::never ? no_time : local(wake);
   switch (c.where()) {
     case state::idle:
@@ -333,7 +333,7 @@ void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
 }
 
 void operation_checker::judge_wake(const core::lock_operation& c, ns now) {
-  expect(c.wake() == core::never || local(c.wake()) > now, "H1", "a busy loop");
+  expect(c.next_timer() == core::never || local(c.next_timer()) > now, "H1", "a busy loop");
 }
 
 void operation_checker::judge_write(const core::command& cmd, ns now) {
@@ -658,9 +658,9 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
   }
   round_.open = false;
   const bool is_overdue_win = won && is_overdue(now);
-  repeats_until_ = is_overdue_win && c.continues_try() ? deadline() : 0;
+  repeats_until_ = is_overdue_win && c.scheduler().continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
-  expect(!is_overdue_win || late || cancelled_ || is_early_ || c.continues_try() ||
+  expect(!is_overdue_win || late || cancelled_ || is_early_ || c.scheduler().continues_try() ||
              c.where() == state::pausing,
          "G8", "an overdue attempt is not repeated");
   expect(won || may_be_lost() || late || cancelled_, "G4", "gives up while a quorum is possible");

@@ -78,7 +78,7 @@ void refill_checker::judge_extra_due(const core::lock_operation& c, const hold_r
   const ns by = std::max(now, std::ranges::max(refill_by_));  // the nodes share a timer
   for (const core::node_id n : to_refill_&(nodes.up - nodes.guarded)) {
     if (hold.confirmed.contains(n) && !is_backed) continue;
-    found.expect(load.owes_vote(n) || local(c.wake()) <= by, "N8",
+    found.expect(load.owes_vote(n) || local(c.next_timer()) <= by, "N8",
                  "a node that lacks the key is not refilled again");
   }
 }

@@ -55,7 +55,7 @@ service::service(run_state& run, machine& host, const node_list& nodes, checkers
       options_(manager_options(run.profile, run.random)),
       nodes_(nodes),
       work_{[this]() -> lock_manager& { return managers_.back(); }, [this] { replace_manager(); },
-            acquire_options(run.profile, run.random), run.profile.operations, tokens} {
+            acquire_options(run.profile, run.random), run.profile.claims, tokens} {
   start_manager(nodes);
   for (knob_value i = 0; i < run.profile.users; ++i)
     users_.emplace_back(run, host, work_, all.safety);

@@ -112,7 +112,7 @@ TEST(a_world_with_guards, survives_nodes_that_forget_and_clocks_that_go_forward)
 TEST(a_world_that_must_fail, is_one_that_adopts_on_unverified_nodes_with_older_keys) {  // T3
   const fault_profile world = turned(
       {},
-      "nodes=3 clients=3 operations=60 ttl_ms=300 wait_ms=50 hold_ms=30 hand_over=900 "
+      "nodes=3 clients=3 claims=60 ttl_ms=300 wait_ms=50 hold_ms=30 hand_over=900 "
       "stale_tokens=1000 "
       "delay_us=1000 chaos_ms=3000 fault_gap_ms=40 fault_ms=60 block=8 failover=1 snapshots=1000 "
       "restart_guard=1 no_info=1000 holders_only=1");
@@ -141,10 +141,9 @@ TEST(a_world_that_must_fail, is_one_whose_nodes_give_any_key_to_who_was_told) { 
 TEST(a_world_with_queues, serves_in_order_where_nothing_goes_wrong) {  // Q6
   coverage seen;
   for (std::uint64_t seed = 1; seed <= few_seeds / 2; ++seed) {
-    const fault_profile c =
-        turned(fault_profile{},
-               "fair=1 wakeups=1 nodes=3 clients=5 operations=8 users=2 wait_ms=-1 "
-               "hold_ms=30 delay_us=1000");
+    const fault_profile c = turned(fault_profile{},
+                                   "fair=1 wakeups=1 nodes=3 clients=5 claims=8 users=2 wait_ms=-1 "
+                                   "hold_ms=30 delay_us=1000");
     ASSERT_TRUE(c.is_orderly());
     const auto found = simulate(c, seed, seen).found;
     ASSERT_FALSE(found) << "seed " << seed << ": " << found->broken.what;
@@ -153,10 +152,10 @@ TEST(a_world_with_queues, serves_in_order_where_nothing_goes_wrong) {  // Q6
 }
 
 TEST(a_waiter, is_not_starved_by_a_client_whose_quorum_is_nearer_than_the_lead) {  // W13
-  const fault_profile world = turned(
-      {},
-      "nodes=3 clients=2 operations=40 ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 hold_ms=1 "
-      "fair=1 wakeups=1 delay_us=300 cancels=0 spread_us=10000 zone_us=10000 contended=1");
+  const fault_profile world =
+      turned({},
+             "nodes=3 clients=2 claims=40 ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 hold_ms=1 "
+             "fair=1 wakeups=1 delay_us=300 cancels=0 spread_us=10000 zone_us=10000 contended=1");
   for (std::uint64_t seed = 400; seed < 500; ++seed) {
     const auto found = run_world(world, seed);
     ASSERT_FALSE(found) << "seed " << seed << ": " << found->broken.what;
@@ -166,29 +165,29 @@ TEST(a_waiter, is_not_starved_by_a_client_whose_quorum_is_nearer_than_the_lead) 
 TEST(a_waiter, is_not_queued_by_a_look_at_another_node) {  // W10, W13
   const fault_profile world =
       turned({},
-             "nodes=3 clients=4 operations=24 users=12 ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 "
+             "nodes=3 clients=4 claims=24 users=12 ttl_ms=10000 node_timeout_ms=150 wait_ms=-1 "
              "hold_ms=9 "
              "fair=1 wakeups=1 delay_us=300 cancels=0 spread_us=10000 zone_us=1121 contended=1 "
-             "readers=500 permits=3 permit_operations=700");
+             "readers=500 permits=3 permit_claims=700");
   EXPECT_FALSE(run_world(world, 8420009079));
 }
 
 TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  // E3, W13
-  const fault_profile world = turned(
-      {},
-      "operations=7 users=3 node_timeout_ms=85 wait_ms=-1 hold_ms=9 fair=1 wakeups=1 cancels=2 "
-      "far_us=5581 contended=1 readers=295 owners=596");
+  const fault_profile world =
+      turned({},
+             "claims=7 users=3 node_timeout_ms=85 wait_ms=-1 hold_ms=9 fair=1 wakeups=1 cancels=2 "
+             "far_us=5581 contended=1 readers=295 owners=596");
   EXPECT_FALSE(run_world(world, 7));
 }
 
 TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  // R2
   const fault_profile world =
       turned({},
-             "nodes=5 clients=3 operations=3 users=3 ttl_ms=102 wait_ms=-1 policy=4 renews=1 "
+             "nodes=5 clients=3 claims=3 users=3 ttl_ms=102 wait_ms=-1 policy=4 renews=1 "
              "max_hold_ms=306 "
              "min_validity_ms=91 hold_ms=300 delay_us=15000 after_cut=500 late_ms=4 fresh=300 "
              "chaos_ms=855 fault_gap_ms=70 fault_ms=96 replica=10 pause=10 pause_ms=204 cancels=60 "
-             "fragment=100 restart_client=5 readers=330 owners=428 permits=3 permit_operations=765 "
+             "fragment=100 restart_client=5 readers=330 owners=428 permits=3 permit_claims=765 "
              "clock_ppm=4000");
   EXPECT_FALSE(run_world(world, 9860122565));
 }
@@ -202,12 +201,12 @@ TEST(a_world_that_must_fail, is_one_whose_nodes_let_readers_in_beside_a_writer) 
 }
 
 TEST(a_world_that_must_fail, is_one_whose_nodes_count_permits_each_for_itself) {  // E7
-  EXPECT_TRUE(first_to_break("promise", "permits=2 permit_operations=1000 counts_permits=1"));
+  EXPECT_TRUE(first_to_break("promise", "permits=2 permit_claims=1000 counts_permits=1"));
 }
 
 TEST(a_world_that_must_fail, is_one_whose_clients_swap_a_node_in_one_step) {  // D9
   EXPECT_TRUE(
-      first_to_break("promise", "nodes=3 clients=4 operations=10 twins=0 rollouts=3 swap_nodes=1"));
+      first_to_break("promise", "nodes=3 clients=4 claims=10 twins=0 rollouts=3 swap_nodes=1"));
 }
 
 TEST(a_shrunk_world, is_smaller_and_breaks_the_same_rule) {

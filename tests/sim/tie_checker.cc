@@ -20,13 +20,14 @@ const char* tie_checker::check(const core::lock_operation& c, core::event told, 
     wrong = check_attempt(now);
   } else if (told == core::event::gave_up && c.why() == errc::held_by_other && attempt_ > 0) {
     wrong = check_refusal(c.votes().faults(), expects_votes, now);
-  } else if (was_acquiring_ && !is_acquiring && c.breaks_tie() && config_.permits == 0) {
+  } else if (was_acquiring_ && !is_acquiring && c.scheduler().breaks_tie() &&
+             config_.permits == 0) {
     if (has_seen_holder()) wrong = "a holder on a quorum does not refuse at once";
   }
   was_acquiring_ = is_acquiring;
-  changes_slot_ = c.continues_try();
-  if (changes_slot_ && !c.tries_another_slot() && !is_acquiring) won_ = {};  // G8
-  is_active_ = c.breaks_tie();
+  changes_slot_ = c.scheduler().continues_try();
+  if (changes_slot_ && !c.scheduler().tries_another_slot() && !is_acquiring) won_ = {};  // G8
+  is_active_ = c.scheduler().breaks_tie();
   if (is_active_ && config_.wait.count() >= 4 * timeout())
     return "a tie-break replaces a long wait";
   return wrong;

@@ -45,7 +45,7 @@ void record(history& log, const core::lock_operation& c, const core::outbox& out
   for (const core::command& one : out.commands()) record(log, one);
   log.mix(static_cast<std::uint64_t>(c.where()));
   log.mix(static_cast<std::uint64_t>(out.told()));
-  log.mix(static_cast<std::uint64_t>(c.wake().time_since_epoch().count()));
+  log.mix(static_cast<std::uint64_t>(c.next_timer().time_since_epoch().count()));
   log.mix(static_cast<std::uint64_t>(c.valid_until().time_since_epoch().count()));
   if (out.told() == core::event::gave_up || out.told() == core::event::renew_failed) {
     log.mix(static_cast<std::uint64_t>(c.why()));
@@ -76,7 +76,7 @@ void traced_platform::on_open(const core::lock_operation& c, std::string_view ke
                                   .key = index_of_key(key),
                                   .kind = {config.mode, config.permits, std::string(owner)},
                                   .base = token.empty()
-                                              ? protocol::hexadecimal(c.who())
+                                              ? protocol::hexadecimal(c.id())
                                               : std::string(token.substr(0, protocol::base_digits)),
                                   .asked = run_.now()});
   if (token.empty()) return;
@@ -108,7 +108,7 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (is_ignored || input.what == set_config || input.what == on_reconnected ||
       input.what == forget_releases)
     return;
-  traced.rules.judge(c, out, c.known_nodes(), local_now);
+  traced.rules.judge(c, out, c.scheduler().nodes(), local_now);
   if (input.what == on_timer) traced.rules.judge_wake(c, local_now);
   report(traced);
   if (out.told() == core::event::acquired || out.told() == core::event::renewed)
@@ -116,9 +116,9 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   checkers_.liveness.on_input(traced, out.told());
   checkers_.contention.on_input(traced, out);
   run_.seen.saw(out.told());
-  if (c.was_overdue()) run_.seen.saw(watched::overdue);
+  if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
-  count_nodes(c.known_nodes());
+  count_nodes(c.scheduler().nodes());
 }
 
 void traced_platform::pass_on(traced_operation& c, const client::operation_input& input, ns now) {
@@ -176,7 +176,7 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
 }
 
 void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now) {
-  const core::node_set guarded = c.op.known_nodes().guarded;
+  const core::node_set guarded = c.op.scheduler().nodes().guarded;
   c.rules.on_reply(r, guarded, now);
   run_.seen.saw(r.to.what, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);

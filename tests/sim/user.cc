@@ -70,7 +70,7 @@ void user::acquire(lock_options o) {
   if (random.of_1000(p.sets))
     return await(work_.locks().acquire_async({lock_keys[1], lock_keys[0]}, o));
   const std::string_view key = lock_keys.at(p.sets != 0 && random.of_1000(400) ? 1 : 0);
-  if (random.of_1000(p.permit_operations)) {
+  if (random.of_1000(p.permit_claims)) {
     // A few clients disagree on the number.
     const bool disagrees = random.of_1000(50);
     const knob_value permits = std::max<knob_value>(p.permits, 1) + (disagrees ? 1 : 0);

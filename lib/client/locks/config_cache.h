@@ -7,8 +7,8 @@
 #include <string>
 #include <unordered_map>
 
-#include "core/lock_operation.h"
 #include "core/waiting/hold_times.h"
+#include "core/waiting/lock_config.h"
 
 namespace redlock::client {
 

@@ -22,7 +22,7 @@ inspection::~inspection() {
 }
 
 void inspection::start(core::time_point now) noexcept {
-  const core::node_view reach = nodes_.reach();
+  const core::node_view reach = nodes_.view();
   const std::size_t count = settings_.nodes.size();
   found_.quorum = settings_.quorum;
   found_.nodes.resize(count);

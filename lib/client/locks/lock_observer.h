@@ -7,7 +7,7 @@
 #include <functional>
 #include <string_view>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "redlock/failure.h"
 
 namespace redlock::client {

@@ -1,12 +1,11 @@
-// lock_session: runs an operation: carries its commands to the nodes, their replies back to it, and
-// its news to the observer. Decides nothing.
+// lock_session: runs a lock_operation. It carries the commands to the nodes, the replies back, and
+// the events to the observer. The core and the waiter_link make the decisions.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_LOCK_SESSION_H
 #define REDLOCK_LIB_CLIENT_LOCKS_LOCK_SESSION_H
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "client/locks/command_encoder.h"
 #include "client/locks/config_cache.h"
@@ -17,9 +16,8 @@
 #include "client/locks/watchers.h"
 #include "client/nodes/sender.h"
 #include "client/timer_queue.h"
-#include "client/waiting/key_table.h"
+#include "client/waiting/waiter_link.h"
 #include "core/lock_operation.h"
-#include "core/waiting/local_queue.h"
 #include "util/rare_text.h"
 
 namespace redlock::client {
@@ -30,7 +28,7 @@ class session_registry {
   virtual void watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept = 0;
   virtual void on_over() noexcept = 0;                  // a session neither waits nor holds
   virtual void on_ended(lock_session& s) noexcept = 0;  // only releases are left of it
-  virtual void retire(lock_session& s) noexcept = 0;    // destroys it at the end of the turn
+  virtual void retire(lock_session& s) noexcept = 0;    // destroys it at the end of the iteration
 
  protected:
   ~session_registry() = default;
@@ -57,10 +55,10 @@ class lock_session final : public session,
                            public timer,
                            public core::local_queue::place {
  public:
-  // `token`: one that came from elsewhere, for adopt() and take_back(); else empty.
+  // `token`: one that came from elsewhere, for adopt() and release_by_token(); else empty.
   // `name`: of whom the lock belongs to (lock_options::owner); may be empty.
   lock_session(session_services& services, std::shared_ptr<const core::lock_config> config,
-               const core::operation_id& who, std::string&& key, std::string&& token,
+               const core::operation_id& id, std::string&& key, std::string&& token,
                std::shared_ptr<lock_observer> observer, std::string&& name);
   lock_session(const lock_session&) = delete;
   lock_session& operator=(const lock_session&) = delete;
@@ -85,9 +83,6 @@ class lock_session final : public session,
   void on_nodes_changed(core::time_point now) noexcept;
   void on_clock_step(core::node_id n, core::time_point now) noexcept;
   void on_reconnected(core::node_id n) noexcept;  // takes effect with the next on_nodes_changed()
-  // Whether it is this one, and not another of this process who has gone.
-  [[nodiscard]] bool is_called(const protocol::call_message& m) const;
-  // The queue of that node has called us: it is our turn.
   void on_wakeup(core::node_id from, const protocol::call_message& m,
                  core::time_point now) noexcept;
 
@@ -99,25 +94,23 @@ class lock_session final : public session,
 
   [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
   [[nodiscard]] std::string_view owner() const noexcept { return owner_name_.view(); }
-  [[nodiscard]] const core::operation_id& base() const noexcept { return op_.who(); }
+  [[nodiscard]] const core::operation_id& base() const noexcept { return op_.id(); }
   [[nodiscard]] const core::lock_config& config() const noexcept { return *config_; }
   [[nodiscard]] bool is_pausing() const noexcept {
     return op_.where() == core::lock_operation::state::pausing;
   }
   [[nodiscard]] failure why_waiting() const override;
-  [[nodiscard]] bool is_held() const noexcept override {
-    return op_.where() == core::lock_operation::state::held;
-  }
+  [[nodiscard]] bool is_held() const noexcept override { return op_.lock().is_held(); }
   [[nodiscard]] bool is_lost() const noexcept override {
-    return op_.where() == core::lock_operation::state::lost;
+    return op_.lock().state() == core::lock_state::lost;
   }
   // Neither under way nor held: it is over for its observer.
-  [[nodiscard]] bool is_over() const noexcept;
+  [[nodiscard]] bool is_over() const noexcept {
+    return op_.lock().state() >= core::lock_state::lost;
+  }
   [[nodiscard]] std::uint64_t fence() const noexcept { return op_.fence(); }
   [[nodiscard]] core::attempt_id attempts() const noexcept { return op_.attempt(); }
-  [[nodiscard]] bool is_ended() const noexcept override {
-    return op_.where() == core::lock_operation::state::ended;
-  }
+  [[nodiscard]] bool is_ended() const noexcept override { return op_.lock().is_over(); }
   [[nodiscard]] bool is_finished() const noexcept { return op_.finished() && pending_ == 0; }
 
   // Whether closing need not wait for it: it was detached, or only waits for nodes that are away.
@@ -142,26 +135,18 @@ class lock_session final : public session,
   void step(operation_input traced, core::time_point now, Input input) noexcept;
   void carry_out(core::lock_operation::state before, core::time_point now) noexcept;
   void send(const core::command& c, core::time_point now) noexcept;
-  void send_to_queue(core::command c, core::time_point now) noexcept;
   void trace(const operation_input& input) const noexcept;
   void tell(core::event n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
-  void look_for_others() noexcept;
-  [[nodiscard]] bool knew_of_others() const noexcept;
-  void note_others();
-  void learn_of_waiters(const core::command& c, const protocol::node_reply& r);
-  void invite_readers(core::lock_operation::state before) noexcept;
-  void report_owners(const core::command& c, const protocol::node_reply& r);
-  [[nodiscard]] core::node_view reach() const noexcept;
+  [[nodiscard]] waiter_link::context link() noexcept {
+    return {op_, services_.keys, entry_, services_.nodes};
+  }
   void count_attempts(core::lock_operation::state before) noexcept;
   [[nodiscard]] failure why(errc code) const;
-  [[nodiscard]] std::optional<core::node_id> choose_lead() const noexcept;
-  void look_for_lead() noexcept { op_.see_lead(lead_ = choose_lead()); }
   // Whether its policy depends on how long the resource is held. Permits are held side by side.
   [[nodiscard]] bool watches_holds() const noexcept {
     return config_->retry.asks_for_holds() && config_->mode != core::lock_mode::permit;
   }
-  [[nodiscard]] std::uint64_t time_of(core::attempt_id attempt, core::time_point now) noexcept;
   void holder_saw_expiry(core::time_point now) noexcept;
   void watch_hold(std::string_view holder, core::time_point now);
 
@@ -169,23 +154,17 @@ class lock_session final : public session,
   std::shared_ptr<const core::lock_config> config_;
   key_table::entry& entry_;
   core::lock_operation op_;
-  util::rare_text old_token_;  // we may take its keys; from adopt(), take_back() or a call
+  const util::rare_text given_token_;  // of adopt() or release_by_token()
   const util::rare_text owner_name_;
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
   std::shared_ptr<lock_observer> observer_;
   vote_report report_;
-  std::uint32_t pending_ = 0;          // commands not yet settled
-  core::attempt_id attempts_ = 0;      // counted
-  std::uint64_t time_ = 0;             // of a fenced attempt: the same for all nodes (F1)
-  core::attempt_id timed_ = 0;         // that attempt
-  core::node_set others_at_;           // when it began to compete
-  core::node_set joined_at_;           // has ever sent a join there
-  core::node_set polls_at_;            // the last of them had `is_polling`
-  std::optional<core::node_id> lead_;  // as told to the operation
+  std::uint32_t pending_ = 0;      // commands not yet settled
+  core::attempt_id attempts_ = 0;  // counted
+  waiter_link waiter_;
   std::uint8_t nodes_held_ = 0;
   core::lock_operation::interest interest_ =
       core::lock_operation::interest::none;  // as told to the registry
-  const bool keeps_token_;  // it writes only the token it was given: adopt(), take_back()
   bool closing_ = false;
   bool over_ = false;  // the registry knows that it is over, and that the operation has ended
   bool ended_ = false;

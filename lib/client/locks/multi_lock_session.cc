@@ -153,7 +153,7 @@ void multi_lock_session::act() noexcept {
   will_act_ = true;  // what follows from it is done here, too
   const core::time_point now = scheduler_.now();
   while (const auto s = plan_.next(now)) carry_out(*s, now);
-  scheduler_.timers().set(*this, plan_.wake());
+  scheduler_.timers().set(*this, plan_.next_timer());
   will_act_ = false;
   if (plan_.has_failed() && !is_told_) fail(why_);
   if (!plan_.is_complete()) return;

@@ -3,7 +3,7 @@
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_SESSION_H
 #define REDLOCK_LIB_CLIENT_LOCKS_SESSION_H
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "redlock/failure.h"
 
 namespace redlock::client {

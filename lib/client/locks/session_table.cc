@@ -58,12 +58,15 @@ void session_table::on_nodes_changed(const core::node_table::effects& e,
   for (const core::node_id n : e.connected) {
     sessions_.for_each([&](lock_session& s) { s.on_reconnected(n); });
   }
-  if (!e.reach && !e.queues) return;
-  lead_watchers_.mark_all();
-  lead_watchers_.tell_some(now);
   if (!e.reach) return;
+  on_queues_changed(now);
   node_watchers_.mark_all();
   node_watchers_.tell_some(now);
+}
+
+void session_table::on_queues_changed(core::time_point now) noexcept {
+  lead_watchers_.mark_all();
+  lead_watchers_.tell_some(now);
 }
 
 // A waiter that has gone also leaves the node's queue, which then wakes the next one.
@@ -87,7 +90,7 @@ void session_table::release_unsignalled(core::time_point now) noexcept {
 }
 
 bool session_table::is_quiet() const noexcept {
-  const bool nodes_are_idle = (services_.nodes.busy_nodes() & services_.nodes.reach().up).empty();
+  const bool nodes_are_idle = (services_.nodes.busy_nodes() & services_.nodes.view().up).empty();
   return std::ranges::all_of(sessions_.items(),
                              [&](const auto& s) { return s->is_quiet(nodes_are_idle); });
 }

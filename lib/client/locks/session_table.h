@@ -47,6 +47,7 @@ class session_table final : public node_pool::observer, private session_registry
 
  private:
   void on_nodes_changed(const core::node_table::effects& e, core::time_point now) noexcept override;
+  void on_queues_changed(core::time_point now) noexcept override;
   void on_wakeup(core::node_id from, const protocol::call_message& m,
                  core::time_point now) noexcept override;
   void watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept override;

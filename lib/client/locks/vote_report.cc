@@ -9,7 +9,7 @@ namespace {
 
 std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
   const core::lock_config& t = op.config();
-  if (op.was_overdue()) {
+  if (op.lock().was_overdue()) {
     return "no attempt won a quorum within the limit of " +
            std::to_string(t.attempt_limit.count()) + " ms";
   }
@@ -42,6 +42,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
                              .refused = static_cast<std::uint8_t>(b.no().size()),
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
   const bool was_held = op.valid_until() != core::time_point{};
+  const bool adopts = op.lock().purpose() == core::lock_purpose::adopt;
   std::string detail;
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
@@ -57,12 +58,12 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
       if (vote.why == no_vote_reason::restarted && !lack.empty()) {
         one.text += "; durable=1 is disregarded because " + lack;
       }
-      const core::time_point until = was_held           ? vote.renewals.until
-                                     : op.is_adoption() ? vote.adoptions_until
-                                                        : vote.until;
+      const core::time_point until = was_held ? vote.renewals.until
+                                     : adopts ? vote.adoptions_until
+                                              : vote.until;
       one.left = std::max(core::nanoseconds{0}, until - now);
       const bool renews = op.where() == core::lock_operation::state::held;
-      if (code == errc::no_quorum && (renews || (op.is_adoption() && !was_held))) {
+      if (code == errc::no_quorum && (renews || (adopts && !was_held))) {
         detail = renews ? "a guarded node has no vote on renewals for its first 5 s"
                         : "a guarded node cannot confirm a token that was handed over";
       }

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "platform/event_loop.h"
 #include "protocol/identity.h"
 #include "protocol/reader.h"

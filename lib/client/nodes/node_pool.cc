@@ -2,7 +2,6 @@
 
 #include "client/nodes/node_pool.h"
 
-#include "core/waiting/lead.h"
 #include "protocol/token.h"
 
 namespace redlock::client {
@@ -19,12 +18,14 @@ std::vector<std::uint64_t> names_of(const std::vector<endpoint>& nodes) {
 
 node_pool::node_pool(scheduler& loop, const settings& config, status_cache& status)
     : scheduler_(loop),
-      table_(names_of(config.nodes), config.guard),
+      table_(config.nodes.size(), config.guard),
+      queues_{names_of(config.nodes)},
       channel_(protocol::hexadecimal(loop.draw_base())),
       must_subscribe_(config.wakeups) {
   coordinator& self = *this;
   for (const core::node_id n : core::node_set::first(config.nodes.size())) {
-    nodes_.push_back(std::make_unique<node_session>(loop, config, status, table_, self, n));
+    nodes_.push_back(
+        std::make_unique<node_session>(loop, config, status, table_, queues_, self, n));
     nodes_.back()->publish();
   }
 }
@@ -66,7 +67,7 @@ bool node_pool::flush(core::time_point now) noexcept {
 }
 
 void node_pool::apply(const core::node_table::effects& e, core::time_point now) noexcept {
-  scheduler_.timers().set(*this, table_.wake());
+  scheduler_.timers().set(*this, table_.next_timer());
   for (const core::node_id n : e.revalued) nodes_[n]->publish();
   for (const core::node_id n : e.look_at) nodes_[n]->commands().enqueue_health_check();
   observer_->on_nodes_changed(e, now);
@@ -81,7 +82,7 @@ core::node_table::admission node_pool::admit(core::node_id n, std::uint32_t trie
 
 core::node_set node_pool::denied_for_now() const noexcept {
   core::node_set denied;
-  for (const core::node_id n : reach().denied) {
+  for (const core::node_id n : view().denied) {
     if (nodes_[n]->is_denied_for_now()) denied.insert(n);
   }
   return denied;
@@ -97,8 +98,8 @@ core::node_set node_pool::busy_nodes() const noexcept {
 
 core::nanoseconds node_pool::slowest_round_trip() const noexcept {
   core::nanoseconds slowest{0};
-  for (const core::node_id n : reach().up) {
-    if (!table_.is_silent(n)) slowest = std::max(slowest, nodes_[n]->round_trip());
+  for (const core::node_id n : view().up) {
+    if (!queues_.silent.contains(n)) slowest = std::max(slowest, nodes_[n]->round_trip());
   }
   return slowest;
 }

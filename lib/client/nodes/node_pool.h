@@ -18,6 +18,7 @@ class node_pool final : private timer, private node_session::coordinator {
    public:
     virtual void on_nodes_changed(const core::node_table::effects& e,
                                   core::time_point now) noexcept = 0;
+    virtual void on_queues_changed(core::time_point now) noexcept = 0;
     virtual void on_wakeup(core::node_id from, const protocol::call_message& m,
                            core::time_point now) noexcept = 0;
 
@@ -42,8 +43,11 @@ class node_pool final : private timer, private node_session::coordinator {
     return *nodes_[n];
   }
   [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
-  [[nodiscard]] const core::node_view& reach() const noexcept { return table_.known(); }
-  // Those of reach().denied that may accept the next credentials. They end no wait (D8).
+  [[nodiscard]] core::node_view view() const noexcept { return queues_.view(table_); }
+  [[nodiscard]] std::optional<core::node_id> lead_of(std::string_view key) const noexcept {
+    return queues_.lead_of(core::hash_of(key), table_);
+  }
+  // Those of view().denied that may accept the next credentials. They end no wait (D8).
   [[nodiscard]] core::node_set denied_for_now() const noexcept;
   [[nodiscard]] core::node_set busy_nodes() const noexcept;
   [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
@@ -61,6 +65,9 @@ class node_pool final : private timer, private node_session::coordinator {
  private:
   void on_time(core::time_point now) noexcept override { apply(table_.on_timer(now), now); }
   void apply(const core::node_table::effects& e, core::time_point now) noexcept override;
+  void on_queues_changed(core::time_point now) noexcept override {
+    observer_->on_queues_changed(now);
+  }
   core::node_table::admission admit(core::node_id n, std::uint32_t tries,
                                     core::time_point now) noexcept override;
   void on_wakeup(core::node_id from, const protocol::call_message& m,
@@ -72,6 +79,7 @@ class node_pool final : private timer, private node_session::coordinator {
   scheduler& scheduler_;
   observer* observer_ = nullptr;
   core::node_table table_;
+  core::queue_nodes queues_;
   std::vector<std::unique_ptr<node_session>> nodes_;
   const std::string channel_;
   bool must_subscribe_;  // when an acquire first joins a queue

@@ -10,8 +10,15 @@
 namespace redlock::client {
 
 node_session::node_session(scheduler& loop, const settings& config, status_cache& status,
-                           core::node_table& table, coordinator& pool, core::node_id id)
-    : scheduler_(loop), settings_(config), status_(status), table_(table), pool_(pool), id_(id) {}
+                           core::node_table& table, core::queue_nodes& queues, coordinator& pool,
+                           core::node_id id)
+    : scheduler_(loop),
+      settings_(config),
+      status_(status),
+      table_(table),
+      queues_(queues),
+      pool_(pool),
+      id_(id) {}
 
 void node_session::connect(core::time_point now) noexcept {
   state_ = state::resolving;
@@ -122,7 +129,7 @@ void node_session::come_up(core::time_point now) noexcept {
   was_replica_ = false;
   if (!server_.complaint.empty()) last_error_ = server_.complaint;
   scheduler_.timers().clear(*this);
-  table_.on_queues(id_, server_.allows_queues);  // nothing follows before it is up
+  server_.allows_queues ? queues_.forbidden.erase(id_) : queues_.forbidden.insert(id_);
   const core::node_table::effects e =
       table_.on_set_up(id_,
                        {.replication = server_.who.replication(),
@@ -186,6 +193,8 @@ void node_session::disconnect(std::string why, std::optional<answer> absence,
   last_error_ = std::move(why);
   core::node_table::effects gone;
   if (absence) gone = table_.on_down(id_, *absence);
+  queues_.silent.erase(id_);
+  queues_.subscribed.erase(id_);
   publish();
   // In this order: the sender of a lost command must already know that the node is down.
   pool_.apply(gone, now);
@@ -224,14 +233,14 @@ void node_session::on_script_error(const core::command& c, const redisReply& err
   } else if (c.what == core::verb::join) {
     last_error_ = "the fair queue: " + std::string(text);
     server_.allows_queues = false;
-    pool_.apply(table_.on_queues(id_, false), now);
+    mark(queues_.forbidden, true, now);
   }
 }
 
 void node_session::on_script_reply(const protocol::node_reply& r, core::time_point now) noexcept {
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
   backoff_.reset();  // a handshake alone does not prove that the server works
-  if (table_.is_silent(id_)) pool_.apply(table_.on_silence(id_, false), now);
+  if (queues_.silent.contains(id_)) mark(queues_.silent, false, now);
 }
 
 bool node_session::on_clock(const std::optional<core::clock_sample>& sample,
@@ -243,8 +252,15 @@ bool node_session::on_clock(const std::optional<core::clock_sample>& sample,
   return seen.stepped.contains(id_);
 }
 
-void node_session::on_silence(core::time_point now) noexcept {
-  pool_.apply(table_.on_silence(id_, true), now);
+void node_session::on_silence(core::time_point now) noexcept { mark(queues_.silent, true, now); }
+
+// Changes a set of queues_, and tells the waiters if they would see a difference.
+void node_session::mark(core::node_set& set, bool is_member, core::time_point now) noexcept {
+  const core::node_view before = queues_.view(table_);
+  is_member ? set.insert(id_) : set.erase(id_);
+  const core::node_view after = queues_.view(table_);
+  if (before.queues != after.queues || before.subscribed != after.subscribed)
+    pool_.on_queues_changed(now);
 }
 
 void node_session::on_role(const redisReply& reply, core::time_point now) noexcept {
@@ -285,7 +301,7 @@ void node_session::start_subscriber(core::time_point now) noexcept {
 void node_session::on_subscription(bool was_listening, core::time_point now) noexcept {
   publish();
   if (subscriber_.is_listening() == was_listening) return;
-  pool_.apply(table_.on_listening(id_, !was_listening), now);
+  mark(queues_.subscribed, !was_listening, now);
 }
 
 std::string node_session::why_timed_out(core::nanoseconds limit) const {

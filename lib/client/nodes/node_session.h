@@ -18,7 +18,7 @@
 #include "client/nodes/command_pipeline.h"
 #include "client/nodes/reconnect_backoff.h"
 #include "client/waiting/wakeup_subscriber.h"
-#include "core/safety/node_table.h"
+#include "core/waiting/lead.h"
 
 namespace redlock::client {
 
@@ -32,6 +32,7 @@ class node_session final : private timer,
   class coordinator {
    public:
     virtual void apply(const core::node_table::effects& e, core::time_point now) noexcept = 0;
+    virtual void on_queues_changed(core::time_point now) noexcept = 0;
     // Decides whether the server counts for node n, and disconnects the nodes it displaces (D1).
     virtual core::node_table::admission admit(core::node_id n, std::uint32_t tries,
                                               core::time_point now) noexcept = 0;
@@ -43,7 +44,8 @@ class node_session final : private timer,
   };
 
   node_session(scheduler& loop, const settings& config, status_cache& status,
-               core::node_table& table, coordinator& pool, core::node_id id);
+               core::node_table& table, core::queue_nodes& queues, coordinator& pool,
+               core::node_id id);
 
   void start(core::time_point now) noexcept { connect(now); }
   // Closes the connection for good, and fails all commands.
@@ -109,6 +111,8 @@ class node_session final : private timer,
   }
   void fail(protocol::refusal why, core::time_point now) noexcept override;
 
+  void mark(core::node_set& set, bool is_member, core::time_point now) noexcept;
+
   // wakeup_subscriber::handler
   void on_subscription(bool was_listening, core::time_point now) noexcept override;
   void on_wakeup(const protocol::call_message& m, core::time_point now) noexcept override {
@@ -119,6 +123,7 @@ class node_session final : private timer,
   const settings& settings_;
   status_cache& status_;
   core::node_table& table_;
+  core::queue_nodes& queues_;
   coordinator& pool_;
   const core::node_id id_;
   const endpoint& endpoint_ = settings_.nodes[id_];

@@ -11,7 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "util/ring.h"
 
 namespace redlock::client {

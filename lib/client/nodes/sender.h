@@ -3,7 +3,7 @@
 #ifndef REDLOCK_LIB_CLIENT_NODES_SENDER_H
 #define REDLOCK_LIB_CLIENT_NODES_SENDER_H
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 #include "protocol/replies.h"
 #include "protocol/wire.h"
 

@@ -44,7 +44,7 @@ lock_session* key_table::called_by(const protocol::call_message& m) const {
   const entry& e = found->second;
   for (core::local_queue::place* const one : e.queues.waiters()) {
     auto* const waiter = static_cast<lock_session*>(one);
-    if (waiter != nullptr && waiter->is_called(m)) return waiter;
+    if (waiter != nullptr && m.base == protocol::hexadecimal(waiter->base())) return waiter;
   }
   const auto apart = apart_.find(m.base);
   return apart != apart_.end() && apart->second->key() == m.key ? apart->second : nullptr;

@@ -1,16 +1,12 @@
-// fencing: which number a grant gets, so that it is greater than that of every grant before (F1,
-// F2). A part of the operation.
+// fencing: chooses a fence that is greater than that of every earlier grant (F1, F2).
 //
-// Each node keeps a counter beside the lock. Whoever takes the lock there raises it, and is told
-// the number. The grant has the greatest number of its quorum, and counts once a quorum has
-// accepted exactly that: so any later quorum has a node that gives a greater one. [Where each node
-// keeps its own, a later grant whose quorum lacks the greatest could have less.]
+// Each node increases its counter when it grants the lock, and returns the value. The fence is the
+// highest of these, and counts once a quorum has accepted exactly that value. Every later quorum
+// then includes a node that returns a greater one.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_FENCING_H
 #define REDLOCK_LIB_CORE_SAFETY_FENCING_H
 
-#include <algorithm>
-#include <cstdint>
 #include <vector>
 
 #include "core/safety/types.h"
@@ -19,47 +15,50 @@ namespace redlock::core {
 
 class fencing {
  public:
-  explicit fencing(std::size_t nodes) : at_(nodes) {}
+  explicit fencing(std::size_t nodes) : counters_(nodes) {}
 
-  // An attempt begins, under a token that no node has seen.
+  // An attempt begins.
   void begin() noexcept {
-    std::ranges::fill(at_, 0);
-    number_ = 0;
+    std::ranges::fill(counters_, 0);
+    number_ = hint_ = 0;
     asked_ = {};
   }
+  // All nodes get the hint that `read` returned when the attempt was first written.
+  template <class Clock>
+  [[nodiscard]] std::uint64_t hint(Clock read) noexcept {
+    if (hint_ == 0) hint_ = read();
+    return hint_;
+  }
 
-  // The grant's is to be at least this.
   void raise(std::uint64_t number) noexcept { number_ = std::max(number_, number); }
-  // What was asked for before, and has had no answer, does not count.
-  void ask_again() noexcept { asked_ = {}; }
-
-  // It has the key, and its counter shows this.
+  void ask_again() noexcept { asked_ = {}; }  // forgets the raises that have no reply
+  // The node has the key, and its counter shows `number`.
   void on_number(node_id n, std::uint64_t number) noexcept {
-    at_[n] = number;
-    number_ = std::max(number_, number);
+    counters_[n] = number;
+    raise(number);
     asked_.erase(n);
   }
 
-  // The grant's, so far.
   [[nodiscard]] std::uint64_t number() const noexcept { return number_; }
-  // Who has accepted exactly that.
+  // The nodes that have accepted exactly number().
   [[nodiscard]] node_set agreed() const noexcept {
-    node_set who;
-    for (node_id n = 0; n < at_.size(); ++n) {
-      if (number_ != 0 && at_[n] == number_) who.insert(n);
+    node_set nodes;
+    for (node_id n = 0; n < counters_.size(); ++n) {
+      if (number_ != 0 && counters_[n] == number_) nodes.insert(n);
     }
-    return who;
+    return nodes;
   }
-  // Of these, those that are to be raised to it now. They count as asked.
-  [[nodiscard]] node_set take_behind(node_set of) noexcept {
-    const node_set now = of - agreed() - asked_;
-    asked_ = asked_ | now;
-    return now;
+  // Returns those of `nodes` that need a raise now, and notes that they were asked.
+  [[nodiscard]] node_set take_behind(node_set nodes) noexcept {
+    const node_set behind = nodes - agreed() - asked_;
+    asked_ = asked_ | behind;
+    return behind;
   }
 
  private:
-  std::vector<std::uint64_t> at_;  // 0: unknown
+  std::vector<std::uint64_t> counters_;  // 0: unknown
   std::uint64_t number_ = 0;
+  std::uint64_t hint_ = 0;
   node_set asked_;
 };
 

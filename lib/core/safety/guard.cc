@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/safety/drift.h"
-
 namespace redlock::core {
 namespace {
 

@@ -10,7 +10,8 @@
 #include <optional>
 #include <span>
 
-#include "core/safety/types.h"
+#include "core/safety/lease_config.h"
+#include "core/safety/messages.h"
 #include "redlock/status.h"
 
 namespace redlock::core {

@@ -4,6 +4,7 @@
 #ifndef REDLOCK_LIB_CORE_SAFETY_JITTER_H
 #define REDLOCK_LIB_CORE_SAFETY_JITTER_H
 
+#include <chrono>
 #include <cstdint>
 
 namespace redlock::core {
@@ -22,6 +23,14 @@ class jitter {
  private:
   std::uint64_t state_;
 };
+
+// Uniform in [from, to].
+[[nodiscard]] constexpr std::chrono::nanoseconds between(std::chrono::nanoseconds from,
+                                                         std::chrono::nanoseconds to,
+                                                         std::uint64_t random) noexcept {
+  const auto span = static_cast<std::uint64_t>((to - from).count()) + 1;
+  return from + std::chrono::nanoseconds{static_cast<std::int64_t>(random % span)};
+}
 
 }  // namespace redlock::core
 

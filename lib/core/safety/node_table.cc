@@ -3,15 +3,12 @@
 #include "core/safety/node_table.h"
 
 #include <algorithm>
-
-#include "core/waiting/lead.h"
+#include <utility>
 
 namespace redlock::core {
 
-node_table::node_table(std::span<const std::uint64_t> names, const guard_config& t) {
-  for (const std::uint64_t name : names) nodes_.push_back({.name = name, .guard = guard(t)});
-  reach_.fresh = node_set::first(names.size());
-}
+node_table::node_table(std::size_t nodes, const guard_config& config)
+    : nodes_(nodes, {.guard = guard(config)}), reach_{.fresh = node_set::first(nodes)} {}
 
 // What is known of a server goes with it from one node to another (D1).
 void node_table::on_introduced(node_id n, std::uint64_t process) noexcept {
@@ -55,17 +52,15 @@ node_table::effects node_table::on_set_up(node_id n, const server& who, const cl
   reach_.up.insert(n);
   review_duplicates();
   effects e{.connected = {n}, .reach = true};
-  review_queue(n, e);
   on_sample(n, first, wall, now, e);
   return e;
 }
 
 node_table::effects node_table::on_down(node_id n, answer why) noexcept {
   nodes_[n].absence = why;
-  nodes_[n].asked = nodes_[n].silent = false;
-  for (node_set* const without :
-       {&reach_.up, &reach_.fresh, &reach_.guarded, &reach_.unverified, &reach_.calls,
-        &reach_.queues, &reach_.denied, &reach_.duplicate, &reach_.replica})
+  nodes_[n].asked = false;
+  for (node_set* const without : {&reach_.up, &reach_.fresh, &reach_.guarded, &reach_.unverified,
+                                  &reach_.denied, &reach_.duplicate, &reach_.replica})
     without->erase(n);
   if (why == answer::denied) reach_.denied.insert(n);
   if (why == answer::replica) {
@@ -112,27 +107,7 @@ node_table::effects node_table::on_promoted(node_id n, std::uint64_t replication
   return e;
 }
 
-node_table::effects node_table::on_silence(node_id n, bool silent) noexcept {
-  effects e;
-  nodes_[n].silent = silent;
-  review_queue(n, e);
-  return e;
-}
-
-node_table::effects node_table::on_queues(node_id n, bool allowed) noexcept {
-  effects e;
-  nodes_[n].allows_queues = allowed;
-  review_queue(n, e);
-  return e;
-}
-
-node_table::effects node_table::on_listening(node_id n, bool listens) noexcept {
-  const bool changes = reach_.calls.contains(n) != listens;
-  listens ? reach_.calls.insert(n) : reach_.calls.erase(n);
-  return {.queues = changes};
-}
-
-time_point node_table::wake() const noexcept {
+time_point node_table::next_timer() const noexcept {
   time_point at = never;
   for (const node_id n : reach_.up) {
     if (!nodes_[n].asked) at = std::min(at, nodes_[n].next_look);
@@ -210,27 +185,6 @@ void node_table::review(node_id n, time_point now, effects& e) noexcept {
   unverified ? reach_.unverified.insert(n) : reach_.unverified.erase(n);
   e.revalued.insert(n);
   e.reach = true;
-}
-
-// Whether it can keep a queue: one that is silent for so long cannot (G3).
-void node_table::review_queue(node_id n, effects& e) noexcept {
-  const bool can = reach_.up.contains(n) && nodes_[n].allows_queues && !nodes_[n].silent;
-  if (reach_.queues.contains(n) == can) return;
-  can ? reach_.queues.insert(n) : reach_.queues.erase(n);
-  e.queues = true;
-}
-
-std::optional<node_id> node_table::lead_of(std::uint64_t key) const noexcept {
-  std::optional<node_id> lead;
-  std::uint64_t heaviest = 0;
-  for (const node_id n : reach_.queues) {
-    const entry& node = nodes_[n];
-    const std::uint64_t weight = lead_weight(node.process != 0 ? node.process : node.name, key);
-    if (lead && weight <= heaviest) continue;
-    lead = n;
-    heaviest = weight;
-  }
-  return lead;
 }
 
 bool node_table::may_have_voted_behind(node_id n) const noexcept {

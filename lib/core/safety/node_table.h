@@ -1,6 +1,5 @@
 // node_table: what one client knows of its nodes: which take commands, which may vote on an acquire
-// (D3, D4), which are the same server (D1), and which keeps the queue of a resource (lead.h). A
-// pure state machine.
+// (D3, D4), and which are the same server (D1).
 //
 //            on_set_up()
 //     fresh ─────────────► up ◄──────────────► absent, for a reason
@@ -9,14 +8,13 @@
 //                     on_down(): the first set-up has failed
 //
 // The owner of the table carries out the effects that an input returns, and calls on_timer() at
-// wake().
+// next_timer().
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_NODE_TABLE_H
 #define REDLOCK_LIB_CORE_SAFETY_NODE_TABLE_H
 
 #include <chrono>
 #include <optional>
-#include <span>
 #include <vector>
 
 #include "core/safety/guard.h"
@@ -28,7 +26,7 @@ namespace redlock::core {
 class node_table {
  public:
   // What a server says about itself when a connection to it is set up. Its random ids are hashed to
-  // numbers here (hash_of(), lead.h).
+  // numbers.
   struct server {
     std::uint64_t replication = 0;               // also drawn anew when a replica becomes a master
     bool promoted = false;                       // it may have been a replica
@@ -44,11 +42,9 @@ class node_table {
     node_set revalued = {};   // their guards have changed: publish their status
     node_set look_at = {};    // ask them for their clock and role
     bool reach = false;       // known() has changed: tell the operations that listen
-    bool queues = false;      // … or only its `queues` or `calls`: tell the operations that wait
   };
 
-  // `names`: a number for each node, the same for all clients.
-  node_table(std::span<const std::uint64_t> names, const guard_config& t);
+  node_table(std::size_t nodes, const guard_config& config);
 
   // The connection that is being set up leads to this process; 0: it does not say.
   void on_introduced(node_id n, std::uint64_t process) noexcept;
@@ -63,19 +59,15 @@ class node_table {
   effects on_no_clock(node_id n, time_point now) noexcept;  // the next look comes as planned
   // It was made a replica and a master again, on the same connection.
   effects on_promoted(node_id n, std::uint64_t replication, time_point now) noexcept;
-  effects on_silence(node_id n, bool silent) noexcept;     // has not answered for a node time-out
-  effects on_queues(node_id n, bool allowed) noexcept;     // whether we may keep one there
-  effects on_listening(node_id n, bool listens) noexcept;  // to the wake-ups that it sends
 
-  [[nodiscard]] time_point wake() const noexcept;  // `never`: no node is up
+  [[nodiscard]] time_point next_timer() const noexcept;  // `never`: no node is up
   effects on_timer(time_point now) noexcept;
 
-  // All but the lead.
-  [[nodiscard]] const node_view& known() const noexcept { return reach_; }
+  [[nodiscard]] const node_availability& known() const noexcept { return reach_; }
   // Why it takes no commands while it is neither up nor fresh.
   [[nodiscard]] answer absence(node_id n) const noexcept { return nodes_[n].absence; }
-  [[nodiscard]] bool is_silent(node_id n) const noexcept { return nodes_[n].silent; }
-  [[nodiscard]] bool allows_queues(node_id n) const noexcept { return nodes_[n].allows_queues; }
+  // The process that its last connection led to; 0 if unknown.
+  [[nodiscard]] std::uint64_t process(node_id n) const noexcept { return nodes_[n].process; }
   [[nodiscard]] guard::standing vote(node_id n) const noexcept { return nodes_[n].guard.vote(); }
   [[nodiscard]] const renewal_guard& renewals(node_id n) const noexcept {
     return nodes_[n].standing.renewals;
@@ -88,9 +80,6 @@ class node_table {
   [[nodiscard]] nanoseconds wall_ahead(node_id n, nanoseconds wall) const noexcept {
     return nodes_[n].guard.ahead_at_most().value_or(wall);
   }
-
-  // The node that keeps the queue of the key with this hash now.
-  [[nodiscard]] std::optional<node_id> lead_of(std::uint64_t key) const noexcept;
 
   // A server counts once, for the first of its nodes, even while that node is down: its vote may
   // already count in a round under way (D1).
@@ -109,11 +98,8 @@ class node_table {
 
  private:
   struct entry {
-    std::uint64_t name = 0;
-    std::uint64_t process = 0;  // that its last connection led to
+    std::uint64_t process = 0;
     answer absence = answer::unreachable;
-    bool silent = false;
-    bool allows_queues = true;
 
     core::guard guard;
     std::uint64_t told_process = 0, told_replication = 0;  // by the last that said who it is
@@ -131,11 +117,10 @@ class node_table {
                  effects& e) noexcept;
   void compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept;
   void review(node_id n, time_point now, effects& e) noexcept;
-  void review_queue(node_id n, effects& e) noexcept;
   void note_step(node_id n, time_point now, effects& e) noexcept;
 
   std::vector<entry> nodes_;
-  node_view reach_;
+  node_availability reach_;
   bool is_compared_ = false;  // each clock with the others, since the last began to be watched
 };
 

@@ -67,7 +67,7 @@ bool pending_release::on_timer(bool up, time_point now) noexcept {
   return up;
 }
 
-time_point pending_release::wake() const noexcept {
+time_point pending_release::next_timer() const noexcept {
   return settled() ? never : std::min(again_, until_);
 }
 

@@ -61,7 +61,7 @@ class pending_release {
   [[nodiscard]] bool is_asked() const noexcept {
     return stage_ == stage::asked || stage_ == stage::silent;
   }
-  [[nodiscard]] time_point wake() const noexcept;  // `never` when settled
+  [[nodiscard]] time_point next_timer() const noexcept;  // `never` when settled
 
  private:
   enum class stage : std::uint8_t { settled, asked, waiting, silent };

@@ -24,11 +24,6 @@ nanoseconds no_later_than(nanoseconds key_left, nanoseconds wanted, std::uint64_
 
 }  // namespace
 
-nanoseconds between(nanoseconds from, nanoseconds to, std::uint64_t random) noexcept {
-  const auto span = static_cast<std::uint64_t>((to - from).count()) + 1;
-  return from + nanoseconds{static_cast<std::int64_t>(random % span)};
-}
-
 std::optional<nanoseconds> pacing::next(const backoff& how, const pause_request& at,
                                         std::uint64_t random) noexcept {
   check(at.attempts >= 1 && how.delay >= shortest && how.max >= how.delay);

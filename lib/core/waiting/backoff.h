@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "core/safety/jitter.h"
 #include "core/safety/types.h"
 
 namespace redlock::core {
@@ -48,9 +49,6 @@ class pacing {
   std::uint32_t spun_ = 0;
   std::uint32_t backed_off_ = 0;
 };
-
-// Uniform in [from, to].
-[[nodiscard]] nanoseconds between(nanoseconds from, nanoseconds to, std::uint64_t random) noexcept;
 
 // A short random pause, for when an obstacle has gone for all clients at once.
 [[nodiscard]] nanoseconds soon(std::uint64_t random) noexcept;

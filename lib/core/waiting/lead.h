@@ -1,6 +1,6 @@
 // lead: which node keeps the queue of a resource. All clients choose the same node without asking
-// each other: the one with the highest weight of those that can be asked (rendezvous hashing). When
-// a node comes or goes, only the resources that it leads move.
+// each other: the one with the highest weight of those that can keep a queue (rendezvous hashing).
+// When a node comes or goes, only the resources that it leads move.
 //
 // Clients may still choose differently while a node restarts, or is down for only one of them. That
 // costs turns; exclusion does not depend on it.
@@ -8,10 +8,10 @@
 #ifndef REDLOCK_LIB_CORE_WAITING_LEAD_H
 #define REDLOCK_LIB_CORE_WAITING_LEAD_H
 
-#include <optional>
 #include <string_view>
+#include <vector>
 
-#include "core/safety/types.h"
+#include "core/safety/node_table.h"
 
 namespace redlock::core {
 
@@ -31,17 +31,38 @@ namespace redlock::core {
   return h ^ (h >> 31);
 }
 
+// The nodes as a waiter sees them.
+struct node_view : node_availability {
+  node_set subscribed = {};          // their wake-ups reach this client
+  node_set queues = {};              // can keep a queue
+  std::optional<node_id> lead = {};  // of one resource; none without fairness
+};
+
+// Which of a client's nodes can keep a queue.
+struct queue_nodes {
+  std::vector<std::uint64_t> names;  // the hash of each address, for servers without an identity
+  node_set silent = {};              // have not replied for a node timeout
+  node_set forbidden = {};           // deny the list commands
+  node_set subscribed = {};
+
+  [[nodiscard]] node_view view(const node_table& table) const noexcept {
+    return {table.known(), subscribed, table.known().up - silent - forbidden};
+  }
+  // `key`: the hash of the lock key.
+  [[nodiscard]] std::optional<node_id> lead_of(std::uint64_t key,
+                                               const node_table& table) const noexcept;
+};
+
 // Where to wait (W10): on another node if others were seen waiting there, since they may not reach
-// ours. `able`: the nodes that can keep a queue now.
+// this client's lead. `able`: the nodes that can keep a queue now.
 [[nodiscard]] std::optional<node_id> queue_to_join(std::optional<node_id> lead, node_set others_at,
                                                    node_set able) noexcept;
 
-// How long a key is kept for the client that was called: longer than its round trip.
-inline constexpr milliseconds kept_for{100};
+// How long a key is reserved for a woken waiter: longer than its round trip.
+inline constexpr milliseconds reserved_for{100};
 
-// How long a waiter that is not called pauses before it looks (W6): its call may be lost, and those
-// before it, or the lead, may be gone. `hears`: it can be called at all. `key_left`: 0 if unknown.
-[[nodiscard]] nanoseconds look_after(std::uint32_t ahead, bool hears, nanoseconds key_left,
+// How long a waiter pauses between polls (W6). `key_left` is 0 if unknown.
+[[nodiscard]] nanoseconds poll_after(std::uint32_t ahead, bool is_subscribed, nanoseconds key_left,
                                      std::uint64_t random) noexcept;
 
 }  // namespace redlock::core

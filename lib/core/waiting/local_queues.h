@@ -13,6 +13,14 @@
 
 namespace redlock::core {
 
+// One attempt by an operation that keeps its place in a local queue (W12).
+enum class early_attempt : std::uint8_t {
+  none,
+  reentry,       // only if its owner holds the lock
+  reader,        // beside the first reader of the queue
+  woken_reader,  // the same, when that one was woken
+};
+
 // A place keeps the mode with which it has entered.
 class local_queues {
  public:

@@ -10,9 +10,15 @@
 #include <array>
 #include <optional>
 
-#include "core/safety/types.h"
+#include "core/safety/messages.h"
 
 namespace redlock::core {
+
+// Stands for the value of a key: equal for equal values, and ordered alike by all clients.
+using holder_id = std::uint64_t;
+constexpr holder_id holder_id_of(const operation_id& id, attempt_id attempt) noexcept {
+  return id[0] + attempt;
+}
 
 // The limits of a tie-break, for one lock (G7) and for a set (S4).
 inline constexpr std::uint32_t tie_retries_max = 4;

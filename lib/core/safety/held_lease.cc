@@ -1,0 +1,270 @@
+#include "core/safety/held_lease.h"
+
+#include <utility>
+
+#include "core/safety/outcome.h"
+
+namespace redlock::core {
+
+// ---- Validity ----
+
+void held_lease::grant(time_point until, outbox& out) noexcept {
+  context_.state = lock_state::held;
+  valid_until_ = until;
+  if (config().max_hold > nanoseconds{0}) hold_end_ = round_.start() + config().max_hold;
+  out.tell(event::acquired);
+  on_success();
+}
+
+void held_lease::on_success() noexcept {
+  keys_.on_success(node_set::first(config().nodes) - round_.acks());
+  const time_point until = config().valid_until(round_.start(), round_.ttl());
+  for (const node_id n : round_.votes().yes()) confirm(n, until);
+  refill_round_ = round_.close_as_success();
+  confirmed_at_ = round_.start();
+  lacks_quorum_ = false;
+  renew_at_ = never;
+  if (round_.ttl() == config().ttl) schedule_renewal();  // a shorter one was the last (N7)
+}
+
+// The key may have been set through another address of the same server (D1).
+void held_lease::confirm(node_id n, time_point until) noexcept {
+  keys_.confirm(n, until);
+  context_.releases.touch({n});
+}
+
+// Nothing is released here: the holder must be told before another client can get in (N5).
+void held_lease::lose(time_point now, outbox& out) noexcept {
+  context_.state = lock_state::lost;
+  context_.why = errc::lost;
+  round_.close();
+  release_lost_at_ = std::max(now, valid_until_) + config().ttl + config().drift(config().ttl);
+  out.tell(event::lost);
+}
+
+void held_lease::advance(time_point now, outbox& out) noexcept {
+  const bool is_lost = !is_expiring() && round_.is_disowned() && !out.has_event();
+  if (now >= valid_until_ || is_lost) return lose(now, out);
+  if (!is_expiring() && now >= signal_at()) {
+    context_.state = lock_state::expiring;
+    round_.close();
+    out.tell(event::expiring);
+  }
+  if (is_expiring()) return;
+  if (round_.is_open()) check_renewal(now, out);
+  if (!round_.is_open() && now >= renew_at_) open_renewal(now, out);
+}
+
+bool held_lease::may_extend(time_point now) const noexcept {
+  return context_.state == lock_state::held && now < signal_at();
+}
+
+time_point held_lease::next_timer() const noexcept {
+  if (is_expiring()) return valid_until_;
+  if (round_.is_disowned()) return {};  // the input that showed it had another event to report
+  const time_point at = std::min(signal_at(), round_.is_open() ? round_.deadline() : renew_at_);
+  return refills_to_repeat().empty() ? at : std::min(at, keys_.extra_refills_at());
+}
+
+// ---- Renewal ----
+
+// N6: from the confirmed start, so that lateness does not add up. Up to a tenth earlier, so that
+// leases that were taken together renew apart. Rounded, so that close renewals share a write.
+void held_lease::schedule_renewal() noexcept {
+  if (!renews()) return;
+  const nanoseconds every = config().renew_every;
+  renew_at_ = confirmed_at_ + every - between(nanoseconds{0}, every / 10, context_.random());
+  renew_at_ -= renew_at_.time_since_epoch() % (every / 1024 + nanoseconds{1});
+}
+
+void held_lease::on_config_changed(time_point now) noexcept {
+  hold_end_ = config().max_hold > nanoseconds{0} ? now + config().max_hold : never;
+  const time_point before = std::exchange(renew_at_, never);
+  schedule_renewal();
+  const bool has_failed = round_.id() != success_round();  // N3
+  if (has_failed && renew_at_ != never) renew_at_ = std::min(renew_at_, before);
+}
+
+void held_lease::raise_fence(std::uint64_t fence, time_point now) noexcept {
+  round_.raise_fence(fence);
+  renew_at_ = now;
+}
+
+void held_lease::renew(time_point now, outbox& out) noexcept {
+  if (is_expiring()) {
+    if (out.has_event()) return;
+    context_.why = errc::too_slow;
+    out.tell(event::renew_failed);
+  } else if (!round_.is_open() || (round_.is_late() && may_renew_without_the_silent())) {
+    restart_renewal(now, out);
+  } else if (round_.is_late()) {  // this caller gets a timeout of its own
+    round_.set_late(false);
+    round_.set_deadline(now + config().effective_timeout());
+  }
+}
+
+// Nodes that missed the last success get the key first (N2).
+void held_lease::restart_renewal(time_point now, outbox& out) noexcept {
+  round_.close();
+  refill(now, out);
+  open_renewal(now, out);
+}
+
+void held_lease::open_renewal(time_point now, outbox& out) noexcept {
+  milliseconds ttl = config().ttl;
+  if (hold_end_ != never) {  // N7
+    ttl = std::clamp(std::chrono::floor<milliseconds>(hold_end_ - now), milliseconds{1}, ttl);
+  }
+  round_.open(round_kind::renew, ttl, never, now, out);
+  check_renewal(now, out);  // too few nodes may be up
+}
+
+void held_lease::check_renewal(time_point now, outbox& out) noexcept {
+  const bool is_settled = round_.is_settled(now);
+  if (out.has_event()) {  // the result is reported by the next input
+    if (is_settled) round_.set_deadline(now + nanoseconds{1});
+    return;
+  }
+  if (is_settled) return settle_renewal(now, out);
+  if (now < round_.deadline()) return;
+  // N3: the round stays open, since asking a silent node again would only add to its work.
+  if (!round_.is_late()) {
+    round_.set_late(true);
+    context_.why = errc::no_quorum;
+    out.tell(event::renew_failed);
+  } else if (renews() && may_renew_without_the_silent()) {
+    return restart_renewal(now, out);
+  }
+  round_.set_deadline(retry_at(now));
+}
+
+void held_lease::settle_renewal(time_point now, outbox& out) noexcept {
+  if (round_.has_won()) {
+    // N1. The script never shortens a TTL either, so commands may run in any order.
+    valid_until_ = std::max(valid_until_, config().valid_until(round_.start(), round_.ttl()));
+    out.tell(event::renewed);
+    on_success();
+  } else {
+    round_.close();
+    context_.why = round_.why_not_renewed();
+    renew_at_ = renews() ? retry_at(now) : never;
+    lacks_quorum_ = context_.nodes.up.size() < config().quorum;
+    if (!round_.is_late()) out.tell(event::renew_failed);
+  }
+  refill(now, out);
+}
+
+// A node that lacks the key counts only if a refill is due there.
+bool held_lease::may_renew_without_the_silent() const noexcept {
+  const node_set lacking = round_.disowned_by() - keys_.refill_due;
+  return (context_.nodes.up - context_.releases.unanswered() - lacking).size() >= config().quorum;
+}
+
+// Retries come sooner as the time runs out, but never in a busy loop.
+time_point held_lease::retry_at(time_point now) const noexcept {
+  return now + std::max<nanoseconds>((signal_at() - now) / 4, milliseconds{1});
+}
+
+// When a quorum is back, leases renew soon, but not all at the same moment.
+void held_lease::on_nodes_changed(time_point now) noexcept {
+  const bool lacked = std::exchange(lacks_quorum_, context_.nodes.up.size() < config().quorum);
+  if (!lacked || lacks_quorum_ || !renews() || is_expiring()) return;
+  const nanoseconds span = std::max<nanoseconds>((signal_at() - now) / 8, milliseconds{1});
+  const time_point at = now + between(nanoseconds{1}, span, context_.random());
+  if (!round_.is_open()) renew_at_ = std::min(renew_at_, at);
+  if (round_.is_late()) round_.set_deadline(std::min(round_.deadline(), at));
+}
+
+bool held_lease::lacks_nodes() const noexcept {
+  return lacks_quorum_ || !keys_.missing.empty() || !(keys_.refill_due - context_.nodes.up).empty();
+}
+
+// N9: every attempt with a vote that the node has forgotten must have been over (G8) when this yes
+// was requested.
+std::optional<bool> held_lease::trusts(const reply& yes) const noexcept {
+  const std::optional<time_point> start = start_of(yes.to);
+  if (!start) return {};
+  return *start >= (keys_.kept.contains(yes.to.node) ? yes.guard.until_if_kept : yes.guard.until);
+}
+
+// A time no later than the command was sent. Empty if it is older than the last success.
+std::optional<time_point> held_lease::start_of(const command& c) const noexcept {
+  if (c.round == round_.id()) return round_.start();
+  if (c.round >= success_round()) return confirmed_at_;
+  return {};
+}
+
+// ---- Refills ----
+
+// N2: outside of rounds, and once per success and node.
+void held_lease::refill(time_point now, outbox& out) noexcept {
+  if (!may_extend(now) || round_.is_open()) return;
+  for (const node_id n : keys_.refill_due& context_.nodes.up) {
+    if (context_.releases.is_busy(n, verb::refill)) continue;
+    keys_.refill_due.erase(n);
+    round_.on_refilled({n});
+    command c = round_.command_for(n, verb::refill);
+    // Setting a key that has survived a reconnection would suspend the node's renewal vote (N9).
+    c.options.extends_only = (context_.nodes.unverified & keys_.kept).contains(n);
+    send_refill(c, out);
+  }
+  if (now < keys_.extra_refills_at()) return;
+  for (const node_id n : refills_to_repeat()) {
+    // N8: the key must last as long as the lease is valid, and no longer than on the other nodes.
+    const nanoseconds left = valid_until_ - now;
+    const auto at_most = std::chrono::ceil<milliseconds>(left + config().drift(config().ttl));
+    command c = round_.command_for(n, verb::refill);
+    c.again = true;
+    c.ttl = std::chrono::ceil<milliseconds>(left + config().drift(at_most));
+    send_refill(c, out);
+  }
+}
+
+void held_lease::send_refill(command c, outbox& out) noexcept {
+  c.round = refill_round_;
+  out.send(c);
+  context_.releases.on_sent(c.node);
+}
+
+bool held_lease::wants_refill(const command& c) const noexcept {
+  return c.round == refill_round_ && (!c.again || may_repeat_refill(c.node));
+}
+
+// N8
+bool held_lease::may_repeat_refill(node_id n) const noexcept {
+  const node_availability& nodes = context_.nodes;
+  if (round_.id() != success_round() || !(nodes.up - nodes.guarded).contains(n)) return false;
+  // If a quorum may have lost the key, a renewal must find that out. Refills would hide it.
+  const node_set confirmed = keys_.confirmed_until(valid_until_);
+  const node_set unbroken = (confirmed & nodes.up) - keys_.missing;
+  return !confirmed.contains(n) || unbroken.size() >= config().quorum;
+}
+
+node_set held_lease::refills_to_repeat() const noexcept {
+  node_set nodes;
+  for (const node_id n : keys_.missing) {
+    if (may_repeat_refill(n) && !context_.releases.is_busy(n, verb::refill)) nodes.insert(n);
+  }
+  return nodes;
+}
+
+// A reply outside of the open round changes no validity (N1). A yes shows that the node has the
+// key.
+void held_lease::on_late_reply(const reply& r, time_point now) noexcept {
+  const node_id n = r.to.node;
+  if (r.answer != answer::yes) {
+    if (r.to.round == refill_round_) keys_.on_refill_failed(n, now);
+    if (r.to.options.extends_only && vote_of(r.answer) == vote::no) {
+      keys_.kept.erase(n);
+      keys_.refill_due.insert(n);
+    }
+    return;
+  }
+  const std::optional<time_point> start = start_of(r.to);
+  if (!start || (r.to.what == verb::acquire && context_.nodes.guarded.contains(n))) return;
+  if (r.fence >= round_.fence()) keys_.refill_due.erase(n);  // F2
+  keys_.missing.erase(n);
+  confirm(n, r.to.again ? valid_until_ : config().valid_until(*start, r.to.ttl));
+}
+
+}  // namespace redlock::core

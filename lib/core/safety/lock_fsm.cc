@@ -1,0 +1,333 @@
+#include "core/safety/lock_fsm.h"
+
+#include <limits>
+#include <string>
+
+#include "core/safety/outcome.h"
+
+namespace redlock::core {
+
+lock_fsm::lock_fsm(const lease_config& config, const operation_id& id,
+                   const node_availability& nodes)
+    : context_{.config = &config,
+               .id = id,
+               .random = jitter(id[0] ^ std::rotl(id[1], 32)),
+               .releases = release_tracker(config.nodes),
+               .nodes = nodes} {
+  check(config.ttl > milliseconds{0} && config.node_timeout > nanoseconds{0});
+  check(config.stop_margin >= nanoseconds{0} && config.stop_margin < config.ttl);
+}
+
+// ---- Grants ----
+
+void lock_fsm::use_token(lock_purpose purpose, attempt_id k, time_point now) noexcept {
+  check(context_.attempt == 0 && k > 0 && purpose != lock_purpose::acquire);
+  purpose_ = purpose;
+  context_.attempt = k;
+  if (only_releases()) expect_keys_everywhere(now);
+}
+
+// The token's earlier holder may have set the key on any node, with any TTL that a client may use.
+void lock_fsm::expect_keys_everywhere(time_point now) noexcept {
+  const node_set all = node_set::first(config().nodes);
+  const time_point until = config().expired_by(now, std::max(config().ttl, config().max_ttl));
+  context_.releases.touch(all);
+  for (const node_id n : all) context_.releases.key_may_stand(n, until);
+}
+
+void lock_fsm::start_attempt(const attempt_request& request, time_point now, outbox& out) noexcept {
+  if (state() != lock_state::idle || only_releases()) return;
+  if (purpose_ == lock_purpose::adopt) {
+    context_.state = lock_state::adopting;
+    return round_.open(round_kind::adopt, config().ttl, request.deadline, now, out);
+  }
+  check(context_.attempt < std::numeric_limits<attempt_id>::max());
+  check(config().mode != lock_mode::permit ||
+        (request.slot >= 1 && request.slot <= config().permits));
+  context_.state = lock_state::acquiring;
+  ++context_.attempt;  // T1
+  context_.slot = request.slot;
+  context_.releases.take_touched();
+  lease_.keys().kept = {};
+  round_.open(round_kind::acquire, config().ttl, request.deadline, now, out);
+}
+
+lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
+  if (state() == lock_state::lost && now >= lease_.release_lost_at()) stop_signalled(out);
+  round_.advance(now, out);
+  if (is_held()) {
+    lease_.advance(now, out);
+    return outcome::none;
+  }
+  if (!round_.is_settled(now)) return outcome::none;
+  if (state() == lock_state::acquiring) return settle_attempt(now, out);
+  if (state() == lock_state::adopting) return settle_adoption(now, out);
+  round_.close();
+  context_.state = lock_state::ended;
+  context_.why = errc::no_quorum;
+  out.tell(round_.has_won() ? event::released : event::unconfirmed);
+  return outcome::released;
+}
+
+// G3, G8: the end of validity, unless the round that has won took too long. After the attempt
+// limit, a node may have forgotten its vote and count for a rival's renewal.
+std::optional<time_point> lock_fsm::validity_to_grant(time_point now) noexcept {
+  const time_point until = config().valid_until(round_.start(), round_.ttl());
+  was_overdue_ = now - round_.start() > config().attempt_limit;
+  if (was_overdue_ || until - now <= config().least_validity()) return {};
+  return until;
+}
+
+lock_fsm::outcome lock_fsm::settle_attempt(time_point now, outbox& out) noexcept {
+  if (!round_.has_won()) {
+    context_.why = reason(round_.votes());
+  } else if (const std::optional<time_point> until = validity_to_grant(now)) {
+    lease_.grant(*until, out);
+    return outcome::granted;
+  } else {
+    context_.why = errc::too_slow;
+  }
+  round_.close();
+  context_.state = lock_state::idle;
+  roll_back(out);  // R1: before any pause
+  return outcome::attempt_failed;
+}
+
+lock_fsm::outcome lock_fsm::settle_adoption(time_point now, outbox& out) noexcept {
+  if (round_.has_won()) {
+    if (const std::optional<time_point> until = validity_to_grant(now)) {
+      expect_keys_everywhere(now);
+      lease_.grant(*until, out);
+      return outcome::granted;
+    }
+    if (!was_overdue_) {
+      abandon(errc::too_slow, out);
+      return outcome::none;
+    }
+    round_.open(round_kind::adopt, config().ttl, round_.deadline(), now, out);  // G8
+    if (!round_.is_settled(now)) return outcome::none;
+  }
+  const errc why = round_.why_not_renewed();
+  const bool ran_out = was_overdue_ && why == errc::no_quorum && now >= round_.deadline();
+  abandon(ran_out ? errc::too_slow : why, out);
+  return outcome::none;
+}
+
+// A failed adoption releases nothing, since the keys may belong to a live lease (T3).
+void lock_fsm::abandon(errc why, outbox& out) noexcept {
+  if (!is_pending()) return;
+  if (state() == lock_state::acquiring) roll_back(out);
+  round_.close();
+  context_.state = purpose_ == lock_purpose::adopt ? lock_state::detached : lock_state::ended;
+  context_.why = why;
+  out.tell(event::gave_up);
+}
+
+void lock_fsm::on_handed_over(std::string_view value, bool is_token) {
+  // The writer of any other value may use it again.
+  handed_token_ = util::rare_text(std::string(is_token ? value : std::string_view()));
+}
+
+// ---- The lease ----
+
+void lock_fsm::raise_fence(std::uint64_t fence, time_point now) noexcept {
+  check(is_held() && (fence == 0 || config().fenced));
+  if (fence > round_.fence()) lease_.raise_fence(fence, now);
+}
+
+void lock_fsm::set_config(const lease_config& config, time_point now) noexcept {
+  check(is_held() && config.ttl == context_.config->ttl);
+  context_.config = &config;
+  lease_.on_config_changed(now);
+}
+
+void lock_fsm::holder_saw_expiry(time_point now, outbox& out) noexcept {
+  if (is_held()) lease_.lose(now, out);
+}
+
+// A lease that has found itself lost may have been adopted already, so it releases nothing either.
+void lock_fsm::detach() noexcept {
+  check(is_held() || state() == lock_state::lost);
+  context_.state = lock_state::detached;
+  context_.why = errc::not_held;
+  round_.close();
+}
+
+// ---- Releases ----
+
+void lock_fsm::release(node_set awaited, time_point now, outbox& out) noexcept {
+  check(is_held() || (state() == lock_state::idle && only_releases()));
+  context_.state = lock_state::releasing;
+  round_.open_release(awaited, now);
+  // Nodes without the key are asked too, since their replies count towards the quorum.
+  const node_set nodes = context_.releases.take_touched() | context_.nodes.reachable();
+  for (const node_id n : node_set::first(config().nodes)) {
+    context_.releases.key_may_stand(n, round_.deadline());
+    if (nodes.contains(n)) owe_release(n, out);
+  }
+  if (purpose_ == lock_purpose::release_value) context_.releases.forget(nodes);
+}
+
+void lock_fsm::stop_signalled(outbox& out) noexcept {
+  if (state() != lock_state::lost) return;
+  context_.state = lock_state::ended;
+  roll_back(out);
+}
+
+// R1: releases the current attempt wherever it may have set the key.
+void lock_fsm::roll_back(outbox& out) noexcept {
+  for (const node_id n : context_.releases.take_touched()) owe_release(n, out);
+}
+
+void lock_fsm::owe_release(node_id n, outbox& out) noexcept {
+  const bool is_reachable = context_.nodes.reachable().contains(n);
+  context_.releases.owe(n, context_.attempt, is_reachable);
+  if (is_reachable) out.send(release_for(n, context_.attempt));
+}
+
+void lock_fsm::resend_releases(time_point now, outbox& out) noexcept {
+  for (const node_id n : context_.releases.take_due(context_.nodes.reachable(), now)) {
+    command c = release_for(n, context_.releases.owed(n).last());
+    c.again = true;
+    out.send(c);
+  }
+}
+
+// The script also deletes a key that carries the token itself, so the token must be spent (R5).
+void lock_fsm::drop(node_set nodes, outbox& out) const noexcept {
+  if (state() != lock_state::ended) return;
+  for (const node_id n : nodes& context_.nodes.reachable()) {
+    command c = release_for(n, context_.attempt);
+    c.queue = queueing::drop;
+    out.send(c);
+  }
+}
+
+command lock_fsm::release_for(node_id n, attempt_id k) const noexcept {
+  return {.node = n,
+          .what = verb::release,
+          .mode = config().mode,
+          .attempt = k,
+          .options = {.is_by_token = only_releases()},
+          .slot = context_.slot};
+}
+
+void lock_fsm::forget_releases() noexcept {
+  check(is_over());
+  context_.releases.forget(context_.releases.owing() - context_.nodes.up);
+}
+
+// ---- Nodes ----
+
+void lock_fsm::set_nodes(const node_availability& nodes) noexcept {
+  const node_set came_up = nodes.up - context_.nodes.up;
+  context_.nodes = nodes;
+  if (!came_up.empty()) context_.releases.on_up(came_up);
+  for (const node_id n : nodes.duplicate) lease_.keys().doubt(n);  // D1
+}
+
+void lock_fsm::on_nodes_changed(time_point now) noexcept {
+  if (is_held()) lease_.on_nodes_changed(now);
+}
+
+void lock_fsm::on_reconnected(node_id n) noexcept {
+  if (is_held()) lease_.keys().on_reconnected(n);
+}
+
+// D4: the node's earlier votes are void. Its replies to a release still count.
+void lock_fsm::on_clock_step(node_id n, time_point now, outbox& out) noexcept {
+  check(n < config().nodes);
+  if (state() >= lock_state::releasing) return;
+  round_.retract(n);
+  lease_.keys().doubt(n);
+  if (is_held() && lease_.nodes_held() < config().quorum) lease_.lose(now, out);
+}
+
+bool lock_fsm::waits_for_nodes() const noexcept {
+  return !(context_.releases.owing() - context_.nodes.up).empty() ||
+         (is_held() && lease_.lacks_nodes());
+}
+
+time_point lock_fsm::next_timer() const noexcept {
+  time_point at = round_.is_open() ? round_.deadline() : never;
+  if (is_held()) at = lease_.next_timer();
+  if (state() == lock_state::lost) at = lease_.release_lost_at();
+  return std::min(at, context_.releases.next_timer());
+}
+
+// ---- Commands and replies ----
+
+bool lock_fsm::wants(const command& c, time_point now) const noexcept {
+  if (c.what == verb::release) {
+    return c.queue == queueing::drop || context_.releases.owed(c.node).owes(c.attempt) ||
+           (purpose_ == lock_purpose::release_value && now < round_.deadline());
+  }
+  if (!is_pending() && !lease_.may_extend(now)) return false;
+  return c.what == verb::refill ? lease_.wants_refill(c) : round_.wants(c, now);
+}
+
+void lock_fsm::on_written(const command& c, time_point now) noexcept {
+  if (c.what >= verb::release) return;
+  if (c.what == verb::refill && !c.options.extends_only) lease_.keys().kept.erase(c.node);
+  context_.releases.on_written(c, config().expired_by(now, c.ttl));
+}
+
+bool lock_fsm::discounts(const reply& r) const noexcept {
+  return r.to.what == verb::renew && r.answer == answer::yes && is_held() &&
+         lease_.trusts(r) == false;
+}
+
+void lock_fsm::screen(reply& r, time_point now) noexcept {
+  const node_id n = r.to.node;
+  check(n < config().nodes);
+  if (r.to.attempt != context_.attempt || r.to.what >= verb::raise) return;
+  node_set& kept = lease_.keys().kept;
+  if (discounts(r)) r.answer = answer::guarded;
+  if (r.answer == answer::yes) {
+    const round_kind kind = r.to.what == verb::acquire ? round_kind::acquire : round_.kind();
+    const bool is_first = kind == round_kind::acquire || kind == round_kind::adopt;
+    if (is_first ? !round_.voteless(kind).contains(n) : lease_.trusts(r) == true) kept.insert(n);
+  }
+  // This comes before advance(), which would otherwise start to renew a lease that is lost.
+  if (r.to.what == verb::renew && (!is_held() || lease_.may_extend(now))) {
+    round_.on_renewal_reply(r);
+    if (vote_of(r.answer) == vote::no) kept.erase(n);
+  }
+}
+
+void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
+  const node_id n = r.to.node;
+  if (r.to.what == verb::release) {
+    context_.releases.on_released(r, context_.nodes.reachable().contains(n),
+                                  config().effective_timeout(), now);
+    round_.on_release_reply(r);
+  } else if (r.to.what < verb::release) {
+    on_key_reply(r, now);
+  }
+  if (round_.is_disowned()) return;
+  round_.ask_when_free(n, out);
+  lease_.refill(now, out);
+}
+
+// A reply to a command that sets or extends the key.
+void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
+  const node_id n = r.to.node;
+  release_tracker& releases = context_.releases;
+  releases.on_answered(n);
+  if (r.answer == answer::unreachable) releases.on_lost(n, config().expired_by(now, r.to.ttl));
+  if (r.answer == answer::yes) {
+    releases.on_key_set(r.to, now + r.to.ttl + config().drift(r.to.ttl), now);
+  }
+  if (r.to.attempt != context_.attempt) return;
+  // Even a renewal may have extended a key that was set through another address (D1).
+  if (r.answer == answer::unreachable) releases.touch({n});
+  if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) releases.untouch(n);
+  if (round_.includes(r.to)) {
+    round_.on_vote(r);
+    if (r.answer == answer::yes) lease_.keys().refill_due.erase(n);
+  } else if (is_held()) {
+    lease_.on_late_reply(r, now);
+  }
+}
+
+}  // namespace redlock::core

@@ -1,0 +1,192 @@
+#include "core/safety/quorum_round.h"
+
+#include "core/safety/outcome.h"
+
+namespace redlock::core {
+
+quorum_round::quorum_round(lock_context& context)
+    : context_(context),
+      fence_(context.config->fenced ? std::make_unique<fencing>(context.config->nodes) : nullptr),
+      votes_(context.config->nodes, context.config->quorum) {}
+
+void quorum_round::reset(round_kind kind, milliseconds ttl, time_point deadline,
+                         time_point now) noexcept {
+  votes_ = ballot(context_.config->nodes, context_.config->quorum);
+  kind_ = kind;
+  id_ = ++last_id_;
+  unasked_ = {};
+  is_late_ = false;
+  ttl_ = ttl;
+  start_ = now;
+  deadline_ = std::min(deadline, now + context_.config->effective_timeout());
+  for (const node_id n : votes_.pending() - context_.nodes.reachable()) {
+    votes_.cast(n, vote::fault, absence(n));
+  }
+}
+
+void quorum_round::open(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
+                        outbox& out) noexcept {
+  reset(kind, ttl, deadline, now);
+  if (fence_ && kind == round_kind::acquire) fence_->begin();
+  if (is_raising_) fence_->ask_again();
+  void_guarded_votes();
+  if (votes_.result() != verdict::pending && !may_prove_loss()) return;  // no reply would matter
+  command c = command_for(0, request());
+  for (const node_id n : votes_.pending()) {
+    c.node = n;
+    // Otherwise the backlog of a stopped node would grow with every attempt (R4).
+    context_.releases.is_busy(n, c.what) ? unasked_.insert(n) : send(c, out);
+  }
+}
+
+void quorum_round::open_release(node_set awaited, time_point now) noexcept {
+  reset(round_kind::release, milliseconds{0}, never, now);
+  awaited_ = awaited;
+}
+
+round_id quorum_round::close_as_success() noexcept {
+  close();
+  is_late_ = is_raising_ = false;
+  return ++last_id_;
+}
+
+void quorum_round::ask_when_free(node_id n, outbox& out) noexcept {
+  if (!is_open() || !unasked_.contains(n) || context_.releases.is_busy(n, request())) return;
+  unasked_.erase(n);
+  // It may have lost its vote meanwhile (D3, D4).
+  if (votes_.pending().contains(n)) send(command_for(n, request()), out);
+}
+
+void quorum_round::send(const command& c, outbox& out) noexcept {
+  out.send(c);
+  context_.releases.on_sent(c.node);
+}
+
+command quorum_round::command_for(node_id n, verb what) const noexcept {
+  return {.node = n,
+          .what = what,
+          .mode = context_.config->mode,
+          .attempt = context_.attempt,
+          .round = id_,
+          .fenced = context_.config->fenced,
+          .slot = context_.slot,
+          .ttl = ttl_,
+          .fence = what == verb::acquire ? 0 : fence()};
+}
+
+void quorum_round::advance(time_point now, outbox& out) noexcept {
+  const node_set reachable = context_.nodes.reachable();
+  void_guarded_votes();
+  for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, absence(n));
+  unasked_ = unasked_ & reachable;
+  if (assigns_fence() && has_won()) {  // F2: the nodes that gave a lower fence get the highest
+    for (const node_id n : fence_->take_behind(votes_.yes() & reachable)) {
+      send(command_for(n, verb::raise), out);
+    }
+  }
+  if (is_open() && kind_ != round_kind::renew && now >= deadline_) time_out();
+}
+
+// A new process finds every unverified node guarded, and could never adopt there.
+node_set quorum_round::voteless(round_kind kind) const noexcept {
+  if (kind == round_kind::acquire) return context_.nodes.guarded;
+  if (kind == round_kind::adopt) return context_.nodes.guarded - context_.nodes.unverified;
+  return {};
+}
+
+// This covers both a vote that was given before the guard began, and one that is on its way.
+void quorum_round::void_guarded_votes() noexcept {
+  for (const node_id n : voteless(kind_)) {
+    votes_.retract(n, answer::guarded);
+    votes_.cast(n, vote::fault, answer::guarded);
+  }
+}
+
+void quorum_round::time_out() noexcept {
+  const node_set written = context_.releases.touched() | unasked_;
+  for (const node_id n : votes_.pending()) {
+    const bool unsent =
+        (kind_ == round_kind::acquire && !written.contains(n)) || context_.nodes.fresh.contains(n);
+    votes_.cast(n, vote::fault, unsent ? answer::unsent : answer::timed_out);
+  }
+  for (const node_id n : votes_.yes() - acks()) votes_.retract(n, answer::timed_out);
+}
+
+void quorum_round::on_vote(const reply& r) noexcept {
+  const node_id n = r.to.node;
+  const answer a = r.answer == answer::unsent ? absence(n) : r.answer;
+  votes_.cast(n, vote_of(a), a);
+  // The node's earlier yes was for a lower fence.
+  if (r.to.what == verb::raise && a != answer::yes) votes_.retract(n, a);
+  if (assigns_fence() && votes_.yes().contains(n)) fence_->on_number(n, r.fence);
+}
+
+void quorum_round::on_release_reply(const reply& r) noexcept {
+  if (kind_ != round_kind::release || r.to.attempt != context_.attempt) return;
+  const answer a = r.answer == answer::unsent ? absence(r.to.node) : r.answer;
+  votes_.cast(r.to.node, vote_of_release(a), a);
+}
+
+// N3: "not yours" counts in whichever renewal it was said.
+void quorum_round::on_renewal_reply(const reply& r) noexcept {
+  if (r.answer == answer::yes) disowned_by_.erase(r.to.node);
+  if (vote_of(r.answer) != vote::no) return;
+  disowned_by_.insert(r.to.node);
+  if (includes(r.to)) on_vote(r);
+}
+
+void quorum_round::raise_fence(std::uint64_t fence) noexcept {
+  fence_->raise(fence);
+  is_raising_ = true;
+  close();  // it would confirm the lower fence
+}
+
+bool quorum_round::assigns_fence() const noexcept {
+  return fence_ && (kind_ == round_kind::acquire || (is_raising_ && kind_ == round_kind::renew));
+}
+
+node_set quorum_round::acks() const noexcept {
+  return assigns_fence() ? votes_.yes() & fence_->agreed() : votes_.yes();
+}
+
+bool quorum_round::is_settled(time_point now) const noexcept {
+  if (!is_open() || votes_.result() == verdict::pending) return false;
+  // A failed renewal waits for the replies that decide its reason (N3).
+  if (!has_won()) return is_late_ || now >= deadline_ || !may_prove_loss();
+  if (assigns_fence()) return acks().size() >= context_.config->quorum;
+  return (awaited_ & votes_.pending()).empty();
+}
+
+bool quorum_round::is_disowned() const noexcept { return context_.blocks_quorum(disowned_by_); }
+
+// Whether the missing replies to a renewal or adoption could show that it is disowned.
+bool quorum_round::may_prove_loss() const noexcept {
+  return (kind_ == round_kind::renew || kind_ == round_kind::adopt) && !is_disowned() &&
+         context_.blocks_quorum(disowned_by_ | votes_.pending());
+}
+
+errc quorum_round::why_not_renewed() const noexcept {
+  if (is_disowned()) return errc::lost;
+  const errc why = reason(votes_);
+  return why == errc::held_by_other ? errc::no_quorum : why;
+}
+
+bool quorum_round::wants(const command& c, time_point now) const noexcept {
+  if (!includes(c)) return false;
+  if (kind_ == round_kind::renew) return true;
+  // The reply to an acquire in the last quarter would come too late.
+  if (now >= (c.what == verb::acquire ? last_quarter() : deadline_)) return false;
+  return c.what == verb::raise || !voteless(kind_).contains(c.node);
+}
+
+// Why a node was not asked. One that is up had too long a backlog.
+answer quorum_round::absence(node_id n) const noexcept {
+  const node_availability& nodes = context_.nodes;
+  if (nodes.guarded.contains(n)) return answer::guarded;
+  if (nodes.duplicate.contains(n)) return answer::duplicate;
+  if (nodes.replica.contains(n)) return answer::replica;
+  if (nodes.denied.contains(n)) return answer::denied;
+  return nodes.up.contains(n) ? answer::unsent : answer::unreachable;
+}
+
+}  // namespace redlock::core

@@ -1,0 +1,64 @@
+// request_port: all that code outside the kernel can do to an operation, apart from the holder's
+// calls. It can read the state, join and leave queues, and give up. It has no access to the outbox,
+// so it can neither send a command that affects a holder's key nor report a grant.
+
+#ifndef REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H
+#define REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H
+
+#include "core/safety/lock_fsm.h"
+
+namespace redlock::core {
+
+// Lives for one input.
+class request_port {
+ public:
+  request_port(lock_fsm& lock, time_point now, outbox& out) noexcept
+      : lock_(lock), now_(now), out_(out) {}
+
+  [[nodiscard]] const lock_fsm& lock() const noexcept { return lock_; }
+  [[nodiscard]] time_point now() const noexcept { return now_; }
+  [[nodiscard]] std::uint64_t random() noexcept { return lock_.random()(); }
+
+  // REQUIRES for these three: the node is reachable. The reply to a join carries `id` as its round.
+  void join(node_id n, queueing how, round_id id, bool returns_turn) noexcept {
+    send({.node = n, .what = verb::join, .queue = how, .round = id},
+         {.returns_turn = returns_turn});
+  }
+  void leave(node_id n, queueing how, bool was_granted) noexcept {
+    send({.node = n, .what = verb::leave, .queue = how}, {.has_turn = was_granted});
+  }
+  // Joins at the front, ahead of this input's release on that node. Without such a release, it
+  // sends nothing and returns false.
+  bool join_before_release(node_id n, round_id id, bool returns_turn) noexcept {
+    const auto is_release = [n](const command& c) {
+      return c.node == n && c.what == verb::release;
+    };
+    const auto at = std::ranges::find_if(out_.commands(), is_release) - out_.commands().begin();
+    if (at == std::ssize(out_.commands())) return false;
+    join(n, queueing::first, id, returns_turn);
+    const std::span<command> all = out_.commands();
+    std::rotate(all.begin() + at, all.end() - 1, all.end());
+    return true;
+  }
+
+  // Asks for lock_fsm::abandon(), which leaves a granted lease alone.
+  void give_up(errc why) noexcept { gave_up_ = why; }
+  [[nodiscard]] std::optional<errc> gave_up() const noexcept { return gave_up_; }
+
+ private:
+  void send(command c, command_options options) noexcept {
+    c.mode = lock_.context().config->mode;
+    c.attempt = lock_.context().attempt;
+    c.options = options;
+    out_.send(c);
+  }
+
+  lock_fsm& lock_;
+  time_point now_;
+  outbox& out_;
+  std::optional<errc> gave_up_;
+};
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H

@@ -1,0 +1,459 @@
+#include "core/waiting/acquire_scheduler.h"
+
+#include <limits>
+
+#include "core/safety/outcome.h"
+
+namespace redlock::core {
+
+namespace {
+
+// How much of a wait its last ordinary attempt gets, at most.
+constexpr nanoseconds last_attempt_max = milliseconds{10};
+// Further attempts start this long before the end of a wait, for a lock that is freed late.
+constexpr std::array closing_attempts{milliseconds{3}, milliseconds{1}};
+// A flag lasts twice as long (E3).
+constexpr nanoseconds flag_renewal = milliseconds{250};
+// One in so many releases looks for waiters on all nodes (W2).
+constexpr std::uint64_t releases_per_survey = 8;
+
+}  // namespace
+
+acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& lock,
+                                     const node_view& nodes, std::uint64_t seed)
+    : config_(&config),
+      lock_(lock),
+      slots_(config.mode == lock_mode::permit
+                 ? std::make_unique<slots>(config.nodes, config.permits, seed)
+                 : nullptr),
+      subscribed_(nodes.subscribed),
+      queues_(nodes.queues),
+      last_votes_(config.nodes, config.quorum),
+      lead_(nodes.lead) {}
+
+// Runs an input of the waiter, which returns when to retry.
+template <class Input>
+void acquire_scheduler::advise(request_port& port, Input input) noexcept {
+  const node_view view = nodes();
+  retry_at_ = input(waiter_fsm::context{.port = port,
+                                        .nodes = view,
+                                        .last_votes = last_votes_,
+                                        .retry_at = retry_at_,
+                                        .retry_limit = pause_limit(port.now()),
+                                        .is_pausing = is_between_tries(),
+                                        .may_queue = may_queue(),
+                                        .has_limit = is_limited(),
+                                        .has_flag = !flagged_.empty()});
+}
+
+// ---- Before the first attempt ----
+
+void acquire_scheduler::start(request_port& port) noexcept {
+  check(phase_ == phase::idle);
+  started_ = port.now();
+  contact(port.now());
+}
+
+void acquire_scheduler::contact(time_point now) noexcept {
+  phase_ = phase::contacting;
+  rolled_back_by_ = connected_by_ = now + config_->connect_timeout;
+}
+
+void acquire_scheduler::queue(request_port& port) noexcept {
+  check(phase_ == phase::idle);
+  phase_ = phase::queued;
+  started_ = port.now();
+  why_ = errc::held_by_other;
+  retry_at_ = never;
+  is_behind_ = true;
+  skip_attempt(port);
+}
+
+// A limit on attempts is used up in a local queue too, or the operation could wait forever.
+void acquire_scheduler::skip_attempt(request_port& port) noexcept {
+  if (is_limited()) ++tries_;
+  if (is_limited() || wait_budget() == nanoseconds{0}) pause(port);
+}
+
+void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noexcept {
+  check((phase_ == phase::idle || phase_ == phase::queued) && wait_budget() > nanoseconds{0});
+  if (phase_ == phase::idle) started_ = port.now();
+  if (port.now() >= give_up_at()) return give_up(why_, port);
+  is_behind_ = true;
+  early_ = how;
+  contact(port.now());
+}
+
+// If it was admitted meanwhile, its ordinary attempt follows at once.
+void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
+  early_ = early_attempt::none;
+  if (port.now() >= give_up_at() || (!is_behind_ && !has_attempts_left())) {
+    give_up(why_, port);
+  } else if (!is_behind_) {
+    retry_at_ = port.now() + nanoseconds{1};
+  } else {
+    phase_ = phase::queued;
+    retry_at_ = never;
+    if (is_limited()) pause(port);
+  }
+}
+
+void acquire_scheduler::admit(time_point not_before, request_port& port) noexcept {
+  check(is_behind_);
+  is_behind_ = false;
+  if (phase_ == phase::contacting) early_ = early_attempt::none;
+  if (phase_ != phase::queued) return;
+  if (attempts() > 0 && port.now() >= give_up_at()) return give_up(why_, port);
+  retry_at_ = std::min(not_before, last_start());
+  phase_ = phase::pausing;
+  if (retry_at_ <= port.now()) contact(port.now());
+}
+
+// No node is asked before a quorum can be, or the first handshakes are over.
+bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
+  return voters().size() >= config_->quorum || lock_.context().nodes.fresh.empty() ||
+         now >= connected_by_;
+}
+
+bool acquire_scheduler::pauses_first(request_port& port) noexcept {
+  const bool joins =
+      !is_early() && others().knows_others() && may_queue() && port.now() < last_start();  // W5
+  if (!joins && config_->first_pause == nanoseconds{0}) return false;
+  phase_ = phase::pausing;
+  why_ = errc::held_by_other;
+  retry_at_ = joins ? last_start() : port.now() + config_->first_pause;
+  if (joins) advise(port, [&](const auto& c) { return waiter_.join(queueing::none, c); });
+  return true;
+}
+
+// ---- Attempts ----
+
+std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexcept {
+  const time_point now = port.now();
+  if (phase_ == phase::queued && now >= give_up_at()) give_up(why_, port);
+  if (phase_ == phase::queued && now >= retry_at_) skip_attempt(port);
+  if (phase_ == phase::contacting && attempts() > 0 && now >= give_up_at()) give_up(why_, port);
+  if (phase_ == phase::contacting && is_contact_over(now) && !pauses_first(port)) {
+    return begin_attempt(now);
+  }
+  if (phase_ == phase::contacting && now >= contact_until()) give_up(errc::no_quorum, port);
+  if (tie_ && tie_->is_counting()) settle_tie(port);
+  if (phase_ == phase::pausing && now >= give_up_at()) give_up(why_, port);
+  if (phase_ == phase::pausing && now >= attempt_at()) return begin_attempt(now);
+  if (is_between_tries()) advise(port, [&](const auto& c) { return waiter_.join_when_due(c); });
+  return {};
+}
+
+time_point acquire_scheduler::next_timer() const noexcept {
+  if (phase_ == phase::queued) return std::min(give_up_at(), retry_at_);
+  if (phase_ == phase::contacting) return std::min(connected_by_, contact_until());
+  if (phase_ != phase::pausing) return never;
+  if (!is_between_tries()) return attempt_at();
+  return std::min(attempt_at(), waiter_.next_timer(may_queue(), lock_.round().deadline()));
+}
+
+attempt_request acquire_scheduler::begin_attempt(time_point now) noexcept {
+  time_point deadline = attempts() == 0 ? never : give_up_at();  // G4
+  // One try has one timeout (E7, G8), unless the process stood still beyond it.
+  const time_point try_ends = lock_.round().deadline();
+  if (continues_try() && now < try_ends) deadline = std::min(deadline, try_ends);
+  if (!continues_try()) ++tries_;
+  if (tie_) tie_->on_attempt(tries_another_slot(), now);
+  if (slots_) slots_->begin();
+  waiter_.on_attempt();
+  phase_ = phase::attempting;
+  key_left_ = nanoseconds{0};
+  would_deadlock_ = false;
+  return {.deadline = deadline, .slot = slots_ ? slots_->chosen() : slot_id{0}};
+}
+
+void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
+  const time_point now = port.now();
+  const quorum_round& round = lock_.round();
+  // If the end of the wait or try left the nodes too little time, the attempt before says more.
+  const bool was_cut_short = lock_.context().why == errc::no_quorum && attempts() > 1 &&
+                             round.deadline() < round.start() + config_->effective_timeout() &&
+                             now >= round.last_quarter();
+  if (!was_cut_short) {
+    why_ = lock_.context().why;
+    last_votes_ = round.votes();
+    last_round_ = round.id();
+  }
+  if (would_deadlock_ && why_ == errc::held_by_other) why_ = errc::would_deadlock;
+  if (why_ == errc::bad_configuration || why_ == errc::would_deadlock) return give_up(why_, port);
+  phase_ = phase::pausing;
+  rolled_back_by_ = now + config_->effective_timeout();
+  if (is_early()) return end_early_attempt(port);
+  repeats_ = why_ == errc::too_slow && lock_.was_overdue() && now < round.deadline();
+  const bool is_refused = why_ == errc::held_by_other;
+  if (repeats_ || (slots_ && is_refused && now < std::min(round.deadline(), give_up_at()) &&
+                   slots_->choose_another(last_votes_, port.random()))) {
+    advise(port, [&](const auto& c) {
+      waiter_.keep_turn(c);
+      return now + nanoseconds{1};
+    });
+  } else if (tie_ && is_refused && may_break_tie(tie_->round_trip())) {
+    tie_->on_refused(now);
+    settle_tie(port);
+  } else {
+    wait_or_give_up(port);
+  }
+}
+
+// G7. A waiter that has met the queue is served by that.
+bool acquire_scheduler::may_break_tie(nanoseconds round_trip) const noexcept {
+  if (!has_attempts_left() || (may_queue() && waiter_.others.knows_others())) return false;
+  return needs_tie_break(wait_budget(), round_trip, config_->effective_timeout());
+}
+
+void acquire_scheduler::settle_tie(request_port& port) noexcept {
+  const bool expects_votes =
+      !lock_.context().releases.unanswered().empty() && port.now() < tie_->counts_until();
+  if (expects_votes && !tie_->is_refusal_final()) return;
+  if (const std::optional<time_point> retry = tie_->decide(port.now())) {
+    retry_at_ = *retry;
+  } else {
+    wait_or_give_up(port);
+  }
+}
+
+void acquire_scheduler::wait_or_give_up(request_port& port) noexcept {
+  tie_.reset();
+  pause(port);
+  if (phase_ != phase::pausing) return;
+  advise(port, [&](const auto& c) { return waiter_.on_attempt_failed(why_, c); });
+}
+
+// Lets the retry policy time the next attempt, if there is to be one.
+void acquire_scheduler::pause(request_port& port) noexcept {
+  const time_point now = port.now();
+  lacks_quorum_ = voters().size() < config_->quorum;
+  std::optional<nanoseconds> span;
+  if (has_attempts_left() && wait_budget() > nanoseconds{0}) {
+    span = pacing_.next(config_->retry,
+                        {.attempts = tries_,
+                         .waited = now - started_,
+                         .key_left = key_left_,
+                         .usual_hold = config_->usual_hold},
+                        port.random());
+  }
+  if (span && !flagged_.empty()) span = std::min(*span, flag_renewal);
+  if (!span || now >= give_up_at()) return give_up(why_, port);
+  retry_at_ = std::min(now + *span, pause_limit(now));
+}
+
+void acquire_scheduler::give_up(errc why, request_port& port) noexcept {
+  phase_ = phase::done;
+  tie_.reset();
+  port.give_up(why);
+}
+
+void acquire_scheduler::on_finished(request_port& port) noexcept {
+  phase_ = phase::done;
+  tie_.reset();
+  waiter_.on_finished(port, lock_.is_held());
+}
+
+// ---- Replies, wake-ups and nodes ----
+
+// G7. Late votes count too. An acquire that no node refuses needs no tie_break.
+void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
+  if (r.to.what != verb::acquire) return;
+  if (!tie_) {
+    if (r.answer == answer::yes || vote_of(r.answer) != vote::no) return;
+    const bool is_first = attempts() == 1 || (repeats_ && tries_ == 1);
+    const nanoseconds timeout = config_->effective_timeout();
+    if (phase_ != phase::attempting || !is_first || is_early() || !may_break_tie(timeout)) return;
+    tie_ = std::make_unique<tie_break>(holder_id_of(lock_.context().id, attempts()),
+                                       config_->quorum, timeout, lock_.round().start());
+    if (!lock_.round().votes().yes().empty()) tie_->on_won_vote();
+  }
+  if (r.answer == answer::yes) tie_->on_won_vote();
+  if (r.to.attempt == attempts()) tie_->on_vote(r, now);
+}
+
+void acquire_scheduler::on_reply(const reply& r, request_port& port, bool was_pausing) noexcept {
+  const node_id n = r.to.node;
+  if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
+    on_vote(r);
+  } else if (r.to.what == verb::join && phase_ != phase::done) {
+    if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots, port.random());
+    advise(port, [&](auto c) {
+      c.tick = nanoseconds{was_pausing ? 0 : 1};
+      return waiter_.on_joined(r, c);
+    });
+  } else if (r.to.what == verb::release && !r.to.options.is_rollback) {
+    if (r.waiting > 0 && n == handover_.waker) has_woken_next_ = true;
+    if (r.waiting > 0) others().waiters_at.insert(n);
+    if (r.waiting == 0 && r.to.queue != queueing::none) others().waiters_at.erase(n);
+  }
+}
+
+void acquire_scheduler::on_vote(const reply& r) noexcept {
+  const node_id n = r.to.node;
+  if (r.to.options.sets_flag) r.is_shared ? flagged_.insert(n) : flagged_.erase(n);
+  if (r.to.attempt != attempts()) return;
+  waiter_.on_vote(r, n == lead_);
+  if (r.answer != answer::refused || !lock_.round().includes(r.to)) return;
+  if (r.would_deadlock) would_deadlock_ = true;
+  if (slots_) slots_->on_refused(n, r.free_slots);
+  if (r.key_left > milliseconds{0} && (key_left_ == nanoseconds{0} || r.key_left < key_left_)) {
+    key_left_ = r.key_left;
+  }
+}
+
+void acquire_scheduler::on_wakeup(const wakeup& w, request_port& port) noexcept {
+  if (slots_) slots_->on_named(w.free_slot);
+  advise(port, [&](const auto& c) { return waiter_.on_wakeup(w, c); });
+}
+
+void acquire_scheduler::follow_lead(request_port& port) noexcept {
+  has_new_lead_ = false;
+  advise(port, [&](const auto& c) { return waiter_.on_lead_changed(c); });
+}
+
+// When a quorum is back, waiters retry soon, but not all at the same moment.
+void acquire_scheduler::on_nodes_changed(request_port& port) noexcept {
+  const bool lacked = lacks_quorum_;
+  lacks_quorum_ = voters().size() < config_->quorum;
+  if (lacked && !lacks_quorum_ && phase_ == phase::pausing) {
+    retry_at_ = std::min(retry_at_, port.now() + soon(port.random()));
+  }
+}
+
+// ---- Hints and hand-over ----
+
+queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
+  const bool waits = !is_early() && wait_budget() > nanoseconds{0};
+  if (c.what != verb::release) {
+    // E3: an operation that has its turn, or holds the lock, ignores flags.
+    const bool is_acquire = c.what == verb::acquire;
+    const bool passes_flags = waiter_.has_turn() || early_ == early_attempt::woken_reader;
+    return {.queue = waiter_.was_woken() ? queueing::handed : queueing::none,
+            .options = {.sets_flag = is_acquire && waits,
+                        .ignores_flags = !is_writer(c.mode) && (!is_acquire || passes_flags),
+                        .has_turn = waiter_.has_turn(),
+                        .flags_for_next = is_acquire && waiter_.is_other_mode_next(),
+                        .reenters_only = is_acquire && early_ == early_attempt::reentry,
+                        .is_unqueued = is_acquire && waits && !may_queue()}};
+  }
+  const bool is_waiting = phase_ == phase::attempting && !lock_.only_releases();
+  queue_hints hints{.options = {.keeps_flag = is_waiting && flagged_.contains(c.node)}};
+  if (c.again) return hints;  // it must not wake a second waiter (W3)
+  // W9: a waiter may have mistaken this key on the lead for a holder's. If no join or leave of this
+  // operation follows, the rollback prompts that waiter.
+  const bool prompts = lock_.is_over() ? !waiter_.was_woken() : !waits;
+  if (is_waiting && prompts && c.node == lead_) hints.queue = queueing::free;
+  if (!is_waiting)
+    hints.queue = c.node == handover_.waker ? handover_.on_waker : handover_.on_others;
+  if (hints.queue != queueing::call && hints.queue != queueing::free) return hints;
+  hints.options.ignores_stale_key = is_writer(c.mode) && handover_.suspects_stale_key;
+  hints.options.overtook = handover_.overtook;
+  hints.options.has_turn = waiter_.has_turn();
+  hints.options.is_rollback = is_waiting;
+  if (hints.queue == queueing::call) hints.handed_for_ms = handover_.handed_for_ms;
+  return hints;
+}
+
+node_set acquire_scheduler::on_release(time_point now) noexcept {
+  handover_ = plan_handover(others(), nodes(),
+                            {.is_fair = config_->fair,
+                             .was_held = lock_.is_held(),
+                             .has_unused_wakeup = waiter_.where() == waiter_fsm::state::woken,
+                             .surveys = lock_.context().id[1] % releases_per_survey == 0,
+                             .confirmed_at = lock_.lease().confirmed_at(),
+                             .now = now});
+  if (handover_.expects_waiter) {
+    others().has_met_others = true;
+    others().waiters_at.insert(*handover_.waker);  // until its reply says otherwise
+  }
+  return handover_.awaits_waker ? node_set{*handover_.waker} : node_set{};
+}
+
+// W3, W10: if no waiter was woken, one in another queue gets the reservations, or they are dropped.
+node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
+  if (!others().knows_others() || !config_->fair || has_woken_next_) return {};
+  const node_set waker = handover_.waker ? node_set{*handover_.waker} : node_set{};
+  others().waiters_at = others().waiters_at - waker;
+  if (const node_set elsewhere = others().waiters_at & queues_; !elsewhere.empty()) {
+    port.leave(*elsewhere.begin(), queueing::none, false);
+    return {};
+  }
+  if (handover_.on_others != queueing::keep) return {};
+  const ballot& votes = lock_.round().votes();
+  return (votes.yes() | votes.pending()) - waker;
+}
+
+// ---- Limits ----
+
+// A token from another lease gets only one round. A tie-break suspends the wait.
+nanoseconds acquire_scheduler::wait_budget() const noexcept {
+  const bool waits = lock_.purpose() == lock_purpose::acquire && !breaks_tie();
+  return waits ? config_->wait : nanoseconds{0};
+}
+
+time_point acquire_scheduler::give_up_at() const noexcept {
+  if (breaks_tie()) return tie_->deadline();
+  const nanoseconds budget = wait_budget();
+  if (budget == nanoseconds{0} || budget >= never - started_) return never;
+  // A first attempt may overrun the wait (G4), and so may its repetition (G8).
+  return std::max(started_ + budget, repeats_ ? lock_.round().deadline() : started_);
+}
+
+// Before the first attempt, even a shorter wait lasts for a node timeout (G4).
+time_point acquire_scheduler::contact_until() const noexcept {
+  const time_point end = give_up_at();
+  return attempts() > 0 ? end : std::max(end, started_ + config_->effective_timeout());
+}
+
+// The last ordinary attempt needs enough time that a busy machine does not make a held lock look
+// like nodes that do not reply.
+time_point acquire_scheduler::last_start() const noexcept {
+  const time_point end = give_up_at();
+  if (end == never) return never;
+  return end - std::min({config_->effective_timeout(), last_attempt_max, wait_budget() / 10});
+}
+
+// A pause that includes `now` ends for one of the last attempts, or with the wait.
+time_point acquire_scheduler::pause_limit(time_point now) const noexcept {
+  if (const time_point last = last_start(); now < last) return last;
+  const time_point end = give_up_at();
+  for (const milliseconds before : closing_attempts) {
+    if (now < end - before) return end - before;
+  }
+  return end;
+}
+
+// An attempt waits until a quorum has confirmed the last rollback (R4). Otherwise, where a round
+// trip takes half a timeout, every attempt after a failed one would fail too.
+time_point acquire_scheduler::attempt_at() const noexcept {
+  if (continues_try()) return retry_at_;
+  if (tie_ && tie_->is_counting()) return tie_->counts_until();
+  std::size_t free = 0;
+  for (const node_id n : voters())
+    free += lock_.context().releases.is_busy(n, verb::acquire) ? 0 : 1;
+  if (free >= config_->quorum || voters().size() < config_->quorum) return retry_at_;
+  return std::max(retry_at_, std::min(rolled_back_by_, last_start()));
+}
+
+node_set acquire_scheduler::voters() const noexcept {
+  const node_set up = lock_.context().nodes.up;
+  if (lock_.only_releases()) return up;
+  const bool adopts = lock_.purpose() == lock_purpose::adopt;
+  return up - lock_.round().voteless(adopts ? round_kind::adopt : round_kind::acquire);
+}
+
+bool acquire_scheduler::is_limited() const noexcept {
+  return config_->max_attempts != 0 || config_->retry.policy == retry_policy::spin;
+}
+
+bool acquire_scheduler::has_attempts_left() const noexcept {
+  return (config_->max_attempts == 0 || tries_ < config_->max_attempts) &&
+         attempts() < std::numeric_limits<attempt_id>::max();
+}
+
+bool acquire_scheduler::may_queue() const noexcept {
+  return config_->fair && wait_budget() > nanoseconds{0} && lead_.has_value();
+}
+
+}  // namespace redlock::core

@@ -1,0 +1,168 @@
+// acquire_scheduler: decides when an operation makes its attempts, and when it gives up (G4, G7,
+// E7, rules W). It reads the kernel's state and acts only through a request_port, so none of this
+// can affect exclusion.
+//
+//             start()                 a quorum is set up               granted, or given up
+//     idle ─────────────► contacting ────────────────────► attempting ─────────────────────► done
+//       │                     ▲                          failed │ ▲ the pause is over,
+//       │ queue()             │ admit(), attempt_early()        ▼ │ or waiter_fsm ends it
+//       └───────► queued ─────┘                               pausing
+//
+// `queued` is behind other operations of this process (local_queue.h). A failed early attempt leads
+// back there.
+
+#ifndef REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
+#define REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
+
+#include <memory>
+
+#include "core/waiting/local_queues.h"
+#include "core/waiting/lock_config.h"
+#include "core/waiting/slots.h"
+#include "core/waiting/tie_break.h"
+#include "core/waiting/waiter_fsm.h"
+
+namespace redlock::core {
+
+class acquire_scheduler {
+ public:
+  enum class phase : std::uint8_t { idle, queued, contacting, attempting, pausing, done };
+
+  // Keeps references to `config` and `lock`. `seed` chooses the first slot of a semaphore.
+  acquire_scheduler(const lock_config& config, const lock_fsm& lock, const node_view& nodes,
+                    std::uint64_t seed);
+
+  // lock_operation.h describes these four. All but queue() are followed by poll().
+  void start(request_port& port) noexcept;
+  void queue(request_port& port) noexcept;
+  void attempt_early(early_attempt how, request_port& port) noexcept;
+  void admit(time_point not_before, request_port& port) noexcept;
+
+  // Applies the time, and returns the attempt that is due now. REQUIRES: the kernel is idle.
+  [[nodiscard]] std::optional<attempt_request> poll(request_port& port) noexcept;
+  [[nodiscard]] time_point next_timer() const noexcept;  // REQUIRES: the same
+
+  // What the kernel has done. on_rollback() comes before the hints for its releases are asked.
+  void on_rollback(node_set nodes) noexcept {
+    if (!flagged_.empty()) flagged_ = flagged_ | nodes;  // unless their replies say otherwise
+  }
+  void on_attempt_failed(request_port& port) noexcept;
+  void on_finished(request_port& port) noexcept;  // granted, or given up
+  [[nodiscard]] queue_hints hints_for(const command& c) const noexcept;
+  // Plans the hand-over, and returns the nodes whose replies the release should wait for.
+  [[nodiscard]] node_set on_release(time_point now) noexcept;
+  // Returns the nodes whose reservations no waiter will use.
+  [[nodiscard]] node_set on_release_settled(request_port& port) noexcept;
+
+  // A reply is shown before and after the time has been applied.
+  void before_reply(const reply& r, time_point now) noexcept;
+  void on_reply(const reply& r, request_port& port, bool was_pausing) noexcept;
+  void on_wakeup(const wakeup& w, request_port& port) noexcept;  // REQUIRES: accepts_wakeups()
+  void on_prompt() noexcept {
+    if (phase_ == phase::pausing) waiter_.on_prompt();
+  }
+  void on_nodes_changed(request_port& port) noexcept;
+  void follow_lead(request_port& port) noexcept;  // REQUIRES: has_new_lead()
+
+  void set_config(const lock_config& config) noexcept { config_ = &config; }
+  // Takes no new lead, but drops one that is down: with many waiters, this one may get a reply or a
+  // timer before it is told of the next lead.
+  void set_nodes(const node_view& nodes) noexcept {
+    subscribed_ = nodes.subscribed;
+    queues_ = nodes.queues;
+    if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
+  }
+  void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }  // while it is in no queue
+  void change_lead(std::optional<node_id> lead) noexcept {
+    if (std::exchange(lead_, lead) != lead) has_new_lead_ = true;
+  }
+  [[nodiscard]] contention& others() noexcept { return waiter_.others; }
+
+  [[nodiscard]] phase where() const noexcept { return phase_; }
+  [[nodiscard]] const lock_config& config() const noexcept { return *config_; }
+  [[nodiscard]] node_view nodes() const noexcept {
+    return {lock_.context().nodes, subscribed_, queues_, lead_};
+  }
+  [[nodiscard]] const waiter_fsm& waiter() const noexcept { return waiter_; }
+  [[nodiscard]] node_set flagged() const noexcept { return flagged_; }
+  [[nodiscard]] bool has_new_lead() const noexcept { return has_new_lead_; }
+  [[nodiscard]] bool is_early() const noexcept { return early_ != early_attempt::none; }
+  [[nodiscard]] bool accepts_wakeups() const noexcept {
+    return !is_early() && (phase_ == phase::attempting || phase_ == phase::pausing);
+  }
+  // The next attempt belongs to the same try, for another slot (E7) or after a late quorum (G8).
+  [[nodiscard]] bool tries_another_slot() const noexcept { return slots_ && slots_->has_another(); }
+  [[nodiscard]] bool continues_try() const noexcept { return repeats_ || tries_another_slot(); }
+  // It is resolving what may be a split vote, also beyond its wait (G7).
+  [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
+  // The reason and the votes to report if it gave up now.
+  [[nodiscard]] errc why() const noexcept { return why_; }
+  [[nodiscard]] const ballot& votes() const noexcept {
+    // An attempt that is under way, or was cut short, says less than the one before.
+    const bool is_latest = last_round_ == 0 || last_round_ == lock_.round().id();
+    return is_latest ? lock_.round().votes() : last_votes_;
+  }
+
+ private:
+  void contact(time_point now) noexcept;
+  [[nodiscard]] bool is_contact_over(time_point now) const noexcept;
+  [[nodiscard]] bool pauses_first(request_port& port) noexcept;
+  [[nodiscard]] attempt_request begin_attempt(time_point now) noexcept;
+  void skip_attempt(request_port& port) noexcept;
+  void end_early_attempt(request_port& port) noexcept;
+  void settle_tie(request_port& port) noexcept;
+  void wait_or_give_up(request_port& port) noexcept;
+  void pause(request_port& port) noexcept;
+  void give_up(errc why, request_port& port) noexcept;
+  void on_vote(const reply& r) noexcept;
+  template <class Input>
+  void advise(request_port& port, Input input) noexcept;
+
+  [[nodiscard]] nanoseconds wait_budget() const noexcept;
+  [[nodiscard]] time_point give_up_at() const noexcept;
+  [[nodiscard]] time_point contact_until() const noexcept;
+  [[nodiscard]] time_point last_start() const noexcept;
+  [[nodiscard]] time_point pause_limit(time_point now) const noexcept;
+  [[nodiscard]] time_point attempt_at() const noexcept;
+  [[nodiscard]] node_set voters() const noexcept;
+  [[nodiscard]] bool is_limited() const noexcept;
+  [[nodiscard]] bool has_attempts_left() const noexcept;
+  [[nodiscard]] bool may_queue() const noexcept;
+  [[nodiscard]] bool may_break_tie(nanoseconds round_trip) const noexcept;
+  [[nodiscard]] bool is_between_tries() const noexcept {
+    return phase_ == phase::pausing && !continues_try() && !breaks_tie();
+  }
+  [[nodiscard]] attempt_id attempts() const noexcept { return lock_.context().attempt; }
+
+  const lock_config* config_;
+  const lock_fsm& lock_;
+  std::unique_ptr<slots> slots_;    // null but for a semaphore
+  std::unique_ptr<tie_break> tie_;  // null before the first refusal, and after the tie-break
+  waiter_fsm waiter_;
+  handover_plan handover_;
+  pacing pacing_;
+  node_set subscribed_, queues_;
+  time_point started_{};
+  time_point retry_at_{};
+  time_point connected_by_{};    // when it stops waiting for first handshakes
+  time_point rolled_back_by_{};  // when nodes that have not confirmed a rollback count as silent
+  nanoseconds key_left_{0};      // the least that this attempt has seen; 0: none
+  node_set flagged_;             // where its flag may keep other kinds out (E3)
+  std::uint32_t tries_ = 0;      // including those skipped in a local queue
+  round_id last_round_ = 0;      // of last_votes_
+  [[no_unique_address]] ballot last_votes_;
+  std::optional<node_id> lead_;
+  phase phase_ = phase::idle;
+  early_attempt early_ = early_attempt::none;
+  errc why_ = errc::not_held;
+  bool is_behind_ : 1 = false;       // in a local queue
+  bool would_deadlock_ : 1 = false;  // E3
+  bool repeats_ : 1 = false;         // G8
+  bool lacks_quorum_ : 1 = false;    // too few nodes can vote
+  bool has_new_lead_ : 1 = false;    // and waiter_ has not been told
+  bool has_woken_next_ : 1 = false;  // its release has
+};
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H

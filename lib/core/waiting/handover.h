@@ -1,0 +1,57 @@
+// How a release hands the lock over to a waiter (W2, W3, W10, W11, W13).
+
+#ifndef REDLOCK_LIB_CORE_WAITING_HANDOVER_H
+#define REDLOCK_LIB_CORE_WAITING_HANDOVER_H
+
+#include "core/safety/messages.h"
+#include "core/waiting/lead.h"
+
+namespace redlock::core {
+
+// After this long of continuous hand-overs, clients that do not queue get a chance (W11).
+inline constexpr nanoseconds handovers_max = std::chrono::seconds{1};
+
+// What an operation has learned about other waiters.
+struct contention {
+  time_point handed_since = never;  // when the hand-overs that woke it began
+  node_set waiters_at = {};         // where others were last seen waiting
+  node_set reserved = {};           // refused its last attempt with a reservation
+  std::optional<node_id> woken_by = {};
+  bool has_met_others = false;
+  bool expects_others = false;  // an earlier operation of this manager has met some
+  bool was_refused_by_lead = false;
+
+  void expect_others(node_set at) noexcept {
+    waiters_at = at;
+    expects_others = !at.empty();
+  }
+  [[nodiscard]] bool knows_others() const noexcept { return has_met_others || expects_others; }
+};
+
+struct release_facts {
+  bool is_fair = true;
+  bool was_held = true;  // false for a release by token, which has nothing to hand over
+  bool has_unused_wakeup = false;
+  bool surveys = false;       // it counts the waiters on all nodes, even if it knows of none
+  time_point confirmed_at{};  // the start of the lease's last successful round
+  time_point now{};
+};
+
+// The default wakes nobody and reserves nothing.
+struct handover_plan {
+  std::optional<node_id> waker = {};  // the node that wakes the next waiter
+  queueing on_waker = queueing::none;
+  queueing on_others = queueing::none;
+  bool expects_waiter = false;      // on the waker
+  bool awaits_waker = false;        // the release is not over before that node has replied
+  bool overtook = false;            // W13
+  bool suspects_stale_key = false;  // W3
+  std::uint32_t handed_for_ms = 0;
+};
+
+[[nodiscard]] handover_plan plan_handover(const contention& seen, const node_view& nodes,
+                                          const release_facts& facts) noexcept;
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_WAITING_HANDOVER_H
