@@ -1,19 +1,5 @@
-// Runs an operation<T> with a completion token of standalone Asio (Boost.Asio: boost_asio.h).
-//
-//   auto lease = co_await redlock::async(locks.acquire_async("x"), asio::use_awaitable);
-//   auto future = redlock::async(locks.acquire_async("x"), asio::use_future);
-//   redlock::async(io, locks.acquire_async("x"), [](redlock::result<redlock::lease> lease) {…});
-//
-// The completion signature is void(result<T>). The handler is posted to its associated executor,
-// which has outstanding work until then. A handler without one runs on the executor or context in
-// the optional first argument, or else on Asio's system executor.
-//
-// Per-operation cancellation of any type (Asio 1.20, Boost 1.77) ends an acquire or an adopt with
-// errc::cancelled, and releases a lease that the handler has not received yet. Other operations
-// finish normally. Destroying the execution context cancels in the same way, and destroys the
-// handler without calling it.
-//
-// Thread safety: any thread. See docs/asio.md.
+/// @file
+/// The adapter for standalone Asio. For Boost.Asio, include boost_asio.h.
 
 #ifndef REDLOCK_ASIO_H
 #define REDLOCK_ASIO_H
@@ -62,8 +48,25 @@ struct standalone_asio_traits {
 
 }  // namespace detail
 
-// The namespace lets different files of one program use different adapters.
+/// The adapter for standalone Asio. The inline namespace lets different files of one program use
+/// different adapters.
 inline namespace standalone_asio {
+/// Starts an operation with an Asio completion token.
+///
+///     auto lease = co_await redlock::async(locks.acquire_async("x"), asio::use_awaitable);
+///     auto future = redlock::async(locks.acquire_async("x"), asio::use_future);
+///     redlock::async(io, locks.acquire_async("x"), [](redlock::result<redlock::lease> lease) {…});
+///
+/// The completion signature is `void(result<T>)`. The handler is posted to its associated executor,
+/// which has outstanding work until then. A handler without one runs on the executor or context in
+/// the optional first argument, or else on Asio's system executor.
+///
+/// Per-operation cancellation of any type (Asio 1.20, Boost 1.77) ends an acquire or an adoption
+/// with `cancelled`, and releases a lease that the handler has not received yet. Other operations
+/// finish normally. Destroying the execution context cancels in the same way, and destroys the
+/// handler without calling it. See docs/asio.md.
+///
+/// Thread safety: any thread.
 inline constexpr detail::asio_adapter<detail::standalone_asio_traits> async{};
 }  // namespace standalone_asio
 

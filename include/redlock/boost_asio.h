@@ -1,4 +1,5 @@
-// Runs an operation<T> with a completion token of Boost.Asio. asio.h states the contract.
+/// @file
+/// The adapter for Boost.Asio. For standalone Asio, include asio.h.
 
 #ifndef REDLOCK_BOOST_ASIO_H
 #define REDLOCK_BOOST_ASIO_H
@@ -48,8 +49,10 @@ struct boost_asio_traits {
 
 }  // namespace detail
 
-// The namespace lets different files of one program use different adapters.
+/// The adapter for Boost.Asio. The inline namespace lets different files of one program use
+/// different adapters.
 inline namespace boost_asio {
+/// Starts an operation with a Boost.Asio completion token. asio.h states the contract.
 inline constexpr detail::asio_adapter<detail::boost_asio_traits> async{};
 }  // namespace boost_asio
 

@@ -1,7 +1,5 @@
-// The clock by which every lease is judged (rule C1).
-//
-// It never goes back, and it keeps counting while the machine is suspended: CLOCK_BOOTTIME. A lease
-// judged by std::chrono::steady_clock would seem to stand after a laptop or a VM slept.
+/// @file
+/// The clock that leases are measured on.
 
 #ifndef REDLOCK_CLOCK_H
 #define REDLOCK_CLOCK_H
@@ -12,14 +10,21 @@
 
 namespace redlock {
 
-// Meets the standard's Clock requirements. Thread safety: any thread.
+/// The clock of every lease and deadline: Linux's CLOCK_BOOTTIME (rule C1).
+///
+/// It meets the standard's Clock requirements, never goes back, and keeps counting while the
+/// machine is suspended. On std::chrono::steady_clock, a lease would still look valid after a
+/// laptop or VM has slept.
+///
+/// Thread safety: any thread.
 struct REDLOCK_API clock {
-  using duration = std::chrono::nanoseconds;
-  using rep = duration::rep;
-  using period = duration::period;
-  using time_point = std::chrono::time_point<clock>;
-  static constexpr bool is_steady = true;
+  using duration = std::chrono::nanoseconds;          ///< The clock's resolution.
+  using rep = duration::rep;                          ///< The type of a tick count.
+  using period = duration::period;                    ///< The length of a tick, in seconds.
+  using time_point = std::chrono::time_point<clock>;  ///< An instant on this clock.
+  static constexpr bool is_steady = true;             ///< The clock never goes back.
 
+  /// Returns the current time.
   [[nodiscard]] static time_point now() noexcept;
 };
 

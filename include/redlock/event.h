@@ -1,4 +1,5 @@
-// What options::on_event is told: what happens to nodes and to leases, as it happens.
+/// @file
+/// The events that options::on_event receives.
 
 #ifndef REDLOCK_EVENT_H
 #define REDLOCK_EVENT_H
@@ -16,41 +17,53 @@
 
 namespace redlock {
 
+/// The type of an event.
+///
+/// The `node_` kinds concern a node, whose state is in event::node. The others concern an acquire
+/// or its lease.
 enum class event_kind : std::uint8_t {
-  // Of a node; event::node has its state.
-  node_up,        // takes part in rounds from now on
-  node_down,      // does not, or not any more; node.last_error says why
-  node_guarded,   // is up, but has no vote on acquires for a while: node.no_vote_text()
-  node_replaced,  // another server process answers than before: it was restarted, or is another one
+  node_up,        ///< The node takes part in rounds from now on.
+  node_down,      ///< The node takes no part in rounds. node_status::last_error says why.
+  node_guarded,   ///< The node is up, but cannot vote on acquires: node_status::no_vote_text().
+  node_replaced,  ///< Another server process answers: the server was restarted or replaced.
 
-  // Of an acquire, and of the lease that it gives.
-  granted,
-  waiting,         // an acquire has waited for options::long_wait, or twice as long as last told
-  renewal_failed,  // the first since one was confirmed; it is tried again and again
-  expiring,        // it has stop_margin left, so stop was signalled; still held
-  lost,
-  released,  // by its owner, or since the lock_manager was closed
+  granted,         ///< An acquire or adoption returned a lease.
+  waiting,         ///< An acquire has waited for options::long_wait, or its wait has doubled.
+  renewal_failed,  ///< The first failure since the last confirmed renewal. Retries follow.
+  expiring,        ///< The stop signal fired at the stop margin. The lease is still held.
+  lost,            ///< The lease was lost.
+  released,        ///< The lease was released, by its holder or by closing the lock_manager.
 };
 
-// "node_up", "granted", …
+/// Returns the enumerator's name, such as "node_up".
 [[nodiscard]] REDLOCK_API std::string_view to_string(event_kind k) noexcept;
 
+/// A change to a node, an acquire or a lease.
+///
+/// In a node's event, `resources`, `lasted`, `left` and `why` are empty.
 struct event {
-  event_kind kind = event_kind::node_up;
-  std::chrono::system_clock::time_point at = {};
+  event_kind kind = event_kind::node_up;          ///< The type of the event.
+  std::chrono::system_clock::time_point at = {};  ///< The wall-clock time of the event.
 
-  node_status node = {};  // of a node's event, otherwise empty
+  /// The node's state in a node's event. Otherwise empty.
+  node_status node = {};
 
-  // The rest is empty in a node's event.
-  std::vector<std::string> resources = {};  // in the order of their names
-  std::chrono::nanoseconds lasted{0};  // granted, waiting: since the call; else: since the grant
-  std::chrono::nanoseconds left{0};    // granted, renewal_failed, expiring: of the lease
-  std::optional<failure> why = {};     // not of granted; of released only if it was closed
+  /// The resources, in name order.
+  std::vector<std::string> resources = {};
 
-  // How many events were left out before this one, since on_event took too long.
+  /// For `granted` and `waiting`, the time since the call. Otherwise the time since the grant.
+  std::chrono::nanoseconds lasted{0};
+
+  /// The lease's remaining validity, for `granted`, `renewal_failed` and `expiring`.
+  std::chrono::nanoseconds left{0};
+
+  /// The cause. It is empty for `granted`, and for `released` unless the manager was closed.
+  std::optional<failure> why = {};
+
+  /// The number of events dropped before this one because options::on_event was too slow.
   std::uint64_t missed = 0;
 
-  // One line for people. No credentials, and no token.
+  /// Returns a one-line description for logs, without credentials or tokens.
   [[nodiscard]] REDLOCK_API std::string message() const;
 };
 

@@ -1,4 +1,5 @@
-// Why an operation did not succeed: a code to branch on, and what each node said.
+/// @file
+/// Error codes, and the nodes' answers behind a failure.
 
 #ifndef REDLOCK_FAILURE_H
 #define REDLOCK_FAILURE_H
@@ -17,109 +18,164 @@
 
 namespace redlock {
 
-// What the caller may conclude. Each maps to a generic std::errc condition, given in brackets.
+/// The reason why an operation failed.
+///
+/// Each code converts to a std::error_code, and maps to the generic std::errc condition in
+/// brackets. docs/errors.md says what to do about each.
 enum class errc {
-  held_by_other = 1,  // others hold it [device_or_resource_busy]
-  no_quorum,          // too many nodes gave no usable answer [host_unreachable]
-  too_slow,           // a quorum said yes, but too late to be of use [timed_out]
-  lost,               // the lease ended before its owner released it [owner_dead]
-  not_held,           // already released, moved from, or empty [operation_not_permitted]
-  cancelled,          // the caller's stop token ended the waiting [operation_canceled]
-  shut_down,          // the lock_manager was closed meanwhile [connection_aborted]
-  invalid_argument,   // an argument breaks a stated limit; nothing was sent [invalid_argument]
-  would_deadlock,     // it would block the thread of options::loop, which it would be waiting for:
-                      // nothing was started; or two readers both want to write, and each waits for
-                      // the other to let go [resource_deadlock_would_occur]
-  limit_reached,      // a stated limit of this client is reached [resource_unavailable_try_again]
-  bad_configuration,  // so many nodes are misconfigured that no quorum can be [wrong_protocol_type]
+  /// Other clients hold the lock [device_or_resource_busy].
+  held_by_other = 1,
 
-  overloaded = limit_reached,  // old spelling (detail/compat.h)
+  /// Too few nodes gave a usable reply [host_unreachable].
+  no_quorum,
+
+  /// A quorum agreed, but too late for the result to be used [timed_out].
+  too_slow,
+
+  /// The lease ended before its holder released it [owner_dead].
+  lost,
+
+  /// The lease is released, detached, moved from or empty [operation_not_permitted].
+  not_held,
+
+  /// The caller's stop token ended the wait [operation_canceled].
+  cancelled,
+
+  /// The lock_manager was closed [connection_aborted].
+  shut_down,
+
+  /// An argument is outside its limits. Nothing was sent [invalid_argument].
+  invalid_argument,
+
+  /// The call would wait forever. Either it would block the thread of options::loop, and nothing
+  /// was started, or two readers each wait for the other to release in order to upgrade
+  /// [resource_deadlock_would_occur].
+  would_deadlock,
+
+  /// A limit of this client is reached: options::max_locks, or that of lease::renew()
+  /// [resource_unavailable_try_again].
+  limit_reached,
+
+  /// So many nodes are misconfigured that no quorum is possible [wrong_protocol_type].
+  bad_configuration,
+
+  /// The old spelling of `limit_reached`.
+  overloaded = limit_reached,
 };
 
+/// Returns the std::error_category of errc.
 [[nodiscard]] REDLOCK_API const std::error_category& category() noexcept;
 
+/// Converts `e` to a std::error_code.
 [[nodiscard]] inline std::error_code make_error_code(errc e) noexcept {
   return {static_cast<int>(e), category()};
 }
 
-// The name of the code as written above, for logs and metrics: "held_by_other".
+/// Returns the enumerator's name for logs and metrics, such as "held_by_other".
 [[nodiscard]] REDLOCK_API std::string_view to_string(errc e) noexcept;
 
-// What one node answered.
+/// One node's answer to a command.
 enum class answer : std::uint8_t {
-  yes,          // took, extended, or deleted the key; or, when asked who holds it, there is one
-  refused,      // the key carries the token of another holder
-  absent,       // there is no key
-  foreign,      // the key is not our kind: another type, without expiry, or another's token
-  guarded,      // it has no vote for a while: restarted, promoted, or its clock went forward
-  duplicate,    // the same server as a node before it
-  replica,      // read-only: not a master
-  denied,       // misconfigured for good: wrong password, missing right, Cluster, Sentinel
-  error,        // any other error of the server
-  timed_out,    // no answer within the node time-out
-  unreachable,  // no connection, or it broke with the answer outstanding
-  unsent,       // never sent: the round was over before it could be
+  yes,        ///< The node set, extended or deleted the key. In an inspection, it has a holder.
+  refused,    ///< The key carries another holder's token.
+  absent,     ///< The key does not exist.
+  foreign,    ///< The key has another type or no expiry, or a renewal or release met another token.
+  guarded,    ///< The node has no vote for now, after a restart, promotion or clock step.
+  duplicate,  ///< The node is the same server as an earlier one in the list.
+  replica,    ///< The node is not a master.
+  denied,     ///< A permanent refusal: password, permissions, certificate, Cluster or Sentinel.
+  error,      ///< The server replied with any other error.
+  timed_out,  ///< No reply came within the node timeout.
+  unreachable,  ///< There is no connection, or it broke before the reply.
+  unsent,       ///< The round ended before the command was sent.
 
-  granted = yes,  // old spelling (detail/compat.h)
+  granted = yes,  ///< The old spelling of `yes`.
 };
 
-// "refused", "timed_out", …
+/// Returns the enumerator's name, such as "timed_out".
 [[nodiscard]] REDLOCK_API std::string_view to_string(answer a) noexcept;
 
-// One node's part in an operation.
+/// One node's part in a failed operation.
 struct node_answer {
-  std::string node;  // "10.0.0.1:6379"; never with credentials
+  /// The node's address without credentials, such as "10.0.0.1:6379".
+  std::string node;
+
+  /// The node's answer.
   redlock::answer answer = redlock::answer::unsent;
-  // The server's own words; the holder's token, or what else is in the way; or the guard. May be
-  // empty.
+
+  /// The server's error text, the holder's token or another obstacle, or the reason for a guard. It
+  /// may be empty.
   std::string text = {};
-  // refused: for how much longer the holder's key stands at most. guarded: until the node votes.
-  std::chrono::nanoseconds left{0};  // 0: unknown
+
+  /// For `refused`, the longest time that the holder's key can last without a renewal. For
+  /// `guarded`, the time until the node votes. 0 means unknown.
+  std::chrono::nanoseconds left{0};
 };
 
-// The votes of all nodes when the outcome was decided. yes + refused + faults may be less than
-// nodes: an outcome is decided as soon as no further answer can change it.
+/// The vote count at the moment when an outcome was decided.
+///
+/// `yes + refused + faults` may be less than `nodes`, because an outcome is decided as soon as no
+/// further reply can change it.
 struct votes {
-  std::uint8_t nodes = 0;                    // configured
-  std::uint8_t quorum = 0;                   // needed
-  std::uint8_t yes = detail::not_given;      // 0 by default
-  std::uint8_t granted = detail::not_given;  // old spelling (detail/compat.h); give only one
-  std::uint8_t refused = 0;                  // refused, absent, foreign
-  std::uint8_t faults = 0;                   // everything else
-  std::uint8_t initial_yes = detail::merge_yes(yes, granted, refused, faults);  // internal
+  std::uint8_t nodes = 0;                    ///< The number of configured nodes.
+  std::uint8_t quorum = 0;                   ///< The number of votes needed.
+  std::uint8_t yes = detail::not_given;      ///< The number of `yes` answers; 0 by default.
+  std::uint8_t granted = detail::not_given;  ///< The old spelling of `yes`. Initialize only one.
+  std::uint8_t refused = 0;                  ///< The `refused`, `absent` and `foreign` answers.
+  std::uint8_t faults = 0;                   ///< All other answers.
 
+  /// Internal: reconciles `yes` and `granted`. Do not use it.
+  std::uint8_t initial_yes = detail::merge_yes(yes, granted, refused, faults);
+
+  /// Compares the counts.
   friend constexpr bool operator==(const votes& a, const votes& b) noexcept {
     return detail::bound_members(a) == detail::bound_members(b);
   }
 };
 
-// A code and what stands behind it. A value, cheap to copy; thread safety as of std::string.
+/// An error code, with the votes and answers that led to it. It is cheap to copy.
+///
+/// Thread safety: as for std::string.
 class REDLOCK_API failure {
  public:
+  /// Creates a failure that has only a code.
   failure(errc code) noexcept : code_(code) {}  // NOLINT(google-explicit-constructor)
+
+  /// Creates a failure whose message() includes `detail`.
   failure(errc code, std::string detail);
+
+  /// Creates a failure with the vote count and the nodes' answers.
   failure(errc code, redlock::votes votes, std::vector<node_answer> nodes, std::string detail = {});
 
+  /// Returns the code to branch on.
   [[nodiscard]] errc code() const noexcept { return code_; }
+
+  /// Returns the vote count, which is all zeros if the failure has none.
   [[nodiscard]] const redlock::votes& votes() const noexcept;
 
-  // What each node said, as far as it had been heard when the outcome was decided.
+  /// Returns each node's answer, as far as it was known when the outcome was decided.
   [[nodiscard]] std::span<const node_answer> nodes() const noexcept;
 
-  // If the operation was on several resources: the one that failed. Otherwise empty.
+  /// Returns the resource that failed, if the operation was on several. Otherwise it is empty.
   [[nodiscard]] std::string_view resource() const noexcept;
-  // This failure, with that for its resource().
+
+  /// Returns a copy whose resource() is `resource`.
   [[nodiscard]] failure about(std::string_view resource) const;
 
-  // One line for people. It starts with the cause, groups nodes that gave the same answer, and
-  // never shows credentials. The wording may change: programs should use code() and nodes().
-  // "held by web-7:811, for up to 9.6 s unless renewed"
-  // "account/9: held by web-7:811, …", if there is a resource()
-  // "unreachable (connection refused): 10.0.0.1:6379, 10.0.0.2:6379; no quorum: …"
-  // Of a lease that ended (lost, not_held, shut_down) no votes are counted: its last round may have
-  // gone well.
+  /// Returns a one-line description that never contains credentials.
+  ///
+  /// It starts with the resource(), if any, and the cause. Nodes with the same answer are grouped.
+  ///
+  ///     held by web-7:811, for up to 9.6 s unless renewed
+  ///     account/9: held by web-7:811, …
+  ///     unreachable (connection refused): 10.0.0.1:6379, 10.0.0.2:6379; no quorum: …
+  ///
+  /// For a lease that has ended (`lost`, `not_held`, `shut_down`), it gives no vote count, since
+  /// the last round may have succeeded. The wording may change, so programs should use code() and
+  /// nodes().
   [[nodiscard]] std::string message() const;
 
+  /// Converts code() to a std::error_code.
   operator std::error_code() const noexcept { return make_error_code(code_); }  // NOLINT
 
  private:
@@ -130,12 +186,20 @@ class REDLOCK_API failure {
   std::shared_ptr<const details> details_;  // null: there is nothing but the code
 };
 
-// What result<T>::value(), mutex::lock() and the constructors of lock_manager and endpoint throw.
+/// The exception that carries a failure.
+///
+/// It is thrown by result::value(), by a mutex's `lock()` and `lock_shared()`, and for an invalid
+/// argument by the constructors, parse_nodes(), options::from_environment() and testing::cluster.
 class REDLOCK_API lock_error : public std::system_error {
  public:
+  /// Creates an exception whose `code()` is that of `why`.
   explicit lock_error(failure why);
+
+  /// Returns the failure.
   [[nodiscard]] const failure& why() const noexcept { return why_; }
-  [[nodiscard]] const char* what() const noexcept override;  // why().message()
+
+  /// Returns `why().message()`.
+  [[nodiscard]] const char* what() const noexcept override;
 
  private:
   failure why_;
@@ -144,7 +208,10 @@ class REDLOCK_API lock_error : public std::system_error {
 
 }  // namespace redlock
 
+// Doxygen cannot place a specialization in namespace std.
+/// @cond
 template <>
 struct std::is_error_code_enum<redlock::errc> : std::true_type {};
+/// @endcond
 
 #endif  // REDLOCK_FAILURE_H

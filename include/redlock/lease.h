@@ -1,4 +1,5 @@
-// lease: the right to act on one resource, or on several, until a time.
+/// @file
+/// A held lock.
 
 #ifndef REDLOCK_LEASE_H
 #define REDLOCK_LEASE_H
@@ -26,92 +27,149 @@ template <>
 inline constexpr bool gives_back_when_dropped<lease> = true;
 }  // namespace detail
 
-// Whoever holds a lease is the only one to hold it, for as long as held() says so and no longer
-// (docs/safety.md, "The promise"); or one of several who share it (lock_manager::acquire_shared(),
-// lock_options::owner, lock_options::permits).
-//
-// held() is the truth: it reads the clock each time it is asked. stop_token() is the courtesy: it
-// tells code that is not looking, as soon as it can. Between asking and acting, time passes, and no
-// lock can stop that: where it matters, let the resource check too.
-//
-// A lease that was lost stays lost (rule N4); a new acquire gives a new lease.
-//
-// Thread safety: all members from any threads at once, except move and destruction. The queries
-// never block and cost one clock reading at most.
+/// A lock on one or more resources that is held until an expiry time.
+///
+/// While held() is true, no conflicting lease is held (docs/safety.md, "The promise"). Leases do
+/// not conflict if they share the lock through lock_manager::acquire_shared(), lock_options::owner
+/// or lock_options::permits.
+///
+/// held() is authoritative, because it reads the clock on every call. stop_token() notifies code
+/// that is not polling, but can be late. Time passes between a check and the action that follows
+/// it, so where that matters, let the resource check fence() too.
+///
+/// A lost lease stays lost (rule N4). A new acquire returns a new lease. Leases are move-only.
+///
+/// Thread safety: all members from any threads at once, except move and destruction. The queries
+/// never wait for a node. held() and expires_at() read the clock once, and remaining() twice.
 class [[nodiscard]] REDLOCK_API lease {
  public:
-  lease() noexcept;                          // holds nothing
-  lease(lease&& other) noexcept;             // leaves `other` empty
-  lease& operator=(lease&& other) noexcept;  // lets go of what it held first
-  ~lease();                                  // releases; never waits, never throws
+  /// Creates an empty lease, which holds nothing.
+  lease() noexcept;
 
-  // True while nobody else can hold any of its resources, but those that may share them, by this
-  // machine's clock.
+  /// Takes over the lock of `other`, and leaves `other` empty.
+  lease(lease&& other) noexcept;
+
+  /// Releases this lease as the destructor does, and takes over the lock of `other`.
+  lease& operator=(lease&& other) noexcept;
+
+  /// Releases the lock in the background. It never waits for a node and never throws.
+  ~lease();
+
+  /// True while the lease is valid by this machine's clock, for all of its resources.
   [[nodiscard]] bool held() const noexcept;
+
+  /// Same as held().
   explicit operator bool() const noexcept { return held(); }
 
-  // The end of validity, as far as it is confirmed; the past when not held.
+  /// Returns the confirmed end of the validity, or the clock's epoch if the lease is not held.
   [[nodiscard]] clock::time_point expires_at() const noexcept;
-  [[nodiscard]] clock::duration remaining() const noexcept;  // never negative
 
-  // Stop is requested exactly once: when the lease is lost, when it has stop_margin left and no
-  // renewal succeeded, or when it is released, whichever is first (rule N5). Stop callbacks run on
-  // a thread of their own; on a release, on the thread that releases, destroys or overwrites the
-  // lease. After the request exclusivity is not guaranteed, except that held() stays true until
-  // validity really ends. An empty lease gives a token that can never be stopped.
+  /// Returns the time until expires_at(), or 0 if the lease is not held.
+  [[nodiscard]] clock::duration remaining() const noexcept;
+
+  /// Returns a token that is stopped when work under this lease must end.
+  ///
+  /// The stop is requested exactly once, at the first of these events (rule N5):
+  /// - the lease is lost;
+  /// - only lock_options::stop_margin is left, and no renewal has succeeded;
+  /// - the lease is released.
+  ///
+  /// After the request, only held() tells whether the lock is still exclusive. It stays true until
+  /// the validity really ends.
+  ///
+  /// Stop callbacks run on a thread of the manager, or on options::loop. On a release, they run on
+  /// the thread that releases, destroys or overwrites the lease. The token of an empty lease can
+  /// never be stopped.
   [[nodiscard]] std::stop_token stop_token() const noexcept;
 
-  // Why the lease ended: `lost` with what the nodes said, `not_held` after a release, or
-  // `shut_down` with its manager. Once the stop signal has come, while it is still held: why it
-  // could not be renewed. Nothing else.
+  /// Returns the reason why the lease has ended or was told to stop, or nothing before that.
+  ///
+  /// - `lost`, with the nodes' answers: the lease was lost.
+  /// - `not_held`: it was released or detached, or is empty.
+  /// - `shut_down`: its manager was closed.
+  ///
+  /// If the stop signal has fired while the lease is still held, the failure says why it could not
+  /// be renewed.
   [[nodiscard]] std::optional<redlock::failure> why() const;
-  // Old spelling (detail/compat.h). Unlike why(), it is empty for as long as the lease is held.
+
+  /// The old spelling of why(). Unlike why(), it is empty for as long as the lease is held.
   [[nodiscard]] std::optional<redlock::failure> failure() const;
 
-  // The resource; of several, the first by name. Empty for an empty lease. Valid as long as the
-  // lease is.
+  /// Returns the resource's name, or for a set the first in name order.
+  ///
+  /// The view is valid as long as the lease, and is empty for an empty lease.
   [[nodiscard]] std::string_view resource() const noexcept;
-  // All resources, in the order of their names. Empty for an empty lease. Valid as long as the
-  // lease is.
+
+  /// Returns all resources, in name order.
+  ///
+  /// The span is valid as long as the lease, and is empty for an empty lease.
   [[nodiscard]] std::span<const std::string> resources() const noexcept;
 
-  // The value the nodes hold for resource(): unique among all grants, not ordered. Leases of one
-  // lock_options::owner have the same if one re-entered the other in the same lock_manager.
+  /// Returns the value that the nodes store for resource(), or an empty view for an empty lease.
+  ///
+  /// Tokens are unique among all grants, but not ordered. Leases of one lock_options::owner have
+  /// the same token if one re-entered the other in the same lock_manager.
   [[nodiscard]] std::string_view token() const noexcept;
 
-  // With lock_options::fenced: a number greater than that of every earlier fenced grant of any of
-  // its resources, and below 2^53; readers who share a lock may have the same. Send it with every
-  // write, and let what is written to refuse numbers below the greatest it has seen: then a holder
-  // that was stopped past its ttl does no harm (docs/fencing.md). The same for as long as the lease
-  // lives, and after; 0 if it has none.
-  // One owner in two processes can hold two different fences. A read lease keeps its first fence
-  // after an upgrade, and a read that re-enters it once the write lease has ended gets that too.
+  /// Returns the fencing token, or 0 without lock_options::fenced.
+  ///
+  /// It is below 2^53, and greater than that of every earlier fenced grant of any of the lease's
+  /// resources. It never changes, even after the lease has ended. Send it with every write, and let
+  /// the storage refuse numbers below the highest it has seen. A holder that was paused past its
+  /// TTL then does no harm (docs/fencing.md).
+  ///
+  /// Readers that share a lock may have the same fence. One owner in two processes can hold two
+  /// different fences. A read lease keeps its first fence after an upgrade, and a read that
+  /// re-enters it after the write lease has ended gets that fence too.
   [[nodiscard]] std::uint64_t fence() const noexcept;
 
-  // On how many nodes the key is confirmed to outlive the validity. Of several resources, the
-  // least.
+  /// Returns the number of nodes whose key is confirmed to outlive the validity.
+  ///
+  /// For a set, it is the smallest number among the resources. It is 0 if the lease is not held.
   [[nodiscard]] std::size_t nodes_held() const noexcept;
 
-  // Starts the ttl anew (one round; joins one that is under way). On failure nothing is lost: the
-  // lease stands until expires_at().
-  // Errors: no_quorum, too_slow (the stop signal came first), bad_configuration; lost, not_held,
-  // shut_down; limit_reached (1,024 calls wait).
+  /// Restarts the TTL with one renewal round, or joins the round in progress.
+  ///
+  /// A failure does not shorten the lease. Unless it has ended, it is held until expires_at().
+  ///
+  /// Errors:
+  /// - `no_quorum`, `bad_configuration`: too few nodes confirmed.
+  /// - `too_slow`: the stop signal fired first.
+  /// - `lost`, `not_held`, `shut_down`: the lease has ended; see why().
+  /// - `limit_reached`: 1,024 calls are already waiting for this lease's renewal.
+  /// - `would_deadlock`: called on the thread of options::loop.
   result<void> renew();
+
+  /// The asynchronous form of renew().
   operation<void> renew_async();
 
-  // Ends the lease at once and tells every node. Returns once a quorum has answered, at the latest
-  // after one node time-out; what is left is confirmed in the background.
-  // Errors: no_quorum: unconfirmed, the keys expire by themselves at the latest; lost: it had ended
-  // before the call; not_held: released, moved from or empty; shut_down.
+  /// Ends the lease at once, and sends the release to every node.
+  ///
+  /// It returns once a quorum has replied, or after one node timeout. The other nodes confirm in
+  /// the background.
+  ///
+  /// Errors:
+  /// - `no_quorum`: the release is unconfirmed. Remaining keys expire with their TTL.
+  /// - `lost`: the lease had ended before the call.
+  /// - `not_held`: the lease is released, detached, moved from or empty.
+  /// - `shut_down`: the manager was closed.
+  /// - `would_deadlock`: called on the thread of options::loop. The lease is not released.
   result<void> release();
+
+  /// The asynchronous form of release(). The lease ends when the operation is started.
   operation<void> release_async();
 
-  // Lets go of the lease without telling the nodes: no longer held, renewed no more, stop is
-  // requested as on a release, and the keys stay until their time is up. Gives the token, by which
-  // lock_manager::adopt() takes the lock up again, here or in another process; how long it has for
-  // that is what remaining() said before. Never waits.
-  // Errors, with nothing detached: lost; not_held: released, detached, moved from or empty;
-  // shut_down; invalid_argument: the lease is on several resources, or others may share it.
+  /// Ends the lease but leaves its keys on the nodes, and returns the token.
+  ///
+  /// lock_manager::adopt() takes the lock over by that token, in this process or another. It must
+  /// do so within the time that remaining() returned before the call, because the keys are no
+  /// longer renewed. The stop token is stopped as on a release. The call never waits for a node.
+  ///
+  /// Errors, after which nothing is detached:
+  /// - `invalid_argument`: the lease is on several resources, or is a shared lock, a re-entrant
+  ///   lock or a permit.
+  /// - `not_held`: the lease is released, detached, moved from or empty.
+  /// - `lost`, `shut_down`: the lease has ended; see why().
   result<std::string> detach();
 
  private:

@@ -1,4 +1,5 @@
-// lock_manager: locks on a fixed set of independent Redis masters.
+/// @file
+/// The entry point: acquires locks on a set of Redis masters.
 
 #ifndef REDLOCK_LOCK_MANAGER_H
 #define REDLOCK_LOCK_MANAGER_H
@@ -25,135 +26,214 @@ namespace detail {
 class runtime;
 }
 
-// Owns one connection to each node and the threads that serve them: one that does all I/O and
-// renews leases, one that runs callbacks of then(), one that signals stops, and one that calls
-// options::on_event if there is one; options::loop and options::executor put a loop and an executor
-// of yours in the place of the others. Connects in the background: construction never waits for
-// a node. Make one per set of nodes and share it.
-//
-// The destructor ends all leases (signal, then release) and all operations (with shut_down), and
-// waits at most one node time-out for the releases to be answered; then for callbacks that are
-// running or due, so that none runs after it. It may itself run in such a callback, which then
-// is not waited for. Leases may outlive the manager; they are no longer held. With options::loop it
-// waits for nothing: the loop must be run on until what is left there has gone, which takes one
-// node time-out at most; with options::executor, completions may run after it.
-//
-// After fork(), the child's managers and leases are dead: they hold nothing and touch no socket.
-// Make a new manager in the child.
-//
-// Thread safety: every member from any threads at once.
+/// Acquires locks on a fixed set of independent Redis masters, the *nodes*.
+///
+/// Create one manager per set of nodes and share it. It owns the connections to the nodes and these
+/// threads:
+/// - one that does all I/O and renews leases;
+/// - one that runs the callbacks of operation::then();
+/// - one that signals stop tokens;
+/// - one that calls options::on_event, if that is set.
+///
+/// options::loop and options::executor replace the first three with your own loop and executor;
+/// docs/threads.md has the details.
+///
+/// Each blocking call has an `_async` form, which copies its arguments and returns an operation
+/// with the same result and errors. On the thread of options::loop, every blocking call fails with
+/// `would_deadlock`.
+///
+/// A new manager connects in the background. Until this *first contact* has succeeded or failed, a
+/// call can take up to options::connect_timeout longer, even if it has no wait.
+///
+/// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
+/// Create a new manager in the child.
+///
+/// Thread safety: all members from any threads at once, except destruction.
 class REDLOCK_API lock_manager {
  public:
-  // Throws lock_error(invalid_argument) if an option breaks its stated limits, before any I/O, and
-  // std::system_error if the system gives no thread or descriptor.
+  /// Creates a manager and starts to connect. It never waits for a node.
+  ///
+  /// Throws: lock_error with `invalid_argument`, before any I/O, if an option is outside its
+  /// limits; std::system_error if a thread or descriptor cannot be created.
   explicit lock_manager(options o);
-  // A template, and the copy constructor that of an lvalue: else g++ 12 finds ({.nodes = {"a",
-  // "b"}}) ambiguous, where the standard does not.
+
+  /// Creates a manager for `nodes` with the default options. Throws like the other constructor.
+  // This is a template, and the deleted copy constructor takes a non-const lvalue, because g++ 12
+  // otherwise finds ({.nodes = {"a", "b"}}) ambiguous.
   template <class = void>
   lock_manager(std::initializer_list<endpoint> nodes) : lock_manager(options{.nodes = nodes}) {}
   lock_manager(lock_manager&) = delete;
   lock_manager& operator=(const lock_manager&) = delete;
+
+  /// Ends all leases and operations, and waits for the releases and callbacks.
+  ///
+  /// Each lease gets its stop signal and is then released. Operations fail with `shut_down`. The
+  /// destructor waits at most one node timeout for the replies, and then for callbacks that are
+  /// running or due, so that none runs after it. It may be called from a callback, and does not
+  /// wait for that one. Leases may outlive the manager, but are no longer held.
+  ///
+  /// With options::loop, the destructor waits for nothing. Keep running the loop until the
+  /// manager's work has left it, which takes at most one node timeout. With options::executor,
+  /// completions may run after the destructor.
   ~lock_manager();
 
-  // Takes the lock on `resource` (1 to 4,096 bytes, any bytes).
-  // Until a node's first contact has ended, one way or the other, the first attempt waits for it,
-  // at most options::connect_timeout. Errors: held_by_other, no_quorum, too_slow,
-  // bad_configuration, cancelled, shut_down, invalid_argument, limit_reached. After a failure no
-  // key is left behind: what may have been set is taken back, in the background where a node does
-  // not answer.
-  // With `o.owner`, the lock is re-entrant. If a lease of this manager holds it under that name,
-  // the new lease shares it at once, with the same token, fence and end. If `o` asks for more than
-  // that lease has, the acquire fails: invalid_argument for a fence or a longer stop_margin,
-  // too_slow for more min_validity. The lock is released with the last of these leases. Errors
-  // also: lost, if the lock was lost and one of them is neither released nor destroyed yet;
-  // would_deadlock, see acquire_shared().
-  // With `o.permits`, the lease is one of so many permits of a semaphore.
+  /// Acquires the exclusive lock on `resource`, a name of 1 to 4,096 arbitrary bytes.
+  ///
+  /// A failed acquire deletes the keys that it may have set, in the background if a node does not
+  /// reply. If the manager is closed before that node is back, its key stays until the TTL ends.
+  ///
+  /// With lock_options::permits, the lease is one permit of a semaphore.
+  ///
+  /// With lock_options::owner, the lock is re-entrant. If a lease of this manager holds it for that
+  /// owner, the new lease shares it at once, with the same token, fence and expiry. The lock is
+  /// released with the last of these leases.
+  ///
+  /// Errors: `held_by_other`, `no_quorum`, `too_slow`, `bad_configuration`, `cancelled`,
+  /// `shut_down`, `invalid_argument`, `limit_reached`. With an owner, also:
+  /// - `invalid_argument`: `o` asks for a fence or a longer `stop_margin` than the held lease has.
+  /// - `too_slow`: `o` asks for more `min_validity` than that lease has left.
+  /// - `lost`: the lock was lost, and one of its leases is not yet released or destroyed.
+  /// - `would_deadlock`: see acquire_shared().
   result<lease> acquire(std::string_view resource, const lock_options& o = {});
+
+  /// The asynchronous form of acquire() for one resource.
   operation<lease> acquire_async(std::string_view resource, const lock_options& o = {});
 
-  // Takes the lock for reading. Any number of readers may hold it at once. A writer uses acquire(),
-  // and excludes them. Readers that come while a writer waits queue behind it, and the two take
-  // turns. A reader that dies keeps writers out for its ttl at most. Otherwise as acquire(), but
-  // `o.permits` is refused.
-  // With `o.owner`, a reader may also acquire() the lock. It then waits until no other owner reads.
-  // Error: would_deadlock, if another reader waits for the same.
+  /// Acquires a shared (read) lock on `resource`.
+  ///
+  /// Any number of readers may hold it at once. A writer uses acquire(), which excludes them.
+  /// Readers that arrive while a writer waits queue behind it, so the two kinds take turns. A dead
+  /// reader blocks writers for at most its TTL.
+  ///
+  /// With lock_options::owner, a reader may upgrade by calling acquire(), which then waits until no
+  /// other owner reads. An upgrade can fail with `would_deadlock` if another reader is waiting to
+  /// upgrade too.
+  ///
+  /// Errors: as for acquire(); `invalid_argument` if `o.permits` is set.
   result<lease> acquire_shared(std::string_view resource, const lock_options& o = {});
+
+  /// The asynchronous form of acquire_shared().
   operation<lease> acquire_shared_async(std::string_view resource, const lock_options& o = {});
 
-  // Locks all of `resources`, or none, and returns one lease on them. 1 to 64 different names, in
-  // any order; a repeated name counts once. All are asked for at once. If that fails and `o.wait`
-  // is not 0, they are locked one by one in the order of their names, so that acquires of
-  // overlapping sets cannot deadlock; those locked first are kept meanwhile. Without a wait, a set
-  // that won some of them retries up to 4 times (rule S4). `o.wait` and `o.max_attempts` are for
-  // the whole set. The lease is lost as soon as one resource is. With `o.fenced`, all have the same
-  // fence. Each resource counts as one lock in options::max_locks. Errors: as for one resource;
-  // failure::resource() is the one that could not be locked.
+  /// Locks all of `resources` or none, and returns one lease on them.
+  ///
+  /// The set has 1 to 64 different names, in any order. A repeated name counts once. Each resource
+  /// counts as one lock in options::max_locks. The lease is lost as soon as one resource is lost.
+  /// With `o.fenced`, all resources have the same fence.
+  ///
+  /// All resources are first requested at once. If that fails and `o.wait` is not 0, they are
+  /// locked one by one in name order, so that overlapping sets cannot deadlock. Those already
+  /// locked are kept meanwhile. Without a wait, a set that won some of its resources retries up to
+  /// 4 times (rule S4). `o.wait` and `o.max_attempts` apply to the whole set.
+  ///
+  /// Errors: as for one resource, and failure::resource() names the one that could not be locked;
+  /// `invalid_argument` if `o.owner` or `o.permits` is set for more than one resource.
   result<lease> acquire(std::initializer_list<std::string_view> resources,
                         const lock_options& o = {});
+
+  /// Locks all of `resources` or none, like the overload for an initializer list.
   result<lease> acquire(std::span<const std::string> resources, const lock_options& o = {});
+
+  /// The asynchronous form of acquire() for a set of resources.
   operation<lease> acquire_async(std::initializer_list<std::string_view> resources,
                                  const lock_options& o = {});
+
+  /// The asynchronous form of acquire() for a set of resources.
   operation<lease> acquire_async(std::span<const std::string> resources,
                                  const lock_options& o = {});
 
-  // Calls f(const lease&, std::stop_token), or with one of these, on this thread while it holds the
-  // lock: with.h.
+  /// Calls `f` on this thread while holding the lock, and reports whether the lock lasted.
+  ///
+  /// `f` takes a `const lease&`, a `std::stop_token`, or both. with.h states the contract.
   template <class F>
   requires detail::guarded_function<F> detail::guarded_result<F> with(std::string_view resource,
                                                                       const lock_options& o, F&& f);
+
+  /// Calls `f` while holding the locks on a set of resources. See with.h.
   template <class F>
   requires detail::guarded_function<F> detail::guarded_result<F> with(
       std::initializer_list<std::string_view> resources, const lock_options& o, F&& f);
+
+  /// Calls `f` while holding the locks on a set of resources. See with.h.
   template <class F>
   requires detail::guarded_function<F> detail::guarded_result<F> with(
       std::span<const std::string> resources, const lock_options& o, F&& f);
 
-  // Takes up a lock whose former handle gave its token away (lease::detach()), here or in another
-  // process: one renewal round under that token, after first contact as in acquire. Held if a
-  // quorum says "was yours, extended" with validity left (rule G3), counted from the start of that
-  // round; from then on a lease like any other, under the same token. `o` is as for acquire, but
-  // `wait`, `max_attempts` and the policy, which mean nothing here, and `owner`, `permits` and
-  // `fenced`, which are refused: whoever hands the token on also hands on the number. REQUIRES: the
-  // former handle was detached, and nobody else adopts the same token: two handles of one token
-  // would both be held. Errors: lost: so many nodes do not have this token that no quorum can (it
-  // ran out, was released, or never was): others may hold the lock; no_quorum, too_slow,
-  // bad_configuration: nothing is changed but that keys may have been extended, and it may be tried
-  // again; cancelled, shut_down, limit_reached; invalid_argument, also for what is no token of this
-  // library. After a failure the keys stay (rule N3).
-  //
-  // Guarded nodes have no vote, so this can fail with no_quorum for a minute after a restart. Nodes
-  // that deny INFO do vote, which is unsafe in that minute. No release of the token may still be in
-  // flight (rule T3).
+  /// Takes over a lock by the token that lease::detach() returned, in this process or another.
+  ///
+  /// It runs one renewal round under the token. It succeeds if a quorum confirms and extends the
+  /// key with enough validity left (rule G3), counted from the start of that round. The result is
+  /// an ordinary lease with the same token. A failed adoption deletes no keys (rule N3).
+  ///
+  /// `o` is as for acquire(), but `wait`, `max_attempts` and the retry policy are ignored, and
+  /// `owner`, `permits` and `fenced` are refused. Pass a fence along with the token yourself.
+  ///
+  /// Guarded nodes have no vote, so the call can fail with `no_quorum` for a minute after a
+  /// restart. Nodes that deny INFO do vote, which is unsafe in that minute (rule T3).
+  ///
+  /// Requires: the former lease was detached, no release of the token is in flight, and no other
+  /// caller adopts it. Two leases with one token would both be held.
+  ///
+  /// Errors:
+  /// - `lost`: so many nodes lack the token that no quorum can have it. It expired, was released or
+  ///   never existed, and another client may hold the lock.
+  /// - `no_quorum`, `too_slow`, `bad_configuration`: some keys may have been extended, but nothing
+  ///   else has changed. The call may be retried.
+  /// - `invalid_argument`: also if `token` is not in this library's format.
+  /// - `cancelled`, `shut_down`, `limit_reached`.
   result<lease> adopt(std::string_view resource, std::string_view token,
                       const lock_options& o = {});
+
+  /// The asynchronous form of adopt().
   operation<lease> adopt_async(std::string_view resource, std::string_view token,
                                const lock_options& o = {});
 
-  // Deletes the keys of `resource` that carry `token`, on every node (rule R4), without holding the
-  // lock: what is left of a handle that is gone. Others that share the lock keep it. Any value of 1
-  // to 512 bytes: also another library's. Returns once a quorum has answered, at the latest after
-  // one node time-out (and first contact); the rest goes on in the background. A lease that stands
-  // under this token learns of it with its next renewal: release the lease instead. Errors: lost:
-  // confirmed, and no node that answered had it; no_quorum: unconfirmed, the keys expire by
-  // themselves at the latest; invalid_argument, limit_reached, shut_down.
+  /// Deletes the keys of `resource` that carry `token` on every node, without a lease (rule R4).
+  ///
+  /// Use it to clean up after a lease that no longer exists. A lease that still holds this token
+  /// notices only at its next renewal, so call lease::release() instead where you can. Other
+  /// holders of a shared lock keep it. `token` is any value of 1 to 512 bytes, including another
+  /// library's.
+  ///
+  /// The call returns once a quorum has replied, or after one node timeout and the first contact.
+  /// The rest continues in the background.
+  ///
+  /// Errors:
+  /// - `lost`: a quorum replied, but none of the nodes that replied had the token.
+  /// - `no_quorum`: the release is unconfirmed. Remaining keys expire with their TTL.
+  /// - `invalid_argument`, `limit_reached`, `shut_down`.
   result<void> release(std::string_view resource, std::string_view token);
+
+  /// The asynchronous form of release().
   operation<void> release_async(std::string_view resource, std::string_view token);
 
-  // Who holds `resource`, as the nodes see it: one round, at most one node time-out (and first
-  // contact, as in acquire). Errors: invalid_argument, shut_down, limit_reached.
+  /// Returns the holders of `resource`, as each node sees them.
+  ///
+  /// It takes at most one node timeout and the first contact. Silent nodes are not an error: see
+  /// lock_status::known.
+  ///
+  /// Errors: `invalid_argument`, `shut_down`; `limit_reached` if options::max_locks inspections are
+  /// in progress.
   result<lock_status> inspect(std::string_view resource);
+
+  /// The asynchronous form of inspect().
   operation<lock_status> inspect_async(std::string_view resource);
 
-  // The state of each node, in the order of options::nodes. Never waits for a node.
+  /// Returns the state of each node, in the order of options::nodes. It never waits for a node.
   [[nodiscard]] std::vector<node_status> nodes() const;
 
-  // What was counted so far. Never waits for a node; may be called often.
+  /// Returns a copy of the manager's counters. It never waits for a node, and may be called often.
   [[nodiscard]] redlock::metrics metrics() const;
 
-  // Ends all leases and operations as the destructor does; afterwards every acquire gives
-  // shut_down, called back on a thread of its own where options::loop would have done it. Ends with
-  // options::loop when nothing of this manager is left on that loop; stop callbacks may still run
-  // then. Calling it again is harmless. Error: no_quorum if some release was not confirmed.
+  /// Ends all leases and operations, as the destructor does, once the operation is started.
+  ///
+  /// Afterwards every acquire fails with `shut_down`. Closing again is harmless.
+  ///
+  /// With options::loop, the operation ends when the manager has nothing left on that loop,
+  /// although stop callbacks may still be running. Later operations that would have called back on
+  /// the loop do so on a separate thread.
+  ///
+  /// Errors: `no_quorum` if a release was not confirmed.
   operation<void> close();
 
  private:

@@ -1,4 +1,5 @@
-// What a lock_manager has counted since it was made, for monitoring. Plain values.
+/// @file
+/// The counters and histograms of a lock_manager. All types are plain values.
 
 #ifndef REDLOCK_METRICS_H
 #define REDLOCK_METRICS_H
@@ -17,11 +18,11 @@
 
 namespace redlock {
 
-// How often durations of each size were seen.
+/// Counts durations in fixed buckets.
 class REDLOCK_API histogram {
  public:
-  // The longest duration of each bucket: 1, 2 and 5 in each power of ten, from 100 us to 100 s. One
-  // more bucket takes what is longer.
+  /// The inclusive upper bound of each bucket: 1, 2 and 5 times each power of ten, from 100 us to
+  /// 100 s. One further bucket counts longer durations.
   static constexpr std::array<std::chrono::nanoseconds, 19> bounds = [] {
     std::array<std::chrono::nanoseconds, 19> made{};
     std::chrono::nanoseconds power = std::chrono::microseconds{100};
@@ -32,12 +33,18 @@ class REDLOCK_API histogram {
     return made;
   }();
 
+  /// Records one duration.
   void add(std::chrono::nanoseconds d) noexcept;
 
+  /// Returns the count of each bucket, in the order of `bounds`. The counts are not cumulative.
   [[nodiscard]] const std::array<std::uint64_t, bounds.size() + 1>& counts() const noexcept {
     return counts_;
   }
+
+  /// Returns the number of recorded durations.
   [[nodiscard]] std::uint64_t total() const noexcept;
+
+  /// Returns the sum of the recorded durations.
   [[nodiscard]] std::chrono::nanoseconds sum() const noexcept { return sum_; }
 
  private:
@@ -45,39 +52,45 @@ class REDLOCK_API histogram {
   std::chrono::nanoseconds sum_{0};
 };
 
+/// The metrics of one node.
 struct node_metrics {
-  node_status status;
-  histogram reply_time;        // from the writing of a command to its reply
-  std::uint64_t timeouts = 0;  // commands not answered within options::node_timeout
-  // Errors that it replied, by their code: "OOM", "NOPERM".
+  node_status status;          ///< The node's current state.
+  histogram reply_time;        ///< The time from writing a command to its reply.
+  std::uint64_t timeouts = 0;  ///< Commands not answered within options::node_timeout.
+
+  /// The number of error replies for each code, such as "OOM" or "NOPERM".
   std::map<std::string, std::uint64_t> errors;
 };
 
-// An acquire of several resources, and their lease, count once, but for attempts and rollbacks.
+/// The metrics of a lock_manager since its construction.
+///
+/// An acquire of several resources and its lease count once, except in `attempts` and `rollbacks`.
 struct metrics {
-  std::uint64_t grants = 0;                // adoptions included
-  std::map<errc, std::uint64_t> failures;  // acquires and adoptions that ended without a lease
-  std::uint64_t attempts = 0;              // how often the nodes were asked for a lock
-  std::uint64_t rollbacks = 0;             // attempts that failed, and left keys to take back
-  std::uint64_t acquiring = 0;             // acquires and adoptions that go on now
-  std::uint64_t leases = 0;                // that are held now
+  std::uint64_t grants = 0;                ///< Leases granted, including adoptions.
+  std::map<errc, std::uint64_t> failures;  ///< Failed acquires and adoptions, by error code.
+  std::uint64_t attempts = 0;              ///< Acquire attempts sent to the nodes.
+  std::uint64_t rollbacks = 0;             ///< Failed attempts that had keys to delete.
+  std::uint64_t acquiring = 0;             ///< Acquires and adoptions in progress now.
+  std::uint64_t leases = 0;                ///< Leases held now.
 
-  std::uint64_t renewals = 0;  // that a quorum has confirmed
-  std::uint64_t failed_renewals = 0;
+  std::uint64_t renewals = 0;         ///< Renewals that a quorum confirmed.
+  std::uint64_t failed_renewals = 0;  ///< Renewals that no quorum confirmed in time.
 
-  // Leases that were lost: because no renewal was confirmed in time, or because so many nodes did
-  // not have their keys any more that others could have had the lock.
+  /// Leases lost because no renewal was confirmed before their expiry.
   std::uint64_t ran_out = 0;
+
+  /// Leases lost because so many nodes lacked the key that another client could have had the lock.
   std::uint64_t disowned = 0;
 
-  std::uint64_t unconfirmed_releases = 0;  // the keys expire by themselves
+  /// Releases that no quorum confirmed. Their keys expire with the TTL.
+  std::uint64_t unconfirmed_releases = 0;
 
-  histogram time_to_lock;   // of grants, from the call on
-  histogram hold_time;      // of leases that have ended
-  histogram renewal_slack;  // what was left of a lease when a renewal was confirmed
+  histogram time_to_lock;   ///< The time from the call to the grant.
+  histogram hold_time;      ///< The hold time of leases that have ended.
+  histogram renewal_slack;  ///< The validity that was left when a renewal was confirmed.
 
-  std::size_t quorum = 0;
-  std::vector<node_metrics> nodes;  // in the order of options::nodes
+  std::size_t quorum = 0;           ///< The number of votes needed.
+  std::vector<node_metrics> nodes;  ///< Each node's metrics, in the order of options::nodes.
 };
 
 }  // namespace redlock

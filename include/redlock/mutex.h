@@ -1,18 +1,5 @@
-// mutex: a lock in the shape of std::timed_mutex, for std::unique_lock, std::scoped_lock,
-// std::lock.
-//
-//   redlock::mutex invoice(locks, "invoice/42", {.ttl = 10s});
-//   std::unique_lock lock(invoice, 2s);
-//   if (lock) …
-//
-// That shape promises less than it seems to. Where you can, use lock_manager::acquire or with():
-//   - Nothing stops the code between lock() and unlock() when the lock is lost. It runs on, beside
-//     the next holder, unless it asks held() or watches stop_token().
-//   - std::unique_lock::owns_lock() says that lock() returned, not that the lock is still held.
-//   - unlock() cannot say that the lock had been lost.
-//   - A lock can fail: lock() throws where a std::mutex would wait.
-//   - try_lock() asks the nodes: it takes a round trip, up to one node time-out, and longer while
-//     first contact has not ended.
+/// @file
+/// A distributed lock with the interface of std::timed_mutex.
 
 #ifndef REDLOCK_MUTEX_H
 #define REDLOCK_MUTEX_H
@@ -31,62 +18,90 @@
 
 namespace redlock {
 
-// One handle on the lock of one resource. As a std::mutex it is not recursive (a thread that locks
-// it twice waits for itself), and may be contended from any threads: those of one object wait for
-// each other in this process, in no order, and only one at a time asks the nodes. Two objects of
-// one resource exclude each other like two processes; with lock_options::permits, so many can be
-// locked at once.
-//
-// The manager must outlive it. After fork() it must not be used in the child.
-//
-// Thread safety: every member from any threads at once, except destruction. Any thread may unlock.
+/// The lock on one resource, for std::unique_lock, std::scoped_lock and std::lock.
+///
+///     redlock::mutex invoice(locks, "invoice/42", {.ttl = 10s});
+///     std::unique_lock lock(invoice, 2s);
+///     if (lock) …
+///
+/// It promises less than std::timed_mutex, so prefer lock_manager::acquire() or
+/// lock_manager::with():
+/// - If the lock is lost, the critical section keeps running beside the next holder, unless it
+///   checks held() or watches stop_token().
+/// - `std::unique_lock::owns_lock()` means that lock() returned, not that the lock is still held.
+/// - unlock() cannot report that the lock had been lost.
+/// - Locking can fail: lock() throws where a std::mutex would wait.
+/// - try_lock() contacts the nodes. It takes a round trip, up to one node timeout, and longer
+///   during the manager's first contact.
+///
+/// Like std::mutex, it is not recursive: a thread that locks it twice waits for itself. Threads
+/// that share one object wait for each other in this process, in no order, and only one at a time
+/// contacts the nodes. Two objects for one resource exclude each other like two processes. With
+/// lock_options::permits, that many objects can be locked at once.
+///
+/// Requires: the lock_manager outlives the mutex. A child must not use it after `fork()`.
+///
+/// Thread safety: all members from any threads at once, except destruction. Any thread may unlock.
 class REDLOCK_API mutex {
  public:
-  // Of `o`, `wait` and `max_attempts` are not used: the call says how long it waits. `owner` makes
-  // the lock re-entrant, but not the mutex. `stop` ends all waiting for this mutex. Touches no
-  // node; limits are checked when it is locked.
+  /// Creates an unlocked mutex, without contacting a node. The arguments are checked on locking.
+  ///
+  /// `o.wait` and `o.max_attempts` are ignored, since each call says how long it waits. `o.owner`
+  /// makes the lock re-entrant, but not the mutex. `o.stop` ends all waits for this mutex.
   mutex(lock_manager& locks, std::string_view resource, const lock_options& o = {});
   mutex(const mutex&) = delete;
   mutex& operator=(const mutex&) = delete;
-  ~mutex();  // releases if it is locked. REQUIRES: no thread waits for it
 
-  // Waits for ever: while others hold the lock, and while no quorum of the nodes can be reached.
-  // Throws lock_error: bad_configuration, cancelled, shut_down, invalid_argument, limit_reached;
-  // would_deadlock on the thread of options::loop, as try_lock() then gives false; with `owner`
-  // also lost and too_slow, if the lock that it would share has ended, or is about to.
+  /// Releases the lock if the mutex is locked. Requires: no thread waits for it.
+  ~mutex();
+
+  /// Locks the mutex. It waits without a limit, both for other holders and for a reachable quorum.
+  ///
+  /// Throws: lock_error with one of these codes:
+  /// - `bad_configuration`, `cancelled`, `shut_down`, `invalid_argument`, `limit_reached`: as for
+  ///   lock_manager::acquire().
+  /// - `would_deadlock`: called on the thread of options::loop, where try_lock() returns false.
+  /// - `lost`, `too_slow`: with an owner, the lock that it would share has ended or is about to.
   void lock();
 
-  // Does not wait, but retries a split vote (see lock_options::wait). False if another thread of
-  // this process, or anybody else, has the lock, and on every failure: last_failure() says which.
+  /// Tries to lock without waiting, but retries a split vote (see lock_options::wait).
+  ///
+  /// It returns false if another thread or client has the lock, and on any other failure.
+  /// last_failure() gives the cause.
   [[nodiscard]] bool try_lock();
 
-  // Waits for up to `d`; not at all if it is 0 or less. False as try_lock().
+  /// Like try_lock(), but waits for up to `d`. It does not wait if `d` is 0 or less.
   template <class Rep, class Period>
   [[nodiscard]] bool try_lock_for(const std::chrono::duration<Rep, Period>& d) {
     return try_for(saturated(d));
   }
 
-  // As try_lock_for with what is left until then, now: a clock that is set meanwhile changes
-  // nothing. In a testing::cluster, `t` may come from the virtual clock or from a real one.
+  /// Like try_lock_for() with the time from now until `t`.
+  ///
+  /// Setting that clock during the wait has no effect. In a testing::cluster, `t` may come from the
+  /// virtual clock or from a real one.
   template <class Clock, class Duration>
   [[nodiscard]] bool try_lock_until(const std::chrono::time_point<Clock, Duration>& t) {
     return try_for(until(t));
   }
 
-  // Releases, whether the lock is still held or was lost. Never waits for a node. Stop callbacks
-  // run on this thread, as at lease::release(). REQUIRES: locked, else it ends the process.
+  /// Unlocks the mutex, whether the lock is still held or was lost. It never waits for a node.
+  ///
+  /// Stop callbacks run on this thread, as in lease::release().
+  ///
+  /// Requires: the mutex is locked. Otherwise the process aborts.
   void unlock() noexcept;
 
-  // Whether it is locked, and the lease behind it still held: lease::held().
+  /// True if the mutex is locked and its lease is still held. See lease::held().
   [[nodiscard]] bool held() const noexcept;
 
-  // The lease's while it is locked; else a token that can never be stopped. lease::stop_token().
+  /// Returns lease::stop_token() while locked, or else a token that can never be stopped.
   [[nodiscard]] std::stop_token stop_token() const noexcept;
 
-  // With lock_options::fenced, the number of the lease while it is locked: lease::fence(). Else 0.
+  /// Returns lease::fence() while locked with lock_options::fenced, or else 0.
   [[nodiscard]] std::uint64_t fence() const noexcept;
 
-  // Why the last call that failed did so, of all threads' calls on this object.
+  /// Returns the failure of the latest failed call on this object, by any thread.
   [[nodiscard]] std::optional<failure> last_failure() const;
 
  private:
@@ -132,7 +147,7 @@ class REDLOCK_API mutex {
   std::optional<failure> last_failure_;
 };
 
-// mutex has what both names ask for.
+/// Another name for mutex, which meets the requirements of both standard types.
 using timed_mutex = mutex;
 
 }  // namespace redlock

@@ -1,15 +1,5 @@
-// operation<T>: something asked for that has not started yet. It starts when it is consumed, in one
-// of four ways, and ends exactly once, in a result<T>:
-//
-//   result<T> r = std::move(op).get();                 // blocks this thread
-//   std::future<result<T>> f = std::move(op).future(); // to be looked at later
-//   std::move(op).then([](result<T> r) noexcept {…});  // calls back on the executor
-//   result<T> r = co_await std::move(op);              // goes on on the executor
-//
-// redlock/asio.h and redlock/boost_asio.h add a fifth way: Asio completion tokens.
-//
-// An operation that is dropped unconsumed never starts. One that is consumed twice, or after it was
-// moved from, ends the process with a message, in release builds too.
+/// @file
+/// Asynchronous operations.
 
 #ifndef REDLOCK_OPERATION_H
 #define REDLOCK_OPERATION_H
@@ -31,14 +21,31 @@ template <class Asio>
 class asio_adapter;
 }  // namespace detail
 
-// Move-only. Thread safety: one thread at a time; it may be consumed on another than made it.
+/// An asynchronous call that has not started yet.
+///
+/// It starts when it is consumed in one of these ways, and ends exactly once, with a `result<T>`:
+///
+///     result<T> r = std::move(op).get();                  // blocks this thread
+///     std::future<result<T>> f = std::move(op).future();  // returns at once
+///     std::move(op).then([](result<T> r) noexcept {…});   // calls back on the executor
+///     result<T> r = co_await std::move(op);               // resumes on the executor
+///
+/// asio.h and boost_asio.h add Asio completion tokens. For the executor, see options::executor. An
+/// operation is move-only. One that is destroyed unconsumed never starts.
+///
+/// Requires: it is consumed at most once, and not after it was moved from. Otherwise the process
+/// aborts with a message, in release builds too.
+///
+/// Thread safety: one thread at a time. It need not be consumed on the thread that created it.
 template <class T>
 class [[nodiscard]] operation {
  public:
+  /// Internal: only the library creates operations.
   explicit operation(std::unique_ptr<detail::starter<T>> what) noexcept : what_(std::move(what)) {}
 
-  // Starts, and waits for the end. On the thread of options::loop it fails with would_deadlock and
-  // starts nothing. REQUIRES: not consumed before, as all four.
+  /// Starts the operation and waits for its result.
+  ///
+  /// On the thread of options::loop, it fails with `would_deadlock` and starts nothing.
   [[nodiscard]] result<T> get() && {
     const auto what = consume();
     if (what->would_deadlock()) return errc::would_deadlock;
@@ -48,9 +55,10 @@ class [[nodiscard]] operation {
     return waiter.take();
   }
 
-  // Starts, and returns at once. The future never has an exception in it. A future that is dropped
-  // does not end the operation (lock_options::stop does); what it then ends in is dropped too: a
-  // lease is released.
+  /// Starts the operation and returns a future, which never holds an exception.
+  ///
+  /// Dropping the future does not cancel the operation; use lock_options::stop for that. The result
+  /// is then dropped too, which releases a lease.
   [[nodiscard]] std::future<result<T>> future() && {
     auto promised = std::make_unique<detail::promised<T>>();
     std::future<result<T>> later = promised->future();
@@ -58,9 +66,11 @@ class [[nodiscard]] operation {
     return later;
   }
 
-  // Starts, and returns at once; f runs once, later, on the executor, never inside this call. f may
-  // be whatever std::invoke can call with a result<T>, move-only or callable only once too; what it
-  // returns is ignored. f must not throw. Every call of the library may be made from it.
+  /// Starts the operation, and later calls `f` once with the result, on the executor.
+  ///
+  /// The call returns at once, and `f` never runs inside it. `f` may be anything that std::invoke
+  /// can call with a `result<T>`, even if it is move-only or callable only once. Its return value
+  /// is ignored. It may make any call of the library, and must not throw.
   template <class F>
   requires std::invocable<std::decay_t<F>, result<T>> && std::constructible_from<std::decay_t<F>, F>
   void then(F&& f) && {
@@ -69,15 +79,18 @@ class [[nodiscard]] operation {
     consume()->start(*called.release(), detail::delivery::executor);
   }
 
-  // co_await std::move(op): starts, and suspends the coroutine; it goes on on the executor, where
-  // it may call, block and await as a callback of then() may.
-  //
-  // The coroutine may be destroyed while it awaits. Then nobody is resumed, an acquire under way
-  // stops waiting as if by lock_options::stop, and a lease that is granted all the same is
-  // released. As with every coroutine, it must not be running at that moment: destroy it on the
-  // executor (in a callback of the same manager), or where you know that the operation cannot have
-  // ended yet. To end the waiting from any other thread, use lock_options::stop: the coroutine goes
-  // on with errc::cancelled. A mistake that is noticed ends the process with a message.
+  /// Starts the operation and suspends the coroutine, which resumes on the executor.
+  ///
+  /// There it may call the library, block and await, like a callback of then().
+  ///
+  /// The coroutine may be destroyed while it is suspended. It is then not resumed, an acquire stops
+  /// waiting as if by lock_options::stop, and a lease that is granted anyway is released. Like any
+  /// coroutine, it must not be running at that moment. Destroy it on the executor, in a callback of
+  /// the same manager, or where the operation cannot have ended yet. A detected violation aborts
+  /// the process with a message.
+  ///
+  /// To end the wait from any other thread, use lock_options::stop. The coroutine then resumes with
+  /// `cancelled`.
   [[nodiscard]] detail::awaiter<T> operator co_await() && { return detail::awaiter<T>(consume()); }
 
  private:

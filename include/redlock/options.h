@@ -1,4 +1,8 @@
-// The options of a lock_manager and of one acquire, each with its default and the reason for it.
+/// @file
+/// Node addresses, and the options of a lock_manager and of an acquire.
+///
+/// A value outside its stated range causes `invalid_argument` before any I/O. docs/options.md helps
+/// to choose the values.
 
 #ifndef REDLOCK_OPTIONS_H
 #define REDLOCK_OPTIONS_H
@@ -26,274 +30,389 @@ class virtual_platform;
 
 using std::chrono::nanoseconds;
 
-// Limits. Beyond them: invalid_argument before any I/O.
+/// The largest number of options::nodes.
 inline constexpr std::size_t nodes_max = 31;
+
+/// The longest resource name, and the longest options::key_prefix, in bytes.
 inline constexpr std::size_t resource_bytes_max = 4096;
-inline constexpr std::size_t resources_max = 64;  // of one lease
+
+/// The largest number of resources in one lease.
+inline constexpr std::size_t resources_max = 64;
+
+/// The longest token that lock_manager::release() accepts, in bytes.
 inline constexpr std::size_t token_bytes_max = 512;
+
+/// The longest options::client_name, in bytes.
 inline constexpr std::size_t client_name_bytes_max = 256;
+
+/// The longest lock_options::owner, in bytes.
 inline constexpr std::size_t owner_bytes_max = 256;
-inline constexpr std::size_t permits_max = 64;           // of one semaphore
-inline constexpr std::size_t unix_path_bytes_max = 107;  // what the system takes
 
-// One Redis master. The masters must be independent of each other: replicas of one another, or
-// shards of one Cluster, give no quorum.
-//
-//   redis://[user[:password]@]host[:port][/db]    host: a name, an IPv4 address, or [IPv6]
-//   rediss://…                                     the same, over TLS: options::tls
-//   unix:/path/to.sock                             credentials: unix://user:password@/path/to.sock
-//   host[:port]
-//
-// Parameters may follow, as in `?db=1&durable=1`: db, the database; durable, 1 or 0.
-// A user without a password, `user@`, is for options::password_file and options::credentials.
-// User, password and path are percent-decoded. docs/input.md lists the accepted forms of other
-// clients, such as valkey:// and ?password=.
+/// The largest number of permits of one semaphore.
+inline constexpr std::size_t permits_max = 64;
+
+/// The longest endpoint::unix_path, in bytes. This is the system's limit.
+inline constexpr std::size_t unix_path_bytes_max = 107;
+
+/// The address and credentials of one Redis master.
+///
+/// The masters must be independent. Replicas of each other, or shards of one Cluster, cannot form a
+/// quorum. A URI has one of these forms:
+///
+///     redis://[user[:password]@]host[:port][/db]   host: a name, an IPv4 address, or [IPv6]
+///     rediss://…                                   the same over TLS; see options::tls
+///     unix:/path/to.sock
+///     unix://user:password@/path/to.sock
+///     host[:port]
+///
+/// Parameters may follow, as in `?db=1&durable=1`. `db` selects the database, and `durable` is 1 or
+/// 0. A user without a password gets it from options::password_file or options::credentials. User,
+/// password and path are percent-decoded. docs/input.md lists the accepted forms of other clients,
+/// such as `valkey://` and `?password=`.
 struct REDLOCK_API endpoint {
-  std::string host;
-  std::uint16_t port = 6379;
-  bool tls = false;       // rediss://
-  std::string unix_path;  // when set, host and port are not used
-  std::string username;
-  std::string password;
-  int database = 0;
+  std::string host;           ///< A host name or IP address.
+  std::uint16_t port = 6379;  ///< The TCP port. It must not be 0.
+  bool tls = false;           ///< True to connect with TLS, as `rediss://` does.
+  std::string unix_path;      ///< An absolute socket path. If set, host and port are ignored.
+  std::string username;       ///< The ACL user, or empty for the server's default user.
+  std::string password;       ///< The password, or empty for none.
+  int database = 0;           ///< The database number. It must not be negative.
 
-  // If true, this server loses no data in a crash (`appendonly yes`, `appendfsync always`,
-  // `no-appendfsync-on-rewrite no`), and may vote right after a restart. The library checks these
-  // settings if the server allows CONFIG GET. If they differ, the node is guarded like any other,
-  // and node_status::last_error says why. See options::restart_guard.
+  /// Declares that the server loses no data in a crash, so that it may vote right after a restart.
+  ///
+  /// That needs `appendonly yes`, `appendfsync always` and `no-appendfsync-on-rewrite no`. The
+  /// library checks these settings if the server allows CONFIG GET. If they differ, the node is
+  /// guarded like any other, and node_status::last_error says why. See options::restart_guard.
   bool durable = false;
 
+  /// Creates an endpoint without an address. Set `host` or `unix_path` before using it.
   endpoint() = default;
-  // Throws lock_error(invalid_argument), naming the part that is wrong, never the password.
+
+  /// Parses a URI.
+  ///
+  /// Throws: lock_error with `invalid_argument`. The message names the invalid part, and never
+  /// contains the password.
   endpoint(std::string_view uri);  // NOLINT: a list of strings reads well
-  endpoint(const char* uri) : endpoint(std::string_view(uri)) {}         // NOLINT
+
+  /// Parses a URI, like the overload for std::string_view.
+  endpoint(const char* uri) : endpoint(std::string_view(uri)) {}  // NOLINT
+
+  /// Parses a URI, like the overload for std::string_view.
   endpoint(const std::string& uri) : endpoint(std::string_view(uri)) {}  // NOLINT
 
-  // For people and logs: "10.0.0.1:6379", "[::1]:6379", "unix:/run/redis.sock". No credentials.
+  /// Returns the address for logs, without credentials.
+  ///
+  /// Examples are `10.0.0.1:6379`, `[::1]:6379` and `unix:/run/redis.sock`.
   [[nodiscard]] std::string name() const;
 };
 
-// The nodes in a list of URIs, as in REDLOCK_NODES: separated by commas, semicolons or white space,
-// and optionally quoted. A comma within a URI is written %2C. Throws lock_error(invalid_argument)
-// for an empty, wrong or ambiguous entry; the message gives its position and never a password.
+/// Parses a list of URIs, in the format of the variable REDLOCK_NODES.
+///
+/// Commas, semicolons or white space separate the entries, which may be quoted. Write a comma
+/// within a URI as `%2C`.
+///
+/// Throws: lock_error with `invalid_argument` for an empty, invalid or ambiguous entry. The message
+/// gives its position, and never contains a password.
 [[nodiscard]] REDLOCK_API std::vector<endpoint> parse_nodes(std::string_view list);
 
-// What a connection authenticates with. Without a password it does not authenticate. Without a user
-// name it is the server's default user.
+/// The user and password of a connection, as options::credentials returns them.
 struct credentials {
-  std::string username;
-  std::string password;
+  std::string username;  ///< The ACL user, or empty for the server's default user.
+  std::string password;  ///< The password. If it is empty, the connection does not authenticate.
 };
 
-// How connections to rediss:// nodes are secured: TLS 1.2 or later, by OpenSSL. All files are PEM,
-// and are read again for every connection, so that certificates may be renewed while the
-// lock_manager lives.
+/// The TLS settings for `rediss://` nodes. Connections use TLS 1.2 or later, through OpenSSL.
+///
+/// All files are PEM. They are read for each new connection, so certificates can be renewed while
+/// the lock_manager lives.
 struct tls_options {
-  // The trusted certificates: root or intermediate authorities, or the servers' own. Empty: those
-  // that OpenSSL trusts on this machine.
+  /// The trusted certificates: root or intermediate CAs, or the servers' own. Default: the system's
+  /// trust store.
   std::string ca_file = {};
 
-  // What this client shows to servers that ask for it (`tls-auth-clients yes`, Redis' default): its
-  // certificate, with those between it and the authority. Empty: none.
+  /// The client certificate, followed by any intermediates. Default: none.
+  ///
+  /// Servers with `tls-auth-clients yes`, Redis' default, require one.
   std::string certificate_file = {};
-  std::string key_file = {};  // its private key, without a passphrase; empty: in certificate_file
 
-  // The name that every server's certificate must have. Empty: the endpoint's host; a unix socket
-  // has none.
+  /// The private key of `certificate_file`, without a passphrase. Default: the key is in that file.
+  std::string key_file = {};
+
+  /// The name expected in every server's certificate. Default: the endpoint's host.
+  ///
+  /// A unix socket has no host, so it needs this name unless `verify` is false.
   std::string server_name = {};
 
-  // If false, whoever answers is believed to be the server, with any certificate. Only for tests.
+  /// If false, any certificate is accepted, so anyone can pose as the server. Only for tests.
   bool verify = true;
 
+  /// Compares all members.
   friend bool operator==(const tls_options&, const tls_options&) = default;
 };
 
-// The options of one lock_manager, for all of its locks.
+/// The options of a lock_manager, which apply to all of its locks.
 struct options {
-  // The defaults, with the nodes that the variable REDLOCK_NODES names, separated by commas; a
-  // comma within a URI is written %2C. Throws lock_error (invalid_argument) if there is none, or if
-  // one is wrong.
+  /// Returns the defaults, with the nodes of the environment variable REDLOCK_NODES.
+  ///
+  /// parse_nodes() describes the format.
+  ///
+  /// Throws: lock_error with `invalid_argument` if the variable names no node, or an invalid one.
   [[nodiscard]] REDLOCK_API static options from_environment();
 
-  std::vector<endpoint> nodes = {};  // 1 to 31; an odd number uses them best
+  /// The masters: 1 to 31, each listed once. An even number tolerates no more failures than one
+  /// fewer.
+  std::vector<endpoint> nodes = {};
 
-  // The number of nodes that must agree. 0 means the majority, nodes/2+1. A smaller number is
-  // refused, a larger one is allowed.
+  /// The number of nodes that must agree. 0 means the majority, `nodes.size() / 2 + 1`.
+  ///
+  /// Range: 0, or the majority to the number of nodes.
   std::size_t quorum = 0;
 
-  // The time that a node has to answer in one round, or ttl/2 if that is less. A node that takes
-  // longer has no vote in that round. Keep it far below every ttl. 1 ms to 1 h. An attempt that
-  // wins its quorum after more than 5 s is repeated within this time (rule G8).
+  /// The time that a node has to reply in one round, capped at half the TTL.
+  ///
+  /// A slower node has no vote in that round. Keep the value far below every TTL. An attempt that
+  /// wins its quorum after more than 5 s is repeated within this time (rule G8). Range: 1 ms to
+  /// 1 h.
   nanoseconds node_timeout = std::chrono::milliseconds{50};
 
-  // The time to connect to a node and to set the connection up. It starts again when a name,
-  // credentials or certificates have been looked up. 1 ms to 1 h.
+  /// The time allowed for connecting to a node and setting the connection up.
+  ///
+  /// It restarts after a lookup of a name, credentials or certificates. Range: 1 ms to 1 h.
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
-  // If commands are pending and no byte has arrived for this time, the connection is closed and
-  // made anew. A longer node_timeout takes its place. 1 ms to 1 h.
+  /// The silence after which a connection with pending commands is closed and reopened.
+  ///
+  /// `node_timeout` applies instead if it is longer. Range: 1 ms to 1 h.
   nanoseconds hung_timeout = std::chrono::seconds{1};
 
-  // The largest difference between the rates of two clocks. The validity of a lease is ttl - (ttl *
-  // drift_factor + 2 ms). 0 to 0.5.
+  /// The largest assumed difference between the rates of two clocks.
+  ///
+  /// A lease is valid for `ttl - (ttl * drift_factor + 2 ms)`. Range: 0 to 0.5.
   double drift_factor = 0.01;
 
-  // The longest ttl that this client may ask for. 1 ms to 365 days. The two guards below last for
-  // max(60 s, max_ttl) plus drift, so a smaller value does not shorten them. Other clients do not
-  // learn this value: a ttl above 60 s is safe across restarts and failovers only if every client
-  // of the resource sets max_ttl at least that high (rule D6).
+  /// The longest TTL that this client may request.
+  ///
+  /// The restart and clock guards last for `max(60 s, max_ttl)` plus drift, so a smaller value does
+  /// not shorten them. Other clients do not learn this value. A TTL above 60 s is therefore safe
+  /// across restarts and failovers only if every client of the resource sets `max_ttl` at least
+  /// that high (rule D6). Range: 1 ms to 365 days.
   nanoseconds max_ttl = std::chrono::seconds{60};
 
-  // If true, a node has no vote on acquires for about a minute after it restarted or was promoted,
-  // since it may have forgotten locks that are still held (rules D3, D6). The node's own uptime
-  // counts, so that a new client does not have to wait. For a promoted replica, the minute begins
-  // when the first client records the promotion on that node (D7); for a node that refuses INFO, it
-  // begins with each connection. Set it to false only if all nodes keep all writes through any
-  // crash, or are there to try things on.
+  /// If true, a restarted or promoted node cannot vote on acquires or adoptions for about a minute.
+  ///
+  /// It may have forgotten locks that are still held (rules D3, D6, T3). The minute counts from:
+  /// - the server's start, by its own uptime, so a new client does not have to wait;
+  /// - for a promoted replica, the time when the first client recorded the promotion (rule D7);
+  /// - for a node that denies INFO, each new connection. Such a node still votes on adoptions.
+  ///
+  /// Turn it off only if all nodes keep every write through any crash, or for throw-away nodes.
   bool restart_guard = true;
 
-  // If true, a node has no vote on acquires for about a minute after its clock jumped forward,
-  // since its keys expired too early. Its earlier votes no longer count, so a lease that has too
-  // few other nodes is lost at once (rule D4). Set it to false only if no clock of a node is ever
-  // stepped.
+  /// If true, a node whose clock jumped forward cannot vote on acquires or adoptions for about a
+  /// minute.
+  ///
+  /// Its keys expired early. Its earlier votes become void, so a lease without a quorum on the
+  /// other nodes is lost at once (rule D4). Turn it off only if no node's clock is ever stepped.
   bool clock_guard = true;
 
-  // Used by the clock guard at first contact with a node, and after more than a second without an
-  // answer. If the node's clock is ahead of most other nodes' by more than this, it counts as one
-  // that just jumped forward. A single node is compared with this machine's wall clock. 1 ms to 1
-  // h.
+  /// The most that a node's clock may be ahead of most other nodes' clocks.
+  ///
+  /// The clock guard checks it at first contact, and after more than a second without a reply. A
+  /// node that is further ahead counts as having just jumped forward. A single node is compared
+  /// with this machine's wall clock. Range: 1 ms to 1 h.
   nanoseconds max_clock_offset = std::chrono::seconds{1};
 
-  // If true, acquires that wait for the same resource are served first in, first out. Within one
-  // lock_manager, only the first of them asks the nodes. Between processes, one node (the
-  // resource's lead) keeps a queue beside the lock, in the key "redlock-queue:" + the lock's key; a
-  // release hands the lock on to the first in that queue (rules W). The queue is only advice: any
-  // client gets a lock that a quorum has free. Programs that do not queue (other libraries, or this
-  // one with `false`) find the lock free for a moment about once a second. If the user of a node
-  // has no right to the commands of queues (see docs/access.md), that node keeps none. True by
-  // default, since without an order some may wait for ever. Use the same value in all clients.
+  /// If true, waiters for a resource are served in arrival order, as a best effort (rule W13).
+  ///
+  /// Without an order, some waiters may starve. Use the same value in all clients.
+  ///
+  /// Within one lock_manager, only the first waiter contacts the nodes. Between processes, one
+  /// node, the resource's *lead*, keeps a queue in the key "redlock-queue:" + the lock's key. A
+  /// release hands the lock to the first waiter in it. A node keeps no queue if its user lacks the
+  /// permissions (docs/access.md).
+  ///
+  /// The queue is advisory: any client gets a lock that is free on a quorum. Clients that do not
+  /// queue, such as other libraries or this one without `fairness`, find the lock briefly free
+  /// about once a second. See docs/waiting.md.
   bool fairness = true;
 
-  // If true, a waiter is called when its turn comes, over a second connection to each node, which
-  // is opened when an acquire first waits. It still looks every 100 to 250 ms, in case a call was
-  // lost. If false, or if a node refuses that connection, waiters look every 10 to 20 ms, which is
-  // slower and more work for the nodes. Has no effect without fairness.
+  /// If true, a waiter is woken through Pub/Sub when its turn comes.
+  ///
+  /// This uses a second connection to each node, opened when an acquire first waits. A waiter still
+  /// polls every 100 to 260 ms, in case a wake-up is lost. If the option is false, or a node
+  /// refuses that connection, waiters poll every 10 to 20 ms, which is slower and loads the nodes
+  /// more. It has no effect without `fairness`.
   bool wakeups = true;
 
-  // A lock's key is key_prefix + resource. At most 4,096 bytes. No key may begin with
-  // "redlock-fence:" or "redlock-queue:".
+  /// The prefix of lock keys: a lock's key is `key_prefix + resource`.
+  ///
+  /// It has at most 4,096 bytes. No key may start with "redlock-fence:" or "redlock-queue:".
   std::string key_prefix = "redlock:";
 
-  // The name of this client in the tokens on the nodes, so that people can see who holds a lock. If
-  // empty, it is "host:pid". At most 256 bytes.
+  /// The name in this client's tokens, which shows people who holds a lock.
+  ///
+  /// It has at most 256 bytes. Default: "host:pid".
   std::string client_name = {};
 
-  // The largest number of locks that are held or asked for at once, waiting ones included. One more
-  // fails with limit_reached. The same number of ended leases may wait for a node to confirm their
-  // release; the keys of any further ones are left to expire. 1 to 10 million.
+  /// The largest number of locks that are held, requested or waited for at once.
+  ///
+  /// A further request fails with `limit_reached`. Inspections have a separate limit of the same
+  /// size. So do ended leases that wait for a node to confirm their release; the keys of any
+  /// further ones are left to expire. Range: 1 to 10,000,000.
   std::size_t max_locks = 100'000;
-  // Old spelling (detail/compat.h). It applies while max_locks has its default value.
+
+  /// The old spelling of `max_locks`. It applies while `max_locks` has its default value.
   std::size_t max_leases = 100'000;
 
-  // Called for every new connection, and used instead of the endpoint's user and password, so that
-  // a password may change while the lock_manager lives. Runs on a thread of its own, for several
-  // nodes at once, and may block: only that node waits for it. A late result is still used.
-  // Rejected credentials are requested again and end no wait. The destructor does not wait for it,
-  // so the function must own what it uses. If it throws, the connection is tried again later, and
-  // node_status::last_error contains what(). Default: none.
+  /// Supplies the user and password for each new connection, in place of the endpoint's.
+  ///
+  /// This lets a password change while the lock_manager lives. The function runs on a separate
+  /// thread, for several nodes at once. It may block, which delays only that node, and a late
+  /// result is still used. The manager's destructor does not wait for it, so it must own what it
+  /// uses.
+  ///
+  /// Rejected credentials are requested again, and do not end an acquire's wait. If the function
+  /// throws, the connection is retried later, and node_status::last_error contains `what()`.
+  /// Default: none.
   std::function<redlock::credentials(const endpoint&)> credentials = {};
 
-  // A file whose first line is the password of all nodes that have none of their own. It is read
-  // again for every new connection; the text of a pipe is remembered. Not together with
-  // `credentials`. Empty: none.
+  /// A file whose first line is the password of all nodes that have none of their own.
+  ///
+  /// It is read for each new connection, but the text of a pipe is cached. It cannot be combined
+  /// with `credentials`. Default: none.
   std::string password_file = {};
 
-  // For rediss:// nodes. Certificates that cannot be read or are refused make a node `denied`, and
-  // node_status::last_error says why.
+  /// The settings for `rediss://` nodes. Changing them without such a node is an error.
+  ///
+  /// A certificate that is unreadable or rejected makes a node `denied`, and
+  /// node_status::last_error says why.
   tls_options tls = {};
 
-  // Runs completions on threads of yours. It is called with each completion, from any thread, and
-  // must have it run once, later, on any thread. It must not run it inside the call, block, or
-  // throw. Completions may still run after the lock_manager is destroyed. Default: a thread of the
-  // lock_manager, one completion after the other; with `loop`, that loop.
+  /// Runs completions on your own threads.
+  ///
+  /// It is called from any thread with each completion, and must arrange for it to run once, later,
+  /// on any thread. It must not run the completion inside the call, block or throw. Completions may
+  /// still run after the lock_manager is destroyed.
+  ///
+  /// Default: completions run one at a time on a thread of the manager, or on `loop` if that is
+  /// set.
   std::function<void(std::function<void()>)> executor = {};
 
-  // Called with each event: what becomes of nodes, acquires and leases. Runs on a thread of its
-  // own, one event after the other, and may block: nothing waits for it but the destructor or, with
-  // `loop`, the last turn of that loop; afterwards it is not called any more. If 10,000 events
-  // wait, further ones are left out, and event::missed counts them. It must not throw. Default:
-  // none. lock_manager::metrics() counts without it.
+  /// Receives an event for each change to a node, an acquire or a lease.
+  ///
+  /// It runs on a separate thread, one event at a time. It may block, but must not throw. Only the
+  /// manager's destructor waits for it or, with `loop`, the manager's last iteration of that loop.
+  /// It is not called after that. While 10,000 events are queued, further ones are dropped and
+  /// counted in event::missed.
+  ///
+  /// Default: none. lock_manager::metrics() does not depend on it.
   std::function<void(const event&)> on_event = {};
 
-  // An acquire that waits for this long is reported as event_kind::waiting, and again each time its
-  // wait has doubled. 1 ms to 1 h.
+  /// The wait after which an acquire is reported as event_kind::waiting.
+  ///
+  /// It is reported again each time its wait has doubled. Range: 1 ms to 1 h.
   nanoseconds long_wait = std::chrono::seconds{10};
 
-  // A libuv loop of yours that does all the work, instead of a thread of the lock_manager. Run it
-  // until the operation close() has ended or, after the destructor, until nothing of the
-  // lock_manager is left on it. Without `executor`, completions and stop callbacks run on it, too,
-  // in a later turn (rule H1). A blocking call on its thread fails with would_deadlock; on another
-  // thread, it waits for you to run the loop. While the loop does not run, no lease is renewed and
-  // no stop is signalled, but held() still follows the clock. REQUIRES: the lock_manager is made on
-  // the thread that runs the loop.
+  /// Your own libuv loop, to do the manager's work in place of its threads.
+  ///
+  /// Run it until lock_manager::close() has completed or, after the destructor, until the manager
+  /// has nothing left on it. Without `executor`, completions and stop callbacks run on it too, in a
+  /// later iteration (rule H1).
+  ///
+  /// A blocking call on the loop's thread fails with `would_deadlock`. On another thread, it waits
+  /// for you to run the loop. While the loop is not running, no lease is renewed and no stop is
+  /// signalled, but lease::held() still follows the clock.
+  ///
+  /// Requires: the lock_manager is created on the thread that runs the loop.
   uv_loop_s* loop = nullptr;
 
-  // If true, connections are set up without any write, so that inspect() and nodes() also work on a
-  // server under CLIENT PAUSE WRITE. Meant for monitoring: locks still work, but every call sends
-  // the text of its script, and this client records no promotion (rule D7).
+  /// If true, connections are set up without any write. This is meant for monitoring.
+  ///
+  /// lock_manager::inspect() and lock_manager::nodes() then work on a server under CLIENT PAUSE
+  /// WRITE. Locks still work, but every call sends the text of its script, and this client records
+  /// no promotion (rule D7).
   bool read_only_setup = false;
 
-  // Set by testing::cluster::options(), to replace the network and the clock. Leave it as it is.
+  /// Internal: testing::cluster::options() sets it to replace the network and the clock. Do not
+  /// change it.
   std::shared_ptr<detail::virtual_platform> platform = {};
 
-  // If true, commands for different locks may share one script call, which halves the load on the
-  // nodes. A connection does that only after a probe has shown that keys of different slots reach
-  // one server (rule B4). Set it to false behind a proxy that routes keys by their prefix, or that
-  // may be given more shards: the probe cannot detect these, and two clients could hold one lock.
+  /// If true, commands for different locks may share one script call, which halves the nodes' load.
+  ///
+  /// A connection batches only after a probe has shown that keys of different slots reach one
+  /// server (rule B4). Turn it off behind a proxy that routes keys by their prefix, or that may get
+  /// more shards. The probe cannot detect these, and two clients could hold one lock.
   bool batching = true;
 };
 
-// How long to pause between two attempts while others hold the lock. All policies but custom add
-// jitter, so that clients that failed together do not try again together. With options::fairness, a
-// waiter in a queue uses the policy only if its attempts are limited, by max_attempts or by `spin`.
+/// Chooses the pause between two attempts while other clients hold the lock.
+///
+/// All policies but `custom` add jitter, so that clients that failed together do not retry
+/// together. With options::fairness, a queued waiter follows the policy only if `spin` or
+/// lock_options::max_attempts limits its attempts. The parameters are in lock_options.
 enum class retry_policy : std::uint8_t {
-  fixed,        // random, from half of retry_delay to one and a half times
-  exponential,  // random in a window that doubles from retry_delay up to retry_max ("full jitter")
-  hybrid,       // spins at first, for short holds, then exponential; never sleeps more than 4 ms
-                // past the moment when the key that was met must have expired
-  spin,      // about every spin_interval while spin_budget and spin_tries last; then it gives up,
-             // whatever is left of `wait`
-  adaptive,  // as this process has seen the resource being held by its own adaptive acquires: in
-             // 99 of 100 cases for less than short_hold: about every spin_interval; for more
-             // than long_hold: exponential; between, or not known yet: hybrid
-  custom,    // what retry_pause says
+  /// A random pause of 0.5 to 1.5 times `retry_delay`.
+  fixed,
+
+  /// A random pause in a window that doubles from `retry_delay` to `retry_max` ("full jitter").
+  exponential,
+
+  /// Like `spin` at first, for short holds, and then like `exponential`. It never pauses for more
+  /// than 4 ms past the expiry of the key that refused it.
+  hybrid,
+
+  /// A pause of about `spin_interval`. The acquire gives up after `spin_budget` or `spin_tries`,
+  /// regardless of `wait`.
+  spin,
+
+  /// Follows the resource's p99 hold time, as this process's adaptive acquires have seen it. Below
+  /// `short_hold`, it pauses for about `spin_interval`. Above `long_hold`, it is `exponential`. In
+  /// between, or without data, it is `hybrid`.
+  adaptive,
+
+  /// The pause that `retry_pause` returns.
+  custom,
 };
 
-// The input of retry_policy::custom.
+/// The input of a pause_function.
 struct pause_request {
-  std::uint32_t attempts = 0;  // that failed so far
-  nanoseconds waited{0};       // since the call
-  nanoseconds key_left{0};     // the least that was left of a key in the way; 0: unknown
-  nanoseconds usual_hold{0};   // p99, as adaptive sees it; 0: unknown
+  std::uint32_t attempts = 0;  ///< The number of failed attempts so far.
+  nanoseconds waited{0};       ///< The time since the call.
+  nanoseconds key_left{0};     ///< The shortest TTL left on a key that refused; 0 if unknown.
+  nanoseconds usual_hold{0};   ///< The p99 hold time that `adaptive` uses; 0 if unknown.
 };
 
-// Returns the pause before the next attempt, which is clamped to 1 ms to 1 h. It is called on the
-// thread that runs the loop: the lock_manager's own, or one that waits in a blocking call.
-// Everything else waits for it, so it must not block, nor call the lock_manager.
+/// Returns the pause before the next attempt, for retry_policy::custom.
+///
+/// The result is clamped to the range of 1 ms to 1 h. `context` is lock_options::retry_context.
+///
+/// It is called on the thread that runs the loop: the lock_manager's own, or one that waits in a
+/// blocking call. All other work waits for it, so it must not block or call the lock_manager.
 using pause_function = nanoseconds (*)(const pause_request& at, void* context) noexcept;
 
-// When a lease renews itself.
+/// The schedule on which a lease renews itself.
+///
+/// Jitter moves each renewal earlier by up to 10 % of the interval.
 class renewal {
  public:
-  // At a third of the ttl.
+  /// Renews after a third of the TTL.
   static constexpr renewal automatic() noexcept { return {kind::automatic, nanoseconds{0}}; }
-  // Only by lease::renew().
+
+  /// Renews only when lease::renew() is called.
   static constexpr renewal manual() noexcept { return {kind::manual, nanoseconds{0}}; }
-  // At this age of the last confirmed round: 1 ms or more, and before the lease's stop signal.
+
+  /// Renews `interval` after the start of the last confirmed round.
+  ///
+  /// The interval must be at least 1 ms, and end before the lease's stop signal.
   static constexpr renewal every(nanoseconds interval) noexcept { return {kind::every, interval}; }
 
+  /// True if this was made by automatic().
   [[nodiscard]] constexpr bool is_automatic() const noexcept { return kind_ == kind::automatic; }
+
+  /// True if this was made by manual().
   [[nodiscard]] constexpr bool is_manual() const noexcept { return kind_ == kind::manual; }
+
+  /// Returns the interval given to every(), or else 0.
   [[nodiscard]] constexpr nanoseconds interval() const noexcept { return interval_; }
 
  private:
@@ -303,71 +422,106 @@ class renewal {
   nanoseconds interval_;
 };
 
+/// A lock_options::wait without a limit.
 inline constexpr nanoseconds wait_forever = nanoseconds::max();
 
-// The options of one acquire, and of the lease that it returns.
+/// The options of one acquire, and of the lease that it returns.
 struct lock_options {
-  // The time after which the nodes drop the lock unless it is renewed. Rounded up to whole
-  // milliseconds. At most options::max_ttl; renewal, which is on by default, keeps a lock for
-  // longer. It must leave a validity above min_validity.
+  /// The time after which the nodes drop the lock unless it is renewed.
+  ///
+  /// It is rounded up to whole milliseconds. It may be at most options::max_ttl; renewal, which is
+  /// on by default, keeps a lock for longer. After the allowance for drift, it must leave more than
+  /// `min_validity` and `stop_margin`.
   nanoseconds ttl = std::chrono::seconds{10};
 
-  // The time to keep trying while others hold the lock. With 0, a holder refuses the acquire in one
-  // round trip; but if rivals split the votes so that none has a quorum, up to 4 more attempts
-  // follow within 4 node time-outs (rule G7). These attempts, and the first one, may overrun a
-  // short wait.
+  /// The time to keep trying while other clients hold the lock. Range: 0 to wait_forever.
+  ///
+  /// With 0, an acquire of a held lock fails in one round trip. If rivals split the votes so that
+  /// none has a quorum, up to 4 more attempts follow within 4 node timeouts (rule G7). These
+  /// attempts, and the first one, may overrun a short wait.
   nanoseconds wait = nanoseconds{0};
-  // The largest number of attempts. 1 also turns off the retries of a split vote; 0 means no limit
-  // but `wait`. With `permits`, asking for one after the other is one attempt. With
-  // options::fairness, time spent behind other acquires of this lock_manager counts as attempts,
-  // too, although no node is asked.
+
+  /// The largest number of attempts, or 0 for no limit but `wait`.
+  ///
+  /// 1 also disables the retries after a split vote. With `permits`, trying one permit after
+  /// another is one attempt. With options::fairness, time spent behind other acquires of this
+  /// lock_manager also uses up attempts, although no node is contacted.
   std::uint32_t max_attempts = 0;
 
+  /// The policy for the pause between attempts. The next nine members are its parameters.
   retry_policy policy = retry_policy::hybrid;
-  nanoseconds retry_delay = std::chrono::milliseconds{50};   // 1 ms to 1 h
-  nanoseconds retry_max = std::chrono::seconds{1};           // retry_delay to 1 h
-  nanoseconds spin_interval = std::chrono::milliseconds{5};  // 1 ms to 1 h
-  nanoseconds spin_budget = std::chrono::milliseconds{200};  // of the wait, at most; 0 to 1 h
-  std::uint32_t spin_tries = 0;                              // 0: no limit but the budget
-  nanoseconds short_hold = std::chrono::milliseconds{50};    // 0 to long_hold
-  nanoseconds long_hold = std::chrono::milliseconds{200};    // to 1 h
-  pause_function retry_pause = nullptr;                      // for custom, and only for it
-  void* retry_context = nullptr;                             // passed to it
 
-  // A renewal that would come after the stop signal is refused: invalid_argument.
+  /// The mean pause of `fixed`, and the first window of `exponential`. Range: 1 ms to 1 h.
+  nanoseconds retry_delay = std::chrono::milliseconds{50};
+
+  /// The largest window of `exponential`. Range: `retry_delay` to 1 h.
+  nanoseconds retry_max = std::chrono::seconds{1};
+
+  /// The mean pause while spinning. Range: 1 ms to 1 h.
+  nanoseconds spin_interval = std::chrono::milliseconds{5};
+
+  /// The longest part of the wait that is spent spinning. Range: 0 to 1 h.
+  nanoseconds spin_budget = std::chrono::milliseconds{200};
+
+  /// The largest number of retries while spinning, or 0 for no limit but `spin_budget`.
+  std::uint32_t spin_tries = 0;
+
+  /// The hold time below which `adaptive` spins. Range: 0 to `long_hold`.
+  nanoseconds short_hold = std::chrono::milliseconds{50};
+
+  /// The hold time above which `adaptive` backs off exponentially. Range: `short_hold` to 1 h.
+  nanoseconds long_hold = std::chrono::milliseconds{200};
+
+  /// The function of retry_policy::custom. It must be set for that policy, and for no other.
+  pause_function retry_pause = nullptr;
+
+  /// The second argument of `retry_pause`.
+  void* retry_context = nullptr;
+
+  /// The lease's renewal schedule. One that would renew only after the stop signal is invalid.
   redlock::renewal renewal = redlock::renewal::automatic();
 
-  // The longest time that renewals may keep the lock, from its grant. 0 means no limit. Otherwise
-  // ttl to 365 days.
+  /// The longest time that renewals may keep the lock, counted from the grant.
+  ///
+  /// Range: 0 for no limit, or `ttl` to 365 days.
   nanoseconds max_hold = nanoseconds{0};
 
-  // If less validity than this is left when the nodes have answered, the lock is given back, and
-  // the acquire fails with too_slow.
+  /// The validity that a grant must have left when the nodes have replied. It must not be negative.
+  ///
+  /// An attempt with less is rolled back, and its error is `too_slow`.
   nanoseconds min_validity = std::chrono::milliseconds{1};
 
-  // The stop token is stopped this long before the lease runs out, so that work can end in time.
+  /// The stop token fires this long before an unrenewed lease expires, so that work can end in
+  /// time.
+  ///
+  /// It must not be negative, and must leave room for `renewal`. Like `min_validity`, it is a lower
+  /// bound on the validity of a grant.
   nanoseconds stop_margin = nanoseconds{0};
 
-  // Whether the lease has a number by which a resource can refuse the writes of an earlier holder:
-  // lease::fence(). The nodes do more work for it, and keep a second key, "redlock-fence:" + the
-  // lock's key, for a week after the last grant. Only numbers of fenced grants are in order, so all
-  // who lock the resource should ask for them.
+  /// If true, the lease gets a fencing token: lease::fence().
+  ///
+  /// With it, a resource can refuse the writes of an earlier holder. The nodes do more work, and
+  /// keep a second key, "redlock-fence:" + the lock's key, for a week after the last fenced grant
+  /// or renewal. Only fenced grants are ordered, so every client of the resource should set it.
   bool fenced = false;
 
-  // If not empty, the lock is re-entrant: acquires with the same name share it, in any thread or
-  // process. At most 256 bytes; must live until the call with these options, which copies them.
-  // Only for one resource. See docs/lock-types.md.
+  /// If not empty, makes the lock re-entrant: acquires with the same owner share it, in any thread
+  /// or process.
+  ///
+  /// It has at most 256 bytes, and is only for a single resource. The string must live until the
+  /// call that takes these options, which copies it. See docs/lock-types.md.
   std::string_view owner = {};
 
-  // If not 0, the resource is a semaphore: at most so many leases hold it at once, 1 to 64. All who
-  // use it must give the same number: while somebody holds a permit, an acquire with another
-  // number, or of a lock, is refused (held_by_other), or waits if it has a `wait`. Only for
-  // acquire() of one resource, without `owner` and `fenced`: else invalid_argument. Cannot be
-  // detached. See docs/lock-types.md.
+  /// If not 0, makes the resource a semaphore that this many leases can hold at once.
+  ///
+  /// All clients must use the same number. While any permit is held, an acquire with another
+  /// number, or of another type of lock, waits or fails with `held_by_other`.
+  ///
+  /// It is only for lock_manager::acquire() of a single resource, without `owner` or `fenced`. A
+  /// permit cannot be detached. Range: 0 to 64. See docs/lock-types.md.
   std::uint32_t permits = 0;
 
-  // A std::stop_token that ends the waiting, with errc::cancelled. It does not end a lease that was
-  // granted.
+  /// A std::stop_token that ends the wait with `cancelled`. It does not end a granted lease.
   stop_slot stop = {};
 };
 

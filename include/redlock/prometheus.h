@@ -1,11 +1,5 @@
-// Exports the metrics of a lock_manager by prometheus-cpp. Link redlock::prometheus.
-//
-//   redlock::lock_manager locks({…});
-//   const auto collector = std::make_shared<redlock::prometheus_collector>(locks);
-//   prometheus::Exposer exposer("0.0.0.0:9464");
-//   exposer.RegisterCollectable(collector);
-//
-// docs/monitoring.md names the metrics, and has a dashboard and alert rules.
+/// @file
+/// Exports metrics through prometheus-cpp. Link `redlock::prometheus`.
 
 #ifndef REDLOCK_PROMETHEUS_H
 #define REDLOCK_PROMETHEUS_H
@@ -27,16 +21,28 @@
 
 namespace redlock {
 
-// Thread safety: any thread.
+/// Exports the metrics of a lock_manager to Prometheus.
+///
+///     redlock::lock_manager locks({…});
+///     const auto collector = std::make_shared<redlock::prometheus_collector>(locks);
+///     prometheus::Exposer exposer("0.0.0.0:9464");
+///     exposer.RegisterCollectable(collector);
+///
+/// docs/monitoring.md lists the metrics, and has a dashboard and alert rules.
+///
+/// Thread safety: any thread.
 class prometheus_collector final : public prometheus::Collectable {
  public:
-  // `locks` must outlive this, and every scrape: make the exposer last, as above. `labels` are
-  // added to every metric: {{"service", "billing"}}. Tell several lock_managers of one process
-  // apart by them.
+  /// Creates a collector that adds `labels`, such as `{{"service", "billing"}}`, to every metric.
+  ///
+  /// Use labels to tell several managers of one process apart.
+  ///
+  /// Requires: `locks` outlives the collector and every scrape, so create the exposer last.
   explicit prometheus_collector(const lock_manager& locks,
                                 std::vector<prometheus::ClientMetric::Label> labels = {})
       : locks_(locks), labels_(std::move(labels)) {}
 
+  /// Returns the current metrics. The exposer calls it for each scrape.
   [[nodiscard]] std::vector<prometheus::MetricFamily> Collect() const override {
     const metrics m = locks_.metrics();
     std::vector<prometheus::MetricFamily> all;

@@ -1,4 +1,5 @@
-// Everything a user of the library needs.
+/// @file
+/// Includes the whole API, except for asio.h, boost_asio.h, prometheus.h and testing.h.
 
 #ifndef REDLOCK_REDLOCK_H
 #define REDLOCK_REDLOCK_H

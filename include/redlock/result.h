@@ -1,7 +1,5 @@
-// result<T>: a T, or the failure that stood in its way.
-//
-// The members of std::expected<T, failure>, so that a reader knows them already; never an alias of
-// it, which would make the ABI depend on the language version of whoever includes this header.
+/// @file
+/// The return type of calls that can fail.
 
 #ifndef REDLOCK_RESULT_H
 #define REDLOCK_RESULT_H
@@ -17,12 +15,12 @@
 namespace redlock {
 namespace detail {
 
-// Whether a T that is dropped gives something back, so that a temporary result<T> must not be
-// tested: `if (locks.acquire("x")) {…}` would hold nothing inside its block.
+// True if destroying a T releases something, so that a temporary result<T> must not be tested:
+// `if (locks.acquire("x")) {…}` would hold nothing inside its block.
 template <class T>
 inline constexpr bool gives_back_when_dropped = false;
 
-// The one of a result's two sides that is asked for, or the end of the process.
+// These return the value or the failure, and abort if the result holds the other.
 template <class State>
 auto& value_of(State& state) noexcept {
   auto* value = std::get_if<0>(&state);
@@ -38,69 +36,105 @@ auto& failure_of(State& state) noexcept {
 
 }  // namespace detail
 
-// Asking for what is not there ends the process with a message, in release builds too, except for
-// value(), which throws. Thread safety: as of the T in it.
+/// A `T`, or the failure that prevented it.
+///
+/// Its members follow `std::expected<T, failure>`. It is not an alias of that type, because the ABI
+/// would then depend on the caller's language version.
+///
+/// Reading a value or error that it does not contain aborts the process with a message, in release
+/// builds too. Only value() throws instead.
+///
+/// Thread safety: as for `T`.
 template <class T>
 class [[nodiscard]] result {
  public:
-  using value_type = T;
-  using error_type = failure;
+  using value_type = T;        ///< The type of a success.
+  using error_type = failure;  ///< The type of an error.
 
+  /// Creates a success.
   result(T value) noexcept(std::is_nothrow_move_constructible_v<T>)  // NOLINT: implicit by design
       : state_(std::in_place_index<0>, std::move(value)) {}
-  result(failure why) noexcept : state_(std::in_place_index<1>, std::move(why)) {}  // NOLINT
-  result(errc code) noexcept : state_(std::in_place_index<1>, code) {}              // NOLINT
 
+  /// Creates a failure.
+  result(failure why) noexcept : state_(std::in_place_index<1>, std::move(why)) {}  // NOLINT
+
+  /// Creates a failure that has only a code.
+  result(errc code) noexcept : state_(std::in_place_index<1>, code) {}  // NOLINT
+
+  /// True for a success.
   [[nodiscard]] bool has_value() const noexcept { return state_.index() == 0; }
+
+  /// Same as has_value().
   explicit operator bool() const& noexcept { return has_value(); }
-  // Keep it in a variable: if (auto lease = locks.acquire("x")) {…}
+
+  /// Deleted for a temporary `result<lease>`, which would release the lock before the block that it
+  /// guards. Keep it in a variable: `if (auto lease = locks.acquire("x")) {…}`.
   explicit operator bool() && requires detail::gives_back_when_dropped<T>
   = delete;
   explicit operator bool() const&& requires detail::gives_back_when_dropped<T>
   = delete;
 
-  // REQUIRES: has_value().
+  /// Returns the value. Requires: has_value().
   T& operator*() & noexcept { return detail::value_of(state_); }
+
+  /// Returns the value. Requires: has_value().
   const T& operator*() const& noexcept { return detail::value_of(state_); }
+
+  /// Returns the value as an rvalue. Requires: has_value().
   T&& operator*() && noexcept { return std::move(detail::value_of(state_)); }
+
+  /// Accesses a member of the value. Requires: has_value().
   T* operator->() noexcept { return &detail::value_of(state_); }
+
+  /// Accesses a member of the value. Requires: has_value().
   const T* operator->() const noexcept { return &detail::value_of(state_); }
 
-  // Throws lock_error unless has_value().
+  /// Returns the value, or throws lock_error.
   [[nodiscard]] T& value() & { return check(), detail::value_of(state_); }
+
+  /// Returns the value, or throws lock_error.
   [[nodiscard]] const T& value() const& { return check(), detail::value_of(state_); }
+
+  /// Returns the value as an rvalue, or throws lock_error.
   [[nodiscard]] T&& value() && { return check(), std::move(detail::value_of(state_)); }
 
+  /// Returns a copy of the value, or `otherwise` for a failure.
   template <class U>
   [[nodiscard]] T value_or(U&& otherwise) const& {
     return has_value() ? detail::value_of(state_) : static_cast<T>(std::forward<U>(otherwise));
   }
+
+  /// Moves the value out, or returns `otherwise` for a failure.
   template <class U>
   [[nodiscard]] T value_or(U&& otherwise) && {
     return has_value() ? std::move(detail::value_of(state_))
                        : static_cast<T>(std::forward<U>(otherwise));
   }
 
-  // REQUIRES: !has_value().
+  /// Returns the failure. Requires: has_value() is false.
   [[nodiscard]] const failure& error() const& noexcept { return detail::failure_of(state_); }
+
+  /// Returns the failure. Requires: has_value() is false.
   [[nodiscard]] failure& error() & noexcept { return detail::failure_of(state_); }
+
+  /// Returns the failure as an rvalue. Requires: has_value() is false.
   [[nodiscard]] failure&& error() && noexcept { return std::move(detail::failure_of(state_)); }
 
-  // f(T&&) -> result<U>, called if there is a value.
+  /// Returns `f(T&&)`, which must be a result, or passes the failure on.
   template <class F>
   auto and_then(F&& f) && -> std::remove_cvref_t<std::invoke_result_t<F, T&&>> {
     if (!has_value()) return std::move(detail::failure_of(state_));
     return std::invoke(std::forward<F>(f), std::move(detail::value_of(state_)));
   }
 
-  // f(failure&&) -> result<T>, called if there is none.
+  /// Returns `f(failure&&)`, which must be a `result<T>`, or passes the value on.
   template <class F>
   result or_else(F&& f) && {
     if (has_value()) return std::move(*this);
     return std::invoke(std::forward<F>(f), std::move(detail::failure_of(state_)));
   }
 
-  // f(T&&) -> U, or void; gives result<U>.
+  /// Returns `f(T&&)` wrapped in a result, or passes the failure on. `f` may return void.
   template <class F>
   auto transform(F&& f) && -> result<std::remove_cv_t<std::invoke_result_t<F, T&&>>> {
     if (!has_value()) return std::move(detail::failure_of(state_));
@@ -120,46 +154,57 @@ class [[nodiscard]] result {
   std::variant<T, failure> state_;
 };
 
+/// A success without a value, or a failure. It follows the same rules as `result<T>`.
 template <>
 class [[nodiscard]] result<void> {
  public:
-  using value_type = void;
-  using error_type = failure;
+  using value_type = void;     ///< A success has no value.
+  using error_type = failure;  ///< The type of an error.
 
+  /// Creates a success.
   result() noexcept = default;
-  result(failure why) noexcept : state_(std::in_place_index<1>, std::move(why)) {}  // NOLINT
-  result(errc code) noexcept : state_(std::in_place_index<1>, code) {}              // NOLINT
 
+  /// Creates a failure.
+  result(failure why) noexcept : state_(std::in_place_index<1>, std::move(why)) {}  // NOLINT
+
+  /// Creates a failure that has only a code.
+  result(errc code) noexcept : state_(std::in_place_index<1>, code) {}  // NOLINT
+
+  /// True for a success.
   [[nodiscard]] bool has_value() const noexcept { return state_.index() == 0; }
+
+  /// Same as has_value().
   explicit operator bool() const noexcept { return has_value(); }
 
-  // REQUIRES: has_value().
+  /// Does nothing. Requires: has_value().
   void operator*() const noexcept { static_cast<void>(detail::value_of(state_)); }
 
-  // Throws lock_error unless has_value().
+  /// Throws lock_error unless has_value().
   void value() const {
     if (!has_value()) detail::throw_lock_error(error());
   }
 
-  // REQUIRES: !has_value().
+  /// Returns the failure. Requires: has_value() is false.
   [[nodiscard]] const failure& error() const& noexcept { return detail::failure_of(state_); }
+
+  /// Returns the failure as an rvalue. Requires: has_value() is false.
   [[nodiscard]] failure&& error() && noexcept { return std::move(detail::failure_of(state_)); }
 
-  // f() -> result<U>, called on success.
+  /// Returns `f()`, which must be a result, or passes the failure on.
   template <class F>
   auto and_then(F&& f) && -> std::remove_cvref_t<std::invoke_result_t<F>> {
     if (!has_value()) return std::move(*this).error();
     return std::invoke(std::forward<F>(f));
   }
 
-  // f(failure&&) -> result<void>, called on failure.
+  /// Returns `f(failure&&)`, which must be a `result<void>`, or passes the success on.
   template <class F>
   result or_else(F&& f) && {
     if (has_value()) return {};
     return std::invoke(std::forward<F>(f), std::move(*this).error());
   }
 
-  // f() -> U, or void; gives result<U>.
+  /// Returns `f()` wrapped in a result, or passes the failure on. `f` may return void.
   template <class F>
   auto transform(F&& f) && -> result<std::remove_cv_t<std::invoke_result_t<F>>> {
     if (!has_value()) return std::move(*this).error();

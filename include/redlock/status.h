@@ -1,4 +1,5 @@
-// What a lock_manager can tell about its nodes and about who holds a resource. Plain values.
+/// @file
+/// The state of nodes and the holders of a lock. All types are plain values.
 
 #ifndef REDLOCK_STATUS_H
 #define REDLOCK_STATUS_H
@@ -15,91 +16,149 @@
 
 namespace redlock {
 
+/// The state of the connection to a node.
 enum class node_state : std::uint8_t {
-  connecting,  // resolving the name, connecting, or setting the connection up
-  up,          // takes part in every round
-  down,        // no connection; the next try is scheduled
-  denied,      // refuses us for good (wrong password, no right), or is no master that stands alone
-               // (Cluster, Sentinel); tried again all the same
-  duplicate,   // the same server as a node before it in the list, by another address: no vote (D1)
-  replica,     // not a master: no vote (D2)
+  connecting,  ///< The client is resolving the name, connecting, or setting the connection up.
+  up,          ///< The node takes part in every round.
+  down,        ///< There is no connection. A retry is scheduled.
+
+  /// The node refuses permanently (password, permissions or certificate), or is a Cluster node or a
+  /// Sentinel. The client still retries.
+  denied,
+
+  /// The node is the same server as an earlier one in the list, and has no vote (rule D1).
+  duplicate,
+
+  /// The node is not a master, and has no vote (rule D2).
+  replica,
 };
 
-// "connecting", "up", …
+/// Returns the enumerator's name, such as "connecting".
 [[nodiscard]] REDLOCK_API std::string_view to_string(node_state s) noexcept;
 
-// Why a node has no vote on acquires for a while. Its votes on renewals count, and it gets
-// releases. docs/safety.md: D3, D4.
+/// The reason why a node is *guarded*: it temporarily has no vote on acquires and adoptions.
+///
+/// It still gets renewals and releases. Its renewal votes count from 5 s after the client noticed
+/// the event. See rules D3, D4, N9 and T3 in docs/safety.md.
 enum class no_vote_reason : std::uint8_t {
-  none,
-  restarted,      // it may have forgotten locks: it has not run, or been known, for long enough
-  promoted,       // it was a replica, and may lack what its master had
-  unverified,     // it does not tell us who it is, and may be another one since it was connected to
-  clock_stepped,  // its clock went forward: keys expired there too early
+  none,           ///< The node is not guarded.
+  restarted,      ///< It has not run, or been known, for long enough, and may have forgotten locks.
+  promoted,       ///< It may have been a replica, and may lack locks that its master had.
+  unverified,     ///< It does not identify itself, so any new connection may hide a restart.
+  clock_stepped,  ///< Its clock jumped forward, so its keys expired early.
 };
 
-// "restarted", …; empty for none.
+/// Returns "restarted", "promoted", "unverified" or "clock stepped", or an empty view for `none`.
 [[nodiscard]] REDLOCK_API std::string_view to_string(no_vote_reason g) noexcept;
 
+/// The state of one node, as lock_manager::nodes() returns it.
 struct node_status {
-  std::string node;  // "10.0.0.1:6379"
-  node_state state = node_state::connecting;
-  std::chrono::nanoseconds latency{0};  // smoothed time from write to reply; 0: none yet
-  std::uint64_t connects = 0;           // connections that were set up so far
-  std::uint64_t pending = 0;            // commands written and not yet answered
-  bool verified = false;                // it told who it is (INFO); else D1 and D2 rest on trust
-  std::string last_error;               // empty if there was none
-  std::string server = {};              // "Redis 7.0.15"; empty if it does not say
-  std::string eviction = {};            // its maxmemory-policy; empty if it does not say
+  /// The node's address without credentials, such as "10.0.0.1:6379".
+  std::string node;
 
-  // Why, and for how much longer, it has no vote on acquires although it is up; none in any other
-  // state. no_vote_for means something only with a reason.
+  /// The state of the connection.
+  node_state state = node_state::connecting;
+
+  /// The smoothed time from writing a command to its reply, or 0 before the first reply.
+  std::chrono::nanoseconds latency{0};
+
+  /// The number of connections set up so far.
+  std::uint64_t connects = 0;
+
+  /// The number of commands written and not yet answered.
+  std::uint64_t pending = 0;
+
+  /// True if the server identified itself through INFO. Otherwise the client has to trust that it
+  /// is neither a duplicate nor a replica (rules D1, D2).
+  bool verified = false;
+
+  /// The latest error, or empty if there was none.
+  std::string last_error;
+
+  /// The server's name and version, such as "Redis 7.0.15", or empty if unknown.
+  std::string server = {};
+
+  /// The server's `maxmemory-policy`, or empty if unknown.
+  std::string eviction = {};
+
+  /// The reason why the node is guarded. It is `none` unless the node is up.
   no_vote_reason no_vote = no_vote_reason::none;
-  node_guard guard = node_guard::none;  // old spelling of no_vote (detail/compat.h)
+
+  /// The old spelling of `no_vote`.
+  node_guard guard = node_guard::none;
+
+  /// The time until the guard ends. It is meaningful only if `no_vote` is not `none`.
   std::chrono::nanoseconds no_vote_for{0};
-  // The same for people: "no vote for another 12.4 s: restarted". Empty if it has its vote.
+
+  /// Describes the guard, as in "no vote for another 12.4 s: restarted". Empty without a guard.
   [[nodiscard]] REDLOCK_API std::string no_vote_text() const;
-  [[nodiscard]] REDLOCK_API std::string guarded() const;  // old spelling (detail/compat.h)
+
+  /// The old spelling of no_vote_text().
+  [[nodiscard]] REDLOCK_API std::string guarded() const;
 };
 
-// Of a resource that more hold at once, a node shows any so many.
+/// The largest number of holders that an inspection lists for one node. If a lock has more, the
+/// list is an arbitrary subset.
 inline constexpr std::size_t holders_seen_max = 1000;
 
+/// One holder of a lock.
 struct lock_holder {
-  std::string token = {};
-  std::string owner = {};     // lock_options::owner; may be empty
-  bool shared = false;        // lock_manager::acquire_shared()
-  std::uint32_t permits = 0;  // lock_options::permits, of which it holds one; 0: no semaphore
-  std::chrono::milliseconds ttl{0};  // what is left of it
+  std::string token = {};            ///< The holder's lease::token().
+  std::string owner = {};            ///< Its lock_options::owner, or empty.
+  bool shared = false;               ///< True for a reader: lock_manager::acquire_shared().
+  std::uint32_t permits = 0;         ///< The semaphore's size if it holds a permit, or else 0.
+  std::chrono::milliseconds ttl{0};  ///< The time until its key expires, unless it is renewed.
 };
 
-// One node's view of a resource.
+/// One node's view of a resource.
 struct node_lock_status {
+  /// The node's address without credentials.
   std::string node;
-  // yes: there is a key with a holder and an expiry; absent: none; foreign: a key that is not a
-  // lock; anything else: the node could not say.
+
+  /// The node's answer. `yes` means a key with a holder and an expiry, `absent` no key, and
+  /// `foreign` a key that is not a lock. Any other value means that the node could not tell.
   redlock::answer answer = redlock::answer::unreachable;
-  std::string token;  // the key's value; of several holders, the one who stays longest
-  std::chrono::milliseconds ttl{0};       // what is left of it
-  std::vector<lock_holder> holders = {};  // all of them, up to holders_seen_max
-  std::string text;                       // the server's words, for an error
+
+  /// The holder's token. With several holders, it is the one that expires last.
+  std::string token;
+
+  /// The time until `token` expires.
+  std::chrono::milliseconds ttl{0};
+
+  /// All holders on this node, up to holders_seen_max.
+  std::vector<lock_holder> holders = {};
+
+  /// The error text, if the node could not tell.
+  std::string text;
 };
 
-// All nodes' view of a resource, gathered in one round. Not a snapshot: nodes answer one by one.
+/// All nodes' views of a resource, as lock_manager::inspect() returns them.
+///
+/// It is not a snapshot, because the nodes reply at different times.
 struct lock_status {
+  /// Each node's view, in the order of options::nodes.
   std::vector<node_lock_status> nodes;
-  // The token that a quorum of the nodes carries; empty if there is none.
+
+  /// The token that a quorum of nodes has, or empty. With several, it is the one that expires last.
   std::string token;
-  // The holders that a quorum of the nodes has. Several, if the lock is shared, re-entrant
-  // or a semaphore.
+
+  /// The holders that a quorum of nodes has. A shared lock, re-entrant lock or semaphore can have
+  /// several.
   std::vector<lock_holder> holders = {};
-  // The client_name in `token`.
+
+  /// Returns the options::client_name in `token`, or the whole token if it contains no name.
   [[nodiscard]] REDLOCK_API std::string_view holder() const noexcept;
-  std::size_t votes = 0;   // how many nodes carry the token most seen
-  std::size_t quorum = 0;  // how many would make it held
-  // True if so many nodes answered that the question whether a quorum holds it is decided.
+
+  /// The number of nodes that have the most common token.
+  std::size_t votes = 0;
+
+  /// The number of nodes that a holder needs.
+  std::size_t quorum = 0;
+
+  /// True if enough nodes replied to decide whether the lock is held.
   bool known = false;
 
+  /// True if a quorum of nodes has the same token. False means free only if `known` is true.
   [[nodiscard]] bool held() const noexcept { return !token.empty(); }
 };
 

@@ -1,4 +1,5 @@
-// The path of this header in release bd41aff; see detail/compat.h.
+/// @file
+/// An old include path, kept for compatibility. Include redlock.h instead.
 
 #ifndef REDLOCK_STOP_SLOT_H
 #define REDLOCK_STOP_SLOT_H

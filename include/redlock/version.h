@@ -1,15 +1,19 @@
-// The version of these headers, and of the library that is linked.
+/// @file
+/// The versions of the headers and of the linked library.
 
 #ifndef REDLOCK_VERSION_H
 #define REDLOCK_VERSION_H
 
 #include "redlock/detail/export.h"
 
+/// The version of these headers.
 #define REDLOCK_VERSION "0.3.0"
 
 namespace redlock {
 
-// The linked library's own REDLOCK_VERSION. Thread safety: any thread.
+/// Returns the REDLOCK_VERSION that the linked library was built with.
+///
+/// Thread safety: any thread.
 REDLOCK_API const char* version() noexcept;
 
 }  // namespace redlock

@@ -1,43 +1,45 @@
-// lock_manager::with: runs a function under a lock, and says whether the lock lasted.
-//
-//   auto paid = locks.with(
-//       "invoice/42", {.wait = 2s},
-//       [&](const redlock::lease& lease, std::stop_token stop) -> redlock::result<void> {
-//         for (int row = 0; row < rows; ++row) {
-//           if (stop.stop_requested() || !lease.held()) return redlock::errc::cancelled;
-//           pay(row);
-//         }
-//         return {};
-//       });
-//
-// A function that stops early must return a failure itself. After a stop margin or
-// lock_options::stop the lease is still held, so with() cannot tell that the work is incomplete.
-//
-// Takes the lock as acquire(resource, options) does, calls f on the calling thread, and releases.
-// f is called once, if the lock was granted, with
-//   - a const lease&: ask held() right before every effect. It reads the clock, so it is right also
-//     after a pause of the process, when the stop request may still be on its way;
-//   - a std::stop_token, for work that sleeps or blocks: stopped when that of the lease is, or
-//     lock_options::stop, which ends the waiting as well;
-//   - or both, in this order. If f takes either, it gets the token.
-//
-// What comes back:
-//   - the failure of acquire: f was not called;
-//   - what f returned, if lease::held() was still true right after that. Then nobody else held the
-//     lock at any time while f ran. How the release went is not told: the work was done under the
-//     lock, and the keys end by their ttl at the latest;
-//   - `lost`, or `shut_down` if the manager was closed meanwhile: the lease had ended when f
-//     returned. What f returned is dropped, since others may have held the lock while f ran. f's
-//     effects stay: look at them before you try again.
-//
-// A function that returns R gives result<R>, void gives result<void>, and result<R> gives result<R>
-// as it is, so that f may fail with a failure of its own. An exception that leaves f goes on to the
-// caller; the lease is released on the way, without waiting for the nodes, and whether it had been
-// lost is not told.
-//
-// Blocks for up to lock_options::wait, while f runs, and for up to one node time-out to release.
-// Nothing stops f when the lock is lost but f itself, asked through its argument. Thread safety:
-// any thread.
+/// @file
+/// The contract of redlock::lock_manager::with(), which runs a function under a lock.
+///
+///     auto paid = locks.with(
+///         "invoice/42", {.wait = 2s},
+///         [&](const redlock::lease& lease, std::stop_token stop) -> redlock::result<void> {
+///           for (int row = 0; row < rows; ++row) {
+///             if (stop.stop_requested() || !lease.held()) return redlock::errc::cancelled;
+///             pay(row);
+///           }
+///           return {};
+///         });
+///
+/// `with` acquires the lock like `acquire`, calls `f` once on the calling thread, and releases the
+/// lock. It blocks for up to `lock_options::wait`, while `f` runs, and for up to one node timeout
+/// to release. `f` takes one or both of these, in this order:
+/// - A `const lease&`. Check `held()` right before each effect. It reads the clock, so it is
+///   correct even after a process pause, when the stop request may be late.
+/// - A `std::stop_token`, for work that sleeps or blocks. It is stopped with the lease's token, and
+///   with `lock_options::stop`, which also ends the wait for the lock.
+///
+/// A function that can take either one alone gets the token. Nothing interrupts `f` when the lock
+/// is lost; it has to check its arguments.
+///
+/// A function that stops early must return a failure itself. After a stop margin or
+/// `lock_options::stop`, the lease is still held, so `with` cannot tell that the work is
+/// incomplete.
+///
+/// If `f` returns `R` or `result<R>`, `with` returns `result<R>`, and `R` may be void. The result
+/// is:
+/// - The failure of the acquire. `f` was not called.
+/// - The value or failure that `f` returned, if the lease was still held right afterwards. No
+///   conflicting lease was then held while `f` ran. A failed release is not reported, since the
+///   work was done under the lock and the keys expire with their TTL.
+/// - `lost`, or `shut_down` if the manager was closed, if the lease had ended when `f` returned.
+///   The return value is dropped, since another client may have held the lock while `f` ran. The
+///   effects of `f` remain, so check them before you retry.
+///
+/// An exception from `f` goes to the caller. The lease is then released without waiting for the
+/// nodes, and a loss is not reported.
+///
+/// Thread safety: any thread.
 
 #ifndef REDLOCK_WITH_H
 #define REDLOCK_WITH_H
