@@ -22,6 +22,7 @@
 #   coverage    measures line coverage
 #   mutants     runs tests/mutants/run
 #   model       runs tests/model/run
+#   api-docs    builds the API reference
 #   lint        checks the sources
 #   roots       makes a bare Debian to test in
 #
@@ -57,7 +58,11 @@ sets_of() {
       coverage) echo gcovr ;;
       mutants) echo python3 ;;
       model) echo spin gcc libc6-dev python3 ;;
-      lint) echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv ;;
+      api-docs) echo doxygen python3 ;;
+      lint)
+        sets_of api-docs
+        echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv
+        ;;
       roots) echo mmdebstrap debian-archive-keyring util-linux git tar ;;
       *)
         echo "packages.sh: no such set: $set" >&2
