@@ -18,7 +18,7 @@ anchors_of() {
   prose_of "$1" | sed -n 's/^##* //p' | tr '[:upper:] ' '[:lower:]-' | tr -cd 'a-z0-9_\n-'
 }
 
-for page in ./*.md docs/*.md tests/cases.md; do
+for page in ./*.md docs/*.md docs/*/*.md tests/cases.md; do
   for link in $(prose_of "$page" | grep -oE '\]\([^):]+\)' | sed 's/^](//; s/)$//'); do
     file=${link%%#*}
     target=$(dirname "$page")/${file:-$(basename "$page")}
@@ -30,7 +30,7 @@ for page in ./*.md docs/*.md tests/cases.md; do
   done
 done
 
-for page in docs/*.md; do
+for page in docs/*.md docs/*/*.md; do
   grep -qF "]($page)" README.md || complain "README.md: no link to $page"
 done
 [ -z "$failed" ]

@@ -13,7 +13,7 @@ trap 'rm -rf "$work"' EXIT
 commands=$("$redlock" --help | sed -n '/^Subcommands:/,$s/^  \([a-z]*\) .*/\1/p' | paste -sd '|')
 
 # One command a line, cut where its own CMD begins.
-sed -z 's/\\\n//g' ./*.md docs/*.md |
+sed -z 's/\\\n//g' ./*.md docs/*.md docs/*/*.md |
   sed -E "s/\`/\n/g; s/redlock ($commands)/\nredlock \1/g" |
   sed -nE "s/^redlock ($commands)\b(.*)/\1\2/p" |
   sed 's/ -- .*//; s/#.*//' >"$work/commands"

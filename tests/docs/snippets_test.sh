@@ -30,7 +30,7 @@ awk -v work="$work" '
     printf "#line %d \"%s\"\n", FNR, FILENAME >>file
   }
   inside { print >>file }
-' README.md docs/*.md
+' README.md docs/*.md docs/*/*.md
 
 for file in "$work"/*.cc; do
   "${CXX:-c++}" -fsyntax-only -std=c++20 -Wall -Wextra -Wpedantic -Werror -I include "$file"
