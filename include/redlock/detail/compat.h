@@ -1,5 +1,5 @@
 // Names from release bd41aff that have a newer spelling; docs/upgrading.md lists them.
-// Members and enumerators have to be declared in their own types, where a comment points here.
+// Members and enumerators have to be declared in their own types, marked as an "old spelling".
 // Nothing is [[deprecated]], because released programs must compile under -Werror.
 
 #ifndef REDLOCK_DETAIL_COMPAT_H
