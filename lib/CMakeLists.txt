@@ -173,10 +173,13 @@ if(PROJECT_IS_TOP_LEVEL)
   set_source_files_properties(${tls} ${script_texts}
     api/timed_wait.cc platform/uv/clock.cc platform/uv/loop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  if(REDLOCK_SANITIZE)
-    redlock_compile_together(redlock_core)
-  endif()
 endif()
+
+# Every reply passes through most classes of the core, so the compiler should see them together. The
+# simulator replaces the scheduler.
+set_target_properties(redlock_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+set_source_files_properties(core/waiting/acquire_scheduler.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(REDLOCK_TESTING OR REDLOCK_TESTS)
   add_subdirectory(testing)

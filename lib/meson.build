@@ -37,6 +37,7 @@ redlock_core = static_library('redlock_core',
   implicit_include_directories: false,
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
+  override_options: ['unity=on', 'unity_size=12'],  # every reply passes through most files
   pic: true)
 
 # The scripts, as C++ string literals.

@@ -147,11 +147,10 @@ void lock_operation::on_timer(time_point now, outbox& out) noexcept {
 }
 
 void lock_operation::on_reply(reply r, time_point now, outbox& out) noexcept {
-  const bool was_pausing = where() == state::pausing;
   lock_.screen(r, now);
   scheduler_.before_reply(r, now);
   advance(now, out);  // C4: deadlines that have passed come first
-  run_scheduler(now, out, [&](request_port& port) { scheduler_.on_reply(r, port, was_pausing); });
+  run_scheduler(now, out, [&](request_port& port) { scheduler_.on_reply(r, port); });
   run_kernel(out, [&] { lock_.on_reply(r, now, out); });
   advance(now, out);
 }

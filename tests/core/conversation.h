@@ -304,7 +304,8 @@ class conversation {
   void skip(nanoseconds span) { now_ += span; }  // and does not even wake
   void wake() {
     say([&] { op_.on_timer(now_, out_); });
-    EXPECT_GT(op_.next_timer(), now_) << "a busy loop";
+    EXPECT_TRUE(op_.next_timer() > now_ || out_.has_event() || out_.defers_attempt())
+        << "a busy loop";
   }
 
   [[nodiscard]] const core::lock_operation& op() const { return op_; }

@@ -109,7 +109,9 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
       input.what == forget_releases)
     return;
   traced.rules.judge(c, out, c.scheduler().nodes(), local_now);
-  if (input.what == on_timer) traced.rules.judge_wake(c, local_now);
+  // After an event, or the end of an attempt, more work may be due at once.
+  if (input.what == on_timer && !out.has_event() && !out.defers_attempt())
+    traced.rules.judge_wake(c, local_now);
   report(traced);
   if (out.told() == core::event::acquired || out.told() == core::event::renewed)
     checkers_.safety.on_success(traced, out.told());

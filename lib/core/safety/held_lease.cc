@@ -74,7 +74,7 @@ void held_lease::schedule_renewal() noexcept {
   if (!renews()) return;
   const nanoseconds every = config().renew_every;
   renew_at_ = confirmed_at_ + every - between(nanoseconds{0}, every / 10, context_.random());
-  renew_at_ -= renew_at_.time_since_epoch() % (every / 1024 + nanoseconds{1});
+  renew_at_ -= nanoseconds{renew_at_.time_since_epoch().count() % (every.count() / 1024 + 1)};
 }
 
 void held_lease::on_config_changed(time_point now) noexcept {
@@ -122,7 +122,7 @@ void held_lease::open_renewal(time_point now, outbox& out) noexcept {
 void held_lease::check_renewal(time_point now, outbox& out) noexcept {
   const bool is_settled = round_.is_settled(now);
   if (out.has_event()) {  // the result is reported by the next input
-    if (is_settled) round_.set_deadline(now + nanoseconds{1});
+    if (is_settled) round_.set_deadline(now);
     return;
   }
   if (is_settled) return settle_renewal(now, out);
@@ -170,7 +170,7 @@ void held_lease::on_nodes_changed(time_point now) noexcept {
   const bool lacked = std::exchange(lacks_quorum_, context_.nodes.up.size() < config().quorum);
   if (!lacked || lacks_quorum_ || !renews() || is_expiring()) return;
   const nanoseconds span = std::max<nanoseconds>((signal_at() - now) / 8, milliseconds{1});
-  const time_point at = now + between(nanoseconds{1}, span, context_.random());
+  const time_point at = now + between(nanoseconds{0}, span, context_.random());
   if (!round_.is_open()) renew_at_ = std::min(renew_at_, at);
   if (round_.is_late()) round_.set_deadline(std::min(round_.deadline(), at));
 }

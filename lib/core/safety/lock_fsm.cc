@@ -36,7 +36,7 @@ void lock_fsm::expect_keys_everywhere(time_point now) noexcept {
 }
 
 void lock_fsm::start_attempt(const attempt_request& request, time_point now, outbox& out) noexcept {
-  if (state() != lock_state::idle || only_releases()) return;
+  if (state() != lock_state::idle || only_releases() || out.defers_attempt()) return;
   if (purpose_ == lock_purpose::adopt) {
     context_.state = lock_state::adopting;
     return round_.open(round_kind::adopt, config().ttl, request.deadline, now, out);
@@ -90,6 +90,7 @@ lock_fsm::outcome lock_fsm::settle_attempt(time_point now, outbox& out) noexcept
   round_.close();
   context_.state = lock_state::idle;
   roll_back(out);  // R1: before any pause
+  out.defer_attempt();
   return outcome::attempt_failed;
 }
 

@@ -136,6 +136,7 @@ class outbox {
   void clear() noexcept {
     count_ = 0;
     told_ = event::none;
+    defers_attempt_ = false;
   }
   void send(const command& c) noexcept {
     check(count_ < commands_.size());
@@ -145,6 +146,9 @@ class outbox {
     check(!has_event());
     told_ = e;
   }
+  // An input that has ended an attempt, or sent a join, leaves the next attempt to a later input.
+  void defer_attempt() noexcept { defers_attempt_ = true; }
+  [[nodiscard]] bool defers_attempt() const noexcept { return defers_attempt_; }
 
   [[nodiscard]] std::span<command> commands() noexcept { return {commands_.data(), count_}; }
   [[nodiscard]] std::span<const command> commands() const noexcept {
@@ -159,6 +163,7 @@ class outbox {
   std::array<command, 4 * nodes_max + 2> commands_;
   std::size_t count_ = 0;
   event told_ = event::none;
+  bool defers_attempt_ = false;
 };
 
 }  // namespace redlock::core

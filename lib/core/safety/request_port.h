@@ -17,12 +17,14 @@ class request_port {
 
   [[nodiscard]] const lock_fsm& lock() const noexcept { return lock_; }
   [[nodiscard]] time_point now() const noexcept { return now_; }
+  [[nodiscard]] bool may_attempt() const noexcept { return !out_.defers_attempt(); }
   [[nodiscard]] std::uint64_t random() noexcept { return lock_.random()(); }
 
   // REQUIRES for these three: the node is reachable. The reply to a join carries `id` as its round.
   void join(node_id n, queueing how, round_id id, bool returns_turn) noexcept {
     send({.node = n, .what = verb::join, .queue = how, .round = id},
          {.returns_turn = returns_turn});
+    out_.defer_attempt();
   }
   void leave(node_id n, queueing how, bool was_granted) noexcept {
     send({.node = n, .what = verb::leave, .queue = how}, {.has_turn = was_granted});

@@ -56,7 +56,7 @@ void acquire_scheduler::start(request_port& port) noexcept {
 
 void acquire_scheduler::contact(time_point now) noexcept {
   phase_ = phase::contacting;
-  rolled_back_by_ = connected_by_ = now + config_->connect_timeout;
+  connected_by_ = now + config_->connect_timeout;
 }
 
 void acquire_scheduler::queue(request_port& port) noexcept {
@@ -90,7 +90,7 @@ void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
   if (port.now() >= give_up_at() || (!is_behind_ && !has_attempts_left())) {
     give_up(why_, port);
   } else if (!is_behind_) {
-    retry_at_ = port.now() + nanoseconds{1};
+    retry_at_ = port.now();
   } else {
     phase_ = phase::queued;
     retry_at_ = never;
@@ -139,7 +139,8 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   if (phase_ == phase::contacting && now >= contact_until()) give_up(errc::no_quorum, port);
   if (tie_ && tie_->is_counting()) settle_tie(port);
   if (phase_ == phase::pausing && now >= give_up_at()) give_up(why_, port);
-  if (phase_ == phase::pausing && now >= attempt_at()) return begin_attempt(now);
+  if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt())
+    return begin_attempt(now);
   if (is_between_tries()) advise(port, [&](const auto& c) { return waiter_.join_when_due(c); });
   return {};
 }
@@ -190,7 +191,7 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
                    slots_->choose_another(last_votes_, port.random()))) {
     advise(port, [&](const auto& c) {
       waiter_.keep_turn(c);
-      return now + nanoseconds{1};
+      return now;
     });
   } else if (tie_ && is_refused && may_break_tie(tie_->round_trip())) {
     tie_->on_refused(now);
@@ -272,16 +273,13 @@ void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.attempt == attempts()) tie_->on_vote(r, now);
 }
 
-void acquire_scheduler::on_reply(const reply& r, request_port& port, bool was_pausing) noexcept {
+void acquire_scheduler::on_reply(const reply& r, request_port& port) noexcept {
   const node_id n = r.to.node;
   if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
     on_vote(r);
   } else if (r.to.what == verb::join && phase_ != phase::done) {
     if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots, port.random());
-    advise(port, [&](auto c) {
-      c.tick = nanoseconds{was_pausing ? 0 : 1};
-      return waiter_.on_joined(r, c);
-    });
+    advise(port, [&](const auto& c) { return waiter_.on_joined(r, c); });
   } else if (r.to.what == verb::release && !r.to.options.is_rollback) {
     if (r.waiting > 0 && n == handover_.waker) has_woken_next_ = true;
     if (r.waiting > 0) others().waiters_at.insert(n);

@@ -56,7 +56,7 @@ class acquire_scheduler {
 
   // A reply is shown before and after the time has been applied.
   void before_reply(const reply& r, time_point now) noexcept;
-  void on_reply(const reply& r, request_port& port, bool was_pausing) noexcept;
+  void on_reply(const reply& r, request_port& port) noexcept;
   void on_wakeup(const wakeup& w, request_port& port) noexcept;  // REQUIRES: accepts_wakeups()
   void on_prompt() noexcept {
     if (phase_ == phase::pausing) waiter_.on_prompt();

@@ -61,7 +61,7 @@ time_point waiter_fsm::on_attempt_failed(errc why, context c) noexcept {
   ahead_.reset();
   if (state_ == state::woken) {
     if (why == errc::held_by_other) keep_turn(c);
-    return std::max(c.port.now() + nanoseconds{1}, std::min(earliest_attempt(c), c.retry_limit));
+    return std::max(c.port.now(), std::min(earliest_attempt(c), c.retry_limit));
   }
   if (!was_woken()) {
     state_ = state::refused;  // W5
@@ -132,7 +132,7 @@ time_point waiter_fsm::join(queueing how, const context& c) noexcept {
   // It awaits the reply, or a waiter whose round trip exceeds its pause would never stop retrying.
   const time_point now = c.port.now();
   const time_point replied_by = c.has_limit ? now : std::min(now + join_timeout, c.retry_limit);
-  return std::clamp(std::max(c.retry_at, replied_by), now + nanoseconds{1},
+  return std::clamp(std::max(c.retry_at, replied_by), now,
                     now + c.port.lock().context().config->effective_timeout());
 }
 
@@ -191,12 +191,12 @@ time_point waiter_fsm::on_key_free(const reply& r, const context& c) noexcept {
   const nanoseconds pause =
       quick_retries_ == 0 ? nanoseconds{0} : short_pause(quick_retries_, c.port);
   count(quick_retries_);
-  return std::min(c.port.now() + c.tick + pause, c.retry_limit);
+  return std::min(c.port.now() + pause, c.retry_limit);
 }
 
 // W6
 time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
-  const time_point now = c.port.now() + c.tick;
+  const time_point now = c.port.now();
   others.has_met_others = true;
   const std::optional<std::uint32_t> before = std::exchange(ahead_, r.waiting);
   // Only an attempt sets or renews a flag (E3).

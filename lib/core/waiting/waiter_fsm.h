@@ -42,7 +42,6 @@ class waiter_fsm {
     bool may_queue;          // it waits, and there is a lead
     bool has_limit;          // on attempts, so that the retry policy times them
     bool has_flag;           // on some node (E3)
-    nanoseconds tick{0};
   };
 
   // These return when the next attempt is due.
