@@ -59,37 +59,37 @@ add_custom_command(OUTPUT ${script_texts}
 
 add_library(redlock
   api/compat.cc
+  api/config/endpoint.cc
+  api/config/environment.cc
+  api/config/parse_nodes.cc
+  api/config/password_file.cc
+  api/config/ttl_limit.cc
+  api/config/uri.cc
+  api/config/uri_parameters.cc
+  api/config/validate.cc
   api/contract.cc
   api/election.cc
-  api/endpoint.cc
-  api/environment.cc
-  api/event.cc
-  api/failure.cc
-  api/failure_message.cc
-  api/lease.cc
-  api/lease_record.cc
-  api/lease_state.cc
+  api/lease/lease.cc
+  api/lease/lease_record.cc
+  api/lease/lease_state.cc
   api/lock_manager.cc
+  api/messages/event.cc
+  api/messages/failure.cc
+  api/messages/failure_message.cc
+  api/messages/printable.cc
+  api/messages/status.cc
   api/metrics.cc
   api/mutex.cc
   api/node_connection.cc
-  api/parse_nodes.cc
-  api/password_file.cc
-  api/printable.cc
-  api/reporter.cc
-  api/runtime.cc
+  api/runtime/reporter.cc
+  api/runtime/runtime.cc
+  api/runtime/timed_wait.cc
+  api/runtime/uv_runtime.cc
+  api/runtime/virtual_runtime.cc
+  api/runtime/worker.cc
   api/shared_mutex.cc
-  api/status.cc
-  api/timed_wait.cc
   api/token_calls.cc
-  api/ttl_limit.cc
-  api/uri.cc
-  api/uri_parameters.cc
-  api/uv_runtime.cc
-  api/validate.cc
   api/version.cc
-  api/virtual_runtime.cc
-  api/worker.cc
   client/driver.cc
   client/locks/command_encoder.cc
   client/locks/inspection.cc
@@ -171,7 +171,7 @@ if(PROJECT_IS_TOP_LEVEL)
   redlock_compile_together(redlock)
   # All but some that tests look at, or replace, one by one: clocks_test.sh, and tests/mutants.
   set_source_files_properties(${tls} ${script_texts}
-    api/timed_wait.cc platform/uv/clock.cc platform/uv/loop.cc
+    api/runtime/timed_wait.cc platform/uv/clock.cc platform/uv/loop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
 

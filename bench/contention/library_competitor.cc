@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "api/ttl_limit.h"
+#include "api/config/ttl_limit.h"
 #include "bench/contention/look.h"
 #include "bench/contention/vantage.h"
 #include "redlock/redlock.h"

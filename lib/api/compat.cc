@@ -2,7 +2,7 @@
 
 #include "redlock/detail/compat.h"
 
-#include "api/printable.h"
+#include "api/messages/printable.h"
 #include "redlock/lease.h"
 #include "redlock/status.h"
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/runtime.h"
-#include "api/timed_wait.h"
-#include "api/validate.h"
+#include "api/config/validate.h"
+#include "api/runtime/runtime.h"
+#include "api/runtime/timed_wait.h"
 #include "core/safety/outcome.h"
 
 namespace redlock {

@@ -2,11 +2,11 @@
 
 #include "redlock/lock_manager.h"
 
-#include "api/call.h"
-#include "api/lease_state.h"
-#include "api/runtime.h"
+#include "api/config/validate.h"
+#include "api/lease/lease_state.h"
+#include "api/runtime/call.h"
+#include "api/runtime/runtime.h"
 #include "api/token_calls.h"
-#include "api/validate.h"
 
 namespace redlock {
 namespace {

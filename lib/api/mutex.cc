@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/runtime.h"
-#include "api/timed_wait.h"
+#include "api/runtime/runtime.h"
+#include "api/runtime/timed_wait.h"
 #include "redlock/detail/contract.h"
 
 namespace redlock {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "api/validate.h"
+#include "api/config/validate.h"
 #include "platform/uv/blocking_stream.h"
 #include "protocol/copying_reader.h"
 #include "protocol/errors.h"

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/lease_state.h"
-#include "api/validate.h"
+#include "api/config/validate.h"
+#include "api/lease/lease_state.h"
 #include "protocol/token.h"
 
 namespace redlock::detail {

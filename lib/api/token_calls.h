@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "api/runtime.h"
+#include "api/runtime/runtime.h"
 #include "redlock/lease.h"
 #include "redlock/options.h"
 

@@ -6,8 +6,8 @@
 #include <list>
 #include <vector>
 
-#include "api/lease_state.h"
-#include "api/virtual_platform.h"
+#include "api/lease/lease_state.h"
+#include "api/runtime/virtual_platform.h"
 #include "redlock/testing.h"
 #include "testing/cluster_loop.h"
 

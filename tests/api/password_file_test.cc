@@ -1,6 +1,6 @@
 // Passwords that stand in a file.
 
-#include "api/password_file.h"
+#include "api/config/password_file.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

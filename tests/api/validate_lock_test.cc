@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/validate.h"
+#include "api/config/validate.h"
 
 namespace redlock::detail {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "api/validate.h"
+#include "api/config/validate.h"
 #include "platform/uv/tls.h"
 
 namespace redlock::detail {

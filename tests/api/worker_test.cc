@@ -1,6 +1,6 @@
 // worker: runs what it is given in order, once, never in the call that gives it.
 
-#include "api/worker.h"
+#include "api/runtime/worker.h"
 
 #include <gtest/gtest.h>
 #include <pthread.h>

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "api/ttl_limit.h"
+#include "api/config/ttl_limit.h"
 #include "client_plan.h"
 #include "ledger.h"
 #include "redlock/redlock.h"

@@ -6,7 +6,7 @@
 
 #include <chrono>
 
-#include "api/ttl_limit.h"
+#include "api/config/ttl_limit.h"
 
 namespace redlock::live {
 

@@ -3,7 +3,7 @@
 #ifndef REDLOCK_TESTS_SIM_TRACED_PLATFORM_H
 #define REDLOCK_TESTS_SIM_TRACED_PLATFORM_H
 
-#include "api/virtual_platform.h"
+#include "api/runtime/virtual_platform.h"
 #include "client/locks/operation_tracer.h"
 #include "sim/contention_checker.h"
 #include "sim/invariant_checker.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "api/ttl_limit.h"
+#include "api/config/ttl_limit.h"
 #include "sim/fault_injector.h"
 #include "sim/rollout.h"
 

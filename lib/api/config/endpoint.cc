@@ -1,0 +1,185 @@
+// Parsing of node URIs.
+
+#include <optional>
+
+#include "api/config/uri.h"
+#include "api/config/uri_parameters.h"
+#include "redlock/options.h"
+#include "util/typed_text.h"
+
+namespace redlock {
+namespace {
+
+using detail::percent_decode;
+using detail::reject_uri;
+
+// Takes what is before the separator off the front, if there is one.
+std::optional<std::string_view> take_until(std::string_view& rest, char separator, bool last) {
+  const std::size_t at = last ? rest.rfind(separator) : rest.find(separator);
+  if (at == std::string_view::npos) return {};
+  const std::string_view front = rest.substr(0, at);
+  rest.remove_prefix(at + 1);
+  return front;
+}
+
+// Takes the first separator, and what follows it, off the end. Returns what followed it.
+std::string_view take_after(std::string_view& rest, char separator) {
+  std::string_view tail = rest;
+  const auto front = take_until(tail, separator, false);
+  if (!front) return {};
+  rest = *front;
+  return tail;
+}
+
+[[noreturn]] void reject_slash() {
+  reject_uri("there is a '/' before the '@': percent-encode '/' in a user name or password as %2F");
+}
+
+// Whether the text before an '@' could also be an address with a query: "host:1?password=a".
+bool could_end_in_query(std::string_view text) {
+  std::string_view address = text.substr(0, text.find('?'));
+  address.remove_prefix(address.find_last_of("@]") + 1);
+  const std::string_view port = take_after(address, ':');
+  return port.find_first_not_of("0123456789") == port.npos && detail::has_known_parameter(text);
+}
+
+void parse_credentials(endpoint& e, std::string_view& rest) {
+  // From the last '@': people forget to encode the ones in passwords.
+  std::string_view authority = rest.substr(0, rest.find('/'));
+  auto user = take_until(authority, '@', true);
+  if (!user) return;
+  if (could_end_in_query(*user)) {
+    reject_uri("percent-encode '@' in a parameter as %40, and '?' in a password as %3F");
+  }
+  rest.remove_prefix(user->size() + 1);
+  e.password = percent_decode(take_after(*user, ':'), "password");
+  e.username = percent_decode(*user, "user name");
+}
+
+void check_host(std::string_view host, bool is_ipv6) {
+  if (host.empty()) reject_uri("the host is missing");
+  const std::string allowed =
+      std::string("abcdefghijklmnopqrstuvwxyz0123456789.-_") + (is_ipv6 ? ":%" : "");
+  const std::size_t bad = util::lower_case(host).find_first_not_of(allowed);
+  if (bad == host.npos && !host.starts_with('-')) return;
+  const std::string_view rest = host.substr(bad == host.npos ? 0 : bad);
+  if (util::leading_blank(rest) != 0) {
+    reject_uri("the host has white space in it: separate nodes by commas");
+  }
+  if (util::leading_quote(rest) != 0) reject_uri("the host has a quote in it");
+  reject_uri("the host has a character that is not valid in a host name");
+}
+
+// Only a URI with a scheme may leave the host or the port empty.
+void parse_host(endpoint& e, std::string_view rest, bool has_scheme) {
+  if (rest.starts_with('[')) {
+    rest.remove_prefix(1);
+    const auto host = take_until(rest, ']', false);
+    if (!host) reject_uri("']' is missing after the IPv6 address");
+    if (!rest.empty() && !rest.starts_with(':')) reject_uri("only ':' and a port may follow ']'");
+    e.host = *host;
+    check_host(e.host, host->find(':') != host->rfind(':'));
+    // RFC 6874 writes the zone as %25eth0, but %251 is the interface with the index 251.
+    const std::size_t zone = e.host.find('%');
+    if (zone != rest.npos && host->substr(zone).starts_with("%25") && e.host[zone + 3] >= 'A') {
+      e.host.erase(zone + 1, 2);
+    }
+  } else {
+    const std::string_view host = rest.substr(0, rest.find(':'));
+    rest.remove_prefix(host.size());
+    if (rest.find(':', 1) != rest.npos) {
+      reject_uri(
+          "there are several ':': put an IPv6 address in brackets, '@' after a password, and "
+          "commas between nodes");
+    }
+    e.host = host.empty() && has_scheme ? "localhost" : percent_decode(host, "host");
+    check_host(e.host, false);
+  }
+  if (rest.empty() || (rest == ":" && has_scheme)) return;
+  if (util::leading_quote(rest.substr(rest.size() - 1)) != 0)
+    reject_uri("a quote follows the port");
+  e.port = static_cast<std::uint16_t>(detail::uri_number(rest.substr(1), "the port", 1, 65535));
+}
+
+void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
+  parse_credentials(e, rest);
+  if (const std::size_t at = rest.find('@');
+      at != rest.npos && !detail::has_known_parameter(rest.substr(0, at))) {
+    reject_slash();
+  }
+  if (rest.find('#') != rest.npos && detail::has_password_parameter(rest)) {
+    reject_uri("percent-encode '#' in a password as %23");
+  }
+  const std::string_view fragment = take_after(rest, '#');
+  if (fragment == "insecure" || fragment.find_first_of("/=") != fragment.npos) {
+    reject_uri("settings after '#' are not supported");
+  }
+  const std::string_view query = take_after(rest, '?');
+  std::string_view path = take_after(rest, '/');
+  if (!has_scheme && !path.empty() && (rest.ends_with(':') || path.starts_with('/'))) {
+    reject_uri("the scheme must be followed by ://");
+  }
+  if (path.ends_with('/')) path.remove_suffix(1);
+  parse_host(e, rest, has_scheme);
+  std::optional<int> database;
+  if (!path.empty()) database = detail::database_number(path);
+  detail::apply_parameters(e, query, database);
+}
+
+void parse_unix(endpoint& e, std::string_view rest, bool has_authority) {
+  if (has_authority) {
+    parse_credentials(e, rest);
+    if (!rest.starts_with('/') && rest.find('@') != rest.npos) reject_slash();
+  }
+  detail::apply_parameters(e, take_after(rest, '?'), {});
+  e.unix_path = percent_decode(rest, "path");
+  if (!e.unix_path.starts_with('/')) reject_uri("the path of a unix socket must be absolute");
+  if (e.unix_path.size() > unix_path_bytes_max) {
+    reject_uri("the path of a unix socket has more than 107 bytes");
+  }
+  if (e.unix_path.find('\0') != std::string::npos) reject_uri("the path has a zero byte in it");
+}
+
+bool scheme_uses_tls(const std::string& prefix) {
+  for (const char* plain : {"", "redis://", "valkey://", "tcp://"}) {
+    if (prefix == plain) return false;
+  }
+  for (const char* secure : {"rediss://", "valkeys://", "redis+ssl://", "redis+tls://", "tls://"}) {
+    if (prefix == secure) return true;
+  }
+  if (prefix.find("sentinel") != prefix.npos || prefix.find("cluster") != prefix.npos) {
+    reject_uri("Sentinel and Cluster are not supported: list independent masters");
+  }
+  reject_uri("unknown scheme: it must start with redis://, rediss:// or unix:");
+}
+
+}  // namespace
+
+endpoint::endpoint(std::string_view uri) {
+  for (std::size_t i = 1; i < uri.size(); ++i) {
+    if (std::string_view(" \t\r\n,;|").find(uri[i - 1]) != uri.npos &&
+        !detail::scheme_prefix(uri.substr(i)).empty()) {
+      reject_uri("there are several: separate nodes by commas, each a URI of its own");
+    }
+  }
+  const std::string_view prefix = detail::scheme_prefix(uri);
+  const std::string_view rest = uri.substr(prefix.size());
+  if (uri.starts_with("//")) {
+    parse_redis(*this, uri.substr(2), false);
+  } else if (uri.starts_with('/') || detail::has_socket_scheme(uri)) {
+    parse_unix(*this, rest, prefix.ends_with("//"));
+  } else if (prefix.empty() && uri.find("://") != uri.npos) {
+    reject_uri("it must start with redis://, rediss:// or unix:");
+  } else {
+    tls = scheme_uses_tls(util::lower_case(prefix));
+    parse_redis(*this, rest, !prefix.empty());
+  }
+}
+
+std::string endpoint::name() const {
+  if (!unix_path.empty()) return "unix:" + unix_path;
+  const bool v6 = host.find(':') != std::string::npos;
+  return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
+}  // namespace redlock

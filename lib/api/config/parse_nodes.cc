@@ -1,0 +1,209 @@
+// Splits a list of node URIs. Separators may also occur in passwords and socket paths, so the text
+// around each one decides whether it ends a URI. docs/input.md states the rules.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/config/uri.h"
+#include "api/config/uri_parameters.h"
+#include "redlock/options.h"
+#include "util/number.h"
+#include "util/typed_text.h"
+
+namespace redlock {
+namespace {
+
+using detail::scheme_prefix;
+
+constexpr int quote_depth_max = 3;
+
+[[noreturn]] void reject_list(const std::string& what) {
+  throw lock_error(failure(errc::invalid_argument, what));
+}
+
+bool has_any(std::string_view text, std::string_view characters) {
+  return text.find_first_of(characters) != text.npos;
+}
+
+std::size_t leading_separator(std::string_view text) {
+  return text.starts_with(',') || text.starts_with(';') ? 1 : util::leading_blank(text);
+}
+
+// A text, cut around its first run of separators at or after `from`.
+struct list_cut {
+  explicit list_cut(std::string_view text, std::size_t from = 0) {
+    while (from < text.size() && leading_separator(text.substr(from)) == 0) ++from;
+    std::size_t end = from;
+    while (const std::size_t n = leading_separator(text.substr(end))) end += n;
+    before = text.substr(0, from);
+    gap = text.substr(from, end - from);
+    after = text.substr(end);
+  }
+  std::size_t next() const { return before.size() + gap.size(); }
+
+  std::string_view before, gap, after;
+};
+
+// The text up to the next URI with a scheme: the most that one URI can span.
+std::string_view until_next_scheme(std::string_view text) {
+  for (list_cut cut(text);; cut = list_cut(text, cut.next())) {
+    const std::string_view next = cut.after.substr(util::leading_quote(cut.after));
+    if (cut.after.empty() || !scheme_prefix(next).empty()) return cut.before;
+  }
+}
+
+std::optional<endpoint> try_endpoint(std::string_view uri) {
+  try {
+    return endpoint(uri);
+  } catch (const lock_error&) {
+    return {};
+  }
+}
+
+bool states_port(std::string_view uri) {
+  const auto node = try_endpoint(uri);
+  return node && node->unix_path.empty() && uri.find(node->name()) != uri.npos;
+}
+
+// An '@' follows the gap. Tells a whole node before the gap from the first part of credentials.
+bool is_whole_node(const list_cut& cut) {
+  const auto node = try_endpoint(cut.before);
+  if (!node) return false;
+  const std::string_view scheme = scheme_prefix(cut.before);
+  const std::string_view body = cut.before.substr(scheme.size());
+  const std::string_view login = body.substr(0, body.rfind('@') + 1);
+  if (!node->password.empty() && !login.empty() && cut.after.starts_with(login)) return true;
+  if (!scheme.empty() && !has_any(cut.gap, ",\n")) return false;
+
+  const bool is_ipv4 =
+      has_any(node->host, ".") && node->host.find_first_not_of("0123456789.") == body.npos;
+  if (login.empty() ? is_ipv4 || body.starts_with('[') || body.starts_with("localhost:")
+                    : states_port(body)) {
+    return true;
+  }
+  const bool password_follows = has_any(cut.after.substr(0, cut.after.find('@')), ":");
+  return scheme.empty() && (!has_any(body, ":") || password_follows);
+}
+
+void check_no_comma(std::string_view login) {
+  if (!has_any(login, ",")) return;
+  reject_list(
+      "a comma before '@' is ambiguous: write the comma as %2C if it is part of a user name or "
+      "password, or start the next node with redis://");
+}
+
+list_cut cut_after_address(std::string_view span) {
+  list_cut cut(span);
+  while (has_any(cut.after, "@") && !is_whole_node(cut)) {
+    cut = list_cut(span, span.find('@', cut.next()));
+    check_no_comma(cut.before);
+  }
+  return cut;
+}
+
+list_cut cut_after_socket(std::string_view span) {
+  const std::size_t path = span.find('/', scheme_prefix(span).size());
+  if (path == span.npos) return list_cut(span);
+  if (has_any(span.substr(0, path), "@")) check_no_comma(span.substr(0, path));
+  list_cut cut(span, path);
+  while (!cut.after.empty() && !has_any(cut.gap, ",\r\n") &&
+         !has_any(cut.before.substr(path), "?") && !states_port(list_cut(cut.after).before)) {
+    cut = list_cut(span, cut.next());
+  }
+  return cut;
+}
+
+std::string_view first_uri(std::string_view list) {
+  const std::string_view span = until_next_scheme(list);
+  const list_cut cut =
+      detail::has_socket_scheme(span) ? cut_after_socket(span) : cut_after_address(span);
+  const std::string_view uri = cut.before;
+  if (util::number_in<unsigned>(uri.substr(uri.starts_with('/') ? 1 : 0)).value_or(0) != 0) {
+    reject_list("a number alone is not a node: write host:port or host:port/db");
+  }
+  if (cut.after.empty()) return uri;
+  if (detail::has_password_parameter(uri)) {
+    reject_list(
+        "the end of the password parameter is ambiguous: percent-encode separators in it (a comma "
+        "is %2C), or start the next node with redis://");
+  }
+  if (!has_any(cut.gap, ",;") &&
+      (uri.ends_with("//") || uri.ends_with('@') || uri.ends_with(':'))) {
+    reject_list("the URI has white space in it");
+  }
+  return uri;
+}
+
+// The position of the quote that closes the one at the start of `list`. Quotes in a password or
+// path, and nested ones, are passed over.
+std::size_t closing_quote(std::string_view list) {
+  const std::size_t opening = util::leading_quote(list);
+  std::size_t found = list.npos;
+  for (std::size_t i = opening; i < list.size(); ++i) {
+    if (util::leading_quote(list.substr(i)) != opening || (opening == 1 && list[i] != list[0])) {
+      continue;
+    }
+    const std::string_view after = list.substr(i + opening);
+    if (after.empty() || leading_separator(after) != 0) {
+      found = i;
+    } else if (found != list.npos && (has_any(list.substr(i - 1, 1), ",;") ||
+                                      util::trailing_blank(list.substr(0, i)) != 0)) {
+      break;  // this one opens another entry
+    }
+  }
+  if (found == list.npos) reject_list("the closing quote is missing");
+  return found;
+}
+
+// Removes the brackets of a JSON or YAML array, but not those of IPv6 addresses.
+std::string_view without_array_brackets(std::string_view list) {
+  if (!list.starts_with('[') || !list.ends_with(']') ||
+      try_endpoint(list.substr(0, list.find(']') + 1))) {
+    return list;
+  }
+  return util::trim_blanks(list.substr(1, list.size() - 2));
+}
+
+void append_nodes(std::vector<endpoint>& nodes, std::string_view list, int depth) {
+  if (depth > quote_depth_max) reject_list("there are too many nested quotes");
+  list = without_array_brackets(util::trim_blanks(list));
+  // An empty entry is often an unset shell variable, and skipping it would change the quorum.
+  constexpr const char* empty_entry = "the entry is empty: the host is missing";
+  if (list.empty() || leading_separator(list) != 0) reject_list(empty_entry);
+  while (!list.empty()) {
+    std::size_t end = 0;
+    if (const std::size_t quote = util::leading_quote(list)) {
+      const std::size_t closing = closing_quote(list);
+      append_nodes(nodes, list.substr(quote, closing - quote), depth + 1);
+      end = closing + quote;
+    } else {
+      const std::string_view uri = first_uri(list);
+      nodes.emplace_back(uri);
+      end = uri.size();
+    }
+    const list_cut cut(list, end);
+    if (cut.gap.find_first_of(",;") != cut.gap.find_last_of(",;")) reject_list(empty_entry);
+    list = cut.after;
+  }
+}
+
+}  // namespace
+
+std::vector<endpoint> parse_nodes(std::string_view list) {
+  // A shell that reads a UTF-16 file into a variable drops the zero bytes and keeps the mark.
+  if ((list.starts_with("\xFF\xFE") || list.starts_with("\xFE\xFF")) &&
+      list.find('\0') == list.npos) {
+    list.remove_prefix(2);
+  }
+  std::vector<endpoint> nodes;
+  try {
+    append_nodes(nodes, util::to_utf8(list), 0);
+  } catch (const lock_error& e) {
+    reject_list("node " + std::to_string(nodes.size() + 1) + ": " + detail::reason_of(e));
+  }
+  return nodes;
+}
+
+}  // namespace redlock

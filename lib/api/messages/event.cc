@@ -1,0 +1,81 @@
+// The words for what happens.
+
+#include "redlock/event.h"
+
+#include "api/messages/printable.h"
+
+namespace redlock {
+namespace {
+
+using detail::in_best_unit;
+
+std::string about_node(event_kind what, const node_status& n) {
+  std::string text = "node " + n.node;
+  if (what == event_kind::node_guarded) return text + ": " + n.no_vote_text();
+  if (what == event_kind::node_replaced) return text + " is another server process than before";
+  text += " is " + std::string(to_string(n.state));
+  if (what == event_kind::node_down && !n.last_error.empty()) {
+    text += ": ";
+    detail::append_printable(text, n.last_error);
+  }
+  return text;
+}
+
+std::string about_lease(const event& e) {
+  switch (e.kind) {
+    case event_kind::granted:
+      return "granted after " + in_best_unit(e.lasted);
+    case event_kind::waiting:
+      return "still waiting after " + in_best_unit(e.lasted);
+    case event_kind::renewal_failed:
+      return "not renewed, " + in_best_unit(e.left) + " left";
+    case event_kind::expiring:
+      return "stop was signalled, " + in_best_unit(e.left) + " left";
+    case event_kind::lost:
+      return "lost after " + in_best_unit(e.lasted);
+    default:
+      return "released after " + in_best_unit(e.lasted);
+  }
+}
+
+}  // namespace
+
+std::string_view to_string(event_kind k) noexcept {
+  switch (k) {
+    case event_kind::node_up:
+      return "node_up";
+    case event_kind::node_down:
+      return "node_down";
+    case event_kind::node_guarded:
+      return "node_guarded";
+    case event_kind::node_replaced:
+      return "node_replaced";
+    case event_kind::granted:
+      return "granted";
+    case event_kind::waiting:
+      return "waiting";
+    case event_kind::renewal_failed:
+      return "renewal_failed";
+    case event_kind::expiring:
+      return "expiring";
+    case event_kind::lost:
+      return "lost";
+    case event_kind::released:
+      return "released";
+  }
+  return "unknown";
+}
+
+std::string event::message() const {
+  if (resources.empty()) return about_node(kind, node);
+  std::string text;
+  for (const std::string& resource : resources) {
+    if (!text.empty()) text += ", ";
+    detail::append_printable(text, resource);
+  }
+  text += ": " + about_lease(*this);
+  if (why) text += ": " + why->message();
+  return text;
+}
+
+}  // namespace redlock

@@ -1,0 +1,41 @@
+// Escapes, and round numbers.
+
+#include "api/messages/printable.h"
+
+namespace redlock::detail {
+namespace {
+
+// `tenths` of a unit: with one decimal if they are few.
+std::string rounded(std::int64_t tenths, const char* unit) {
+  if (tenths >= 100) return std::to_string((tenths + 9) / 10) + unit;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + unit;
+}
+
+}  // namespace
+
+void append_printable(std::string& out, std::string_view text) {
+  static constexpr std::string_view digit = "0123456789abcdef";
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte >= 0x20 && byte < 0x7f) {
+      out += c;
+    } else {
+      out += "\\x";
+      out += digit[byte >> 4U];
+      out += digit[byte & 15U];
+    }
+  }
+}
+
+std::string in_seconds(std::chrono::nanoseconds t) {
+  using tenths = std::chrono::duration<std::int64_t, std::deci>;
+  return rounded(std::chrono::ceil<tenths>(t).count(), " s");
+}
+
+std::string in_best_unit(std::chrono::nanoseconds t) {
+  using tenths = std::chrono::duration<std::int64_t, std::ratio<1, 10'000>>;
+  const std::int64_t n = std::chrono::ceil<tenths>(t).count();
+  return n < 10'000 ? rounded(n, " ms") : in_seconds(t);
+}
+
+}  // namespace redlock::detail

@@ -1,0 +1,23 @@
+// printable: texts and times for people, as messages show them.
+
+#ifndef REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
+#define REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
+
+#include <chrono>
+#include <string>
+#include <string_view>
+
+namespace redlock::detail {
+
+// Bytes that a terminal or a log must not see are written as \xNN.
+void append_printable(std::string& out, std::string_view text);
+
+// "59 s", "9.6 s", "0.2 s": rounded up, since something lasts that long.
+[[nodiscard]] std::string in_seconds(std::chrono::nanoseconds t);
+
+// The same, but below a second "210 ms", "0.4 ms".
+[[nodiscard]] std::string in_best_unit(std::chrono::nanoseconds t);
+
+}  // namespace redlock::detail
+
+#endif  // REDLOCK_LIB_API_MESSAGES_PRINTABLE_H

@@ -1,0 +1,134 @@
+// runtime: what a lock_manager and its leases share: the client, and the way calls get to its loop
+// and results get back. It lives as long as any of them. uv_runtime.cc implements it with threads,
+// and virtual_runtime.cc in virtual time.
+
+#ifndef REDLOCK_LIB_API_RUNTIME_RUNTIME_H
+#define REDLOCK_LIB_API_RUNTIME_RUNTIME_H
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "api/runtime/completions.h"
+#include "api/runtime/fork_guard.h"
+#include "client/driver.h"
+#include "platform/uv/thread.h"
+#include "platform/virtual_loop.h"
+#include "redlock/operation.h"
+
+namespace redlock::detail {
+
+// Who gets the result of an operation, and how.
+template <class T>
+struct waiter {
+  completion<T>* target = nullptr;
+  delivery how = delivery::direct;
+  bool is_external = false;  // counted by virtual_loop::count_external_waits()
+};
+
+// Ends an operation that no runtime has started. A callback runs on a new thread.
+template <class T>
+void deliver_without_runtime(completion<T>& target, delivery how, failure why) {
+  if (how != delivery::executor) {
+    complete<T>(target, std::move(why));
+  } else {
+    platform::uv::quiet_thread([&target, why = std::move(why)]() mutable {
+      complete<T>(target, std::move(why));
+    }).detach();
+  }
+}
+
+// Thread safety: any thread.
+class runtime : public std::enable_shared_from_this<runtime> {
+ public:
+  runtime(const runtime&) = delete;
+  runtime& operator=(const runtime&) = delete;
+  virtual ~runtime() = default;  // REQUIRES: stop() was called
+
+  [[nodiscard]] const redlock::options& options() const noexcept { return options_; }
+  [[nodiscard]] client::driver& driver() noexcept { return driver_; }
+  [[nodiscard]] clock::time_point now() const noexcept { return event_loop_->now(); }
+  [[nodiscard]] bool in_child() const noexcept { return fork_guard_.in_child(); }
+  // Null in real time.
+  [[nodiscard]] platform::virtual_loop* virtual_time() const noexcept { return virtual_time_; }
+
+  // Whether this is the thread of the user's loop, where waiting for the loop would deadlock.
+  [[nodiscard]] virtual bool is_loop_thread() const noexcept { return false; }
+
+  // Called once when an operation begins; deliver() is called once when it ends.
+  void begin_call() noexcept { ++calls_; }
+
+  // Runs f on the loop thread, for the waiter w. False if the driver is closed.
+  template <class T, class F>
+  bool post(const waiter<T>& w, F f) {
+    platform::job j(std::move(f));
+    return post_job(j, w.how);
+  }
+
+  // Called by a thread that is about to block for what it has posted. May run the loop meanwhile.
+  virtual void help(const std::function<bool()>& has_ended) noexcept = 0;
+
+  template <class T>
+  void deliver(waiter<T> to, result<T> r) {
+    --calls_;
+    if (to.is_external) virtual_time()->count_external_waits(-1);
+    if (to.how != delivery::executor) {
+      complete(*to.target, std::move(r));
+    } else if (options_.executor) {
+      hand_over([to, shared = std::make_shared<result<T>>(std::move(r))] {
+        complete(*to.target, std::move(*shared));
+      });
+    } else {
+      call_back(
+          platform::job([to, r = std::move(r)]() mutable { complete(*to.target, std::move(r)); }));
+    }
+  }
+
+  // Requests a stop later, by calling `request`, which runs the user's stop callbacks. Never does
+  // so on the loop that renews, unless that is the user's.
+  virtual void signal(std::function<void()> request) = 0;
+
+  // Starts to close. The waiter is told when everything has ended.
+  virtual void close(waiter<void> w) = 0;
+
+  // On the loop thread only: count the leases that close() ended and whose release no quorum has
+  // confirmed yet.
+  void expect_release() noexcept { ++unconfirmed_; }
+  void release_confirmed() noexcept { --unconfirmed_; }
+
+  // Closes, and ends the threads. Waits at most one node time-out for the releases, and for user
+  // code that is running, unless that runs on this thread. On the user's loop it only begins to
+  // close, and never waits.
+  virtual void stop() noexcept = 0;
+
+ protected:
+  runtime(redlock::options o, client::settings s, std::unique_ptr<platform::event_loop> loop);
+
+  [[nodiscard]] int calls() const noexcept { return calls_; }  // in progress
+  [[nodiscard]] result<void> outcome_of_close() const;
+
+ private:
+  virtual bool post_job(platform::job& j, delivery how) = 0;
+  virtual void call_back(platform::job completion) = 0;       // on the default executor
+  void hand_over(std::function<void()> completion) noexcept;  // to the user's executor
+
+  fork_guard fork_guard_;
+  const redlock::options options_;
+  const std::unique_ptr<platform::event_loop> event_loop_;
+  platform::virtual_loop* const virtual_time_ =
+      options_.platform ? static_cast<platform::virtual_loop*>(event_loop_.get()) : nullptr;
+  client::driver driver_;
+  std::size_t unconfirmed_ = 0;  // only on the loop thread
+  std::atomic<int> calls_ = 0;
+};
+
+// Starts the runtime that the options ask for. Throws lock_error(invalid_argument), or
+// std::system_error.
+[[nodiscard]] std::shared_ptr<runtime> start_runtime(options o);
+[[nodiscard]] std::shared_ptr<runtime> start_uv_runtime(options o, client::settings s);
+[[nodiscard]] std::shared_ptr<runtime> start_virtual_runtime(options o, client::settings s);
+
+}  // namespace redlock::detail
+
+#endif  // REDLOCK_LIB_API_RUNTIME_RUNTIME_H

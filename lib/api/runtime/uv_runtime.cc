@@ -1,0 +1,208 @@
+// The runtime on libuv: the loop's thread, or the user's loop, and the threads that run user code.
+
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "api/runtime/reporter.h"
+#include "api/runtime/runtime.h"
+#include "api/runtime/worker.h"
+#include "platform/uv/loop.h"
+
+namespace redlock::detail {
+namespace {
+
+class uv_runtime final : public runtime {
+ public:
+  uv_runtime(redlock::options o, client::settings s, std::unique_ptr<platform::uv::loop> loop);
+  ~uv_runtime() override { core::check(!thread_.joinable()); }
+
+  // Starts its thread, or its part on the user's loop. May throw std::system_error.
+  void start();
+
+  [[nodiscard]] bool is_loop_thread() const noexcept override {
+    return options().loop != nullptr && !in_child() && loop_.is_run_here();
+  }
+  void help(const std::function<bool()>& has_ended) noexcept override;
+  void signal(std::function<void()> request) override;
+  void close(waiter<void> w) override;
+  void stop() noexcept override;
+
+ private:
+  using poster = platform::uv::inbox::poster;
+
+  bool post_job(platform::job& j, delivery how) override;
+  void call_back(platform::job completion) override;
+  void run() noexcept;
+  void wake_up() noexcept;
+  void run_while_idle() noexcept;
+  void on_gone() noexcept;
+  void post_on_loop(platform::job what);
+
+  platform::uv::loop& loop_ = static_cast<platform::uv::loop&>(driver().loop().loop());
+  std::optional<worker> executor_;     // none if the user has one, or a loop
+  std::optional<worker> signals_;      // none if the user's loop does their work
+  std::optional<reporter> reporter_;   // none if nobody wants events
+  std::vector<waiter<void>> closers_;  // only on the loop thread
+  std::vector<platform::job> late_;    // only on the loop thread: run when nothing is left on it
+  bool gone_ = false;              // only on the loop thread: nothing is left on the user's loop
+  std::shared_ptr<runtime> self_;  // set while anything is left there
+  std::thread thread_;
+};
+
+uv_runtime::uv_runtime(redlock::options o, client::settings s,
+                       std::unique_ptr<platform::uv::loop> loop)
+    : runtime(std::move(o), std::move(s), std::move(loop)) {
+  const bool on_users_loop = options().loop != nullptr && !options().executor;
+  if (options().loop == nullptr && !options().executor) {
+    executor_.emplace([this] { run_while_idle(); }, [this] { driver().loop().post([] {}); });
+  }
+  if (!on_users_loop) signals_.emplace();
+  if (options().on_event) {
+    reporter_.emplace(options().on_event);
+    driver().status().report_to([this](event e) { reporter_->report(std::move(e)); });
+  }
+  if (executor_ || reporter_) loop_.at_turn_end([this] { wake_up(); });
+}
+
+void uv_runtime::start() {
+  if (options().loop == nullptr) {
+    thread_ = platform::uv::quiet_thread([this] { run(); });
+    return;
+  }
+  self_ = shared_from_this();
+  loop_.when_gone([this] { on_gone(); });
+  driver().start();
+}
+
+// The executor's thread, once its callbacks have returned, perhaps in a child that they have
+// forked: runs the loop for the one call under way, which is most likely theirs.
+void uv_runtime::run_while_idle() noexcept {
+  if (in_child() || calls() != 1 || !loop_.enter()) return;
+  while (executor_->is_idle() && calls() == 1 && loop_.turn()) {
+  }
+  loop_.leave();
+}
+
+bool uv_runtime::post_job(platform::job& j, delivery how) {
+  if (how == delivery::waiting) return loop_.post(j, poster::a_helper);
+  const bool from_callback =
+      executor_ && executor_->is_this_thread() && !loop_.is_run_here() && calls() == 1;
+  if (!from_callback) return loop_.post(j, poster::another_thread);
+  // Sends it right here, without a change of threads, since the callback may go on for long.
+  if (!loop_.post(j, poster::a_helper)) return false;
+  if (loop_.enter()) {
+    loop_.leave();
+  } else {
+    loop_.wake();
+  }
+  return true;
+}
+
+void uv_runtime::wake_up() noexcept {
+  if (executor_) executor_->wake_up();
+  if (reporter_) reporter_->wake_up();
+}
+
+void uv_runtime::run() noexcept {
+  driver().start();
+  loop_.run();
+  for (const waiter<void>& w : closers_) deliver(w, outcome_of_close());
+  closers_.clear();
+  wake_up();
+}
+
+// On the user's loop, in a turn of its own: what waits for the end may be called right here.
+void uv_runtime::on_gone() noexcept {
+  const std::shared_ptr<runtime> self = std::move(self_);
+  gone_ = true;
+  if (reporter_) reporter_->stop();
+  for (platform::job& what : std::exchange(late_, {})) what.run();
+  std::vector<waiter<void>> waiting;
+  waiting.swap(closers_);
+  for (const waiter<void>& w : waiting) {
+    if (options().executor) {
+      deliver(w, outcome_of_close());
+    } else {
+      complete(*w.target, outcome_of_close());
+    }
+  }
+}
+
+void uv_runtime::signal(std::function<void()> request) {
+  if (signals_) {
+    signals_->post(std::move(request));
+  } else {
+    post_on_loop(platform::job(std::move(request)));
+  }
+}
+
+// What the closing itself leads to waits for its end; what is started after it, or meanwhile on
+// another thread, has a thread of its own.
+void uv_runtime::post_on_loop(platform::job what) {
+  if (loop_.post(what)) return;
+  if (is_loop_thread() && !gone_) {
+    late_.push_back(std::move(what));
+  } else {
+    platform::uv::quiet_thread([late = std::move(what)]() mutable { late.run(); }).detach();
+  }
+}
+
+void uv_runtime::close(waiter<void> w) {
+  const bool taken = driver().loop().post([this, w] {
+    closers_.push_back(w);
+    driver().close();
+  });
+  if (taken) return;
+  if (is_loop_thread() && !gone_) {
+    closers_.push_back(w);  // its inbox is closed, its handles are not yet
+  } else {
+    deliver(w, result<void>{});
+  }
+}
+
+void uv_runtime::stop() noexcept {
+  if (options().loop != nullptr) {
+    if (is_loop_thread()) {
+      driver().close();
+      driver().flush(now());  // the loop may not be run again
+    } else {
+      driver().loop().post([this] { driver().close(); });
+    }
+    if (signals_) signals_->leave();
+    return;
+  }
+  driver().loop().post([this] { driver().close(); });
+  thread_.join();
+  if (executor_) executor_->stop();
+  signals_->stop();
+  if (reporter_) reporter_->stop();
+}
+
+// Runs the loop if this is the only call in progress and no other thread runs it. It does so only
+// briefly: the user's thread may have to handle a signal, and renewals must not wait for that.
+void uv_runtime::help(const std::function<bool()>& has_ended) noexcept {
+  if (calls() != 1 || has_ended() || !loop_.enter()) return loop_.wake();
+  const core::time_point until = now() + std::chrono::milliseconds{50};
+  while (!has_ended() && loop_.turn(until)) {
+  }
+  loop_.leave();
+}
+
+void uv_runtime::call_back(platform::job completion) {
+  if (!executor_) return post_on_loop(std::move(completion));
+  // The loop wakes the executor once for all calls that ended in one turn.
+  executor_->post(std::move(completion),
+                  loop_.is_run_here() ? worker::wake::later : worker::wake::now);
+}
+
+}  // namespace
+
+std::shared_ptr<runtime> start_uv_runtime(options o, client::settings s) {
+  auto loop = std::make_unique<platform::uv::loop>(o.loop);
+  auto made = std::make_shared<uv_runtime>(std::move(o), std::move(s), std::move(loop));
+  made->start();
+  return made;
+}
+
+}  // namespace redlock::detail

@@ -1,0 +1,108 @@
+// The runtime in virtual time. It starts no thread: user code runs between the turns of the loop.
+
+#include <deque>
+#include <vector>
+
+#include "api/runtime/runtime.h"
+#include "api/runtime/virtual_platform.h"
+
+namespace redlock::detail {
+namespace {
+
+// Stands in for a worker thread: while one job blocks and so runs the loop, later jobs wait for it.
+class serial_queue {
+ public:
+  void run(platform::job j) {
+    jobs_.push_back(std::move(j));
+    if (std::exchange(is_running_, true)) return;
+    while (!jobs_.empty()) {
+      platform::job next = std::move(jobs_.front());
+      jobs_.pop_front();
+      next.run();
+    }
+    is_running_ = false;
+  }
+
+ private:
+  std::deque<platform::job> jobs_;
+  bool is_running_ = false;
+};
+
+class virtual_runtime final : public runtime {
+ public:
+  virtual_runtime(redlock::options o, client::settings s,
+                  std::unique_ptr<platform::virtual_loop> loop)
+      : runtime(std::move(o), std::move(s), std::move(loop)) {}
+
+  void start() {
+    if (options().on_event) {
+      driver().status().report_to([this](event e) {
+        platform::job report([this, e = std::move(e)] {
+          if (!is_stopped_) options().on_event(e);
+        });
+        defer_to(events_, std::move(report));
+      });
+    }
+    loop_.when_gone([this, alive = shared_from_this()] { on_gone(); });
+    driver().loop().post([this] { driver().start(); });
+  }
+
+  void help(const std::function<bool()>& has_ended) noexcept override {
+    loop_.wait(has_ended, platform::never);
+  }
+
+  void signal(std::function<void()> request) override {
+    loop_.defer(platform::job(std::move(request)));
+  }
+
+  void close(waiter<void> w) override {
+    const bool taken = driver().loop().post([this, w] {
+      closers_.push_back(w);
+      driver().close();
+    });
+    if (!taken) deliver(w, result<void>{});
+  }
+
+  void stop() noexcept override {
+    driver().loop().post([this] { driver().close(); });
+    help([this] { return is_gone_.load(); });
+    // User code starts in order, so only what waits for the calling callback is left after this.
+    loop_.defer(platform::job([this] { is_stopped_ = true; }));
+    help([this] { return is_stopped_.load(); });
+  }
+
+ private:
+  bool post_job(platform::job& j, delivery /*how*/) override { return loop_.post(j); }
+  void call_back(platform::job completion) override {
+    defer_to(completions_, std::move(completion));
+  }
+
+  void defer_to(serial_queue& queue, platform::job j) {
+    loop_.defer(platform::job([&queue, alive = shared_from_this(), j = std::move(j)]() mutable {
+      queue.run(std::move(j));
+    }));
+  }
+
+  void on_gone() {
+    for (const waiter<void>& w : std::exchange(closers_, {})) deliver(w, outcome_of_close());
+    is_gone_ = true;
+  }
+
+  platform::virtual_loop& loop_ = *virtual_time();
+  std::vector<waiter<void>> closers_;  // only on the loop
+  serial_queue completions_;           // only in deferred jobs
+  serial_queue events_;                // only in deferred jobs
+  std::atomic<bool> is_gone_ = false;
+  std::atomic<bool> is_stopped_ = false;
+};
+
+}  // namespace
+
+std::shared_ptr<runtime> start_virtual_runtime(options o, client::settings s) {
+  auto loop = o.platform->make_loop(o);
+  auto made = std::make_shared<virtual_runtime>(std::move(o), std::move(s), std::move(loop));
+  made->start();
+  return made;
+}
+
+}  // namespace redlock::detail
