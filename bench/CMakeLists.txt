@@ -46,6 +46,7 @@ redlock_bench(bench_contention
   contention/vantage.cc
   contention/wake_one.cc
   contention/wake_queue.cc)
+target_link_libraries(bench_contention PRIVATE short_guards)
 
 add_executable(bench_sites bench_sites.cc)
 target_link_libraries(bench_sites PRIVATE redlock::testing redlock_flags)

@@ -162,6 +162,9 @@ if(prometheus_cpp_FOUND)
   target_link_libraries(redlock_prometheus INTERFACE redlock::redlock PkgConfig::prometheus_cpp)
 endif()
 
+# An object of its own in every kind of build: tests/short_guards replaces it.
+set_source_files_properties(api/config/ttl_limit.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 # The standard headers that most files include, compiled once.
 if(PROJECT_IS_TOP_LEVEL)
   foreach(part redlock_core redlock)

@@ -72,6 +72,7 @@ function(redlock_tests program)
   endforeach()
 endfunction()
 
+add_subdirectory(short_guards)
 foreach(part core platform protocol client api fuzz live fault testing sim tool docs consumer compat packages)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})

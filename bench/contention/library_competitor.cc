@@ -9,10 +9,10 @@
 #include <thread>
 #include <vector>
 
-#include "api/config/ttl_limit.h"
 #include "bench/contention/look.h"
 #include "bench/contention/vantage.h"
 #include "redlock/redlock.h"
+#include "short_guards/short_guards.h"
 #include "tests/live/eventually.h"
 
 namespace redlock::bench {

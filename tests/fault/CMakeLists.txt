@@ -17,8 +17,7 @@ target_link_libraries(fault_fixture PUBLIC live_fixture)
 redlock_test_code(fault_fixture)
 
 add_executable(fault_client client_main.cc wander.cc)
-target_include_directories(fault_client PRIVATE ${PROJECT_SOURCE_DIR}/lib)
-target_link_libraries(fault_client PRIVATE fault_fixture)
+target_link_libraries(fault_client PRIVATE short_guards fault_fixture)
 redlock_test_code(fault_client)
 
 add_library(storm_parts STATIC
@@ -41,7 +40,7 @@ redlock_test_code(redlock-storm)
 add_dependencies(redlock-storm clock_shim fault_client)
 
 redlock_tests(fault_tests SUBJECTS fixture clients clock nodes operations oracle paths restart vigil
-  LINK storm_parts LABEL fault)
+  LINK short_guards storm_parts LABEL fault)
 redlock_test(live_processes SOURCES processes_test.cc LINK fault_fixture LABEL live)
 foreach(program fault_tests live_processes)
   add_dependencies(${program} clock_shim fault_client)

@@ -8,10 +8,10 @@
 #include <thread>
 #include <vector>
 
-#include "api/config/ttl_limit.h"
 #include "client_plan.h"
 #include "ledger.h"
 #include "redlock/redlock.h"
+#include "short_guards/short_guards.h"
 #include "testimony.h"
 #include "wander.h"
 

@@ -41,7 +41,7 @@ endif()
 list(APPEND subjects election failover refill split_vote takeover)
 list(APPEND subjects batch fair_kinds many_waiters wakeups)
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
-  LINK live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
+  LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
 target_compile_definitions(live_tests PRIVATE
   REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md"
   REDLOCK_MONITORING="${PROJECT_SOURCE_DIR}/docs/monitoring.md")

@@ -6,7 +6,7 @@
 
 #include <chrono>
 
-#include "api/config/ttl_limit.h"
+#include "short_guards/short_guards.h"
 
 namespace redlock::live {
 

@@ -28,7 +28,7 @@ add_library(sim_world STATIC
   user.cc
   world.cc)
 target_include_directories(sim_world PUBLIC ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/lib)
-target_link_libraries(sim_world PUBLIC redlock::testing PRIVATE redlock_flags)
+target_link_libraries(sim_world PUBLIC redlock::testing PRIVATE redlock_flags INTERFACE short_guards)
 redlock_compile_together(sim_world)
 target_compile_options(sim_world PRIVATE $<$<CONFIG:Release>:-O2>)  # compiles faster than -O3
 # The linker keeps the first copy of a template, and the programs below are not optimised.

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "api/config/ttl_limit.h"
+#include "short_guards/short_guards.h"
 #include "sim/fault_injector.h"
 #include "sim/rollout.h"
 

@@ -1,18 +1,9 @@
-// One value for the whole process: all of its lock_managers must agree.
+// Keep this function alone in its object file: tests/short_guards replaces it at link time.
 
 #include "api/config/ttl_limit.h"
 
-#include <atomic>
-
 namespace redlock::detail {
-namespace {
 
-std::atomic<std::chrono::milliseconds> limit{std::chrono::minutes{1}};
-
-}  // namespace
-
-std::chrono::milliseconds ttl_limit() noexcept { return limit; }
-
-void shorten_ttl_limit(std::chrono::milliseconds to) noexcept { limit = to; }
+std::chrono::milliseconds ttl_limit() noexcept { return std::chrono::minutes{1}; }
 
 }  // namespace redlock::detail

@@ -178,7 +178,7 @@ result<void> check_permits(const lock_options& o, core::lock_mode mode) {
   return {};
 }
 
-// The default follows ttl_limit(), which tests shorten.
+// The default follows ttl_limit(), which test programs replace.
 nanoseconds max_ttl_of(const options& o) {
   return o.max_ttl == default_max_ttl ? ttl_limit() : o.max_ttl;
 }
