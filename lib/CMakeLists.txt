@@ -83,7 +83,6 @@ add_library(redlock
   api/node_connection.cc
   api/runtime/reporter.cc
   api/runtime/runtime.cc
-  api/runtime/timed_wait.cc
   api/runtime/uv_runtime.cc
   api/runtime/virtual_runtime.cc
   api/runtime/worker.cc
@@ -174,7 +173,7 @@ if(PROJECT_IS_TOP_LEVEL)
   redlock_compile_together(redlock)
   # All but some that tests look at, or replace, one by one: clocks_test.sh, and tests/mutants.
   set_source_files_properties(${tls} ${script_texts}
-    api/runtime/timed_wait.cc platform/uv/clock.cc platform/uv/loop.cc
+    api/runtime/runtime.cc platform/uv/clock.cc platform/uv/loop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
 

@@ -8,7 +8,6 @@
 
 #include "api/config/validate.h"
 #include "api/runtime/runtime.h"
-#include "api/runtime/timed_wait.h"
 #include "core/safety/outcome.h"
 
 namespace redlock {
@@ -65,7 +64,7 @@ void sleep_unless_stopped(const detail::runtime& rt, nanoseconds time,
   std::mutex mutex;
   std::unique_lock lock(mutex);
   std::condition_variable_any unused;
-  detail::timed_wait(rt.virtual_time(), unused, lock, stop, time, [] { return false; });
+  rt.wait(unused, lock, stop, time, [] { return false; });
 }
 
 }  // namespace
@@ -160,7 +159,7 @@ result<void> election::observe(const std::function<void(const result<std::string
     }
     if (is_first || token != reported) on_change(leader_name(status));
     reported = std::move(token);
-    if (rt.virtual_time() != nullptr && rt.now() - start >= rt.virtual_time()->longest_wait()) {
+    if (rt.now() - start >= rt.longest_wait()) {
       std::string text = "nothing has stopped observe(); ";
       return failure(errc::would_deadlock, text.append(detail::wait_limit_text));
     }

@@ -34,13 +34,11 @@ class kept_options {
 void acquire_checked(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
                      const lock_options& o, waiter<lease> w,
                      core::lock_mode mode = core::lock_mode::exclusive) {
-  auto config = detail::config_of(rt->options(), o, mode);
+  auto config = detail::config_of(rt->options(), o, mode, rt->driver().config().limits);
   if (!config) return lease_state::refuse(*rt, w, config.error());
   if (o.stop.stop_requested()) return lease_state::refuse(*rt, w, errc::cancelled);
   const auto state = std::make_shared<lease_state>(rt, std::move(resources));
-  if (w.how != detail::delivery::executor && rt->virtual_time() != nullptr) {
-    config->wait = state->limit_wait(config->wait);
-  }
+  if (w.how != detail::delivery::executor) config->wait = state->limit_wait(config->wait);
   state->acquire(*config, {.owner_name = std::string(o.owner)}, o.stop, w);
 }
 

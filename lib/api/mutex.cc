@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "api/runtime/runtime.h"
-#include "api/runtime/timed_wait.h"
 #include "redlock/detail/contract.h"
 
 namespace redlock {
@@ -58,11 +57,8 @@ std::optional<failure> mutex::last_failure() const {
   return last_failure_;
 }
 
-// Code under test may compute its deadline from the real clock, even in virtual time.
 nanoseconds mutex::time_left(wide_time deadline) const {
-  const platform::virtual_loop* const virtual_time = locks_.runtime_->virtual_time();
-  const bool is_virtual = virtual_time != nullptr && deadline >= virtual_time->earliest_deadline();
-  return saturated(deadline - (is_virtual ? virtual_time->now() : clock::now()));
+  return saturated(deadline - locks_.runtime_->now_for(deadline));
 }
 
 lock_options mutex::options(nanoseconds wait) const {
@@ -108,13 +104,11 @@ result<nanoseconds> mutex::take_turn(nanoseconds wait) {
   const detail::runtime& rt = *locks_.runtime_;
   const clock::time_point start = rt.now();
   std::unique_lock lock(guard_);
-  detail::timed_wait(rt.virtual_time(), turn_ended_, lock, options_.stop, wait, is_free);
+  const bool was_cut = rt.wait(turn_ended_, lock, options_.stop, wait, is_free);
   if (taken_) {
     if (options_.stop.stop_requested()) return errc::cancelled;
     std::string text = "by another thread, through the same mutex";
-    if (rt.virtual_time() != nullptr && rt.now() - start < wait) {
-      text.append("; ").append(detail::wait_limit_text);
-    }
+    if (was_cut) text.append("; ").append(detail::wait_limit_text);
     return failure(errc::held_by_other, std::move(text));
   }
   taken_ = true;

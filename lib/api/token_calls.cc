@@ -80,7 +80,8 @@ void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource
     return lease_state::refuse(
         *rt, w, {errc::invalid_argument, "a permit is neither detached nor adopted"});
   }
-  const auto config = config_of(rt->options(), o);
+  const auto config =
+      config_of(rt->options(), o, core::lock_mode::exclusive, rt->driver().config().limits);
   if (!config) return lease_state::refuse(*rt, w, config.error());
   if (o.stop.stop_requested()) return lease_state::refuse(*rt, w, errc::cancelled);
   std::make_shared<lease_state>(rt, std::vector{resource})
@@ -100,9 +101,9 @@ void release_token(const std::shared_ptr<runtime>& rt, const std::string& resour
   const bool taken = rt->post(w, [rt, key, token, w] {
     client::driver& driver = rt->driver();
     if (driver.is_closing()) return rt->deliver(w, result<void>(errc::shut_down));
-    client::lock_session* session =
-        driver.sessions().open(release_config_of(rt->options()), driver.loop().draw_base(), key,
-                               token, std::make_shared<released_token>(rt, w));
+    client::lock_session* session = driver.sessions().open(
+        release_config_of(rt->options(), driver.config().limits), driver.loop().draw_base(), key,
+        token, std::make_shared<released_token>(rt, w));
     if (session == nullptr) {
       return rt->deliver(w, result<void>(client::session_table::too_many()));
     }

@@ -11,7 +11,6 @@
 
 #include "api/config/password_file.h"
 #include "api/config/ttl_limit.h"
-#include "api/runtime/virtual_platform.h"
 #include "platform/uv/tls.h"
 
 namespace redlock::detail {
@@ -201,11 +200,7 @@ result<void> check_ttl(const options& o, nanoseconds ttl) {
 std::size_t majority_of(const options& o) { return o.nodes.size() / 2 + 1; }  // G1
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
 
-client::internal_limits limits_of(const options& o) {
-  return o.platform ? o.platform->limits() : client::internal_limits{};
-}
-
-core::lock_config common_config_of(const options& all) {
+core::lock_config common_config_of(const options& all, const client::internal_limits& limits) {
   core::lock_config t;
   t.nodes = all.nodes.size();
   t.quorum = quorum_of(all);
@@ -213,14 +208,14 @@ core::lock_config common_config_of(const options& all) {
   t.connect_timeout = all.connect_timeout;
   t.max_ttl = guarded_ttl_of(all);
   t.drift_factor = all.drift_factor;
-  t.attempt_limit = limits_of(all).attempt;
+  t.attempt_limit = limits.attempt;
   t.fair = all.fairness;
   return t;
 }
 
 }  // namespace
 
-result<client::settings> settings_of(const options& o) {
+result<client::settings> settings_of(const options& o, const client::internal_limits& limits) {
   if (o.nodes.empty() || o.nodes.size() > nodes_max) {
     return wrong("options::nodes has " + std::to_string(o.nodes.size()) + " nodes, not 1 to 31");
   }
@@ -282,7 +277,7 @@ result<client::settings> settings_of(const options& o) {
   s.read_only_setup = o.read_only_setup;
   s.wakeups = o.wakeups;
   s.batching = o.batching;
-  s.limits = limits_of(o);
+  s.limits = limits;
   s.guard = {.restarts = o.restart_guard,
              .clocks = o.clock_guard,
              .max_ttl = guarded_ttl_of(o),
@@ -304,7 +299,7 @@ result<client::settings> settings_of(const options& o) {
 }
 
 result<core::lock_config> config_of(const options& all, const lock_options& one,
-                                    core::lock_mode mode) {
+                                    core::lock_mode mode, const client::internal_limits& limits) {
   if (auto ok = check_ttl(all, one.ttl); !ok) return ok.error();
   if (one.wait < nanoseconds{0}) return wrong("lock_options::wait is negative");
   if (!within(one.retry_delay, shortest, longest)) {
@@ -334,7 +329,7 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   if (one.min_validity < nanoseconds{0}) return wrong("lock_options::min_validity is negative");
   if (one.stop_margin < nanoseconds{0}) return wrong("lock_options::stop_margin is negative");
 
-  core::lock_config t = common_config_of(all);
+  core::lock_config t = common_config_of(all, limits);
   t.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
   t.fenced = one.fenced;
   const bool has_owner = !one.owner.empty() && mode == core::lock_mode::exclusive;
@@ -375,8 +370,8 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   return t;
 }
 
-core::lock_config release_config_of(const options& all) {
-  core::lock_config t = common_config_of(all);
+core::lock_config release_config_of(const options& all, const client::internal_limits& limits) {
+  core::lock_config t = common_config_of(all, limits);
   t.ttl = t.max_ttl;
   return t;
 }

@@ -15,19 +15,23 @@
 namespace redlock::detail {
 
 // The settings of the driver. Error: invalid_argument.
-[[nodiscard]] result<client::settings> settings_of(const options& o);
+[[nodiscard]] result<client::settings> settings_of(const options& o,
+                                                   const client::internal_limits& limits = {});
 
-// The terms of an operation. Error: invalid_argument.
-[[nodiscard]] result<core::lock_config> config_of(
-    const options& all, const lock_options& one, core::lock_mode mode = core::lock_mode::exclusive);
+// The config of an operation. Error: invalid_argument.
+[[nodiscard]] result<core::lock_config> config_of(const options& all, const lock_options& one,
+                                                  core::lock_mode mode = core::lock_mode::exclusive,
+                                                  const client::internal_limits& limits = {});
 
-// The terms for releasing a token whose ttl is unknown. REQUIRES: settings_of(all) succeeds.
-[[nodiscard]] core::lock_config release_config_of(const options& all);
+// The config for releasing a token whose ttl is unknown. REQUIRES: settings_of(all) succeeds.
+[[nodiscard]] core::lock_config release_config_of(const options& all,
+                                                  const client::internal_limits& limits = {});
 
 // Error: invalid_argument.
 [[nodiscard]] result<void> check_resource(std::string_view prefix, std::string_view resource);
 
-// Each once, in the order that all clients agree on (S1). Error: invalid_argument.
+// Removes duplicates, and sorts into the order that all clients use (S1).
+// Error: invalid_argument.
 [[nodiscard]] result<std::vector<std::string>> order_resources(std::string_view prefix,
                                                                std::vector<std::string> all);
 

@@ -2,8 +2,6 @@
 
 #include "api/lease/lease_state.h"
 
-#include "api/runtime/timed_wait.h"
-#include "api/runtime/virtual_platform.h"
 #include "client/locks/multi_lock_session.h"
 #include "protocol/token.h"
 
@@ -28,7 +26,7 @@ void lease_state::refuse(runtime& rt, waiter<lease> w, failure why) {
 }
 
 nanoseconds lease_state::limit_wait(nanoseconds wait) {
-  const nanoseconds limit = runtime_->virtual_time()->longest_wait();
+  const nanoseconds limit = runtime_->longest_wait();
   if (wait <= limit) return wait;
   // An acquire makes its last attempt shortly before the end of its wait.
   wait_cut_at_ = runtime_->now() + limit - std::chrono::seconds{1};
@@ -301,8 +299,9 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
   fence_ = g.fence;
   valid_until_.store(ticks(g.valid_until));
   record_.granted(g.valid_until);
-  if (const auto& platform = runtime_->options().platform) platform->on_acquired(weak_from_this());
-  deliver(acquiring_, result<lease>(lease(shared_from_this())));
+  std::shared_ptr<lease_state> self = shared_from_this();
+  runtime_->on_acquired(self);
+  deliver(acquiring_, result<lease>(lease(std::move(self))));
 }
 
 void lease_state::on_gave_up(failure why) noexcept {
@@ -313,7 +312,7 @@ void lease_state::on_gave_up(failure why) noexcept {
         failure(why.code(), why.votes(), {why.nodes().begin(), why.nodes().end()}, wait_limit_text)
             .about(why.resource());
   }
-  if (const auto& platform = runtime_->options().platform) platform->on_acquire_failed();
+  runtime_->on_acquire_failed();
   deliver(acquiring_, result<lease>(std::move(why)));
 }
 

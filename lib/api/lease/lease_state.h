@@ -43,8 +43,8 @@ class lease_state final : public client::lock_observer,
   // Any thread. Ends an acquire or an adoption that no node is asked for.
   static void refuse(runtime& rt, waiter<lease> w, failure why);
 
-  // Cuts `wait` to virtual_loop::longest_wait(); a failure at that limit will name it.
-  // REQUIRES: virtual time, and acquire() has not been called.
+  // Cuts `wait` to runtime::longest_wait(); a failure at that limit will name it.
+  // REQUIRES: acquire() has not been called.
   [[nodiscard]] nanoseconds limit_wait(nanoseconds wait);
 
   // Any thread. Delivers to the waiter exactly once.

@@ -4,7 +4,6 @@
 
 #include <exception>
 
-#include "api/config/validate.h"
 #include "api/runtime/virtual_platform.h"
 
 namespace redlock::detail {
@@ -14,6 +13,14 @@ runtime::runtime(redlock::options o, client::settings s, std::unique_ptr<platfor
       event_loop_(std::move(loop)),
       driver_(*event_loop_, std::move(s),
               options_.platform ? options_.platform->tracer() : nullptr) {}
+
+bool runtime::wait(std::condition_variable_any& changed, std::unique_lock<std::mutex>& lock,
+                   const std::stop_token& stop, nanoseconds limit,
+                   const std::function<bool()>& done) const {
+  limit == wait_forever ? changed.wait(lock, stop, done)
+                        : changed.wait_for(lock, stop, limit, done);
+  return false;
+}
 
 result<void> runtime::outcome_of_close() const {
   if (unconfirmed_ == 0) return {};
@@ -30,9 +37,7 @@ void runtime::hand_over(std::function<void()> completion) noexcept {
 }
 
 std::shared_ptr<runtime> start_runtime(options o) {
-  client::settings s = settings_of(o).value();
-  if (o.platform) return start_virtual_runtime(std::move(o), std::move(s));
-  return start_uv_runtime(std::move(o), std::move(s));
+  return o.platform ? start_virtual_runtime(std::move(o)) : start_uv_runtime(std::move(o));
 }
 
 }  // namespace redlock::detail

@@ -1,13 +1,17 @@
-// runtime: what a lock_manager and its leases share: the client, and the way calls get to its loop
-// and results get back. It lives as long as any of them. uv_runtime.cc implements it with threads,
-// and virtual_runtime.cc in virtual time.
+// runtime: the state that a lock_manager and its leases share. It owns the client, takes calls to
+// the loop and results back, and lives as long as any of them. uv_runtime.cc implements it with
+// threads, and virtual_runtime.cc in virtual time. Code outside this folder cannot tell which.
 
 #ifndef REDLOCK_LIB_API_RUNTIME_RUNTIME_H
 #define REDLOCK_LIB_API_RUNTIME_RUNTIME_H
 
 #include <atomic>
+#include <condition_variable>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <stop_token>
+#include <type_traits>
 #include <utility>
 
 #include "api/runtime/completions.h"
@@ -19,7 +23,13 @@
 
 namespace redlock::detail {
 
-// Who gets the result of an operation, and how.
+class lease_state;
+
+// The text for a failure that runtime::longest_wait() has caused.
+inline constexpr const char* wait_limit_text =
+    "a single-threaded test cluster ends a wait after one virtual hour";
+
+// The receiver of an operation's result, and the way to deliver it.
 template <class T>
 struct waiter {
   completion<T>* target = nullptr;
@@ -50,8 +60,27 @@ class runtime : public std::enable_shared_from_this<runtime> {
   [[nodiscard]] client::driver& driver() noexcept { return driver_; }
   [[nodiscard]] clock::time_point now() const noexcept { return event_loop_->now(); }
   [[nodiscard]] bool in_child() const noexcept { return fork_guard_.in_child(); }
-  // Null in real time.
+  // Null in real time. Only for this folder and lib/testing.
   [[nodiscard]] platform::virtual_loop* virtual_time() const noexcept { return virtual_time_; }
+
+  // The limit on a blocking call that nothing else would end.
+  [[nodiscard]] virtual nanoseconds longest_wait() const { return wait_forever; }
+
+  // Reads the clock that `deadline` was computed from.
+  using wide_time = std::chrono::time_point<clock, std::chrono::duration<long double, std::nano>>;
+  [[nodiscard]] virtual clock::time_point now_for(wide_time /*deadline*/) const {
+    return clock::now();
+  }
+
+  // Blocks until `done`, `stop`, or the end of `limit`, which may be wait_forever. `lock` is held
+  // on entry, on return, and during `done`. Returns true if longest_wait() ended the wait instead.
+  virtual bool wait(std::condition_variable_any& changed, std::unique_lock<std::mutex>& lock,
+                    const std::stop_token& stop, nanoseconds limit,
+                    const std::function<bool()>& done) const;
+
+  // Called on the loop, before the result of an acquire is delivered.
+  virtual void on_acquired(const std::shared_ptr<lease_state>& /*granted*/) {}
+  virtual void on_acquire_failed() {}
 
   // Whether this is the thread of the user's loop, where waiting for the loop would deadlock.
   [[nodiscard]] virtual bool is_loop_thread() const noexcept { return false; }
@@ -61,7 +90,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
 
   // Runs f on the loop thread, for the waiter w. False if the driver is closed.
   template <class T, class F>
-  bool post(const waiter<T>& w, F f) {
+  [[nodiscard]] bool post(const waiter<T>& w, F f) {
     platform::job j(std::move(f));
     return post_job(j, w.how);
   }
@@ -70,7 +99,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   virtual void help(const std::function<bool()>& has_ended) noexcept = 0;
 
   template <class T>
-  void deliver(waiter<T> to, result<T> r) {
+  void deliver(waiter<T> to, std::type_identity_t<result<T>> r) {
     --calls_;
     if (to.is_external) virtual_time()->count_external_waits(-1);
     if (to.how != delivery::executor) {
@@ -85,8 +114,8 @@ class runtime : public std::enable_shared_from_this<runtime> {
     }
   }
 
-  // Requests a stop later, by calling `request`, which runs the user's stop callbacks. Never does
-  // so on the loop that renews, unless that is the user's.
+  // Calls `request` later. It runs the user's stop callbacks, so it stays off the loop that renews,
+  // unless that loop is the user's.
   virtual void signal(std::function<void()> request) = 0;
 
   // Starts to close. The waiter is told when everything has ended.
@@ -126,8 +155,8 @@ class runtime : public std::enable_shared_from_this<runtime> {
 // Starts the runtime that the options ask for. Throws lock_error(invalid_argument), or
 // std::system_error.
 [[nodiscard]] std::shared_ptr<runtime> start_runtime(options o);
-[[nodiscard]] std::shared_ptr<runtime> start_uv_runtime(options o, client::settings s);
-[[nodiscard]] std::shared_ptr<runtime> start_virtual_runtime(options o, client::settings s);
+[[nodiscard]] std::shared_ptr<runtime> start_uv_runtime(options o);
+[[nodiscard]] std::shared_ptr<runtime> start_virtual_runtime(options o);
 
 }  // namespace redlock::detail
 

@@ -4,6 +4,7 @@
 #include <thread>
 #include <vector>
 
+#include "api/config/validate.h"
 #include "api/runtime/reporter.h"
 #include "api/runtime/runtime.h"
 #include "api/runtime/worker.h"
@@ -198,7 +199,8 @@ void uv_runtime::call_back(platform::job completion) {
 
 }  // namespace
 
-std::shared_ptr<runtime> start_uv_runtime(options o, client::settings s) {
+std::shared_ptr<runtime> start_uv_runtime(options o) {
+  client::settings s = settings_of(o).value();
   auto loop = std::make_unique<platform::uv::loop>(o.loop);
   auto made = std::make_shared<uv_runtime>(std::move(o), std::move(s), std::move(loop));
   made->start();

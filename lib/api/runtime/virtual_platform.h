@@ -23,6 +23,7 @@ class virtual_platform {
   // The loop of one new lock_manager. Throws lock_error for options that it cannot serve.
   [[nodiscard]] virtual std::unique_ptr<platform::virtual_loop> make_loop(const options& o) = 0;
   [[nodiscard]] virtual client::operation_tracer* tracer() noexcept { return nullptr; }
+  // Only the simulator overrides this. The limits apply to the loop of make_loop() alone.
   [[nodiscard]] virtual client::internal_limits limits() const noexcept { return {}; }
 
   // Called on the loop, before the result is delivered.

@@ -1,8 +1,10 @@
-// The runtime in virtual time. It starts no thread: user code runs between the turns of the loop.
+// The runtime in virtual time. It starts no thread: user code runs between loop iterations.
 
+#include <algorithm>
 #include <deque>
 #include <vector>
 
+#include "api/config/validate.h"
 #include "api/runtime/runtime.h"
 #include "api/runtime/virtual_platform.h"
 
@@ -46,6 +48,38 @@ class virtual_runtime final : public runtime {
     loop_.when_gone([this, alive = shared_from_this()] { on_gone(); });
     driver().loop().post([this] { driver().start(); });
   }
+
+  nanoseconds longest_wait() const override { return loop_.longest_wait(); }
+
+  // Code under test may compute its deadline from the real clock.
+  clock::time_point now_for(wide_time deadline) const override {
+    return deadline >= loop_.earliest_deadline() ? now() : clock::now();
+  }
+
+  // The waiting thread runs the loop instead of sleeping.
+  bool wait(std::condition_variable_any& /*changed*/, std::unique_lock<std::mutex>& lock,
+            const std::stop_token& stop, nanoseconds limit,
+            const std::function<bool()>& done) const override {
+    const clock::time_point start = now();
+    const nanoseconds longest = std::min({limit, longest_wait(), platform::never - start});
+    const auto is_over = [&] { return done() || stop.stop_requested(); };
+    const auto is_over_locking = [&is_over, mutex = lock.mutex()] {
+      const std::lock_guard guard(*mutex);
+      return is_over();
+    };
+    while (!is_over()) {
+      if (now() >= start + longest) return now() - start < limit;
+      lock.unlock();
+      loop_.wait(is_over_locking, start + longest);
+      lock.lock();
+    }
+    return false;
+  }
+
+  void on_acquired(const std::shared_ptr<lease_state>& granted) override {
+    options().platform->on_acquired(granted);
+  }
+  void on_acquire_failed() override { options().platform->on_acquire_failed(); }
 
   void help(const std::function<bool()>& has_ended) noexcept override {
     loop_.wait(has_ended, platform::never);
@@ -98,7 +132,8 @@ class virtual_runtime final : public runtime {
 
 }  // namespace
 
-std::shared_ptr<runtime> start_virtual_runtime(options o, client::settings s) {
+std::shared_ptr<runtime> start_virtual_runtime(options o) {
+  client::settings s = settings_of(o, o.platform->limits()).value();
   auto loop = o.platform->make_loop(o);
   auto made = std::make_shared<virtual_runtime>(std::move(o), std::move(s), std::move(loop));
   made->start();
