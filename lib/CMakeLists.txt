@@ -81,8 +81,10 @@ add_library(redlock
   api/metrics.cc
   api/mutex.cc
   api/node_connection.cc
+  api/runtime/lease_validity.cc
   api/runtime/reporter.cc
   api/runtime/runtime.cc
+  api/runtime/stop_signal.cc
   api/runtime/uv_runtime.cc
   api/runtime/virtual_runtime.cc
   api/runtime/worker.cc

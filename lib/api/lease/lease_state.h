@@ -1,5 +1,5 @@
-// lease_state: what a lease handle and its session on the loop share. Any thread may use the
-// handle's side; only the loop thread uses the session's.
+// lease_state: connects a lease handle, on any thread, with its session on the loop. It carries the
+// handle's calls to the session, and the session's events to the callers that wait for them.
 
 #ifndef REDLOCK_LIB_API_LEASE_LEASE_STATE_H
 #define REDLOCK_LIB_API_LEASE_LEASE_STATE_H
@@ -7,7 +7,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <stop_token>
@@ -16,6 +15,7 @@
 
 #include "api/lease/lease_record.h"
 #include "api/runtime/runtime.h"
+#include "api/runtime/stop_signal.h"
 #include "client/locks/lock_observer.h"
 #include "client/locks/session.h"
 #include "redlock/lease.h"
@@ -31,16 +31,14 @@ class lease_state final : public client::lock_observer,
   lease_state& operator=(const lease_state&) = delete;
   ~lease_state() override;
 
-  // An adopted token and its parts; or, if `attempt` is 0, for whom the lock is to be acquired
-  // (lock_options::owner), which may be empty.
   struct origin {
-    core::operation_id who{};
-    core::attempt_id attempt = 0;
+    core::operation_id operation_id{};  // these three describe the token to adopt, if any
+    core::attempt_id attempt = 0;       // 0: acquire instead
     std::string token = {};
-    std::string owner_name = {};
+    std::string owner_name = {};  // lock_options::owner
   };
 
-  // Any thread. Ends an acquire or an adoption that no node is asked for.
+  // Any thread. Fails an acquire or an adoption before it has started.
   static void refuse(runtime& rt, waiter<lease> w, failure why);
 
   // Cuts `wait` to runtime::longest_wait(); a failure at that limit will name it.
@@ -67,16 +65,14 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] const std::shared_ptr<runtime>& rt() const noexcept { return runtime_; }
 
  private:
-  enum class ended_by : std::uint8_t { loop, release, detach, drop };
+  using state = lease_validity::state;
   using stop_hook = std::stop_callback<std::function<void()>>;
-
-  static clock::rep ticks(core::time_point t) noexcept { return t.time_since_epoch().count(); }
 
   // client::lock_observer.
   void on_acquired(const client::grant& g) noexcept override;
   void on_gave_up(failure why) noexcept override;
-  bool is_held() const noexcept override { return valid_until_.load() != 0; }
-  bool is_detached() const noexcept override { return ended_by_ == ended_by::detach; }
+  bool is_held() const noexcept override { return validity_.current() == state::held; }
+  bool is_detached() const noexcept override { return validity_.current() == state::detached; }
   bool on_renewed(core::time_point valid_until, renewed how) noexcept override;
   void on_renew_failed(failure why) noexcept override;
   void on_nodes_held(std::size_t count) noexcept override;
@@ -92,68 +88,42 @@ class lease_state final : public client::lock_observer,
              std::stop_token abandoned);
   [[nodiscard]] result<void> open(const core::lock_config& config, origin&& from);
   void start_release(waiter<void> w);
-  void let_go();
-  [[nodiscard]] std::unique_ptr<stop_hook> cancel_at(std::stop_token stop);
-  void unhook() noexcept;
-  [[nodiscard]] bool end(failure why, std::optional<std::stop_source>& to_signal, ended_by how);
-  template <class F>
-  void signal_and(const std::optional<std::stop_source>& source, F rest);
-  [[nodiscard]] bool has_signalled() const;
-  [[nodiscard]] bool signal_then_release(const std::optional<std::stop_source>& source);
+  void release_unobserved();
+  [[nodiscard]] std::unique_ptr<stop_hook> cancel_on(std::stop_token stop);
+  void stop_waiting() noexcept;
+  [[nodiscard]] bool signal_then_release(const std::stop_source& source);
   void end_renewals(const result<void>& how);
   template <class T>
-  void deliver(waiter<T>& to, result<T> r);  // if there is one
+  void deliver(waiter<T>& to, result<T> r);  // and clears `to`; skips an empty one
 
   const std::shared_ptr<runtime> runtime_;
   const std::vector<std::string> resources_;
 
-  // Set before the handle exists, except the text of the token, which is made when first asked for.
-  core::operation_id who_{};
+  // Set before the handle exists, except the token's text, which is built on first use.
+  core::operation_id operation_id_{};
   std::uint64_t fence_ = 0;
   clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};
   core::attempt_id attempt_ = 0;
+  bool is_shared_ = false;  // other holders may have the lock, too
 
-  std::atomic<std::uint8_t> nodes_held_{0};
-  // If not `loop`, the handle has ended it, and the loop may not know yet.
-  std::atomic<ended_by> ended_by_{ended_by::loop};
-  std::atomic<bool> has_let_go_{false};  // released by the handle, or dropped, also after a loss
-  std::atomic<bool> is_shared_{false};   // others may hold it, too
-  // The end of validity in clock ticks; 0: not held. The first thread that sees the time reached
-  // sets it to 0. It then stays 0, so that no renewal revives a lease that somebody saw end (N4).
-  mutable std::atomic<clock::rep> valid_until_{0};
-
-  mutable std::mutex mutex_;
-  bool ended_ = false;          // guarded by mutex_
-  std::optional<failure> why_;  // guarded by mutex_; why it ended, or why stop was signalled
-  std::optional<std::stop_source> stop_;  // guarded by mutex_; made when first asked for
+  std::atomic<std::uint8_t> nodes_held_{0};  // meaningful only while held
+  std::atomic<bool> has_let_go_{false};      // the holder released or dropped it, even after a loss
+  mutable lease_validity validity_;
+  stop_signal stop_{validity_};
 
   // Used only on the loop thread.
   [[no_unique_address]] lease_record record_{runtime_->driver().loop(), runtime_->driver().status(),
                                              resources_};
   bool closing_ = false;  // close() waits for the release
   client::session* session_ = nullptr;
-  std::unique_ptr<failure> unrenewed_;  // why the last renewal failed, if it did
+  std::unique_ptr<failure> renewal_failure_;  // of the last renewal, if it failed
   waiter<lease> acquiring_;
   std::vector<waiter<void>> renewing_;
   waiter<void> releasing_;
-  std::unique_ptr<stop_hook> cancel_;   // the user's stop
-  std::unique_ptr<stop_hook> abandon_;  // nobody wants the result any more
+  std::unique_ptr<stop_hook> cancel_;   // on lock_options::stop
+  std::unique_ptr<stop_hook> abandon_;  // on the caller abandoning the operation
 };
-
-// Signals stop on this thread, with no lock held, and does the rest as soon as stop_requested() is
-// true: libstdc++ runs the callback that was registered last before the user's, which may take
-// their time. Where another order is chosen, the rest comes later, and is right all the same.
-template <class F>
-void lease_state::signal_and(const std::optional<std::stop_source>& source, F rest) {
-  if (!source) {
-    rest();
-    return;
-  }
-  const std::stop_callback stopped(source->get_token(), std::move(rest));
-  // request_stop() is const only in libstdc++. A copy shares the stop state.
-  std::stop_source(*source).request_stop();
-}
 
 }  // namespace redlock::detail
 
