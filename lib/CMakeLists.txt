@@ -89,7 +89,6 @@ add_library(redlock
   api/runtime/virtual_runtime.cc
   api/runtime/worker.cc
   api/shared_mutex.cc
-  api/token_calls.cc
   api/version.cc
   client/driver.cc
   client/locks/command_encoder.cc

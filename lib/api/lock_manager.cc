@@ -1,12 +1,15 @@
-// The lock_manager: checks what it is asked for and hands it to the driver.
+// The lock_manager: validates each call, and posts it to the driver.
 
 #include "redlock/lock_manager.h"
+
+#include <algorithm>
+#include <utility>
 
 #include "api/config/validate.h"
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
 #include "api/runtime/runtime.h"
-#include "api/token_calls.h"
+#include "protocol/token.h"
 
 namespace redlock {
 namespace {
@@ -16,7 +19,7 @@ using detail::make_operation;
 using detail::runtime;
 using detail::waiter;
 
-// The options of a call that may begin when the text they were given is gone.
+// Owns the text that the options refer to, since an operation may start long after its call.
 class kept_options {
  public:
   explicit kept_options(const lock_options& o) : all_(o), owner_(o.owner) {}
@@ -31,25 +34,70 @@ class kept_options {
   std::string owner_;
 };
 
-void acquire_checked(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
-                     const lock_options& o, waiter<lease> w,
-                     core::lock_mode mode = core::lock_mode::exclusive) {
+// Observes a release by token. It holds no lease, and only reports the outcome.
+class token_release_observer final : public client::lock_observer {
+ public:
+  token_release_observer(std::shared_ptr<runtime> rt, waiter<void> w) noexcept
+      : runtime_(std::move(rt)), waiter_(w) {}
+
+ private:
+  void on_acquired(const client::grant&) noexcept override {}
+  void on_gave_up(failure why) noexcept override { end(std::move(why)); }
+  bool is_held() const noexcept override { return false; }
+  bool is_detached() const noexcept override { return false; }
+  bool on_renewed(core::time_point, renewed) noexcept override { return false; }
+  void on_renew_failed(failure) noexcept override {}
+  void on_nodes_held(std::size_t) noexcept override {}
+  void on_expiring() noexcept override {}
+  bool on_lost(failure) noexcept override { return true; }
+  bool on_closing() noexcept override { return true; }
+  void on_retired() noexcept override { end(errc::shut_down); }
+
+  void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
+    failure why = votes();
+    const auto nodes = why.nodes();
+    const bool had_it = std::ranges::count(nodes, answer::yes, &node_answer::answer) != 0;
+    if (!confirmed) {
+      end(std::move(why));
+    } else if (had_it) {
+      end({});
+    } else {
+      end(failure(errc::lost, {}, {nodes.begin(), nodes.end()}, "no node that answered had it"));
+    }
+  }
+
+  void end(result<void> r) {
+    if (waiter_.target != nullptr) runtime_->deliver(std::exchange(waiter_, {}), std::move(r));
+  }
+
+  const std::shared_ptr<runtime> runtime_;
+  waiter<void> waiter_;  // empty once it has its result
+};
+
+// Starts an acquire, or an adoption if `from` has a token. REQUIRES: the resources are valid.
+void start_lease(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
+                 const lock_options& o, core::lock_mode mode, waiter<lease> w,
+                 lease_state::origin from = {}) {
   auto config = detail::config_of(rt->options(), o, mode, rt->driver().config().limits);
   if (!config) return lease_state::refuse(*rt, w, config.error());
   if (o.stop.stop_requested()) return lease_state::refuse(*rt, w, errc::cancelled);
   const auto state = std::make_shared<lease_state>(rt, std::move(resources));
-  if (w.how != detail::delivery::executor) config->wait = state->limit_wait(config->wait);
-  state->acquire(*config, {.owner_name = std::string(o.owner)}, o.stop, w);
+  if (w.how != detail::delivery::executor && from.attempt == 0) {
+    config->wait = state->limit_wait(config->wait);
+  }
+  if (!o.owner.empty()) from.owner_name = o.owner;
+  state->acquire(*config, std::move(from), o.stop, w);
 }
 
-void acquire_one(const std::shared_ptr<runtime>& rt, std::string resource, const lock_options& o,
-                 core::lock_mode mode, waiter<lease> w) {
-  if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
-    return lease_state::refuse(*rt, w, ok.error());
-  }
-  std::vector<std::string> resources;
-  resources.push_back(std::move(resource));
-  acquire_checked(rt, std::move(resources), o, w, mode);
+operation<lease> acquire_one(const std::shared_ptr<runtime>& rt, std::string_view resource,
+                             const lock_options& o, core::lock_mode mode) {
+  return make_operation<lease>(
+      rt, [rt, resource = std::string(resource), o = kept_options(o), mode](waiter<lease> w) {
+        if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
+          return lease_state::refuse(*rt, w, ok.error());
+        }
+        start_lease(rt, std::vector(1, resource), o.get(), mode, w);
+      });
 }
 
 void acquire_several(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
@@ -61,22 +109,67 @@ void acquire_several(const std::shared_ptr<runtime>& rt, std::vector<std::string
                                            : "lock_options::owner is for one resource";
     return lease_state::refuse(*rt, w, {errc::invalid_argument, why});
   }
-  acquire_checked(rt, *std::move(in_order), o, w);
+  start_lease(rt, *std::move(in_order), o, core::lock_mode::exclusive, w);
+}
+
+void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource,
+                 const std::string& token, const lock_options& o, waiter<lease> w) {
+  if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
+    return lease_state::refuse(*rt, w, ok.error());
+  }
+  const auto reject = [&](const char* why) {
+    lease_state::refuse(*rt, w, {errc::invalid_argument, why});
+  };
+  const auto parts = protocol::parse_token(token);
+  if (!parts) return reject("the token is not one that a lease has given");
+  if (o.fenced) {
+    return reject("an adopted lease has no number: hand on that of the lease that was detached");
+  }
+  if (!o.owner.empty()) return reject("an adopted lease has no owner");
+  if (o.permits != 0) return reject("a permit is neither detached nor adopted");
+  start_lease(rt, {resource}, o, core::lock_mode::exclusive, w,
+              {parts->base, parts->attempt, token});
+}
+
+// Calls f(driver, key) on the loop, or fails `w` if the manager is closed.
+template <class T, class F>
+void post_for_key(const std::shared_ptr<runtime>& rt, const std::string& resource, waiter<T> w,
+                  F f) {
+  const bool taken =
+      rt->post(w, [rt, key = rt->options().key_prefix + resource, w, f = std::move(f)] {
+        if (rt->driver().is_closing()) return rt->deliver(w, errc::shut_down);
+        f(rt->driver(), key);
+      });
+  if (!taken) rt->deliver(w, errc::shut_down);
+}
+
+void release_token(const std::shared_ptr<runtime>& rt, const std::string& resource,
+                   const std::string& token, waiter<void> w) {
+  if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
+    return rt->deliver(w, ok.error());
+  }
+  if (token.empty() || token.size() > token_bytes_max) {
+    return rt->deliver(
+        w, failure(errc::invalid_argument, "the token is empty or has more than 512 bytes"));
+  }
+  post_for_key(rt, resource, w, [rt, token, w](client::driver& driver, const std::string& key) {
+    client::lock_session* session = driver.sessions().open(
+        detail::release_config_of(rt->options(), driver.config().limits), driver.loop().draw_base(),
+        key, token, std::make_shared<token_release_observer>(rt, w));
+    if (session == nullptr) return rt->deliver(w, client::session_table::too_many());
+    session->release_by_token(rt->now());
+  });
 }
 
 void inspect_lock(const std::shared_ptr<runtime>& rt, const std::string& resource,
                   waiter<lock_status> w) {
   if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
-    return rt->deliver(w, result<lock_status>(ok.error()));
+    return rt->deliver(w, ok.error());
   }
-  const bool taken = rt->post(w, [rt, key = rt->options().key_prefix + resource, w] {
-    if (rt->driver().is_closing()) {
-      return rt->deliver(w, result<lock_status>(errc::shut_down));
-    }
-    rt->driver().inspect(key,
-                         [raw = rt.get(), w](auto found) { raw->deliver(w, std::move(found)); });
-  });
-  if (!taken) rt->deliver(w, result<lock_status>(errc::shut_down));
+  post_for_key(rt, resource, w,
+               [raw = rt.get(), w](client::driver& driver, const std::string& key) {
+                 driver.inspect(key, [raw, w](auto found) { raw->deliver(w, std::move(found)); });
+               });
 }
 
 }  // namespace
@@ -85,7 +178,7 @@ lock_manager::lock_manager(options o) : runtime_(detail::start_runtime(std::move
 
 lock_manager::~lock_manager() {
   if (runtime_->in_child()) {
-    // Left alone on purpose: its threads are not here, its sockets are the parent's.
+    // H3: leaked on purpose, since its threads and sockets belong to the parent.
     static_cast<void>(new (std::nothrow) std::shared_ptr<runtime>(std::move(runtime_)));
     return;
   }
@@ -97,11 +190,7 @@ result<lease> lock_manager::acquire(std::string_view resource, const lock_option
 }
 
 operation<lease> lock_manager::acquire_async(std::string_view resource, const lock_options& o) {
-  // Arguments are copied: an operation may start long after the call that made it.
-  return make_operation<lease>(runtime_, [rt = runtime_, resource = std::string(resource),
-                                          o = kept_options(o)](waiter<lease> w) {
-    acquire_one(rt, resource, o.get(), core::lock_mode::exclusive, w);
-  });
+  return acquire_one(runtime_, resource, o, core::lock_mode::exclusive);
 }
 
 result<lease> lock_manager::acquire_shared(std::string_view resource, const lock_options& o) {
@@ -110,10 +199,7 @@ result<lease> lock_manager::acquire_shared(std::string_view resource, const lock
 
 operation<lease> lock_manager::acquire_shared_async(std::string_view resource,
                                                     const lock_options& o) {
-  return make_operation<lease>(runtime_, [rt = runtime_, resource = std::string(resource),
-                                          o = kept_options(o)](waiter<lease> w) {
-    acquire_one(rt, resource, o.get(), core::lock_mode::shared, w);
-  });
+  return acquire_one(runtime_, resource, o, core::lock_mode::shared);
 }
 
 result<lease> lock_manager::acquire(std::initializer_list<std::string_view> resources,
@@ -145,8 +231,9 @@ result<lease> lock_manager::adopt(std::string_view resource, std::string_view to
 operation<lease> lock_manager::adopt_async(std::string_view resource, std::string_view token,
                                            const lock_options& o) {
   return make_operation<lease>(
-      runtime_, [rt = runtime_, resource = std::string(resource), token = std::string(token),
-                 o](waiter<lease> w) { detail::adopt_token(rt, resource, token, o, w); });
+      runtime_,
+      [rt = runtime_, resource = std::string(resource), token = std::string(token),
+       o = kept_options(o)](waiter<lease> w) { adopt_token(rt, resource, token, o.get(), w); });
 }
 
 result<void> lock_manager::release(std::string_view resource, std::string_view token) {
@@ -156,7 +243,7 @@ result<void> lock_manager::release(std::string_view resource, std::string_view t
 operation<void> lock_manager::release_async(std::string_view resource, std::string_view token) {
   return make_operation<void>(
       runtime_, [rt = runtime_, resource = std::string(resource), token = std::string(token)](
-                    waiter<void> w) { detail::release_token(rt, resource, token, w); });
+                    waiter<void> w) { release_token(rt, resource, token, w); });
 }
 
 result<lock_status> lock_manager::inspect(std::string_view resource) {
