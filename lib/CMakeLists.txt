@@ -60,7 +60,6 @@ add_custom_command(OUTPUT ${script_texts}
 add_library(redlock
   api/compat.cc
   api/config/endpoint.cc
-  api/config/environment.cc
   api/config/parse_nodes.cc
   api/config/password_file.cc
   api/config/ttl_limit.cc
@@ -82,7 +81,6 @@ add_library(redlock
   api/mutex.cc
   api/node_connection.cc
   api/runtime/lease_validity.cc
-  api/runtime/reporter.cc
   api/runtime/runtime.cc
   api/runtime/stop_signal.cc
   api/runtime/uv_runtime.cc

@@ -3,7 +3,6 @@
 #include <optional>
 
 #include "api/config/uri.h"
-#include "api/config/uri_parameters.h"
 #include "redlock/options.h"
 #include "util/typed_text.h"
 

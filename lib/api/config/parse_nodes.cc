@@ -1,13 +1,13 @@
 // Splits a list of node URIs. Separators may also occur in passwords and socket paths, so the text
 // around each one decides whether it ends a URI. docs/input.md states the rules.
 
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "api/config/uri.h"
-#include "api/config/uri_parameters.h"
 #include "redlock/options.h"
 #include "util/number.h"
 #include "util/typed_text.h"
@@ -21,6 +21,11 @@ constexpr int quote_depth_max = 3;
 
 [[noreturn]] void reject_list(const std::string& what) {
   throw lock_error(failure(errc::invalid_argument, what));
+}
+
+// The message of an invalid_argument, without the text of its code.
+std::string reason_of(const lock_error& e) {
+  return e.why().message().substr(make_error_code(errc::invalid_argument).message().size() + 2);
 }
 
 bool has_any(std::string_view text, std::string_view characters) {
@@ -201,9 +206,22 @@ std::vector<endpoint> parse_nodes(std::string_view list) {
   try {
     append_nodes(nodes, util::to_utf8(list), 0);
   } catch (const lock_error& e) {
-    reject_list("node " + std::to_string(nodes.size() + 1) + ": " + detail::reason_of(e));
+    reject_list("node " + std::to_string(nodes.size() + 1) + ": " + reason_of(e));
   }
   return nodes;
+}
+
+options options::from_environment() {
+  const char* set = std::getenv("REDLOCK_NODES");
+  const std::string_view list = set != nullptr ? set : "";
+  if (util::trim_blanks(list).empty()) {
+    reject_list("REDLOCK_NODES is not set: it lists the nodes, separated by commas");
+  }
+  try {
+    return {.nodes = parse_nodes(list)};
+  } catch (const lock_error& e) {
+    reject_list("REDLOCK_NODES, " + reason_of(e));
+  }
 }
 
 }  // namespace redlock

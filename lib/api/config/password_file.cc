@@ -1,4 +1,4 @@
-// Reading them.
+// The password is the first line, which may end with LF or CRLF.
 
 #include "api/config/password_file.h"
 

@@ -11,10 +11,6 @@ void reject_uri(std::string_view what) {
   throw lock_error(failure(errc::invalid_argument, "node URI: " + std::string(what)));
 }
 
-std::string reason_of(const lock_error& e) {
-  return e.why().message().substr(make_error_code(errc::invalid_argument).message().size() + 2);
-}
-
 std::string_view scheme_prefix(std::string_view text) {
   constexpr std::size_t prefix_bytes_max = 32;
   const std::string start = util::lower_case(text.substr(0, prefix_bytes_max));

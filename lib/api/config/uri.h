@@ -3,18 +3,17 @@
 #ifndef REDLOCK_LIB_API_CONFIG_URI_H
 #define REDLOCK_LIB_API_CONFIG_URI_H
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "redlock/failure.h"
+#include "redlock/options.h"
 
 namespace redlock::detail {
 
 // Throws lock_error(invalid_argument). `what` must not quote the URI: it may carry a password.
 [[noreturn]] void reject_uri(std::string_view what);
-
-// The message of an invalid_argument, without the text of its code.
-[[nodiscard]] std::string reason_of(const lock_error& e);
 
 // The leading "NAME://" or "unix:", whether or not the scheme is supported; empty if there is none.
 [[nodiscard]] std::string_view scheme_prefix(std::string_view text);
@@ -26,6 +25,16 @@ namespace redlock::detail {
 [[nodiscard]] std::string percent_decode(std::string_view text, std::string_view what);
 [[nodiscard]] int uri_number(std::string_view text, std::string_view what, int min, int max);
 [[nodiscard]] int database_number(std::string_view text);
+
+// The query, in uri_parameters.cc.
+
+// Applies the text after '?' to `e`, which holds the rest of the URI. `database` is the one in the
+// path. Throws lock_error(invalid_argument) for an unknown, unsupported or contradictory parameter.
+void apply_parameters(endpoint& e, std::string_view query, std::optional<int> database);
+
+// Whether `text` has a '?' followed by any known parameter, or by one that gives the password.
+[[nodiscard]] bool has_known_parameter(std::string_view text);
+[[nodiscard]] bool has_password_parameter(std::string_view text);
 
 }  // namespace redlock::detail
 

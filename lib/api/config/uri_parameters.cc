@@ -1,7 +1,5 @@
-// A parameter is skipped only if it cannot change the server, the keys, the user or what is
-// trusted.
-
-#include "api/config/uri_parameters.h"
+// The query of a node URI: our own parameters, and those of other Redis clients. A parameter is
+// skipped only if it cannot change the server, the keys, the user or the trusted certificates.
 
 #include <algorithm>
 #include <cstdint>

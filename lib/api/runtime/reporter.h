@@ -17,16 +17,31 @@ namespace redlock::detail {
 class reporter {
  public:
   // Throws std::system_error if the system gives no thread.
-  explicit reporter(std::function<void(const event&)> f);
+  explicit reporter(std::function<void(const event&)> f)
+      : listener_(std::make_shared<listener>(std::move(f))) {}
 
-  // Wakes the thread only with wake_up().
-  void report(event e);
+  // Queues the event until wake_up(). Drops and counts it if the user's function is far behind.
+  void report(event e) {
+    if (listener_->waiting >= waiting_max) {
+      ++missed_;
+      return;
+    }
+    e.missed = std::exchange(missed_, 0);
+    ++listener_->waiting;
+    auto call = [to = listener_, e = std::move(e)] {
+      to->f(e);
+      --to->waiting;
+    };
+    thread_.post(std::move(call), worker::wake::later);
+  }
   void wake_up() noexcept { thread_.wake_up(); }
 
-  // Tells what is left, then ends the thread. Waits for that, unless called on it.
+  // Delivers the queued events and ends the thread. Waits for that, unless called on it.
   void stop() noexcept { thread_.stop(); }
 
  private:
+  static constexpr std::size_t waiting_max = 10'000;
+
   struct listener {
     explicit listener(std::function<void(const event&)> its_f) : f(std::move(its_f)) {}
     const std::function<void(const event&)> f;
