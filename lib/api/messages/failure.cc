@@ -9,65 +9,53 @@
 namespace redlock {
 namespace {
 
-const char* sentence(errc e) noexcept {
+struct errc_description {
+  std::string_view name;
+  std::errc condition;
+  const char* sentence;
+};
+
+errc_description describe(errc e) noexcept {
   switch (e) {
     case errc::held_by_other:
-      return "held by other";
+      return {"held_by_other", std::errc::device_or_resource_busy, "held by other"};
     case errc::no_quorum:
-      return "no quorum of the nodes gave an answer";
+      return {"no_quorum", std::errc::host_unreachable, "no quorum of the nodes gave an answer"};
     case errc::too_slow:
-      return "granted too late to be of use";
+      return {"too_slow", std::errc::timed_out, "granted too late to be of use"};
     case errc::lost:
-      return "the lease was lost";
+      return {"lost", std::errc::owner_dead, "the lease was lost"};
     case errc::not_held:
-      return "the lease is not held";
+      return {"not_held", std::errc::operation_not_permitted, "the lease is not held"};
     case errc::cancelled:
-      return "cancelled by the caller";
+      return {"cancelled", std::errc::operation_canceled, "cancelled by the caller"};
     case errc::shut_down:
-      return "the lock_manager was closed";
+      return {"shut_down", std::errc::connection_aborted, "the lock_manager was closed"};
     case errc::invalid_argument:
-      return "invalid argument";
+      return {"invalid_argument", std::errc::invalid_argument, "invalid argument"};
     case errc::would_deadlock:
-      return "it would wait for itself: a blocking call on the thread of options::loop, or one "
-             "of two readers that both want to write";
+      return {"would_deadlock", std::errc::resource_deadlock_would_occur,
+              "it would wait for itself: a blocking call on the thread of options::loop, or one "
+              "of two readers that both want to write"};
     case errc::limit_reached:
-      return "a limit of this client is reached";
+      return {"limit_reached", std::errc::resource_unavailable_try_again,
+              "a limit of this client is reached"};
     case errc::bad_configuration:
-      return "too many nodes are misconfigured";
+      return {"bad_configuration", std::errc::wrong_protocol_type,
+              "too many nodes are misconfigured"};
   }
-  return "unknown redlock error";
+  return {"unknown", std::errc{}, "unknown redlock error"};
 }
 
 class redlock_category final : public std::error_category {
  public:
   [[nodiscard]] const char* name() const noexcept override { return "redlock"; }
-  [[nodiscard]] std::string message(int e) const override { return sentence(static_cast<errc>(e)); }
+  [[nodiscard]] std::string message(int e) const override {
+    return describe(static_cast<errc>(e)).sentence;
+  }
   [[nodiscard]] std::error_condition default_error_condition(int e) const noexcept override {
-    switch (static_cast<errc>(e)) {
-      case errc::held_by_other:
-        return std::errc::device_or_resource_busy;
-      case errc::no_quorum:
-        return std::errc::host_unreachable;
-      case errc::too_slow:
-        return std::errc::timed_out;
-      case errc::lost:
-        return std::errc::owner_dead;
-      case errc::not_held:
-        return std::errc::operation_not_permitted;
-      case errc::cancelled:
-        return std::errc::operation_canceled;
-      case errc::shut_down:
-        return std::errc::connection_aborted;
-      case errc::invalid_argument:
-        return std::errc::invalid_argument;
-      case errc::would_deadlock:
-        return std::errc::resource_deadlock_would_occur;
-      case errc::limit_reached:
-        return std::errc::resource_unavailable_try_again;
-      case errc::bad_configuration:
-        return std::errc::wrong_protocol_type;
-    }
-    return {e, *this};
+    const std::errc condition = describe(static_cast<errc>(e)).condition;
+    return condition != std::errc{} ? condition : std::error_condition(e, *this);
   }
 };
 
@@ -78,33 +66,7 @@ const std::error_category& category() noexcept {
   return instance;
 }
 
-std::string_view to_string(errc e) noexcept {
-  switch (e) {
-    case errc::held_by_other:
-      return "held_by_other";
-    case errc::no_quorum:
-      return "no_quorum";
-    case errc::too_slow:
-      return "too_slow";
-    case errc::lost:
-      return "lost";
-    case errc::not_held:
-      return "not_held";
-    case errc::cancelled:
-      return "cancelled";
-    case errc::shut_down:
-      return "shut_down";
-    case errc::invalid_argument:
-      return "invalid_argument";
-    case errc::would_deadlock:
-      return "would_deadlock";
-    case errc::limit_reached:
-      return "limit_reached";
-    case errc::bad_configuration:
-      return "bad_configuration";
-  }
-  return "unknown";
-}
+std::string_view to_string(errc e) noexcept { return describe(e).name; }
 
 std::string_view to_string(answer a) noexcept {
   switch (a) {
