@@ -25,16 +25,13 @@ constexpr nanoseconds longest = hours{1};
 // Beyond this, time points and durations could overflow when they are added.
 constexpr nanoseconds hold_longest = hours{24 * 365};
 
-// As in options.h.
+// The defaults in options.h.
 constexpr nanoseconds default_max_ttl = std::chrono::seconds{60};
 constexpr std::size_t default_max_locks = 100'000;
 
-// Side keys of other purposes begin with these.
-constexpr std::array<std::string_view, 2> reserved{"redlock-fence:", "redlock-queue:"};
-
 failure wrong(std::string what) { return {errc::invalid_argument, std::move(what)}; }
 
-// In the largest unit of which it is a whole number: "10 s", "9898 ms".
+// Formats in the largest unit that gives a whole number: "10 s", "9898 ms".
 std::string shown(nanoseconds t) {
   struct unit {
     std::int64_t nanoseconds;
@@ -73,14 +70,12 @@ std::string connection_name(std::string name) {
   return name;
 }
 
+// The side keys of fences and queues begin with these.
 bool is_reserved(std::string_view key) noexcept {
-  for (const std::string_view r : reserved) {
-    if (key.starts_with(r)) return true;
-  }
-  return false;
+  return key.starts_with("redlock-fence:") || key.starts_with("redlock-queue:");
 }
 
-result<void> check_node(const endpoint& e, bool password_comes) {
+result<void> check_node(const endpoint& e, bool has_password_source) {
   static constexpr std::string_view blanks(" \t\r\n\0", 5);
   if (e.unix_path.empty() && e.host.empty()) return wrong("a node has neither host nor path");
   if (e.host.find_first_of(blanks) != std::string::npos) {
@@ -96,7 +91,7 @@ result<void> check_node(const endpoint& e, bool password_comes) {
   if (e.unix_path.size() > unix_path_bytes_max) {
     return wrong("the path of a unix socket has more than 107 bytes");
   }
-  if (!e.username.empty() && e.password.empty() && !password_comes) {
+  if (!e.username.empty() && e.password.empty() && !has_password_source) {
     return wrong("the node " + e.name() +
                  " has a user name and no password: write user:password@ or :password@");
   }
@@ -115,28 +110,28 @@ result<void> check_distinct(const std::vector<endpoint>& nodes) {
   return wrong("options::nodes has " + *twice + " twice: every node needs a server of its own");
 }
 
-std::string too_short(const core::lock_config& t, nanoseconds validity) {
-  const bool margin = t.stop_margin >= t.min_validity;
-  return "lock_options::ttl of " + shown(t.ttl) + " leaves " +
+std::string too_short(const core::lock_config& c, nanoseconds validity) {
+  const bool margin = c.stop_margin >= c.min_validity;
+  return "lock_options::ttl of " + shown(c.ttl) + " leaves " +
          shown(std::max(validity, nanoseconds{0})) + " after the allowance for clock drift (" +
-         percent(t.drift_factor) + " and 2 ms), not more than " +
-         (margin ? shown(t.stop_margin) + " (stop_margin)"
-                 : shown(t.min_validity) + " (min_validity)");
+         percent(c.drift_factor) + " and 2 ms), not more than " +
+         (margin ? shown(c.stop_margin) + " (stop_margin)"
+                 : shown(c.min_validity) + " (min_validity)");
 }
 
-std::string no_room_to_renew(const core::lock_config& t, nanoseconds validity) {
-  const nanoseconds room = validity - t.renew_every;  // for a stop_margin below it
+std::string no_room_to_renew(const core::lock_config& c, nanoseconds validity) {
+  const nanoseconds room = validity - c.renew_every;  // for a stop_margin below it
   if (room <= nanoseconds{0}) {
-    return "lock_options::ttl of " + shown(t.ttl) + " leaves no room for automatic renewal";
+    return "lock_options::ttl of " + shown(c.ttl) + " leaves no room for automatic renewal";
   }
-  return "lock_options::stop_margin of " + shown(t.stop_margin) +
-         " leaves no room for automatic renewal: with a ttl of " + shown(t.ttl) + ", at most " +
+  return "lock_options::stop_margin of " + shown(c.stop_margin) +
+         " leaves no room for automatic renewal: with a ttl of " + shown(c.ttl) + ", at most " +
          shown(std::chrono::floor<milliseconds>(room - nanoseconds{1}));
 }
 
-std::string bad_interval(const core::lock_config& t, nanoseconds validity) {
-  return "lock_options::renewal at " + shown(t.renew_every) +
-         " is not from 1 ms to before the stop signal, at " + shown(validity - t.stop_margin) +
+std::string bad_interval(const core::lock_config& c, nanoseconds validity) {
+  return "lock_options::renewal at " + shown(c.renew_every) +
+         " is not from 1 ms to before the stop signal, at " + shown(validity - c.stop_margin) +
          " (ttl less drift and stop_margin)";
 }
 
@@ -201,16 +196,16 @@ std::size_t majority_of(const options& o) { return o.nodes.size() / 2 + 1; }  //
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
 
 core::lock_config common_config_of(const options& all, const client::internal_limits& limits) {
-  core::lock_config t;
-  t.nodes = all.nodes.size();
-  t.quorum = quorum_of(all);
-  t.node_timeout = all.node_timeout;
-  t.connect_timeout = all.connect_timeout;
-  t.max_ttl = guarded_ttl_of(all);
-  t.drift_factor = all.drift_factor;
-  t.attempt_limit = limits.attempt;
-  t.fair = all.fairness;
-  return t;
+  core::lock_config config;
+  config.nodes = all.nodes.size();
+  config.quorum = quorum_of(all);
+  config.node_timeout = all.node_timeout;
+  config.connect_timeout = all.connect_timeout;
+  config.max_ttl = guarded_ttl_of(all);
+  config.drift_factor = all.drift_factor;
+  config.attempt_limit = limits.attempt;
+  config.fair = all.fairness;
+  return config;
 }
 
 }  // namespace
@@ -219,9 +214,9 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   if (o.nodes.empty() || o.nodes.size() > nodes_max) {
     return wrong("options::nodes has " + std::to_string(o.nodes.size()) + " nodes, not 1 to 31");
   }
-  const bool password_comes = o.credentials || !o.password_file.empty();
+  const bool has_password_source = o.credentials || !o.password_file.empty();
   for (const endpoint& e : o.nodes) {
-    if (auto ok = check_node(e, password_comes); !ok) return ok.error();
+    if (auto ok = check_node(e, has_password_source); !ok) return ok.error();
   }
   if (o.credentials && !o.password_file.empty()) {
     return wrong("options::credentials and options::password_file are both given");
@@ -329,32 +324,32 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   if (one.min_validity < nanoseconds{0}) return wrong("lock_options::min_validity is negative");
   if (one.stop_margin < nanoseconds{0}) return wrong("lock_options::stop_margin is negative");
 
-  core::lock_config t = common_config_of(all, limits);
-  t.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
-  t.fenced = one.fenced;
+  core::lock_config config = common_config_of(all, limits);
+  config.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
+  config.fenced = one.fenced;
   const bool has_owner = !one.owner.empty() && mode == core::lock_mode::exclusive;
-  t.mode = has_owner ? core::lock_mode::reentrant : mode;
-  if (one.permits != 0) t.mode = core::lock_mode::permit;
-  t.permits = static_cast<core::slot_id>(one.permits);
-  t.wait = one.wait;
-  t.max_attempts = one.max_attempts;
-  t.retry = {.policy = one.policy,
-             .delay = one.retry_delay,
-             .max = one.retry_max,
-             .spin_interval = one.spin_interval,
-             .spin_budget = one.spin_budget,
-             .spin_tries = one.spin_tries,
-             .short_hold = one.short_hold,
-             .long_hold = one.long_hold,
-             .own = one.retry_pause,
-             .context = one.retry_context};
-  t.max_hold = one.max_hold;
-  t.min_validity = one.min_validity;
-  t.stop_margin = one.stop_margin;
+  config.mode = has_owner ? core::lock_mode::reentrant : mode;
+  if (one.permits != 0) config.mode = core::lock_mode::permit;
+  config.permits = static_cast<core::slot_id>(one.permits);
+  config.wait = one.wait;
+  config.max_attempts = one.max_attempts;
+  config.retry = {.policy = one.policy,
+                  .delay = one.retry_delay,
+                  .max = one.retry_max,
+                  .spin_interval = one.spin_interval,
+                  .spin_budget = one.spin_budget,
+                  .spin_tries = one.spin_tries,
+                  .short_hold = one.short_hold,
+                  .long_hold = one.long_hold,
+                  .own = one.retry_pause,
+                  .context = one.retry_context};
+  config.max_hold = one.max_hold;
+  config.min_validity = one.min_validity;
+  config.stop_margin = one.stop_margin;
 
-  const nanoseconds validity = t.ttl - t.drift(t.ttl);
+  const nanoseconds validity = config.ttl - config.drift(config.ttl);
   if (validity <= std::max(one.min_validity, one.stop_margin)) {
-    return wrong(too_short(t, validity));
+    return wrong(too_short(config, validity));
   }
   if (one.max_hold < nanoseconds{0} || (one.max_hold > nanoseconds{0} && one.max_hold < one.ttl)) {
     return wrong("lock_options::max_hold is neither 0 nor at least the ttl");
@@ -362,18 +357,18 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   if (one.max_hold > hold_longest) return wrong("lock_options::max_hold is above 365 days");
   if (!one.renewal.is_manual()) {
     const bool automatic = one.renewal.is_automatic();
-    t.renew_every = automatic ? nanoseconds{t.ttl} / 3 : one.renewal.interval();
-    if (t.renew_every < shortest || t.renew_every >= validity - one.stop_margin) {
-      return wrong(automatic ? no_room_to_renew(t, validity) : bad_interval(t, validity));
+    config.renew_every = automatic ? nanoseconds{config.ttl} / 3 : one.renewal.interval();
+    if (config.renew_every < shortest || config.renew_every >= validity - one.stop_margin) {
+      return wrong(automatic ? no_room_to_renew(config, validity) : bad_interval(config, validity));
     }
   }
-  return t;
+  return config;
 }
 
 core::lock_config release_config_of(const options& all, const client::internal_limits& limits) {
-  core::lock_config t = common_config_of(all, limits);
-  t.ttl = t.max_ttl;
-  return t;
+  core::lock_config config = common_config_of(all, limits);
+  config.ttl = config.max_ttl;
+  return config;
 }
 
 result<void> check_resource(std::string_view prefix, std::string_view resource) {

@@ -1,4 +1,4 @@
-// The lease handle: hands everything to the state it shares with its session.
+// The lease handle: forwards every call to the state it shares with its session.
 
 #include "redlock/lease.h"
 
@@ -11,7 +11,7 @@
 namespace redlock {
 namespace {
 
-// What a lease answers that is empty, or not this process's.
+// An operation that fails at once: the lease is empty, or belongs to the parent process.
 class failed_call final : public detail::starter<void> {
  public:
   explicit failed_call(errc why) noexcept : why_(why) {}
@@ -31,12 +31,11 @@ operation<void> call(const std::shared_ptr<detail::lease_state>& state,
       state->rt(), [state, what](detail::waiter<void> w) { (state.get()->*what)(w); }, errc::lost);
 }
 
-// Lets go of the state without touching anything that another process may share. By value: a stop
-// callback may destroy the lease that it was in.
+// Takes the state by value, since a stop callback may destroy the handle that it came from.
 void drop(std::shared_ptr<detail::lease_state> state) noexcept {
   if (state == nullptr) return;
   if (state->in_child()) {
-    // Left alone on purpose: its threads and sockets are the parent's.
+    // H3: leaked on purpose, since its threads and sockets belong to the parent.
     static_cast<void>(new (std::nothrow) std::shared_ptr<detail::lease_state>(std::move(state)));
     return;
   }

@@ -1,4 +1,4 @@
-// Each thing that happens is counted, and reported if anybody wants events.
+// Metrics are always counted. Events are built only if options::on_event is set.
 
 #include "api/lease/lease_record.h"
 
@@ -11,8 +11,8 @@ namespace redlock::detail {
 // destroyed on the loop thread.
 class lease_record::wait_reporter final : private client::timer {
  public:
-  wait_reporter(lease_record& r, const client::session& its, core::time_point first)
-      : record_(r), its_(its) {
+  wait_reporter(lease_record& r, const client::session& session, core::time_point first)
+      : record_(r), session_(session) {
     timers().set(*this, first);
   }
   wait_reporter(const wait_reporter&) = delete;
@@ -22,13 +22,13 @@ class lease_record::wait_reporter final : private client::timer {
  private:
   void on_time(core::time_point now) noexcept override {
     const core::nanoseconds waited = now - record_.asked_at_;
-    record_.report(event_kind::waiting, waited, {}, its_.why_waiting());
+    record_.report(event_kind::waiting, waited, {}, session_.why_waiting());
     timers().set(*this, now + waited);
   }
   [[nodiscard]] client::timer_queue& timers() noexcept { return record_.scheduler_.timers(); }
 
   lease_record& record_;
-  const client::session& its_;
+  const client::session& session_;
 };
 
 lease_record::lease_record(client::scheduler& loop, client::status_cache& status,
@@ -37,9 +37,9 @@ lease_record::lease_record(client::scheduler& loop, client::status_cache& status
 
 lease_record::~lease_record() = default;
 
-void lease_record::watch(const client::session& its, core::nanoseconds age) {
+void lease_record::watch(const client::session& session, core::nanoseconds age) {
   if (!status_.reports()) return;
-  waiting_ = std::make_unique<wait_reporter>(*this, its, asked_at_ + age);
+  waiting_ = std::make_unique<wait_reporter>(*this, session, asked_at_ + age);
 }
 
 void lease_record::stop_waiting() noexcept { waiting_.reset(); }
@@ -94,7 +94,7 @@ void lease_record::not_released() {
 void lease_record::ended(std::optional<failure> why, loss how) {
   if (!is_held()) return;
   const core::nanoseconds lasted = scheduler_.now() - std::exchange(granted_at_, {});
-  if (why && why->code() == errc::not_held) why.reset();  // its owner was faster
+  if (why && why->code() == errc::not_held) why.reset();  // the holder ended it first
   const bool is_lost = why && why->code() == errc::lost;
   status_.count([&](metrics& m) {
     --m.leases;

@@ -1,4 +1,4 @@
-// lease_record: what metrics and events say of one acquire, and of the lease that it gives.
+// lease_record: updates the metrics and reports the events of one acquire and its lease.
 
 #ifndef REDLOCK_LIB_API_LEASE_LEASE_RECORD_H
 #define REDLOCK_LIB_API_LEASE_LEASE_RECORD_H
@@ -14,7 +14,7 @@
 
 namespace redlock::detail {
 
-// Made on any thread, at the call; then only the loop thread uses it.
+// Thread safety: constructed by the caller of the acquire, then used only on the loop thread.
 class lease_record {
  public:
   // All three must outlive it.
@@ -24,9 +24,9 @@ class lease_record {
   lease_record& operator=(const lease_record&) = delete;
   ~lease_record();
 
-  // Reports what `its` waits for once the call is that old, and again whenever its age has doubled,
-  // until stop_waiting().
-  void watch(const client::session& its, core::nanoseconds age);
+  // Reports why `session` is waiting once the acquire is `age` old, and again whenever its age has
+  // doubled, until stop_waiting().
+  void watch(const client::session& session, core::nanoseconds age);
   void stop_waiting() noexcept;
 
   void began();  // followed by one of the next two
@@ -35,10 +35,10 @@ class lease_record {
   void renewed(core::time_point valid_until_before);
   void not_renewed(const failure& why, core::time_point valid_until);
   void expiring(std::optional<failure> why, core::time_point valid_until);
-  void not_released();  // as far as a quorum has confirmed
+  void not_released();  // no quorum confirmed the release
 
-  // Whatever ends a lease calls this; only the first call after the grant counts. `why`: unless its
-  // owner wanted it. `how`: if `why` is errc::lost.
+  // Only the first call after the grant counts. `why` is empty if the holder ended the lease. `how`
+  // matters only for errc::lost.
   enum class loss : bool { ran_out, disowned };
   void ended(std::optional<failure> why = {}, loss how = loss::ran_out);
 
@@ -55,7 +55,7 @@ class lease_record {
   const core::time_point asked_at_ = scheduler_.now();
   core::time_point granted_at_{};  // while it is held; else the epoch
   std::unique_ptr<wait_reporter> waiting_;
-  bool is_renewed_ = true;  // as last told
+  bool is_renewed_ = true;  // the last renewal succeeded
 };
 
 }  // namespace redlock::detail

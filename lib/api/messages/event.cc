@@ -1,4 +1,4 @@
-// The words for what happens.
+// The names and messages of events.
 
 #include "redlock/event.h"
 

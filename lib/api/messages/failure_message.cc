@@ -109,7 +109,7 @@ std::string describe_group(const answer_group& group) {
   return text;
 }
 
-// The holder that most nodes name, and for how long it may go on. Empty: none is named.
+// The holder that most nodes report, and its remaining time. Empty if no node reports one.
 std::string holder_among(std::span<const node_answer> nodes) {
   std::string_view holder;
   std::ptrdiff_t most = 0;

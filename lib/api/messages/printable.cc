@@ -1,11 +1,11 @@
-// Escapes, and round numbers.
+// Escapes bytes, and rounds durations.
 
 #include "api/messages/printable.h"
 
 namespace redlock::detail {
 namespace {
 
-// `tenths` of a unit: with one decimal if they are few.
+// Formats tenths of a unit, with one decimal below 10 units.
 std::string rounded(std::int64_t tenths, const char* unit) {
   if (tenths >= 100) return std::to_string((tenths + 9) / 10) + unit;
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + unit;

@@ -1,4 +1,4 @@
-// printable: texts and times for people, as messages show them.
+// Formats text and durations for messages.
 
 #ifndef REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
 #define REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
@@ -12,7 +12,7 @@ namespace redlock::detail {
 // Bytes that a terminal or a log must not see are written as \xNN.
 void append_printable(std::string& out, std::string_view text);
 
-// "59 s", "9.6 s", "0.2 s": rounded up, since something lasts that long.
+// "59 s", "9.6 s", "0.2 s": rounded up, so that a wait is never understated.
 [[nodiscard]] std::string in_seconds(std::chrono::nanoseconds t);
 
 // The same, but below a second "210 ms", "0.4 ms".

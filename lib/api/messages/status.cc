@@ -1,4 +1,4 @@
-// The words for the states of nodes, and what a token says.
+// The names of node states, and the holder's name in a token.
 
 #include "redlock/status.h"
 
@@ -41,7 +41,7 @@ std::string_view to_string(no_vote_reason g) noexcept {
 std::string node_status::no_vote_text() const {
   if (no_vote == no_vote_reason::none) return {};
   const std::string why = ": " + std::string(redlock::to_string(no_vote));
-  // Tenths of a second, rounded up: it has no vote before.
+  // Rounded up to tenths of a second, so that the text never promises a vote too early.
   const auto tenths =
       std::chrono::ceil<std::chrono::duration<std::int64_t, std::deci>>(no_vote_for).count();
   return "no vote for another " + std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) +

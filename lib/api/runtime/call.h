@@ -1,4 +1,4 @@
-// call: an operation that starts by calling a function.
+// call: starts an operation by calling a function, and lets its caller block on the runtime.
 
 #ifndef REDLOCK_LIB_API_RUNTIME_CALL_H
 #define REDLOCK_LIB_API_RUNTIME_CALL_H

@@ -41,13 +41,13 @@ class uv_runtime final : public runtime {
   void post_on_loop(platform::job what);
 
   platform::uv::loop& loop_ = static_cast<platform::uv::loop&>(driver().loop().loop());
-  std::optional<worker> executor_;     // none if the user has one, or a loop
-  std::optional<worker> signals_;      // none if the user's loop does their work
+  std::optional<worker> executor_;     // none if the user provides an executor or a loop
+  std::optional<worker> signals_;      // none if stop callbacks run on the user's loop
   std::optional<reporter> reporter_;   // none if nobody wants events
   std::vector<waiter<void>> closers_;  // only on the loop thread
-  std::vector<platform::job> late_;    // only on the loop thread: run when nothing is left on it
+  std::vector<platform::job> late_;    // only on the loop thread: jobs for on_gone()
   bool gone_ = false;              // only on the loop thread: nothing is left on the user's loop
-  std::shared_ptr<runtime> self_;  // set while anything is left there
+  std::shared_ptr<runtime> self_;  // keeps it alive until on_gone()
   std::thread thread_;
 };
 
@@ -76,8 +76,8 @@ void uv_runtime::start() {
   driver().start();
 }
 
-// The executor's thread, once its callbacks have returned, perhaps in a child that they have
-// forked: runs the loop for the one call under way, which is most likely theirs.
+// Runs the loop on the idle executor's thread for the only call in progress, which a callback has
+// most likely started. A callback may also have forked, so this may run in a child.
 void uv_runtime::run_while_idle() noexcept {
   if (in_child() || calls() != 1 || !loop_.enter()) return;
   while (executor_->is_idle() && calls() == 1 && loop_.turn()) {
@@ -90,7 +90,7 @@ bool uv_runtime::post_job(platform::job& j, delivery how) {
   const bool from_callback =
       executor_ && executor_->is_this_thread() && !loop_.is_run_here() && calls() == 1;
   if (!from_callback) return loop_.post(j, poster::another_thread);
-  // Sends it right here, without a change of threads, since the callback may go on for long.
+  // Sends the command from this thread, now, since the callback may keep running for long.
   if (!loop_.post(j, poster::a_helper)) return false;
   if (loop_.enter()) {
     loop_.leave();
@@ -108,20 +108,17 @@ void uv_runtime::wake_up() noexcept {
 void uv_runtime::run() noexcept {
   driver().start();
   loop_.run();
-  for (const waiter<void>& w : closers_) deliver(w, outcome_of_close());
-  closers_.clear();
+  for (const waiter<void>& w : std::exchange(closers_, {})) deliver(w, outcome_of_close());
   wake_up();
 }
 
-// On the user's loop, in a turn of its own: what waits for the end may be called right here.
+// Runs in its own iteration of the user's loop, so it may call completions directly.
 void uv_runtime::on_gone() noexcept {
   const std::shared_ptr<runtime> self = std::move(self_);
   gone_ = true;
   if (reporter_) reporter_->stop();
   for (platform::job& what : std::exchange(late_, {})) what.run();
-  std::vector<waiter<void>> waiting;
-  waiting.swap(closers_);
-  for (const waiter<void>& w : waiting) {
+  for (const waiter<void>& w : std::exchange(closers_, {})) {
     if (options().executor) {
       deliver(w, outcome_of_close());
     } else {
@@ -138,8 +135,8 @@ void uv_runtime::signal(std::function<void()> request) {
   }
 }
 
-// What the closing itself leads to waits for its end; what is started after it, or meanwhile on
-// another thread, has a thread of its own.
+// A closed loop takes no jobs. Jobs that the closing itself causes run in on_gone(). Later ones,
+// and those from other threads, each get a new thread.
 void uv_runtime::post_on_loop(platform::job what) {
   if (loop_.post(what)) return;
   if (is_loop_thread() && !gone_) {
@@ -192,7 +189,7 @@ void uv_runtime::help(const std::function<bool()>& has_ended) noexcept {
 
 void uv_runtime::call_back(platform::job completion) {
   if (!executor_) return post_on_loop(std::move(completion));
-  // The loop wakes the executor once for all calls that ended in one turn.
+  // The loop wakes the executor once for all calls that ended in one iteration.
   executor_->post(std::move(completion),
                   loop_.is_run_here() ? worker::wake::later : worker::wake::now);
 }

@@ -8,48 +8,49 @@ namespace redlock::detail {
 
 worker::worker(std::function<void()> while_idle, std::function<void()> interrupt)
     : interrupt_(std::move(interrupt)),
-      thread_(platform::uv::quiet_thread([l = line_, f = std::move(while_idle)] { run(*l, f); })) {}
+      thread_(platform::uv::quiet_thread([q = queue_, f = std::move(while_idle)] { run(*q, f); })) {
+}
 
 worker::~worker() { stop(); }
 
 void worker::put(platform::job j, wake when) {
   {
-    const std::lock_guard lock(line_->mutex);
-    if (!line_->stopped) {
-      line_->jobs.push_back(std::move(j));
+    const std::lock_guard lock(queue_->mutex);
+    if (!queue_->stopped) {
+      queue_->jobs.push_back(std::move(j));
       if (when == wake::later) {
         has_to_wake_ = true;
-      } else if (line_->interruptible) {
+      } else if (queue_->interruptible) {
         interrupt_();
       } else {
-        line_->filled.notify_one();
+        queue_->filled.notify_one();
       }
       return;
     }
   }
-  // It may come from a job that still runs; nothing runs beside that.
-  platform::uv::quiet_thread([l = line_, late = std::move(j)]() mutable {
+  // The worker has stopped, but its last jobs may still be running. The new job waits for them.
+  platform::uv::quiet_thread([q = queue_, late = std::move(j)]() mutable {
     {
-      std::unique_lock lock(l->mutex);
-      l->emptied.wait(lock, [&] { return l->ended; });
+      std::unique_lock lock(q->mutex);
+      q->emptied.wait(lock, [&] { return q->ended; });
     }
     late.run();
   }).detach();
 }
 
 void worker::wake_up() noexcept {
-  if (std::exchange(has_to_wake_, false)) line_->filled.notify_one();
+  if (std::exchange(has_to_wake_, false)) queue_->filled.notify_one();
 }
 
 bool worker::is_idle() const noexcept {
-  const std::lock_guard lock(line_->mutex);
-  return line_->jobs.empty();
+  const std::lock_guard lock(queue_->mutex);
+  return queue_->jobs.empty();
 }
 
 void worker::end() noexcept {
-  const std::lock_guard lock(line_->mutex);
-  line_->stopped = true;
-  line_->filled.notify_one();
+  const std::lock_guard lock(queue_->mutex);
+  queue_->stopped = true;
+  queue_->filled.notify_one();
 }
 
 void worker::leave() noexcept {
@@ -67,26 +68,26 @@ void worker::stop() noexcept {
   }
 }
 
-void worker::run(line& l, const std::function<void()>& while_idle) noexcept {
+void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {
   std::vector<platform::job> now;
-  std::unique_lock lock(l.mutex);
+  std::unique_lock lock(q.mutex);
   for (;;) {
-    l.filled.wait(lock, [&] { return !l.jobs.empty() || l.stopped; });
-    if (l.jobs.empty()) break;
-    now.swap(l.jobs);
+    q.filled.wait(lock, [&] { return !q.jobs.empty() || q.stopped; });
+    if (q.jobs.empty()) break;
+    now.swap(q.jobs);
     lock.unlock();
     for (platform::job& j : now) j.run();
     now.clear();
     lock.lock();
-    if (!while_idle || !l.jobs.empty() || l.stopped) continue;
-    l.interruptible = true;
+    if (!while_idle || !q.jobs.empty() || q.stopped) continue;
+    q.interruptible = true;
     lock.unlock();
     while_idle();
     lock.lock();
-    l.interruptible = false;
+    q.interruptible = false;
   }
-  l.ended = true;
-  l.emptied.notify_all();
+  q.ended = true;
+  q.emptied.notify_all();
 }
 
 }  // namespace redlock::detail

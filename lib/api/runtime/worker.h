@@ -43,13 +43,13 @@ class worker {
   // Runs the jobs that are still queued, and ends the thread. Waits for that, unless called on it.
   void stop() noexcept;
 
-  // The same, without waiting.
+  // As stop(), but never waits.
   void leave() noexcept;
 
  private:
   // Shared with the thread, which may outlive the worker, since one of its jobs may destroy the
   // worker.
-  struct line {
+  struct queue {
     std::mutex mutex;
     std::condition_variable filled;
     std::vector<platform::job> jobs;
@@ -58,13 +58,13 @@ class worker {
     std::condition_variable emptied;
     bool ended = false;  // all queued jobs have run
   };
-  static void run(line& l, const std::function<void()>& while_idle) noexcept;
+  static void run(queue& q, const std::function<void()>& while_idle) noexcept;
   void end() noexcept;
   void put(platform::job j, wake when);
 
   const std::function<void()> interrupt_;
   bool has_to_wake_ = false;
-  std::shared_ptr<line> line_ = std::make_shared<line>();
+  std::shared_ptr<queue> queue_ = std::make_shared<queue>();
   std::thread thread_;
   const std::thread::id id_ = thread_.get_id();
 };
