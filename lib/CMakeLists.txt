@@ -72,9 +72,9 @@ add_library(redlock
   api/lease/lease_record.cc
   api/lease/lease_state.cc
   api/lock_manager.cc
+  api/messages/error_codes.cc
   api/messages/event.cc
   api/messages/failure.cc
-  api/messages/failure_message.cc
   api/messages/printable.cc
   api/messages/status.cc
   api/metrics.cc

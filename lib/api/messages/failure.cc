@@ -1,102 +1,230 @@
-// Error codes, their names, and the failure value.
+// The failure value and its message. A message starts with the cause, and lists nodes that gave the
+// same answer together. It is printable ASCII, and contains no token.
 
 #include "redlock/failure.h"
 
+#include <algorithm>
+#include <charconv>
+#include <functional>
 #include <utility>
+#include <vector>
 
-#include "api/messages/failure_message.h"
+#include "api/messages/printable.h"
+#include "core/safety/outcome.h"
 
 namespace redlock {
 namespace {
 
-struct errc_description {
-  std::string_view name;
-  std::errc condition;
-  const char* sentence;
+using detail::append_printable;
+using detail::in_seconds;
+using detail::yes_of;
+
+// The start of client::node_session::why_timed_out(). The number after it differs from node to
+// node.
+constexpr std::string_view round_trip_label = "measured round trip ";
+
+// Nodes that gave the same answer, apart from the times in it.
+struct answer_group {
+  answer kind = answer::unsent;
+  std::string text = {};  // with round_trips_ms: the part after the number
+  std::vector<std::string_view> nodes = {};
+  std::vector<std::uint64_t> round_trips_ms = {};
+  std::chrono::nanoseconds left{0};  // the longest
 };
 
-errc_description describe(errc e) noexcept {
-  switch (e) {
-    case errc::held_by_other:
-      return {"held_by_other", std::errc::device_or_resource_busy, "held by other"};
-    case errc::no_quorum:
-      return {"no_quorum", std::errc::host_unreachable, "no quorum of the nodes gave an answer"};
-    case errc::too_slow:
-      return {"too_slow", std::errc::timed_out, "granted too late to be of use"};
-    case errc::lost:
-      return {"lost", std::errc::owner_dead, "the lease was lost"};
-    case errc::not_held:
-      return {"not_held", std::errc::operation_not_permitted, "the lease is not held"};
-    case errc::cancelled:
-      return {"cancelled", std::errc::operation_canceled, "cancelled by the caller"};
-    case errc::shut_down:
-      return {"shut_down", std::errc::connection_aborted, "the lock_manager was closed"};
-    case errc::invalid_argument:
-      return {"invalid_argument", std::errc::invalid_argument, "invalid argument"};
-    case errc::would_deadlock:
-      return {"would_deadlock", std::errc::resource_deadlock_would_occur,
-              "it would wait for itself: a blocking call on the thread of options::loop, or one "
-              "of two readers that both want to write"};
-    case errc::limit_reached:
-      return {"limit_reached", std::errc::resource_unavailable_try_again,
-              "a limit of this client is reached"};
-    case errc::bad_configuration:
-      return {"bad_configuration", std::errc::wrong_protocol_type,
-              "too many nodes are misconfigured"};
+// The client name in a token. The token itself can release the lock, so no message shows it.
+std::string_view holder_in(std::string_view token) { return token.substr(token.find('@') + 1); }
+
+answer_group group_of(const node_answer& n) {
+  answer_group group{.kind = n.answer, .text = n.text, .nodes = {n.node}, .left = n.left};
+  if ((n.answer == answer::refused && !n.text.empty()) ||
+      (n.answer == answer::foreign && n.text.find('@') != std::string::npos)) {
+    group.text.assign("held by ").append(holder_in(n.text));
+  } else if (n.answer == answer::timed_out && n.text.starts_with(round_trip_label)) {
+    const char* const end = n.text.data() + n.text.size();
+    std::uint64_t ms = 0;
+    const auto [rest, error] = std::from_chars(n.text.data() + round_trip_label.size(), end, ms);
+    if (error == std::errc{}) {
+      group.text.assign(rest, end);
+      group.round_trips_ms.push_back(ms);
+    }
   }
-  return {"unknown", std::errc{}, "unknown redlock error"};
+  return group;
 }
 
-class redlock_category final : public std::error_category {
- public:
-  [[nodiscard]] const char* name() const noexcept override { return "redlock"; }
-  [[nodiscard]] std::string message(int e) const override {
-    return describe(static_cast<errc>(e)).sentence;
+// Every answer but yes, the largest group first.
+std::vector<answer_group> group_answers(std::span<const node_answer> nodes) {
+  std::vector<answer_group> groups;
+  for (const node_answer& n : nodes) {
+    if (n.answer == answer::yes) continue;
+    answer_group one = group_of(n);
+    const auto same = std::ranges::find_if(
+        groups, [&](const answer_group& g) { return g.kind == one.kind && g.text == one.text; });
+    if (same == groups.end()) {
+      groups.push_back(std::move(one));
+      continue;
+    }
+    same->nodes.emplace_back(n.node);
+    same->left = std::max(same->left, n.left);
+    for (const std::uint64_t ms : one.round_trips_ms) same->round_trips_ms.push_back(ms);
   }
-  [[nodiscard]] std::error_condition default_error_condition(int e) const noexcept override {
-    const std::errc condition = describe(static_cast<errc>(e)).condition;
-    return condition != std::errc{} ? condition : std::error_condition(e, *this);
+  std::ranges::stable_sort(groups, std::greater{},
+                           [](const answer_group& g) { return g.nodes.size(); });
+  return groups;
+}
+
+std::string_view label_of(answer a) noexcept {
+  switch (a) {
+    case answer::absent:
+      return "no key";
+    case answer::foreign:
+      return "foreign key";
+    case answer::guarded:
+      return "no vote";
+    case answer::error:
+      return "server error";
+    case answer::timed_out:
+      return "timed out";
+    case answer::unsent:
+      return "not sent";
+    default:
+      return to_string(a);
   }
-};
+}
+
+// "unreachable (connection refused): 10.0.0.1:6379, 10.0.0.2:6379"
+std::string describe_group(const answer_group& group) {
+  std::string text(label_of(group.kind));
+  if (group.kind == answer::guarded && group.left > std::chrono::nanoseconds{0}) {
+    text.append(" for up to ").append(in_seconds(group.left));
+  }
+  std::string reason;
+  if (!group.round_trips_ms.empty()) {
+    const auto [least, most] = std::ranges::minmax(group.round_trips_ms);
+    reason.append(round_trip_label).append(std::to_string(least));
+    if (most != least) reason.append(" to ").append(std::to_string(most));
+  }
+  append_printable(reason, group.text);
+  if (!reason.empty()) text.append(" (").append(reason).append(")");
+  const char* separator = ": ";
+  for (const std::string_view node : group.nodes) {
+    text += std::exchange(separator, ", ");
+    append_printable(text, node);
+  }
+  return text;
+}
+
+// The holder that most nodes report, and its remaining time. Empty if no node reports one.
+std::string holder_among(std::span<const node_answer> nodes) {
+  std::string_view holder;
+  std::ptrdiff_t most = 0;
+  for (const node_answer& n : nodes) {
+    if (n.answer != answer::refused || n.text.empty()) continue;
+    const std::ptrdiff_t count =
+        std::ranges::count_if(nodes, [&](const node_answer& o) { return o.text == n.text; });
+    if (count <= most) continue;
+    most = count;
+    holder = n.text;
+  }
+  if (holder.empty()) return {};
+  std::chrono::nanoseconds left{0};
+  for (const node_answer& n : nodes) {
+    if (n.text == holder) left = std::max(left, n.left);
+  }
+  std::string text = "held by ";
+  append_printable(text, holder_in(holder));
+  if (left > std::chrono::nanoseconds{0}) {
+    text += ", for up to " + in_seconds(left) + " unless renewed";
+  }
+  return text;
+}
+
+// Says when a quorum can vote again. Empty unless the guards alone prevent a quorum.
+std::string guarded_among(std::span<const node_answer> nodes, const votes& all) {
+  std::vector<std::chrono::nanoseconds> ends;
+  bool have_all_started = true;
+  for (const node_answer& n : nodes) {
+    if (n.answer != answer::guarded) continue;
+    ends.push_back(n.left);
+    have_all_started = have_all_started && n.text.starts_with("restarted");
+  }
+  const std::size_t able = all.nodes - std::min(all.nodes, all.faults);
+  if (able >= all.quorum || able + ends.size() < all.quorum) return {};
+  std::ranges::sort(ends);
+  std::string text = std::to_string(ends.size()) + " of " + std::to_string(all.nodes) + " nodes " +
+                     (have_all_started ? "have just started and " : "") +
+                     "may have forgotten locks: no new locks for another " +
+                     in_seconds(ends[all.quorum - able - 1]);
+  if (have_all_started) {
+    text +=
+        "; wait for them (lock_options::wait), use durable nodes (appendonly yes, appendfsync "
+        "always, ?durable=1), or turn the guard off for throw-away servers "
+        "(options::restart_guard = false)";
+  }
+  return text;
+}
+
+// ": 1 of 5 nodes said yes, 3 needed". Empty for a lease that ended, since the clock or the manager
+// can end it after a successful round.
+std::string vote_count(errc code, const votes& all) {
+  if (all.nodes == 0 || code == errc::lost || code == errc::not_held || code == errc::shut_down) {
+    return {};
+  }
+  if (yes_of(all) + all.refused + all.faults == 0) return {};  // no node was asked
+  // When too many nodes are down, the others are not asked, and "0 said yes" would blame them.
+  const bool unasked = yes_of(all) + all.refused == 0 && all.faults < all.nodes &&
+                       all.faults > all.nodes - all.quorum;
+  return std::string(": ") + std::to_string(unasked ? all.nodes - all.faults : yes_of(all)) +
+         " of " + std::to_string(all.nodes) + (unasked ? " nodes left, " : " nodes said yes, ") +
+         std::to_string(all.quorum) + " needed";
+}
+
+// True if this answer tells more about the cause than the error code does.
+bool is_cause_of(errc code, answer a) noexcept {
+  if (code == errc::bad_configuration) return core::is_permanent(a);
+  if (code == errc::no_quorum) return core::vote_of(a) == core::vote::fault;
+  return code == errc::held_by_other && a == answer::foreign;
+}
+
+std::string joined(std::string lead, std::span<const answer_group> groups) {
+  for (const answer_group& group : groups) lead.append("; ").append(describe_group(group));
+  return lead;
+}
+
+std::string describe_failure(const failure& why, std::string_view explanation) {
+  const errc code = why.code();
+  std::vector<answer_group> groups = group_answers(why.nodes());
+  std::string outcome = make_error_code(code).message();
+  const std::string count = vote_count(code, why.votes());
+  if (!explanation.empty()) {
+    if (code == errc::too_slow) outcome = "too slow";  // it may be about a renewal, not a grant
+    const auto is_guarded = [](const answer_group& g) { return g.kind == answer::guarded; };
+    if (code == errc::no_quorum && std::ranges::any_of(groups, is_guarded)) outcome = "no quorum";
+    if (code == errc::would_deadlock) outcome = "it would wait for ever";  // omits the usual causes
+    append_printable(outcome.append(": "), explanation);
+    return joined(outcome + count, groups);
+  }
+
+  std::string summary;
+  if (code == errc::held_by_other) summary = holder_among(why.nodes());
+  if (code == errc::no_quorum) summary = guarded_among(why.nodes(), why.votes());
+  if (!summary.empty()) {
+    std::erase_if(groups, [](const answer_group& g) {  // the summary covers these
+      return core::vote_of(g.kind) == core::vote::no ||
+             (g.kind == answer::guarded && g.text == "restarted");
+    });
+    return joined(summary, groups);
+  }
+
+  const auto cause = std::ranges::find_if(
+      groups, [code](const answer_group& g) { return is_cause_of(code, g.kind); });
+  if (cause == groups.end()) return joined(outcome + count, groups);
+  summary = describe_group(*cause);
+  groups.erase(cause);
+  return joined(summary, groups) + "; " + (code == errc::no_quorum ? "no quorum" : outcome) + count;
+}
 
 }  // namespace
-
-const std::error_category& category() noexcept {
-  static const redlock_category instance;
-  return instance;
-}
-
-std::string_view to_string(errc e) noexcept { return describe(e).name; }
-
-std::string_view to_string(answer a) noexcept {
-  switch (a) {
-    case answer::yes:
-      return "yes";
-    case answer::refused:
-      return "refused";
-    case answer::absent:
-      return "absent";
-    case answer::foreign:
-      return "foreign";
-    case answer::guarded:
-      return "guarded";
-    case answer::duplicate:
-      return "duplicate";
-    case answer::replica:
-      return "replica";
-    case answer::denied:
-      return "denied";
-    case answer::error:
-      return "error";
-    case answer::timed_out:
-      return "timed_out";
-    case answer::unreachable:
-      return "unreachable";
-    case answer::unsent:
-      return "unsent";
-  }
-  return "unknown";
-}
 
 struct failure::details {
   redlock::votes votes{};
@@ -131,7 +259,14 @@ failure failure::about(std::string_view resource) const {
   return f;
 }
 
-std::string failure::message() const { return detail::failure_message(*this, said().text); }
+std::string failure::message() const {
+  std::string text;
+  if (!resource().empty()) {
+    append_printable(text, resource());
+    text += ": ";
+  }
+  return text + describe_failure(*this, said().text);
+}
 
 lock_error::lock_error(failure why)
     : std::system_error(make_error_code(why.code())), why_(std::move(why)), text_(why_.message()) {}
