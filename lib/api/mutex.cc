@@ -3,6 +3,7 @@
 #include "redlock/mutex.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "api/runtime/runtime.h"
@@ -32,7 +33,7 @@ void mutex::unlock() noexcept {
       detail::broken("a mutex was unlocked that is not locked");
     ended = std::move(lease_);
   }
-  // The release is on its way before the next thread of this process asks: both go the same ways.
+  // Posts the release first, so that it reaches each node before the next thread's acquire.
   ended = lease();
   end_turn();
 }
@@ -70,35 +71,27 @@ lock_options mutex::options(nanoseconds wait) const {
 }
 
 result<void> mutex::take(nanoseconds wait) {
-  result<void> taken;
-  // Before it waits for another thread, whose acquire may need this one.
-  auto left =
-      locks_.is_called_on_its_loop() ? result<nanoseconds>(errc::would_deadlock) : take_turn(wait);
-  if (left) {
-    // Gives the turn back if acquire() throws, for want of memory.
-    struct turn {
-      mutex* of;
-      ~turn() {
-        if (of != nullptr) of->end_turn();
-      }
-    } mine{this};
-    result<lease> granted = locks_.acquire(resource_, options(*left));
-    if (granted) {
-      const std::lock_guard lock(guard_);
-      lease_ = std::move(*granted);
-      mine.of = nullptr;
-      return taken;
-    }
-    taken = std::move(granted).error();
-  } else {
-    taken = std::move(left).error();
-  }
+  const auto fail = [this](failure why) {
+    const std::lock_guard lock(guard_);
+    last_failure_ = why;
+    return why;
+  };
+  // Checked before waiting for another thread, whose acquire may need this one to run the loop.
+  if (locks_.is_called_on_its_loop()) return fail(errc::would_deadlock);
+  const result<nanoseconds> left = take_turn(wait);
+  if (!left) return fail(left.error());
+  // Ends the turn if acquire() fails, or throws std::bad_alloc.
+  const auto end = [](mutex* m) { m->end_turn(); };
+  std::unique_ptr<mutex, decltype(end)> turn(this, end);
+  result<lease> granted = locks_.acquire(resource_, options(*left));
+  if (!granted) return fail(std::move(granted).error());
   const std::lock_guard lock(guard_);
-  last_failure_ = taken.error();
-  return taken;
+  lease_ = std::move(*granted);
+  static_cast<void>(turn.release());
+  return {};
 }
 
-// Gives what is left of the wait.
+// Returns what is left of the wait.
 result<nanoseconds> mutex::take_turn(nanoseconds wait) {
   const auto is_free = [this] { return !taken_; };
   const detail::runtime& rt = *locks_.runtime_;
@@ -119,7 +112,7 @@ result<nanoseconds> mutex::take_turn(nanoseconds wait) {
 void mutex::end_turn() noexcept {
   const std::lock_guard lock(guard_);
   taken_ = false;
-  // Under the lock: who is woken may destroy the mutex once it has locked and unlocked it.
+  // Notifies under the lock, since the woken thread may lock, unlock and destroy the mutex.
   turn_ended_.notify_one();
 }
 
