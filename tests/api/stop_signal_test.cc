@@ -53,6 +53,11 @@ TEST_F(a_stop_signal, gives_a_stopped_token_after_a_warning_and_stays_held) {  /
   EXPECT_EQ(validity_.current(), state::held);
 }
 
+TEST_F(a_stop_signal, a_warning_returns_the_source_of_the_token) {  // N5
+  const std::stop_token token = signal_.token();
+  EXPECT_EQ(signal_.warn(errc::too_slow).get_token(), token);
+}
+
 TEST_F(a_stop_signal, keeps_the_reason_of_the_first_end) {
   EXPECT_FALSE(signal_.reason());
   static_cast<void>(signal_.warn(errc::too_slow));
