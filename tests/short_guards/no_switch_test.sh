@@ -37,6 +37,7 @@ it_is_not_exported() {
   if nm -D -C "$library" | grep ttl_limit; then complain "$library exports the limit"; fi
 }
 
+nm "$library" "$testing" >/dev/null  # the pipelines above would hide an unreadable library
 it_has_no_setter
 it_is_not_replaced_by_the_testing_library
 case $library in
