@@ -185,8 +185,7 @@ void lock_operation::on_clock_step(node_id n, time_point now, outbox& out) noexc
 }
 
 bool lock_operation::wants(const command& c, time_point now) const noexcept {
-  if (c.what == verb::join)
-    return where() == state::pausing && scheduler_.waiter().is_listed(c.node);
+  if (c.what == verb::join) return scheduler_.wants_join(c.node);
   return c.what == verb::leave || lock_.wants(c, now);
 }
 

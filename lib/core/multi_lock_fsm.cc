@@ -1,5 +1,3 @@
-// Whom to ask next, and when all have been won.
-
 #include "core/multi_lock_fsm.h"
 
 #include <algorithm>
@@ -9,7 +7,7 @@
 namespace redlock::core {
 namespace {
 
-// Whether another attempt may go better, although nobody has done anything about it.
+// Whether the error may go away by itself.
 bool may_pass(errc why) noexcept {
   return why == errc::held_by_other || why == errc::no_quorum || why == errc::too_slow;
 }
@@ -95,13 +93,13 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_in_order(time_point now
   return next_renewal(now);
 }
 
-// It has all of them, but not all with the same number and for long enough.
+// All resources are held, but some lack the set's fence or enough validity.
 std::optional<multi_lock_fsm::step> multi_lock_fsm::next_renewal(time_point now) noexcept {
   if (renewed_by_ == never && give_up_at_ != never) {
     renewed_by_ = std::max(give_up_at_, now + round_time_);
   }
-  // If one was renewed and is too old again, all must be renewed in step. [Else each is too old by
-  // the time that the others are not.]
+  // If one was renewed and is too old again, all are renewed together. Otherwise they could take
+  // turns at being too old.
   if (std::ranges::any_of(parts_, [&](const part& p) { return p.is_fresh && is_short(p, now); })) {
     for (part& p : parts_) p.is_fresh = false;
   }

@@ -1,16 +1,15 @@
-// plan: how one operation takes several resources, each with an operation of its own. A pure state
-// machine.
+// multi_lock_fsm: acquires a set of resources, each with a lock_operation of its own (rules S).
 //
-//     at once: asks for all ──────── all granted, with one number ───────────► complete
+//     at once: asks for all ──────── all granted, with one fence ────────────► complete
 //        │ all have answered, anything else                                      ▲
 //        ▼                                                                       │
 //     in order: asks for the first that is missing; if none is, renews ──────────┘
-//        │ refused, out of time, or out of attempts        all renewed, with one number
+//        │ refused, out of time, or out of attempts        all renewed, with one fence
 //        ▼
 //     failed: lets go of all. A cancel, or a refusal that is final, leads here from both of these.
 //
-// In order, each is taken like a lock alone, with a turn of its own. It never waits for a resource
-// while it has a later one, so that no circle of waiters can form, whatever the sets (S1).
+// In order, each is taken like a lock alone, with a turn of its own. The set never waits for a
+// resource while it holds a later one, so sets cannot deadlock (S1).
 //
 // A set that won some resources and has no time to wait retries between these two phases (S4): it
 // lets go of all behind the first missing one, pauses, asks for that one, and then for the rest.
@@ -29,7 +28,7 @@ namespace redlock::core {
 
 class multi_lock_fsm {
  public:
-  // The resources are 0 to count - 1, in an order that all who take some of them agree on.
+  // The resources are 0 to count - 1, in an order that all clients agree on.
   multi_lock_fsm(std::size_t count, const lock_config& t, time_point now);
 
   struct step {
@@ -39,7 +38,7 @@ class multi_lock_fsm {
     nanoseconds wait{0};             // ask
     std::uint32_t max_attempts = 0;  // ask
     nanoseconds pause{0};            // ask: before the first attempt
-    std::uint64_t fence = 0;         // renew: its number is to be at least this
+    std::uint64_t fence = 0;         // renew: its fence must be at least this
   };
   // The next thing to do; nullopt if there is none before the next event.
   [[nodiscard]] std::optional<step> next(time_point now) noexcept;

@@ -11,7 +11,7 @@
 namespace redlock::protocol {
 namespace {
 
-// "deadline mode token"; see docs/storage.md
+// "deadline mode token"; see docs/internals/storage.md
 std::optional<lock_holder> read_holder(std::string_view field, std::string_view value,
                                        core::milliseconds node_time) {
   std::int64_t deadline = 0;

@@ -1,5 +1,5 @@
-// holders: who holds a lock that several may hold, as a node keeps them (docs/storage.md). A
-// pure function.
+// holders: who holds a lock that several may hold, as a node keeps them
+// (docs/internals/storage.md). A pure function.
 
 #ifndef REDLOCK_LIB_PROTOCOL_HOLDERS_H
 #define REDLOCK_LIB_PROTOCOL_HOLDERS_H

@@ -261,15 +261,15 @@ TEST(Yardstick, IsTheMedianOfTheNodesSampledSoFarOrOurOwnClockForASingleOne) {  
   };
   median_offset none;
   none.add(trusted());
-  EXPECT_FALSE(none.length(3, 7s));
+  EXPECT_FALSE(none.value(3, 7s));
   median_offset two;
   two.add(sampled(9s));
   two.add(trusted());  // not sampled yet
   two.add(sampled(1s));
-  EXPECT_EQ(two.length(3, 7s), 1s);
+  EXPECT_EQ(two.value(3, 7s), 1s);
   median_offset single;
   single.add(sampled(9s));
-  EXPECT_EQ(single.length(1, 7s), 7s);
+  EXPECT_EQ(single.value(1, 7s), 7s);
 }
 
 TEST(LowerMedian, IsTheLowerOfTwoInTheMiddle) {

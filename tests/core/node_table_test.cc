@@ -39,8 +39,8 @@ class NodeTable : public ::testing::Test {
 
 TEST_F(NodeTable, TakesANodeForFreshUntilItsFirstSetUpHasEnded) {
   EXPECT_EQ(table_.known().fresh, node_set::first(3));
-  EXPECT_TRUE(set_up(0, 7).reach);
-  EXPECT_TRUE(table_.on_down(1, answer::unreachable).reach);
+  EXPECT_TRUE(set_up(0, 7).nodes_changed);
+  EXPECT_TRUE(table_.on_down(1, answer::unreachable).nodes_changed);
   EXPECT_EQ(table_.known().up, node_set{0});
   EXPECT_EQ(table_.known().fresh, node_set{2});
 }
@@ -60,16 +60,16 @@ TEST_F(NodeTable, KnowsWhyANodeIsAway) {
 }
 
 TEST_F(NodeTable, GivesARestartedNodeItsVoteBackWhenItsTimeHasCome) {  // D3
-  EXPECT_EQ(set_up(0, 7, 10s).revalued, node_set{0});
+  EXPECT_EQ(set_up(0, 7, 10s).guard_changed, node_set{0});
   EXPECT_EQ(table_.known().guarded, node_set{0});
   const time_point until = table_.vote(0).until;
   ASSERT_GT(until, now_ + 50s);
   for (now_ = table_.next_timer(); now_ < until; now_ = table_.next_timer()) {
-    EXPECT_FALSE(table_.on_timer(now_).reach);
+    EXPECT_FALSE(table_.on_timer(now_).nodes_changed);
     show(0, 0ns);
   }
   EXPECT_EQ(now_, until);
-  EXPECT_TRUE(table_.on_timer(now_).reach);
+  EXPECT_TRUE(table_.on_timer(now_).nodes_changed);
   EXPECT_TRUE(table_.known().guarded.empty());
 }
 
@@ -95,7 +95,7 @@ TEST_F(NodeTable, NoticesAnotherProcessBehindANodeWhateverItsUptime) {  // D3
 
 TEST_F(NodeTable, GuardsANodeThatWasPromotedOnTheSameConnection) {  // D3
   set_up(0, 7);
-  EXPECT_TRUE(table_.on_promoted(0, 9, now_).reach);
+  EXPECT_TRUE(table_.on_promoted(0, 9, now_).nodes_changed);
   EXPECT_EQ(table_.vote(0).why, no_vote_reason::promoted);
 }
 
@@ -103,9 +103,9 @@ TEST_F(NodeTable, LooksAtEachClockMoreOftenThanOnceASecondAndNotAgainBeforeAnAns
   set_up(0, 7);
   EXPECT_EQ(table_.next_timer(), now_ + sample_every);
   now_ = table_.next_timer();
-  EXPECT_EQ(table_.on_timer(now_).look_at, node_set{0});
+  EXPECT_EQ(table_.on_timer(now_).to_sample, node_set{0});
   EXPECT_EQ(table_.next_timer(), never);
-  EXPECT_TRUE(table_.on_timer(now_ + 10s).look_at.empty());
+  EXPECT_TRUE(table_.on_timer(now_ + 10s).to_sample.empty());
   show(0, 0ns);
   EXPECT_EQ(table_.next_timer(), now_ + sample_every);
   now_ = table_.next_timer();
@@ -123,7 +123,7 @@ TEST_F(NodeTable, TellsOfAClockThatWentForwardAndLooksAtItAtOnce) {  // D4
   now_ += 300ms;
   const node_table::effects e = show(1, 5s);
   EXPECT_EQ(e.stepped, node_set{1});
-  EXPECT_TRUE(e.reach);
+  EXPECT_TRUE(e.nodes_changed);
   EXPECT_EQ(table_.known().guarded, node_set{1});
   EXPECT_EQ(table_.next_timer(), now_);
 }

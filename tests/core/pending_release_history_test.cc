@@ -30,7 +30,8 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
       switch (ways.pick(5)) {
         case 0:
           d.key_may_stand(at(now + 1s));
-          send(d.owe(++last, connected));
+          d.owe(++last, connected);
+          send(connected);
           break;
         case 1:
           if (asked.empty()) break;

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 pending_release asked_once() {
   pending_release d;
   d.key_may_stand(at(10s));
-  EXPECT_TRUE(d.owe(1, up));
+  d.owe(1, up);
   return d;
 }
 
@@ -96,7 +96,7 @@ TEST(Debt, IsOverWithTheKeyButTheNodeHasYetToAnswer) {  // R4
 TEST(Debt, DoublesNoFurtherThanItCanCount) {
   pending_release d;
   d.key_may_stand(never - 1h);
-  EXPECT_TRUE(d.owe(1, up));
+  d.owe(1, up);
   nanoseconds t = 0ns;
   nanoseconds longest = 0ns;
   for (int i = 0; i < 300; ++i) {
@@ -117,14 +117,14 @@ TEST(Debt, BeginsTheNextAttemptWithShortPausesAgain) {
     EXPECT_TRUE(d.on_timer(up, at(1s)));
   }
   d.on_answer(1, answer::error, up, node_timeout, at(1s));
-  EXPECT_TRUE(d.owe(2, up));
+  d.owe(2, up);
   d.on_answer(2, answer::error, up, node_timeout, at(2s));
   EXPECT_EQ(d.next_timer(), at(2s + 50ms));
 }
 
 TEST(Debt, StandsForAllAttemptsUpToTheLast) {  // R4
   pending_release d = asked_once();
-  EXPECT_TRUE(d.owe(2, up));
+  d.owe(2, up);
   EXPECT_FALSE(d.owes(1)) << "the later release deletes the earlier key, too";
   EXPECT_TRUE(d.owes(2));
   d.on_answer(1, answer::yes, up, node_timeout, at(1ms));
@@ -138,7 +138,7 @@ TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B
     pending_release d;
     d.key_may_stand(at(10s));
     d.unsure(at(10s));
-    EXPECT_TRUE(d.owe(1, up));
+    d.owe(1, up);
     d.on_answer(1, a, up, node_timeout, at(1ms));
     EXPECT_FALSE(d.settled()) << word(a);
     EXPECT_TRUE(d.on_timer(up, at(51ms)));
@@ -152,7 +152,7 @@ TEST(Debt, TakesAnAnswerForFinalAgainOnceTheLostCommandsKeyMustHaveExpired) {  /
   d.key_may_stand(at(10s));
   d.unsure(at(10s));
   d.key_may_stand(at(30s));  // a later command, and its answer came
-  EXPECT_TRUE(d.owe(1, up));
+  d.owe(1, up);
   d.on_answer(1, answer::absent, up, node_timeout, at(10s) - 1ns);
   EXPECT_FALSE(d.settled());
   EXPECT_TRUE(d.on_timer(up, at(11s)));
@@ -164,7 +164,7 @@ TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only
   pending_release d;
   d.key_may_stand(at(10s));
   d.unsure(at(15s));
-  EXPECT_FALSE(d.owe(1, down));
+  d.owe(1, down);
   EXPECT_EQ(d.next_timer(), at(15s));
   EXPECT_FALSE(d.on_timer(down, at(10s)));
   EXPECT_FALSE(d.settled());
@@ -175,7 +175,7 @@ TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only
 TEST(Debt, WaitsForTheNodeToComeUp) {  // R2
   pending_release d;
   d.key_may_stand(at(10s));
-  EXPECT_FALSE(d.owe(1, down));
+  d.owe(1, down);
   EXPECT_TRUE(d.owes(1));
   EXPECT_EQ(d.next_timer(), at(10s));
   d.on_up();
@@ -213,7 +213,7 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
 TEST(Debt, ForgetsAtExpiryWithoutAConnection) {  // R2: the memory is bounded
   pending_release d;
   d.key_may_stand(at(10s));
-  EXPECT_FALSE(d.owe(1, down));
+  d.owe(1, down);
   EXPECT_FALSE(d.on_timer(down, at(10s)));
   EXPECT_TRUE(d.settled());
   d.on_up();
@@ -230,7 +230,7 @@ TEST(Debt, IsDeafToAnswersThatItDidNotAskFor) {
 
 TEST(DebtDeathTest, EndsTheProcessForAnAttemptThatIsOwedTwice) {
   pending_release d = asked_once();
-  EXPECT_DEATH(static_cast<void>(d.owe(1, up)), "");
+  EXPECT_DEATH(d.owe(1, up), "");
 }
 
 }  // namespace

@@ -104,6 +104,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(clock_forward),
     REDLOCK_SIM_KNOB(fast_nodes_ppm),
     REDLOCK_SIM_KNOB(strict),
+    REDLOCK_SIM_KNOB(any_scheduler),
     REDLOCK_SIM_KNOB(holders_only),
     REDLOCK_SIM_KNOB(blind_release),
     REDLOCK_SIM_KNOB(idle_release),

@@ -142,9 +142,10 @@ struct fault_profile {
   knob_value overwrite = 0;      // weight: a rude stranger
   knob_value clock_forward = 0;  // weight
   knob_value fast_nodes_ppm = 0;
-  knob_value swap_nodes = 0;    // a rollout adds and removes a node in one step (D9)
-  knob_value strict = 0;        // judge it as if it were inside
-  knob_value holders_only = 0;  // look for two holders, and at nothing that leads to them
+  knob_value swap_nodes = 0;     // a rollout adds and removes a node in one step (D9)
+  knob_value strict = 0;         // judge it as if it were inside
+  knob_value any_scheduler = 0;  // check nothing that depends on when attempts are made
+  knob_value holders_only = 0;   // look for two holders, and at nothing that leads to them
 
   // Bugs planted in the scripts (broken_scripts.h), which the checkers must find.
   knob_value blind_release = 0;    // delete whatever key there is

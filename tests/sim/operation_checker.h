@@ -1,4 +1,4 @@
-// operation_checker: watches one operation from outside and knows the rules of safety.md. It sees
+// operation_checker: watches one operation from outside and knows the rules by name. It sees
 // what goes in and what comes out, keeps its own count of votes and deadlines, and never asks the
 // operation what it thinks of itself but for its state, its validity and its timer.
 //

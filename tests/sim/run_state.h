@@ -16,7 +16,7 @@
 
 namespace redlock::sim {
 
-// A rule that was broken: its name in safety.md, and how.
+// A rule that was broken: its name in the manual, and how.
 struct breach {
   std::string rule;
   std::string what;

@@ -1,4 +1,5 @@
-// stored_lock: the key of a lock on one node, parsed by docs/storage.md, for the checkers.
+// stored_lock: the key of a lock on one node, parsed by docs/internals/storage.md, for the
+// checkers.
 
 #ifndef REDLOCK_TESTS_SIM_STORED_LOCK_H
 #define REDLOCK_TESTS_SIM_STORED_LOCK_H

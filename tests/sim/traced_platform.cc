@@ -115,8 +115,10 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   report(traced);
   if (out.told() == core::event::acquired || out.told() == core::event::renewed)
     checkers_.safety.on_success(traced, out.told());
-  checkers_.liveness.on_input(traced, out.told());
-  checkers_.contention.on_input(traced, out);
+  if (run_.profile.any_scheduler == 0) {
+    checkers_.liveness.on_input(traced, out.told());
+    checkers_.contention.on_input(traced, out);
+  }
   run_.seen.saw(out.told());
   if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
@@ -212,7 +214,7 @@ void traced_platform::on_close(const core::lock_operation& c) noexcept {
 }
 
 void traced_platform::report(const traced_operation& c) {
-  if (run_.profile.holders_only != 0) return;
+  if (run_.profile.holders_only != 0 || run_.profile.any_scheduler != 0) return;
   if (const auto& found = c.rules.found()) run_.violated(found->rule, found->what);
 }
 

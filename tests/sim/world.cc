@@ -23,7 +23,7 @@ class world {
       servers_.emplace_back(run, i, [this](const server& on, const script_run& script) {
         checkers_.safety.on_script(on, script);
         checkers_.liveness.on_script(on, script);
-        checkers_.contention.on_script(on, script);
+        if (run_.profile.any_scheduler == 0) checkers_.contention.on_script(on, script);
         faults_.on_script(on, script);
       });
     }
@@ -58,7 +58,7 @@ class world {
       run_.step();
       if (run_.events > events_max) run_.violated("H1", "it spins");
       if (run_.timeline.next() == run_.timeline.now()) continue;
-      checkers_.liveness.check();
+      if (run_.profile.any_scheduler == 0) checkers_.liveness.check();
       for (service& s : services_) s.check();
       if (is_at_rest()) break;
       if (run_.timeline.next().count() > run_.profile.chaos_ms * ms + rest_max)

@@ -58,7 +58,7 @@ void session_table::on_nodes_changed(const core::node_table::effects& e,
   for (const core::node_id n : e.connected) {
     sessions_.for_each([&](lock_session& s) { s.on_reconnected(n); });
   }
-  if (!e.reach) return;
+  if (!e.nodes_changed) return;
   on_queues_changed(now);
   node_watchers_.mark_all();
   node_watchers_.tell_some(now);

@@ -68,8 +68,8 @@ bool node_pool::flush(core::time_point now) noexcept {
 
 void node_pool::apply(const core::node_table::effects& e, core::time_point now) noexcept {
   scheduler_.timers().set(*this, table_.next_timer());
-  for (const core::node_id n : e.revalued) nodes_[n]->publish();
-  for (const core::node_id n : e.look_at) nodes_[n]->commands().enqueue_health_check();
+  for (const core::node_id n : e.guard_changed) nodes_[n]->publish();
+  for (const core::node_id n : e.to_sample) nodes_[n]->commands().enqueue_health_check();
   observer_->on_nodes_changed(e, now);
 }
 

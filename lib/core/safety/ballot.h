@@ -1,7 +1,7 @@
 // ballot: one vote among the nodes (rules G1, G4, G5).
 //
-// Won when a quorum said yes. Lost as soon as a quorum can no longer be reached, not when a quorum
-// has said no: with an even number of nodes, or with faults, that may never happen.
+// It is won when a quorum has said yes, and lost as soon as that is impossible. It does not wait
+// for a quorum of refusals, which may never come.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_BALLOT_H
 #define REDLOCK_LIB_CORE_SAFETY_BALLOT_H
@@ -26,17 +26,7 @@ class ballot {
     check(n < nodes_);
     if (!pending().contains(n)) return;
     answers_[n] = said;
-    switch (v) {
-      case vote::yes:
-        yes_.insert(n);
-        break;
-      case vote::no:
-        no_.insert(n);
-        break;
-      case vote::fault:
-        faults_.insert(n);
-        break;
-    }
+    (v == vote::yes ? yes_ : v == vote::no ? no_ : faults_).insert(n);
     count();
   }
 

@@ -1,5 +1,3 @@
-// What follows from a restart, a promotion, and a step of the clock.
-
 #include "core/safety/guard.h"
 
 #include <algorithm>
@@ -8,9 +6,9 @@
 namespace redlock::core {
 namespace {
 
-// How much faster than ours a node's clock may seem to run before that is a step: far more than any
-// clock is off, far less than a step that matters.
-constexpr int rate_bound = 10;  // one part in so many
+// A node's clock has stepped if it seems to run a tenth faster than the client's. That is far more
+// than any drift, and far less than a step that matters.
+constexpr int rate_bound = 10;
 
 // A clock not sampled for so long counts as unwatched.
 constexpr nanoseconds watch_gap = std::chrono::seconds{1};
@@ -23,32 +21,33 @@ nanoseconds rise(time_point at) noexcept { return at.time_since_epoch() / rate_b
 
 }  // namespace
 
-void guard::on_set_up(const introduction& who, time_point now) noexcept {
-  durable_ = who.durable;
+void guard::on_set_up(const introduction& server, time_point now) noexcept {
+  durable_ = server.durable;
   const bool was_seen = std::exchange(was_seen_, true);
-  if (!who.spoke) {
-    // Each of its connections may be the first to another process.
+  if (!server.spoke) {
+    // Any new connection may lead to another process.
     contacted_ = now;
     born_by_.reset();
     return;
   }
   contacted_.reset();
-  if (who.changed) changed_ = now;
-  if (who.changed || !born_by_) noticed_ = now;
-  // Of one process the youngest age that it ever gave: its uptime follows its wall clock.
-  const time_point born_by = now - who.uptime;
-  born_by_ = born_by_ && !who.changed ? std::max(*born_by_, born_by) : born_by;
-  // What we have found outlasts the server's own memory of it, which ends with its backlog or with
-  // a restart.
-  const bool is_new = !promoted_ || who.changed || who.again;
-  const nanoseconds age = who.record_age.value_or(nanoseconds{0});
-  if (who.promoted && is_new) {
-    // D7: the record only stands in for a change that we did not see.
+  if (server.changed) changed_ = now;
+  if (server.changed || !born_by_) noticed_ = now;
+  // The uptime follows the server's wall clock, so the youngest age that a process has given
+  // counts.
+  const time_point born_by = now - server.uptime;
+  born_by_ = born_by_ && !server.changed ? std::max(*born_by_, born_by) : born_by;
+  // The guard outlasts the server's memory of the promotion, which ends with its backlog or a
+  // restart.
+  const bool is_new = !promoted_ || server.changed || server.again;
+  const nanoseconds age = server.record_age.value_or(nanoseconds{0});
+  if (server.promoted && is_new) {
+    // D7: the record only stands in for a change that this client did not see.
     promoted_ = was_seen ? now : now - age;
     noticed_ = now;
-  } else if (!who.promoted && who.record_age && age < length()) {
+  } else if (!server.promoted && server.record_age && age < length()) {
     // The promotion has vanished from INFO, but a client has seen it.
-    promoted_ = who.changed ? now : std::max(promoted_.value_or(now - age), now - age);
+    promoted_ = server.changed ? now : std::max(promoted_.value_or(now - age), now - age);
     if (is_new) noticed_ = now;
   }
 }
@@ -132,7 +131,7 @@ guard::standing guard::vote() const noexcept {
   return worst;
 }
 
-std::optional<nanoseconds> median_offset::length(std::size_t nodes, nanoseconds own) noexcept {
+std::optional<nanoseconds> median_offset::value(std::size_t nodes, nanoseconds own) noexcept {
   if (count_ == 0) return {};
   return nodes == 1 ? own : lower_median(std::span(ahead_).first(count_));
 }

@@ -1,8 +1,6 @@
-// guard: whether one node may vote on an acquire. It may not while it may have forgotten a live
-// lock (rule D3), nor for a while after its clock went forward (D4). How long depends on the
-// longest TTL that they cover (D6). A pure state machine, one for each node, over all of its
-// connections. It does not know the time: vote() says from when on the node may vote, and why not
-// before.
+// guard: from when one node may vote. It has no vote while it may have forgotten a live lock (D3),
+// or for a while after its clock stepped forward (D4). The longest TTL sets the length (D6). A
+// guard lasts over all connections to its node.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_GUARD_H
 #define REDLOCK_LIB_CORE_SAFETY_GUARD_H
@@ -16,8 +14,7 @@
 
 namespace redlock::core {
 
-// How often the owner of a guard must look at the node's clock, which counts as unwatched after a
-// second without a look (D4).
+// How often a node's clock is sampled. It counts as unwatched after a second without a sample (D4).
 inline constexpr nanoseconds sample_every = milliseconds{800};
 
 // The settings of the guards of one lock_manager.
@@ -43,21 +40,19 @@ struct introduction {
   std::optional<nanoseconds> record_age = {};
 };
 
-// One look at a node's clock: it showed `shown` at some instant between `sent` and `received`.
+// A node's clock showed `shown` at some instant between `sent` and `received`.
 struct clock_sample {
   nanoseconds shown{0};  // since 1970
   time_point sent{};
   time_point received{};
 };
 
-// What a look at a clock shows.
 enum class clock_change : std::uint8_t {
   none,
   forward,  // earlier votes of this node are void, but not what the same reply says
   back,     // costs liveness only: keys live longer
 };
 
-// Thread safety: one thread at a time.
 class guard {
  public:
   // An acquire vote counts from `until` on. `why` is the reason that lasts longest, or none if
@@ -71,7 +66,7 @@ class guard {
 
   explicit guard(const guard_config& t) noexcept : config_(t) {}
 
-  void on_set_up(const introduction& who, time_point now) noexcept;
+  void on_set_up(const introduction& server, time_point now) noexcept;
   // Promoted since on_set_up(), on the same connection.
   void on_promoted(time_point now) noexcept;
   void on_seen_as_replica() noexcept { was_seen_ = true; }
@@ -84,9 +79,8 @@ class guard {
 
   [[nodiscard]] standing vote() const noexcept;
 
-  // How far the node's clock is ahead of ours, at most; the median is taken of these. [Of the lower
-  // bounds, a node that answers quickly would seem ahead of two that answer slowly.] `nullopt` if
-  // never sampled.
+  // How far the node's clock is ahead of the client's, at most; empty if never sampled. The median
+  // uses this bound: by the lower one, a near node would seem ahead of two distant ones.
   [[nodiscard]] std::optional<nanoseconds> ahead_at_most() const noexcept { return ahead_at_most_; }
   // The size of the last step, negative if it went back; 0 if there was none.
   [[nodiscard]] nanoseconds step() const noexcept { return step_; }
@@ -111,7 +105,7 @@ class guard {
   std::optional<time_point> born_by_;    // by its own uptime, it has run since then
   std::optional<time_point> changed_;    // when we saw that it is another process than before
   std::optional<time_point> promoted_;   // when we found that it had been a replica
-  std::optional<time_point> contacted_;  // when it was last set up without saying who it is
+  std::optional<time_point> contacted_;  // when it was last set up without identifying itself
 
   // D4. No sample may lie above this line, which goes through the lowest earlier sample and rises
   // by the rate bound. We store its height at time 0.
@@ -134,7 +128,7 @@ class median_offset {
   }
   // How far a node's clock is expected to be ahead of the clock that times the samples. `own`: how
   // far our own wall clock is ahead of it. `nullopt` if no node was sampled.
-  [[nodiscard]] std::optional<nanoseconds> length(std::size_t nodes, nanoseconds own) noexcept;
+  [[nodiscard]] std::optional<nanoseconds> value(std::size_t nodes, nanoseconds own) noexcept;
 
  private:
   std::array<nanoseconds, nodes_max> ahead_{};

@@ -195,7 +195,7 @@ void lock_fsm::resend_releases(time_point now, outbox& out) noexcept {
 }
 
 // The script also deletes a key that carries the token itself, so the token must be spent (R5).
-void lock_fsm::drop(node_set nodes, outbox& out) const noexcept {
+void lock_fsm::drop(node_set nodes, outbox& out) noexcept {
   if (state() != lock_state::ended) return;
   for (const node_id n : nodes& context_.nodes.reachable()) {
     command c = release_for(n, context_.attempt);

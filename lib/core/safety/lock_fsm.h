@@ -58,7 +58,7 @@ class lock_fsm {
   // Ends an operation that has not been granted, and rolls back its attempt.
   void abandon(errc why, outbox& out) noexcept;
   // Deletes the reservations and flags of an ended operation on these nodes.
-  void drop(node_set nodes, outbox& out) const noexcept;
+  void drop(node_set nodes, outbox& out) noexcept;
 
   // ---- The holder's calls ----
 

@@ -1,5 +1,3 @@
-// What each input changes, and who has to know.
-
 #include "core/safety/node_table.h"
 
 #include <algorithm>
@@ -8,7 +6,7 @@
 namespace redlock::core {
 
 node_table::node_table(std::size_t nodes, const guard_config& config)
-    : nodes_(nodes, {.guard = guard(config)}), reach_{.fresh = node_set::first(nodes)} {}
+    : nodes_(nodes, {.guard = guard(config)}), known_{.fresh = node_set::first(nodes)} {}
 
 // What is known of a server goes with it from one node to another (D1).
 void node_table::on_introduced(node_id n, std::uint64_t process) noexcept {
@@ -28,59 +26,59 @@ node_id node_table::latest_of_server(node_id n) const noexcept {
   return latest;
 }
 
-node_table::effects node_table::on_set_up(node_id n, const server& who, const clock_sample& first,
+node_table::effects node_table::on_set_up(node_id n, const server& info, const clock_sample& first,
                                           nanoseconds wall, time_point now) noexcept {
   entry& node = nodes_[n];
-  introduction self{.durable = who.durable};
-  if (who.uptime) {
+  introduction self{.durable = info.durable};
+  if (info.uptime) {
     self.spoke = true;
-    self.uptime = *who.uptime;
+    self.uptime = *info.uptime;
     self.changed = node.told_process != 0 && node.told_process != node.process;
-    self.promoted = who.promoted;
-    self.record_age = who.record_age;
-    self.again = who.replication == 0 || node.told_replication != who.replication;
+    self.promoted = info.promoted;
+    self.record_age = info.record_age;
+    self.again = info.replication == 0 || node.told_replication != info.replication;
     node.told_process = node.process;
-    node.told_replication = who.replication;
+    node.told_replication = info.replication;
   }
   node.guard.on_set_up(self, now);
   node.heard = now;
-  node.next_look = now + sample_every;
+  node.next_sample = now + sample_every;
   node.absence = answer::unreachable;
   for (node_set* const without :
-       {&reach_.fresh, &reach_.denied, &reach_.duplicate, &reach_.replica})
+       {&known_.fresh, &known_.denied, &known_.duplicate, &known_.replica})
     without->erase(n);
-  reach_.up.insert(n);
+  known_.up.insert(n);
   review_duplicates();
-  effects e{.connected = {n}, .reach = true};
+  effects e{.connected = {n}, .nodes_changed = true};
   on_sample(n, first, wall, now, e);
   return e;
 }
 
 node_table::effects node_table::on_down(node_id n, answer why) noexcept {
   nodes_[n].absence = why;
-  nodes_[n].asked = false;
-  for (node_set* const without : {&reach_.up, &reach_.fresh, &reach_.guarded, &reach_.unverified,
-                                  &reach_.denied, &reach_.duplicate, &reach_.replica})
+  nodes_[n].is_sampling = false;
+  for (node_set* const without : {&known_.up, &known_.fresh, &known_.guarded, &known_.unverified,
+                                  &known_.denied, &known_.duplicate, &known_.replica})
     without->erase(n);
-  if (why == answer::denied) reach_.denied.insert(n);
+  if (why == answer::denied) known_.denied.insert(n);
   if (why == answer::replica) {
-    reach_.replica.insert(n);
+    known_.replica.insert(n);
     nodes_[n].guard.on_seen_as_replica();
   }
   review_duplicates();
-  return {.reach = true};
+  return {.nodes_changed = true};
 }
 
 // A node that is away, and whose server is up as another, counts nowhere (D1).
 void node_table::review_duplicates() noexcept {
   for (node_id n = 0; n < nodes_.size(); ++n) {
-    if (reach_.up.contains(n) || reach_.fresh.contains(n)) continue;
+    if (known_.up.contains(n) || known_.fresh.contains(n)) continue;
     bool is_duplicate = nodes_[n].absence == answer::duplicate;
-    for (const node_id other : reach_.up) {
+    for (const node_id other : known_.up) {
       is_duplicate =
           is_duplicate || (nodes_[n].process != 0 && nodes_[n].process == nodes_[other].process);
     }
-    is_duplicate ? reach_.duplicate.insert(n) : reach_.duplicate.erase(n);
+    is_duplicate ? known_.duplicate.insert(n) : known_.duplicate.erase(n);
   }
 }
 
@@ -93,7 +91,7 @@ node_table::effects node_table::on_clock(node_id n, const clock_sample& s, nanos
 
 node_table::effects node_table::on_no_clock(node_id n, time_point now) noexcept {
   effects e;
-  nodes_[n].asked = false;
+  nodes_[n].is_sampling = false;
   review(n, now, e);
   return e;
 }
@@ -109,22 +107,22 @@ node_table::effects node_table::on_promoted(node_id n, std::uint64_t replication
 
 time_point node_table::next_timer() const noexcept {
   time_point at = never;
-  for (const node_id n : reach_.up) {
-    if (!nodes_[n].asked) at = std::min(at, nodes_[n].next_look);
-    if (!reach_.guarded.contains(n)) continue;
+  for (const node_id n : known_.up) {
+    if (!nodes_[n].is_sampling) at = std::min(at, nodes_[n].next_sample);
+    if (!known_.guarded.contains(n)) continue;
     const guard::standing& standing = nodes_[n].standing;
-    at = std::min(at, reach_.unverified.contains(n) ? standing.until : standing.adoptions_until);
+    at = std::min(at, known_.unverified.contains(n) ? standing.until : standing.adoptions_until);
   }
   return at;
 }
 
 node_table::effects node_table::on_timer(time_point now) noexcept {
   effects e;
-  for (const node_id n : reach_.up) {
+  for (const node_id n : known_.up) {
     entry& node = nodes_[n];
-    if (now >= node.next_look && !std::exchange(node.asked, true)) {
-      node.next_look = now + sample_every;
-      e.look_at.insert(n);
+    if (now >= node.next_sample && !std::exchange(node.is_sampling, true)) {
+      node.next_sample = now + sample_every;
+      e.to_sample.insert(n);
     }
     review(n, now, e);
   }
@@ -134,7 +132,7 @@ node_table::effects node_table::on_timer(time_point now) noexcept {
 void node_table::on_sample(node_id n, const clock_sample& s, nanoseconds wall, time_point now,
                            effects& e) noexcept {
   entry& node = nodes_[n];
-  node.asked = false;
+  node.is_sampling = false;
   node.heard = now;
   if (node.guard.on_sample(s) == clock_change::forward) note_step(n, now, e);
   if (node.guard.was_unwatched()) is_compared_ = false;
@@ -143,16 +141,16 @@ void node_table::on_sample(node_id n, const clock_sample& s, nanoseconds wall, t
 }
 
 void node_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
-  median_offset typical;
+  median_offset offsets;
   for (node_id n = 0; n < nodes_.size(); ++n) {
-    if (latest_of_server(n) == n) typical.add(nodes_[n].guard);
+    if (latest_of_server(n) == n) offsets.add(nodes_[n].guard);
   }
-  const auto length = typical.length(nodes_.size(), wall);
-  if (!length) return;
+  const auto median = offsets.value(nodes_.size(), wall);
+  if (!median) return;
   for (node_id n = 0; n < nodes_.size(); ++n) {
-    if (nodes_[n].guard.compare(*length, now)) note_step(n, now, e);
+    if (nodes_[n].guard.compare(*median, now)) note_step(n, now, e);
   }
-  // [One look that took .8 s would hide a step of 1.7 s from all that follow.]
+  // The comparison is repeated after a slow sample: one of 0.8 s could hide a step of 1.7 s.
   is_compared_ = true;
   for (const entry& node : nodes_) is_compared_ = is_compared_ && !node.guard.is_vague();
 }
@@ -166,25 +164,25 @@ nanoseconds node_table::wall_ahead(nanoseconds wall) const noexcept {
 }
 
 void node_table::note_step(node_id n, time_point now, effects& e) noexcept {
-  nodes_[n].next_look = now;
+  nodes_[n].next_sample = now;
   e.stepped.insert(n);
   review(n, now, e);
 }
 
-// Whether its votes count by now.
+// Updates whether the node is guarded.
 void node_table::review(node_id n, time_point now, effects& e) noexcept {
-  if (!reach_.up.contains(n)) return;
+  if (!known_.up.contains(n)) return;
   const guard::standing standing = nodes_[n].guard.vote();
   const bool guarded = standing.until > now;
   const bool unverified = guarded && standing.adoptions_until <= now;
   const bool moved = std::exchange(nodes_[n].standing, standing).until != standing.until;
   const bool turned =
-      reach_.guarded.contains(n) != guarded || reach_.unverified.contains(n) != unverified;
+      known_.guarded.contains(n) != guarded || known_.unverified.contains(n) != unverified;
   if (!turned && !(moved && guarded)) return;
-  guarded ? reach_.guarded.insert(n) : reach_.guarded.erase(n);
-  unverified ? reach_.unverified.insert(n) : reach_.unverified.erase(n);
-  e.revalued.insert(n);
-  e.reach = true;
+  guarded ? known_.guarded.insert(n) : known_.guarded.erase(n);
+  unverified ? known_.unverified.insert(n) : known_.unverified.erase(n);
+  e.guard_changed.insert(n);
+  e.nodes_changed = true;
 }
 
 bool node_table::may_have_voted_behind(node_id n) const noexcept {
@@ -205,7 +203,7 @@ node_table::admission node_table::admit(node_id n, node_set busy,
     if (nodes_[before].process == process) return {.duplicate_of = before};
   }
   admission a;
-  for (const node_id other : reach_.up) {
+  for (const node_id other : known_.up) {
     if (other <= n || nodes_[other].process != process) continue;
     const bool waits = busy.contains(other);
     if (!waits || tries >= tries_max) a.displaced.insert(other);

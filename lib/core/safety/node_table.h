@@ -7,7 +7,7 @@
 //        └────────────────────────────────────────────────┘
 //                     on_down(): the first set-up has failed
 //
-// The owner of the table carries out the effects that an input returns, and calls on_timer() at
+// The client carries out the effects that an input returns, and calls on_timer() at
 // next_timer().
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_NODE_TABLE_H
@@ -22,7 +22,6 @@
 
 namespace redlock::core {
 
-// Thread safety: one thread at a time.
 class node_table {
  public:
   // What a server says about itself when a connection to it is set up. Its random ids are hashed to
@@ -35,13 +34,13 @@ class node_table {
     std::optional<nanoseconds> record_age = {};  // at least, if it has a promotion record (D7)
   };
 
-  // What the owner must do after an input. It tells the operations in this order.
+  // What the client must do after an input. It tells the operations in this order.
   struct effects {
-    node_set stepped = {};    // their clocks went forward: tell every operation (D4)
-    node_set connected = {};  // they have a new connection: tell every lease (N8)
-    node_set revalued = {};   // their guards have changed: publish their status
-    node_set look_at = {};    // ask them for their clock and role
-    bool reach = false;       // known() has changed: tell the operations that listen
+    node_set stepped = {};        // their clocks went forward: tell every operation (D4)
+    node_set connected = {};      // they have a new connection: tell every lease (N8)
+    node_set guard_changed = {};  // their guards have changed: publish their status
+    node_set to_sample = {};      // ask them for their clock and role
+    bool nodes_changed = false;   // known() has changed: tell the operations that listen
   };
 
   node_table(std::size_t nodes, const guard_config& config);
@@ -50,20 +49,20 @@ class node_table {
   void on_introduced(node_id n, std::uint64_t process) noexcept;
   // It takes commands from now on. `first`: its clock, as seen during the set-up. `wall`: how far
   // our wall clock is ahead of the clock of `now`.
-  effects on_set_up(node_id n, const server& who, const clock_sample& first, nanoseconds wall,
+  effects on_set_up(node_id n, const server& info, const clock_sample& first, nanoseconds wall,
                     time_point now) noexcept;
   effects on_down(node_id n, answer why) noexcept;  // unreachable, denied, duplicate or replica
 
   // What it says while it is up.
   effects on_clock(node_id n, const clock_sample& s, nanoseconds wall, time_point now) noexcept;
-  effects on_no_clock(node_id n, time_point now) noexcept;  // the next look comes as planned
+  effects on_no_clock(node_id n, time_point now) noexcept;  // the next sample comes as planned
   // It was made a replica and a master again, on the same connection.
   effects on_promoted(node_id n, std::uint64_t replication, time_point now) noexcept;
 
   [[nodiscard]] time_point next_timer() const noexcept;  // `never`: no node is up
   effects on_timer(time_point now) noexcept;
 
-  [[nodiscard]] const node_availability& known() const noexcept { return reach_; }
+  [[nodiscard]] const node_availability& known() const noexcept { return known_; }
   // Why it takes no commands while it is neither up nor fresh.
   [[nodiscard]] answer absence(node_id n) const noexcept { return nodes_[n].absence; }
   // The process that its last connection led to; 0 if unknown.
@@ -90,9 +89,9 @@ class node_table {
     [[nodiscard]] bool is_granted() const noexcept { return !duplicate_of && !still; }
   };
   // Whether the server counts for n, whose set-up has ended. No round may ask a server as two
-  // nodes. So if it counted for a later node, it still does while that is `busy`, with commands
-  // that wait or are under way; but not for ever: `tries` is how often that was so. REQUIRES: if
-  // may_have_voted_behind(n), the commands that waited for n to come up were taken back.
+  // nodes. If it counted for a later node, it still does while that node is `busy` with commands,
+  // for a limited number of `tries`. REQUIRES: if may_have_voted_behind(n), the commands that
+  // waited for n were withdrawn.
   [[nodiscard]] admission admit(node_id n, node_set busy, std::uint32_t tries) const noexcept;
   [[nodiscard]] bool may_have_voted_behind(node_id n) const noexcept;
 
@@ -104,9 +103,9 @@ class node_table {
     core::guard guard;
     std::uint64_t told_process = 0, told_replication = 0;  // by the last that said who it is
     guard::standing standing{.until = never};              // as last reviewed
-    time_point next_look{};
+    time_point next_sample{};
     time_point heard{};  // when its clock was last seen, or it was set up
-    bool asked = false;  // a look is under way
+    bool is_sampling = false;
   };
 
   // Of the nodes with the same server as n, the one heard last; n itself if the server has not said
@@ -120,7 +119,7 @@ class node_table {
   void note_step(node_id n, time_point now, effects& e) noexcept;
 
   std::vector<entry> nodes_;
-  node_availability reach_;
+  node_availability known_;
   bool is_compared_ = false;  // each clock with the others, since the last began to be watched
 };
 

@@ -1,5 +1,3 @@
-// Votes, and the priority of reasons.
-
 #include "core/safety/outcome.h"
 
 namespace redlock::core {

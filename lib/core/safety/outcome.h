@@ -1,4 +1,4 @@
-// What an answer is worth as a vote, and what a lost vote means. Pure functions.
+// Turns answers into votes, and a lost vote into an error code.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_OUTCOME_H
 #define REDLOCK_LIB_CORE_SAFETY_OUTCOME_H
@@ -7,7 +7,7 @@
 
 namespace redlock::core {
 
-// Acquire and renew: only `granted` is a yes (rule G5).
+// Acquire and renew: only answer::yes counts (G5).
 [[nodiscard]] vote vote_of(answer a) noexcept;
 
 // Release: a node confirms it by deleting the key, and also by saying that the key is gone, or

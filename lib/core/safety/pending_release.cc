@@ -1,13 +1,9 @@
-// The stages of a pending release.
-
 #include "core/safety/pending_release.h"
-
-#include <algorithm>
 
 namespace redlock::core {
 namespace {
 
-// Tries end with the life of the key; the pause stops growing at 2^12 node time-outs.
+// Resending ends when the key expires. The pause stops growing at 2^12 node timeouts.
 constexpr std::uint8_t doublings_max = 12;
 
 }  // namespace
@@ -21,13 +17,12 @@ void pending_release::on_key_set(attempt_id k, time_point until, time_point now)
   key_may_stand(until);
 }
 
-bool pending_release::owe(attempt_id k, bool up) noexcept {
+void pending_release::owe(attempt_id k, bool up) noexcept {
   check(k > last_);
   last_ = k;
   tries_ = 0;
   again_ = never;
   stage_ = up ? stage::asked : stage::waiting;
-  return up;
 }
 
 void pending_release::on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,

@@ -1,5 +1,4 @@
-// pending_release: the release that one node has yet to answer (rules R1, R2, R4). A pure state
-// machine, like the operation it belongs to.
+// pending_release: the release that one node has yet to confirm (R1, R2, R4).
 //
 //            owe()          no final answer
 //   settled ───────► asked ─────────────────────► waiting
@@ -7,14 +6,11 @@
 //                      └─────────────────────────────┘
 //
 // Without a connection, owe() leads to waiting. A final answer, or the expiry of the keys, settles
-// it from either state; but a node that was asked still has to answer (silent). One release
-// stands for all attempts up to its own, so there is never more than one to send. Without a final
-// answer, it is sent again after 1, 2, 4, … node time-outs.
+// it from either state. If the keys expire while the node owes its answer, the state is `silent`.
+// One release covers all attempts up to its own. It is resent after 1, 2, 4, … node timeouts.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_PENDING_RELEASE_H
 #define REDLOCK_LIB_CORE_SAFETY_PENDING_RELEASE_H
-
-#include <algorithm>
 
 #include "core/safety/types.h"
 
@@ -25,8 +21,8 @@ class pending_release {
   // A command that may set or extend the key was emitted; the key must have expired by `until`.
   void key_may_stand(time_point until) noexcept { until_ = std::max(until_, until); }
 
-  // Such a command was lost with its connection, and may still be executed: before `until` no
-  // answer is final. [Else a late acquire leaves a ghost for a whole ttl.]
+  // Such a command was lost with its connection, and may still be executed: no answer is final
+  // before `until`. Otherwise a late acquire would leave a key for a whole TTL.
   void unsure(time_point until) noexcept {
     key_may_stand(until);
     unsure_until_ = std::max(unsure_until_, until);
@@ -36,9 +32,9 @@ class pending_release {
   // given up because the key should have expired, it is owed again.
   void on_key_set(attempt_id k, time_point until, time_point now) noexcept;
 
-  // All attempts up to k are to be released. Returns whether to send the release now; without a
-  // connection it is remembered. REQUIRES: k is greater than in all earlier calls.
-  [[nodiscard]] bool owe(attempt_id k, bool up) noexcept;
+  // All attempts up to k are to be released. The caller sends the release now if the node is `up`.
+  // REQUIRES: k is greater than in all earlier calls.
+  void owe(attempt_id k, bool up) noexcept;
 
   // What became of the release of attempt k.
   void on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,

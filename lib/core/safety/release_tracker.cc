@@ -31,7 +31,7 @@ node_set release_tracker::unanswered() const noexcept {
 }
 
 void release_tracker::owe(node_id n, attempt_id k, bool up) noexcept {
-  static_cast<void>(at_[n].owed.owe(k, up));
+  at_[n].owed.owe(k, up);
   owing_.insert(n);
 }
 

@@ -305,6 +305,16 @@ void acquire_scheduler::on_wakeup(const wakeup& w, request_port& port) noexcept 
   advise(port, [&](const auto& c) { return waiter_.on_wakeup(w, c); });
 }
 
+void acquire_scheduler::set_nodes(const node_view& nodes) noexcept {
+  subscribed_ = nodes.subscribed;
+  queues_ = nodes.queues;
+  if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
+}
+
+bool acquire_scheduler::wants_join(node_id n) const noexcept {
+  return phase_ == phase::pausing && waiter_.is_listed(n);
+}
+
 void acquire_scheduler::follow_lead(request_port& port) noexcept {
   has_new_lead_ = false;
   advise(port, [&](const auto& c) { return waiter_.on_lead_changed(c); });

@@ -49,6 +49,7 @@ class acquire_scheduler {
   void on_attempt_failed(request_port& port) noexcept;
   void on_finished(request_port& port) noexcept;  // granted, or given up
   [[nodiscard]] queue_hints hints_for(const command& c) const noexcept;
+  [[nodiscard]] bool wants_join(node_id n) const noexcept;  // one that is not written yet
   // Plans the hand-over, and returns the nodes whose replies the release should wait for.
   [[nodiscard]] node_set on_release(time_point now) noexcept;
   // Returns the nodes whose reservations no waiter will use.
@@ -67,11 +68,7 @@ class acquire_scheduler {
   void set_config(const lock_config& config) noexcept { config_ = &config; }
   // Takes no new lead, but drops one that is down: with many waiters, this one may get a reply or a
   // timer before it is told of the next lead.
-  void set_nodes(const node_view& nodes) noexcept {
-    subscribed_ = nodes.subscribed;
-    queues_ = nodes.queues;
-    if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
-  }
+  void set_nodes(const node_view& nodes) noexcept;
   void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }  // while it is in no queue
   void change_lead(std::optional<node_id> lead) noexcept {
     if (std::exchange(lead_, lead) != lead) has_new_lead_ = true;

@@ -1,5 +1,3 @@
-// The retry policies.
-
 #include "core/waiting/backoff.h"
 
 #include <algorithm>
@@ -10,13 +8,12 @@ namespace {
 constexpr nanoseconds shortest = milliseconds{1};
 constexpr nanoseconds pause_max = std::chrono::hours{1};
 
-// Half to three halves, so that those who failed together do not try together.
+// Within 50 %, so that clients that failed together do not retry together.
 nanoseconds about(nanoseconds middle, std::uint64_t random) noexcept {
   return between(std::max(shortest, middle / 2), std::max(shortest, middle / 2 * 3), random);
 }
 
-// Not past the expiry of the key that was met, but for a few random milliseconds, or all waiters
-// would meet there.
+// Ends a few random milliseconds after the other key expires, so that waiters do not all meet then.
 nanoseconds no_later_than(nanoseconds key_left, nanoseconds wanted, std::uint64_t random) noexcept {
   if (key_left <= nanoseconds{0}) return wanted;
   return std::min(wanted, key_left + between(shortest, 4 * shortest, random >> 32));
@@ -49,7 +46,7 @@ std::optional<nanoseconds> pacing::next(const backoff& how, const pause_request&
   return how.max;
 }
 
-// The last one ends with the budget.
+// The last pause ends with the budget.
 std::optional<nanoseconds> pacing::spin(const backoff& how, const pause_request& at,
                                         std::uint64_t random) noexcept {
   const nanoseconds left = how.spin_budget - at.waited;

@@ -1,5 +1,3 @@
-// Who may compete, and who comes next.
-
 #include "core/waiting/local_queue.h"
 
 #include <algorithm>
@@ -7,8 +5,7 @@
 namespace redlock::core {
 namespace {
 
-// For how long a process may hand a resource on within itself before it gives the waiters of others
-// a chance: they cannot see that it is free for a moment.
+// How long a process may hand a resource on within itself before it pauses for other processes.
 constexpr nanoseconds keep_max = milliseconds{100};
 
 }  // namespace

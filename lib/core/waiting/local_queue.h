@@ -43,10 +43,10 @@ class local_queue {
   // Whether it may compete now. Else it waits behind the others or, if `waits` is false, must give
   // up.
   [[nodiscard]] bool enter(place& p, bool waits) noexcept;
-  void enter_in_front(place& p) noexcept;  // whoever is there
-  void enter_behind(place& p) noexcept;    // though nobody may be there
+  void enter_in_front(place& p) noexcept;  // beside any that are there
+  void enter_behind(place& p) noexcept;    // even if none is in front
 
-  // It has got the resource.
+  // It was granted.
   void on_served(const place& p) noexcept;
   // It no longer wants the resource. `held`: it had the resource until now. No-op if it is outside.
   void leave(place& p, bool held, time_point now) noexcept;
@@ -58,7 +58,7 @@ class local_queue {
   };
   [[nodiscard]] turn next() noexcept;
 
-  // Whether somebody in front has it, or tries once.
+  // Whether an operation in front holds the lock, or makes a single attempt.
   [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
   // The place in front that still waits for the resource, or null.
   [[nodiscard]] place* waiter() const noexcept { return waiter_; }

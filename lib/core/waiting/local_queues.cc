@@ -1,5 +1,3 @@
-// Which of the queues moves.
-
 #include "core/waiting/local_queues.h"
 
 namespace redlock::core {

@@ -1,6 +1,5 @@
-// local_queues: the queues of one process for one resource: one of those who want it alone, one of
-// readers, and one of those who want a permit. So nobody waits behind another who may have to wait
-// for longer (W12).
+// local_queues: the queues of one process for one resource: writers, readers and permits. No waiter
+// is stuck behind another kind that must wait longer (W12).
 
 #ifndef REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUES_H
 #define REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUES_H
@@ -26,20 +25,20 @@ class local_queues {
  public:
   using place = local_queue::place;
 
-  // As local_queue::enter(). Those who would share the resource wait as long as an operation of
-  // this process has it alone: no node needs to say so. REQUIRES: they wait.
+  // As local_queue::enter(). Readers and permits stay queued while a local writer holds the lock.
+  // REQUIRES: readers and permits wait.
   [[nodiscard]] bool enter(place& p, lock_mode mode, bool waits);
-  // Beside whoever has it: it has a token that came from elsewhere.
+  // For an adoption, which does not queue.
   void enter_in_front(place& p) noexcept { alone_.enter_in_front(p); }
   void on_served(const place& p, lock_mode mode) noexcept;
   void leave(place& p, lock_mode mode, bool held, time_point now) noexcept;
 
-  // One whose turn it is; there may be more.
+  // A place whose turn it is. There may be more.
   [[nodiscard]] local_queue::turn next() noexcept;
   [[nodiscard]] bool is_due() const noexcept;
   [[nodiscard]] bool is_empty() const noexcept;
 
-  // Those who compete for it, and wait; null: nobody.
+  // The competing waiter of each queue, or null.
   [[nodiscard]] std::array<place*, 3> waiters() const noexcept;
 
   // Null if no reader or permit has waited, or while an operation of this process has the lock

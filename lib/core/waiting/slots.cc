@@ -1,5 +1,3 @@
-// Which slot comes next.
-
 #include "core/waiting/slots.h"
 
 #include <bit>

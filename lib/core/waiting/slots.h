@@ -1,9 +1,6 @@
-// slots: which permit of a semaphore an operation asks for (E7). A part of the operation.
-//
-// Each permit is a slot: a lock of its own, held by a quorum. All nodes are asked for the same one.
-// [Were each to count to K by itself, N nodes with a quorum of q would let floor(N K / q) in.] A
-// node that refuses says which slots are free there. The operation then asks for one that may be
-// free on a quorum.
+// slots: which permit of a semaphore an operation asks for (E7). Each permit is a slot, which a
+// quorum grants like a lock. A node that refuses reports its free slots, and the next attempt asks
+// for one that may be free on a quorum.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_SLOTS_H
 #define REDLOCK_LIB_CORE_WAITING_SLOTS_H
@@ -31,7 +28,7 @@ class slots {
   [[nodiscard]] slot_id chosen() const noexcept { return chosen_; }
 
   void on_refused(node_id n, slot_set free) noexcept { free_[n] = free; }
-  // This one is free on the node that called us. No-op if the semaphore has no such slot.
+  // A wake-up says that this slot is free. No-op if the semaphore has no such slot.
   void on_named(slot_id one) noexcept {
     if (one == 0 || one > permits_) return;
     next_ = one;

@@ -1,5 +1,3 @@
-// Tells a split vote from a held lock, and orders the rivals.
-
 #include "core/waiting/tie_break.h"
 
 #include <algorithm>
@@ -50,7 +48,7 @@ bool tie_break::is_refusal_final() const noexcept {
 
 std::optional<time_point> tie_break::decide(time_point now) noexcept {
   counts_until_ = never;
-  // Without a vote we were in nobody's way, and the rivals that have the votes retry.
+  // Without a vote it was in no rival's way, and the rivals that have the votes retry.
   if (!has_won_vote_ || is_refusal_final()) return {};
   // If a silent node made this attempt last, another split would cost as much: leave more room.
   const nanoseconds unit = std::max({round_trip_, (now - attempt_start_) / 16, tie_round_trip_min});

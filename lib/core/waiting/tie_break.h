@@ -1,5 +1,4 @@
-// tie_break: decides whether a refused attempt was a split vote, and when to try again (G7). A part
-// of the operation, from its first refusal on.
+// tie_break: decides whether a refused attempt was a split vote, and when to try again (G7).
 //
 // Rivals that share the votes all roll back. Each has seen the others' tokens in the refusals, so
 // they agree on an order without talking to each other, and retry one after the other.

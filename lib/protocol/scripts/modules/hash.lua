@@ -1,5 +1,5 @@
--- Reads and writes a lock that is a hash (E1; docs/storage.md has the format), without reading all
--- of a large one (E8). Needs clock.lua, index_format.lua and request.lua.
+-- Reads and writes a lock that is a hash (E1; docs/internals/storage.md has the format), without
+-- reading all of a large one (E8). Needs clock.lua, index_format.lua and request.lua.
 --
 -- A `lock` is a view of the hash. Its tables `holders`, `flags` and `reservations` map fields to
 -- live entries, {field, owner, deadline, mode, token}. The view has all flags, reservations and

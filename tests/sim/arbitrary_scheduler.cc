@@ -1,0 +1,112 @@
+// An acquire_scheduler that makes arbitrary legal calls at arbitrary times. It ignores waits, local
+// queues, replies and wake-ups. Linked before the library, it replaces the real one.
+
+#include "core/waiting/acquire_scheduler.h"
+
+namespace redlock::core {
+namespace {
+
+bool one_in(std::uint64_t n, request_port& port) noexcept { return port.random() % n == 0; }
+
+template <class T>
+T any_of(std::initializer_list<T> values, std::uint64_t random) noexcept {
+  return *(values.begin() + random % values.size());
+}
+
+node_set any_nodes(const lock_fsm& lock, std::uint64_t random) noexcept {
+  node_set nodes;
+  for (const node_id n : node_set::first(lock.context().config->nodes)) {
+    if (((random >> n) & 1U) != 0) nodes.insert(n);
+  }
+  return nodes;
+}
+
+// Uses the port at random, also during an attempt, a lease and its release.
+void meddle(request_port& port) noexcept {
+  using enum queueing;
+  for (const node_id n : port.lock().context().nodes.reachable()) {
+    if (one_in(50, port))
+      port.join(n, any_of({none, look, first}, port.random()), 1, one_in(2, port));
+    if (one_in(100, port)) port.join_before_release(n, 1, one_in(2, port));
+    if (one_in(100, port)) port.leave(n, any_of({none, handed}, port.random()), one_in(2, port));
+  }
+  if (one_in(port.lock().is_held() ? 4 : 150, port)) port.give_up(errc::held_by_other);
+}
+
+}  // namespace
+
+acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& lock,
+                                     const node_view& /*nodes*/, std::uint64_t /*seed*/)
+    : config_(&config), lock_(lock), last_votes_(config.nodes, config.quorum) {}
+
+void acquire_scheduler::start(request_port& port) noexcept {
+  phase_ = phase::pausing;
+  why_ = errc::held_by_other;
+  retry_at_ = port.now();
+}
+
+void acquire_scheduler::queue(request_port& port) noexcept { start(port); }
+
+void acquire_scheduler::attempt_early(early_attempt /*how*/, request_port& port) noexcept {
+  if (phase_ == phase::idle) start(port);
+}
+
+void acquire_scheduler::admit(time_point /*not_before*/, request_port& port) noexcept {
+  meddle(port);
+}
+
+std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexcept {
+  const time_point now = port.now();
+  meddle(port);
+  if (now < retry_at_ && !one_in(4, port)) return {};
+  retry_at_ = now + between(milliseconds{1}, milliseconds{100}, port.random());
+  flagged_ = any_nodes(lock_, port.random());
+  const time_point soon = now + between(milliseconds{-1}, milliseconds{20}, port.random());
+  const slot_id permits = config_->permits;
+  return attempt_request{
+      .deadline = one_in(4, port) ? soon : never,
+      .slot = permits == 0 ? slot_id{0} : static_cast<slot_id>(1 + port.random() % permits)};
+}
+
+time_point acquire_scheduler::next_timer() const noexcept { return retry_at_; }
+
+// Each command gets other hints, with any combination of options.
+queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
+  using enum queueing;
+  jitter random(lock_.context().id[0] + (std::uint64_t{c.round} << 40U) +
+                (std::uint64_t{c.attempt} << 16U) + (std::uint64_t{c.node} << 8U) +
+                static_cast<std::uint64_t>(c.what));
+  const queueing queue = c.what == verb::release
+                             ? any_of({none, look, keep, call, free, drop}, random())
+                             : any_of({none, handed}, random());
+  auto options = std::bit_cast<command_options>(static_cast<std::uint16_t>(random()));
+  options.reenters_only = random() % 16 == 0;  // or few attempts would win
+  return {queue, options, static_cast<std::uint32_t>(random() % 2000)};
+}
+
+bool acquire_scheduler::wants_join(node_id n) const noexcept { return (n + attempts()) % 4 != 0; }
+
+node_set acquire_scheduler::on_release(time_point now) noexcept {
+  return any_nodes(lock_, static_cast<std::uint64_t>(now.time_since_epoch().count()));
+}
+
+node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
+  meddle(port);
+  return any_nodes(lock_, port.random());
+}
+
+void acquire_scheduler::set_nodes(const node_view& /*nodes*/) noexcept {}
+void acquire_scheduler::before_reply(const reply& /*r*/, time_point /*now*/) noexcept {}
+void acquire_scheduler::on_reply(const reply& /*r*/, request_port& port) noexcept { meddle(port); }
+void acquire_scheduler::on_wakeup(const wakeup& /*w*/, request_port& port) noexcept {
+  retry_at_ = port.now();
+}
+void acquire_scheduler::on_attempt_failed(request_port& port) noexcept { meddle(port); }
+void acquire_scheduler::on_finished(request_port& port) noexcept { meddle(port); }
+void acquire_scheduler::on_nodes_changed(request_port& port) noexcept { meddle(port); }
+void acquire_scheduler::follow_lead(request_port& port) noexcept {
+  has_new_lead_ = false;
+  meddle(port);
+}
+
+}  // namespace redlock::core
