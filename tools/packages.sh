@@ -52,7 +52,7 @@ sets_of() {
       plots) echo gnuplot-nox python3-rich ;;
       monitoring) echo prometheus python3 gnuplot-nox ;;
       test)
-        sets_of server && echo zsh
+        sets_of server && echo zsh python3
         if [ "$release" -ge 13 ]; then echo valkey-server; fi
         ;;
       coverage) echo gcovr ;;

@@ -22,8 +22,8 @@ TEST(Operation, CountsItsValidityFromBeforeTheSendAndNotFromTheReply) {  // G2, 
   EXPECT_EQ(c.valid_until(), 5s + 1000ms - 10ms - 2ms);
 }
 
-TEST(Operation,
-     CountsItsValidityFromTheWinningAttempt) {  // G2, B10, B74: full ttl after a long wait
+// G2, B10, B74: full ttl after a long wait
+TEST(Operation, CountsItsValidityFromTheWinningAttempt) {
   lock_config t = plain_config();
   t.wait = 20s;
   conversation c(t);

@@ -9,6 +9,7 @@ function(docs_test name)
 endfunction()
 
 docs_test(cases ${here}/cases_test.sh)
+docs_test(rules ${here}/rules_test.py)
 docs_test(snippets ${here}/snippets_test.sh)
 docs_test(links ${here}/links_test.sh)
 docs_test(example_testing example_testing)
