@@ -2,15 +2,9 @@
 # it depends on the internal layout of the libredlock that it was built with.
 pkg_check_modules(redlock_lua REQUIRED IMPORTED_TARGET lua5.1)
 
-add_library(redlock_testing STATIC
-  cluster.cc
-  cluster_network.cc
-  keyspace.cc
-  memory_loop.cc
-  memory_node.cc
-  resp.cc
-  script_engine.cc
-  time_driver.cc)
+file(STRINGS ../sources.txt sources REGEX "^testing/")
+list(TRANSFORM sources REPLACE "^testing/" "")
+add_library(redlock_testing STATIC ${sources})
 add_library(redlock::testing ALIAS redlock_testing)
 target_include_directories(redlock_testing PRIVATE ${PROJECT_SOURCE_DIR}/lib)
 target_link_libraries(redlock_testing
