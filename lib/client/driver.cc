@@ -1,4 +1,4 @@
-// The end of a turn, and the phases of a shutdown.
+// The end of an iteration, and the phases of a shutdown.
 
 #include "client/driver.h"
 
@@ -42,7 +42,7 @@ void driver::on_event(core::time_point now) noexcept {
   }
 }
 
-core::time_point driver::on_turn_end(core::time_point now) noexcept {
+core::time_point driver::on_iteration_end(core::time_point now) noexcept {
   sessions_.notify_watchers(now);
   flush(now);
   sessions_.sweep();

@@ -1,4 +1,4 @@
-// driver: assembles a client on an event loop, ends each turn, and shuts down. It is the entry
+// driver: assembles a client on an event loop, ends each iteration, and shuts down. It is the entry
 // point for lib/api; no other class of lib/client knows it.
 
 #ifndef REDLOCK_LIB_CLIENT_DRIVER_H
@@ -36,7 +36,7 @@ class driver final : private timer, private platform::loop_handler {
       std::shared_ptr<lock_observer> observer);
   void inspect(std::string_view key, inspection::callback then);
 
-  // Writes what is queued now, instead of at the end of this turn.
+  // Writes what is queued now, instead of at the end of this iteration.
   void flush(core::time_point now) noexcept;
 
   // Ends all waiting and all leases (signal, then release). Closes the loop once the releases are
@@ -49,7 +49,7 @@ class driver final : private timer, private platform::loop_handler {
   enum class phase : std::uint8_t { open, signalling, releasing, closed };
 
   void on_event(core::time_point now) noexcept override;
-  core::time_point on_turn_end(core::time_point now) noexcept override;
+  core::time_point on_iteration_end(core::time_point now) noexcept override;
   void on_time(core::time_point now) noexcept override;
   void finish(core::time_point now) noexcept;
 

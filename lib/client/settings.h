@@ -17,7 +17,7 @@ namespace redlock::client {
 // Only the simulator changes these, so that its small worlds reach them.
 struct internal_limits {
   core::milliseconds attempt = core::default_attempt_limit;  // G8
-  std::size_t watchers_per_turn = 1000;
+  std::size_t watchers_per_iteration = 1000;
   std::size_t batch_items = protocol::batch_items_max;
 };
 

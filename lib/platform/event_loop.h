@@ -32,7 +32,7 @@ class loop_handler {
   // Called when the alarm is due, and before any other event, so that deadlines come first (C4).
   virtual void on_event(time_point now) noexcept = 0;
   // Called before the loop waits. Returns the time of the next alarm, or `never`.
-  [[nodiscard]] virtual time_point on_turn_end(time_point now) noexcept = 0;
+  [[nodiscard]] virtual time_point on_iteration_end(time_point now) noexcept = 0;
 
  protected:
   ~loop_handler() = default;

@@ -13,10 +13,10 @@ namespace redlock::platform {
 // Thread safety: these members from any thread, also after close().
 class virtual_loop : public event_loop {
  public:
-  // f runs after close(), outside the turn that called it.
+  // f runs after close(), outside the iteration that called it.
   virtual void when_gone(std::function<void()> f) = 0;
 
-  // Runs user code later, in order, and between two turns, so that it may call wait().
+  // Runs user code later, in order, and between two iterations, so that it may call wait().
   virtual void defer(job user_code) = 0;
 
   // Lets time pass until `done` returns true, or the time is `until`.

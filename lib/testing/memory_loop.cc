@@ -1,4 +1,5 @@
-// The end of a turn is an event of its own, so a turn has all events that were due before it.
+// The end of an iteration is an event of its own, so an iteration has all events that were due
+// before it.
 
 #include "testing/memory_loop.h"
 
@@ -109,15 +110,15 @@ void memory_loop::run_posted() {
 }
 
 void memory_loop::begin_event() {
-  if (!std::exchange(is_in_turn_, true)) unless_closed({}, [this] { end_turn(); });
+  if (!std::exchange(is_in_iteration_, true)) unless_closed({}, [this] { end_iteration(); });
   if (handler_ != nullptr) handler_->on_event(now());
 }
 
-void memory_loop::end_turn() {
+void memory_loop::end_iteration() {
   run_posted();
-  is_in_turn_ = false;
+  is_in_iteration_ = false;
   if (handler_ == nullptr) return;
-  const platform::time_point at = handler_->on_turn_end(now());
+  const platform::time_point at = handler_->on_iteration_end(now());
   if (at >= alarm_) return;
   alarm_ = at;
   unless_closed(at, [this, at] {

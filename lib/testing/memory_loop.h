@@ -1,6 +1,6 @@
-// memory_loop: the turns, alarms and streams of an event loop in memory. A subclass supplies the
-// clocks, the scheduling and the network: testing::cluster has a tame one, the simulator a hostile
-// one.
+// memory_loop: the iterations, alarms and streams of an event loop in memory. A subclass supplies
+// the clocks, the scheduling and the network: testing::cluster has a tame one, the simulator a
+// hostile one.
 
 #ifndef REDLOCK_LIB_TESTING_MEMORY_LOOP_H
 #define REDLOCK_LIB_TESTING_MEMORY_LOOP_H
@@ -79,13 +79,13 @@ class memory_loop : public platform::virtual_loop {
   template <class F>
   void unless_closed(platform::time_point at, F f);
   void begin_event();
-  void end_turn();
+  void end_iteration();
   void run_posted();
 
   platform::loop_handler* handler_ = nullptr;
   std::function<void()> when_gone_;
   platform::time_point alarm_ = platform::never;
-  bool is_in_turn_ = false;
+  bool is_in_iteration_ = false;
 
   std::mutex mutex_;
   std::vector<platform::job> posted_;  // guarded by mutex_

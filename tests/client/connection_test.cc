@@ -61,7 +61,9 @@ class a_connection : public testing::Test, public connection::user, public platf
   void on_broken(protocol::refusal why, core::time_point /*now*/) noexcept override {
     broken_.push_back(std::move(why.why));
   }
-  core::time_point on_turn_end(core::time_point /*now*/) noexcept override { return core::never; }
+  core::time_point on_iteration_end(core::time_point /*now*/) noexcept override {
+    return core::never;
+  }
   void on_event(core::time_point /*now*/) noexcept override {
     if (before_next_read_) std::exchange(before_next_read_, {})();
   }

@@ -36,7 +36,7 @@ class loop_with_inbox {
   }
 
   void open() { mail.open(wake_.get()); }
-  void turn() { uv_run(&loop_, UV_RUN_NOWAIT); }
+  void iterate() { uv_run(&loop_, UV_RUN_NOWAIT); }
 
   inbox mail;
   int wakes = 0;
@@ -112,17 +112,17 @@ TEST(Inbox, DestroysAJobThatItDoesNotTake) {
 TEST(Inbox, WakesTheLoopForWhatWasPostedBeforeItWasOpened) {
   loop_with_inbox loop;
   loop.mail.post([] {});
-  loop.turn();
+  loop.iterate();
   EXPECT_EQ(loop.wakes, 0);
   loop.open();
-  loop.turn();
+  loop.iterate();
   EXPECT_EQ(loop.wakes, 1);
 }
 
 TEST(Inbox, DoesNotWakeTheLoopWhenItIsOpenedEmpty) {
   loop_with_inbox loop;
   loop.open();
-  loop.turn();
+  loop.iterate();
   EXPECT_EQ(loop.wakes, 0);
 }
 
@@ -132,11 +132,11 @@ TEST(Inbox, WakesTheLoopAgainAfterEveryDrain) {
   for (int i = 1; i <= 3; ++i) {
     loop.mail.post([] {});
     loop.mail.post([] {});
-    loop.turn();
+    loop.iterate();
     EXPECT_EQ(loop.wakes, i);
     loop.mail.drain();
   }
-  loop.turn();
+  loop.iterate();
   EXPECT_EQ(loop.wakes, 3);
 }
 
@@ -144,9 +144,9 @@ TEST(Inbox, WakesTheLoopForWhatIsPostedWhileItDrains) {
   loop_with_inbox loop;
   loop.open();
   loop.mail.post([&] { loop.mail.post([] {}); });
-  loop.turn();
+  loop.iterate();
   loop.mail.drain();
-  loop.turn();
+  loop.iterate();
   EXPECT_EQ(loop.wakes, 2);
 }
 

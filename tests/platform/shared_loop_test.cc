@@ -23,16 +23,16 @@ class woken_loop {
       auto* self = static_cast<woken_loop*>(handle->data);
       EXPECT_TRUE(self->shared_->is_run_here());
       EXPECT_FALSE(self->is_inside_.exchange(true)) << "two threads run the loop";
-      ++self->turns_;
+      ++self->iterations_;
       if (self->ends_) {
         uv_close(reinterpret_cast<uv_handle_t*>(handle), nullptr);
-        uv_close(reinterpret_cast<uv_handle_t*>(&self->turn_end_), nullptr);
+        uv_close(reinterpret_cast<uv_handle_t*>(&self->iteration_end_), nullptr);
       }
       self->is_inside_ = false;
     });
-    turn_end_.data = this;
-    uv_prepare_init(&loop_, &turn_end_);
-    uv_prepare_start(&turn_end_, [](uv_prepare_t* handle) {
+    iteration_end_.data = this;
+    uv_prepare_init(&loop_, &iteration_end_);
+    uv_prepare_start(&iteration_end_, [](uv_prepare_t* handle) {
       auto* self = static_cast<woken_loop*>(handle->data);
       if (self->posted_) self->done_ = true;
     });
@@ -48,7 +48,7 @@ class woken_loop {
   woken_loop& operator=(const woken_loop&) = delete;
 
   void wake() { uv_async_send(&wake_); }
-  // Something for the next turn, as a thread does that will run it: the loop is not woken.
+  // Something for the next iteration, as a thread does that will run it: the loop is not woken.
   void post() { posted_ = true; }
   [[nodiscard]] bool is_done() const { return done_; }
   void end() {
@@ -63,19 +63,19 @@ class woken_loop {
     }
   }
   [[nodiscard]] shared_loop& shared() { return *shared_; }
-  [[nodiscard]] int turns() const { return turns_; }
+  [[nodiscard]] int iterations() const { return iterations_; }
 
  private:
   uv_loop_t loop_{};
   uv_async_t wake_{};
-  uv_prepare_t turn_end_{};
+  uv_prepare_t iteration_end_{};
   const bool is_unsettled_ = false;
   std::optional<shared_loop> shared_;
   std::atomic<bool> is_inside_ = false;
   std::atomic<bool> ends_ = false;
   std::atomic<bool> posted_ = false;
   std::atomic<bool> done_ = false;
-  std::atomic<int> turns_ = 0;
+  std::atomic<int> iterations_ = 0;
   std::thread thread_;
 };
 
@@ -85,9 +85,9 @@ TEST(ASharedLoop, IsRunByItsOwnThreadWhileNobodyElseDoes) {
   loop.shared().leave();
   EXPECT_FALSE(loop.shared().is_run_here());
   for (int i = 0; i < 300; ++i) {  // more often than it gives way to guests that do not come
-    const int before = loop.turns();
+    const int before = loop.iterations();
     loop.wake();
-    while (loop.turns() == before) std::this_thread::yield();
+    while (loop.iterations() == before) std::this_thread::yield();
   }
   loop.end();
 }
@@ -96,12 +96,12 @@ TEST(ASharedLoop, IsRunByAGuestUntilItLeaves) {
   woken_loop loop;
   loop.enter();
   EXPECT_TRUE(loop.shared().is_run_here());
-  const int before = loop.turns();
+  const int before = loop.iterations();
   for (int i = 1; i <= 10; ++i) {
     loop.wake();
-    ASSERT_TRUE(loop.shared().turn());
+    ASSERT_TRUE(loop.shared().iterate());
   }
-  EXPECT_GT(loop.turns(), before);
+  EXPECT_GT(loop.iterations(), before);
   loop.shared().leave();
   loop.end();
 }
@@ -122,7 +122,7 @@ TEST(ASharedLoop, LetsItsThreadGoWhenItEndsUnderAGuest) {
   woken_loop loop;
   loop.enter();
   loop.end();
-  while (loop.shared().turn()) {
+  while (loop.shared().iterate()) {
   }
   loop.shared().leave();
   EXPECT_FALSE(loop.shared().enter()) << "nothing is left to run";
@@ -135,11 +135,11 @@ TEST(ASharedLoop, LosesNoEventBetweenItsThreads) {
   for (int guest = 0; guest < 3; ++guest) {
     guests.emplace_back([&loop] {
       for (int i = 0; i < 2000; ++i) {
-        const int before = loop.turns();
+        const int before = loop.iterations();
         const bool runs = loop.shared().enter();
         loop.wake();
-        while (loop.turns() == before) {
-          if (runs) loop.shared().turn();
+        while (loop.iterations() == before) {
+          if (runs) loop.shared().iterate();
         }
         if (runs) loop.shared().leave();
       }

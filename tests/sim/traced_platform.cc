@@ -58,7 +58,7 @@ void record(history& log, const core::lock_operation& c, const core::outbox& out
 client::internal_limits traced_platform::limits() const noexcept {
   const fault_profile& p = run_.profile;
   return {.attempt = core::milliseconds{p.attempt_limit_ms},
-          .watchers_per_turn = static_cast<std::size_t>(p.watchers),
+          .watchers_per_iteration = static_cast<std::size_t>(p.watchers),
           .batch_items = static_cast<std::size_t>(p.batch_items)};
 }
 

@@ -63,7 +63,7 @@ uv_runtime::uv_runtime(redlock::options o, client::settings s,
     reporter_.emplace(options().on_event);
     driver().status().report_to([this](event e) { reporter_->report(std::move(e)); });
   }
-  if (executor_ || reporter_) loop_.at_turn_end([this] { wake_up(); });
+  if (executor_ || reporter_) loop_.at_iteration_end([this] { wake_up(); });
 }
 
 void uv_runtime::start() {
@@ -80,7 +80,7 @@ void uv_runtime::start() {
 // most likely started. A callback may also have forked, so this may run in a child.
 void uv_runtime::run_while_idle() noexcept {
   if (in_child() || calls() != 1 || !loop_.enter()) return;
-  while (executor_->is_idle() && calls() == 1 && loop_.turn()) {
+  while (executor_->is_idle() && calls() == 1 && loop_.iterate()) {
   }
   loop_.leave();
 }
@@ -182,7 +182,7 @@ void uv_runtime::stop() noexcept {
 void uv_runtime::help(const std::function<bool()>& has_ended) noexcept {
   if (calls() != 1 || has_ended() || !loop_.enter()) return loop_.wake();
   const core::time_point until = now() + std::chrono::milliseconds{50};
-  while (!has_ended() && loop_.turn(until)) {
+  while (!has_ended() && loop_.iterate(until)) {
   }
   loop_.leave();
 }

@@ -15,8 +15,8 @@ session_table::session_table(scheduler& loop, const settings& config, node_pool&
                 .registry = *this,
                 .tracer = tracer,
                 .encoder = {config.client_name, nodes.channel()}},
-      node_watchers_(config.limits.watchers_per_turn),
-      lead_watchers_(config.limits.watchers_per_turn) {}
+      node_watchers_(config.limits.watchers_per_iteration),
+      lead_watchers_(config.limits.watchers_per_iteration) {}
 
 lock_session* session_table::open(const core::lock_config& t, const core::operation_id& who,
                                   std::string key, std::string token,

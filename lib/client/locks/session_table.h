@@ -30,7 +30,7 @@ class session_table final : public node_pool::observer, private session_registry
   void keep_place() noexcept { ++kept_; }
   void give_up_place() noexcept { --kept_; }
 
-  // The work at the end of a turn.
+  // The work at the end of an iteration.
   void notify_watchers(core::time_point now) noexcept;
   [[nodiscard]] bool has_watchers_to_notify() const noexcept {
     return node_watchers_.has_untold() || lead_watchers_.has_untold();

@@ -1,5 +1,5 @@
 // watchers: sessions that are to be told when something changes. Thousands are told in slices, one
-// in each turn of the loop, so that other work does not wait for all of them.
+// in each iteration of the loop, so that other work does not wait for all of them.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_WATCHERS_H
 #define REDLOCK_LIB_CLIENT_LOCKS_WATCHERS_H

@@ -1,9 +1,9 @@
 // command_pipeline: writes the commands for one node, and matches its replies to them.
 //
-// The commands queued in one turn leave in one write, and neighbours of one kind in one script call
-// where that is safe (rules B). While the socket is full, or too many replies are outstanding, they
-// stay queued and can still be withdrawn. A TIME follows the votes of each write, and the votes are
-// reported only once that TIME has been checked (D4).
+// The commands queued in one iteration leave in one write, and neighbours of one kind in one script
+// call where that is safe (rules B). While the socket is full, or too many replies are outstanding,
+// they stay queued and can still be withdrawn. A TIME follows the votes of each write, and the
+// votes are reported only once that TIME has been checked (D4).
 
 #ifndef REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H

@@ -49,11 +49,11 @@ loop::loop(uv_loop_s* users) : uv_(users) {
   if (error != 0) throw std::system_error(-error, std::system_category(), "uv_async_init");
   wake_.reset(async.release());
 
-  turn_end_.reset(new uv_prepare_t);
-  turn_end_->data = this;
-  util::check(uv_prepare_init(uv_, turn_end_.get()) == 0);
-  util::check(uv_prepare_start(turn_end_.get(), [](uv_prepare_t* handle) {
-                static_cast<loop*>(handle->data)->on_turn_end();
+  iteration_end_.reset(new uv_prepare_t);
+  iteration_end_->data = this;
+  util::check(uv_prepare_init(uv_, iteration_end_.get()) == 0);
+  util::check(uv_prepare_start(iteration_end_.get(), [](uv_prepare_t* handle) {
+                static_cast<loop*>(handle->data)->on_iteration_end();
               }) == 0);
 
   alarm_ = std::make_unique<alarm>(
@@ -104,16 +104,16 @@ void loop::begin_event(time_point now) noexcept {
   handler_->on_event(now);
 }
 
-void loop::on_turn_end() noexcept {
+void loop::on_iteration_end() noexcept {
   // What has ended runs first, and then what that has asked for, so that both leave in one write.
   const std::shared_ptr<inbox> mail = mail_;
   awake_ = true;
   if (mail->drain()) mail->drain();
   const time_point now = clock::now();
-  const time_point alarm_at = handler_->on_turn_end(now);
+  const time_point alarm_at = handler_->on_iteration_end(now);
   awake_ = false;  // from here on, who posts has to wake it: a handle of the user's may come later
   if (!closed_) alarm_->set(mail->is_empty() ? alarm_at : now);
-  if (at_turn_end_) at_turn_end_();
+  if (at_iteration_end_) at_iteration_end_();
 }
 
 // Gives everything back to the loop, which then ends, if it is our own.
@@ -123,8 +123,8 @@ void loop::close() noexcept {
   if (own_) {
     wake_.reset();
   } else {
-    // The handle that stands for all of ours: libuv calls back for what was closed in one turn in
-    // one go, and for what was closed first at last.
+    // The handle that stands for all of ours: libuv calls back for what was closed in one iteration
+    // in one go, and for what was closed first at last.
     uv_close(reinterpret_cast<uv_handle_t*>(wake_.release()), [](uv_handle_t* handle) {
       auto* self = static_cast<loop*>(handle->data);
       delete reinterpret_cast<uv_async_t*>(handle);
@@ -132,7 +132,7 @@ void loop::close() noexcept {
     });
   }
   alarm_.reset();
-  turn_end_.reset();
+  iteration_end_.reset();
 }
 
 }  // namespace redlock::platform::uv

@@ -32,9 +32,9 @@ class loop final : public event_loop {
   loop& operator=(const loop&) = delete;
   ~loop() override;
 
-  // f is called on the loop thread at the end of each turn, after everything else. REQUIRES:
+  // f is called on the loop thread at the end of each iteration, after everything else. REQUIRES:
   // nothing runs the loop.
-  void at_turn_end(std::function<void()> f) { at_turn_end_ = std::move(f); }
+  void at_iteration_end(std::function<void()> f) { at_iteration_end_ = std::move(f); }
 
   // On the user's loop, f is called after close(), once no handle is left. It may destroy this.
   void when_gone(std::function<void()> f) { when_gone_ = std::move(f); }
@@ -52,9 +52,9 @@ class loop final : public event_loop {
   // Our own loop: a thread that has nothing else to do may run it. False if another thread runs it
   // now. Else this is the loop thread until leave().
   [[nodiscard]] bool enter() noexcept { return shared_ && shared_->enter(); }
-  // Waits for an event until then at the longest, and runs one turn. False if the time is up, or
-  // the loop has ended.
-  bool turn(time_point until = never) noexcept { return shared_->turn(until); }
+  // Waits for an event until then at the longest, and runs one iteration. False if the time is up,
+  // or the loop has ended.
+  bool iterate(time_point until = never) noexcept { return shared_->iterate(until); }
   void leave() noexcept { shared_->leave(); }
   // Wakes the loop for the jobs of a helper that did not enter.
   void wake() noexcept { mail_->wake(); }
@@ -86,7 +86,7 @@ class loop final : public event_loop {
     void operator()(uv_prepare_s* handle) const noexcept;
   };
 
-  void on_turn_end() noexcept;
+  void on_iteration_end() noexcept;
 
   loop_handler* handler_ = nullptr;
   std::unique_ptr<uv_loop_s, loop_deleter> own_;  // null: it is the user's
@@ -97,10 +97,10 @@ class loop final : public event_loop {
   bool closed_ = false;
   std::shared_ptr<inbox> mail_ = std::make_shared<inbox>();
   std::unique_ptr<uv_async_s, async_closer> wake_;
-  std::unique_ptr<uv_prepare_s, prepare_closer> turn_end_;
+  std::unique_ptr<uv_prepare_s, prepare_closer> iteration_end_;
   std::unique_ptr<alarm> alarm_;
   std::function<void()> when_gone_;
-  std::function<void()> at_turn_end_;
+  std::function<void()> at_iteration_end_;
   std::array<char, std::size_t{16} * 1024> buffer_{};
 };
 

@@ -21,7 +21,7 @@ namespace {
 constexpr int way_max = 100;
 
 // What a guest does at most before it leaves: the work of others may never end.
-constexpr int last_turns = 8;
+constexpr int last_iterations = 8;
 
 }  // namespace
 
@@ -52,7 +52,7 @@ void shared_loop::watch(bool on) noexcept {
 }
 
 void shared_loop::run() noexcept {
-  turns_.lock();
+  running_.lock();
   is_open_ = true;
   runner_ = std::this_thread::get_id();
   for (bool is_alive = true; is_alive;) {
@@ -61,7 +61,7 @@ void shared_loop::run() noexcept {
     if (is_alive && !stays) give_way();
   }
   is_open_ = false;
-  turns_.unlock();
+  running_.unlock();
 }
 
 // Until an event comes that no guest takes care of.
@@ -69,20 +69,20 @@ void shared_loop::give_way() noexcept {
   --way_;
   runner_ = std::thread::id();
   watch(true);
-  turns_.unlock();
+  running_.unlock();
   do {  // if it cannot have the loop then, another guest has, who takes care of the event
     epoll_event event;
     epoll_wait(events_, &event, 1, -1);
     eventfd_t times = 0;
     eventfd_read(bell_, &times);
-  } while (!turns_.try_lock());
+  } while (!running_.try_lock());
   watch(false);
   runner_ = std::this_thread::get_id();
 }
 
 // Waits outside of uv_run(), which may first do what this thread is waiting for, and then would
 // wait for an event all the same.
-bool shared_loop::turn(time_point until) noexcept {
+bool shared_loop::iterate(time_point until) noexcept {
   if (!is_unsettled_ && uv_backend_timeout(loop_) != 0) {
     int most = -1;
     if (until != never) {
@@ -107,9 +107,9 @@ bool shared_loop::settle() noexcept {
 
 bool shared_loop::enter() noexcept {
   way_ = way_max;
-  if (!turns_.try_lock()) return false;
+  if (!running_.try_lock()) return false;
   if (!is_open_) {
-    turns_.unlock();
+    running_.unlock();
     eventfd_write(bell_, 1);  // its own thread may have found it locked
     return false;
   }
@@ -120,13 +120,13 @@ bool shared_loop::enter() noexcept {
 }
 
 void shared_loop::leave() noexcept {
-  for (int i = 0; i < last_turns && is_open_ && (i == 0 || is_unsettled_); ++i) {
+  for (int i = 0; i < last_iterations && is_open_ && (i == 0 || is_unsettled_); ++i) {
     is_open_ = uv_run(loop_, UV_RUN_NOWAIT) != 0;
   }
   const bool leaves_some = !is_open_ || is_unsettled_;
   runner_ = std::thread::id();
   watch(true);
-  turns_.unlock();
+  running_.unlock();
   if (leaves_some) eventfd_write(bell_, 1);
 }
 

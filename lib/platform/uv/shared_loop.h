@@ -25,7 +25,7 @@ namespace redlock::platform::uv {
 
 class shared_loop {
  public:
-  // `is_unsettled`: whether the loop needs another turn to finish what it has begun.
+  // `is_unsettled`: whether the loop needs another iteration to finish what it has begun.
   // Throws std::system_error if the system gives no descriptor.
   shared_loop(uv_loop_s* loop, const bool& is_unsettled);
   shared_loop(const shared_loop&) = delete;
@@ -36,11 +36,11 @@ class shared_loop {
   void run() noexcept;
 
   // For any other thread: true if nobody ran the loop, so that this thread runs it until leave().
-  // It has then already run one turn, without waiting.
+  // It has then already run one iteration, without waiting.
   [[nodiscard]] bool enter() noexcept;
-  // Waits for an event, but no longer than that, and runs one turn. False if the time is up, or
-  // nothing is left on the loop.
-  bool turn(time_point until = never) noexcept;
+  // Waits for an event, but no longer than that, and runs one iteration. False if the time is up,
+  // or nothing is left on the loop.
+  bool iterate(time_point until = never) noexcept;
   void leave() noexcept;  // in bounded time
 
   // Thread safety: any thread.
@@ -55,7 +55,7 @@ class shared_loop {
 
   uv_loop_s* loop_;
   const bool& is_unsettled_;
-  std::mutex turns_;  // the thread that holds it runs the loop
+  std::mutex running_;  // the thread that holds it runs the loop
   std::atomic<std::thread::id> runner_;
   std::atomic<int> way_ = 0;  // how many more times its own thread gives way, if no guest comes
   bool is_open_ = false;      // its own thread is in run(), and the loop has not ended
