@@ -14,14 +14,14 @@ namespace {
 
 constexpr std::size_t half_digits = base_digits / 2;
 
-void write_hexadecimal(char* at, const core::operation_id& who) noexcept {
+void write_hexadecimal(char* at, const core::operation_id& id) noexcept {
   static constexpr auto pairs = [] {
     constexpr std::string_view digit = "0123456789abcdef";
     std::array<std::array<char, 2>, 256> all{};
     for (std::size_t i = 0; i < all.size(); ++i) all[i] = {digit[i / 16], digit[i % 16]};
     return all;
   }();
-  for (const std::uint64_t half : who) {
+  for (const std::uint64_t half : id) {
     for (int shift = 56; shift >= 0; shift -= 8, at += 2)
       std::memcpy(at, pairs[(half >> shift) & 255U].data(), 2);
   }
@@ -33,16 +33,16 @@ bool is_all_of(std::string_view text, std::string_view allowed) noexcept {
 
 }  // namespace
 
-std::string hexadecimal(const core::operation_id& who) {
+std::string hexadecimal(const core::operation_id& id) {
   std::string text;
   text.reserve(base_digits);
-  append_hexadecimal(text, who);
+  append_hexadecimal(text, id);
   return text;
 }
 
-void append_hexadecimal(std::string& to, const core::operation_id& who) {
+void append_hexadecimal(std::string& to, const core::operation_id& id) {
   std::array<char, base_digits> text;
-  write_hexadecimal(text.data(), who);
+  write_hexadecimal(text.data(), id);
   to.append(text.data(), text.size());
 }
 

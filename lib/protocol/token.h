@@ -19,8 +19,8 @@ struct token_parts {
 
 // The base in hexadecimal.
 inline constexpr std::size_t base_digits = 32;
-[[nodiscard]] std::string hexadecimal(const core::operation_id& who);
-void append_hexadecimal(std::string& to, const core::operation_id& who);
+[[nodiscard]] std::string hexadecimal(const core::operation_id& id);
+void append_hexadecimal(std::string& to, const core::operation_id& id);
 
 // The whole token.
 void append_token(std::string& to, const token_parts& parts);

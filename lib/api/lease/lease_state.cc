@@ -243,7 +243,7 @@ void lease_state::release_unobserved() {
 
 void lease_state::on_acquired(const client::grant& g) noexcept {
   stop_waiting();
-  operation_id_ = g.who;
+  operation_id_ = g.id;
   attempt_ = g.attempt;
   fence_ = g.fence;
   validity_.grant(g.valid_until);

@@ -39,10 +39,9 @@ void command_encoder::recycle(std::unique_ptr<encoded_command>& cache) noexcept 
   cache.reset();
 }
 
-std::string_view command_encoder::token_of(const core::operation_id& who,
-                                           core::attempt_id attempt) {
+std::string_view command_encoder::token_of(const core::operation_id& id, core::attempt_id attempt) {
   token_.clear();
-  protocol::append_token(token_, {who, attempt, client_name_});
+  protocol::append_token(token_, {id, attempt, client_name_});
   return token_;
 }
 
@@ -57,20 +56,20 @@ void command_encoder::write(const core::command& c, const command_source& from,
     if (c.mode == core::lock_mode::permit) {
       field_ = std::to_string(c.slot);
     } else {
-      protocol::append_hexadecimal(field_, from.who);
+      protocol::append_hexadecimal(field_, from.id);
       field_.append(from.owner_name);
     }
   }
   if (queues && c.what != core::verb::release) {
     waiter_.clear();
-    protocol::append_hexadecimal(waiter_, from.who);
+    protocol::append_hexadecimal(waiter_, from.id);
     waiter_.append(1, ' ').append(c.options.is_polling ? "0" : channel_);
     if (!core::is_writer(c.mode)) waiter_.append(1, ' ').append(mode_);
   }
   if (c.fenced) counter_.assign("redlock-fence:").append(from.key);
   words.write({.what = protocol::script_of(c),
                .key = from.key,
-               .token = from.given_token.empty() ? token_of(from.who, c.attempt) : from.given_token,
+               .token = from.given_token.empty() ? token_of(from.id, c.attempt) : from.given_token,
                .ttl = c.what == core::verb::release ? from.ttl : c.ttl,
                .handed = c.queue == core::queueing::handed ? from.handed_token : std::string_view(),
                .queueing = c.queue,

@@ -16,7 +16,7 @@ namespace redlock::client {
 inline constexpr const char* ran_out = "its time ran out before a renewal was confirmed";
 
 struct grant {
-  core::operation_id who{};  // with the attempt, the token
+  core::operation_id id{};  // with the attempt, the token
   core::attempt_id attempt = 0;
   std::uint64_t fence = 0;
   core::time_point valid_until{};

@@ -359,7 +359,7 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
   if (encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
   const auto median_time = [&] { return services_.nodes.median_time(now); };
   const command_source self{.key = key(),
-                            .who = op_.id(),
+                            .id = op_.id(),
                             .owner_name = owner_name_.view(),
                             .given_token = given_token_.view(),
                             .handed_token = op_.lock().handed_token(),

@@ -18,14 +18,14 @@ session_table::session_table(scheduler& loop, const settings& config, node_pool&
       node_watchers_(config.limits.watchers_per_iteration),
       lead_watchers_(config.limits.watchers_per_iteration) {}
 
-lock_session* session_table::open(const core::lock_config& t, const core::operation_id& who,
+lock_session* session_table::open(const core::lock_config& t, const core::operation_id& id,
                                   std::string key, std::string token,
                                   std::shared_ptr<lock_observer> its_observer, std::string name) {
   core::check(!is_closing_);
   if (!has_place()) return nullptr;
   ++active_;
   auto config = services_.config.shared(t, key);
-  return &sessions_.add(std::make_unique<lock_session>(services_, std::move(config), who,
+  return &sessions_.add(std::make_unique<lock_session>(services_, std::move(config), id,
                                                        std::move(key), std::move(token),
                                                        std::move(its_observer), std::move(name)));
 }

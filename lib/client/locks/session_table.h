@@ -20,7 +20,7 @@ class session_table final : public node_pool::observer, private session_registry
 
   // Arguments as for lock_session. Null if there are max_locks already: too_many() says so.
   // REQUIRES: not is_closing().
-  [[nodiscard]] lock_session* open(const core::lock_config& t, const core::operation_id& who,
+  [[nodiscard]] lock_session* open(const core::lock_config& t, const core::operation_id& id,
                                    std::string key, std::string token,
                                    std::shared_ptr<lock_observer> its_observer,
                                    std::string name = {});
