@@ -3,8 +3,12 @@
 #include "platform/uv/loop.h"
 
 #include <sys/random.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 #include <uv.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <system_error>
 
 #include "platform/uv/resolver.h"
@@ -14,15 +18,64 @@
 
 namespace redlock::platform::uv {
 
+// Wakes the loop at a time of redlock::clock, sometimes earlier. It uses a timerfd on
+// CLOCK_BOOTTIME (C4), since a uv timer stops while the machine is suspended.
+class loop::alarm {
+ public:
+  // Throws std::system_error if the system gives no descriptor.
+  explicit alarm(loop& owner) : loop_(owner) {
+    auto poll = std::make_unique<uv_poll_t>();  // while there is no descriptor to be left behind
+    fd_ = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+    if (fd_ < 0) throw std::system_error(errno, std::system_category(), "timerfd_create");
+    poll_.reset(poll.release());
+    poll_->data = this;
+    util::check(uv_poll_init(loop_.uv(), poll_.get(), fd_) == 0);
+    util::check(uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* handle, int, int) {
+                  static_cast<alarm*>(handle->data)->on_ring();
+                }) == 0);
+  }
+  ~alarm() {
+    poll_.reset();  // before its descriptor
+    ::close(fd_);
+  }
+
+  // Sets the alarm to `at` if that is earlier than its present time; never postpones it.
+  void set(time_point at) noexcept {
+    // One that rings too early costs a look; setting it again for every change would cost more.
+    if (at >= armed_) return;
+    armed_ = at;
+    // Zero would switch it off.
+    const auto since_boot = std::max(at.time_since_epoch(), nanoseconds{1});
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(since_boot);
+    itimerspec when{};
+    when.it_value.tv_sec = static_cast<time_t>(seconds.count());
+    when.it_value.tv_nsec = static_cast<long>((since_boot - seconds).count());
+    util::check(timerfd_settime(fd_, TFD_TIMER_ABSTIME, &when, nullptr) == 0);
+  }
+
+ private:
+  void on_ring() noexcept {
+    std::uint64_t times = 0;
+    if (::read(fd_, &times, sizeof times) < 0 && errno == EAGAIN) return;
+    armed_ = never;
+    loop_.begin_event(clock::now());
+  }
+
+  loop& loop_;
+  int fd_ = -1;
+  uv_handle<uv_poll_t> poll_;
+  time_point armed_ = never;
+};
+
 void loop::loop_deleter::operator()(uv_loop_s* loop) const noexcept {
   // Runs once more, for handles that were closed and not yet given back.
   while (uv_loop_close(loop) == UV_EBUSY) uv_run(loop, UV_RUN_NOWAIT);
   delete loop;
 }
-void loop::async_closer::operator()(uv_async_s* handle) const noexcept {
+void loop::handle_closer::operator()(uv_async_s* handle) const noexcept {
   uv_closer<uv_async_t>{}(handle);
 }
-void loop::prepare_closer::operator()(uv_prepare_s* handle) const noexcept {
+void loop::handle_closer::operator()(uv_prepare_s* handle) const noexcept {
   uv_closer<uv_prepare_t>{}(handle);
 }
 
@@ -56,8 +109,7 @@ loop::loop(uv_loop_s* users) : uv_(users) {
                 static_cast<loop*>(handle->data)->on_iteration_end();
               }) == 0);
 
-  alarm_ = std::make_unique<alarm>(
-      uv_, [](void* self) noexcept { static_cast<loop*>(self)->begin_event(clock::now()); }, this);
+  alarm_ = std::make_unique<alarm>(*this);
 }
 
 loop::~loop() = default;

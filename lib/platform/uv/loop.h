@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "platform/event_loop.h"
-#include "platform/uv/alarm.h"
 #include "platform/uv/inbox.h"
 #include "platform/uv/shared_loop.h"
 #include "util/check.h"
@@ -76,13 +75,12 @@ class loop final : public event_loop {
   [[nodiscard]] std::span<char> buffer() noexcept { return buffer_; }
 
  private:
+  class alarm;
   struct loop_deleter {
     void operator()(uv_loop_s* loop) const noexcept;
   };
-  struct async_closer {
+  struct handle_closer {
     void operator()(uv_async_s* handle) const noexcept;
-  };
-  struct prepare_closer {
     void operator()(uv_prepare_s* handle) const noexcept;
   };
 
@@ -96,8 +94,8 @@ class loop final : public event_loop {
   bool awake_ = false;  // only on the loop thread: it will look into its inbox before it sleeps
   bool closed_ = false;
   std::shared_ptr<inbox> mail_ = std::make_shared<inbox>();
-  std::unique_ptr<uv_async_s, async_closer> wake_;
-  std::unique_ptr<uv_prepare_s, prepare_closer> iteration_end_;
+  std::unique_ptr<uv_async_s, handle_closer> wake_;
+  std::unique_ptr<uv_prepare_s, handle_closer> iteration_end_;
   std::unique_ptr<alarm> alarm_;
   std::function<void()> when_gone_;
   std::function<void()> at_iteration_end_;
