@@ -123,9 +123,9 @@ TEST(Addresses, OfUnixSocketsAreTheirPathsUpToWhatTheSystemTakes) {
 
 TEST(Stream, IsClosedAtFirst) {
   stream_socket s;
-  EXPECT_FALSE(s.is_open());
+  EXPECT_EQ(s.fd(), -1);
   s.close();
-  EXPECT_FALSE(s.is_open());
+  EXPECT_EQ(s.fd(), -1);
 }
 
 TEST(Stream, CarriesBytesBothWays) {
@@ -201,11 +201,10 @@ TEST(Stream, ClosesItsConnectionOnceWhoeverOwnsItLast) {
   stream_socket first = connected(other);
   const int fd = first.fd();
   stream_socket second(std::move(first));
-  EXPECT_FALSE(first.is_open());  // NOLINT(bugprone-use-after-move): closed is what it is then
+  EXPECT_EQ(first.fd(), -1);  // NOLINT(bugprone-use-after-move): closed is what it is then
   EXPECT_EQ(second.fd(), fd);
   {
-    stream_socket third;
-    third = std::move(second);
+    const stream_socket third(std::move(second));
     EXPECT_EQ(third.fd(), fd);
   }
   EXPECT_EQ(::fcntl(fd, F_GETFD), -1);

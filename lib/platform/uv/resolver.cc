@@ -1,10 +1,7 @@
-// The thread that answers.
-
 #include "platform/uv/resolver.h"
 
 #include <netdb.h>
 
-#include <cstring>
 #include <system_error>
 #include <thread>
 
@@ -15,23 +12,11 @@ namespace redlock::platform::uv {
 namespace {
 
 void resolve(const std::string& host, std::uint16_t port, route& result) {
-  addrinfo hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICSERV;
-  addrinfo* found = nullptr;
-  const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
-  if (error != 0) {
+  std::vector<socket_address> all;
+  if (const int error = find_addresses(host, port, 0, all); error != 0) {
     result.error = std::string("cannot resolve the name: ") + ::gai_strerror(error);
-    return;
   }
-  for (const addrinfo* a = found; a != nullptr; a = a->ai_next) {
-    socket_address one;
-    std::memcpy(&one.storage, a->ai_addr, a->ai_addrlen);
-    one.length = a->ai_addrlen;
-    result.addresses.emplace_back(one);
-  }
-  ::freeaddrinfo(found);
+  result.addresses.assign(all.begin(), all.end());
 }
 
 // The user's code among it: whatever it throws, only this node goes without.

@@ -1,5 +1,3 @@
-// The system calls.
-
 #include "platform/uv/socket.h"
 
 #include <netdb.h>
@@ -33,21 +31,27 @@ void tune(int fd) noexcept {
 
 }  // namespace
 
-std::vector<socket_address> numeric_addresses(const std::string& host, std::uint16_t port) {
+int find_addresses(const std::string& host, std::uint16_t port, int flags,
+                   std::vector<socket_address>& into) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+  hints.ai_flags = flags | AI_NUMERICSERV;
   addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) return {};
-  std::vector<socket_address> list;
+  const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
+  if (error != 0) return error;
   for (const addrinfo* a = found; a != nullptr; a = a->ai_next) {
-    socket_address one;
+    socket_address& one = into.emplace_back();
     std::memcpy(&one.storage, a->ai_addr, a->ai_addrlen);
     one.length = a->ai_addrlen;
-    list.push_back(one);
   }
   ::freeaddrinfo(found);
+  return 0;
+}
+
+std::vector<socket_address> numeric_addresses(const std::string& host, std::uint16_t port) {
+  std::vector<socket_address> list;
+  find_addresses(host, port, AI_NUMERICHOST, list);
   return list;
 }
 
@@ -60,12 +64,6 @@ std::vector<socket_address> unix_addresses(std::string_view path) {
   std::memcpy(&one.storage, &un, sizeof un);
   one.length = sizeof un;
   return {one};
-}
-
-stream_socket& stream_socket::operator=(stream_socket&& other) noexcept {
-  close();
-  fd_ = std::exchange(other.fd_, -1);
-  return *this;
 }
 
 stream_socket::~stream_socket() { close(); }

@@ -20,6 +20,10 @@ struct socket_address {
   socklen_t length = 0;
 };
 
+// Appends what getaddrinfo() finds with these ai_flags, and returns its error. May block.
+int find_addresses(const std::string& host, std::uint16_t port, int flags,
+                   std::vector<socket_address>& into);
+
 // Accepts only numeric IP addresses: never asks a name server, never blocks. Empty if `host` is
 // none.
 [[nodiscard]] std::vector<socket_address> numeric_addresses(const std::string& host,
@@ -33,7 +37,6 @@ class stream_socket {
  public:
   stream_socket() = default;
   stream_socket(stream_socket&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  stream_socket& operator=(stream_socket&& other) noexcept;
   ~stream_socket();
 
   // Starts to connect. When the socket becomes writable, connect_error() says how that ended.
@@ -46,7 +49,6 @@ class stream_socket {
   [[nodiscard]] std::ptrdiff_t receive(std::span<char> into) noexcept;
 
   [[nodiscard]] int fd() const noexcept { return fd_; }
-  [[nodiscard]] bool is_open() const noexcept { return fd_ >= 0; }
   void close() noexcept;
 
  private:
