@@ -12,7 +12,6 @@
 #include <system_error>
 
 #include "platform/uv/resolver.h"
-#include "platform/uv/socket_stream.h"
 #include "platform/uv/standard_descriptors.h"
 #include "platform/uv/uv_handle.h"
 
@@ -130,10 +129,6 @@ std::optional<route> loop::resolve_now(const route_request& request) {
 
 void loop::resolve(route_request request, std::function<void(route)> then) {
   look_up(std::move(request), mail_, std::move(then));
-}
-
-std::unique_ptr<stream> loop::make_stream(stream::handler& handler) {
-  return std::make_unique<socket_stream>(*this, handler);
 }
 
 bool loop::post(job& j, inbox::poster who) {
