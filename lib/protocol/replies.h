@@ -7,9 +7,11 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "core/safety/messages.h"
 #include "protocol/scripts.h"
+#include "redlock/status.h"
 
 struct redisReply;
 
@@ -41,6 +43,11 @@ struct node_reply {
 // value, or the beginning of that. `nullopt` if the replies do not belong to these commands.
 [[nodiscard]] std::optional<node_reply> read_inspect(std::int64_t left,
                                                      const redisReply& value) noexcept;
+
+// The holders in the reply to append_inspect_holders(). `node_time`: the time on the node, since
+// 1970. Whoever stays longest comes first. `nullopt` if it is no lock.
+[[nodiscard]] std::optional<std::vector<lock_holder>> read_holders(const redisReply& reply,
+                                                                   core::milliseconds node_time);
 
 // The time since 1970 in a reply to TIME; `nullopt` if it is none.
 [[nodiscard]] std::optional<core::nanoseconds> read_time(const redisReply& reply) noexcept;

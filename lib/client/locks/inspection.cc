@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <map>
 
-#include "protocol/holders.h"
-
 namespace redlock::client {
 
 inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes,
