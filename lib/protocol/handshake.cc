@@ -52,10 +52,8 @@ void append_record_promotion(std::string& out, const identity& who) {
 }
 
 refusal refused(std::string_view what, const redisReply& reply) {
-  const bool for_good =
-      reply.type == REDIS_REPLY_ERROR && classify_error(text_of(reply)) == answer::denied;
   return {.why = std::string(what) + ": " + std::string(text_of(reply)),
-          .absence = for_good ? answer::denied : answer::unreachable,
+          .absence = is_denied(reply) ? answer::denied : answer::unreachable,
           .is_about_credentials = rejects_credentials(text_of(reply))};
 }
 

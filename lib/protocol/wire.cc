@@ -45,12 +45,6 @@ inline char* write_header(char* at, char kind, std::size_t n) noexcept {
   return at;
 }
 
-void append_header(std::string& out, char kind, std::size_t n) {
-  std::array<char, header_max> text;
-  out.append(text.data(),
-             static_cast<std::size_t>(write_header(text.data(), kind, n) - text.data()));
-}
-
 void append_words(std::string& out, std::span<const std::string_view> words) {
   const std::size_t before = out.size();
   std::size_t most = before;
@@ -98,7 +92,12 @@ std::string option_letters(core::command_options o) {
 
 }  // namespace
 
-void append_length(std::string& out, std::size_t words) { append_header(out, '*', words); }
+void append_length(std::string& out, std::size_t words) {
+  std::array<char, header_max> text;
+  const char* const end = write_header(text.data(), '*', words);
+  out.append(text.data(), static_cast<std::size_t>(end - text.data()));
+}
+
 void append_word(std::string& out, std::string_view word) { append_words(out, {&word, 1}); }
 
 std::string word_of(core::lock_mode mode, core::slot_id permits) {
@@ -107,7 +106,7 @@ std::string word_of(core::lock_mode mode, core::slot_id permits) {
 }
 
 void append_command(std::string& out, std::span<const std::string_view> arguments) {
-  append_header(out, '*', arguments.size());
+  append_length(out, arguments.size());
   append_words(out, arguments);
 }
 
@@ -184,7 +183,7 @@ void call_words::put(std::string_view key, std::string_view second_key,
   for (const std::string_view one : arguments) words[count++] = one;
   while (count > first + 1 && words[count - 1].empty()) --count;
   header.clear();
-  append_header(header, '*', 2 + count);
+  append_length(header, 2 + count);
   bytes.clear();
   append_words(bytes, std::span(words).first(count));
   second_key_at = encoded_size(words[0]) + encoded_size(key);
