@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "client/node_changes.h"
 #include "core/safety/messages.h"
 #include "platform/event_loop.h"
 #include "redlock/event.h"
@@ -30,6 +29,18 @@ struct load {
   std::size_t pending = 0;
   std::uint64_t timeouts = 0;
   histogram reply_time;
+};
+
+// The events that follow from what a node's state was, and is.
+class node_changes {
+ public:
+  // `process`: the server process that answered last; 0: it does not say.
+  [[nodiscard]] std::vector<event_kind> on_status(const node_status& s, std::uint64_t process);
+
+ private:
+  node_state state_ = node_state::connecting;  // as last told
+  no_vote_reason no_vote_ = no_vote_reason::none;
+  std::uint64_t process_ = 0;
 };
 
 class status_cache {

@@ -1,7 +1,5 @@
 // node_changes: what is news of a node, and what is not.
 
-#include "client/node_changes.h"
-
 #include <gtest/gtest.h>
 
 #include "client/status_cache.h"
