@@ -1,5 +1,3 @@
-// The end of an iteration, and the phases of a shutdown.
-
 #include "client/driver.h"
 
 #include <utility>

@@ -1,8 +1,6 @@
-// The heap.
-
 #include "client/timer_queue.h"
 
-#include <algorithm>
+#include <utility>
 
 namespace redlock::client {
 
@@ -30,7 +28,8 @@ void timer_queue::clear(timer& t) noexcept {
   heap_.pop_back();
   t.slot_ = timer::off;
   if (last == &t) return;
-  put(slot, last);
+  heap_[slot] = last;
+  last->slot_ = slot;
   rise(slot);
   sink(last->slot_);
 }
@@ -47,9 +46,7 @@ void timer_queue::rise(std::size_t slot) noexcept {
   while (slot > 0) {
     const std::size_t parent = (slot - 1) / 2;
     if (heap_[parent]->at_ <= heap_[slot]->at_) return;
-    timer* above = heap_[parent];
-    put(parent, heap_[slot]);
-    put(slot, above);
+    swap(slot, parent);
     slot = parent;
   }
 }
@@ -62,16 +59,15 @@ void timer_queue::sink(std::size_t slot) noexcept {
     const bool go_right = right < heap_.size() && heap_[right]->at_ < heap_[left]->at_;
     const std::size_t child = go_right ? right : left;
     if (heap_[slot]->at_ <= heap_[child]->at_) return;
-    timer* below = heap_[child];
-    put(child, heap_[slot]);
-    put(slot, below);
+    swap(slot, child);
     slot = child;
   }
 }
 
-void timer_queue::put(std::size_t slot, timer* t) noexcept {
-  heap_[slot] = t;
-  t->slot_ = slot;
+void timer_queue::swap(std::size_t a, std::size_t b) noexcept {
+  std::swap(heap_[a], heap_[b]);
+  heap_[a]->slot_ = a;
+  heap_[b]->slot_ = b;
 }
 
 }  // namespace redlock::client

@@ -45,7 +45,7 @@ class timer_queue {
  private:
   void rise(std::size_t slot) noexcept;
   void sink(std::size_t slot) noexcept;
-  void put(std::size_t slot, timer* t) noexcept;
+  void swap(std::size_t a, std::size_t b) noexcept;
 
   std::vector<timer*> heap_;
 };

@@ -1,5 +1,3 @@
-// The keys and arguments of each command.
-
 #include "client/locks/command_encoder.h"
 
 #include "protocol/token.h"

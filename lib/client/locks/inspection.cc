@@ -1,5 +1,3 @@
-// Sends the inspect commands and tallies the replies.
-
 #include "client/locks/inspection.h"
 
 #include <algorithm>

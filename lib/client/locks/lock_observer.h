@@ -34,7 +34,7 @@ class lock_observer {
   [[nodiscard]] virtual bool is_held() const noexcept = 0;
 
   // Whether the handle was detached, so that nothing may be released (R5).
-  [[nodiscard]] virtual bool is_detached() const noexcept = 0;
+  [[nodiscard]] virtual bool is_detached() const noexcept { return false; }
 
   // `in_part`: another resource of the lease failed its last renewal, or still waits for one. False
   // if the observer has seen the validity end before: then the lease is lost (N4).

@@ -42,7 +42,6 @@ class multi_lock_session::member_observer final : public lock_observer {
     if (!is_current()) return false;
     return !is_complete() || (all_->observer_->is_held() && !all_->is_expiring_);
   }
-  bool is_detached() const noexcept override { return false; }
 
   bool on_renewed(core::time_point valid_until, renewed) noexcept override {
     if (!is_current()) return true;

@@ -1,5 +1,3 @@
-// One session for several leases.
-
 #include "client/locks/reentrant_session.h"
 
 #include <algorithm>
@@ -128,7 +126,6 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   bool is_held() const noexcept override {
     return std::ranges::any_of(members_, [](const auto& e) { return e->observer_->is_held(); });
   }
-  bool is_detached() const noexcept override { return false; }
 
   // If one has seen the validity end, it has ended for all.
   bool on_renewed(core::time_point valid_until, renewed how) noexcept override {

@@ -1,5 +1,3 @@
-// Opening, notifying and closing sessions.
-
 #include "client/locks/session_table.h"
 
 #include <algorithm>

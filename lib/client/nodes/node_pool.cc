@@ -1,5 +1,3 @@
-// Routes commands to the nodes, and carries out the effects of the node table.
-
 #include "client/nodes/node_pool.h"
 
 #include "protocol/token.h"
@@ -32,7 +30,7 @@ node_pool::node_pool(scheduler& loop, const settings& config, status_cache& stat
 
 void node_pool::start(observer& o, core::time_point now) noexcept {
   observer_ = &o;
-  for (const auto& n : nodes_) n->start(now);
+  for (const auto& n : nodes_) n->connect(now);
 }
 
 void node_pool::stop(core::time_point now) noexcept {

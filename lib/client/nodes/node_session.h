@@ -1,6 +1,6 @@
 // node_session: keeps a connection to one Redis master, and reports its health to the node table.
 //
-//      start()          address known        connected            all steps answered
+//     connect()         address known        connected            all steps answered
 //   idle ────► resolving ──────► connecting ────────► setting_up ────────────────► up
 //                  ▲                 │ failed             │ failed, refused        │ broken, hung,
 //                  │                 ▼                    ▼                        │ out of step
@@ -47,7 +47,7 @@ class node_session final : private timer,
                core::node_table& table, core::queue_nodes& queues, coordinator& pool,
                core::node_id id);
 
-  void start(core::time_point now) noexcept { connect(now); }
+  void connect(core::time_point now) noexcept;  // once: it reconnects by itself
   // Closes the connection for good, and fails all commands.
   void stop(core::time_point now) noexcept;
   // From now on, keeps a second connection for the wake-ups on this channel.
@@ -79,7 +79,6 @@ class node_session final : private timer,
  private:
   enum class state : std::uint8_t { idle, resolving, connecting, setting_up, up, resting };
 
-  void connect(core::time_point now) noexcept;
   void on_route(platform::route found, core::time_point now) noexcept;
   void try_next_address(core::time_point now) noexcept;
   void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
