@@ -44,7 +44,6 @@ class token_release_observer final : public client::lock_observer {
   void on_acquired(const client::grant&) noexcept override {}
   void on_gave_up(failure why) noexcept override { end(std::move(why)); }
   bool is_held() const noexcept override { return false; }
-  bool is_detached() const noexcept override { return false; }
   bool on_renewed(core::time_point, renewed) noexcept override { return false; }
   void on_renew_failed(failure) noexcept override {}
   void on_nodes_held(std::size_t) noexcept override {}
