@@ -6,6 +6,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <system_error>
 
@@ -79,27 +81,17 @@ int verify_name(int is_valid, X509_STORE_CTX* check) noexcept {
 }
 
 // The alerts by which a server says that it does not take our certificate, or misses it.
-bool is_about_our_certificate(int reason) noexcept {
-  for (const int alert :
-       {SSL_AD_BAD_CERTIFICATE, SSL_AD_UNSUPPORTED_CERTIFICATE, SSL_AD_CERTIFICATE_REVOKED,
-        SSL_AD_CERTIFICATE_EXPIRED, SSL_AD_CERTIFICATE_UNKNOWN, SSL_AD_UNKNOWN_CA,
-        SSL_AD_CERTIFICATE_REQUIRED}) {
-    if (reason == SSL_AD_REASON_OFFSET + alert) return true;
-  }
-  return false;
-}
+constexpr std::array certificate_alerts{SSL_AD_BAD_CERTIFICATE,     SSL_AD_UNSUPPORTED_CERTIFICATE,
+                                        SSL_AD_CERTIFICATE_REVOKED, SSL_AD_CERTIFICATE_EXPIRED,
+                                        SSL_AD_CERTIFICATE_UNKNOWN, SSL_AD_UNKNOWN_CA,
+                                        SSL_AD_CERTIFICATE_REQUIRED};
 
 // The alerts that mean that the two sides' settings do not match. Any other alert may come from an
 // overloaded server, a restarting proxy or a damaged record, and the next connection may work.
-bool is_about_settings(int reason) noexcept {
-  for (const int alert :
-       {SSL_AD_HANDSHAKE_FAILURE, SSL_AD_PROTOCOL_VERSION, SSL_AD_INSUFFICIENT_SECURITY,
-        SSL_AD_ACCESS_DENIED, SSL_AD_UNRECOGNIZED_NAME, SSL_AD_MISSING_EXTENSION,
-        SSL_AD_NO_APPLICATION_PROTOCOL}) {
-    if (reason == SSL_AD_REASON_OFFSET + alert) return true;
-  }
-  return false;
-}
+constexpr std::array settings_alerts{SSL_AD_HANDSHAKE_FAILURE,      SSL_AD_PROTOCOL_VERSION,
+                                     SSL_AD_INSUFFICIENT_SECURITY,  SSL_AD_ACCESS_DENIED,
+                                     SSL_AD_UNRECOGNIZED_NAME,      SSL_AD_MISSING_EXTENSION,
+                                     SSL_AD_NO_APPLICATION_PROTOCOL};
 
 stream_error explain(const SSL& session, unsigned long error) {
   const int reason = ERR_GET_REASON(error);
@@ -111,12 +103,13 @@ stream_error explain(const SSL& session, unsigned long error) {
   if (reason == SSL_R_WRONG_VERSION_NUMBER && !has_spoken_tls) {
     return {"TLS: the server does not speak it on this port", true};
   }
-  const bool rejects_our_signature = reason == SSL_AD_REASON_OFFSET + SSL_AD_DECRYPT_ERROR &&
-                                     SSL_get_certificate(&session) != nullptr;
-  if (is_about_our_certificate(reason) || rejects_our_signature) {
+  const int alert = reason - SSL_AD_REASON_OFFSET;
+  const bool rejects_our_signature =
+      alert == SSL_AD_DECRYPT_ERROR && SSL_get_certificate(&session) != nullptr;
+  if (std::ranges::count(certificate_alerts, alert) > 0 || rejects_our_signature) {
     return {"TLS: the server wants another client certificate: " + text_of(error), true};
   }
-  return {"TLS: " + text_of(error), is_about_settings(reason)};
+  return {"TLS: " + text_of(error), std::ranges::count(settings_alerts, alert) > 0};
 }
 
 }  // namespace
