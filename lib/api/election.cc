@@ -8,7 +8,7 @@
 
 #include "api/config/validate.h"
 #include "api/runtime/runtime.h"
-#include "core/safety/outcome.h"
+#include "core/safety/ballot.h"
 
 namespace redlock {
 namespace {

@@ -135,7 +135,7 @@ std::optional<node_reply> read_joined(const redisReply& reply) noexcept {
   return free && read_owners(reply, *read) ? read : std::nullopt;
 }
 
-// "deadline mode token"; see docs/storage.md
+// "deadline mode token"; see docs/internals/storage.md
 std::optional<lock_holder> read_hash_entry(std::string_view field, std::string_view value,
                                            core::milliseconds node_time) {
   std::int64_t deadline = 0;

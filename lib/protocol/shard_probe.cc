@@ -1,5 +1,3 @@
-// The commands of the probe, and its result.
-
 #include "protocol/shard_probe.h"
 
 #include <hiredis/hiredis.h>

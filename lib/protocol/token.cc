@@ -1,5 +1,3 @@
-// Writing and reading of tokens.
-
 #include "protocol/token.h"
 
 #include <array>

@@ -253,25 +253,6 @@ TEST(Guard, LooksAtNoClockWhenItIsTurnedOff) {
   EXPECT_LE(g.vote().until, start);
 }
 
-TEST(Yardstick, IsTheMedianOfTheNodesSampledSoFarOrOurOwnClockForASingleOne) {  // D4
-  const auto sampled = [](nanoseconds ahead) {
-    guard g = trusted();
-    EXPECT_EQ(g.on_sample(sample(start, ahead)), clock_change::none);
-    return g;
-  };
-  median_offset none;
-  none.add(trusted());
-  EXPECT_FALSE(none.value(3, 7s));
-  median_offset two;
-  two.add(sampled(9s));
-  two.add(trusted());  // not sampled yet
-  two.add(sampled(1s));
-  EXPECT_EQ(two.value(3, 7s), 1s);
-  median_offset single;
-  single.add(sampled(9s));
-  EXPECT_EQ(single.value(1, 7s), 7s);
-}
-
 TEST(LowerMedian, IsTheLowerOfTwoInTheMiddle) {
   const auto of = [](std::vector<nanoseconds> all) { return lower_median(all); };
   EXPECT_EQ(of({5ns}), 5ns);

@@ -1,6 +1,8 @@
 // queue, local_queues: who of one process competes, and in which order; also against a model, by
 // chance.
 
+#include "core/waiting/local_queue.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -10,7 +12,6 @@
 #include <vector>
 
 #include "core/setting.h"
-#include "core/waiting/local_queues.h"
 
 namespace redlock::core {
 namespace {

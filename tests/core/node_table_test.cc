@@ -159,6 +159,19 @@ TEST_F(NodeTable, LeadsWithTheSameNodeWhateverItsPlaceInTheList) {  // W2
   EXPECT_EQ(*queues_.lead_of(key, table_), 2 - *queues_.lead_of(key, other));
 }
 
+TEST_F(NodeTable, ComparesANewClockWithThoseSampledSoFar) {  // D4
+  EXPECT_TRUE(set_up(0, 7, 24h, 9s).stepped.empty()) << "there is nothing to compare it with";
+  EXPECT_EQ(set_up(1, 8, 24h, 1s).stepped, node_set{0});
+}
+
+TEST_F(NodeTable, ComparesASingleNodeWithTheClientsWallClock) {  // D4
+  for (const nanoseconds wall : {nanoseconds{7s}, nanoseconds{9s}}) {
+    node_table single(1, both);
+    const auto e = single.on_set_up(0, {.uptime = 24h}, sample(9s), wall, now_);
+    EXPECT_EQ(e.stepped.empty(), wall == 9s);
+  }
+}
+
 TEST_F(NodeTable, LeadsWithNobodyWhoCannotKeepAQueue) {  // W2, G3
   for (const node_id n : node_set::first(3)) set_up(n, 7U + n);
   const node_id first = *queues_.lead_of(key, table_);

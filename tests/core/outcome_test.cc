@@ -1,13 +1,12 @@
 // outcome: what each answer is worth, and the order of reasons.
 
-#include "core/safety/outcome.h"
-
 #include <gtest/gtest.h>
 
 #include <array>
 #include <optional>
 #include <vector>
 
+#include "core/safety/ballot.h"
 #include "core/words.h"
 #include "exhaustive.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/safety/pending_release.h"
+#include "core/safety/release_tracker.h"
 #include "core/setting.h"
 #include "exhaustive.h"
 

@@ -1,9 +1,8 @@
 // pending_release: the release that one node owes an answer to (rules R1, R2, R4).
 
-#include "core/safety/pending_release.h"
-
 #include <gtest/gtest.h>
 
+#include "core/safety/release_tracker.h"
 #include "core/setting.h"
 #include "core/words.h"
 

@@ -1,5 +1,3 @@
-// The handle's calls come first, then the session's events.
-
 #include "api/lease/lease_state.h"
 
 #include "client/locks/multi_lock_session.h"

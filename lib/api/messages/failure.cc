@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/messages/printable.h"
-#include "core/safety/outcome.h"
+#include "core/safety/ballot.h"
 
 namespace redlock {
 namespace {

@@ -1,5 +1,3 @@
-// Escapes bytes, and rounds durations.
-
 #include "api/messages/printable.h"
 
 namespace redlock::detail {

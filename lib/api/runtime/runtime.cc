@@ -1,5 +1,3 @@
-// The parts that both runtimes share.
-
 #include "api/runtime/runtime.h"
 
 #include <exception>

@@ -1,5 +1,3 @@
-// The queue of a worker, and its thread.
-
 #include "api/runtime/worker.h"
 
 #include "platform/uv/thread.h"

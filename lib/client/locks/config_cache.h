@@ -1,4 +1,5 @@
-// config_cache: shares equal terms between sessions, and keeps hold times for the retry policies.
+// config_cache: shares equal settings between sessions, and keeps hold times for the retry
+// policies.
 
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_CONFIG_CACHE_H
 #define REDLOCK_LIB_CLIENT_LOCKS_CONFIG_CACHE_H
@@ -15,7 +16,7 @@ namespace redlock::client {
 class config_cache {
  public:
   // Fills in the usual hold of `key` if the retry policy needs it. Consecutive calls with equal
-  // terms return the same object.
+  // settings return the same object.
   std::shared_ptr<const core::lock_config> shared(core::lock_config t, const std::string& key) {
     if (t.retry.asks_for_holds()) t.usual_hold = holds_of(key).usual();
     if (last_ == nullptr || *last_ != t) last_ = std::make_shared<const core::lock_config>(t);

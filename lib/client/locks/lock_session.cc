@@ -93,21 +93,20 @@ void lock_session::watch_nodes() noexcept {
   if (std::exchange(interest_, in) != in) services_.registry.watch_nodes(*this, in);
 }
 
-// After each input. An attempt that ends with releases of its own is taken back; those of earlier
-// ones may be sent again at any time.
+// A rollback is counted when its attempt ends, since earlier releases may be resent at any time.
 void lock_session::count_attempts(core::lock_operation::state before) noexcept {
-  constexpr auto asking = core::lock_operation::state::acquiring;
+  constexpr auto acquiring = core::lock_operation::state::acquiring;
   const bool begins =
-      op_.where() == asking && std::exchange(attempts_, op_.attempt()) != op_.attempt();
-  const bool is_taken_back =
-      before == asking &&
+      op_.where() == acquiring && std::exchange(attempts_, op_.attempt()) != op_.attempt();
+  const bool rolls_back =
+      before == acquiring &&
       std::ranges::any_of(services_.outbox.commands(), [&](const core::command& c) {
         return c.what == core::verb::release && c.attempt == op_.attempt();
       });
-  if (!begins && !is_taken_back) return;
+  if (!begins && !rolls_back) return;
   services_.status.count([&](metrics& m) {
     m.attempts += begins ? 1 : 0;
-    m.rollbacks += is_taken_back ? 1 : 0;
+    m.rollbacks += rolls_back ? 1 : 0;
   });
 }
 

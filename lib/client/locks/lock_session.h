@@ -56,7 +56,7 @@ class lock_session final : public session,
                            public core::local_queue::place {
  public:
   // `token`: one that came from elsewhere, for adopt() and release_by_token(); else empty.
-  // `name`: of whom the lock belongs to (lock_options::owner); may be empty.
+  // `name`: lock_options::owner; may be empty.
   lock_session(session_services& services, std::shared_ptr<const core::lock_config> config,
                const core::operation_id& id, std::string&& key, std::string&& token,
                std::shared_ptr<lock_observer> observer, std::string&& name);
@@ -77,7 +77,7 @@ class lock_session final : public session,
   void release(core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
   void notice_detached(core::time_point now) noexcept override;
-  // REQUIRES for both: is_held(). The core's operation says what they do.
+  // REQUIRES for both: is_held(). lock_fsm.h describes them.
   void renew(core::time_point now, std::uint64_t fence) noexcept;
   void set_config(const core::lock_config& t, core::time_point now) noexcept;
   void on_nodes_changed(core::time_point now) noexcept;

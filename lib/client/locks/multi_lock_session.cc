@@ -1,5 +1,3 @@
-// What the news of one session mean for all of them.
-
 #include "client/locks/multi_lock_session.h"
 
 #include <algorithm>

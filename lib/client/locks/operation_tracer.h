@@ -11,7 +11,7 @@
 
 namespace redlock::client {
 
-// A call of the core::operation member of that name.
+// A call of the lock_operation member of that name.
 struct operation_input {
   enum class kind : std::uint8_t {
     acquire,

@@ -1,5 +1,3 @@
-// The list and its slices.
-
 #include "client/locks/watchers.h"
 
 #include <algorithm>

@@ -1,10 +1,8 @@
-// Connecting, the handshake, health reports and reconnection.
-
 #include "client/nodes/node_session.h"
 
 #include <hiredis/hiredis.h>
 
-#include "core/safety/outcome.h"
+#include "core/safety/ballot.h"
 #include "protocol/errors.h"
 
 namespace redlock::client {

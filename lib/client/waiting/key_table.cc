@@ -1,5 +1,3 @@
-// Entries come with the first session and go with the last.
-
 #include "client/waiting/key_table.h"
 
 #include <algorithm>
@@ -55,7 +53,7 @@ void key_table::note_others(const std::string& key, core::node_set at) {
     if (!others_.empty()) others_.erase(key);
     return;
   }
-  if (others_.size() >= others_max) others_.erase(others_.begin());  // any: it is but a guess
+  if (others_.size() >= others_max) others_.erase(others_.begin());  // only a hint is lost
   others_[key] = at;
 }
 

@@ -1,4 +1,4 @@
-// key_table: the keys that our sessions want or have, and the local queues of each (W12).
+// key_table: the keys that a manager's sessions want or have, and the local queues of each (W12).
 
 #ifndef REDLOCK_LIB_CLIENT_WAITING_KEY_TABLE_H
 #define REDLOCK_LIB_CLIENT_WAITING_KEY_TABLE_H
@@ -10,7 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "core/waiting/local_queues.h"
+#include "core/waiting/local_queue.h"
 #include "protocol/replies.h"
 
 namespace redlock::client {
@@ -43,7 +43,7 @@ class key_table {
   void invite_readers(entry& e, core::early_attempt how);
   void on_granted(entry& e, lock_session& s, core::time_point now);
 
-  // The session that is called, or null if it has gone.
+  // The session that a wake-up is for, or null if it has gone.
   [[nodiscard]] lock_session* called_by(const protocol::call_message& m) const;
 
   // The nodes on which other processes were last seen waiting for the key.

@@ -1,5 +1,3 @@
-// How a subscriber gets its connection, and what comes on it.
-
 #include "client/waiting/wakeup_subscriber.h"
 
 #include <hiredis/hiredis.h>

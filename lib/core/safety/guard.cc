@@ -131,11 +131,6 @@ guard::standing guard::vote() const noexcept {
   return worst;
 }
 
-std::optional<nanoseconds> median_offset::value(std::size_t nodes, nanoseconds own) noexcept {
-  if (count_ == 0) return {};
-  return nodes == 1 ? own : lower_median(std::span(ahead_).first(count_));
-}
-
 nanoseconds lower_median(std::span<nanoseconds> offsets) noexcept {
   check(!offsets.empty());
   const auto middle = offsets.begin() + static_cast<std::ptrdiff_t>((offsets.size() - 1) / 2);

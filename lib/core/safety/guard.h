@@ -118,23 +118,6 @@ class guard {
   nanoseconds step_{0};
 };
 
-// What an unwatched clock is compared with (D4): the clocks of all nodes sampled so far or, if
-// there is a single node, our own wall clock.
-class median_offset {
- public:
-  // REQUIRES: at most nodes_max calls.
-  void add(const guard& g) noexcept {
-    if (const auto ahead = g.ahead_at_most()) ahead_[count_++] = *ahead;
-  }
-  // How far a node's clock is expected to be ahead of the clock that times the samples. `own`: how
-  // far our own wall clock is ahead of it. `nullopt` if no node was sampled.
-  [[nodiscard]] std::optional<nanoseconds> value(std::size_t nodes, nanoseconds own) noexcept;
-
- private:
-  std::array<nanoseconds, nodes_max> ahead_{};
-  std::size_t count_ = 0;
-};
-
 // The median; for an even number, the lower of the two in the middle. Sorts the offsets. REQUIRES:
 // not empty.
 [[nodiscard]] nanoseconds lower_median(std::span<nanoseconds> offsets) noexcept;

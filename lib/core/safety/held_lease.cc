@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "core/safety/outcome.h"
-
 namespace redlock::core {
 
 // ---- Validity ----

@@ -9,7 +9,7 @@
 
 namespace redlock::core {
 
-// lock_fsm.h shows the transitions.
+// In the order of an operation's life, which comparisons rely on. lock_fsm.h shows the transitions.
 enum class lock_state : std::uint8_t {
   idle,       // before and between attempts
   acquiring,  // an attempt is under way

@@ -3,8 +3,6 @@
 #include <limits>
 #include <string>
 
-#include "core/safety/outcome.h"
-
 namespace redlock::core {
 
 lock_fsm::lock_fsm(const lease_config& config, const operation_id& id,

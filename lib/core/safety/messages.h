@@ -12,6 +12,7 @@
 
 namespace redlock::core {
 
+// The first four set or extend the key.
 enum class verb : std::uint8_t {
   acquire,  // take the key if it is free, or carries an earlier attempt of this operation
   renew,    // extend the key if it carries the token

@@ -140,15 +140,19 @@ void node_table::on_sample(node_id n, const clock_sample& s, nanoseconds wall, t
   review(n, now, e);
 }
 
+// D4: with the median of the servers sampled so far or, for a single node, the client's wall clock.
 void node_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
-  median_offset offsets;
+  std::array<nanoseconds, nodes_max> offsets{};
+  std::size_t count = 0;
   for (node_id n = 0; n < nodes_.size(); ++n) {
-    if (latest_of_server(n) == n) offsets.add(nodes_[n].guard);
+    const std::optional<nanoseconds> ahead = nodes_[n].guard.ahead_at_most();
+    if (ahead && latest_of_server(n) == n) offsets[count++] = *ahead;
   }
-  const auto median = offsets.value(nodes_.size(), wall);
-  if (!median) return;
+  if (count == 0) return;
+  const nanoseconds median_offset =
+      nodes_.size() == 1 ? wall : lower_median(std::span(offsets).first(count));
   for (node_id n = 0; n < nodes_.size(); ++n) {
-    if (nodes_[n].guard.compare(*median, now)) note_step(n, now, e);
+    if (nodes_[n].guard.compare(median_offset, now)) note_step(n, now, e);
   }
   // The comparison is repeated after a slow sample: one of 0.8 s could hide a step of 1.7 s.
   is_compared_ = true;

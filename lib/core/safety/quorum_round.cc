@@ -1,7 +1,5 @@
 #include "core/safety/quorum_round.h"
 
-#include "core/safety/outcome.h"
-
 namespace redlock::core {
 
 quorum_round::quorum_round(lock_context& context)

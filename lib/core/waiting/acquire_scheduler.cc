@@ -2,8 +2,6 @@
 
 #include <limits>
 
-#include "core/safety/outcome.h"
-
 namespace redlock::core {
 
 namespace {

@@ -16,7 +16,7 @@
 
 #include <memory>
 
-#include "core/waiting/local_queues.h"
+#include "core/waiting/local_queue.h"
 #include "core/waiting/lock_config.h"
 #include "core/waiting/slots.h"
 #include "core/waiting/tie_break.h"

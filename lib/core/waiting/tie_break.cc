@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/safety/outcome.h"
+#include "core/safety/ballot.h"
 
 namespace redlock::core {
 

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/safety/outcome.h"
 #include "core/waiting/backoff.h"
 
 namespace redlock::core {

@@ -1,5 +1,3 @@
-// The handles that every loop of ours has.
-
 #include "platform/uv/loop.h"
 
 #include <sys/random.h>

@@ -1,4 +1,4 @@
-#include "core/safety/outcome.h"
+#include "core/safety/ballot.h"
 
 namespace redlock::core {
 
