@@ -53,6 +53,8 @@ class [[nodiscard]] REDLOCK_API lease {
   lease& operator=(lease&& other) noexcept;
 
   /// Releases the lock in the background. It never waits for a node and never throws.
+  ///
+  /// Call release() first if another client is to acquire the lock right afterwards.
   ~lease();
 
   /// True while the lease is valid by this machine's clock, for all of its resources.
@@ -131,6 +133,7 @@ class [[nodiscard]] REDLOCK_API lease {
   /// Restarts the TTL with one renewal round, or joins the round in progress.
   ///
   /// A failure does not shorten the lease. Unless it has ended, it is held until expires_at().
+  /// A success never extends it beyond lock_options::max_hold.
   ///
   /// Errors:
   /// - `no_quorum`, `bad_configuration`: too few nodes confirmed.
@@ -146,7 +149,8 @@ class [[nodiscard]] REDLOCK_API lease {
   /// Ends the lease at once, and sends the release to every node.
   ///
   /// It returns once a quorum has replied, or after one node timeout. The other nodes confirm in
-  /// the background.
+  /// the background. A node that lacks the key confirms too, so success does not prove that the
+  /// nodes kept the lock until now.
   ///
   /// Errors:
   /// - `no_quorum`: the release is unconfirmed. Remaining keys expire with their TTL.

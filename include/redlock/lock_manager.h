@@ -163,7 +163,8 @@ class REDLOCK_API lock_manager {
   ///
   /// It runs one renewal round under the token. It succeeds if a quorum confirms and extends the
   /// key with enough validity left (rule G3), counted from the start of that round. The result is
-  /// an ordinary lease with the same token. A failed adoption deletes no keys (rule N3).
+  /// an ordinary lease with the same token. It never shortens the TTL of a key, and a failed
+  /// adoption deletes none (rule T3).
   ///
   /// `o` is as for acquire(), but `wait`, `max_attempts` and the retry policy are ignored, and
   /// `owner`, `permits` and `fenced` are refused. Pass a fence along with the token yourself.

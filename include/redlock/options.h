@@ -481,7 +481,7 @@ struct lock_options {
   /// The lease's renewal schedule. One that would renew only after the stop signal is invalid.
   redlock::renewal renewal = redlock::renewal::automatic();
 
-  /// The longest time that renewals may keep the lock, counted from the grant.
+  /// The longest time that renewals may keep the lock, from the start of the winning attempt.
   ///
   /// Range: 0 for no limit, or `ttl` to 365 days.
   nanoseconds max_hold = nanoseconds{0};

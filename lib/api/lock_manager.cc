@@ -122,7 +122,7 @@ void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource
   const auto parts = protocol::parse_token(token);
   if (!parts) return reject("the token is not one that a lease has given");
   if (o.fenced) {
-    return reject("an adopted lease has no number: hand on that of the lease that was detached");
+    return reject("an adopted lease has no fence: pass the detached lease's fence along yourself");
   }
   if (!o.owner.empty()) return reject("an adopted lease has no owner");
   if (o.permits != 0) return reject("a permit is neither detached nor adopted");

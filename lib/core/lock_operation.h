@@ -109,7 +109,7 @@ class lock_operation {
   [[nodiscard]] time_point valid_until() const noexcept { return lock_.lease().valid_until(); }
   [[nodiscard]] attempt_id attempt() const noexcept { return lock_.context().attempt; }
   [[nodiscard]] time_point attempt_start() const noexcept { return lock_.round().start(); }
-  [[nodiscard]] std::uint64_t fence() const noexcept { return lock_.round().fence(); }
+  [[nodiscard]] std::uint64_t fence() const noexcept { return lock_.fence(); }
   [[nodiscard]] std::size_t nodes_held() const noexcept {
     return lock_.is_held() ? lock_.lease().nodes_held() : 0;
   }

@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/safety.md").read_text()
 
 
-def read_all(folder, *suffixes):
+def read_all(folder: str, *suffixes: str) -> dict[Path, str]:
     return {p: p.read_text() for p in (ROOT / folder).rglob("*") if p.suffix in suffixes}
 
 
@@ -18,7 +18,7 @@ LIB = read_all("lib", ".h", ".cc", ".lua")
 TESTS = "".join(read_all("tests", ".cc").values())
 
 
-def read_switches():
+def read_switches() -> set[str]:
     """All of them, as MODEL/SWITCH."""
     switches = set()
     for model, body in re.findall(r"^(\w+)/.*\n((?:  .*\n)*)",
@@ -27,7 +27,7 @@ def read_switches():
     return switches
 
 
-def read_mutants():
+def read_mutants() -> dict[str, list[str]]:
     """The rules that each one breaks, by its name."""
     text = "\n".join(read_all("tests/mutants", ".txt").values())
     return {name: rules.split(", ")
@@ -38,7 +38,7 @@ SWITCHES, MUTANTS = read_switches(), read_mutants()
 
 
 @functools.cache
-def is_code(name):
+def is_code(name: str) -> bool:
     """A file, a free function, or a member that its class's file or a qualified name shows."""
     if "." in name:
         return any(path.name == name for path in LIB)
@@ -52,12 +52,12 @@ def is_code(name):
 
 
 @functools.cache
-def is_test(name):
+def is_test(name: str) -> bool:
     suite, _, case = name.partition(".")
     return re.search(rf"^TEST(_F|_P)?\({suite},\s+{case}\)", TESTS, re.M) is not None
 
 
-def faults_of(rule, text):
+def faults_of(rule: str, text: str) -> list[str]:
     named = {}
     for kind, listed in re.findall(r"\*(Code|Model|Mutant|Test):\*([^*]*)", text):
         named[kind] = re.findall(r"`([^`]+)`", listed)
@@ -76,17 +76,17 @@ def faults_of(rule, text):
     return faults
 
 
-def check(page):
+def check(page: str) -> list[str]:
     rules = re.findall(r"^### ([A-Z]\d+):(.*?)(?=^#|\Z)", page, re.M | re.S)
     faults = [fault for rule, text in rules for fault in faults_of(rule, text)]
     return faults if len(rules) > 50 else ["hardly any rule was found"]
 
 
 class Rules(unittest.TestCase):
-    def test_the_page_names_what_exists(self):
+    def test_the_page_names_what_exists(self) -> None:
         self.assertEqual(check(PAGE), [])
 
-    def test_wrong_names_are_noticed(self):
+    def test_wrong_names_are_noticed(self) -> None:
         for right, wrong in (
             ("`held_lease::refill`", "`held_lease::refill_all`"),
             ("`held_lease::refill`", "`guard::refill`"),

@@ -7,7 +7,7 @@ namespace redlock::core {
 namespace {
 
 // A node's clock has stepped if it seems to run a tenth faster than the client's. That is far more
-// than any drift, and far less than a step that matters.
+// than any drift. A step below 80 ms between two regular samples goes unnoticed.
 constexpr int rate_bound = 10;
 
 // A clock not sampled for so long counts as unwatched.

@@ -49,7 +49,7 @@ struct clock_sample {
 
 enum class clock_change : std::uint8_t {
   none,
-  forward,  // earlier votes of this node are void, but not what the same reply says
+  forward,  // voids the node's votes before this sample
   back,     // costs liveness only: keys live longer
 };
 

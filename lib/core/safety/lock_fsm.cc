@@ -144,7 +144,7 @@ void lock_fsm::holder_saw_expiry(time_point now, outbox& out) noexcept {
   if (is_held()) lease_.lose(now, out);
 }
 
-// A lease that has found itself lost may have been adopted already, so it releases nothing either.
+// Nothing is released, even if the lease is lost by now: another lease may have adopted the token.
 void lock_fsm::detach() noexcept {
   check(is_held() || state() == lock_state::lost);
   context_.state = lock_state::detached;

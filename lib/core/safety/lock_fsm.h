@@ -1,6 +1,6 @@
 // lock_fsm: the safety kernel of one operation. It alone decides whether a lease is held, until
-// when and with which fence, and it alone sends commands that set, extend or delete a key. It does
-// not know when to try. Inputs are calls, outputs are values, and `now` never goes back.
+// when and with which fence, and it alone sends commands that set, extend or delete a holder's key.
+// It does not know when to try. Inputs are calls, outputs are values, and `now` never goes back.
 //
 //            start_attempt()             a quorum in time (G3, G8)
 //     idle ─────────────────► acquiring ───────────────────────────► held, expiring (held_lease.h)
@@ -114,8 +114,10 @@ class lock_fsm {
   [[nodiscard]] bool waits_for_nodes() const noexcept;  // has work for a node that is not up
   [[nodiscard]] lock_state state() const noexcept { return context_.state; }
   [[nodiscard]] bool is_pending() const noexcept { return state() < lock_state::held; }
+  // As of the last input. The holder also compares the clock with valid_until (lease_validity.h).
   [[nodiscard]] bool is_held() const noexcept { return context_.is_held(); }
   [[nodiscard]] bool is_over() const noexcept { return state() >= lock_state::ended; }
+  [[nodiscard]] std::uint64_t fence() const noexcept { return round_.fence(); }  // 0: none
   [[nodiscard]] lock_purpose purpose() const noexcept { return purpose_; }
   [[nodiscard]] bool only_releases() const noexcept { return purpose_ > lock_purpose::adopt; }
   [[nodiscard]] const lock_context& context() const noexcept { return context_; }

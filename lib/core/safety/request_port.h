@@ -1,6 +1,6 @@
-// request_port: all that code outside the kernel can do to an operation, apart from the holder's
-// calls. It can read the state, join and leave queues, and give up. It has no access to the outbox,
-// so it can neither send a command that affects a holder's key nor report a grant.
+// request_port: the only handle that the waiting logic has on the kernel. It can read the state,
+// join and leave queues, and give up. It has no access to the outbox, so it can neither send a
+// command that affects a holder's key nor report a grant.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H
 #define REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H
