@@ -98,7 +98,7 @@ class Rules(unittest.TestCase):
             ("*Code:* `ballot::count`", ""),
         ):
             with self.subTest(wrong):
-                self.assertEqual(len(check(PAGE.replace(right, wrong))), 1)
+                self.assertEqual(len(check(PAGE.replace(right, wrong, 1))), 1)
 
 
 if __name__ == "__main__":
