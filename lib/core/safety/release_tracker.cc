@@ -4,7 +4,7 @@ namespace redlock::core {
 namespace {
 
 // Resending ends when the key expires. The pause stops growing at 2^12 node timeouts.
-constexpr std::uint8_t doublings_max = 12;
+constexpr std::uint8_t resend_doublings_max = 12;
 
 }  // namespace
 
@@ -41,7 +41,7 @@ void pending_release::on_answer(attempt_id k, answer a, bool up, nanoseconds nod
   if (stage_ != stage::asked) return;
   stage_ = stage::waiting;
   again_ = now + node_timeout * (1 << tries_);
-  tries_ = std::min<std::uint8_t>(static_cast<std::uint8_t>(tries_ + 1), doublings_max);
+  tries_ = std::min<std::uint8_t>(static_cast<std::uint8_t>(tries_ + 1), resend_doublings_max);
 }
 
 void pending_release::on_up() noexcept {
