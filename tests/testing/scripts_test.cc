@@ -165,6 +165,11 @@ TEST_F(scripts, the_counter_rises_with_each_grant_and_never_falls) {  // F1, F3
   EXPECT_EQ(fence(alice, 7, script::renew), 11U);
 }
 
+TEST_F(scripts, the_counter_is_kept_for_a_week) {  // F4
+  EXPECT_EQ(fence(alice), 1U);
+  EXPECT_EQ(send({"PTTL", "counter"}).number, core::milliseconds{7 * 24h}.count());
+}
+
 TEST_F(scripts, an_upgrade_and_the_readers_after_it_get_new_fences) {  // E4
   EXPECT_EQ(fence(reader('a', "job")), 1U);
   EXPECT_EQ(fence(writer('b', "job")), 2U);
