@@ -45,7 +45,7 @@ struct node_reply {
                                                      const redisReply& value) noexcept;
 
 // The holders in the reply to append_inspect_holders(). `node_time`: the time on the node, since
-// 1970. Whoever stays longest comes first. `nullopt` if it is no lock.
+// 1970. The latest deadline comes first. `nullopt` if it is no lock.
 [[nodiscard]] std::optional<std::vector<lock_holder>> read_holders(const redisReply& reply,
                                                                    core::milliseconds node_time);
 
