@@ -91,6 +91,12 @@ struct metrics {
 
   std::size_t quorum = 0;           ///< The number of votes needed.
   std::vector<node_metrics> nodes;  ///< Each node's metrics, in the order of options::nodes.
+
+  /// Attempts that wait now because the nodes have as much work as they can answer in time.
+  std::uint64_t admission_queue = 0;
+
+  /// The time that attempts spent in that queue. Those that did not have to wait are not counted.
+  histogram admission_delay = {};
 };
 
 }  // namespace redlock

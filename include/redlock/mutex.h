@@ -32,7 +32,7 @@ namespace redlock {
 /// - unlock() cannot report that the lock had been lost.
 /// - Locking can fail: lock() throws where a std::mutex would wait.
 /// - try_lock() contacts the nodes. It takes a round trip, up to one node timeout, and longer
-///   during the manager's first contact.
+///   during the manager's first contact or under overload.
 ///
 /// Like std::mutex, it is not recursive: a thread that locks it twice waits for itself. Threads
 /// that share one object wait for each other in this process, in no order, and only one at a time

@@ -438,7 +438,8 @@ struct lock_options {
   ///
   /// With 0, an acquire of a held lock fails in one round trip. If rivals split the votes so that
   /// none has a quorum, up to 4 more attempts follow within 4 node timeouts (rule G7). These
-  /// attempts, and the first one, may overrun a short wait.
+  /// attempts, and the first one, may overrun a short wait. Under overload, the first attempt also
+  /// waits for its turn, for as long as the nodes keep answering (rule A1).
   nanoseconds wait = nanoseconds{0};
 
   /// The largest number of attempts, or 0 for no limit but `wait`.

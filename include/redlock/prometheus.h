@@ -90,6 +90,11 @@ class prometheus_collector final : public prometheus::Collectable {
     all.push_back(durations("hold", "From the grant to the end of a lease.", m.hold_time));
     all.push_back(durations("renewal_slack", "What was left of a lease when it was renewed.",
                             m.renewal_slack));
+    all.push_back(
+        gauges("admission_queue", "Attempts that wait for room on the nodes.", m.admission_queue));
+    all.push_back(durations("admission_delay",
+                            "The time that attempts waited for room on the nodes.",
+                            m.admission_delay));
   }
 
   void add_nodes(const metrics& m, std::vector<family>& all) const {

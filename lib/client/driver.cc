@@ -36,24 +36,55 @@ void driver::inspect(std::string_view key, inspection::callback then) {
 }
 
 void driver::on_event(core::time_point now) noexcept {
-  while (scheduler_.timers().wake_one(now)) {
+  while (scheduler_.timers().wake_one(timer_kind::deadline, now, now)) {
   }
 }
 
-core::time_point driver::on_iteration_end(core::time_point now) noexcept {
+core::time_point driver::on_iteration_end(core::time_point read_until,
+                                          core::time_point now) noexcept {
+  timer_queue& timers = scheduler_.timers();
+  timeout_clock& timeouts = scheduler_.timeouts();
+  const std::size_t slice = settings_.limits.slice;
+  if (!paced_.empty()) {
+    start_paced(slice - std::min(started_, slice));
+    now = scheduler_.now();
+  }
+  started_ = 0;
   sessions_.notify_watchers(now);
+  for (std::size_t i = 0; i < slice && timers.wake_one(timer_kind::wait, now, now); ++i) {
+  }
+  // Before the timeouts: this finds the commands that the client's own pause has left unsent (A4).
   flush(now);
-  sessions_.sweep();
+  timeouts.on_read(read_until);
+  if (timers.next(timer_kind::timeout) <= timeouts.now()) {
+    now = scheduler_.now();
+    on_event(now);  // C4
+    while (timers.wake_one(timer_kind::timeout, timeouts.now(), now)) {
+    }
+    flush(now);
+  }
+  const bool has_work = sessions_.end_iteration(now) || !paced_.empty();
   inspections_.sweep();
   if (is_closing() && !is_closed() && sessions_.is_quiet()) finish(now);
-  return sessions_.has_watchers_to_notify() ? now : scheduler_.timers().next();
+  if (has_work) return now;
+  return std::min({timers.next(timer_kind::deadline), timers.next(timer_kind::wait),
+                   timeouts.reaches(timers.next(timer_kind::timeout))});
+}
+
+void driver::start_paced(std::size_t most) noexcept {
+  for (; most > 0 && !paced_.empty(); --most) {
+    platform::job start = std::move(paced_.front());
+    paced_.pop_front();
+    sessions_.give_up_place();
+    start.run();
+  }
 }
 
 // The next local waiter sends its acquire right behind the release. A failed write or a withdrawn
 // command can lead to more commands.
 void driver::flush(core::time_point now) noexcept {
   do {
-    sessions_.admit_waiters(now);
+    sessions_.admit(now);
   } while (nodes_.flush(now));
 }
 
@@ -63,6 +94,7 @@ void driver::close() {
   phase_ = phase::signalling;
   close_by_ = now + settings_.node_timeout;
   sessions_.close(now);
+  start_paced(paced_.size());  // they fail
   inspections_.for_each([](inspection& one) { one.close(); });
   scheduler_.timers().set(*this, now + settings_.node_timeout / 2);
 }
@@ -72,7 +104,7 @@ void driver::on_time(core::time_point now) noexcept {
     // A signal that has not got through by now is held up by the user's code.
     phase_ = phase::releasing;
     sessions_.release_unsignalled(now);
-    scheduler_.timers().set(*this, close_by_);
+    scheduler_.set_timeout(*this, close_by_);
   } else if (phase_ == phase::releasing) {
     finish(now);
   }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "client/timeout_clock.h"
 #include "client/timer_queue.h"
 #include "core/safety/jitter.h"
 #include "platform/event_loop.h"
@@ -20,6 +21,8 @@ class scheduler {
 
   [[nodiscard]] platform::event_loop& loop() const noexcept { return loop_; }
   [[nodiscard]] timer_queue& timers() noexcept { return timers_; }
+  [[nodiscard]] timeout_clock& timeouts() noexcept { return timeouts_; }
+  void set_timeout(timer& t, core::time_point at) { timers_.set(t, at, timer_kind::timeout); }
 
   [[nodiscard]] core::time_point now() const noexcept { return loop_.now(); }
   // How far this machine's wall clock is ahead of now(), which was just read as `at`.
@@ -50,6 +53,7 @@ class scheduler {
  private:
   platform::event_loop& loop_;
   timer_queue timers_;
+  timeout_clock timeouts_;
   std::array<std::uint64_t, 32> random_{};
   std::size_t random_left_ = 0;
   core::jitter jitter_;

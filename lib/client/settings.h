@@ -17,7 +17,8 @@ namespace redlock::client {
 // Only the simulator changes these, so that its small worlds reach them.
 struct internal_limits {
   core::milliseconds attempt = core::default_attempt_limit;  // G8
-  std::size_t watchers_per_iteration = 1000;
+  std::size_t slice = 1000;  // of each kind of work in one iteration (A5)
+  std::size_t window = 256;  // the least; even a busy master answers so many commands in 10 ms
   std::size_t batch_items = protocol::batch_items_max;
 };
 

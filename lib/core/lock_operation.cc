@@ -4,8 +4,7 @@ namespace redlock::core {
 
 lock_operation::lock_operation(const lock_config& config, const operation_id& id,
                                const node_view& nodes)
-    : lock_(config, id, nodes),
-      scheduler_(config, lock_, nodes, config.mode == lock_mode::permit ? lock_.random()() : 0) {}
+    : lock_(config, id, nodes), scheduler_(config, lock_, nodes) {}
 
 // The scheduler may add hints to the commands that the kernel sends.
 template <class Input>
@@ -138,7 +137,12 @@ void lock_operation::holder_saw_expiry(time_point now, outbox& out) noexcept {
   run_kernel(out, [&] { lock_.resend_releases(now, out); });
 }
 
-void lock_operation::on_timer(time_point now, outbox& out) noexcept {
+void lock_operation::on_timer(time_point read_until, time_point now, outbox& out) noexcept {
+  lock_.on_timer(read_until);
+  catch_up(now, out);
+}
+
+void lock_operation::catch_up(time_point now, outbox& out) noexcept {
   advance(now, out);
   run_kernel(out, [&] {
     lock_.resend_releases(now, out);
@@ -165,7 +169,7 @@ void lock_operation::on_wakeup(const wakeup& w, time_point now, outbox& out,
 
 void lock_operation::on_prompt(time_point now, outbox& out) noexcept {
   scheduler_.on_prompt();
-  on_timer(now, out);
+  catch_up(now, out);
 }
 
 void lock_operation::on_nodes_changed(const node_view& nodes, time_point now,
@@ -181,7 +185,7 @@ void lock_operation::on_nodes_changed(const node_view& nodes, time_point now,
 
 void lock_operation::on_clock_step(node_id n, time_point now, outbox& out) noexcept {
   lock_.on_clock_step(n, now, out);
-  on_timer(now, out);
+  catch_up(now, out);
 }
 
 bool lock_operation::wants(const command& c, time_point now) const noexcept {
@@ -189,8 +193,8 @@ bool lock_operation::wants(const command& c, time_point now) const noexcept {
   return c.what == verb::leave || lock_.wants(c, now);
 }
 
-time_point lock_operation::next_timer() const noexcept {
-  const time_point at = lock_.next_timer();
+time_point lock_operation::next_deadline() const noexcept {
+  const time_point at = lock_.next_deadline();
   return lock_.state() == lock_state::idle ? std::min(at, scheduler_.next_timer()) : at;
 }
 

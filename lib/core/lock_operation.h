@@ -56,7 +56,9 @@ class lock_operation {
 
   // ---- The client's inputs ----
 
-  void on_timer(time_point now, outbox& out) noexcept;  // early and late calls are harmless
+  // Early and late calls are harmless. A round times out only if its deadline is not after
+  // `read_until`: all replies that arrived before that time have been passed to on_reply().
+  void on_timer(time_point read_until, time_point now, outbox& out) noexcept;
   void on_reply(reply r, time_point now, outbox& out) noexcept;
   // `token`: the released value that the wake-up names; `w.handed` says whether it is a token.
   void on_wakeup(const wakeup& w, time_point now, outbox& out, std::string_view token = {});
@@ -73,6 +75,11 @@ class lock_operation {
     lock_.set_nodes(nodes);
     scheduler_.set_nodes(nodes);
   }
+  // Before an input between attempts. An attempt that is not admitted shows in awaited_lane().
+  void set_admission(admission_state room) noexcept { scheduler_.set_admission(room); }
+  void set_local_slots(slot_set in_use) noexcept { scheduler_.set_local_slots(in_use); }
+  // Before its first input, if its wait began earlier.
+  void set_start(time_point at) noexcept { scheduler_.set_start(at); }
   // Before acquire() and release().
   void set_lead(std::optional<node_id> n) noexcept { scheduler_.set_lead(n); }
   void on_clock_step(node_id n, time_point now, outbox& out) noexcept;
@@ -101,7 +108,12 @@ class lock_operation {
                ? by_phase[static_cast<std::size_t>(scheduler_.where())]
                : by_state[static_cast<std::size_t>(lock_.state())];
   }
-  [[nodiscard]] time_point next_timer() const noexcept;  // `never`: none
+  // The timeout of the open round, any other deadline, and the earlier of the two. `never`: none.
+  [[nodiscard]] time_point next_timeout() const noexcept { return lock_.next_timeout(); }
+  [[nodiscard]] time_point next_deadline() const noexcept;
+  [[nodiscard]] time_point next_timer() const noexcept {
+    return std::min(next_timeout(), next_deadline());
+  }
   [[nodiscard]] bool finished() const noexcept {
     return lock_.is_over() && lock_.context().releases.owing().empty();
   }
@@ -122,6 +134,7 @@ class lock_operation {
  private:
   void advance(time_point now, outbox& out) noexcept;
   void advance_kernel(time_point now, outbox& out) noexcept;
+  void catch_up(time_point now, outbox& out) noexcept;
   void open_release(time_point now, outbox& out) noexcept;
   void abandon(errc why, time_point now, outbox& out) noexcept;
   void attach_hints(outbox& out, std::size_t from) const noexcept;

@@ -31,8 +31,11 @@ class loop_handler {
  public:
   // Called when the alarm is due, and before any other event, so that deadlines come first (C4).
   virtual void on_event(time_point now) noexcept = 0;
-  // Called before the loop waits. Returns the time of the next alarm, or `never`.
-  [[nodiscard]] virtual time_point on_iteration_end(time_point now) noexcept = 0;
+  // Called before the loop waits. The streams have delivered what arrived before `read_until`,
+  // which reaches the time of an alarm when that has rung. Returns the time of the next alarm, or
+  // `never`.
+  [[nodiscard]] virtual time_point on_iteration_end(time_point read_until,
+                                                    time_point now) noexcept = 0;
 
  protected:
   ~loop_handler() = default;

@@ -110,15 +110,17 @@ void memory_loop::run_posted() {
 }
 
 void memory_loop::begin_event() {
-  if (!std::exchange(is_in_iteration_, true)) unless_closed({}, [this] { end_iteration(); });
+  if (!std::exchange(is_in_iteration_, true)) {
+    unless_closed({}, [this, began = now()] { end_iteration(began); });
+  }
   if (handler_ != nullptr) handler_->on_event(now());
 }
 
-void memory_loop::end_iteration() {
+void memory_loop::end_iteration(platform::time_point began) {
   run_posted();
   is_in_iteration_ = false;
   if (handler_ == nullptr) return;
-  const platform::time_point at = handler_->on_iteration_end(now());
+  const platform::time_point at = handler_->on_iteration_end(began, now());
   if (at >= alarm_) return;
   alarm_ = at;
   unless_closed(at, [this, at] {

@@ -79,7 +79,7 @@ class memory_loop : public platform::virtual_loop {
   template <class F>
   void unless_closed(platform::time_point at, F f);
   void begin_event();
-  void end_iteration();
+  void end_iteration(platform::time_point began);
   void run_posted();
 
   platform::loop_handler* handler_ = nullptr;

@@ -61,7 +61,8 @@ class a_connection : public testing::Test, public connection::user, public platf
   void on_broken(protocol::refusal why, core::time_point /*now*/) noexcept override {
     broken_.push_back(std::move(why.why));
   }
-  core::time_point on_iteration_end(core::time_point /*now*/) noexcept override {
+  core::time_point on_iteration_end(core::time_point /*read_until*/,
+                                    core::time_point /*now*/) noexcept override {
     return core::never;
   }
   void on_event(core::time_point /*now*/) noexcept override {

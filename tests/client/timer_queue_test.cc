@@ -50,12 +50,16 @@ class draws {
   std::uint64_t state_;
 };
 
+bool wake_one(timer_queue& s, core::time_point now) {
+  return s.wake_one(timer_kind::deadline, now, now);
+}
+
 TEST(Schedule, HasNothingToWakeAtFirst) {
   timer_queue s;
   alarm_clock a;
   EXPECT_EQ(s.next(), core::never);
   EXPECT_FALSE(s.is_set(a));
-  EXPECT_FALSE(s.wake_one(at(1h)));
+  EXPECT_FALSE(wake_one(s, at(1h)));
 }
 
 TEST(Schedule, WakesOnceAtItsTimeAndNotBefore) {
@@ -64,13 +68,13 @@ TEST(Schedule, WakesOnceAtItsTimeAndNotBefore) {
   s.set(a, at(5ns));
   EXPECT_TRUE(s.is_set(a));
   EXPECT_EQ(s.next(), at(5ns));
-  EXPECT_FALSE(s.wake_one(at(4ns)));
+  EXPECT_FALSE(wake_one(s, at(4ns)));
   EXPECT_EQ(a.woken, 0);
-  EXPECT_TRUE(s.wake_one(at(5ns)));
+  EXPECT_TRUE(wake_one(s, at(5ns)));
   EXPECT_EQ(a.woken, 1);
   EXPECT_EQ(a.last, at(5ns));
   EXPECT_FALSE(s.is_set(a));
-  EXPECT_FALSE(s.wake_one(at(1h)));
+  EXPECT_FALSE(wake_one(s, at(1h)));
   EXPECT_EQ(a.woken, 1);
 }
 
@@ -78,7 +82,7 @@ TEST(Schedule, TellsTheTimeThatItIsAndNotTheOneThatWasSet) {
   timer_queue s;
   alarm_clock a;
   s.set(a, at(5ns));
-  EXPECT_TRUE(s.wake_one(at(70ns)));
+  EXPECT_TRUE(wake_one(s, at(70ns)));
   EXPECT_EQ(a.last, at(70ns));
 }
 
@@ -89,8 +93,8 @@ TEST(Schedule, KeepsOnlyTheLastTimeThatWasSet) {
     s.set(a, at(5ns));
     s.set(a, at(later));
     EXPECT_EQ(s.next(), at(later));
-    EXPECT_TRUE(s.wake_one(at(9ns)));
-    EXPECT_FALSE(s.wake_one(at(1h)));
+    EXPECT_TRUE(wake_one(s, at(9ns)));
+    EXPECT_FALSE(wake_one(s, at(1h)));
     EXPECT_EQ(a.woken, 1);
   }
 }
@@ -105,7 +109,7 @@ TEST(Schedule, TakesNeverForClear) {
   EXPECT_FALSE(s.is_set(a));
   EXPECT_EQ(s.next(), core::never);
   s.clear(a);  // again: harmless
-  EXPECT_FALSE(s.wake_one(at(1h)));
+  EXPECT_FALSE(wake_one(s, at(1h)));
 }
 
 TEST(Schedule, LetsWhatIsWokenSetItselfAndClearOthers) {
@@ -120,7 +124,7 @@ TEST(Schedule, LetsWhatIsWokenSetItselfAndClearOthers) {
   s.set(first, at(1ns));
   s.set(second, at(2ns));
   for (int i = 1; i <= 3; ++i) {
-    EXPECT_TRUE(s.wake_one(at(9ns)));
+    EXPECT_TRUE(wake_one(s, at(9ns)));
     EXPECT_EQ(first.woken, i);
   }
   EXPECT_EQ(second.woken, 0);
@@ -141,7 +145,7 @@ TEST(Schedule, WakesInTheOrderOfTimesWhateverWasSetAndClearedBefore) {
     std::erase_if(left, [&](const auto& entry) { return entry.second == &cleared; });
     for (const auto& [t, a] : left) {
       ASSERT_EQ(s.next(), t);
-      ASSERT_TRUE(s.wake_one(t));
+      ASSERT_TRUE(wake_one(s, t));
     }
     ASSERT_EQ(s.next(), core::never);
     for (const alarm_clock& a : all) ASSERT_EQ(a.woken, &a == &cleared ? 0 : 1);
@@ -200,7 +204,7 @@ class schedule_and_its_oracle {
     const bool due = !expected_.empty() && expected_.begin()->first <= now_;
     std::vector<int> before;
     for (const alarm_clock& a : all_) before.push_back(a.woken);
-    ASSERT_EQ(schedule_.wake_one(now_), due);
+    ASSERT_EQ(wake_one(schedule_, now_), due);
     const alarm_clock* woken = nullptr;
     for (std::size_t i = 0; i < all_.size(); ++i) {
       if (all_[i].woken == before[i]) continue;

@@ -10,7 +10,7 @@ redlock_test(operation_test
   SOURCES operation_grant_test.cc operation_wait_test.cc operation_hold_test.cc operation_loss_test.cc operation_refill_test.cc
           operation_release_test.cc operation_bounds_test.cc operation_guard_test.cc operation_handover_test.cc
           operation_fence_test.cc operation_queue_test.cc operation_semaphore_test.cc operation_shared_test.cc
-          operation_tie_test.cc operation_forgotten_vote_test.cc
+          operation_tie_test.cc operation_forgotten_vote_test.cc operation_admission_test.cc
   LINK redlock_core LABEL unit)
 set_tests_properties(operation_test PROPERTIES COST 100)  # it takes long, so it goes first
 

@@ -302,8 +302,13 @@ class conversation {
     if (op_.next_timer() <= now_) wake();
   }
   void skip(nanoseconds span) { now_ += span; }  // and does not even wake
+  // A timer, before the replies of the last `unread` have been read.
+  void wake_with_unread(nanoseconds unread) {
+    say([&] { op_.on_timer(now_ - unread, now_, out_); });
+  }
+  void set_admission(admission_state room) { op_.set_admission(room); }
   void wake() {
-    say([&] { op_.on_timer(now_, out_); });
+    say([&] { op_.on_timer(now_, now_, out_); });
     EXPECT_TRUE(op_.next_timer() > now_ || out_.has_event() || out_.defers_attempt())
         << "a busy loop";
   }

@@ -146,7 +146,7 @@ TEST(AnEntrance, HasALineForEachWayToWantTheResource) {  // W12
   EXPECT_TRUE(e.enter(all[1], lock_mode::permit, waits)) << "it may share what the reader cannot";
   EXPECT_TRUE(e.enter(all[2], lock_mode::exclusive, waits));
   EXPECT_FALSE(e.enter(all[3], lock_mode::permit, waits));
-  EXPECT_EQ(e.waiters(), (std::array<local_queue::place*, 3>{&all[2], &all[0], &all[1]}));
+  EXPECT_EQ(e.waiters(), (std::array<local_queue::place*, 2>{&all[2], &all[0]}));
   EXPECT_FALSE(e.is_due());
   e.leave(all[1], lock_mode::permit, held, start);
   EXPECT_EQ(e.next().of, &all[3]);

@@ -62,14 +62,14 @@ TEST(Operation, TriesForEverInConstantMemoryAndWithoutAllocating) {
     while (c.where() != state::acquiring) {
       now = std::max(now, c.next_timer());
       out.clear();
-      c.on_timer(now, out);
+      c.on_timer(now, now, out);
     }
   }
   EXPECT_EQ(c.attempt(), 100'001U);
   EXPECT_EQ(allocations, before);
   c.cancel(now, out);
   now += 1h;
-  c.on_timer(now, out);
+  c.on_timer(now, now, out);
   EXPECT_TRUE(c.finished()) << "all keys must have expired";
 }
 

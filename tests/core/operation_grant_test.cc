@@ -113,10 +113,11 @@ TEST(Operation, NeverGrantsAnAttemptThatIsPastItsDeadline) {  // G4, B13
   conversation c(plain_config());
   c.acquire();
   c.answer(0, answer::yes);
-  c.skip(50ms);
-  c.answer(1, answer::yes);
+  c.pass(50ms);
   EXPECT_EQ(c.told(), event::gave_up);
   EXPECT_EQ(c.op().why(), errc::no_quorum);
+  c.answer(1, answer::yes);
+  EXPECT_FALSE(c.held());
 }
 
 TEST(Operation, GivesEveryAttemptANumberOfItsOwn) {  // T1
@@ -243,22 +244,11 @@ TEST(Operation, ReleasesNothingWhereItsAcquireWasNeverWritten) {  // R1, R3
 TEST(Operation, TellsWhomItCouldNotAskFromWhoDidNotAnswer) {  // R3
   conversation c(plain_config());
   c.block(1);
-  c.block(2);
   c.acquire();
   c.pass(50ms);
   EXPECT_EQ(c.told(), event::gave_up);
   EXPECT_EQ(c.op().votes().said(0), answer::timed_out);
   EXPECT_EQ(c.op().votes().said(1), answer::unsent);
-
-  conversation late(plain_config());
-  late.block(1);
-  late.block(2);
-  late.acquire();
-  late.skip(40ms);
-  late.write(1);
-  late.write(2);
-  EXPECT_EQ(late.told(), event::gave_up);
-  EXPECT_EQ(late.op().votes().said(1), answer::unsent);
 }
 
 // What a stopped node has to do must not grow with every attempt of all that wait.

@@ -193,7 +193,7 @@ void world::connect(node_id n) {
 void world::pass(core::nanoseconds span, bool awake) {
   now_ += span;
   if (!awake || op_.next_timer() > now_) return;
-  say([&] { op_.on_timer(now_, out_); });
+  say([&] { op_.on_timer(now_, now_, out_); });
   must(op_.next_timer() > now_ || out_.has_event() || out_.defers_attempt(), "no busy loop");
   must(!is_in(lock_operation::state::held) || now_ < op_.valid_until(),
        "not held past its validity");

@@ -260,6 +260,7 @@ TEST_F(batches, survive_a_flushed_script_cache) {  // B3
 
 TEST_F(batches, are_not_resent_behind_a_later_command_for_their_key) {  // B3
   connect({as_user(nodes[0], {"~redlock:[01]", "~redlock-queue:*", "&*", "+@all"})});
+  const std::uint64_t before = locks->metrics().attempts;
   pending<lease> overtaken(locks->acquire_async("0"));
   pending<lease> resent(locks->acquire_async("1"));
   pending<lease> forbidden(locks->acquire_async("2"));
@@ -268,9 +269,8 @@ TEST_F(batches, are_not_resent_behind_a_later_command_for_their_key) {  // B3
   EXPECT_TRUE(succeeded(reader));
   EXPECT_TRUE(succeeded(outcome(resent)));
   EXPECT_TRUE(failed_with(errc::bad_configuration, outcome(forbidden)));
-  const result<lease> dropped = outcome(overtaken);
-  ASSERT_FALSE(dropped);
-  EXPECT_EQ(count(dropped.error(), answer::unsent), 1U) << dropped.error().message();
+  EXPECT_TRUE(failed_with(errc::held_by_other, outcome(overtaken)));
+  EXPECT_EQ(locks->metrics().attempts, before + 5) << "it was dropped, and reopened (A4)";
 }
 
 TEST_F(batches, renew_and_release_on_a_server_out_of_memory) {

@@ -110,7 +110,10 @@ TEST(a_thousand_waiting_acquires, get_their_locks_when_the_nodes_are_back) {
   for (std::size_t i = 0; i < many; ++i) {
     acquiring.emplace_back(locks.acquire_async(std::to_string(i), {.wait = wait_forever}));
   }
-  EXPECT_TRUE(eventually([&] { return locks.metrics().attempts >= many; }));
+  EXPECT_TRUE(eventually([&] {
+    const metrics m = locks.metrics();
+    return m.attempts + m.admission_queue >= many;
+  }));
   EXPECT_TRUE(
       throughout(5 * short_node_timeout, [&] { return locks.metrics().acquiring == many; }));
   for (redis_server& n : nodes) n.cont();

@@ -36,7 +36,7 @@ void meddle(request_port& port) noexcept {
 }  // namespace
 
 acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& lock,
-                                     const node_view& /*nodes*/, std::uint64_t /*seed*/)
+                                     const node_view& /*nodes*/)
     : config_(&config), lock_(lock), last_votes_(config.nodes, config.quorum) {}
 
 void acquire_scheduler::start(request_port& port) noexcept {

@@ -115,6 +115,8 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(counts_permits),
     REDLOCK_SIM_KNOB(attempt_limit_ms),
     REDLOCK_SIM_KNOB(watchers),
+    REDLOCK_SIM_KNOB(window),
+    REDLOCK_SIM_KNOB(burst),
     REDLOCK_SIM_KNOB(batch_items),
     REDLOCK_SIM_KNOB(unindexed),
     REDLOCK_SIM_KNOB(stale_tokens),
@@ -141,7 +143,8 @@ constexpr std::array faults{&fault_profile::hand_over,     &fault_profile::unfai
                             &fault_profile::short_ttl_ms,  &fault_profile::min_validity_ms,
                             &fault_profile::twins,         &fault_profile::sets,
                             &fault_profile::odd_options,   &fault_profile::rollouts,
-                            &fault_profile::zone_us,       &fault_profile::fragment};
+                            &fault_profile::zone_us,       &fault_profile::fragment,
+                            &fault_profile::burst,         &fault_profile::window};
 
 void draw_users(fault_profile& w, chance& c) {
   w.nodes = c.of_1000(100) ? c.between(6, 7) : c.between(1, 5);
@@ -388,12 +391,36 @@ void draw_broken_leads(fault_profile& w, chance& c) {
   w.cut = c.between(10, 40);
 }
 
+// Many more acquires at once than the windows take, from clients that may be paused.
+void draw_burst(fault_profile& w, chance& c) {
+  w = {.nodes = c.between(1, 5), .clients = c.between(1, 2), .ttl_ms = 3'000, .renews = 1};
+  w.burst = 1;
+  w.users = w.claims = c.between(20, 40);
+  w.window = c.between(1, 6);
+  w.watchers = c.of_1000(500) ? c.between(1, 8) : 1'000;
+  w.wait_ms = c.of_1000(400) ? 0 : c.of_1000(500) ? c.between(1, 5) : 300;
+  w.hold_ms = 30;
+  w.cancels = 30;
+  w.spread_us = 100;
+  w.delay_us = 2'000;
+  w.fair = w.wakeups = c.of_1000(500) ? 1 : 0;
+  w.readers = c.of_1000(700) ? c.between(500, 1000) : 0;
+  w.owners = c.of_1000(400) ? 500 : 0;
+  w.fenced = c.of_1000(300) ? 1 : 0;
+  w.permits = c.between(2, 16);
+  w.permit_claims = c.of_1000(300) ? 900 : 0;
+  if (c.of_1000(500)) return;
+  w.pause = 2;
+  w.pause_ms = 100;
+}
+
 // Long node timeouts, faults in the middle of a round, and limits that a small world reaches.
 void draw_limits(fault_profile& w, chance& c) {
   if (c.of_1000(500)) w.watchers = c.between(1, 2);
   if (c.of_1000(300)) w.batch_items = c.between(2, 3);
   if (w.readers + w.owners > 0 && c.of_1000(400)) w.unindexed = c.between(1, 2);
   if (w.is_orderly()) return;
+  if (c.of_1000(300)) w.window = c.between(1, 4);
   const knob_value shortest_ttl = w.short_ttl_ms != 0 ? w.short_ttl_ms : w.ttl_ms;
   if (c.of_1000(250)) w.node_timeout_ms = c.between(w.node_timeout_ms, shortest_ttl / 2);
   if (c.of_1000(600)) {
@@ -460,6 +487,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(20)) draw_returning_tokens(w, c);
   if (c.of_1000(40)) draw_contention(w, c);
   if (c.of_1000(10)) draw_broken_leads(w, c);
+  if (c.of_1000(30)) draw_burst(w, c);
   return w;
 }
 

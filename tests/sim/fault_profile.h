@@ -46,11 +46,13 @@ struct fault_profile {
   knob_value cancels = 300;       // of 1000 actions during a wait; a third of that if it has no end
   knob_value spread_us = 50'000;  // of the users' first acquires
   knob_value odd_options = 0;     // of 1000 clients, for each of some rarely used options
-  knob_value rollouts = 0;        // changes of the node list
+  knob_value burst = 0;     // no fault but pauses, so that no acquire may fail for want of a quorum
+  knob_value rollouts = 0;  // changes of the node list
 
   // The library's internal limits, which small worlds reach only if they are small too.
   knob_value attempt_limit_ms = 5'000;  // G8
-  knob_value watchers = 1'000;          // told of a node's change in one turn
+  knob_value watchers = 1'000;          // the slice of each kind of work in one iteration (A5)
+  knob_value window = 256;              // A2
   knob_value batch_items = 64;
   knob_value unindexed = 8;  // holders in a hash without an index (E8)
 

@@ -76,12 +76,18 @@ void operation_checker::on_release(ns now) noexcept {
   if (was_ == state::lost) signalled_ = true;  // whoever releases has stopped
 }
 
+void operation_checker::on_timer(ns read_until) noexcept {
+  read_until_ = read_until;
+  if (read_until >= deadline()) round_.timed_out = true;
+}
+
 // States, news and timers.
 
 void operation_checker::judge(const core::lock_operation& c, const core::outbox& out,
                               const core::node_view& nodes, ns now) {
   const state is = c.where();
   seen_ = nodes;
+  started_ = std::min(started_, local(c.scheduler().started()));  // E9
   // From then on it counts under the other name (D1).
   hold_.confirmed = hold_.confirmed - nodes.duplicate;
   hold_.success_confirmed = hold_.success_confirmed - nodes.duplicate;
@@ -118,7 +124,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   if (was_ == state::adopting && round_.open) judge_adoption(is, now);
   // An operation that sees a node back before it is told leaves the release to its timer.
-  if (local(c.next_timer()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
+  if (local(c.next_deadline()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
   judge_commands(c, out, nodes, now);
   judge_asked(nodes);
   places_.judge(is, out, nodes, found_);
@@ -134,15 +140,19 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   if (is == state::releasing) {
     // A step is no input of a release.
-    expect(stepped_ || now < released_at_ + timeout(), "R4", "a release outlives its time-out");
+    expect(stepped_ || read_until_ < released_at_ + timeout(), "R4",
+           "a release outlives its time-out");
   }
+  if (c.scheduler().is_reopening() && std::exchange(last_reopened_, c.attempt()) != c.attempt())
+    ++reopened_;
   const bool expects_votes = load_.any_owes_vote();
   if (const char* wrong = ties_.check(c, out.told(), expects_votes, now))
     expect(false, "G7", wrong);
-  judge_patience(is, now);
+  judge_patience(c, now);
   judge_timer(c, now);
   was_ = is;
   goes_on_ = is == state::pausing && c.scheduler().continues_try();
+
   nodes_ = nodes;
   owner_saw_expiry_ = false;
   asked_to_renew_ = false;
@@ -259,28 +269,34 @@ void operation_checker::judge_validity(const core::lock_operation& c, core::even
   hold_.valid_until = until;
 }
 
-// The first attempt has a whole node time-out, and so has first contact.
-ns operation_checker::patience_until(state is) const noexcept {
-  const ns end = budget_end();
-  if (is == state::contacting) return std::max(end, started_ + timeout());
-  return is == state::acquiring ? std::max(end, deadline()) : end;
-}
-
 // Deadlines that no peer can put off. A client that stood still settles with its first input.
-void operation_checker::judge_patience(state is, ns now) {
+void operation_checker::judge_patience(const core::lock_operation& c, ns now) {
+  const state is = c.where();
   if (is != state::queued && is != state::contacting && is != state::acquiring &&
       is != state::pausing) {
     return;
   }
-  expect(!limited() || now < patience_until(is), "G4", "an acquire outlives its budget");
+  expect(!cancelled_, "G4", "an acquire outlives its cancellation");
+  if (is == state::acquiring) return;  // it has a timeout of its own
+  if (c.scheduler().awaits_admission()) {
+    expect(c.attempt() == reopened_ || !limited() || now < budget_end(), "A1",
+           "a retry waits for admission beyond its budget");
+    return;
+  }
+  // First contact has a whole node timeout.
+  const ns end = std::max(budget_end(), is == state::contacting ? started_ + timeout() : 0);
+  expect(!limited() || now < end, "G4", "an acquire outlives its budget");
   expect(is != state::contacting || now < contacted_ + config_.connect_timeout.count(), "G4",
          "first contact outlives its time-out");
-  expect(!cancelled_, "G4", "an acquire outlives its cancellation");
 }
 
 void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
   const core::time_point wake = c.next_timer();
   const ns at = wake == core::never ? no_time : local(wake);
+  if (c.scheduler().awaits_admission()) {
+    return expect(c.attempt() == reopened_ || !limited() || at <= std::max(now, budget_end()), "G4",
+                  "no timer for its budget");
+  }
   switch (c.where()) {
     case state::idle:
       break;
@@ -333,7 +349,8 @@ void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
 }
 
 void operation_checker::judge_wake(const core::lock_operation& c, ns now) {
-  expect(c.next_timer() == core::never || local(c.next_timer()) > now, "H1", "a busy loop");
+  expect(local(c.next_deadline()) > now && local(c.next_timeout()) > read_until_, "H1",
+         "a busy loop");
 }
 
 void operation_checker::judge_write(const core::command& cmd, ns now) {
@@ -352,7 +369,7 @@ void operation_checker::judge_write(const core::command& cmd, ns now) {
     case core::verb::renew:
       expect(current && (was_ == state::held || was_ == state::adopting), "R3",
              "a renewal is written after its round");
-      expect(now < deadline(), "R3", "a renewal is written after its deadline, or the stop signal");
+      expect(!is_past(now), "R3", "a renewal is written after its deadline, or the stop signal");
       expect(held_once_ || !voteless(nodes_).contains(cmd.node), "T3",
              "an adoption is written to a guarded node");
       break;
@@ -394,7 +411,7 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
     hold_.confirmed.insert(n);
   }
   if (since_success) refills_.on_reply(r, !no_vote, now);
-  if (r.to.what == core::verb::raise && r.to.round == round_.id && now < deadline()) {
+  if (r.to.what == core::verb::raise && r.to.round == round_.id && !is_past(now)) {
     if (r.answer != answer::yes) {
       round_.yes.erase(n);
       hold_.has_key.erase(n);
@@ -407,7 +424,7 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
     if (r.answer == answer::yes) disowned_by_.erase(n);
   }
   if (r.to.what != round_.what || r.to.round != round_.id) return;  // G5
-  if (round_.answered.contains(n) || now >= deadline()) return;
+  if (round_.answered.contains(n) || is_past(now)) return;
   round_.answered.insert(n);
   if (r.answer == answer::yes) round_.yes.insert(n);
   if (r.answer == answer::yes) note_number(n, r.fence);
@@ -440,9 +457,13 @@ ns operation_checker::deadline() const noexcept {
   const ns late = round_.start + timeout();
   if (adopts_ && !held_once_) return try_end_;
   if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
-  const bool first = attempts_ <= 1 && round_.attempt <= 1;
+  const bool first = attempts_ <= reopened_ + 1 && round_.attempt <= reopened_ + 1;
   const ns last = round_.what == core::verb::acquire ? std::min(late, try_end_) : late;
   return limited() && !first ? std::min(last, budget_end()) : last;
+}
+
+bool operation_checker::is_past(ns now) const noexcept {
+  return held_once_ ? now >= deadline() : round_.timed_out;
 }
 
 // So many nodes have not said yes that no quorum can (G4).
@@ -562,7 +583,7 @@ void operation_checker::judge_acquire(const core::command& cmd, const core::node
     round_.id = cmd.round;
     round_.attempt = last_attempt_ = cmd.attempt;
   }
-  expect(now < deadline(), "G4", "a node is asked after the deadline");
+  expect(!is_past(now), "G4", "a node is asked after the deadline");
   expect(length(cmd.ttl) == length(config_.ttl), "G2", "a TTL that was not asked for");
   expect(!round_.asked.contains(cmd.node), "G5", "a node is asked twice in one round");
   round_.asked.insert(cmd.node);
@@ -576,7 +597,7 @@ void operation_checker::judge_raise(const core::command& cmd, state is, ns now) 
   expect(round_.yes.size() >= config_.quorum, "F2", "a raise before a quorum has the key");
   expect(cmd.fence == round_.greatest && round_.numbers[cmd.node] < round_.greatest, "F2",
          "a raise to another number than the greatest");
-  expect(now < deadline(), "F2", "a raise after the deadline");
+  expect(!is_past(now), "F2", "a raise after the deadline");
 }
 
 // A round whose nodes all owed an answer began before its first command.
@@ -644,7 +665,7 @@ ns operation_checker::renewal_ttl(ns now) const noexcept {
 void operation_checker::judge_attempt(const core::lock_operation& c, const core::outbox& out,
                                       const core::node_view& nodes, ns now) {
   const bool won = acks().size() >= config_.quorum;
-  const bool late = now >= deadline();
+  const bool late = round_.timed_out;
   bool newer = false;
   for (const core::command& cmd : out.commands()) {
     const bool of_another = round_.id != 0 && cmd.round != round_.id;
@@ -660,8 +681,8 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
   const bool is_overdue_win = won && is_overdue(now);
   repeats_until_ = is_overdue_win && c.scheduler().continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
-  expect(!is_overdue_win || late || cancelled_ || is_early_ || c.scheduler().continues_try() ||
-             c.where() == state::pausing,
+  expect(!is_overdue_win || now >= deadline() || cancelled_ || is_early_ ||
+             c.scheduler().continues_try() || c.where() == state::pausing,
          "G8", "an overdue attempt is not repeated");
   expect(won || may_be_lost() || late || cancelled_, "G4", "gives up while a quorum is possible");
   const ns left = round_.start + round_.ttl - drift(round_.ttl) - now;
@@ -674,7 +695,7 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
 // One renewal round under a token that came from elsewhere. If it fails, nothing is taken back.
 void operation_checker::judge_adoption(state is, ns now) {
   const bool won = round_.yes.size() >= config_.quorum;
-  const bool late = now >= deadline();
+  const bool late = round_.timed_out;
   if (won && is_overdue(now)) {  // the next round begins, if it can
     round_.open = false;
     return;

@@ -49,6 +49,7 @@ class operation_checker {
   void on_stop_signalled() noexcept { signalled_ = true; }
   void on_clock_step(core::node_id n) noexcept;
   void on_reconnected(core::node_id n, ns now) noexcept { refills_.on_reconnected(n, now); }
+  void on_timer(ns read_until) noexcept;
   void on_wakeup(core::node_id from) noexcept { places_.on_wakeup(from); }
   void on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept;
 
@@ -102,9 +103,9 @@ class operation_checker {
   void judge_validity(const core::lock_operation& c, core::event told);
   void judge_refilled(const core::node_view& nodes, ns now);
   void judge_timer(const core::lock_operation& c, ns now);
-  [[nodiscard]] ns patience_until(core::lock_operation::state is) const noexcept;
+
   void judge_giving_up(const core::lock_operation& c, ns now);
-  void judge_patience(state is, ns now);
+  void judge_patience(const core::lock_operation& c, ns now);
   [[nodiscard]] bool is_lost(core::node_set to_ask) const noexcept;
   [[nodiscard]] bool is_surely_lost() const noexcept;
   [[nodiscard]] bool is_disowned() const noexcept;
@@ -123,6 +124,7 @@ class operation_checker {
   [[nodiscard]] ns renewal_ttl(ns now) const noexcept;
   [[nodiscard]] ns signal_at() const noexcept;
   [[nodiscard]] ns deadline() const noexcept;
+  [[nodiscard]] bool is_past(ns now) const noexcept;
   void expect(bool holds, const char* rule, const char* what) { found_.expect(holds, rule, what); }
 
   core::lock_config config_;
@@ -136,7 +138,8 @@ class operation_checker {
   // What it has seen.
   state was_ = state::idle;
   ns started_ = 0;
-  ns contacted_ = 0;  // when it could first ask
+  ns contacted_ = 0;   // when it could first ask
+  ns read_until_ = 0;  // as of its last timer
   ns released_at_ = 0;
   ns lost_at_ = 0;
   core::node_view nodes_;  // before this input
@@ -145,8 +148,10 @@ class operation_checker {
   ns try_end_ = 0;         // when that must have settled
   ns repeats_until_ = 0;   // while it repeats an overdue attempt, perhaps beyond its wait (G8)
   core::attempt_id last_attempt_ = 0;
-  std::size_t attempts_ = 0;  // begun
-  round_record round_;        // the last acquire or renew round
+  std::size_t attempts_ = 0;       // begun
+  core::attempt_id reopened_ = 0;  // of these (A4)
+  core::attempt_id last_reopened_ = 0;
+  round_record round_;  // the last acquire or renew round
   hold_record hold_;
   ns grant_start_ = 0;
   std::uint64_t number_ = 0;         // of the grant, or what it is raised to

@@ -25,9 +25,14 @@ const char* tie_checker::check(const core::lock_operation& c, core::event told, 
     if (has_seen_holder()) wrong = "a holder on a quorum does not refuse at once";
   }
   was_acquiring_ = is_acquiring;
-  changes_slot_ = c.scheduler().continues_try();
-  if (changes_slot_ && !c.scheduler().tries_another_slot() && !is_acquiring) won_ = {};  // G8
+  changes_slot_ = c.scheduler().continues_try() || c.scheduler().is_reopening();
+  if (changes_slot_ && !c.scheduler().tries_another_slot() && !is_acquiring) won_ = {};  // G8, A4
   is_active_ = c.scheduler().breaks_tie();
+  // A first attempt that is reopened starts the clock of the tie-break again (A4).
+  if (c.scheduler().is_reopening() && tries_ <= 1 && !is_active_) {
+    tries_ = 0;
+    changes_slot_ = false;
+  }
   if (is_active_ && config_.wait.count() >= 4 * timeout())
     return "a tie-break replaces a long wait";
   return wrong;

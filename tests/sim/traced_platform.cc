@@ -19,10 +19,10 @@ std::string describe_command(const core::command& c) {
 std::string describe_step(const traced_operation& c, const client::operation_input& input,
                           const core::outbox& out) {
   constexpr std::array names{
-      "acquire",        "queue",         "early attempt",  "admit",       "adopt",   "take_back",
-      "detach",         "cancel",        "renew",          "set_config",  "release", "saw expiry",
-      "stop signalled", "nodes changed", "clock step",     "reconnected", "wake-up", "prompt",
-      "reply to ",      "timer",         "forget releases"};
+      "acquire",        "queue",         "early attempt", "admit",          "adopt",   "take_back",
+      "detach",         "cancel",        "renew",         "set_config",     "release", "saw expiry",
+      "stop signalled", "nodes changed", "clock step",    "reconnected",    "wake-up", "prompt",
+      "reply to ",      "timer",         "admitted",      "forget releases"};
   std::string line = c.name() + ": " + names.at(static_cast<std::size_t>(input.what));
   if (input.reply != nullptr)
     line += describe_command(input.reply->to) + ": " + std::string(word(input.reply->answer));
@@ -58,7 +58,8 @@ void record(history& log, const core::lock_operation& c, const core::outbox& out
 client::internal_limits traced_platform::limits() const noexcept {
   const fault_profile& p = run_.profile;
   return {.attempt = core::milliseconds{p.attempt_limit_ms},
-          .watchers_per_iteration = static_cast<std::size_t>(p.watchers),
+          .slice = static_cast<std::size_t>(p.watchers),
+          .window = static_cast<std::size_t>(p.window),
           .batch_items = static_cast<std::size_t>(p.batch_items)};
 }
 
@@ -119,10 +120,19 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
     checkers_.liveness.on_input(traced, out.told());
     checkers_.contention.on_input(traced, out);
   }
+  if (run_.profile.burst != 0) check_burst(c, out.told());
   run_.seen.saw(out.told());
   if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.scheduler().nodes());
+}
+
+// A1, A4: the nodes answer at once, so a failure can only be the client's own doing.
+void traced_platform::check_burst(const core::lock_operation& c, core::event told) {
+  const bool has_failed = (told == core::event::gave_up && c.why() == errc::no_quorum) ||
+                          told == core::event::renew_failed || told == core::event::unconfirmed;
+  if (has_failed) run_.violated("A1", "the client times itself out");
+  if (told == core::event::lost) run_.violated("A5", "a lease is lost in a burst");
 }
 
 void traced_platform::pass_on(traced_operation& c, const client::operation_input& input, ns now) {
@@ -174,8 +184,10 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
       return c.rules.on_forget_releases();
     case kind::on_nodes_changed:
     case kind::on_prompt:
-    case kind::on_timer:
+    case kind::on_admitted:
       return;
+    case kind::on_timer:
+      return c.rules.on_timer(static_cast<ns>(input.number));
   }
 }
 

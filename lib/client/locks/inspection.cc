@@ -28,7 +28,7 @@ void inspection::start(core::time_point now) noexcept {
     if (at.is_up() || at.is_fresh()) {
       // What nobody answers in time has timed out, unless it is heard of otherwise.
       found_.nodes[n].answer = answer::timed_out;
-      nodes_.send_inspect(*this, {.node = n});
+      nodes_.send_inspect(*this, {.node = n}, now);
       ++pending_;
     } else {
       found_.nodes[n].answer = nodes_.table().absence(n);
@@ -36,7 +36,7 @@ void inspection::start(core::time_point now) noexcept {
     }
   }
   const auto contact = reach.fresh.empty() ? core::nanoseconds{0} : settings_.connect_timeout;
-  scheduler_.timers().set(*this, now + contact + settings_.node_timeout);
+  scheduler_.set_timeout(*this, now + contact + settings_.node_timeout);
   if (pending_ == 0) end();
 }
 
@@ -44,7 +44,7 @@ void inspection::on_settled(const core::command& c, const protocol::node_reply& 
                             core::time_point now) noexcept {
   --pending_;
   if (!ended_ && c.round == 0 && r.is_other_type && nodes_[c.node].is_up()) {
-    nodes_.send_inspect(*this, {.node = c.node, .round = 1});
+    nodes_.send_inspect(*this, {.node = c.node, .round = 1}, now);
     ++pending_;
   } else if (!ended_) {
     read(c.node, r, now);

@@ -29,6 +29,8 @@ class lock_observer {
   // Exactly one of these two ends the acquire, or the adoption.
   virtual void on_acquired(const grant& g) noexcept = 0;
   virtual void on_gave_up(failure why) noexcept = 0;
+  // The acquire has to wait for the lock, or for the nodes. May be called many times.
+  virtual void on_waiting() noexcept {}
 
   // Whether the handle considers itself held. If not, no renewal is written for it (N1, R5).
   [[nodiscard]] virtual bool is_held() const noexcept = 0;

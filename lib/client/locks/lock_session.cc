@@ -19,7 +19,8 @@ lock_session::lock_session(session_services& services,
                            std::shared_ptr<const core::lock_config> config,
                            const core::operation_id& id, std::string&& key, std::string&& token,
                            std::shared_ptr<lock_observer> observer, std::string&& name)
-    : services_(services),
+    : place(std::max<std::uint8_t>(config->permits, 1)),
+      services_(services),
       config_(std::move(config)),
       entry_(services.keys.open(std::move(key))),
       op_(*config_, id, services.nodes.view()),
@@ -34,6 +35,8 @@ lock_session::~lock_session() {
   core::check(pending_ == 0);
   if (services_.tracer != nullptr) services_.tracer->on_close(op_);
   services_.loop.timers().clear(*this);
+  services_.loop.timers().clear(round_timer_);
+  if (!admission.is_idle()) services_.admission.on_idle(admission, services_.loop.now());
   watchers::leave(*this);
   services_.keys.close(entry_);
   observer_->on_retired();
@@ -46,6 +49,7 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   const core::lock_operation::state before = op_.where();
   out.clear();
   op_.set_nodes(waiter_link::nodes_for(link()));
+  if (op_.lock().state() == core::lock_state::idle) prepare_attempt();
   input(out);
   // A copy, so that `traced` is not built in memory when there is no tracer.
   if (services_.tracer != nullptr)
@@ -64,7 +68,11 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
   }
   if (!out.commands().empty() || op_.attempt() != attempts_) count_attempts(before);
   const core::event event = out.told();
-  services_.loop.timers().set(*this, op_.next_timer());
+  const bool has_lease = is_held() || is_lost();
+  services_.loop.timers().set(*this, op_.next_deadline(),
+                              has_lease ? timer_kind::deadline : timer_kind::wait);
+  services_.loop.set_timeout(round_timer_, op_.next_timeout());
+  if (op_.lock().is_pending() || !admission.is_idle() || local_slot_ != 0) track_attempt(now);
   watch_nodes();
   if (is_held()) {
     const auto count = static_cast<std::uint8_t>(op_.nodes_held());
@@ -81,6 +89,30 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
   }
   if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
   if (is_finished()) services_.registry.retire(*this);
+}
+
+// The input may open an attempt.
+void lock_session::prepare_attempt() noexcept {
+  lane_ = op_.scheduler().next_lane();
+  op_.set_admission(services_.admission.state_for(admission, lane_));
+  op_.set_local_slots(entry_.queues.slots());
+}
+
+void lock_session::track_attempt(core::time_point now) noexcept {
+  const core::acquire_scheduler& scheduler = op_.scheduler();
+  const bool is_open = op_.lock().is_pending() && op_.lock().round().is_open();
+  if (scheduler.awaits_admission()) {
+    services_.admission.on_queued(*this, admission, scheduler.next_lane(), now);
+  } else if (is_open) {
+    services_.admission.on_open(admission, lane_, now);
+  } else {
+    services_.admission.on_idle(admission, now);
+  }
+  if (config_->mode == core::lock_mode::permit) {
+    const core::slot_id in_use = is_open || is_held() ? op_.lock().context().slot : 0;
+    local_slot_ = key_table::change_slot(entry_, local_slot_, in_use);
+  }
+  if (scheduler.is_waiting()) observer_->on_waiting();
 }
 
 void lock_session::send(const core::command& c, core::time_point now) noexcept {
@@ -113,13 +145,24 @@ void lock_session::count_attempts(core::lock_operation::state before) noexcept {
 void lock_session::acquire(core::time_point now) noexcept {
   waiter_.before_acquire(link());
   const auto early = config_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
-  if (!early) {
-    step({input_kind::acquire}, now, [&](core::outbox& out) { op_.acquire(now, out); });
-  } else if (early == core::early_attempt::none) {
-    step({input_kind::queue}, now, [&](core::outbox& out) { op_.queue(now, out); });
-  } else {
+  const bool has_followed = op_.where() == core::lock_operation::state::queued;
+  if (early == core::early_attempt::none) {
+    has_followed ? observer_->on_waiting() : follow(now);
+  } else if (early) {
     attempt_early(*early, now);
+  } else if (has_followed) {
+    admit(now, now);
+  } else {
+    step({input_kind::acquire}, now, [&](core::outbox& out) { op_.acquire(now, out); });
   }
+}
+
+void lock_session::follow(core::time_point now) noexcept {
+  step({input_kind::queue}, now, [&](core::outbox& out) { op_.queue(now, out); });
+}
+
+void lock_session::on_admitted(core::time_point now) noexcept {
+  step({input_kind::on_admitted}, now, [&](core::outbox& out) { op_.on_timer({}, now, out); });
 }
 
 void lock_session::attempt_early(core::early_attempt how, core::time_point now) noexcept {
@@ -296,7 +339,9 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
 
 void lock_session::on_time(core::time_point now) noexcept {
   notice_detached(now);
-  step({input_kind::on_timer}, now, [&](core::outbox& out) { op_.on_timer(now, out); });
+  const core::time_point read_until = services_.loop.timeouts().now();
+  step({input_kind::on_timer, static_cast<std::uint64_t>(read_until.time_since_epoch().count())},
+       now, [&](core::outbox& out) { op_.on_timer(read_until, now, out); });
 }
 
 // Empty: nobody.

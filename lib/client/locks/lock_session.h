@@ -16,6 +16,7 @@
 #include "client/locks/watchers.h"
 #include "client/nodes/sender.h"
 #include "client/timer_queue.h"
+#include "client/waiting/admission_queue.h"
 #include "client/waiting/waiter_link.h"
 #include "core/lock_operation.h"
 #include "util/rare_text.h"
@@ -43,6 +44,7 @@ struct session_services {
   session_registry& registry;
   operation_tracer* tracer;  // may be null
   command_encoder encoder;
+  admission_queue admission;
   key_table keys = {};
   config_cache config = {};
   core::outbox outbox = {};
@@ -69,6 +71,12 @@ class lock_session final : public session,
   void adopt(core::attempt_id k, core::time_point now) noexcept;
   void release_by_token(core::time_point now) noexcept;
 
+  // For an acquire that another of its owner may serve (E9). Its wait counts from `since`. After
+  // follow(), it only waits for the end of that wait, until acquire() is called.
+  void set_start(core::time_point since) noexcept { op_.set_start(since); }
+  void follow(core::time_point now) noexcept;
+
+  void on_admitted(core::time_point now) noexcept;                         // by the admission queue
   void admit(core::time_point not_before, core::time_point now) noexcept;  // REQUIRES: it queues
   // Does nothing during another early attempt. REQUIRES: it queues.
   void attempt_early(core::early_attempt how, core::time_point now) noexcept;
@@ -118,10 +126,18 @@ class lock_session final : public session,
 
   // For the registry: its places in the registry's lists, and whether to remove it.
   watchers::position watches;
+  admission_queue::ticket admission;
   std::uint32_t slot = 0;
   bool retired = false;
 
  private:
+  // The timeout of the open round. The session's own timer has all other deadlines.
+  struct round_timer final : timer {
+    explicit round_timer(lock_session& s) noexcept : session(s) {}
+    void on_time(core::time_point now) noexcept override { session.on_time(now); }
+    lock_session& session;
+  };
+
   bool wants(const core::command& c, core::time_point now) noexcept override;
   const protocol::call_words& on_write(const core::command& c,
                                        core::time_point now) noexcept override;
@@ -138,6 +154,8 @@ class lock_session final : public session,
   void trace(const operation_input& input) const noexcept;
   void tell(core::event n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
+  void prepare_attempt() noexcept;
+  void track_attempt(core::time_point now) noexcept;
   [[nodiscard]] waiter_link::context link() noexcept {
     return {op_, services_.keys, entry_, services_.nodes};
   }
@@ -156,6 +174,7 @@ class lock_session final : public session,
   core::lock_operation op_;
   const util::rare_text given_token_;  // of adopt() or release_by_token()
   const util::rare_text owner_name_;
+  round_timer round_timer_{*this};
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
   std::shared_ptr<lock_observer> observer_;
   vote_report report_;
@@ -163,6 +182,8 @@ class lock_session final : public session,
   core::attempt_id attempts_ = 0;  // counted
   waiter_link waiter_;
   std::uint8_t nodes_held_ = 0;
+  core::slot_id local_slot_ = 0;         // that it has entered in the key's local slots
+  core::lane lane_ = core::lane::first;  // of its next attempt, as of the last input
   core::lock_operation::interest interest_ =
       core::lock_operation::interest::none;  // as told to the registry
   bool closing_ = false;

@@ -34,10 +34,12 @@ struct operation_input {
     on_prompt,
     on_reply,
     on_timer,
+    on_admitted,
     forget_releases
   };
   kind what;
   // Its attempt, fence or node, if it takes one. For a reply: 1 if the operation discounts it (N9).
+  // For a timer: `read_until`.
   std::uint64_t number = 0;
   const core::reply* reply = nullptr;
 };

@@ -10,7 +10,10 @@ namespace redlock::client {
 class hold final : public lock_observer, public std::enable_shared_from_this<hold> {
  public:
   hold(owned_lock& h, const core::lock_config& t)
-      : lock_(h), config_(t), list_(&h.waiting_), position_(list_->insert(list_->end(), this)) {}
+      : lock_(h),
+        config_(t),
+        list_(&h.waiting_like(t)),
+        position_(list_->insert(list_->end(), this)) {}
 
   // True if the current hold satisfies `mode`.
   [[nodiscard]] bool covers(core::lock_mode mode) const noexcept {
@@ -57,7 +60,61 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   }
 
   void move_to(std::list<hold*>& list) noexcept {
-    list.splice(list.end(), *std::exchange(list_, &list), position_);
+    std::list<hold*>& from = *std::exchange(list_, &list);
+    const bool has_led = &from == &lock_.waiting_like(config_) && from.front() == this;
+    list.splice(list.end(), from, position_);
+    if (has_led && !from.empty()) from.front()->later(&hold::proceed);
+  }
+
+  // Calls f outside of the session's input, if it still waits then.
+  void later(void (hold::*f)(core::time_point)) {
+    lock_.scheduler_.post([self = shared_from_this(), f] {
+      if (self->is_open() && self->list_ == &self->lock_.waiting_like(self->config_))
+        ((*self).*f)(self->lock_.scheduler_.now());
+    });
+  }
+
+  // E9: the first of the list acquires. The others start their own timers once it has to wait.
+  void proceed(core::time_point now) {
+    const hold& leader = *list_->front();
+    if (&leader == this && role_ < role::trying) {
+      role_ = role::trying;
+      tries_for_ = lock_.arrivals_;
+      session_->acquire(now);
+    } else if (leader.role_ == role::waiting && role_ == role::idle) {
+      role_ = role::following;
+      session_->follow(now);
+    }
+  }
+
+  // The idle ones are at the end of the list. A call may take its own hold out.
+  template <class F>
+  void for_idle_followers(F f) {
+    auto next = list_->end();
+    while ((*std::prev(next))->role_ == role::idle) --next;
+    while (next != list_->end()) f(**next++);
+  }
+  void start_followers(core::time_point now) {
+    for_idle_followers([now](hold& one) { one.proceed(now); });
+  }
+
+  void on_waiting() noexcept override {
+    if (role_ != role::trying) return;
+    role_ = role::waiting;
+    if (list_->size() > 1) later(&hold::start_followers);
+  }
+
+  // Its try was also that of the followers that came before it began, and that can make no other.
+  void share_failure(const failure& why) {
+    if (why.code() != errc::held_by_other && why.code() != errc::no_quorum) return;
+    const core::time_point now = lock_.scheduler_.now();
+    for_idle_followers([&](hold& one) {
+      const bool is_over =
+          now - one.arrived_at_ >= one.config_.wait || one.config_.max_attempts == 1;
+      if (one.number_ > tries_for_ || !is_over) return;
+      one.refuse(*one.members_.front(), why);
+      one.end_later();
+    });
   }
 
   // Of max_locks: the session has one as long as it is not over, and stands for one of them.
@@ -103,7 +160,9 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
     }
     move_to(lock_.granted_);
     tell_granted(first);
-    for (auto next = lock_.waiting_.begin(); next != lock_.waiting_.end();) join_grant(**next++);
+    for (const std::list<hold*>& waiting : lock_.waiting_) {
+      for (auto next = waiting.begin(); next != waiting.end();) join_grant(**next++);
+    }
   }
 
   // Those of the same owner who wait for it, too, have it now.
@@ -120,6 +179,14 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   }
 
   void on_gave_up(failure why) noexcept override {
+    const bool has_waited = list_ == &lock_.waiting_like(config_);
+    if (has_waited && role_ == role::trying) share_failure(why);
+    // A follower has asked no node, but its leader has.
+    if (has_waited && role_ == role::following && why.code() == errc::held_by_other) {
+      if (const hold& leader = *list_->front(); leader.role_ == role::waiting)
+        why = leader.session_->why_waiting();
+    }
+    move_to(lock_.abandoned_);
     for (const auto& e : members_) e->observer_->on_gave_up(why);
   }
 
@@ -169,8 +236,14 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
     while (!members_.empty()) take_out(*members_.back())->observer_->on_retired();
   }
 
+  enum class role : std::uint8_t { idle, following, trying, waiting };
+
   owned_lock& lock_;
   const core::lock_config config_;
+  const core::time_point arrived_at_ = lock_.scheduler_.now();
+  const std::uint64_t number_ = ++lock_.arrivals_;
+  std::uint64_t tries_for_ = 0;  // the last number that had arrived when it began to lead
+  role role_ = role::idle;
   std::list<hold*>* list_;
   const std::list<hold*>::iterator position_;
   lock_session* session_ = nullptr;
@@ -188,7 +261,8 @@ void reentrant_session::acquire(core::time_point now) noexcept {
   if (in_->is_granted_) {
     in_->tell_granted(*this);
   } else {
-    in_->session_->acquire(now);
+    in_->session_->set_start(now);
+    in_->proceed(now);
   }
 }
 
@@ -267,7 +341,7 @@ result<reentrant_session*> owned_lock::enter(const core::lock_config& t,
   const auto its_hold = std::make_shared<hold>(*this, t);
   its_hold->session_ = sessions_.open(t, scheduler_.draw_base(), key_, {}, its_hold, owner_name_);
   if (its_hold->session_ == nullptr) {
-    waiting_.erase(its_hold->position_);
+    its_hold->list_->erase(its_hold->position_);
     return session_table::too_many();
   }
   return &its_hold->add(std::move(made));

@@ -1,6 +1,7 @@
 // reentrant_session: locks that belong to an owner (lock_options::owner). The first acquire takes
 // the lock with a lock_session. Later acquires of that owner share it without asking the nodes, and
-// the last lease releases the lock (rules E).
+// the last lease releases the lock (rules E). Of the acquires that one grant would serve, only the
+// first asks the nodes (E9).
 //
 //     member ──┐
 //     member ──┼── hold ── session        one owner, one key, one mode
@@ -9,6 +10,8 @@
 #ifndef REDLOCK_LIB_CLIENT_LOCKS_REENTRANT_SESSION_H
 #define REDLOCK_LIB_CLIENT_LOCKS_REENTRANT_SESSION_H
 
+#include <algorithm>
+#include <array>
 #include <list>
 #include <memory>
 #include <string>
@@ -67,19 +70,27 @@ class owned_lock {
                                                  std::shared_ptr<lock_observer> observer);
 
   [[nodiscard]] bool is_empty() const noexcept {
-    return granted_.empty() && waiting_.empty() && abandoned_.empty() && !has_lost();
+    return granted_.empty() && abandoned_.empty() && !has_lost() &&
+           std::ranges::all_of(waiting_, &std::list<hold*>::empty);
   }
 
  private:
   friend class hold;
   [[nodiscard]] bool has_lost() const noexcept;
   [[nodiscard]] static failure lost_before();
+  [[nodiscard]] std::list<hold*>& waiting_like(const core::lock_config& t) noexcept {
+    return waiting_[(t.mode == core::lock_mode::shared ? 2U : 0U) +
+                    (t.wait > core::nanoseconds{0} ? 1U : 0U)];
+  }
 
   scheduler& scheduler_;
   session_table& sessions_;
   const std::string key_, owner_name_;
-  // Each hold is in one of these. An abandoned one has no members, and is about to end.
-  std::list<hold*> granted_, waiting_, abandoned_;
+  // Each hold is in one of these. An abandoned one is about to end.
+  std::list<hold*> granted_, abandoned_;
+  // By mode, with and without a wait. The first of each list leads, and the others follow it.
+  std::array<std::list<hold*>, 4> waiting_;
+  std::uint64_t arrivals_ = 0;
   // Of leases that were lost, and may not have been released yet.
   std::vector<std::weak_ptr<lock_observer>> lost_;
 };

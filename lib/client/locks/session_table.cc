@@ -7,14 +7,16 @@ namespace redlock::client {
 session_table::session_table(scheduler& loop, const settings& config, node_pool& nodes,
                              status_cache& status, operation_tracer* tracer)
     : max_locks_(config.max_locks),
+      slice_(config.limits.slice),
       services_{.loop = loop,
                 .nodes = nodes,
                 .status = status,
                 .registry = *this,
                 .tracer = tracer,
-                .encoder = {config.client_name, nodes.channel()}},
-      node_watchers_(config.limits.watchers_per_iteration),
-      lead_watchers_(config.limits.watchers_per_iteration) {}
+                .encoder = {config.client_name, nodes.channel()},
+                .admission = {loop, config, nodes, status, *this}},
+      node_watchers_(slice_),
+      lead_watchers_(slice_) {}
 
 lock_session* session_table::open(const core::lock_config& t, const core::operation_id& id,
                                   std::string key, std::string token,
@@ -76,6 +78,22 @@ void session_table::on_wakeup(core::node_id from, const protocol::call_message& 
 void session_table::notify_watchers(core::time_point now) noexcept {
   node_watchers_.tell_some(now);
   lead_watchers_.tell_some(now);
+}
+
+void session_table::admit(core::time_point now) noexcept {
+  std::size_t count = 0;
+  do {  // an admitted attempt may end at once, which moves its local queue
+    services_.keys.admit(services_.loop, now);
+    count = services_.admission.admit(slice_ - admitted_, now);
+    admitted_ += count;
+  } while (count > 0);
+}
+
+bool session_table::end_iteration(core::time_point now) noexcept {
+  sessions_.sweep();
+  admitted_ = 0;
+  return services_.admission.on_iteration_end(now) || node_watchers_.has_untold() ||
+         lead_watchers_.has_untold();
 }
 
 void session_table::close(core::time_point now) noexcept {

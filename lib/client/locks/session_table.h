@@ -13,7 +13,9 @@
 namespace redlock::client {
 
 // Thread safety: the loop thread.
-class session_table final : public node_pool::observer, private session_registry {
+class session_table final : public node_pool::observer,
+                            private session_registry,
+                            private admission_queue::handler {
  public:
   session_table(scheduler& loop, const settings& config, node_pool& nodes, status_cache& status,
                 operation_tracer* tracer);
@@ -30,13 +32,11 @@ class session_table final : public node_pool::observer, private session_registry
   void keep_place() noexcept { ++kept_; }
   void give_up_place() noexcept { --kept_; }
 
-  // The work at the end of an iteration.
+  // The work at the end of an iteration, in this order. admit() may be repeated, and
+  // end_iteration() returns true if work is left for the next one.
   void notify_watchers(core::time_point now) noexcept;
-  [[nodiscard]] bool has_watchers_to_notify() const noexcept {
-    return node_watchers_.has_untold() || lead_watchers_.has_untold();
-  }
-  void admit_waiters(core::time_point now) noexcept { services_.keys.admit(services_.loop, now); }
-  void sweep() noexcept { sessions_.sweep(); }
+  void admit(core::time_point now) noexcept;
+  [[nodiscard]] bool end_iteration(core::time_point now) noexcept;
 
   // The steps of a shutdown. close() ends all waits, and signals all leases.
   void close(core::time_point now) noexcept;
@@ -51,11 +51,14 @@ class session_table final : public node_pool::observer, private session_registry
   void on_wakeup(core::node_id from, const protocol::call_message& m,
                  core::time_point now) noexcept override;
   void watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept override;
+  void on_stalled(core::time_point now) noexcept override { on_queues_changed(now); }
   void on_over() noexcept override { --active_; }
   void on_ended(lock_session& s) noexcept override;
   void retire(lock_session& s) noexcept override { sessions_.retire(s); }
 
   const std::size_t max_locks_;
+  const std::size_t slice_;
+  std::size_t admitted_ = 0;  // in this iteration
   session_services services_;
   watchers node_watchers_;  // told when a node connects or disconnects
   watchers lead_watchers_;  // told of that, and when a node falls silent

@@ -18,6 +18,22 @@ std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
          std::to_string(t.ttl.count()) + " ms";
 }
 
+// The faults that an attempt would have met, had it been admitted (A3).
+core::ballot absences(const core::lock_config& config, const node_pool& pool,
+                      core::time_point now) {
+  core::ballot b(config.nodes, config.quorum);
+  for (const core::node_id n : b.pending()) {
+    if (!pool[n].is_up()) {
+      b.cast(n, core::vote::fault, pool.table().absence(n));
+    } else if (pool.view().guarded.contains(n)) {
+      b.cast(n, core::vote::fault, answer::guarded);
+    } else if (pool[n].commands().quiet_since() <= now - config.node_timeout) {
+      b.cast(n, core::vote::fault, answer::timed_out);
+    }
+  }
+  return b;
+}
+
 }  // namespace
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
@@ -35,7 +51,8 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
   if (code == errc::held_by_other && op.attempt() == 0) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
-  const core::ballot& b = op.votes();
+  const bool was_stalled = code == errc::no_quorum && op.scheduler().was_stalled();
+  const core::ballot b = was_stalled ? absences(op.config(), pool, now) : op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
@@ -78,6 +95,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
       one.left = said[n].key_left;
     }
   }
+  if (was_stalled) detail = "the nodes stopped answering while the attempt waited for admission";
   if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);
   if (code == errc::lost && was_held && now >= op.valid_until()) detail = ran_out;
   return {code, votes, std::move(nodes), std::move(detail)};

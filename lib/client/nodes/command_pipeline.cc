@@ -41,7 +41,7 @@ command_pipeline::command_pipeline(scheduler& loop, const settings& config, conn
       server_(server),
       handler_(h),
       calls_(server, to.out(), config.limits.batch_items),
-      window_(config.node_timeout / 4) {}
+      window_(config.limits.window, config.node_timeout) {}
 
 void command_pipeline::open() noexcept {
   is_open_ = true;
@@ -180,19 +180,19 @@ void command_pipeline::end_write(core::time_point now) noexcept {
   }
 }
 
-void command_pipeline::expect_reply(const sent& s) noexcept {
+void command_pipeline::expect_reply(sent s) noexcept {
   if (pending_.empty()) {
     waiting_since_ = s.at;
-    auto& timers = scheduler_.timers();
-    if (!timers.is_set(*this)) timers.set(*this, s.at + settings_.node_timeout);
+    if (!scheduler_.timers().is_set(*this))
+      scheduler_.set_timeout(*this, s.at + settings_.node_timeout);
   }
+  s.place = window_.on_written(s.rank);
   pending_.push(s);
-  window_.on_written(s.rank);
 }
 
 command_pipeline::sent command_pipeline::take_answered() noexcept {
   sent oldest = pending_.pop();
-  window_.on_answered(oldest.rank, connection_.heard_at() - oldest.at);
+  window_.on_answered(oldest.rank, oldest.place, connection_.heard_at() - oldest.at);
   return oldest;
 }
 
@@ -385,17 +385,17 @@ void command_pipeline::publish_load() noexcept {
 // new connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
   if (pending_.empty()) return;
-  const core::time_point hung =
-      std::max(waiting_since_, connection_.heard_at()) + settings_.hung_timeout;
+  const core::time_point read_until = scheduler_.timeouts().now();
+  const core::time_point hung = quiet_since() + settings_.hung_timeout;
   const core::time_point late = pending_.front().at + settings_.node_timeout;
-  if (now >= hung) {
+  if (read_until >= hung) {
     handler_.fail({"the server has stopped answering"}, now);
     return;
   }
   // Also while it is silent: it may answer, and then fall silent again.
-  const core::time_point next = now >= late ? now + settings_.node_timeout : late;
-  scheduler_.timers().set(*this, std::min(hung, next));
-  if (now >= late) handler_.on_silence(now);
+  const core::time_point next = read_until >= late ? now + settings_.node_timeout : late;
+  scheduler_.set_timeout(*this, std::min(hung, next));
+  if (read_until >= late) handler_.on_silence(now);
 }
 
 }  // namespace redlock::client

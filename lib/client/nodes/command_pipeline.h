@@ -17,6 +17,7 @@
 #include "client/nodes/resend_list.h"
 #include "client/nodes/send_queue.h"
 #include "client/nodes/sender.h"
+#include "client/nodes/window.h"
 #include "client/scheduler.h"
 #include "client/settings.h"
 #include "client/status_cache.h"
@@ -80,6 +81,18 @@ class command_pipeline final : private timer {
   [[nodiscard]] bool is_busy() const noexcept {
     return !queue_.empty() || !pending_.empty() || !rejected_.empty();
   }
+  // Whether an attempt would be written at once, and its window takes more than the attempts and
+  // retries that are open (A2).
+  [[nodiscard]] bool has_room(std::size_t attempts, std::size_t retries) const noexcept {
+    const std::size_t ahead =
+        window_.under_way() + queue_.size() - queue_.size_of(rank::background);
+    return std::max(ahead, attempts) < window_.size() && !connection_.is_blocked() &&
+           (retries == 0 || retries < window_.size_for_retries());
+  }
+  // Since when the node has owed a reply and sent nothing; `never` if it owes none.
+  [[nodiscard]] core::time_point quiet_since() const noexcept {
+    return pending_.empty() ? core::never : std::max(waiting_since_, connection_.heard_at());
+  }
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 
  private:
@@ -94,6 +107,7 @@ class command_pipeline final : private timer {
     queued q;
     client::rank rank = client::rank::urgent;
     bool joins_previous = false;  // both are items of one batch
+    std::uint32_t place = 0;      // in the window
     core::time_point at{};
   };
   // A command that the node did not run, and that can be sent in another form (B3).
@@ -119,7 +133,7 @@ class command_pipeline final : private timer {
   void settle_votes(const protocol::node_reply& as, core::time_point now) noexcept;
   [[nodiscard]] static bool is_vote(const queued& q) noexcept;
   static void settle(const queued& q, const protocol::node_reply& r, core::time_point now) noexcept;
-  void expect_reply(const sent& s) noexcept;
+  void expect_reply(sent s) noexcept;
   void append(const queued& q, rank r, call_writer::call_options how,
               core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;

@@ -16,6 +16,7 @@ std::vector<std::uint64_t> names_of(const std::vector<endpoint>& nodes) {
 
 node_pool::node_pool(scheduler& loop, const settings& config, status_cache& status)
     : scheduler_(loop),
+      node_timeout_(config.node_timeout),
       table_(config.nodes.size(), config.guard),
       queues_{names_of(config.nodes)},
       channel_(protocol::hexadecimal(loop.draw_base())),
@@ -44,13 +45,15 @@ command_pipeline& node_pool::pipeline_of(core::node_id n) noexcept {
 
 void node_pool::send(sender& from, const core::command& c, core::time_point now) {
   pipeline_of(c.node).enqueue(from, c);
+  queued_since_ = std::min(queued_since_, now);
   if (c.queue == core::queueing::call) write_first_ = c.node;
   if (c.what == core::verb::join && std::exchange(must_subscribe_, false)) {
     for (const auto& n : nodes_) n->subscribe(channel_, now);
   }
 }
 
-void node_pool::send_inspect(sender& from, const core::command& c) {
+void node_pool::send_inspect(sender& from, const core::command& c, core::time_point now) {
+  queued_since_ = std::min(queued_since_, now);
   pipeline_of(c.node).enqueue_inspect(from, c);
 }
 
@@ -58,9 +61,11 @@ bool node_pool::flush(core::time_point now) noexcept {
   bool has_work = false;
   for (const auto& n : nodes_) has_work = n->commands().take_flush_request() || has_work;
   if (!has_work) return false;
+  const core::time_point queued = std::min(std::exchange(queued_since_, core::never), now);
   // The lead comes first, since it wakes the next waiter.
   nodes_[std::exchange(write_first_, core::node_id{0})]->commands().flush(now);
   for (const auto& n : nodes_) n->commands().flush(now);
+  scheduler_.timeouts().on_written(queued, scheduler_.now(), node_timeout_);
   return true;
 }
 

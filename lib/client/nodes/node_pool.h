@@ -34,7 +34,7 @@ class node_pool final : private timer, private node_session::coordinator {
 
   // These queue a command until flush(). REQUIRES: its node is up or fresh.
   void send(sender& from, const core::command& c, core::time_point now);
-  void send_inspect(sender& from, const core::command& c);
+  void send_inspect(sender& from, const core::command& c, core::time_point now);
   // Returns false if there was nothing to write.
   bool flush(core::time_point now) noexcept;
 
@@ -77,6 +77,7 @@ class node_pool final : private timer, private node_session::coordinator {
   [[nodiscard]] command_pipeline& pipeline_of(core::node_id n) noexcept;
 
   scheduler& scheduler_;
+  const core::nanoseconds node_timeout_;
   observer* observer_ = nullptr;
   core::node_table table_;
   core::queue_nodes queues_;
@@ -84,6 +85,7 @@ class node_pool final : private timer, private node_session::coordinator {
   const std::string channel_;
   bool must_subscribe_;  // when an acquire first joins a queue
   core::node_id write_first_ = 0;
+  core::time_point queued_since_ = core::never;  // of the commands since the last flush()
   core::time_point median_at_{};
   std::uint64_t median_time_ = 0;
 };

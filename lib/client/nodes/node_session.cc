@@ -20,7 +20,7 @@ node_session::node_session(scheduler& loop, const settings& config, status_cache
 
 void node_session::connect(core::time_point now) noexcept {
   state_ = state::resolving;
-  scheduler_.timers().set(*this, now + settings_.connect_timeout);
+  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
   publish();
   platform::route_request request = settings_.route_to(id_);
   if (auto found = scheduler_.loop().resolve_now(request)) return on_route(*std::move(found), now);
@@ -50,7 +50,7 @@ void node_session::try_next_address(core::time_point now) noexcept {
   while (next_address_ < route_.addresses.size()) {
     // Each address gets its share of the time: one that swallows everything must not take it all.
     const auto left = static_cast<std::int64_t>(route_.addresses.size() - next_address_);
-    scheduler_.timers().set(*this, now + (deadline_ - now) / left);
+    scheduler_.set_timeout(*this, now + (deadline_ - now) / left);
     connection_.close();
     why = connection_.open(route_.addresses[next_address_++], route_.tls);
     if (why.empty()) return;
@@ -60,7 +60,7 @@ void node_session::try_next_address(core::time_point now) noexcept {
 
 void node_session::on_connected(core::time_point now) noexcept {
   state_ = state::setting_up;
-  scheduler_.timers().set(*this, deadline_);
+  scheduler_.set_timeout(*this, deadline_);
   handshake_.begin(connection_.out(), route_.who, endpoint_,
                    {.connection_name = settings_.connection_name,
                     .key_prefix = settings_.key_prefix,
@@ -85,7 +85,7 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
       break;
     case protocol::handshake::step::promoted:
       // A distant node may have used up connect_timeout before this extra round trip.
-      scheduler_.timers().set(*this, now + settings_.connect_timeout);
+      scheduler_.set_timeout(*this, now + settings_.connect_timeout);
       handshake_.record_promotion(connection_.out());
       connection_.write(now);
       break;
@@ -172,7 +172,7 @@ void node_session::fail(protocol::refusal why, core::time_point now) noexcept {
 void node_session::rest(std::string why, std::optional<answer> absence,
                         core::time_point now) noexcept {
   state_ = state::resting;
-  scheduler_.timers().set(*this, now + backoff_.next(scheduler_.jitter()));
+  scheduler_.set_timeout(*this, now + backoff_.next(scheduler_.jitter()));
   disconnect(std::move(why), absence, now);
 }
 

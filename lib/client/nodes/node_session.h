@@ -57,6 +57,7 @@ class node_session final : private timer,
   void publish() const;
 
   [[nodiscard]] command_pipeline& commands() noexcept { return pipeline_; }
+  [[nodiscard]] const command_pipeline& commands() const noexcept { return pipeline_; }
 
   [[nodiscard]] bool is_up() const noexcept { return state_ == state::up; }
   // The first handshake has neither succeeded nor failed yet: commands wait for its end.

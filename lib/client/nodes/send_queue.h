@@ -1,17 +1,14 @@
-// send_queue: the commands that wait to be written to one node, their order, and how many may be
-// under way. A node that falls behind, or stops for a while, gets no more than it can answer in
-// time. The rest wait here, where they can still be taken back. [Otherwise thousands of waiters
-// keep each other from ever getting a lock: all are answered, but too late.]
+// send_queue: the commands that wait to be written to one node, and their order. They can still be
+// withdrawn here.
 
 #ifndef REDLOCK_LIB_CLIENT_NODES_SEND_QUEUE_H
 #define REDLOCK_LIB_CLIENT_NODES_SEND_QUEUE_H
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
-#include "core/safety/messages.h"
 #include "util/ring.h"
 
 namespace redlock::client {
@@ -24,67 +21,6 @@ enum class rank : std::uint8_t {
 };
 inline constexpr std::size_t ranks = 4;
 
-// How many commands may be under way. As in TCP, the window grows by one for each answer in time,
-// and halves after a late one.
-class window {
- public:
-  static constexpr std::size_t least = 256;  // which even a busy master answers in 10 ms
-  static constexpr std::size_t most = 8192;
-  static constexpr std::size_t background_min = 16;  // however full the window is
-  static constexpr std::size_t background_max = 256;
-
-  // `delay_max`: the longest time that commands may delay each other.
-  explicit window(core::nanoseconds delay_max) noexcept : delay_max_(delay_max) {}
-
-  void on_written(rank r) noexcept {
-    ++under_way_;
-    if (r == rank::background) ++background_under_way_;
-  }
-  void on_lost(rank r) noexcept {
-    --under_way_;
-    if (r == rank::background) --background_under_way_;
-  }
-  void on_answered(rank r, core::nanoseconds took) noexcept;
-
-  [[nodiscard]] bool is_full_for(rank r) const noexcept {
-    if (r == rank::urgent || (r == rank::background && background_is_due())) return false;
-    return under_way_ >= size_ ||
-           (r == rank::background && background_under_way_ >= background_max);
-  }
-  [[nodiscard]] bool background_is_due() const noexcept {
-    return background_under_way_ < background_min;
-  }
-  [[nodiscard]] std::size_t size() const noexcept { return size_; }
-
-  // Forgets what it learned from the lost connection.
-  void start_anew() noexcept {
-    size_ = least;
-    shortest_ = core::nanoseconds::max();
-    excused_ = 0;
-  }
-
- private:
-  const core::nanoseconds delay_max_;
-  core::nanoseconds shortest_ = core::nanoseconds::max();  // the shortest round trip
-  std::size_t size_ = least;
-  std::size_t under_way_ = 0;
-  std::size_t background_under_way_ = 0;
-  std::size_t excused_ = 0;  // of these, written before the window was halved
-};
-
-inline void window::on_answered(rank r, core::nanoseconds took) noexcept {
-  on_lost(r);
-  shortest_ = std::min(shortest_, took);
-  const bool excused = excused_ > 0;
-  if (excused) --excused_;
-  if (took - shortest_ <= delay_max_) {
-    size_ = std::min(size_ + 1, most);
-  } else if (!excused) {
-    size_ = std::max(size_ / 2, least);
-    excused_ = under_way_;
-  }
-}
-
 // T: a command.
 template <class T>
 class send_queue {
@@ -95,6 +31,7 @@ class send_queue {
   }
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
+  [[nodiscard]] std::size_t size_of(rank r) const noexcept { return waiting_[index(r)].size(); }
   [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
 
   // The first rank that has commands; but if background commands are due, only urgent ones go

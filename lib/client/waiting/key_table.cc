@@ -9,11 +9,14 @@ namespace redlock::client {
 namespace {
 
 constexpr std::size_t others_max = 1024;
+// Readers that one wake-up or grant invites. The next head of the queue invites more.
+constexpr std::size_t invited_max = 1024;
 
 void let_readers_attempt(key_table::entry& e, core::time_point now) noexcept {
   const core::early_attempt how = std::exchange(e.invitation, core::early_attempt::none);
   if (how == core::early_attempt::none || e.queues.readers() == nullptr) return;
-  for (core::local_queue::place* next = e.queues.readers()->first_behind(); next != nullptr;) {
+  core::local_queue::place* next = e.queues.readers()->first_behind();
+  for (std::size_t i = 0; i < invited_max && next != nullptr; ++i) {
     static_cast<lock_session*>(std::exchange(next, next->next_behind()))->attempt_early(how, now);
   }
 }
@@ -66,7 +69,11 @@ core::node_set key_table::others_at(const std::string& key) const {
 std::optional<core::early_attempt> key_table::enter(entry& e, lock_session& s) {
   const core::lock_mode mode = s.config().mode;
   const bool waits = s.config().wait > core::nanoseconds{0};
-  if ((!waits && mode != core::lock_mode::exclusive) || e.queues.enter(s, mode, waits)) return {};
+  if (!waits && mode != core::lock_mode::exclusive) return {};
+  if (e.queues.enter(s, mode, waits)) {
+    on_competing(s);
+    return {};
+  }
   if (!s.owner().empty()) by_owner_[{*e.key, s.owner(), s.base()}] = &s;
   if (mode == core::lock_mode::shared && e.queues.readers() != nullptr) {
     const auto* const first = static_cast<lock_session*>(e.queues.readers()->waiter());
@@ -95,10 +102,24 @@ void key_table::invite_readers(entry& e, core::early_attempt how) {
   on_changed(e);
 }
 
-// A writer stays in front of its queue until it releases.
+// Several permits compete at once, so their queue cannot say which one a wake-up is for.
+void key_table::on_competing(lock_session& s) {
+  if (s.config().mode == core::lock_mode::permit) apart_[protocol::hexadecimal(s.base())] = &s;
+}
+
+// A slot belongs to the first session that uses it, so a rival's failure does not erase it.
+core::slot_id key_table::change_slot(entry& e, core::slot_id from, core::slot_id to) {
+  if (from == to) return from;
+  const core::slot_set others = e.queues.slots() & ~(from != 0 ? core::bit_of(from) : 0);
+  const bool is_new = to != 0 && (others & core::bit_of(to)) == 0;
+  e.queues.set_slots(is_new ? others | core::bit_of(to) : others);
+  return is_new ? to : 0;
+}
+
+// A writer or permit stays in front of its queue until it releases.
 void key_table::on_granted(entry& e, lock_session& s, core::time_point now) {
   e.queues.on_served(s, s.config().mode);
-  if (s.is_behind() || !core::is_writer(s.config().mode)) leave(e, s, true, now);
+  if (s.is_behind() || s.config().mode == core::lock_mode::shared) leave(e, s, true, now);
 }
 
 void key_table::leave(entry& e, lock_session& s, bool held, core::time_point now) {
@@ -108,7 +129,7 @@ void key_table::leave(entry& e, lock_session& s, bool held, core::time_point now
 }
 
 void key_table::forget_waiter(const entry& e, const lock_session& s) {
-  if (s.owner().empty()) return;
+  if (s.owner().empty() && s.config().mode != core::lock_mode::permit) return;
   by_owner_.erase({*e.key, s.owner(), s.base()});
   if (!apart_.empty()) apart_.erase(protocol::hexadecimal(s.base()));
 }
@@ -139,6 +160,7 @@ void key_table::admit(scheduler& loop, core::time_point now) noexcept {
       const auto pause = turn.late ? core::soon(loop.jitter()) : core::nanoseconds{0};
       auto& s = static_cast<lock_session&>(*turn.of);
       forget_waiter(e, s);
+      on_competing(s);
       s.admit(now + pause, now);
     } else if (e.queues.is_empty()) {
       e.queues = {};

@@ -43,6 +43,9 @@ class key_table {
   void invite_readers(entry& e, core::early_attempt how);
   void on_granted(entry& e, lock_session& s, core::time_point now);
 
+  // A permit stops using the slot `from`, and uses `to`; 0: none. Returns the next call's `from`.
+  [[nodiscard]] static core::slot_id change_slot(entry& e, core::slot_id from, core::slot_id to);
+
   // The session that a wake-up is for, or null if it has gone.
   [[nodiscard]] lock_session* called_by(const protocol::call_message& m) const;
 
@@ -61,6 +64,7 @@ class key_table {
   void forget_if_unused(const entry& e) noexcept;
   void on_changed(entry& e);
   void forget_waiter(const entry& e, const lock_session& s);
+  void on_competing(lock_session& s);
   void admit_holding_owners(core::time_point now) noexcept;
   [[nodiscard]] lock_session* queued_session_of(const entry& e, std::string_view owner) const;
 
@@ -68,7 +72,7 @@ class key_table {
   // The sessions with an owner that are behind others, by key, owner and base.
   std::map<std::tuple<std::string_view, std::string_view, core::operation_id>, lock_session*>
       by_owner_;
-  // Those that left their queue to compete on their own, by hexadecimal base.
+  // The competing permits, and those that left their queue to compete, by hexadecimal base.
   std::map<std::string, lock_session*, std::less<>> apart_;
   std::vector<std::pair<entry*, std::string>> holding_owners_;
   std::vector<entry*> changed_;

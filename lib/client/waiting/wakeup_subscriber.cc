@@ -42,7 +42,7 @@ void wakeup_subscriber::stop() noexcept {
 
 void wakeup_subscriber::connect(core::time_point now) noexcept {
   state_ = state::asking;
-  scheduler_.timers().set(*this, now + settings_.connect_timeout);
+  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
   platform::route_request what = settings_.route_to(node_);
   what.needs_addresses = false;
   if (auto found = scheduler_.loop().resolve_now(what)) return open(*std::move(found), now);
@@ -51,7 +51,7 @@ void wakeup_subscriber::connect(core::time_point now) noexcept {
     asks_ = false;
     if (state_ != state::asking && state_ != state::resting) return;  // a late result counts
     const core::time_point later = scheduler_.now();
-    scheduler_.timers().set(*this, later + settings_.connect_timeout);
+    scheduler_.set_timeout(*this, later + settings_.connect_timeout);
     if (!found.error.empty()) return rest(std::move(found.error), false, later);
     open(std::move(found), later);
   });
@@ -104,7 +104,7 @@ void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now
     backoff_.reset();
     pinged_at_ = {};
     last_error_.clear();
-    scheduler_.timers().set(*this, now + ping_every);
+    scheduler_.set_timeout(*this, now + ping_every);
     handler_.on_subscription(false, now);
   } else if (kind == "message") {
     if (const auto m = protocol::read_call(protocol::text_of(*reply.element[2])))
@@ -119,7 +119,7 @@ void wakeup_subscriber::rest(std::string why, bool for_good, core::time_point no
   is_denied_ = for_good;
   last_error_ = "wake-ups: " + std::move(why);
   const core::nanoseconds pause = backoff_.next(scheduler_.jitter());
-  scheduler_.timers().set(*this, for_good ? core::never : now + pause);
+  scheduler_.set_timeout(*this, for_good ? core::never : now + pause);
   handler_.on_subscription(listened, now);
 }
 
@@ -139,7 +139,7 @@ void wakeup_subscriber::ping(core::time_point now) noexcept {
     return;
   }
   pinged_at_ = now;
-  scheduler_.timers().set(*this, now + ping_every);
+  scheduler_.set_timeout(*this, now + ping_every);
   protocol::append_command(connection_.out(), {"PING"});
   connection_.write(now);
 }

@@ -59,8 +59,9 @@ bool held_lease::may_extend(time_point now) const noexcept {
 
 time_point held_lease::next_timer() const noexcept {
   if (is_expiring()) return valid_until_;
-  if (round_.is_disowned()) return {};  // the input that showed it had another event to report
-  const time_point at = std::min(signal_at(), round_.is_open() ? round_.deadline() : renew_at_);
+  // The input that showed this had another event to report.
+  if (round_.is_disowned() || round_.is_settled()) return {};
+  const time_point at = std::min(signal_at(), round_.is_open() ? never : renew_at_);
   return refills_to_repeat().empty() ? at : std::min(at, keys_.extra_refills_at());
 }
 
@@ -118,13 +119,9 @@ void held_lease::open_renewal(time_point now, outbox& out) noexcept {
 }
 
 void held_lease::check_renewal(time_point now, outbox& out) noexcept {
-  const bool is_settled = round_.is_settled(now);
-  if (out.has_event()) {  // the result is reported by the next input
-    if (is_settled) round_.set_deadline(now);
-    return;
-  }
-  if (is_settled) return settle_renewal(now, out);
-  if (now < round_.deadline()) return;
+  if (out.has_event()) return;  // the next input reports the result
+  if (round_.is_settled()) return settle_renewal(now, out);
+  if (!round_.has_timed_out()) return;
   // N3: the round stays open, since asking a silent node again would only add to its work.
   if (!round_.is_late()) {
     round_.set_late(true);

@@ -52,12 +52,12 @@ void lock_fsm::start_attempt(const attempt_request& request, time_point now, out
 
 lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
   if (state() == lock_state::lost && now >= lease_.release_lost_at()) stop_signalled(out);
-  round_.advance(now, out);
+  round_.advance(out);
   if (is_held()) {
     lease_.advance(now, out);
     return outcome::none;
   }
-  if (!round_.is_settled(now)) return outcome::none;
+  if (!round_.is_settled()) return outcome::none;
   if (state() == lock_state::acquiring) return settle_attempt(now, out);
   if (state() == lock_state::adopting) return settle_adoption(now, out);
   round_.close();
@@ -104,7 +104,7 @@ lock_fsm::outcome lock_fsm::settle_adoption(time_point now, outbox& out) noexcep
       return outcome::none;
     }
     round_.open(round_kind::adopt, config().ttl, round_.deadline(), now, out);  // G8
-    if (!round_.is_settled(now)) return outcome::none;
+    if (!round_.is_settled()) return outcome::none;
   }
   const errc why = round_.why_not_renewed();
   const bool ran_out = was_overdue_ && why == errc::no_quorum && now >= round_.deadline();
@@ -247,8 +247,8 @@ bool lock_fsm::waits_for_nodes() const noexcept {
          (is_held() && lease_.lacks_nodes());
 }
 
-time_point lock_fsm::next_timer() const noexcept {
-  time_point at = round_.is_open() ? round_.deadline() : never;
+time_point lock_fsm::next_deadline() const noexcept {
+  time_point at = never;
   if (is_held()) at = lease_.next_timer();
   if (state() == lock_state::lost) at = lease_.release_lost_at();
   return std::min(at, context_.releases.next_timer());

@@ -84,6 +84,7 @@ class lock_fsm {
   enum class outcome : std::uint8_t { none, granted, attempt_failed, released };
   // Applies the time and the votes so far.
   outcome advance(time_point now, outbox& out) noexcept;
+  void on_timer(time_point read_until) noexcept { round_.on_timer(read_until); }
   void refill(time_point now, outbox& out) noexcept { lease_.refill(now, out); }
   void resend_releases(time_point now, outbox& out) noexcept;
 
@@ -109,7 +110,10 @@ class lock_fsm {
 
   // ---- Queries ----
 
-  [[nodiscard]] time_point next_timer() const noexcept;  // when to call advance() at the latest
+  [[nodiscard]] time_point next_deadline() const noexcept;  // when to call advance() at the latest
+  [[nodiscard]] time_point next_timeout() const noexcept {  // when to call on_timer() before that
+    return round_.is_open() ? round_.deadline() : never;
+  }
   [[nodiscard]] bool discounts(const reply& r) const noexcept;  // a yes that is no vote (N9)
   [[nodiscard]] bool waits_for_nodes() const noexcept;  // has work for a node that is not up
   [[nodiscard]] lock_state state() const noexcept { return context_.state; }

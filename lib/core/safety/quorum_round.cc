@@ -16,7 +16,7 @@ void quorum_round::reset(round_kind kind, milliseconds ttl, time_point deadline,
   is_late_ = false;
   ttl_ = ttl;
   start_ = now;
-  deadline_ = std::min(deadline, now + context_.config->effective_timeout());
+  set_deadline(std::min(deadline, now + context_.config->effective_timeout()));
   for (const node_id n : votes_.pending() - context_.nodes.reachable()) {
     votes_.cast(n, vote::fault, absence(n));
   }
@@ -72,7 +72,7 @@ command quorum_round::command_for(node_id n, verb what) const noexcept {
           .fence = what == verb::acquire ? 0 : fence()};
 }
 
-void quorum_round::advance(time_point now, outbox& out) noexcept {
+void quorum_round::advance(outbox& out) noexcept {
   const node_set reachable = context_.nodes.reachable();
   void_guarded_votes();
   for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, absence(n));
@@ -82,7 +82,7 @@ void quorum_round::advance(time_point now, outbox& out) noexcept {
       send(command_for(n, verb::raise), out);
     }
   }
-  if (is_open() && kind_ != round_kind::renew && now >= deadline_) time_out();
+  if (is_open() && kind_ != round_kind::renew && has_timed_out_) time_out();
 }
 
 // A new process finds every unverified node guarded, and could never adopt there.
@@ -147,10 +147,10 @@ node_set quorum_round::acks() const noexcept {
   return assigns_fence() ? votes_.yes() & fence_->agreed() : votes_.yes();
 }
 
-bool quorum_round::is_settled(time_point now) const noexcept {
+bool quorum_round::is_settled() const noexcept {
   if (!is_open() || votes_.result() == verdict::pending) return false;
   // A failed renewal waits for the replies that decide its reason (N3).
-  if (!has_won()) return is_late_ || now >= deadline_ || !may_prove_loss();
+  if (!has_won()) return is_late_ || has_timed_out_ || !may_prove_loss();
   if (assigns_fence()) return acks().size() >= context_.config->quorum;
   return (awaited_ & votes_.pending()).empty();
 }
@@ -171,7 +171,7 @@ errc quorum_round::why_not_renewed() const noexcept {
 
 bool quorum_round::wants(const command& c, time_point now) const noexcept {
   if (!includes(c)) return false;
-  if (kind_ == round_kind::renew) return true;
+  if (kind_ != round_kind::acquire) return !voteless(kind_).contains(c.node);
   // The reply to an acquire in the last quarter would come too late.
   if (now >= (c.what == verb::acquire ? last_quarter() : deadline_)) return false;
   return c.what == verb::raise || !voteless(kind_).contains(c.node);

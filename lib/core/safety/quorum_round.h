@@ -28,8 +28,14 @@ class quorum_round {
   // Closes a round that has won. Returns a round id for its refills.
   [[nodiscard]] round_id close_as_success() noexcept;
 
-  // Applies the time, and changes of the nodes.
-  void advance(time_point now, outbox& out) noexcept;
+  // Applies a timeout, and changes of the nodes.
+  void advance(outbox& out) noexcept;
+  // The client has passed on all replies that arrived before `read_until`. Only this call times a
+  // round out, so a reply that waits in a socket is no timeout (G4).
+  void on_timer(time_point read_until) noexcept {
+    if (read_until >= deadline_) has_timed_out_ = true;
+  }
+  [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
   void on_vote(const reply& r) noexcept;  // REQUIRES: includes(r.to)
   void on_release_reply(const reply& r) noexcept;
   void on_renewal_reply(const reply& r) noexcept;  // of any round
@@ -41,12 +47,15 @@ class quorum_round {
   void raise_fence(std::uint64_t fence) noexcept;
 
   // A renewal stays open after its deadline, which only says when to look at it again (N3).
-  void set_deadline(time_point at) noexcept { deadline_ = at; }
+  void set_deadline(time_point at) noexcept {
+    deadline_ = at;
+    has_timed_out_ = false;
+  }
   void set_late(bool late) noexcept { is_late_ = late; }
   [[nodiscard]] bool is_late() const noexcept { return is_late_; }  // its timeout was reported
 
   // Whether the open round's result is final.
-  [[nodiscard]] bool is_settled(time_point now) const noexcept;
+  [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] bool has_won() const noexcept { return votes_.result() == verdict::won; }
   // The nodes that said yes and, if the round assigns a fence, have accepted it.
   [[nodiscard]] node_set acks() const noexcept;
@@ -95,6 +104,7 @@ class quorum_round {
   std::unique_ptr<fencing> fence_;  // null without fencing
   [[no_unique_address]] ballot votes_;
   round_kind kind_ = round_kind::closed;
+  bool has_timed_out_ = false;
   bool is_late_ = false;
   bool is_raising_ = false;  // no quorum has accepted the fence of raise_fence() yet
   round_id id_ = 0;

@@ -14,15 +14,17 @@ constexpr std::array closing_attempts{milliseconds{3}, milliseconds{1}};
 constexpr nanoseconds flag_renewal = milliseconds{250};
 // One in so many releases looks for waiters on all nodes (W2).
 constexpr std::uint64_t releases_per_survey = 8;
+// A client that is paused in every attempt must still come to an end (A4).
+constexpr std::uint8_t reopened_max = 3;
 
 }  // namespace
 
 acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& lock,
-                                     const node_view& nodes, std::uint64_t seed)
+                                     const node_view& nodes)
     : config_(&config),
       lock_(lock),
       slots_(config.mode == lock_mode::permit
-                 ? std::make_unique<slots>(config.nodes, config.permits, seed)
+                 ? std::make_unique<slots>(config.nodes, config.permits)
                  : nullptr),
       subscribed_(nodes.subscribed),
       queues_(nodes.queues),
@@ -48,7 +50,7 @@ void acquire_scheduler::advise(request_port& port, Input input) noexcept {
 
 void acquire_scheduler::start(request_port& port) noexcept {
   check(phase_ == phase::idle);
-  started_ = port.now();
+  started_ = std::min(started_, port.now());
   contact(port.now());
 }
 
@@ -60,7 +62,7 @@ void acquire_scheduler::contact(time_point now) noexcept {
 void acquire_scheduler::queue(request_port& port) noexcept {
   check(phase_ == phase::idle);
   phase_ = phase::queued;
-  started_ = port.now();
+  started_ = std::min(started_, port.now());
   why_ = errc::held_by_other;
   retry_at_ = never;
   is_behind_ = true;
@@ -75,7 +77,7 @@ void acquire_scheduler::skip_attempt(request_port& port) noexcept {
 
 void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noexcept {
   check((phase_ == phase::idle || phase_ == phase::queued) && wait_budget() > nanoseconds{0});
-  if (phase_ == phase::idle) started_ = port.now();
+  started_ = std::min(started_, port.now());
   if (port.now() >= give_up_at()) return give_up(why_, port);
   is_behind_ = true;
   early_ = how;
@@ -101,6 +103,7 @@ void acquire_scheduler::admit(time_point not_before, request_port& port) noexcep
   is_behind_ = false;
   if (phase_ == phase::contacting) early_ = early_attempt::none;
   if (phase_ != phase::queued) return;
+  is_urgent_ = true;
   if (attempts() > 0 && port.now() >= give_up_at()) return give_up(why_, port);
   retry_at_ = std::min(not_before, last_start());
   phase_ = phase::pausing;
@@ -128,22 +131,25 @@ bool acquire_scheduler::pauses_first(request_port& port) noexcept {
 
 std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexcept {
   const time_point now = port.now();
+  if (phase_ == phase::contacting && !is_contact_over(now)) awaits_admission_ = false;
+  if (awaits_admission_) return attempt_if_admitted(port);
   if (phase_ == phase::queued && now >= give_up_at()) give_up(why_, port);
   if (phase_ == phase::queued && now >= retry_at_) skip_attempt(port);
   if (phase_ == phase::contacting && attempts() > 0 && now >= give_up_at()) give_up(why_, port);
   if (phase_ == phase::contacting && is_contact_over(now) && !pauses_first(port)) {
-    return begin_attempt(now);
+    return attempt_if_admitted(port);
   }
   if (phase_ == phase::contacting && now >= contact_until()) give_up(errc::no_quorum, port);
   if (tie_ && tie_->is_counting()) settle_tie(port);
   if (phase_ == phase::pausing && now >= give_up_at()) give_up(why_, port);
   if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt())
-    return begin_attempt(now);
+    return attempt_if_admitted(port);
   if (is_between_tries()) advise(port, [&](const auto& c) { return waiter_.join_when_due(c); });
   return {};
 }
 
 time_point acquire_scheduler::next_timer() const noexcept {
+  if (awaits_admission_) return has_room_ ? retry_at_ : admission_until();
   if (phase_ == phase::queued) return std::min(give_up_at(), retry_at_);
   if (phase_ == phase::contacting) return std::min(connected_by_, contact_until());
   if (phase_ != phase::pausing) return never;
@@ -151,19 +157,56 @@ time_point acquire_scheduler::next_timer() const noexcept {
   return std::min(attempt_at(), waiter_.next_timer(may_queue(), lock_.round().deadline()));
 }
 
-attempt_request acquire_scheduler::begin_attempt(time_point now) noexcept {
-  time_point deadline = attempts() == 0 ? never : give_up_at();  // G4
+// A1. An attempt that continues a try takes the room of the one before.
+std::optional<attempt_request> acquire_scheduler::attempt_if_admitted(request_port& port) noexcept {
+  const bool is_admitted = has_room_ || lock_.only_releases() || continues_try() || breaks_tie();
+  if (is_admitted) is_stalled_ = false;
+  awaits_admission_ = true;
+  if (port.now() >= admission_until()) {
+    was_stalled_ = is_stalled_;
+    give_up(is_stalled_ ? errc::no_quorum : why_, port);
+  } else if (is_admitted && port.may_attempt()) {
+    return begin_attempt(slots_ ? port.random() : 0, port.now());
+  }
+  return {};
+}
+
+attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_point now) noexcept {
+  time_point deadline = attempts() == reopened_ ? never : give_up_at();  // G4
   // One try has one timeout (E7, G8), unless the process stood still beyond it.
   const time_point try_ends = lock_.round().deadline();
   if (continues_try() && now < try_ends) deadline = std::min(deadline, try_ends);
-  if (!continues_try()) ++tries_;
+  if (!continues_try() && !is_reopening_) ++tries_;
+  awaits_admission_ = is_urgent_ = is_reopening_ = false;
   if (tie_) tie_->on_attempt(tries_another_slot(), now);
-  if (slots_) slots_->begin();
+  if (slots_) slots_->begin(random);
   waiter_.on_attempt();
   phase_ = phase::attempting;
   key_left_ = nanoseconds{0};
   would_deadlock_ = false;
   return {.deadline = deadline, .slot = slots_ ? slots_->chosen() : slot_id{0}};
+}
+
+// A4: the attempt could have won, had the client written it in time to the nodes that are up.
+bool acquire_scheduler::reopens(request_port& port) noexcept {
+  const ballot& votes = lock_.round().votes();
+  std::size_t unsent = 0;
+  for (const node_id n : votes.faults() & voters())
+    unsent += votes.said(n) == answer::unsent ? 1 : 0;
+  const bool is_first = attempts() == reopened_ + 1U;
+  if (unsent == 0 || unsent + (votes.yes() | votes.pending()).size() < config_->quorum ||
+      reopened_ == reopened_max || (!is_first && port.now() >= give_up_at())) {
+    return false;
+  }
+  ++reopened_;
+  phase_ = phase::pausing;
+  repeats_ = false;
+  awaits_admission_ = is_urgent_ = is_reopening_ = true;
+  advise(port, [&](const auto& c) {
+    waiter_.keep_turn(c);
+    return port.now();
+  });
+  return true;
 }
 
 void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
@@ -174,6 +217,7 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
                              round.deadline() < round.start() + config_->effective_timeout() &&
                              now >= round.last_quarter();
   if (!was_cut_short) {
+    if (reopens(port)) return;
     why_ = lock_.context().why;
     last_votes_ = round.votes();
     last_round_ = round.id();
@@ -186,7 +230,7 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   repeats_ = why_ == errc::too_slow && lock_.was_overdue() && now < round.deadline();
   const bool is_refused = why_ == errc::held_by_other;
   if (repeats_ || (slots_ && is_refused && now < std::min(round.deadline(), give_up_at()) &&
-                   slots_->choose_another(last_votes_, port.random()))) {
+                   slots_->choose_another(last_votes_))) {
     advise(port, [&](const auto& c) {
       waiter_.keep_turn(c);
       return now;
@@ -242,12 +286,14 @@ void acquire_scheduler::pause(request_port& port) noexcept {
 }
 
 void acquire_scheduler::give_up(errc why, request_port& port) noexcept {
+  awaits_admission_ = false;
   phase_ = phase::done;
   tie_.reset();
   port.give_up(why);
 }
 
 void acquire_scheduler::on_finished(request_port& port) noexcept {
+  awaits_admission_ = false;
   phase_ = phase::done;
   tie_.reset();
   waiter_.on_finished(port, lock_.is_held());
@@ -260,7 +306,7 @@ void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.what != verb::acquire) return;
   if (!tie_) {
     if (r.answer == answer::yes || vote_of(r.answer) != vote::no) return;
-    const bool is_first = attempts() == 1 || (repeats_ && tries_ == 1);
+    const bool is_first = attempts() == reopened_ + 1U || (repeats_ && tries_ == 1);
     const nanoseconds timeout = config_->effective_timeout();
     if (phase_ != phase::attempting || !is_first || is_early() || !may_break_tie(timeout)) return;
     tie_ = std::make_unique<tie_break>(holder_id_of(lock_.context().id, attempts()),
@@ -276,7 +322,7 @@ void acquire_scheduler::on_reply(const reply& r, request_port& port) noexcept {
   if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
     on_vote(r);
   } else if (r.to.what == verb::join && phase_ != phase::done) {
-    if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots, port.random());
+    if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots);
     advise(port, [&](const auto& c) { return waiter_.on_joined(r, c); });
   } else if (r.to.what == verb::release && !r.to.options.is_rollback) {
     if (r.waiting > 0 && n == handover_.waker) has_woken_next_ = true;
@@ -404,6 +450,12 @@ time_point acquire_scheduler::give_up_at() const noexcept {
   if (budget == nanoseconds{0} || budget >= never - started_) return never;
   // A first attempt may overrun the wait (G4), and so may its repetition (G8).
   return std::max(started_ + budget, repeats_ ? lock_.round().deadline() : started_);
+}
+
+// While the nodes answer, a first attempt waits for admission whatever the wait is (A1, A3).
+time_point acquire_scheduler::admission_until() const noexcept {
+  if (is_stalled_) return wait_budget() == nanoseconds{0} ? started_ : give_up_at();
+  return attempts() == reopened_ ? never : give_up_at();
 }
 
 // Before the first attempt, even a shorter wait lasts for a node timeout (G4).

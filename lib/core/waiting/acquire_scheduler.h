@@ -9,13 +9,14 @@
 //       └───────► queued ─────┘                               pausing
 //
 // `queued` is behind other operations of this process (local_queue.h). A failed early attempt leads
-// back there.
+// back there. An attempt that is due stays in `contacting` or `pausing` until it is admitted.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
 #define REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
 
 #include <memory>
 
+#include "core/waiting/admission.h"
 #include "core/waiting/local_queue.h"
 #include "core/waiting/lock_config.h"
 #include "core/waiting/slots.h"
@@ -28,9 +29,8 @@ class acquire_scheduler {
  public:
   enum class phase : std::uint8_t { idle, queued, contacting, attempting, pausing, done };
 
-  // Keeps references to `config` and `lock`. `seed` chooses the first slot of a semaphore.
-  acquire_scheduler(const lock_config& config, const lock_fsm& lock, const node_view& nodes,
-                    std::uint64_t seed);
+  // Keeps references to `config` and `lock`.
+  acquire_scheduler(const lock_config& config, const lock_fsm& lock, const node_view& nodes);
 
   // lock_operation.h describes these four. All but queue() are followed by poll().
   void start(request_port& port) noexcept;
@@ -73,6 +73,14 @@ class acquire_scheduler {
   void change_lead(std::optional<node_id> lead) noexcept {
     if (std::exchange(lead_, lead) != lead) has_new_lead_ = true;
   }
+  void set_admission(admission_state state) noexcept {
+    has_room_ = state.has_room;
+    is_stalled_ = state.is_stalled;
+  }
+  void set_local_slots(slot_set in_use) noexcept {
+    if (slots_) slots_->set_local(in_use);
+  }
+  void set_start(time_point at) noexcept { started_ = at; }
   [[nodiscard]] contention& others() noexcept { return waiter_.others; }
 
   [[nodiscard]] phase where() const noexcept { return phase_; }
@@ -84,6 +92,21 @@ class acquire_scheduler {
   [[nodiscard]] node_set flagged() const noexcept { return flagged_; }
   [[nodiscard]] bool has_new_lead() const noexcept { return has_new_lead_; }
   [[nodiscard]] bool is_early() const noexcept { return early_ != early_attempt::none; }
+  [[nodiscard]] time_point started() const noexcept { return started_; }
+  [[nodiscard]] bool awaits_admission() const noexcept { return awaits_admission_; }
+  // The lane of the next attempt.
+  [[nodiscard]] lane next_lane() const noexcept {
+    if (is_urgent_ || waiter_.where() == waiter_fsm::state::woken) return lane::urgent;
+    const bool waits = config_->wait > nanoseconds{0} && lock_.purpose() == lock_purpose::acquire;
+    return waits && attempts() > 0 && !is_early() ? lane::retry : lane::first;
+  }
+  // It is waiting for the lock or for the nodes, and not merely for the result of a try.
+  [[nodiscard]] bool is_waiting() const noexcept {
+    return phase_ == phase::queued || is_between_tries() || (awaits_admission_ && is_stalled_);
+  }
+  // It gave up in the admission queue, because no quorum answered (A3).
+  [[nodiscard]] bool was_stalled() const noexcept { return was_stalled_; }
+  [[nodiscard]] bool is_reopening() const noexcept { return is_reopening_; }  // A4
   [[nodiscard]] bool accepts_wakeups() const noexcept {
     return !is_early() && (phase_ == phase::attempting || phase_ == phase::pausing);
   }
@@ -104,7 +127,9 @@ class acquire_scheduler {
   void contact(time_point now) noexcept;
   [[nodiscard]] bool is_contact_over(time_point now) const noexcept;
   [[nodiscard]] bool pauses_first(request_port& port) noexcept;
-  [[nodiscard]] attempt_request begin_attempt(time_point now) noexcept;
+  [[nodiscard]] std::optional<attempt_request> attempt_if_admitted(request_port& port) noexcept;
+  [[nodiscard]] bool reopens(request_port& port) noexcept;
+  [[nodiscard]] attempt_request begin_attempt(std::uint64_t random, time_point now) noexcept;
   void skip_attempt(request_port& port) noexcept;
   void end_early_attempt(request_port& port) noexcept;
   void settle_tie(request_port& port) noexcept;
@@ -117,6 +142,7 @@ class acquire_scheduler {
 
   [[nodiscard]] nanoseconds wait_budget() const noexcept;
   [[nodiscard]] time_point give_up_at() const noexcept;
+  [[nodiscard]] time_point admission_until() const noexcept;
   [[nodiscard]] time_point contact_until() const noexcept;
   [[nodiscard]] time_point last_start() const noexcept;
   [[nodiscard]] time_point pause_limit(time_point now) const noexcept;
@@ -127,7 +153,7 @@ class acquire_scheduler {
   [[nodiscard]] bool may_queue() const noexcept;
   [[nodiscard]] bool may_break_tie(nanoseconds round_trip) const noexcept;
   [[nodiscard]] bool is_between_tries() const noexcept {
-    return phase_ == phase::pausing && !continues_try() && !breaks_tie();
+    return phase_ == phase::pausing && !awaits_admission_ && !continues_try() && !breaks_tie();
   }
   [[nodiscard]] attempt_id attempts() const noexcept { return lock_.context().attempt; }
 
@@ -139,7 +165,7 @@ class acquire_scheduler {
   handover_plan handover_;
   pacing pacing_;
   node_set subscribed_, queues_;
-  time_point started_{};
+  time_point started_ = never;
   time_point retry_at_{};
   time_point connected_by_{};    // when it stops waiting for first handshakes
   time_point rolled_back_by_{};  // when nodes that have not confirmed a rollback count as silent
@@ -152,12 +178,19 @@ class acquire_scheduler {
   phase phase_ = phase::idle;
   early_attempt early_ = early_attempt::none;
   errc why_ = errc::not_held;
+  std::uint8_t reopened_ = 0;        // attempts that the client itself left unsent (A4)
   bool is_behind_ : 1 = false;       // in a local queue
   bool would_deadlock_ : 1 = false;  // E3
   bool repeats_ : 1 = false;         // G8
   bool lacks_quorum_ : 1 = false;    // too few nodes can vote
   bool has_new_lead_ : 1 = false;    // and waiter_ has not been told
   bool has_woken_next_ : 1 = false;  // its release has
+  bool awaits_admission_ : 1 = false;
+  bool has_room_ : 1 = true;
+  bool is_stalled_ : 1 = false;
+  bool was_stalled_ : 1 = false;
+  bool is_urgent_ : 1 = false;  // the next attempt is
+  bool is_reopening_ : 1 = false;
 };
 
 }  // namespace redlock::core

@@ -17,7 +17,7 @@ bool local_queue::enter(place& p, bool waits) noexcept {
     enter_in_front(p);
     return true;
   }
-  if (in_front_ > 0 || first_ != nullptr) {
+  if (in_front_ >= p.width_ || first_ != nullptr) {
     enter_behind(p);
     return false;
   }
@@ -71,11 +71,15 @@ void local_queue::unlink(place& p) noexcept {
   p.before_ = p.after_ = nullptr;
 }
 
+local_queues::sharing& local_queues::sharing_queues() {
+  if (shared_ == nullptr) shared_ = std::make_unique<sharing>();
+  return *shared_;
+}
+
 bool local_queues::enter(place& p, lock_mode mode, bool waits) {
   if (is_writer(mode)) return alone_.enter(p, waits);
   check(waits);
-  if (shared_ == nullptr) shared_ = std::make_unique<sharing>();
-  local_queue& its = shared_->of(mode);
+  local_queue& its = sharing_queues().of(mode);
   if (!alone_.is_held()) return its.enter(p, waits);
   its.enter_behind(p);
   return false;
@@ -111,12 +115,13 @@ bool local_queues::is_due() const noexcept {
 
 bool local_queues::is_empty() const noexcept {
   return alone_.is_empty() &&
-         (shared_ == nullptr || (shared_->readers.is_empty() && shared_->permits.is_empty()));
+         (shared_ == nullptr ||
+          (shared_->readers.is_empty() && shared_->permits.is_empty() && shared_->slots == 0));
 }
 
-std::array<local_queue::place*, 3> local_queues::waiters() const noexcept {
+std::array<local_queue::place*, 2> local_queues::waiters() const noexcept {
   if (shared_ == nullptr) return {alone_.waiter()};
-  return {alone_.waiter(), shared_->readers.waiter(), shared_->permits.waiter()};
+  return {alone_.waiter(), shared_->readers.waiter()};
 }
 
 }  // namespace redlock::core

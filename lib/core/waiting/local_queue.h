@@ -1,6 +1,6 @@
 // local_queue: the operations of one process that want the same resource in the same way
-// (W12). One at a time competes for it on the nodes, or has it. The others wait behind
-// it, first in, first out.
+// (W12). One at a time competes for it on the nodes, or has it; for a semaphore, as many as there
+// are permits. The others wait behind, first in, first out.
 //
 //                 enter()                    next()
 //     outside ─────────────► behind ─────────────────────► in front
@@ -25,7 +25,8 @@ class local_queue {
   // One operation's place in the queue. It must have left before it is destroyed.
   class place {
    public:
-    place() = default;
+    // `width`: it competes while fewer than so many are in front.
+    explicit place(std::uint8_t width = 1) noexcept : width_(width) {}
     place(const place&) = delete;
     place& operator=(const place&) = delete;
 
@@ -39,6 +40,7 @@ class local_queue {
     friend class local_queue;
     enum class spot : std::uint8_t { outside, behind, in_front };
     spot spot_ = spot::outside;
+    std::uint8_t width_;
     place* before_ = nullptr;
     place* after_ = nullptr;
   };
@@ -63,13 +65,15 @@ class local_queue {
 
   // Whether an operation in front holds the lock, or makes a single attempt.
   [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
-  // The place in front that still waits for the resource, or null.
+  // The place in front that still waits for the resource, or null. REQUIRES: widths of 1.
   [[nodiscard]] place* waiter() const noexcept { return waiter_; }
 
   [[nodiscard]] place* first_behind() const noexcept { return first_; }
 
   // Whether next() would return a place.
-  [[nodiscard]] bool is_due() const noexcept { return in_front_ == 0 && first_ != nullptr; }
+  [[nodiscard]] bool is_due() const noexcept {
+    return first_ != nullptr && in_front_ < first_->width_;
+  }
   [[nodiscard]] bool is_empty() const noexcept { return in_front_ == 0 && first_ == nullptr; }
 
  private:
@@ -85,8 +89,6 @@ class local_queue {
   bool late_ = false;
 };
 
-// local_queues: the queues of one process for one resource: writers, readers and permits. No waiter
-// is stuck behind another kind that must wait longer (W12).
 // One attempt by an operation that keeps its place in a local queue (W12).
 enum class early_attempt : std::uint8_t {
   none,
@@ -95,7 +97,9 @@ enum class early_attempt : std::uint8_t {
   woken_reader,  // the same, when that one was woken
 };
 
-// A place keeps the mode with which it has entered.
+// local_queues: the queues of one process for one resource: writers, readers and permits. No waiter
+// is stuck behind another kind that must wait longer (W12). A place keeps the mode with which it
+// has entered.
 class local_queues {
  public:
   using place = local_queue::place;
@@ -113,8 +117,12 @@ class local_queues {
   [[nodiscard]] bool is_due() const noexcept;
   [[nodiscard]] bool is_empty() const noexcept;
 
-  // The competing waiter of each queue, or null.
-  [[nodiscard]] std::array<place*, 3> waiters() const noexcept;
+  // The competing writer and reader, or null.
+  [[nodiscard]] std::array<place*, 2> waiters() const noexcept;
+
+  // The slots that the process holds or asks for. A hint, which may lack some.
+  [[nodiscard]] slot_set slots() const noexcept { return shared_ != nullptr ? shared_->slots : 0; }
+  void set_slots(slot_set in_use) { sharing_queues().slots = in_use; }
 
   // Null if no reader or permit has waited, or while an operation of this process has the lock
   // alone.
@@ -125,10 +133,13 @@ class local_queues {
  private:
   struct sharing {
     local_queue readers, permits;
+    slot_set slots = 0;
     local_queue& of(lock_mode mode) noexcept {
       return mode == lock_mode::permit ? permits : readers;
     }
   };
+
+  [[nodiscard]] sharing& sharing_queues();
 
   local_queue alone_;
   std::unique_ptr<sharing> shared_;  // made for the first of them

@@ -15,16 +15,27 @@ slot_id any_of(slot_set candidates, std::uint64_t random) noexcept {
 
 }  // namespace
 
-void slots::on_offered(slot_set free, std::uint64_t random) noexcept {
-  if (free != 0 && !was_named_) on_named(any_of(free, random));
+void slots::begin(std::uint64_t random) noexcept {
+  if (!has_another_) attempts_ = 0;
+  const slot_set unused = candidates_ & ~local_;
+  chosen_ = any_of(unused != 0 ? unused : candidates_, random);
+  candidates_ = bit_of(chosen_);
+  has_another_ = was_named_ = false;
+  for (slot_set& one : free_) one = 0;
 }
 
-bool slots::choose_another(const ballot& votes, std::uint64_t random) noexcept {
-  const slot_set candidates = was_named_ ? bit_of(next_) : perhaps_free(votes);
+void slots::on_offered(slot_set free) noexcept {
+  free &= all(permits_);
+  if (free == 0 || was_named_) return;
+  candidates_ = free;
+  was_named_ = true;
+}
+
+bool slots::choose_another(const ballot& votes) noexcept {
+  const slot_set candidates = was_named_ ? candidates_ : perhaps_free(votes);
   has_another_ = candidates != 0 && ++attempts_ < permits_;
-  if (!has_another_) return false;
-  next_ = any_of(candidates, random);
-  return true;
+  if (has_another_) candidates_ = candidates;
+  return has_another_;
 }
 
 // A node that said yes, or has not answered, may have any other slot free.

@@ -14,16 +14,14 @@ namespace redlock::core {
 
 class slots {
  public:
-  slots(std::size_t nodes, slot_id permits, std::uint64_t random)
-      : free_(nodes), permits_(permits), next_(static_cast<slot_id>(1 + random % permits)) {}
+  slots(std::size_t nodes, slot_id permits)
+      : free_(nodes), candidates_(all(permits)), permits_(permits) {}
+
+  // The slots that the client's other operations hold or ask for. It chooses these last.
+  void set_local(slot_set in_use) noexcept { local_ = in_use; }
 
   // An attempt begins.
-  void begin() noexcept {
-    if (!has_another_) attempts_ = 0;
-    chosen_ = next_;
-    has_another_ = was_named_ = false;
-    for (slot_set& one : free_) one = 0;
-  }
+  void begin(std::uint64_t random) noexcept;
   // What it asks for, or holds; 0 before the first attempt.
   [[nodiscard]] slot_id chosen() const noexcept { return chosen_; }
 
@@ -31,25 +29,27 @@ class slots {
   // A wake-up says that this slot is free. No-op if the semaphore has no such slot.
   void on_named(slot_id one) noexcept {
     if (one == 0 || one > permits_) return;
-    next_ = one;
+    candidates_ = bit_of(one);
     was_named_ = true;
   }
 
   // These are free on the lead.
-  void on_offered(slot_set free, std::uint64_t random) noexcept;
+  void on_offered(slot_set free) noexcept;
 
   // The attempt was refused. Whether the next one, of the same try, is for another slot that may be
   // free. A try has at most as many attempts as there are slots.
-  [[nodiscard]] bool choose_another(const ballot& votes, std::uint64_t random) noexcept;
+  [[nodiscard]] bool choose_another(const ballot& votes) noexcept;
   [[nodiscard]] bool has_another() const noexcept { return has_another_; }
 
  private:
+  static constexpr slot_set all(slot_id permits) noexcept { return 2 * bit_of(permits) - 1; }
   [[nodiscard]] slot_set perhaps_free(const ballot& votes) const noexcept;
 
   std::vector<slot_set> free_;  // by node; empty where it has not refused
+  slot_set candidates_;         // for the next attempt; never empty
+  slot_set local_ = 0;
   slot_id permits_;
   slot_id chosen_ = 0;
-  slot_id next_;
   slot_id attempts_ = 0;  // that failed in this try
   bool has_another_ = false;
   bool was_named_ = false;

@@ -54,7 +54,8 @@ class loop::alarm {
   void on_ring() noexcept {
     std::uint64_t times = 0;
     if (::read(fd_, &times, sizeof times) < 0 && errno == EAGAIN) return;
-    armed_ = never;
+    // The poll that reports the alarm also reports every socket that was readable by then.
+    loop_.polled_at_ = std::max(loop_.polled_at_, std::exchange(armed_, never));
     loop_.begin_event(clock::now());
   }
 
@@ -155,7 +156,7 @@ void loop::on_iteration_end() noexcept {
   awake_ = true;
   if (mail->drain()) mail->drain();
   const time_point now = clock::now();
-  const time_point alarm_at = handler_->on_iteration_end(now);
+  const time_point alarm_at = handler_->on_iteration_end(std::exchange(polled_at_, now), now);
   awake_ = false;  // from here on, who posts has to wake it: a handle of the user's may come later
   if (!closed_) alarm_->set(mail->is_empty() ? alarm_at : now);
   if (at_iteration_end_) at_iteration_end_();

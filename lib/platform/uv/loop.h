@@ -93,6 +93,7 @@ class loop final : public event_loop {
   std::atomic<std::thread::id> thread_;  // that runs the user's loop
   bool awake_ = false;  // only on the loop thread: it will look into its inbox before it sleeps
   bool closed_ = false;
+  time_point polled_at_{};  // the latest poll returned at this time or later
   std::shared_ptr<inbox> mail_ = std::make_shared<inbox>();
   std::unique_ptr<uv_async_s, handle_closer> wake_;
   std::unique_ptr<uv_prepare_s, handle_closer> iteration_end_;

@@ -12,6 +12,8 @@ namespace redlock::platform::uv {
 namespace {
 
 constexpr const char* unwatched = "cannot watch the socket";
+// In one iteration. A server that never stops sending must not occupy the loop.
+constexpr int reads_max = 32;
 
 class socket_stream final : public stream {
  public:
@@ -31,6 +33,7 @@ class socket_stream final : public stream {
   void be_connected(time_point now) noexcept;
   [[nodiscard]] stream_error failed(const char* what, std::ptrdiff_t result) const;
   void read() noexcept;
+  [[nodiscard]] bool read_once() noexcept;
   void end(stream_error why, time_point now) noexcept;
   [[nodiscard]] bool watch(int events) noexcept;
 
@@ -131,14 +134,27 @@ void socket_stream::on_poll(int status, int events) noexcept {
   handler_.on_writable(now);
 }
 
+// Empties the socket, so that no timeout is declared while replies wait there (A4).
 void socket_stream::read() noexcept {
+  const std::uint64_t generation = generation_;
+  for (int reads = 1; read_once() && generation == generation_ && reads < reads_max; ++reads) {
+  }
+}
+
+// Returns true if there may be more. TLS gives one record at a time.
+bool socket_stream::read_once() noexcept {
   const std::span<char> into = loop_.buffer();
   const std::ptrdiff_t got = tls_ ? tls_->receive(into) : socket_.receive(into);
-  if (got == -EAGAIN) return;
+  if (got == -EAGAIN) return false;
   const time_point now = clock::now();
-  if (got == 0) return end({"the server closed the connection"}, now);
-  if (got < 0) return end(failed("read failed", got), now);
+  if (got <= 0) {
+    end(got == 0 ? stream_error{"the server closed the connection"} : failed("read failed", got),
+        now);
+    return false;
+  }
+  const bool may_have_more = tls_ || got == std::ssize(into);
   handler_.on_data({into.data(), static_cast<std::size_t>(got)}, now);
+  return may_have_more;
 }
 
 std::size_t socket_stream::write(std::string_view bytes, time_point now) noexcept {

@@ -1,0 +1,104 @@
+// Acquires of one manager that can be granted together (W12), or by one grant (E9).
+
+#include <stop_token>
+
+#include "burst.h"
+
+namespace redlock::testing {
+namespace {
+
+struct local_waiters : at_a_distance {
+  [[nodiscard]] auto same_lock(const lock_options& o) {
+    return [this, o](std::size_t /*i*/) { return locks.acquire_async("job", o); };
+  }
+};
+
+TEST_F(local_waiters, get_all_free_permits_in_one_round_trip) {
+  for (const nanoseconds wait : {0s, 5s}) {
+    const std::uint64_t before = attempts();
+    const burst all(32, same_lock({.wait = wait, .permits = 32}));
+    nodes.advance(round_trip);
+    EXPECT_EQ(all.leases.size(), 32U);
+    EXPECT_EQ(attempts() - before, 32U);
+  }
+}
+
+TEST_F(local_waiters, take_a_released_permit_right_behind_its_release) {
+  burst all(100, same_lock({.wait = 5s, .permits = 10}));
+  for (int wave = 0; wave < 10; ++wave) {
+    nodes.advance(2 * round_trip);
+    ASSERT_EQ(all.leases.size(), 10U) << wave;
+    all.leases.clear();
+  }
+  EXPECT_EQ(attempts(), 100U);
+}
+
+TEST_F(local_waiters, are_all_woken_for_the_permits_of_another_manager) {
+  burst held(10, [&](std::size_t) { return rival.acquire_async("job", {.permits = 10}); });
+  nodes.advance(round_trip);
+  const burst all(100, same_lock({.wait = 1s, .permits = 10}));
+  nodes.advance(9 * round_trip);
+  EXPECT_LE(attempts(), 2 * 10U) << "no more compete than there are permits";
+  held.leases.clear();
+  nodes.advance(3 * round_trip);
+  EXPECT_EQ(all.leases.size(), 10U);
+  nodes.advance(1s);
+}
+
+TEST_F(local_waiters, of_one_owner_cost_one_attempt) {
+  for (const nanoseconds wait : {0ms, 1ms, 5000ms}) {
+    const std::uint64_t before = attempts();
+    const burst all(500, same_lock({.wait = wait, .owner = "me"}));
+    nodes.advance(round_trip);
+    EXPECT_EQ(all.leases.size(), 500U);
+    EXPECT_EQ(attempts() - before, 1U);
+  }
+}
+
+TEST_F(local_waiters, of_one_owner_share_a_refusal_only_if_they_came_before_the_attempt) {
+  block("job", 10s);
+  const burst all(500, same_lock({.owner = "me"}));
+  nodes.advance(2 * round_trip);
+  ASSERT_EQ(all.failures.size(), 500U);
+  EXPECT_EQ(all.failures.back().code(), errc::held_by_other);
+  EXPECT_EQ(attempts(), 2U);
+}
+
+TEST_F(local_waiters, of_one_owner_wait_as_one) {
+  lease held = rival.acquire("job").value();
+  const burst all(500, same_lock({.wait = 5s, .owner = "me"}));
+  nodes.advance(9 * round_trip);
+  EXPECT_TRUE(held.release());
+  nodes.advance(2 * round_trip);
+  EXPECT_EQ(all.leases.size(), 500U);
+  EXPECT_LE(attempts(), 3U);
+}
+
+TEST_F(local_waiters, of_one_owner_each_keep_their_own_wait) {
+  block("job", 1s);
+  std::stop_source stop;
+  const started first(
+      locks.acquire_async("job", {.wait = 5s, .owner = "me", .stop = stop.get_token()}));
+  const started brief(locks.acquire_async("job", {.wait = 100ms, .owner = "me"}));
+  const started patient(locks.acquire_async("job", {.wait = 5s, .owner = "me"}));
+  nodes.advance(99ms);
+  EXPECT_FALSE(brief.has_ended());
+  nodes.advance(1ms);
+  EXPECT_EQ(error_of(brief.outcome()), errc::held_by_other);
+  stop.request_stop();
+  nodes.advance(2s);
+  EXPECT_EQ(error_of(first.outcome()), errc::cancelled);
+  EXPECT_TRUE(patient.outcome());
+}
+
+TEST_F(local_waiters, of_one_owner_learn_that_no_quorum_answers) {
+  nodes.stop(0);
+  nodes.stop(1);
+  const started first(locks.acquire_async("job", {.wait = 1s, .owner = "me"}));
+  const started brief(locks.acquire_async("job", {.wait = 200ms, .owner = "me"}));
+  nodes.advance(200ms);
+  EXPECT_EQ(error_of(brief.outcome()), errc::no_quorum);
+}
+
+}  // namespace
+}  // namespace redlock::testing
