@@ -26,7 +26,19 @@ function(redlock_bench name)
   redlock_compile_together(${name})
 endfunction()
 
-redlock_bench(bench_locks bare_client.cc batched.cc entrant.cc floor.cc held.cc redlock_client.cc)
+redlock_bench(bench_locks
+  arrivals.cc
+  bare_client.cc
+  batched.cc
+  entrant.cc
+  floor.cc
+  held.cc
+  new_client.cc
+  overload.cc
+  peer_client.cc
+  redlock_client.cc)
+# The shared headers take most of the compile time.
+set_target_properties(bench_locks PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 redlock_bench(bench_election bare_client.cc entrant.cc floor.cc)
 add_dependencies(bench_election live_candidate)
 redlock_bench(bench_contention
@@ -53,7 +65,8 @@ target_link_libraries(bench_sites PRIVATE redlock::testing redlock_flags)
 add_test(NAME bench_sites
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.sh $<TARGET_FILE:bench_sites>)
 add_test(NAME bench_tables COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tables_test.sh)
-set_tests_properties(bench_sites bench_tables PROPERTIES LABELS docs TIMEOUT 300)
+add_test(NAME bench_report COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)
+set_tests_properties(bench_sites bench_tables bench_report PROPERTIES LABELS docs TIMEOUT 300)
 
 find_package(GTest REQUIRED)
 redlock_test(bench_account
@@ -63,7 +76,7 @@ target_include_directories(bench_account PRIVATE ${PROJECT_SOURCE_DIR})
 # That they run at all; what they measure in so short a time says nothing. Of a benchmark that went
 # wrong they say so, and exit with 0.
 add_test(NAME bench_locks COMMAND bench_locks --rounds=1
-  "--benchmark_filter=pairs/nodes:3/in_flight:1/|in_flight:8/|one_of_five/dead")
+  "--benchmark_filter=pairs/nodes:3/in_flight:1/|in_flight:8/|one_of_five/dead|nodes:1/rate:1000/|new_client/warm")
 add_test(NAME bench_contention COMMAND bench_contention --smoke)
 set_tests_properties(bench_locks bench_contention PROPERTIES
   LABELS live TIMEOUT 300 PROCESSORS 2 FAIL_REGULAR_EXPRESSION "ERROR OCCURRED")

@@ -1,6 +1,5 @@
-// bench_locks: what locks cost: pairs of acquire and release, by number of nodes and by how many
-// are under way, beside the references; with `appendfsync always`; with one of five nodes in
-// trouble; and leases that are held and renewed. docs/benchmarks.md says how to read it.
+// bench_locks: the cost of uncontended locks, by the number of masters and the load, beside the
+// references and other libraries. docs/benchmarks.md lists the benchmarks and their counters.
 
 #include <benchmark/benchmark.h>
 #include <linux/magic.h>
@@ -13,10 +12,14 @@
 #include <stdexcept>
 #include <string_view>
 
+#include "bench/arrivals.h"
 #include "bench/batched.h"
 #include "bench/entrant.h"
 #include "bench/floor.h"
 #include "bench/held.h"
+#include "bench/new_client.h"
+#include "bench/overload.h"
+#include "bench/peer_client.h"
 #include "bench/redlock_client.h"
 
 namespace redlock::bench {
@@ -25,10 +28,11 @@ namespace {
 constexpr std::chrono::milliseconds round_length{200};
 
 // Contestants take turns within each round, so that all meet the same machine.
-void run(benchmark::State& state, std::vector<entrant>& all, std::size_t in_flight) {
-  for (entrant& e : all) e.run(in_flight, round_length);
+void run(benchmark::State& state, std::vector<entrant>& all, std::size_t in_flight,
+         nanoseconds length = round_length) {
+  for (entrant& e : all) e.run(in_flight, length);
   for ([[maybe_unused]] auto _ : state) {
-    for (entrant& e : all) e.run(in_flight, round_length);
+    for (entrant& e : all) e.run(in_flight, length);
   }
   for (const entrant& e : all) e.show(state);
 }
@@ -45,6 +49,26 @@ void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
     all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
   }
   run(state, all, in_flight);
+}
+
+// Each driver's counters are named after its file.
+void peers(benchmark::State& state, const std::vector<std::string>& drivers,
+           std::size_t in_flight) {
+  constexpr std::chrono::seconds length{1};
+  live::masters nodes(5);
+  const options o = nodes.options();
+  std::vector<entrant> all;
+  all.emplace_back("loop", nodes, std::make_unique<loop_client>(o));
+  all.emplace_back("callbacks", nodes, std::make_unique<callback_client>(o));
+  all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
+  for (const std::string& driver : drivers) {
+    auto peer = std::make_unique<peer_client>(driver, nodes, in_flight);
+    // A just-in-time compiler and a connection pool need more than the usual warm-up.
+    std::vector<sample> not_counted;
+    peer->run(stopwatch::now() + length, in_flight, not_counted);
+    all.emplace_back(std::filesystem::path(driver).stem(), nodes, std::move(peer));
+  }
+  run(state, all, in_flight, length);
 }
 
 // The masters keep their data in the temporary directory, and fsync is free in memory.
@@ -92,10 +116,8 @@ void one_of_five(benchmark::State& state, void (*harm)(live::redis_server&)) {
   live::masters harmed(5);
   std::vector<entrant> all;
   for (auto& [name, nodes] : {std::pair("whole", &whole), std::pair("harmed", &harmed)}) {
-    options o;
-    o.nodes = nodes->endpoints();
-    o.restart_guard = false;
-    all.emplace_back(name, *nodes, std::make_unique<callback_client>(o));
+    all.emplace_back(name, *nodes,
+                     std::make_unique<callback_client>(with_default_timeouts(*nodes)));
   }
   harm(harmed[0]);
   run(state, all, 1);
@@ -122,6 +144,20 @@ void add_all(int rounds) {
   };
   for (const std::size_t nodes : {1U, 3U, 5U, 7U, 9U}) add_pairs(nodes, 1);
   for (const std::size_t in_flight : {8U, 64U, 512U, 4096U}) add_pairs(5, in_flight);
+  for (const std::size_t nodes : {1U, 3U, 5U, 7U, 9U}) {
+    for (const std::size_t rate : {1'000U, 4'000U, 16'000U}) {
+      add("arrivals/nodes:" + std::to_string(nodes) + "/rate:" + std::to_string(rate), rounds,
+          [=](benchmark::State& s) { measure_arrivals(s, nodes, rate); });
+    }
+  }
+  for (const std::size_t in_flight : {1U, 10U, 100U, 1'000U, 10'000U, 100'000U}) {
+    add("overload/in_flight:" + std::to_string(in_flight), 1,
+        [=](benchmark::State& s) { measure_overload(s, in_flight); });
+  }
+  add("new_client/warm", 40 * rounds,
+      [](benchmark::State& s) { measure_new_client(s, script_cache::warm); });
+  add("new_client/empty", 40 * rounds,
+      [](benchmark::State& s) { measure_new_client(s, script_cache::empty); });
   for (const std::size_t in_flight : {1U, 64U}) {
     add("kinds/in_flight:" + std::to_string(in_flight), rounds,
         [=](benchmark::State& s) { kinds(s, in_flight); });
@@ -144,16 +180,29 @@ void add_all(int rounds) {
   add_fsync(5, 64);
 }
 
-// --rounds=N, which Google Benchmark does not know.
-int take_rounds(std::vector<char*>& words) {
-  constexpr std::string_view option = "--rounds=";
-  int rounds = 5;
-  std::erase_if(words, [&](const char* text) {
-    const std::string_view word = text;
+void add_peers(int rounds, const std::vector<std::string>& drivers) {
+  for (const std::size_t in_flight : {1U, 64U}) {
+    add("peers/in_flight:" + std::to_string(in_flight), rounds,
+        [=](benchmark::State& s) { peers(s, drivers, in_flight); });
+  }
+}
+
+// Removes an option that Google Benchmark does not know, and returns its values.
+std::vector<std::string> take_option(std::vector<char*>& words, std::string_view option) {
+  std::vector<std::string> values;
+  std::erase_if(words, [&](std::string_view word) {
     if (!word.starts_with(option)) return false;
-    std::from_chars(word.data() + option.size(), word.data() + word.size(), rounds);
+    values.emplace_back(word.substr(option.size()));
     return true;
   });
+  return values;
+}
+
+int take_rounds(std::vector<char*>& words) {
+  int rounds = 5;
+  for (const std::string& value : take_option(words, "--rounds=")) {
+    std::from_chars(value.data(), value.data() + value.size(), rounds);
+  }
   return rounds;
 }
 
@@ -163,10 +212,12 @@ int take_rounds(std::vector<char*>& words) {
 int main(int argc, char** argv) {
   std::vector<char*> words(argv, argv + argc);
   const int rounds = redlock::bench::take_rounds(words);
+  const std::vector<std::string> drivers = redlock::bench::take_option(words, "--peer=");
   int count = static_cast<int>(words.size());
   words.push_back(nullptr);
   benchmark::Initialize(&count, words.data());
   if (rounds < 1 || benchmark::ReportUnrecognizedArguments(count, words.data())) return 64;
   redlock::bench::add_all(rounds);
+  if (!drivers.empty()) redlock::bench::add_peers(rounds, drivers);
   return benchmark::RunSpecifiedBenchmarks() > 0 ? 0 : 1;
 }

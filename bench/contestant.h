@@ -28,6 +28,9 @@ class contestant {
   // REQUIRES: in_flight > 0.
   virtual void run(stopwatch::time_point until, std::size_t in_flight,
                    std::vector<sample>& out) = 0;
+
+  // The CPU time so far of a child process that does the work, in microseconds.
+  [[nodiscard]] virtual double child_time() const { return 0; }
 };
 
 }  // namespace redlock::bench

@@ -10,16 +10,6 @@
 namespace redlock::bench {
 namespace {
 
-double percentile(const std::vector<sample>& samples, nanoseconds sample::*part, double rank) {
-  std::vector<nanoseconds> values;
-  values.reserve(samples.size());
-  for (const sample& s : samples) values.push_back(s.*part);
-  const auto at =
-      values.begin() + static_cast<std::ptrdiff_t>(rank * static_cast<double>(values.size() - 1));
-  std::ranges::nth_element(values, at);
-  return std::chrono::duration<double, std::micro>(*at).count();
-}
-
 double info_total(live::masters& nodes, const std::string& section,
                   std::initializer_list<std::string_view> fields) {
   double total = 0;
@@ -43,6 +33,32 @@ double server_time(live::masters& nodes) {
 
 double server_bytes(live::masters& nodes) { return info_total(nodes, "memory", {"used_memory:"}); }
 
+double server_input(live::masters& nodes) {
+  return info_total(nodes, "stats", {"total_net_input_bytes:"});
+}
+
+double percentile(std::vector<nanoseconds> values, double rank) {
+  const auto at =
+      values.begin() + static_cast<std::ptrdiff_t>(rank * static_cast<double>(values.size() - 1));
+  std::ranges::nth_element(values, at);
+  return std::chrono::duration<double, std::micro>(*at).count();
+}
+
+void show_samples(benchmark::State& state, const std::string& name,
+                  const std::vector<sample>& samples, nanoseconds took) {
+  if (samples.empty()) throw std::runtime_error("no pair has ended in time");
+  for (const auto& [label, part] :
+       {std::pair("_acquire", &sample::acquire), std::pair("_pair", &sample::pair)}) {
+    std::vector<nanoseconds> values;
+    values.reserve(samples.size());
+    for (const sample& s : samples) values.push_back(s.*part);
+    state.counters[name + label + "_p50"] = percentile(values, 0.5);
+    state.counters[name + label + "_p99"] = percentile(values, 0.99);
+  }
+  state.counters[name + "_pairs_per_second"] =
+      static_cast<double>(samples.size()) / std::chrono::duration<double>(took).count();
+}
+
 double client_time() {
   rusage r{};
   getrusage(RUSAGE_SELF, &r);
@@ -59,26 +75,18 @@ void entrant::run(std::size_t in_flight, nanoseconds length) {
     return who_->run(stopwatch::now() + length / 4, in_flight, not_counted);
   }
   const double server_before = server_time(nodes_);
-  const double client_before = client_time();
+  const double client_before = client_time() + who_->child_time();
   who_->run(stopwatch::now() + length, in_flight, samples_);
-  client_time_ += client_time() - client_before;
+  client_time_ += client_time() + who_->child_time() - client_before;
   server_time_ += server_time(nodes_) - server_before;
   took_ += length;
 }
 
 void entrant::show(benchmark::State& state) const {
-  if (samples_.empty()) throw std::runtime_error("no pair has ended in time");
-  const auto set = [&](const char* what, double value) {
-    state.counters[name_ + "_" + what] = value;
-  };
+  show_samples(state, name_, samples_, took_);
   const auto count = static_cast<double>(samples_.size());
-  set("acquire_p50", percentile(samples_, &sample::acquire, 0.5));
-  set("acquire_p99", percentile(samples_, &sample::acquire, 0.99));
-  set("pair_p50", percentile(samples_, &sample::pair, 0.5));
-  set("pair_p99", percentile(samples_, &sample::pair, 0.99));
-  set("pairs_per_second", count / std::chrono::duration<double>(took_).count());
-  set("client_time", client_time_ / count);
-  set("server_time", server_time_ / count);
+  state.counters[name_ + "_client_time"] = client_time_ / count;
+  state.counters[name_ + "_server_time"] = server_time_ / count;
 }
 
 }  // namespace redlock::bench

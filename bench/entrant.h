@@ -20,6 +20,16 @@ namespace redlock::bench {
 [[nodiscard]] double server_time(live::masters& nodes);
 // The memory that those masters use, together.
 [[nodiscard]] double server_bytes(live::masters& nodes);
+// The bytes that they have received, together.
+[[nodiscard]] double server_input(live::masters& nodes);
+
+// The value at `rank`, from 0 to 1, in microseconds. Requires: `values` is not empty.
+[[nodiscard]] double percentile(std::vector<nanoseconds> values, double rank);
+
+// Sets the counters NAME_acquire_p50, _acquire_p99, _pair_p50 and _pair_p99, in microseconds, and
+// NAME_pairs_per_second. Throws std::runtime_error if there are no samples.
+void show_samples(benchmark::State& state, const std::string& name,
+                  const std::vector<sample>& samples, nanoseconds took);
 
 class entrant {
  public:
@@ -28,9 +38,8 @@ class entrant {
 
   void run(std::size_t in_flight, nanoseconds length);  // one round
 
-  // As counters NAME_…, over all rounds but the first, which has warmed it up: acquire_p50,
-  // acquire_p99, pair_p50 and pair_p99 in microseconds; pairs_per_second; and the processor time of
-  // a pair in microseconds, client_time of this process and server_time of all masters together.
+  // Sets the counters of show_samples() for all rounds but the first, which is the warm-up. Adds
+  // the CPU microseconds per pair: NAME_client_time, and NAME_server_time of all masters together.
   void show(benchmark::State& state) const;
 
  private:

@@ -126,6 +126,13 @@ options on(uv_loop_t* loop, options o) {
 
 }  // namespace
 
+options with_default_timeouts(const live::masters& nodes) {
+  options o;
+  o.nodes = nodes.endpoints();
+  o.restart_guard = false;
+  return o;
+}
+
 loop_client::loop_client(options o, errand what)
     : what_(what), loop_(new_loop()), locks_(on(loop_.get(), std::move(o))) {
   await_all_up(locks_, [this] { uv_run(loop_.get(), UV_RUN_NOWAIT); });

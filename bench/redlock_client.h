@@ -8,10 +8,14 @@
 
 #include "bench/contestant.h"
 #include "redlock/redlock.h"
+#include "tests/live/masters.h"
 
 struct uv_loop_s;
 
 namespace redlock::bench {
+
+// The default options, except that the freshly started masters may vote.
+[[nodiscard]] options with_default_timeouts(const live::masters& nodes);
 
 // What one acquire asks for.
 struct errand {
@@ -28,6 +32,8 @@ class loop_client final : public contestant {
   explicit loop_client(options o, errand what = {});
   ~loop_client() override;
   void run(stopwatch::time_point until, std::size_t in_flight, std::vector<sample>& out) override;
+  [[nodiscard]] lock_manager& locks() { return locks_; }
+  [[nodiscard]] uv_loop_s* loop() { return loop_.get(); }
 
  private:
   const errand what_;
@@ -39,6 +45,7 @@ class callback_client final : public contestant {
  public:
   explicit callback_client(options o);
   void run(stopwatch::time_point until, std::size_t in_flight, std::vector<sample>& out) override;
+  [[nodiscard]] lock_manager& locks() { return locks_; }
 
  private:
   lock_manager locks_;
@@ -49,6 +56,7 @@ class blocking_client final : public contestant {
  public:
   explicit blocking_client(options o);
   void run(stopwatch::time_point until, std::size_t in_flight, std::vector<sample>& out) override;
+  [[nodiscard]] lock_manager& locks() { return locks_; }
 
  private:
   void run_here(stopwatch::time_point until, std::size_t which, std::vector<sample>& out);

@@ -11,4 +11,37 @@ echo "$printed" | grep -xF '| 3 | 900 / 2,500 | 950 / 2,600 |'
 echo "$printed" | grep -xF '| 100,000 | 9.5 | 25 |'
 echo "$printed" | grep -xF '| Renewal, 100,000 leases | 5.0 | 100,000 |'
 
+printed=$(tables '
+  {"name": "arrivals/nodes:9/rate:4000/iterations:5",
+   "loop_pairs_per_second": 3990, "loop_pair_p50": 700, "loop_pair_p99": 1500,
+   "callbacks_pairs_per_second": 4000, "callbacks_pair_p50": 800, "callbacks_pair_p99": 1600,
+   "blocking_pairs_per_second": 3500, "blocking_pair_p50": 9000, "blocking_pair_p99": 50000},
+  {"name": "overload/in_flight:1000/iterations:1", "grants_per_second": 2000, "grants": 4000,
+   "failures": 7, "attempts": 5000, "unfinished": 3},
+  {"name": "overload/in_flight:10000/iterations:1", "grants_per_second": 0, "grants": 0,
+   "failures": 9, "attempts": 9, "unfinished": 0},
+  {"name": "new_client/warm/iterations:200", "bytes": 2000, "server_time": 250,
+   "first_lock_p50": 1100, "first_lock_p99": 2200, "failures": 1}')
+echo "$printed" | grep -xF '| 9 | 4,000 | 700 / 1,500 | 800 / 1,600 | saturated |'
+echo "$printed" | grep -xF '| 1,000 | 2,000 | 7 | 1.25 | 3 |'
+echo "$printed" | grep -xF '| 10,000 | 0 | 9 |  | 0 |'
+echo "$printed" | grep -xF '| Warm | 2,000 | 250 | 1,100 / 2,200 | 1 |'
+
+printed=$(tables '
+  {"name": "peers/in_flight:1", "loop_pair_p50": 200, "callbacks_pair_p50": 250,
+   "blocking_pair_p50": 300, "redsync_pair_p50": 600, "redsync_pair_p99": 900},
+  {"name": "peers/in_flight:64", "loop_pairs_per_second": 9000, "callbacks_pairs_per_second": 8000,
+   "blocking_pairs_per_second": 5000, "blocking_client_time": 40, "redsync_pairs_per_second": 1000,
+   "redsync_client_time": 400, "redsync_server_time": 300}')
+echo "$printed" | grep -xF '| redsync | 600 / 900 | 1,000 | 400 | 300 |'
+echo "$printed" | grep -xF '| Blocking | 2.0 × / 5.0 × | 40 |'
+
+kinds() {  # COUNTER PLAIN OTHERS
+  for kind in fenced two two_fenced ten shared owned permit; do printf '"%s_%s": %s, ' $kind "$1" "$3"; done
+  printf '"plain_%s": %s' "$1" "$2"
+}
+tables "{\"name\": \"kinds/in_flight:1\", $(kinds pair_p50 200 300)},
+  {\"name\": \"kinds/in_flight:64\", $(kinds pairs_per_second 80 20), $(kinds server_time 30 90)}" |
+  grep -xF '| Reader | 1.50 × | 0.25 × | 3.00 × |'
+
 if tables '{"name": "fsync/nodes:3/in_flight:1", "error_message": "no disk"}'; then exit 1; fi

@@ -16,6 +16,7 @@
 #   meson       builds with Meson as well, and with clang
 #   libcxx      builds with clang and libc++
 #   bench       builds the benchmarks and evaluates their results
+#   peers       builds and checks the drivers of other libraries
 #   plots       draws the results
 #   monitoring  runs tests/monitoring/run
 #   fuzz        builds the fuzz targets
@@ -49,6 +50,11 @@ sets_of() {
       meson) echo meson clang binutils dpkg-dev ;;
       fuzz) echo clang libclang-rt-dev ;;
       bench) echo libbenchmark-dev python3 ;;
+      peers)
+        # Debian's npm conflicts with a Node.js from elsewhere.
+        command -v npm >/dev/null || echo ca-certificates npm
+        command -v go >/dev/null || echo ca-certificates golang-go
+        ;;
       plots) echo gnuplot-nox python3-rich ;;
       monitoring) echo prometheus python3 gnuplot-nox ;;
       test)
