@@ -6,6 +6,7 @@
 #include <charconv>
 #include <lua.hpp>
 
+#include "testing/sha1.h"
 #include "util/check.h"
 
 namespace redlock::testing {
@@ -102,8 +103,7 @@ script_engine::script_engine() : lua_(lua_newstate(lua_heap::reallocate, &heap_)
 const script_engine::script& script_engine::compile(std::string_view text) {
   if (const auto known = scripts_.find(text); known != scripts_.end()) return known->second;
   script made;
-  made.digest = std::to_string(scripts_.size());
-  made.digest.resize(40, 'f');
+  made.digest = sha1_of(text);
   if (luaL_loadbuffer(lua_.get(), text.data(), text.size(), "@user_script") == 0) {
     made.function = luaL_ref(lua_.get(), LUA_REGISTRYINDEX);
   } else {

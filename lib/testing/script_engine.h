@@ -20,9 +20,9 @@ namespace redlock::testing {
 class script_engine {
  public:
   struct script {
-    std::string digest;  // 40 hexadecimal digits, but not the SHA-1: clients only send it back
-    std::string error;   // not empty: it does not compile
-    int function = 0;    // in the Lua registry
+    std::string digest;
+    std::string error;  // not empty: it does not compile
+    int function = 0;   // in the Lua registry
   };
   using command_runner = std::function<resp_value(command_words)>;
 

@@ -96,18 +96,10 @@ resp_value node_pair::send(const command& words) {
 
 resp_value node_pair::send_by_digest(command words) {
   const auto [known, is_new] = digests_.try_emplace(words[1]);
-  if (is_new) {
-    const command load{"SCRIPT", "LOAD", words[1]};
-    known->second = {ask_memory(load).text, ask_server(load).text};
-    EXPECT_EQ(known->second.first.size(), known->second.second.size());
-  }
+  if (is_new) known->second = send({"SCRIPT", "LOAD", words[1]}).text;
   words[0] = "EVALSHA";
-  words[1] = known->second.first;
-  const resp_value memory = ask_memory(words);
-  words[1] = known->second.second;
-  resp_value real = ask_server(words);
-  EXPECT_EQ(comparable(memory), comparable(real)) << ::testing::PrintToString(words);
-  return real;
+  words[1] = known->second;
+  return send(words);
 }
 
 void node_pair::subscribe(const std::string& channel) {

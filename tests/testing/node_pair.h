@@ -58,7 +58,7 @@ class node_pair {
   script_engine engine_;
   memory_node node_{engine_};
   std::chrono::nanoseconds now_{0};
-  std::map<std::string, std::pair<std::string, std::string>> digests_;  // in memory, and real
+  std::map<std::string, std::string> digests_;  // by text
 };
 
 }  // namespace redlock::testing
