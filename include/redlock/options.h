@@ -177,7 +177,8 @@ struct options {
 
   /// The time allowed for connecting to a node and setting the connection up.
   ///
-  /// It restarts after a lookup of a name, credentials or certificates. Range: 1 ms to 1 h.
+  /// It restarts after a lookup of a name, credentials or certificates, and for each script that
+  /// the node has to load. Range: 1 ms to 1 h.
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
   /// The silence after which a connection with pending commands is closed and reopened.

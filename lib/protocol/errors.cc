@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <initializer_list>
 
 #include "protocol/reader.h"
 #include "util/typed_text.h"
@@ -21,6 +22,11 @@ bool contains(std::string_view text, std::string_view part) noexcept {
 std::string_view leading_code(std::string_view text) noexcept {
   const std::string_view word = text.substr(0, text.find(' '));
   return std::ranges::all_of(word, [](char c) { return c >= 'A' && c <= 'Z'; }) ? word : "";
+}
+
+bool has_code(const redisReply& reply, std::initializer_list<std::string_view> codes) noexcept {
+  return reply.type == REDIS_REPLY_ERROR &&
+         std::ranges::find(codes, code_of_error(text_of(reply))) != codes.end();
 }
 
 }  // namespace
@@ -109,8 +115,9 @@ bool is_unknown_script(const redisReply& reply) noexcept {
 
 bool lacks_evalsha(const redisReply& reply) noexcept {
   const std::string_view said = text_of(reply);
-  return reply.type == REDIS_REPLY_ERROR && contains(said, "unknown command") &&
-         contains(said.substr(0, said.find(',')), "EVALSHA");
+  if (reply.type != REDIS_REPLY_ERROR) return false;
+  if (said.starts_with("NOPERM")) return contains(said, "to run the 'evalsha' command");
+  return contains(said, "unknown command") && contains(said.substr(0, said.find(',')), "EVALSHA");
 }
 
 bool rejects_keys(const redisReply& reply) noexcept {
@@ -118,11 +125,12 @@ bool rejects_keys(const redisReply& reply) noexcept {
   return reply.type == REDIS_REPLY_ERROR && (code == "NOPERM" || code == "CROSSSLOT");
 }
 
+bool is_not_ready(const redisReply& reply) noexcept {
+  return has_code(reply, {"LOADING", "BUSY", "TRYAGAIN", "MASTERDOWN"});
+}
+
 bool is_transient(const redisReply& reply) noexcept {
-  static constexpr std::array<std::string_view, 7> codes{
-      "LOADING", "BUSY", "OOM", "MISCONF", "NOREPLICAS", "TRYAGAIN", "MASTERDOWN"};
-  return reply.type == REDIS_REPLY_ERROR &&
-         std::ranges::find(codes, code_of_error(text_of(reply))) != codes.end();
+  return is_not_ready(reply) || has_code(reply, {"OOM", "MISCONF", "NOREPLICAS"});
 }
 
 bool is_denied(const redisReply& reply) noexcept {

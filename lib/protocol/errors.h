@@ -36,13 +36,16 @@ namespace redlock::protocol {
 // Whether the error says that the script is not in the server's cache.
 [[nodiscard]] bool is_unknown_script(const redisReply& reply) noexcept;
 
-// Whether the error says that the server runs no script by its digest.
+// Whether the error says that the server, or this user, runs no script by its digest.
 [[nodiscard]] bool lacks_evalsha(const redisReply& reply) noexcept;
 
 // True for an error that lasts until an operator acts.
 [[nodiscard]] bool is_denied(const redisReply& reply) noexcept;
 
-// True for an error that usually passes by itself, such as LOADING, BUSY or OOM.
+// True for an error of a server that serves nobody for now, such as LOADING or BUSY.
+[[nodiscard]] bool is_not_ready(const redisReply& reply) noexcept;
+
+// True for an error that usually passes by itself: those, and refusals of writes such as OOM.
 [[nodiscard]] bool is_transient(const redisReply& reply) noexcept;
 
 // The server refused a call before it started, perhaps only because of some of its keys.

@@ -18,23 +18,19 @@ namespace {
 
 // The name of the queue of a reserved key: the documented ACL covers it, and no lock can use it.
 constexpr std::string_view promotion_record = "redlock-queue:redlock-queue:promotion";
+constexpr std::string_view not_ready = "the server is not ready";
 // Longer than any guard, and far from an overflow.
 constexpr core::milliseconds record_age_max = std::chrono::hours{24 * 365 * 10};
 
-// Empty if the user may not load scripts, or the server is busy. Every call then sends the text.
-std::string_view digest_in(const redisReply& loaded) noexcept {
-  return loaded.type != REDIS_REPLY_ERROR && text_of(loaded).size() == 40 ? text_of(loaded) : "";
-}
+// A node counts as distant if loading all scripts would delay the first lock noticeably: TCP's slow
+// start needs five round trips for them.
+constexpr core::milliseconds distant_round_trip{50};
+// Enough for a write with the texts of several calls, even in slow start.
+constexpr int round_trips_with_texts = 4;
 
 std::string recorded_identity(const identity& who) { return who.run_id + ' ' + who.replid; }
 
 }  // namespace
-
-void server_info::forget_digests() {
-  for (const script s : scripts) script_names.at(static_cast<std::size_t>(s)) = name_of(s, {});
-  for (const batch_kind k : batch_kinds)
-    batch_names.at(static_cast<std::size_t>(k)) = name_of(k, {});
-}
 
 void append_auth(std::string& out, const credentials& who) {
   if (who.password.empty()) {
@@ -65,7 +61,10 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   why_.reset();
   due_.clear();
   read_ = 0;
-  loaded_ = 0;
+  next_script_ = 0;
+  to_load_.clear();
+  node_timeout_ = s.node_timeout;
+  is_following_up_ = false;
   has_password_ = !who.password.empty();
   password_hint_ = password_hint(who.password);
   is_read_only_ = s.read_only;
@@ -80,13 +79,12 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
   ask(out, {"INFO", "memory"}, &handshake::on_info);
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &handshake::on_select);
-  if (is_read_only_) {
-    server_.forget_digests();
-  } else {
-    for (const script one : scripts)
-      ask(out, {"SCRIPT", "LOAD", text_of(one)}, &handshake::on_script);
-    for (const batch_kind one : batch_kinds)
-      ask(out, {"SCRIPT", "LOAD", text_of(one)}, &handshake::on_batch_script);
+  if (!is_read_only_) {
+    // SCRIPT EXISTS would need a permission that the documented ACL lacks.
+    for (std::size_t i = 0; i < script_cache::size; ++i) {
+      ask(out, {"EVALSHA", digest_of(script_cache::text_at(i)), "0"}, &handshake::on_script);
+    }
+    ask(out, {"SCRIPT", "LOAD", "return 1"}, &handshake::on_trial_load);
   }
   if (checks_record_) ask(out, {"GET", promotion_record}, &handshake::on_record_read);
   ask(out, {"TIME"}, &handshake::on_time);
@@ -100,9 +98,16 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   }
 }
 
-void handshake::record_promotion(std::string& out) {
-  append_record_promotion(out, server_.who);
-  due_.push_back(&handshake::on_record);
+void handshake::follow_up(std::string& out) {
+  is_following_up_ = true;
+  if (writes_record_) {
+    append_record_promotion(out, server_.who);
+    due_.push_back(&handshake::on_record);
+  }
+  next_script_ = 0;
+  for (const std::size_t i : to_load_) {
+    ask(out, {"SCRIPT", "LOAD", script_cache::text_at(i)}, &handshake::on_loaded);
+  }
 }
 
 void handshake::ask(std::string& out, std::initializer_list<std::string_view> command,
@@ -113,20 +118,44 @@ void handshake::ask(std::string& out, std::initializer_list<std::string_view> co
 
 handshake::step handshake::on_reply(const redisReply& reply, core::time_point now) {
   is_known_ = false;
-  (this->*due_[read_++])(reply, now);
+  const reading read = due_[read_++];
+  // What such a server says, or leaves unsaid, must not last for the connection.
+  if (is_not_ready(reply) && read != &handshake::on_auth) {
+    why_ = refused(not_ready, reply);
+  } else {
+    (this->*read)(reply, now);
+  }
   if (why_) return step::failed;
   if (is_known_) return step::known;
   if (read_ < due_.size()) return step::more;
+  return !is_following_up_ && plan_follow_up() ? step::follow_up : step::done;
+}
+
+// Returns true if there is anything to send.
+bool handshake::plan_follow_up() {
   if (was_replica_) server_.who.promoted = true;  // even if INFO no longer shows it
-  const bool needs_record = std::exchange(checks_record_, false) && apply_record();
-  return needs_record && !is_read_only_ ? step::promoted : step::done;
+  writes_record_ = checks_record_ && apply_record() && !is_read_only_;
+  // The texts can instead travel with the first calls, if a round has the time for them.
+  if (server_.round_trip > distant_round_trip &&
+      server_.round_trip * round_trips_with_texts <= node_timeout_) {
+    std::erase_if(to_load_, [this](std::size_t i) {
+      return server_.scripts.at(i) == script_cache::state::missing;
+    });
+  }
+  return writes_record_ || !to_load_.empty();
 }
 
 void handshake::on_auth(const redisReply& reply, core::time_point now) {
   server_.round_trip = now - server_.clock.sent;
   if (reply.type == REDIS_REPLY_STATUS) return;
-  const bool is_redis = reply.type == REDIS_REPLY_ERROR;
-  const std::string what = is_redis ? "authentication" : "this is not a Redis server";
+  std::string what = has_password_ ? "AUTH" : "PING";
+  if (reply.type != REDIS_REPLY_ERROR) {
+    what = "this is not a Redis server";
+  } else if (is_not_ready(reply)) {
+    what = not_ready;
+  } else if (has_password_ ? is_denied(reply) : rejects_credentials(text_of(reply))) {
+    what = "authentication";
+  }
   why_ = refused(what, reply);
   if (has_password_) why_->why = what + ": " + explain_auth(text_of(reply), password_hint_);
 }
@@ -157,14 +186,31 @@ void handshake::on_select(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type != REDIS_REPLY_STATUS) why_ = refused("SELECT", reply);
 }
 
+// A proxy may refuse any call without keys. Only SCRIPT LOAD can then show that digests work.
 void handshake::on_script(const redisReply& reply, core::time_point /*now*/) {
-  const std::size_t which = loaded_++;
-  server_.script_names.at(which) = name_of(scripts.at(which), digest_in(reply));
+  const std::size_t which = next_script_++;
+  if (reply.type == REDIS_REPLY_INTEGER) {
+    server_.scripts.set(which, script_cache::state::cached);
+  } else if (!lacks_evalsha(reply)) {
+    to_load_.push_back(which);
+    if (is_unknown_script(reply) || is_transient(reply)) {
+      server_.scripts.set(which, script_cache::state::missing);
+    }
+  }
 }
 
-void handshake::on_batch_script(const redisReply& reply, core::time_point /*now*/) {
-  const std::size_t which = loaded_++ - scripts.size();
-  server_.batch_names.at(which) = name_of(batch_kinds.at(which), digest_in(reply));
+// A user that may not load scripts would send their texts in vain, on every connection.
+void handshake::on_trial_load(const redisReply& reply, core::time_point /*now*/) {
+  if (reply.type == REDIS_REPLY_ERROR) to_load_.clear();
+}
+
+// After an error, the script's first call carries the text.
+void handshake::on_loaded(const redisReply& reply, core::time_point /*now*/) {
+  const std::size_t which = to_load_[next_script_++];
+  if (reply.type == REDIS_REPLY_ERROR) return;
+  const bool is_ours = text_of(reply) == digest_of(script_cache::text_at(which));
+  server_.scripts.set(which,
+                      is_ours ? script_cache::state::cached : script_cache::state::text_only);
 }
 
 // None comes up without a first look at its clock (D4).
@@ -202,6 +248,7 @@ void handshake::on_config(const redisReply& reply, core::time_point /*now*/) {
 // Managed services deny CONFIG, but INFO still shows whether there is an append-only file.
 void handshake::on_persistence(const redisReply& reply, core::time_point now) {
   on_info(reply, now);
+  if (server_.who.is_loading) why_.emplace().why.append(not_ready).append(": it is LOADING data");
   const std::string& aof = server_.who.aof;
   if (!aof.empty() && aof != "1") disregard_durable("aof_enabled", aof);
 }
@@ -236,6 +283,7 @@ bool handshake::apply_record() {
 
 // Without a record, the guard counts from now.
 void handshake::on_record(const redisReply& reply, core::time_point /*now*/) {
+  server_.refused_record = is_transient(reply);
   if (reply.type == REDIS_REPLY_INTEGER) {
     server_.record_age = std::clamp(core::milliseconds{reply.integer}, {}, record_age_max);
   } else if (server_.complaint.empty()) {

@@ -1,10 +1,12 @@
 // handshake: the first commands on every connection to a node, and what follows from the replies.
 // No socket.
+//
+// The first write is small, since a server drops a client that sends much before it has
+// authenticated. A second one follows only if the server needs scripts or a promotion record.
 
 #ifndef REDLOCK_LIB_PROTOCOL_HANDSHAKE_H
 #define REDLOCK_LIB_PROTOCOL_HANDSHAKE_H
 
-#include <array>
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
@@ -14,7 +16,7 @@
 
 #include "core/safety/guard.h"
 #include "protocol/identity.h"
-#include "protocol/scripts.h"
+#include "protocol/script_cache.h"
 #include "redlock/options.h"
 
 struct redisReply;
@@ -24,6 +26,7 @@ namespace redlock::protocol {
 struct handshake_options {
   std::string connection_name;  // as CLIENT SETNAME takes it
   std::string key_prefix;
+  core::nanoseconds node_timeout{0};
   bool read_only = false;
   bool records_promotion = false;  // D7
   bool was_replica = false;        // when this client last reached the node
@@ -41,9 +44,7 @@ void append_record_promotion(std::string& out, const identity& who);
 // What is known of a server after the set-up.
 struct server_info {
   identity who;
-  // How calls name the scripts on this server; see name_of().
-  std::array<std::string, scripts.size()> script_names;
-  std::array<std::string, batch_kinds.size()> batch_names;
+  script_cache scripts;
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
@@ -51,10 +52,8 @@ struct server_info {
   std::string not_durable;  // what it says instead: "appendfsync is everysec"
   // The least age of its promotion record, if that applies to this process (D7).
   std::optional<core::nanoseconds> record_age;
-  std::string complaint;  // about a server that may be a node all the same; empty: none
-
-  // Makes every call send its script's text.
-  void forget_digests();
+  bool refused_record = false;  // with a transient error, so it is to be written again
+  std::string complaint;        // about a server that may be a node all the same; empty: none
 };
 
 class handshake {
@@ -66,15 +65,16 @@ class handshake {
              const handshake_options& s, core::time_point now);
 
   // What the next reply leads to. `known`: who.process() is known now, if the server tells it.
-  // `failed`: why() says why. `promoted`: call record_promotion().
-  enum class step : std::uint8_t { more, known, promoted, failed, done };
+  // `failed`: why() says why. `follow_up`: call follow_up().
+  enum class step : std::uint8_t { more, known, follow_up, failed, done };
   [[nodiscard]] step on_reply(const redisReply& reply, core::time_point now);
 
-  // Appends the command that writes the promotion record (D7), which ends the set-up.
-  void record_promotion(std::string& out);
+  // Appends the commands that write the promotion record (D7) and load scripts, as needed.
+  void follow_up(std::string& out);
 
   [[nodiscard]] const refusal& why() const noexcept { return *why_; }
   [[nodiscard]] bool has_answer() const noexcept { return read_ > 0; }  // to anything
+  [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
 
  private:
   using reading = void (handshake::*)(const redisReply&, core::time_point);
@@ -87,28 +87,34 @@ class handshake {
   void on_replication(const redisReply& reply, core::time_point now);
   void on_select(const redisReply& reply, core::time_point now);
   void on_script(const redisReply& reply, core::time_point now);
-  void on_batch_script(const redisReply& reply, core::time_point now);
+  void on_trial_load(const redisReply& reply, core::time_point now);
+  void on_loaded(const redisReply& reply, core::time_point now);
   void on_time(const redisReply& reply, core::time_point now);
   void on_queue(const redisReply& reply, core::time_point now);
   void on_config(const redisReply& reply, core::time_point now);
   void on_persistence(const redisReply& reply, core::time_point now);
   void on_record(const redisReply& reply, core::time_point now);
   void on_record_read(const redisReply& reply, core::time_point now);
+  [[nodiscard]] bool plan_follow_up();
   [[nodiscard]] bool apply_record();
   void disregard_durable(std::string_view setting, std::string_view value);
 
   server_info& server_;
   std::optional<refusal> why_;
   std::string_view password_hint_;
-  std::vector<reading> due_;  // one for each command
-  std::size_t read_ = 0;      // of these
-  std::size_t loaded_ = 0;    // scripts
-  bool is_known_ = false;     // since the last reply
+  std::vector<reading> due_;     // one for each command
+  std::size_t read_ = 0;         // of these
+  std::size_t next_script_ = 0;  // to be answered: of all scripts, and later of to_load_
+  std::vector<std::size_t> to_load_;
+  core::nanoseconds node_timeout_{0};
+  bool is_following_up_ = false;
+  bool is_known_ = false;  // since the last reply
   bool has_password_ = false;
   bool is_read_only_ = false;
   bool was_replica_ = false;
-  bool checks_record_ = false;  // the restart guard is on, and the record was not applied yet
-  std::string record_;          // as read; empty if there is none
+  bool checks_record_ = false;  // the restart guard is on
+  bool writes_record_ = false;
+  std::string record_;  // as read; empty if there is none
 };
 
 }  // namespace redlock::protocol

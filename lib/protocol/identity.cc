@@ -40,6 +40,7 @@ void identity::read(std::string_view info) {
     if (name == "master_replid") replid = value;
     if (name == "second_repl_offset") promoted_at = value;
     if (name == "aof_enabled") aof = value;
+    if (name == "loading") is_loading = value != "0";
     if (name == "master_host") host = value;
     if (name == "master_port") port = value;
   }

@@ -32,6 +32,7 @@ struct identity {
   std::string aof;          // aof_enabled
   std::string promoted_at;  // second_repl_offset
   bool promoted = true;     // it may have been a replica: false only if it says that it was none
+  bool is_loading = false;  // it then shows no append-only file, even if it has one
   std::optional<std::chrono::seconds> uptime;
 
   // Adds the fields of one section of INFO. Skips everything else.

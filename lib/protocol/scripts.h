@@ -1,5 +1,4 @@
-// The Lua scripts that do all the work on a node. Each node keeps the names that SCRIPT LOAD gives
-// them.
+// The Lua scripts that do all the work on a node. Called without keys, each one only returns 0.
 
 #ifndef REDLOCK_LIB_PROTOCOL_SCRIPTS_H
 #define REDLOCK_LIB_PROTOCOL_SCRIPTS_H
@@ -48,6 +47,8 @@ inline constexpr std::array batch_kinds{batch_kind::acquire, batch_kind::renew,
 [[nodiscard]] script script_of(const core::command& c) noexcept;
 [[nodiscard]] std::string_view text_of(script s) noexcept;
 [[nodiscard]] std::string_view text_of(batch_kind kind) noexcept;
+// The SHA-1 by which servers know a script. REQUIRES: `text` views one of script_text, not a copy.
+[[nodiscard]] std::string_view digest_of(std::string_view text) noexcept;
 
 // Made from the .lua files when the library is built.
 namespace script_text {

@@ -66,10 +66,9 @@ std::uint32_t encoded_size(std::string_view word) noexcept {
   return static_cast<std::uint32_t>(size);
 }
 
-std::string script_name(std::string_view text, std::string_view digest) {
+std::string script_name(std::string_view command, std::string_view script) {
   std::string name;
-  append_words(name, digest.empty() ? std::array<std::string_view, 2>{"EVAL", text}
-                                    : std::array<std::string_view, 2>{"EVALSHA", digest});
+  append_words(name, std::array{command, script});
   return name;
 }
 
@@ -192,13 +191,9 @@ void call_words::put(std::string_view key, std::string_view second_key,
   rest_count = static_cast<std::uint32_t>(count - std::min(count, first + 1));
 }
 
-std::string name_of(script what, std::string_view digest) {
-  return script_name(text_of(what), digest);
-}
+std::string name_by_digest(std::string_view digest) { return script_name("EVALSHA", digest); }
 
-std::string name_of(batch_kind what, std::string_view digest) {
-  return script_name(text_of(what), digest);
-}
+std::string name_by_text(std::string_view text) { return script_name("EVAL", text); }
 
 void append_call(std::string& out, std::string_view name, const call_words& words) {
   out.append(words.header).append(name).append(words.bytes);

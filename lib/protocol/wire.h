@@ -64,10 +64,10 @@ struct call_words {
            std::initializer_list<std::string_view> arguments);
 };
 
-// How a call names its script: EVALSHA and the digest, or EVAL and the text if the digest is empty.
-[[nodiscard]] std::string name_of(script what, std::string_view digest);
-[[nodiscard]] std::string name_of(batch_kind what, std::string_view digest);
-// Appends a call. `name` comes from name_of().
+// How a call names its script, in RESP: EVALSHA and the digest, or EVAL and the text.
+[[nodiscard]] std::string name_by_digest(std::string_view digest);
+[[nodiscard]] std::string name_by_text(std::string_view text);
+// Appends a call with one of these names.
 void append_call(std::string& out, std::string_view name, const call_words& words);
 
 // Inspects a key. Needs only the right to read. Two commands, so two replies.

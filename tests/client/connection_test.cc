@@ -111,6 +111,7 @@ TEST_F(a_connection, sends_the_rest_by_itself_once_the_peer_has_read) {
   line_->out().assign(much, 'x');
   line_->write(clock::now());
   ASSERT_TRUE(line_->is_blocked());
+  line_->trim();  // it must keep what is unsent
   std::size_t got = 0;
   std::vector<char> into(std::size_t{1} << 20U);
   while (got < much) {
@@ -121,6 +122,8 @@ TEST_F(a_connection, sends_the_rest_by_itself_once_the_peer_has_read) {
   EXPECT_FALSE(line_->is_blocked());
   EXPECT_EQ(line_->out(), "");
   EXPECT_GT(events_, 0) << "its user may have waited for room";
+  line_->trim();
+  EXPECT_LT(line_->out().capacity(), 1000U);
 }
 
 TEST_F(a_connection, says_once_that_it_is_broken_after_all_that_the_peer_has_said) {

@@ -39,7 +39,7 @@ if(REDLOCK_TLS)
   list(APPEND subjects input_files node_connection tls)
 endif()
 list(APPEND subjects election failover refill split_vote takeover)
-list(APPEND subjects batch fair_kinds many_waiters pause wakeups)
+list(APPEND subjects batch fair_kinds many_waiters pause setup wakeups)
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
 target_compile_definitions(live_tests PRIVATE

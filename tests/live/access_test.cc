@@ -163,13 +163,10 @@ TEST(a_user_without_the_right_to_the_key, is_denied) {
 }
 
 // A script is run, and may not do what it is there for.
-class a_user_without_the_right_to : public testing::TestWithParam<const char*> {};
-
-TEST_P(a_user_without_the_right_to, a_command_that_scripts_need_is_denied) {
-  const std::string command = GetParam();
+TEST(a_user_without_the_right_to, a_command_that_scripts_need_is_denied) {
   masters nodes(1);
   options o = nodes.options();
-  o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-" + command})};
+  o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-set"})};
   lock_manager locks(std::move(o));
   const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
   ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
@@ -177,19 +174,16 @@ TEST_P(a_user_without_the_right_to, a_command_that_scripts_need_is_denied) {
   EXPECT_EQ(nodes.keys(), 0U);
 }
 
-TEST_P(a_user_without_the_right_to, a_command_that_scripts_need_is_denied_when_lost_later) {
-  const std::string command = GetParam();
+TEST(a_user_without_the_right_to, a_command_that_scripts_need_is_denied_when_lost_later) {
   masters nodes(1);
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all"})};
   lock_manager locks(std::move(o));
   ASSERT_TRUE(all_up(locks));
-  nodes[0].command({"ACL", "SETUSER", "app", "-" + command});
+  nodes[0].command({"ACL", "SETUSER", "app", "-set"});
   const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
   EXPECT_TRUE(failed_with(errc::bad_configuration, refused));
 }
-
-INSTANTIATE_TEST_SUITE_P(run, a_user_without_the_right_to, testing::Values("evalsha", "set"));
 
 // An acquire that nothing is in the way of does not need it.
 TEST(a_user_without_the_right_to_read_keys, is_denied_the_release) {

@@ -88,6 +88,15 @@ TEST_F(a_promoted_node, gets_its_record_from_a_client_that_stayed_connected) {
   EXPECT_TRUE(eventually([&] { return nodes_.get(0, record_key) != record; }));
 }
 
+TEST_F(a_promoted_node, gets_its_record_once_it_accepts_writes_again) {
+  nodes_[0].command({"CONFIG", "SET", "maxmemory", "1"});
+  const lock_manager witness(options_);
+  ASSERT_TRUE(all_up(witness));
+  ASSERT_EQ(nodes_.get(0, record_key), "");
+  nodes_[0].command({"CONFIG", "SET", "maxmemory", "0"});
+  EXPECT_TRUE(eventually([&] { return nodes_.get(0, record_key) != ""; }));
+}
+
 TEST_F(a_promoted_node, is_guarded_and_recorded_by_a_client_that_only_saw_it_as_a_replica) {
   nodes_[0].command({"REPLICAOF", "127.0.0.1", std::to_string(old_master_.number())});
   proxy path(nodes_[0].port());

@@ -74,5 +74,21 @@ TEST(a_server_that_loads, is_not_stormed_by_those_who_want_to_connect) {
   EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
 }
 
+// Unlike PING, AUTH is accepted meanwhile, and INFO shows no append-only file yet.
+TEST(a_server_that_loads, is_set_up_only_when_it_has_loaded_even_if_it_has_a_password) {  // D3
+  masters nodes(1, {.arguments = {}, .password = "secret", .keeps_data = true});
+  nodes[0].fill();
+  nodes[0].kill();
+  nodes[0].start_loading();
+  options o = nodes.options();
+  o.nodes[0].durable = true;
+  lock_manager locks(o);
+  ASSERT_TRUE(eventually([&] { return !locks.nodes()[0].last_error.empty(); }));
+  nodes[0].command({"CONFIG", "SET", "key-load-delay", "0"});
+  ASSERT_TRUE(all_up(locks));
+  EXPECT_NE(locks.nodes()[0].last_error.find("LOADING"), std::string::npos)
+      << locks.nodes()[0].last_error;
+}
+
 }  // namespace
 }  // namespace redlock::live

@@ -14,6 +14,7 @@ TEST(a_lease_won_three_to_two, spreads_once_the_rival_has_gone_and_survives_a_mi
     for (const std::size_t n : {3U, 4U}) nodes.set(n, key_of("r"), "rival", 60s);
     lock_manager locks(nodes.options());
     ASSERT_TRUE(all_up(locks));
+    for (const redis_server& node : nodes) node.command({"CONFIG", "RESETSTAT"});
     result<lease> held = locks.acquire("r", o);
     ASSERT_TRUE(succeeded(held));
     for (const std::size_t n : {3U, 4U}) {

@@ -79,6 +79,7 @@ std::string stand_in::on_command(const std::vector<std::string>& words) {
     return "*2\r\n" + bulk(shown.substr(0, shown.size() - 6)) +
            bulk(shown.substr(shown.size() - 6));
   }
+  if (runs && words.size() == 3) return ":0\r\n";  // it has every script
   const bool is_probe = runs && words.size() >= 4 && words[3].starts_with("redlock-queue:");
   if (is_probe) return ":1\r\n";
   if (runs) {
@@ -86,7 +87,6 @@ std::string stand_in::on_command(const std::vector<std::string>& words) {
     return reply_;
   }
   if (verb == "INFO") return bulk("run_id:stand-in\r\nrole:master\r\nredis_mode:standalone\r\n");
-  if (verb == "SCRIPT") return bulk(std::string(40, 'a'));
   return "+OK\r\n";
 }
 

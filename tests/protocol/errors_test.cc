@@ -166,7 +166,8 @@ TEST(AnError, KnowsAScriptThatTheServerHasForgotten) {
   EXPECT_TRUE(lacks_evalsha(*parsed("-ERR unknown command `EVALSHA`\r\n")));
   EXPECT_FALSE(lacks_evalsha(
       *parsed("-ERR unknown command 'EVAL', with args beginning with: '-- EVALSHA'\r\n")));
-  EXPECT_FALSE(lacks_evalsha(*parsed("-NOPERM no permission to run EVALSHA\r\n")));
+  EXPECT_TRUE(lacks_evalsha(*parsed("-NOPERM no permissions to run the 'evalsha' command\r\n")));
+  EXPECT_FALSE(lacks_evalsha(*parsed("-NOPERM no permissions to access the 'evalsha' key\r\n")));
   EXPECT_FALSE(is_unknown_script(*parsed("+NOSCRIPT No matching script.\r\n")));
   EXPECT_FALSE(is_unknown_script(*parsed(bulk("NOSCRIPT No matching script."))));
   EXPECT_FALSE(is_unknown_script(*parsed(bulks({"NOSCRIPT"}))));

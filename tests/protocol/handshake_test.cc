@@ -12,6 +12,7 @@
 namespace redlock::protocol {
 namespace {
 
+constexpr const char* no_script = "-NOSCRIPT No matching script.\r\n";
 constexpr core::time_point t0{core::milliseconds{1000}};
 
 // A master that answers as Redis does, but for what a test changes.
@@ -22,7 +23,21 @@ class setup_of : public testing::Test {
   setup_of() {
     settings_.key_prefix = "p:";
     settings_.records_promotion = true;
+    settings_.node_timeout = core::milliseconds{50};
     settings_.connection_name = "me:1";
+  }
+
+  static std::string digest_of_copy(std::string_view text) {
+    for (std::size_t i = 0; i < script_cache::size; ++i) {
+      if (text == script_cache::text_at(i)) return std::string(digest_of(script_cache::text_at(i)));
+    }
+    return std::string(40, 'a');
+  }
+  [[nodiscard]] bool all_scripts_are(script_cache::state s) const {
+    for (std::size_t i = 0; i < script_cache::size; ++i) {
+      if (server_.scripts.at(i) != s) return false;
+    }
+    return true;
   }
 
   std::string answer_to(const std::string& command) {
@@ -30,7 +45,9 @@ class setup_of : public testing::Test {
     if (command == "INFO server") return bulk("redis_version:7.0.15\r\nrun_id:abc\r\n");
     if (command == "INFO replication") return bulk("role:master\r\n");
     if (command == "INFO memory") return bulk("maxmemory_policy:noeviction\r\n");
-    if (command == "SCRIPT LOAD") return bulk(std::string(40, 'a'));
+    if (command == "EVALSHA") return ":0\r\n";
+    if (command == "SCRIPT LOAD") return bulk(digest_of_copy(asked_.back()[2]));
+    if (command == "INFO persistence") return bulk("loading:0\r\naof_enabled:1\r\n");
     if (command == "TIME") return bulks({"12", "500000"});
     if (command == "EVAL") return ":0\r\n";
     if (command == "CONFIG GET") return bulks({"appendonly", "yes", "appendfsync", "always"});
@@ -41,7 +58,9 @@ class setup_of : public testing::Test {
   step run() {
     std::string out;
     handshake_.begin(out, who_, where_, settings_, t0);
-    core::time_point now = t0;
+    first_write_ = out.size();
+    second_write_ = 0;
+    core::time_point now = t0 + distance_;
     while (!out.empty()) {
       const std::vector<std::string> words = take_command(out);
       std::string name = words[0];
@@ -50,7 +69,10 @@ class setup_of : public testing::Test {
       now += core::milliseconds{1};
       const step next = handshake_.on_reply(*parsed(answer_to(name)), now);
       if (next == step::known) known_as_ = server_.who.run_id;
-      if (next == step::promoted) handshake_.record_promotion(out);
+      if (next == step::follow_up) {
+        handshake_.follow_up(out);
+        second_write_ = out.size();
+      }
       if (next == step::failed || next == step::done) return next;
     }
     ADD_FAILURE() << "it has not ended";
@@ -81,6 +103,8 @@ class setup_of : public testing::Test {
   std::map<std::string, std::string> answers_;
   std::vector<std::vector<std::string>> asked_;
   std::string known_as_;
+  core::milliseconds distance_{0};
+  std::size_t first_write_ = 0, second_write_ = 0;  // bytes
   server_info server_;
   handshake handshake_{server_};
 };
@@ -96,7 +120,9 @@ TEST_F(setup_of, a_master_ends_with_all_that_is_to_be_known_of_it) {
   EXPECT_EQ(server_.clock.shown, core::milliseconds{12'500});
   EXPECT_EQ(server_.clock.sent, t0);
   EXPECT_GT(server_.clock.received, t0 + core::milliseconds{6});
-  EXPECT_EQ(server_.script_names[0], name_of(scripts[0], std::string(40, 'a')));
+  EXPECT_TRUE(all_scripts_are(script_cache::state::cached));
+  EXPECT_LT(first_write_, 2500U);
+  EXPECT_EQ(second_write_, 0U);
   EXPECT_TRUE(server_.allows_queues);
   EXPECT_FALSE(server_.durable);
   EXPECT_EQ(server_.complaint, "");
@@ -159,10 +185,91 @@ TEST_F(setup_of, a_server_that_is_no_node_fails_and_says_why) {
   }
 }
 
-TEST_F(setup_of, a_server_that_loads_no_scripts_is_sent_their_text) {
-  answers_["SCRIPT LOAD"] = "-NOPERM no permissions\r\n";
+TEST_F(setup_of, a_server_without_the_scripts_loads_them_in_a_second_write) {  // B5
+  answers_["EVALSHA"] = no_script;
   ASSERT_EQ(run(), step::done);
-  EXPECT_EQ(server_.script_names[0], name_of(scripts[0], {}));
+  EXPECT_TRUE(all_scripts_are(script_cache::state::cached));
+  EXPECT_GT(second_write_, 100'000U);
+}
+
+TEST_F(setup_of, a_distant_server_loads_no_scripts_if_a_round_has_time_for_their_texts) {  // B5
+  answers_["EVALSHA"] = no_script;
+  distance_ = core::milliseconds{220};
+  settings_.node_timeout = core::milliseconds{1000};
+  ASSERT_EQ(run(), step::done);
+  EXPECT_TRUE(all_scripts_are(script_cache::state::missing));
+  EXPECT_EQ(second_write_, 0U);
+  settings_.node_timeout = core::milliseconds{500};
+  ASSERT_EQ(run(), step::done);
+  EXPECT_TRUE(all_scripts_are(script_cache::state::cached));
+}
+
+TEST_F(setup_of, a_server_that_loads_no_scripts_gets_them_with_their_first_calls) {  // B5
+  for (const char* probed : {no_script, "-OOM command not allowed\r\n"}) {
+    for (const char* loaded : {"-NOPERM no permissions\r\n", "-OOM command not allowed\r\n"}) {
+      answers_ = {{"EVALSHA", probed}, {"SCRIPT LOAD", loaded}};
+      ASSERT_EQ(run(), step::done);
+      EXPECT_TRUE(all_scripts_are(script_cache::state::missing));
+      EXPECT_EQ(second_write_, 0U);
+    }
+  }
+}
+
+TEST_F(setup_of, a_server_that_runs_no_digests_gets_the_text_with_every_call) {  // B5
+  answers_["EVALSHA"] = "-NOPERM User u has no permissions to run the 'evalsha' command\r\n";
+  ASSERT_EQ(run(), step::done);
+  EXPECT_TRUE(all_scripts_are(script_cache::state::text_only));
+  EXPECT_EQ(second_write_, 0U);
+  answers_ = {{"EVALSHA", no_script}, {"SCRIPT LOAD", bulk("a digest of its own")}};
+  ASSERT_EQ(run(), step::done);
+  EXPECT_TRUE(all_scripts_are(script_cache::state::text_only));
+}
+
+TEST_F(setup_of, a_proxy_that_needs_a_key_in_every_call_gets_digests_if_it_loads_scripts) {
+  answers_["EVALSHA"] = "-ERR wrong number of arguments\r\n";
+  ASSERT_EQ(run(), step::done);
+  EXPECT_TRUE(all_scripts_are(script_cache::state::cached));
+  answers_["SCRIPT LOAD"] = "-ERR unsupported command\r\n";
+  ASSERT_EQ(run(), step::done);
+  EXPECT_TRUE(all_scripts_are(script_cache::state::text_only));
+}
+
+TEST_F(setup_of, a_server_that_is_not_ready_for_any_one_command_fails_and_says_so) {
+  where_.durable = true;
+  for (const std::string code : {"LOADING", "BUSY", "MASTERDOWN", "TRYAGAIN"}) {
+    for (const std::string_view command :
+         {"PING", "AUTH", "CLIENT", "INFO server", "SELECT", "EVALSHA", "SCRIPT LOAD", "GET",
+          "TIME", "EVAL", "INFO persistence", "CONFIG GET"}) {
+      who_.password = command == "PING" ? "" : "s3cret";
+      answers_ = {{std::string(command), std::string("-").append(code).append(" for now\r\n")}};
+      ASSERT_EQ(run(), step::failed) << command << ' ' << code;
+      const refusal& r = handshake_.why();
+      EXPECT_EQ(r.absence, answer::unreachable) << r.why;
+      EXPECT_TRUE(r.why.starts_with("the server is not ready: ")) << r.why;
+      EXPECT_NE(r.why.find(code), std::string::npos) << r.why;
+    }
+  }
+}
+
+TEST_F(setup_of, a_server_that_loads_its_data_is_not_judged_by_its_info) {  // D3
+  where_.durable = true;
+  answers_["INFO persistence"] = bulk("loading:1\r\naof_enabled:0\r\n");
+  ASSERT_EQ(run(), step::failed);
+  EXPECT_NE(handshake_.why().why.find("LOADING"), std::string::npos);
+}
+
+TEST_F(setup_of, only_a_refusal_of_the_credentials_is_called_authentication) {
+  const auto why = [&](const char* password, const char* reply) {
+    who_.password = password;
+    answers_["PING"] = answers_["AUTH"] = reply;
+    EXPECT_EQ(run(), step::failed);
+    return handshake_.why().why.substr(0, handshake_.why().why.find(':'));
+  };
+  EXPECT_EQ(why("", "-NOAUTH Authentication required.\r\n"), "authentication");
+  EXPECT_EQ(why("s3cret", "-WRONGPASS invalid username-password pair\r\n"), "authentication");
+  EXPECT_EQ(why("", "-NOPERM no permissions to run the 'ping' command\r\n"), "PING");
+  EXPECT_EQ(why("", "-ERR max number of clients reached\r\n"), "PING");
+  EXPECT_EQ(why("s3cret", "-ERR max number of clients reached\r\n"), "AUTH");
 }
 
 TEST_F(setup_of, a_server_is_durable_if_its_operator_says_so_and_it_does_not_object) {  // D3

@@ -28,7 +28,8 @@ strings called(const script_call& call, std::string_view digest) {
   call_words words;
   words.write({.what = script::acquire, .key = "what was written before"});
   words.write(call);
-  append_call(out, name_of(call.what, digest), words);
+  append_call(out, digest.empty() ? name_by_text(text_of(call.what)) : name_by_digest(digest),
+              words);
   return parsed(out).strings();
 }
 

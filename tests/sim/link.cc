@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/script_cache.h"
 #include "protocol/scripts.h"
 #include "protocol/shard_probe.h"
 
@@ -92,10 +93,27 @@ std::string link::execute(std::string_view commands) {
   while (const std::size_t length = testing::parse_command(commands, words_)) {
     const testing::resp_value r = path_.to.execute(*this, path_.user, words_);
     is_subscribed_ = is_subscribed_ || (words_[0] == "SUBSCRIBE" && !r.items.empty());
+    if (is_open_) check_texts(r);
     r.append_to(replies);
     commands.remove_prefix(length);
   }
   return replies;
+}
+
+// B5: a client that can use digests sends each text once, until the server has lost its scripts.
+void link::check_texts(const testing::resp_value& reply) {
+  constexpr std::size_t small_text = 1000;  // the probes and the promotion record are always sent
+  const bool is_error = reply.is == testing::resp_value::type::error;
+  const bool is_missing = is_error && reply.text.starts_with("NOSCRIPT");
+  if (is_missing) texts_.clear();
+  if (words_[0] == "EVALSHA" && words_[2] == "0" && (is_missing || !is_error)) ++known_scripts_;
+  if (is_error || known_scripts_ < protocol::script_cache::size) return;
+  const std::string_view text = words_[0] == "EVAL"     ? words_[1]
+                                : words_[0] == "SCRIPT" ? words_[2]
+                                                        : "";
+  if (text.size() > small_text && !texts_.insert(std::hash<std::string_view>{}(text)).second) {
+    run_.violated("B5", "the text of a script is sent twice");
+  }
 }
 
 void link::reply(std::string bytes) {

@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   void deliver_next();
   void deliver_late(const std::string& commands);
   [[nodiscard]] std::string execute(std::string_view commands);
+  void check_texts(const testing::resp_value& reply);
   void reply(std::string bytes);
   void push(std::string bytes) override;
   [[nodiscard]] ns travel_time();
@@ -63,6 +65,8 @@ class link final : public testing::transport, private testing::memory_node::peer
   const real opened_ = run_.now();
   std::deque<std::string> in_transit_;  // whole commands
   std::vector<std::string_view> words_;
+  std::set<std::size_t> texts_;    // hashes of the scripts sent since the last NOSCRIPT
+  std::size_t known_scripts_ = 0;  // for which the client has learned whether the server has them
   real last_request_ = 0, last_reply_ = 0;  // arrival times
   bool is_open_ = true;
   bool has_sent_ = false;

@@ -72,6 +72,8 @@ machine::machine(run_state& run, std::size_t number, server_list& servers,
   const fault_profile& p = run.profile;
   if (run.random.of_1000(p.wrong_walls)) wall_error_ = run.random.between(-3'000, 3'000) * ms;
   const account user{.may_use_info = !run.random.of_1000(p.no_info),
+                     .may_load_scripts = !run.random.of_1000(p.odd_options),
+                     .may_use_digests = !run.random.of_1000(p.odd_options / 2),
                      .run_id_mask = run.random.of_1000(p.disagree) ? 1U : 0U};
   for (server& s : servers) paths.push_back({s, latencies.at(s.id % zones), user});
 }

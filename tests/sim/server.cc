@@ -29,14 +29,6 @@ struct known_scripts {
       by_name.emplace(engine.compile(protocol::text_of(s)).digest, s);
     }
   }
-  void add_variant(std::string_view original, std::string_view changed) {
-    const std::string& digest = engine.compile(changed).digest;
-    if (const auto batch = batches.find(original); batch != batches.end()) {
-      batches[digest] = batch->second;
-    } else {
-      by_name[digest] = find(original).value();
-    }
-  }
   [[nodiscard]] std::optional<protocol::script> find(std::string_view name) const {
     const auto found = by_name.find(name);
     return found != by_name.end() ? std::optional(found->second) : std::nullopt;
@@ -81,18 +73,25 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
   if (has_text && words[text_at] != protocol::script_text::probe_shards) {
     broken = broken_script(run_.profile, words[text_at]);
   }
+  // Clients know a changed script by the digest of its original.
+  std::string_view original;
   if (broken) {
-    scripts_of_thread().add_variant(words[text_at], *broken);
+    original = scripts_of_thread().engine.compile(words[text_at]).digest;
+    variants_[original] = scripts_of_thread().engine.compile(*broken).digest;
     changed.assign(words.begin(), words.end());
     changed[text_at] = *broken;
+  } else if (words[0] == "EVALSHA" && variants_.contains(words[1])) {
+    changed.assign(words.begin(), words.end());
+    changed[1] = variants_.at(words[1]);
   }
   node_.state().is_out_of_memory = out_of_memory > run_.now();
   node_.state().is_replica = replica_until_ > run_.now();
   node_.state().run_id ^= as.run_id_mask;
   testing::resp_value reply =
-      node_.execute(from, broken ? changed : words, nanoseconds{local_time()});
+      node_.execute(from, changed.empty() ? words : changed, nanoseconds{local_time()});
   node_.state().run_id ^= as.run_id_mask;
-  if (words[0].starts_with("EVAL")) after_script(words, reply);
+  if (broken && words[0] == "SCRIPT") reply.text = original;
+  if (words[0].starts_with("EVAL") && words[2] != "0") after_script(words, reply);
   // The reply to a batch that has run can be an error, for example from a proxy (B2).
   if (words[0] == "EVALSHA" && scripts_of_thread().batches.contains(words[1]) &&
       run_.strikes(fault::batch_error, run_.profile.cut_reply * 4)) {
@@ -107,9 +106,13 @@ const char* server::refusal_of(const account& as, testing::command_words words) 
     return words[0] == "AUTH" ? "WRONGPASS invalid username-password pair"
                               : "NOAUTH Authentication required.";
   }
-  if (errors > run_.now() && (is_script || words[0] == "TIME"))
+  if (errors > run_.now() && (is_script || words[0] == "SCRIPT" || words[0] == "TIME"))
     return "BUSY Redis is busy running a script.";
   if (!as.may_use_info && words[0] == "INFO") return "NOPERM no permission to run 'info'";
+  if (!as.may_load_scripts && words[0] == "SCRIPT") return "NOPERM no permission to run 'script'";
+  if (!as.may_use_digests && words[0] == "EVALSHA") {
+    return "NOPERM no permissions to run the 'evalsha' command";
+  }
   const auto is_queue = [](std::string_view word) { return word.starts_with("redlock-queue:"); };
   if (!as.may_use_queues && (words[0] == "SUBSCRIBE" || std::ranges::any_of(words, is_queue))) {
     return "NOPERM no permission to access a key";

@@ -6,6 +6,7 @@
 #include <array>
 #include <deque>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "protocol/batch.h"
@@ -21,6 +22,8 @@ inline constexpr std::size_t zones = 3;
 struct account {
   bool may_use_info = true;
   bool may_use_queues = true;
+  bool may_load_scripts = true;
+  bool may_use_digests = true;
   std::uint64_t run_id_mask = 0;  // not 0: it sees other run ids, and so chooses other leads
   real denied_until = 0;
 };
@@ -86,6 +89,7 @@ class server {
   const script_observer on_script_;
   testing::memory_node node_;
   testing::keyspace snapshot_;
+  std::map<std::string_view, std::string_view> variants_;  // digests, which the engine owns
   real replica_until_ = 0;
   std::array<std::vector<stored_holder>, lock_keys.size()> locks_;
 };

@@ -66,7 +66,7 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
                  .options = {.sets_flag = random() % 3 == 0, .has_turn = random() % 3 == 0}});
     batch.add(words);
     std::string bytes;
-    protocol::append_call(bytes, protocol::name_of(what, {}), words);
+    protocol::append_call(bytes, protocol::name_by_text(protocol::text_of(what)), words);
     return {what, execute(twin, bytes)};
   }
 

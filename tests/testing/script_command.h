@@ -17,7 +17,7 @@ inline command command_of(const protocol::script_call& call) {
   protocol::call_words encoded;
   encoded.write(call);
   std::string bytes;
-  protocol::append_call(bytes, protocol::name_of(call.what, {}), encoded);
+  protocol::append_call(bytes, protocol::name_by_text(protocol::text_of(call.what)), encoded);
   std::vector<std::string_view> words;
   static_cast<void>(parse_command(bytes, words));
   return {words.begin(), words.end()};

@@ -174,7 +174,7 @@ TEST(doctor, agrees_with_whether_a_new_client_gets_a_lock) {
       {"no SELECT", true, "Nothing is unsafe", without("SELECT")},
       {"no shared locks", true, "share locks", without("HRANDFIELD")},
       {"no queues", true, "wait in turn", without("LPOS")},
-      {"no EVALSHA", false, "+evalsha", {}, rights("-evalsha")},
+      {"no EVALSHA", true, "+evalsha", {}, rights("-evalsha")},
       {"other keys", false, "~redlock:*", {}, rights("resetkeys", "~app:*")},
       {"own prefix",
        true,

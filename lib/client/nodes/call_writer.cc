@@ -4,8 +4,7 @@
 
 namespace redlock::client {
 
-bool call_writer::append(protocol::script what, const protocol::call_words& words,
-                         call_options how) {
+bool call_writer::append(protocol::script what, const protocol::call_words& words, bool is_last) {
   auto kind = protocol::batch_kind_of(what);
   if (!allows_batches_) {
     if (kind && kind == previous_) has_missed_batch_ = true;
@@ -18,26 +17,19 @@ bool call_writer::append(protocol::script what, const protocol::call_words& word
     }
     write_batch();
   }
-  if (kind && !how.is_last) {
+  if (kind && !is_last) {
     first_ = what;
-    is_by_text_ = how.by_text;
     batch_.add(words);
-  } else if (how.by_text) {
-    protocol::append_call(out_, protocol::name_of(what, {}), words);
   } else {
-    protocol::append_call(out_, server_.script_names[static_cast<std::size_t>(what)], words);
+    scripts_.name_call(protocol::script_cache::index_of(what, 1),
+                       [&](std::string_view name) { protocol::append_call(out_, name, words); });
   }
   return false;
 }
 
 void call_writer::write_batch() {
-  const auto kind = batch_.size() > 1 ? protocol::batch_kind_of(first_) : std::nullopt;
-  if (is_by_text_) {
-    batch_.finish(out_, kind ? protocol::name_of(*kind, {}) : protocol::name_of(first_, {}));
-  } else {
-    batch_.finish(out_, kind ? server_.batch_names[static_cast<std::size_t>(*kind)]
-                             : server_.script_names[static_cast<std::size_t>(first_)]);
-  }
+  scripts_.name_call(protocol::script_cache::index_of(first_, batch_.size()),
+                     [this](std::string_view name) { batch_.finish(out_, name); });
 }
 
 }  // namespace redlock::client

@@ -9,21 +9,16 @@
 #include <utility>
 
 #include "protocol/batch.h"
-#include "protocol/handshake.h"
+#include "protocol/script_cache.h"
 
 namespace redlock::client {
 
 // Thread safety: the loop thread.
 class call_writer {
  public:
-  struct call_options {
-    bool by_text = false;  // the node did not know the script's digest
-    bool is_last = false;  // of its write: it may join a batch, but starts none
-  };
-
   // Both must outlive the writer.
-  call_writer(const protocol::server_info& server, std::string& out, std::size_t items_max) noexcept
-      : server_(server), out_(out), batch_(items_max) {}
+  call_writer(protocol::script_cache& scripts, std::string& out, std::size_t items_max) noexcept
+      : scripts_(scripts), out_(out), batch_(items_max) {}
 
   void allow_batches(bool is_allowed) noexcept { allows_batches_ = is_allowed; }
   // True once if, since the last call, two calls were written singly that could have been a batch.
@@ -31,9 +26,9 @@ class call_writer {
     return std::exchange(has_missed_batch_, false);
   }
 
-  // Returns true if the command has joined the call of the previous one.
-  [[nodiscard]] bool append(protocol::script what, const protocol::call_words& words,
-                            call_options how);
+  // Returns true if the command has joined the call of the previous one. The last command of a
+  // write may join a batch, but starts none.
+  [[nodiscard]] bool append(protocol::script what, const protocol::call_words& words, bool is_last);
   // Writes the open batch. Call it before anything else is appended to `out`, or `out` is sent.
   void finish() {
     if (batch_.size() > 0) write_batch();
@@ -43,14 +38,13 @@ class call_writer {
  private:
   void write_batch();
 
-  const protocol::server_info& server_;
+  protocol::script_cache& scripts_;
   std::string& out_;
   bool allows_batches_ = false;
   bool has_missed_batch_ = false;
   std::optional<protocol::batch_kind> previous_;  // of the last call, while batches are not allowed
   protocol::batch_writer batch_;
   protocol::script first_ = protocol::script::acquire;  // in the batch
-  bool is_by_text_ = false;                             // the batch
 };
 
 }  // namespace redlock::client

@@ -40,11 +40,12 @@ command_pipeline::command_pipeline(scheduler& loop, const settings& config, conn
       connection_(to),
       server_(server),
       handler_(h),
-      calls_(server, to.out(), config.limits.batch_items),
+      calls_(server.scripts, to.out(), config.limits.batch_items),
       window_(config.limits.window, config.node_timeout) {}
 
 void command_pipeline::open() noexcept {
   is_open_ = true;
+  connection_.trim();  // the handshake may have loaded scripts
   calls_.allow_batches(false);
   probe_.on_connected();
   needs_flush_ = true;  // commands may have waited for the first handshake
@@ -102,6 +103,7 @@ void command_pipeline::enqueue_health_check() noexcept {
   if (!server_.who.role.empty()) {
     queue_.push(rank::urgent, {.command = {}, .kind = request::role});
   }
+  if (std::exchange(server_.refused_record, false)) enqueue_promotion_record();
   needs_flush_ = true;
 }
 
@@ -134,7 +136,7 @@ void command_pipeline::flush(core::time_point now) noexcept {
     if (q.command.what == core::verb::release && !server_.allows_queues) {
       q.command.queue = core::queueing::none;
     }
-    append(q, r, {.is_last = queue_.empty()}, now);
+    append(q, r, queue_.empty(), now);
     if (connection_.out().size() < write_max) continue;
     end_write(now);
     connection_.write(now);
@@ -147,10 +149,10 @@ void command_pipeline::flush(core::time_point now) noexcept {
   handler_.on_pending_changed(pending_.size());
 }
 
-void command_pipeline::append(const queued& q, rank r, call_writer::call_options how,
+void command_pipeline::append(const queued& q, rank r, bool is_last,
                               core::time_point now) noexcept {
   if (q.kind == request::script) {
-    const bool has_joined = calls_.append(q.what, q.from->on_write(q.command, now), how);
+    const bool has_joined = calls_.append(q.what, q.from->on_write(q.command, now), is_last);
     if (is_vote(q)) clock_is_due_ = settings_.guard.clocks;
     return expect_reply({.q = q, .rank = r, .joins_previous = has_joined, .at = now});
   }
@@ -172,7 +174,7 @@ void command_pipeline::append(const queued& q, rank r, call_writer::call_options
 // A TIME follows the votes of a write (D4). The probe comes last, so that it delays no vote (B4).
 void command_pipeline::end_write(core::time_point now) noexcept {
   calls_.finish();
-  if (clock_is_due_) append({.command = {}, .kind = request::clock}, rank::urgent, {}, now);
+  if (clock_is_due_) append({.command = {}, .kind = request::clock}, rank::urgent, false, now);
   if (!calls_.take_missed_batch() || !settings_.batching || !probe_.is_due(now)) return;
   probe_.begin(connection_.out(), scheduler_.jitter(), now);
   for (std::size_t i = 0; i < protocol::shard_probe::commands; ++i) {
@@ -214,6 +216,8 @@ void command_pipeline::on_reply(const redisReply& reply, core::time_point now) n
   const std::size_t items = items_of_oldest_call();
   const bool is_error = reply.type == REDIS_REPLY_ERROR;
   if (is_error && reject_call(items, reply)) return;
+  // Its text may have followed the call that was rejected (B5).
+  if (!is_error && !rejected_.empty()) server_.scripts.on_ran(script_of_oldest_call(items));
   if (items == 1) return on_result(reply, now);
   is_error ? on_batch_error(items, reply, now) : on_batch_result(items, reply, now);
 }
@@ -222,6 +226,10 @@ std::size_t command_pipeline::items_of_oldest_call() noexcept {
   std::size_t items = 1;
   while (items < pending_.size() && pending_[items].joins_previous) ++items;
   return items;
+}
+
+std::size_t command_pipeline::script_of_oldest_call(std::size_t items) noexcept {
+  return protocol::script_cache::index_of(pending_.front().q.what, items);
 }
 
 // For the oldest pending command, whether it was sent alone or in a batch.
@@ -292,13 +300,19 @@ void command_pipeline::deliver(const protocol::node_reply& r, core::time_point n
 // scripts catch every error, so a denial of a batch concerns one of its keys.
 bool command_pipeline::reject_call(std::size_t items, const redisReply& error) noexcept {
   const bool is_batch = items > 1;
-  const bool by_text = protocol::is_unknown_script(error) || protocol::lacks_evalsha(error);
-  if (!by_text && !(is_batch && protocol::rejects_keys(error))) return false;
-  if (protocol::lacks_evalsha(error)) server_.forget_digests();
-  if (!by_text) calls_.allow_batches(false);
+  if (protocol::is_unknown_script(error)) {
+    if (rejected_.empty()) server_.scripts.on_lost();
+    server_.scripts.on_unknown(script_of_oldest_call(items));
+  } else if (protocol::lacks_evalsha(error)) {
+    server_.scripts.on_digests_refused();
+  } else if (is_batch && protocol::rejects_keys(error)) {
+    calls_.allow_batches(false);
+  } else {
+    return false;
+  }
   for (; items > 0; --items) {
     const queued q = take_answered().q;
-    rejected_.on_rejected({q, by_text, is_batch}, q.from->changed_key());
+    rejected_.on_rejected({q, is_batch}, q.from->changed_key());
   }
   return true;
 }
@@ -309,7 +323,7 @@ void command_pipeline::resend_rejected(core::time_point now) noexcept {
     if ((is_overtaken && one.was_batched) || !one.q.from->wants(one.q.command, now)) {
       settle(one.q, {.answer = answer::unsent}, now);
     } else {
-      append(one.q, rank_of(one.q.command), {.by_text = one.by_text}, now);
+      append(one.q, rank_of(one.q.command), false, now);
     }
   }
 }
@@ -325,7 +339,9 @@ void command_pipeline::on_look(const sent& asked, const redisReply& reply,
                                core::time_point now) noexcept {
   switch (asked.q.kind) {
     case request::script:
+      break;
     case request::record:
+      server_.refused_record = protocol::is_transient(reply);
       break;
     case request::clock:
       return on_clock(reply, asked.at, now);
@@ -384,7 +400,7 @@ void command_pipeline::publish_load() noexcept {
 // One that does not answer for a node time-out leads nobody any more (G3); one that is hung gets a
 // new connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
-  if (pending_.empty()) return;
+  if (pending_.empty()) return connection_.trim();
   const core::time_point read_until = scheduler_.timeouts().now();
   const core::time_point hung = quiet_since() + settings_.hung_timeout;
   const core::time_point late = pending_.front().at + settings_.node_timeout;

@@ -64,7 +64,8 @@ class command_pipeline final : private timer {
 
   void enqueue(sender& from, const core::command& c);
   void enqueue_inspect(sender& from, const core::command& c);
-  // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3).
+  // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3). Repeats a
+  // promotion record that the node has refused for now (D7).
   void enqueue_health_check() noexcept;
   void enqueue_promotion_record() noexcept;
 
@@ -113,7 +114,6 @@ class command_pipeline final : private timer {
   // A command that the node did not run, and that can be sent in another form (B3).
   struct rejected {
     queued q;
-    bool by_text = false;
     bool was_batched = false;
   };
 
@@ -121,6 +121,7 @@ class command_pipeline final : private timer {
   void publish_load() noexcept;
   void measure(core::nanoseconds took) noexcept;
   [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
+  [[nodiscard]] std::size_t script_of_oldest_call(std::size_t items) noexcept;
   void on_result(const redisReply& reply, core::time_point now) noexcept;
   void on_batch_result(std::size_t items, const redisReply& reply, core::time_point now) noexcept;
   void on_batch_error(std::size_t items, const redisReply& error, core::time_point now) noexcept;
@@ -134,8 +135,7 @@ class command_pipeline final : private timer {
   [[nodiscard]] static bool is_vote(const queued& q) noexcept;
   static void settle(const queued& q, const protocol::node_reply& r, core::time_point now) noexcept;
   void expect_reply(sent s) noexcept;
-  void append(const queued& q, rank r, call_writer::call_options how,
-              core::time_point now) noexcept;
+  void append(const queued& q, rank r, bool is_last, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
 

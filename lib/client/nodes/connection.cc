@@ -11,8 +11,14 @@ void connection::close() noexcept {
   stream_->close();
   reader_.reset();
   out_.clear();
+  trim();
   taken_ = 0;
   is_blocked_ = false;
+}
+
+void connection::trim() noexcept {
+  constexpr std::size_t kept_max = std::size_t{16} * 1024;
+  if (out_.empty() && out_.capacity() > kept_max) std::string().swap(out_);
 }
 
 const char* connection::why_not_connected() const noexcept {

@@ -47,6 +47,8 @@ class connection final : private platform::stream::handler {
   [[nodiscard]] std::string& out() noexcept { return out_; }
   // Writes as much as the socket takes; the rest follows by itself. REQUIRES: connected.
   void write(core::time_point now) noexcept;
+  // Frees the memory that a burst has left in the buffer. Call it when the connection is idle.
+  void trim() noexcept;
   // The socket takes no more for now.
   [[nodiscard]] bool is_blocked() const noexcept { return is_blocked_; }
 

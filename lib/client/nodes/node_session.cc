@@ -64,6 +64,7 @@ void node_session::on_connected(core::time_point now) noexcept {
   handshake_.begin(connection_.out(), route_.who, endpoint_,
                    {.connection_name = settings_.connection_name,
                     .key_prefix = settings_.key_prefix,
+                    .node_timeout = settings_.node_timeout,
                     .read_only = settings_.read_only_setup,
                     .records_promotion = settings_.guard.restarts,
                     .was_replica = was_replica_},
@@ -79,14 +80,14 @@ void node_session::on_reply(const redisReply& reply, core::time_point now) noexc
 void node_session::on_setup_reply(const redisReply& reply, core::time_point now) noexcept {
   switch (handshake_.on_reply(reply, now)) {
     case protocol::handshake::step::more:
+      if (handshake_.is_following_up()) extend_setup(now);
       break;
     case protocol::handshake::step::known:
       table_.on_introduced(id_, server_.who.process());
       break;
-    case protocol::handshake::step::promoted:
-      // A distant node may have used up connect_timeout before this extra round trip.
-      scheduler_.set_timeout(*this, now + settings_.connect_timeout);
-      handshake_.record_promotion(connection_.out());
+    case protocol::handshake::step::follow_up:
+      extend_setup(now);
+      handshake_.follow_up(connection_.out());
       connection_.write(now);
       break;
     case protocol::handshake::step::failed:
@@ -96,6 +97,12 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
       if (admit(now)) come_up(now);
       break;
   }
+}
+
+// A distant node may have used up connect_timeout before the follow-up, and scripts take several
+// round trips more. So each of its few commands gets that time anew.
+void node_session::extend_setup(core::time_point now) noexcept {
+  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
 }
 
 // Takes this server for this node, and for no other (D1), or fails. Whether it has it.

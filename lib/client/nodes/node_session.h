@@ -83,6 +83,7 @@ class node_session final : private timer,
   void on_route(platform::route found, core::time_point now) noexcept;
   void try_next_address(core::time_point now) noexcept;
   void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
+  void extend_setup(core::time_point now) noexcept;
   [[nodiscard]] bool admit(core::time_point now) noexcept;
   void come_up(core::time_point now) noexcept;
   void start_subscriber(core::time_point now) noexcept;

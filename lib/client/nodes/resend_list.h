@@ -36,7 +36,7 @@ class resend_list {
 
   // Empties the list. The oldest command comes first.
   [[nodiscard]] std::vector<entry> take() noexcept {
-    positions_.clear();
+    decltype(positions_)().swap(positions_);  // clear() would keep the buckets
     return std::exchange(entries_, {});
   }
 

@@ -1,25 +1,42 @@
 #!/bin/sh
 # embed.sh OUT.cc FILE.lua…: writes the scripts as C++ string constants, each named after its file,
-# without comments and indentation. A line "-- include modules/NAME.lua" is replaced by that file.
+# without comments and indentation, and digest_of() for them. A line "-- include modules/NAME.lua"
+# is replaced by that file.
 set -eu
 out=$1
 shift
+
+# The first line lets a call without keys ask whether a server has the script.
+text_of() {
+  echo 'if #KEYS == 0 then return 0 end'
+  awk -v "file=$1" -v "dir=$(dirname "$1")" '
+    function put(file,   line, word) {
+      while ((getline line < file) > 0) {
+        if (split(line, word, " ") == 3 && word[1] " " word[2] == "-- include") put(dir "/" word[3])
+        else if (line !~ /^ *(--|$)/) { gsub(/^ +|  -- .*/, "", line); print line }
+      }
+      close(file)
+    }
+    BEGIN { put(file) }'
+}
+
 {
   echo '// Made from lib/protocol/scripts/*.lua.'
   echo '#include "protocol/scripts.h"'
-  echo 'namespace redlock::protocol::script_text {'
+  echo 'namespace redlock::protocol {'
+  echo 'namespace script_text {'
   for file; do
     printf 'const char %s[] = R"lua(' "$(basename "$file" .lua)"
-    awk -v "file=$file" -v "dir=$(dirname "$file")" '
-      function put(file,   line, word) {
-        while ((getline line < file) > 0) {
-          if (split(line, word, " ") == 3 && word[1] " " word[2] == "-- include") put(dir "/" word[3])
-          else if (line !~ /^ *(--|$)/) { gsub(/^ +|  -- .*/, "", line); print line }
-        }
-        close(file)
-      }
-      BEGIN { put(file) }'
+    text_of "$file"
     echo ')lua";'
   done
-  echo '}  // namespace redlock::protocol::script_text'
+  echo '}  // namespace script_text'
+  echo 'std::string_view digest_of(std::string_view text) noexcept {'
+  for file; do
+    sum=$(text_of "$file" | sha1sum)
+    printf '  if (text.data() == script_text::%s) return "%.40s";\n' "$(basename "$file" .lua)" "$sum"
+  done
+  echo '  return {};'
+  echo '}'
+  echo '}  // namespace redlock::protocol'
 } >"$out"
