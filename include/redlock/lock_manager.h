@@ -43,7 +43,8 @@ class runtime;
 /// `would_deadlock`.
 ///
 /// A new manager connects in the background. Until this *first contact* has succeeded or failed, a
-/// call can take up to options::connect_timeout longer, even if it has no wait.
+/// call can take up to options::connect_timeout longer, even if it has no wait. It can take twice
+/// that time while a node is loading the library's scripts.
 ///
 /// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
 /// Create a new manager in the child.

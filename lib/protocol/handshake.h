@@ -75,6 +75,7 @@ class handshake {
   [[nodiscard]] const refusal& why() const noexcept { return *why_; }
   [[nodiscard]] bool has_answer() const noexcept { return read_ > 0; }  // to anything
   [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
+  [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }  // in that
 
  private:
   using reading = void (handshake::*)(const redisReply&, core::time_point);

@@ -139,6 +139,17 @@ TEST(Operation, WaitsAtFirstContactForNodesThatHaveAVote) {
   EXPECT_EQ(c.where(), state::acquiring);
 }
 
+TEST(Operation, WaitsTwiceAsLongAtFirstContactWhileANodeLoadsScripts) {  // B5
+  node_view r{{.fresh = node_set::first(3)}};
+  r.is_loading_scripts = true;
+  conversation c(plain_config(), r);
+  c.acquire();
+  c.pass(1999ms);
+  EXPECT_EQ(c.where(), state::contacting);
+  c.pass(1ms);
+  EXPECT_EQ(c.where(), state::acquiring);
+}
+
 TEST(Operation, SurvivesAStepOnOneNodeOfThreeIfAllThreeHaveTheKey) {  // D4
   conversation c(plain_config());
   c.acquire();

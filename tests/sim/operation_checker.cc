@@ -286,7 +286,7 @@ void operation_checker::judge_patience(const core::lock_operation& c, ns now) {
   // First contact has a whole node timeout.
   const ns end = std::max(budget_end(), is == state::contacting ? started_ + timeout() : 0);
   expect(!limited() || now < end, "G4", "an acquire outlives its budget");
-  expect(is != state::contacting || now < contacted_ + config_.connect_timeout.count(), "G4",
+  expect(is != state::contacting || now < contact_end(), "G4",
          "first contact outlives its time-out");
 }
 
@@ -304,8 +304,7 @@ void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
       expect(!limited() || at <= budget_end(), "G4", "no timer for its budget");
       break;
     case state::contacting:
-      expect(at <= contacted_ + config_.connect_timeout.count(), "G4",
-             "no timer for first contact");
+      expect(at <= contact_end(), "G4", "no timer for first contact");
       break;
     case state::acquiring:
     case state::adopting:
@@ -575,7 +574,7 @@ void operation_checker::judge_acquire(const core::command& cmd, const core::node
                                       ns now) {
   expect(!nodes.guarded.contains(cmd.node), "D3", "a guarded node is asked");
   expect(was_ > state::contacting || (nodes.up - nodes.guarded).size() >= config_.quorum ||
-             nodes.fresh.empty() || now >= contacted_ + config_.connect_timeout.count(),
+             nodes.fresh.empty() || now >= contact_end(),
          "D1", "nodes are asked before first contact is over");
   if (cmd.round != round_.id) {
     expect(round_.open && round_.id == 0, "G5", "two attempts at a time");

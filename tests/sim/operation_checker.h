@@ -125,6 +125,9 @@ class operation_checker {
   [[nodiscard]] ns signal_at() const noexcept;
   [[nodiscard]] ns deadline() const noexcept;
   [[nodiscard]] bool is_past(ns now) const noexcept;
+  [[nodiscard]] ns contact_end() const noexcept {
+    return contacted_ + config_.connect_timeout.count() * (seen_.is_loading_scripts ? 2 : 1);  // B5
+  }
   void expect(bool holds, const char* rule, const char* what) { found_.expect(holds, rule, what); }
 
   core::lock_config config_;

@@ -87,6 +87,7 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
       break;
     case protocol::handshake::step::follow_up:
       extend_setup(now);
+      if (is_fresh() && handshake_.loads_scripts()) queues_.loading_scripts.insert(id_);
       handshake_.follow_up(connection_.out());
       connection_.write(now);
       break;
@@ -131,6 +132,7 @@ void node_session::become_duplicate_of(core::node_id first, core::time_point now
 void node_session::come_up(core::time_point now) noexcept {
   state_ = state::up;
   ++connects_;
+  queues_.loading_scripts.erase(id_);
   was_replica_ = false;
   if (!server_.complaint.empty()) last_error_ = server_.complaint;
   scheduler_.timers().clear(*this);
@@ -200,6 +202,7 @@ void node_session::disconnect(std::string why, std::optional<answer> absence,
   if (absence) gone = table_.on_down(id_, *absence);
   queues_.silent.erase(id_);
   queues_.subscribed.erase(id_);
+  queues_.loading_scripts.erase(id_);
   publish();
   // In this order: the sender of a lost command must already know that the node is down.
   pool_.apply(gone, now);

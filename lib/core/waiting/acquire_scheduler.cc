@@ -29,7 +29,8 @@ acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& 
       subscribed_(nodes.subscribed),
       queues_(nodes.queues),
       last_votes_(config.nodes, config.quorum),
-      lead_(nodes.lead) {}
+      lead_(nodes.lead),
+      is_loading_scripts_(nodes.is_loading_scripts) {}
 
 // Runs an input of the waiter, which returns when to retry.
 template <class Input>
@@ -113,7 +114,12 @@ void acquire_scheduler::admit(time_point not_before, request_port& port) noexcep
 // No node is asked before a quorum can be, or the first handshakes are over.
 bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
   return voters().size() >= config_->quorum || lock_.context().nodes.fresh.empty() ||
-         now >= connected_by_;
+         now >= handshakes_until();
+}
+
+// B5: a distant node needs several round trips to load the scripts.
+time_point acquire_scheduler::handshakes_until() const noexcept {
+  return connected_by_ + (is_loading_scripts_ ? config_->connect_timeout : nanoseconds{0});
 }
 
 bool acquire_scheduler::pauses_first(request_port& port) noexcept {
@@ -151,7 +157,7 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
 time_point acquire_scheduler::next_timer() const noexcept {
   if (awaits_admission_) return has_room_ ? retry_at_ : admission_until();
   if (phase_ == phase::queued) return std::min(give_up_at(), retry_at_);
-  if (phase_ == phase::contacting) return std::min(connected_by_, contact_until());
+  if (phase_ == phase::contacting) return std::min(handshakes_until(), contact_until());
   if (phase_ != phase::pausing) return never;
   if (!is_between_tries()) return attempt_at();
   return std::min(attempt_at(), waiter_.next_timer(may_queue(), lock_.round().deadline()));
@@ -352,6 +358,7 @@ void acquire_scheduler::on_wakeup(const wakeup& w, request_port& port) noexcept 
 void acquire_scheduler::set_nodes(const node_view& nodes) noexcept {
   subscribed_ = nodes.subscribed;
   queues_ = nodes.queues;
+  is_loading_scripts_ = nodes.is_loading_scripts;
   if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
 }
 

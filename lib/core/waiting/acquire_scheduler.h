@@ -86,7 +86,7 @@ class acquire_scheduler {
   [[nodiscard]] phase where() const noexcept { return phase_; }
   [[nodiscard]] const lock_config& config() const noexcept { return *config_; }
   [[nodiscard]] node_view nodes() const noexcept {
-    return {lock_.context().nodes, subscribed_, queues_, lead_};
+    return {lock_.context().nodes, subscribed_, queues_, lead_, is_loading_scripts_};
   }
   [[nodiscard]] const waiter_fsm& waiter() const noexcept { return waiter_; }
   [[nodiscard]] node_set flagged() const noexcept { return flagged_; }
@@ -143,6 +143,7 @@ class acquire_scheduler {
   [[nodiscard]] nanoseconds wait_budget() const noexcept;
   [[nodiscard]] time_point give_up_at() const noexcept;
   [[nodiscard]] time_point admission_until() const noexcept;
+  [[nodiscard]] time_point handshakes_until() const noexcept;
   [[nodiscard]] time_point contact_until() const noexcept;
   [[nodiscard]] time_point last_start() const noexcept;
   [[nodiscard]] time_point pause_limit(time_point now) const noexcept;
@@ -191,6 +192,7 @@ class acquire_scheduler {
   bool was_stalled_ : 1 = false;
   bool is_urgent_ : 1 = false;  // the next attempt is
   bool is_reopening_ : 1 = false;
+  bool is_loading_scripts_ : 1 = false;
 };
 
 }  // namespace redlock::core

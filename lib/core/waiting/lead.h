@@ -36,6 +36,7 @@ struct node_view : node_availability {
   node_set subscribed = {};          // their wake-ups reach this client
   node_set queues = {};              // can keep a queue
   std::optional<node_id> lead = {};  // of one resource; none without fairness
+  bool is_loading_scripts = false;   // a fresh node is
 };
 
 // Which of a client's nodes can keep a queue.
@@ -44,9 +45,14 @@ struct queue_nodes {
   node_set silent = {};              // have not replied for a node timeout
   node_set forbidden = {};           // deny the list commands
   node_set subscribed = {};
+  node_set loading_scripts = {};  // in their first handshake
 
   [[nodiscard]] node_view view(const node_table& table) const noexcept {
-    return {table.known(), subscribed, table.known().up - silent - forbidden};
+    return {table.known(),
+            subscribed,
+            table.known().up - silent - forbidden,
+            {},
+            !loading_scripts.empty()};
   }
   // `key`: the hash of the lock key.
   [[nodiscard]] std::optional<node_id> lead_of(std::uint64_t key,
