@@ -14,6 +14,12 @@ namespace redlock::live {
 namespace {
 
 struct batches : testing::Test {
+  // A loaded machine can make the node look distant, and the texts would then count as calls (B5).
+  void SetUp() override {
+    options o = nodes.options();
+    o.node_timeout = 50ms;
+    ASSERT_TRUE(all_up(lock_manager(o)));
+  }
   // Returns once the connection has been probed (B4).
   void connect(std::vector<endpoint> to) {
     connect_only(std::move(to));

@@ -31,7 +31,7 @@ class setup_of : public testing::Test {
     for (std::size_t i = 0; i < script_cache::size; ++i) {
       if (text == script_cache::text_at(i)) return std::string(digest_of(script_cache::text_at(i)));
     }
-    return std::string(40, 'a');
+    return "another digest";
   }
   [[nodiscard]] bool all_scripts_are(script_cache::state s) const {
     for (std::size_t i = 0; i < script_cache::size; ++i) {
