@@ -45,11 +45,6 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   timer_queue& timers = scheduler_.timers();
   timeout_clock& timeouts = scheduler_.timeouts();
   const std::size_t slice = settings_.limits.slice;
-  if (!paced_.empty()) {
-    start_paced(slice - std::min(started_, slice));
-    now = scheduler_.now();
-  }
-  started_ = 0;
   sessions_.notify_watchers(now);
   for (std::size_t i = 0; i < slice && timers.wake_one(timer_kind::wait, now, now); ++i) {
   }
@@ -63,21 +58,12 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
     }
     flush(now);
   }
-  const bool has_work = sessions_.end_iteration(now) || !paced_.empty();
+  const bool has_work = sessions_.end_iteration(now);
   inspections_.sweep();
   if (is_closing() && !is_closed() && sessions_.is_quiet()) finish(now);
   if (has_work) return now;
   return std::min({timers.next(timer_kind::deadline), timers.next(timer_kind::wait),
                    timeouts.reaches(timers.next(timer_kind::timeout))});
-}
-
-void driver::start_paced(std::size_t most) noexcept {
-  for (; most > 0 && !paced_.empty(); --most) {
-    platform::job start = std::move(paced_.front());
-    paced_.pop_front();
-    sessions_.give_up_place();
-    start.run();
-  }
 }
 
 // The next local waiter sends its acquire right behind the release. A failed write or a withdrawn
@@ -94,7 +80,6 @@ void driver::close() {
   phase_ = phase::signalling;
   close_by_ = now + settings_.node_timeout;
   sessions_.close(now);
-  start_paced(paced_.size());  // they fail
   inspections_.for_each([](inspection& one) { one.close(); });
   scheduler_.timers().set(*this, now + settings_.node_timeout / 2);
 }

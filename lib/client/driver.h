@@ -4,7 +4,6 @@
 #ifndef REDLOCK_LIB_CLIENT_DRIVER_H
 #define REDLOCK_LIB_CLIENT_DRIVER_H
 
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,16 +27,6 @@ class driver final : private timer, private platform::loop_handler {
   [[nodiscard]] status_cache& status() noexcept { return status_; }
 
   void start() noexcept;
-
-  // Calls f, which starts an acquire: at once, or in a later iteration if this one has started
-  // many. Releases and renewals that are posted behind a burst then overtake it (A5).
-  template <class F>
-  void pace(F&& f) {
-    const bool fails = is_closing() || !sessions_.has_place();
-    if (fails || (paced_.empty() && started_++ < settings_.limits.slice)) return f();
-    sessions_.keep_place();
-    paced_.emplace_back(std::forward<F>(f));
-  }
 
   // REQUIRES for these four: not is_closing().
   [[nodiscard]] session_table& sessions() noexcept { return sessions_; }
@@ -63,7 +52,6 @@ class driver final : private timer, private platform::loop_handler {
   core::time_point on_iteration_end(core::time_point read_until,
                                     core::time_point now) noexcept override;
   void on_time(core::time_point now) noexcept override;
-  void start_paced(std::size_t most) noexcept;
   void finish(core::time_point now) noexcept;
 
   const settings settings_;
@@ -73,8 +61,6 @@ class driver final : private timer, private platform::loop_handler {
   session_table sessions_;
   owned_locks owned_locks_;
   retiring_list<inspection> inspections_;
-  std::deque<platform::job> paced_;
-  std::size_t started_ = 0;  // acquires, in this iteration
   phase phase_ = phase::open;
   core::time_point close_by_{};
 };

@@ -16,6 +16,9 @@ class job {
   explicit job(F f) : what_(std::make_unique<holder<F>>(std::move(f))) {}
   void run() { what_->run(); }
 
+  // It starts an acquire. If very many such jobs are posted, later jobs may pass them (A5).
+  bool is_deferrable = false;
+
  private:
   struct base {
     virtual ~base() = default;

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <uv.h>
 
+#include <algorithm>
 #include <memory>
 #include <thread>
 #include <vector>
@@ -45,6 +46,43 @@ class loop_with_inbox {
   uv_loop_t loop_{};
   uv_handle<uv_async_t> wake_;
 };
+
+void post_deferrable(inbox& mail, numbers& ran, int count) {
+  for (int i = 0; i < count; ++i) {
+    job j([&ran, i] { ran.push_back(i); });
+    j.is_deferrable = true;
+    ASSERT_TRUE(mail.put(j, inbox::poster::another_thread));
+  }
+}
+
+TEST(Inbox, RunsOneSliceOfABurstInEachIterationAndLetsOtherJobsPass) {  // A5
+  constexpr int slice = inbox::slice;
+  inbox mail;
+  numbers ran;
+  post_deferrable(mail, ran, 2 * slice + 1);
+  mail.post([&] { ran.push_back(-1); });
+  mail.drain();
+  mail.drain();
+  ASSERT_EQ(std::ssize(ran), slice + 1);
+  EXPECT_EQ(ran.back(), -1);
+  ran.pop_back();
+  ASSERT_TRUE(mail.end_iteration());
+  mail.drain();
+  EXPECT_EQ(std::ssize(ran), 2 * slice);
+  ASSERT_TRUE(mail.end_iteration());
+  mail.drain();
+  EXPECT_FALSE(mail.end_iteration());
+  EXPECT_EQ(std::ssize(ran), 2 * slice + 1);
+  EXPECT_TRUE(std::ranges::is_sorted(ran));
+}
+
+TEST(Inbox, RunsAllOfABurstWhenItCloses) {
+  inbox mail;
+  numbers ran;
+  post_deferrable(mail, ran, 3 * inbox::slice);
+  mail.close();
+  EXPECT_EQ(ran.size(), 3 * inbox::slice);
+}
 
 TEST(Inbox, RunsWhatWasPostedOnceAndInOrder) {
   inbox mail;

@@ -40,10 +40,7 @@ void lease_state::acquire(const core::lock_config& config, origin&& from, std::s
     self->acquiring_ = w;
     self->record_.began();
     if (abandoned.stop_requested()) return self->on_gave_up(errc::cancelled);
-    self->cancel_ = self->cancel_on(std::move(stop));
-    self->abandon_ = self->cancel_on(std::move(abandoned));
-    self->runtime_->driver().pace(
-        [self, config, from = std::move(from)]() mutable { self->start(config, std::move(from)); });
+    self->start(config, std::move(from), std::move(stop), std::move(abandoned));
   });
   if (!taken) refuse(*runtime_, w, errc::shut_down);
 }
@@ -157,13 +154,15 @@ void lease_state::deliver(waiter<T>& to, result<T> r) {
   if (w.target != nullptr) runtime_->deliver(w, std::move(r));
 }
 
-void lease_state::start(const core::lock_config& config, origin&& from) {
-  if (acquiring_.target == nullptr) return;  // cancelled while it waited for its start
+void lease_state::start(const core::lock_config& config, origin&& from, std::stop_token stop,
+                        std::stop_token abandoned) {
   if (runtime_->driver().is_closing()) return on_gave_up(errc::shut_down);
   if (auto ok = open(config, std::move(from)); !ok) return on_gave_up(std::move(ok).error());
   if (acquiring_.target == nullptr) return;
   const core::nanoseconds long_wait = runtime_->options().long_wait;
   if (config.wait > long_wait) record_.watch(*session_, long_wait);
+  cancel_ = cancel_on(std::move(stop));
+  abandon_ = cancel_on(std::move(abandoned));
 }
 
 // Opens and starts the session. A failure comes before any command is sent.
@@ -205,8 +204,7 @@ std::unique_ptr<lease_state::stop_hook> lease_state::cancel_on(std::stop_token s
     const auto alive = self.lock();
     if (!alive) return;
     alive->runtime_->driver().loop().post([alive] {
-      if (alive->session_ != nullptr) return alive->session_->cancel(alive->runtime_->now());
-      if (alive->acquiring_.target != nullptr) alive->on_gave_up(errc::cancelled);
+      if (alive->session_ != nullptr) alive->session_->cancel(alive->runtime_->now());
     });
   });
 }

@@ -84,7 +84,8 @@ class lease_state final : public client::lock_observer,
   void on_retired() noexcept override;
 
   // On the loop.
-  void start(const core::lock_config& config, origin&& from);
+  void start(const core::lock_config& config, origin&& from, std::stop_token stop,
+             std::stop_token abandoned);
   [[nodiscard]] result<void> open(const core::lock_config& config, origin&& from);
   void start_release(waiter<void> w);
   void release_unobserved();

@@ -21,6 +21,10 @@
 #include "platform/virtual_loop.h"
 #include "redlock/operation.h"
 
+namespace redlock {
+class lease;
+}  // namespace redlock
+
 namespace redlock::detail {
 
 class lease_state;
@@ -92,6 +96,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   template <class T, class F>
   [[nodiscard]] bool post(const waiter<T>& w, F f) {
     platform::job j(std::move(f));
+    j.is_deferrable = std::is_same_v<T, lease>;
     return post_job(j, w.how);
   }
 

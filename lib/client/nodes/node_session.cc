@@ -60,7 +60,8 @@ void node_session::try_next_address(core::time_point now) noexcept {
 
 void node_session::on_connected(core::time_point now) noexcept {
   state_ = state::setting_up;
-  scheduler_.set_timeout(*this, deadline_);
+  // The client's own pause may have used the time up (A4).
+  now < deadline_ ? scheduler_.set_timeout(*this, deadline_) : extend_setup(now);
   handshake_.begin(connection_.out(), route_.who, endpoint_,
                    {.connection_name = settings_.connection_name,
                     .key_prefix = settings_.key_prefix,

@@ -16,6 +16,11 @@ void inbox::open(uv_async_s* wake) noexcept {
 bool inbox::put(job& j, poster who) {
   const std::lock_guard lock(mutex_);
   if (closed_) return false;
+  if (j.is_deferrable && slice_left_ == 0) {  // the loop is awake, or has been woken
+    deferred_.push_back(std::move(j));
+    return true;
+  }
+  if (j.is_deferrable) --slice_left_;
   jobs_.push_back(std::move(j));
   // Under the lock: close() must not take the handle away in between.
   if (who == poster::another_thread && wake_ != nullptr && !std::exchange(woken_, true)) {
@@ -42,9 +47,13 @@ bool inbox::drain() noexcept {
   return !jobs_.empty();
 }
 
-bool inbox::is_empty() {
+bool inbox::end_iteration() {
   const std::lock_guard lock(mutex_);
-  return jobs_.empty();
+  for (slice_left_ = slice; slice_left_ > 0 && !deferred_.empty(); --slice_left_) {
+    jobs_.push_back(std::move(deferred_.front()));
+    deferred_.pop_front();
+  }
+  return !jobs_.empty();
 }
 
 void inbox::close() noexcept {
@@ -52,6 +61,7 @@ void inbox::close() noexcept {
     const std::lock_guard lock(mutex_);
     closed_ = true;
     wake_ = nullptr;
+    for (job& j : std::exchange(deferred_, {})) jobs_.push_back(std::move(j));
   }
   drain();
 }

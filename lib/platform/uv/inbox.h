@@ -3,6 +3,8 @@
 #ifndef REDLOCK_LIB_PLATFORM_UV_INBOX_H
 #define REDLOCK_LIB_PLATFORM_UV_INBOX_H
 
+#include <cstddef>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -23,6 +25,9 @@ class inbox {
   // sleeps, and a helper will run the loop next, or call wake().
   enum class poster : unsigned char { another_thread, the_loop, a_helper };
 
+  // The deferrable jobs of one iteration. Further ones wait, in order, and other jobs pass them.
+  static constexpr std::size_t slice = 1000;
+
   // From now until close(), wakes the loop through `wake`.
   void open(uv_async_s* wake) noexcept;
 
@@ -41,7 +46,8 @@ class inbox {
   // Runs the jobs that were posted before the call, in order. True if more have come meanwhile.
   bool drain() noexcept;
 
-  [[nodiscard]] bool is_empty();
+  // Gives the next slice to drain(). Returns true if there are jobs for it.
+  [[nodiscard]] bool end_iteration();
 
   // Runs the jobs that are left. From now on, refuses all jobs.
   void close() noexcept;
@@ -49,7 +55,9 @@ class inbox {
  private:
   std::mutex mutex_;
   std::vector<job> jobs_;
-  std::vector<job> running_;  // only drain() uses it: keeps its memory
+  std::deque<job> deferred_;
+  std::size_t slice_left_ = slice;  // 0 while there are deferred jobs
+  std::vector<job> running_;        // only drain() uses it: keeps its memory
   uv_async_s* wake_ = nullptr;
   bool woken_ = false;  // since the last drain()
   bool closed_ = false;

@@ -158,7 +158,7 @@ void loop::on_iteration_end() noexcept {
   const time_point now = clock::now();
   const time_point alarm_at = handler_->on_iteration_end(std::exchange(polled_at_, now), now);
   awake_ = false;  // from here on, who posts has to wake it: a handle of the user's may come later
-  if (!closed_) alarm_->set(mail->is_empty() ? alarm_at : now);
+  if (!closed_) alarm_->set(mail->end_iteration() ? now : alarm_at);
   if (at_iteration_end_) at_iteration_end_();
 }
 
