@@ -62,6 +62,9 @@ class window {
   // Beside a short round trip, the client's own work on a batch would look like a queue.
   static constexpr core::nanoseconds delay_min = core::milliseconds{4};
 
+  // A node that was idle answers one batch faster than it can for long.
+  static constexpr core::nanoseconds command_time_min = std::chrono::microseconds{8};
+
   const std::size_t least_;
   const core::nanoseconds delay_max_;
   core::nanoseconds shortest_ = core::nanoseconds::max();  // the shortest round trip
@@ -83,11 +86,11 @@ inline void window::on_answered(rank r, std::uint32_t place, core::nanoseconds t
   const std::size_t twice = std::min(2 * std::size_t{place}, most);
   if (took <= in_time ? twice <= size_ : excused) return;
   const auto supported =
-      static_cast<std::size_t>(in_time * place / std::max(took, core::nanoseconds{1}));
+      static_cast<std::size_t>(in_time * place / std::max(took, place * command_time_min));
   if (took <= in_time) {
     size_ = std::max(size_, std::min(supported, twice));
   } else {
-    if (size_ == least_) shortest_ = took;  // the path may have become longer
+    if (size_ == least_ && place <= least_) shortest_ = took;  // the path may have become longer
     size_ = std::max(std::clamp(supported, size_ / 2, size_), least_);
     excused_ = under_way_;
   }

@@ -98,7 +98,8 @@ class acquire_scheduler {
   [[nodiscard]] lane next_lane() const noexcept {
     if (is_urgent_ || waiter_.where() == waiter_fsm::state::woken) return lane::urgent;
     const bool waits = config_->wait > nanoseconds{0} && lock_.purpose() == lock_purpose::acquire;
-    return waits && attempts() > 0 && !is_early() ? lane::retry : lane::first;
+    const bool is_retry = is_early() ? early_ == early_attempt::reentry : waits && attempts() > 0;
+    return is_retry ? lane::retry : lane::first;
   }
   // It is waiting for the lock or for the nodes, and not merely for the result of a try.
   [[nodiscard]] bool is_waiting() const noexcept {

@@ -11,7 +11,7 @@ namespace redlock::core {
 // Each lane of the queue is first in, first out.
 enum class lane : std::uint8_t {
   urgent,  // a waiter whose turn has come, and an attempt that is reopened
-  first,   // first attempts, and early attempts
+  first,   // first attempts, and the early attempts of readers
   retry,   // other attempts of a waiter
 };
 inline constexpr std::size_t lanes = 3;
