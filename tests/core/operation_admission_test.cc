@@ -19,7 +19,9 @@ lock_config waiting_for(nanoseconds wait) {
 // The client stands still between the start of the attempt and its writes.
 void pause_before_writing(conversation& c) {
   c.skip(40ms);
+  c.set_admission(full);
   for (const node_id n : node_set::first(3)) c.write(n);
+  c.set_admission({});
 }
 
 TEST(Admission, StartsTheTimeoutAndTheValidityOfAFirstAttemptWhateverItsWait) {  // A1

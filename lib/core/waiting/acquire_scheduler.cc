@@ -207,6 +207,7 @@ bool acquire_scheduler::reopens(request_port& port) noexcept {
   ++reopened_;
   phase_ = phase::pausing;
   repeats_ = false;
+  if (!breaks_tie()) tie_.reset();  // its time has not begun
   awaits_admission_ = is_urgent_ = is_reopening_ = true;
   advise(port, [&](const auto& c) {
     waiter_.keep_turn(c);
@@ -312,7 +313,8 @@ void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.what != verb::acquire) return;
   if (!tie_) {
     if (r.answer == answer::yes || vote_of(r.answer) != vote::no) return;
-    const bool is_first = attempts() == reopened_ + 1U || (repeats_ && tries_ == 1);
+    const bool is_first =
+        attempts() == reopened_ + 1U || ((repeats_ || reopened_ > 0) && tries_ == 1);
     const nanoseconds timeout = config_->effective_timeout();
     if (phase_ != phase::attempting || !is_first || is_early() || !may_break_tie(timeout)) return;
     tie_ = std::make_unique<tie_break>(holder_id_of(lock_.context().id, attempts()),
