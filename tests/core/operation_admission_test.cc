@@ -113,6 +113,20 @@ TEST(APause, ReopensAnUnsentAttemptBeyondTheWaitAndTheLimitOnAttempts) {  // A4
   }
 }
 
+TEST(APause, AtTheEndOfAWaitKeepsTheReasonOfTheAttemptBefore) {  // A4
+  conversation c(waiting_for(1s));
+  c.acquire();
+  for (const node_id n : node_set::first(3)) c.answer(n, answer::refused);
+  c.answer(2, answer::foreign);
+  for (const node_id n : node_set::first(3)) c.block(n);
+  c.stand_still(100ms);
+  ASSERT_EQ(c.op().attempt(), 2U);
+  c.skip(1s);
+  pause_before_writing(c);
+  EXPECT_EQ(c.where(), state::ended);
+  EXPECT_EQ(c.op().why(), errc::held_by_other);
+}
+
 TEST(APause, ReopensAtMostThreeAttempts) {  // A4
   conversation c(plain_config());
   for (int i = 0; i < 4; ++i) {

@@ -46,8 +46,8 @@ struct fault_profile {
   knob_value cancels = 300;       // of 1000 actions during a wait; a third of that if it has no end
   knob_value spread_us = 50'000;  // of the users' first acquires
   knob_value odd_options = 0;     // of 1000 clients, for each of some rarely used options
-  knob_value burst = 0;     // no fault but pauses, so that no acquire may fail for want of a quorum
-  knob_value rollouts = 0;  // changes of the node list
+  knob_value burst = 0;           // without pauses, nothing may fail for want of a quorum
+  knob_value rollouts = 0;        // changes of the node list
 
   // The library's internal limits, which small worlds reach only if they are small too.
   knob_value attempt_limit_ms = 5'000;  // G8

@@ -120,17 +120,20 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
     checkers_.liveness.on_input(traced, out.told());
     checkers_.contention.on_input(traced, out);
   }
-  if (run_.profile.burst != 0) check_burst(c, out.told());
+  if (run_.profile.burst != 0 && run_.profile.pause == 0) check_burst(c, out.told());
   run_.seen.saw(out.told());
   if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.scheduler().nodes());
 }
 
-// A1, A4: the nodes answer at once, so a failure can only be the client's own doing.
+// A1: the nodes answer at once, so a failure can only be the client's own doing.
 void traced_platform::check_burst(const core::lock_operation& c, core::event told) {
-  const bool has_failed = (told == core::event::gave_up && c.why() == errc::no_quorum) ||
-                          told == core::event::renew_failed || told == core::event::unconfirmed;
+  // A short wait may end before the first connection (G4).
+  const bool was_connected = c.attempt() > 0 || c.scheduler().was_stalled();
+  const bool has_failed =
+      (told == core::event::gave_up && c.why() == errc::no_quorum && was_connected) ||
+      told == core::event::renew_failed || told == core::event::unconfirmed;
   if (has_failed) run_.violated("A1", "the client times itself out");
   if (told == core::event::lost) run_.violated("A5", "a lease is lost in a burst");
 }

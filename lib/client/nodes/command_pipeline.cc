@@ -72,6 +72,7 @@ void command_pipeline::fail_all(std::string_view why, core::time_point now) noex
   for (const auto& one : rejected_.take())
     settle(one.command.q, {.answer = answer::unsent, .text = why}, now);
   window_.start_anew();
+  held_back_at_ = core::never;
   publish_load();
   fail_queued(why, now);
 }
@@ -127,7 +128,9 @@ void command_pipeline::flush(core::time_point now) noexcept {
     const rank r = queue_.next(window_.background_is_due());
     const queued& next = queue_.front(r);
     const bool wanted = next.from == nullptr || next.from->wants(next.command, now);
-    if (wanted && window_.is_full_for(r)) break;
+    const bool is_held_back = wanted && window_.is_full_for(r);
+    if (r == rank::renewals) time_renewals(is_held_back, now);
+    if (is_held_back) break;
     queued q = queue_.pop(r);
     if (!wanted) {
       settle(q, {.answer = answer::unsent}, now);
@@ -147,6 +150,13 @@ void command_pipeline::flush(core::time_point now) noexcept {
   if (connection_.out().empty()) return;
   connection_.write(now);
   handler_.on_pending_changed(pending_.size());
+}
+
+// A4: renewals that the window held back are late if the client was slow to use the node's replies.
+void command_pipeline::time_renewals(bool are_held_back, core::time_point now) noexcept {
+  const core::time_point since = std::exchange(held_back_at_, are_held_back ? now : core::never);
+  if (since <= connection_.heard_at())
+    scheduler_.timeouts().on_written(since, now, settings_.node_timeout);
 }
 
 void command_pipeline::append(const queued& q, rank r, bool is_last,

@@ -136,6 +136,7 @@ class command_pipeline final : private timer {
   static void settle(const queued& q, const protocol::node_reply& r, core::time_point now) noexcept;
   void expect_reply(sent s) noexcept;
   void append(const queued& q, rank r, bool is_last, core::time_point now) noexcept;
+  void time_renewals(bool are_held_back, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
 
@@ -159,7 +160,8 @@ class command_pipeline final : private timer {
   util::ring<vote> votes_;     // commands answered with yes, until the TIME behind them is checked
   bool clock_is_due_ = false;  // a vote was asked for since the last TIME
   window window_;
-  std::int64_t key_left_ = 0;         // the first half of an inspection
+  core::time_point held_back_at_ = core::never;  // when a flush last left renewals in the queue
+  std::int64_t key_left_ = 0;                    // the first half of an inspection
   core::time_point waiting_since_{};  // when a command was last written while no answer was due
   load load_;
 };

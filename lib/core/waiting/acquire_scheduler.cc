@@ -193,17 +193,18 @@ attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_poin
   return {.deadline = deadline, .slot = slots_ ? slots_->chosen() : slot_id{0}};
 }
 
-// A4: the attempt could have won, had the client written it in time to the nodes that are up.
-bool acquire_scheduler::reopens(request_port& port) noexcept {
+// Whether the attempt could have won, had the client written it in time to the nodes that are up.
+bool acquire_scheduler::was_left_unsent() const noexcept {
   const ballot& votes = lock_.round().votes();
-  std::size_t unsent = 0;
-  for (const node_id n : votes.faults() & voters())
-    unsent += votes.said(n) == answer::unsent ? 1 : 0;
-  const bool is_first = attempts() == reopened_ + 1U;
-  if (unsent == 0 || unsent + (votes.yes() | votes.pending()).size() < config_->quorum ||
-      reopened_ == reopened_max || (!is_first && port.now() >= give_up_at())) {
-    return false;
+  node_set unsent;
+  for (const node_id n : votes.faults() & voters()) {
+    if (votes.said(n) == answer::unsent) unsent.insert(n);
   }
+  return !unsent.empty() && (unsent | votes.yes() | votes.pending()).size() >= config_->quorum;
+}
+
+// A4
+void acquire_scheduler::reopen(request_port& port) noexcept {
   ++reopened_;
   phase_ = phase::pausing;
   repeats_ = false;
@@ -213,18 +214,19 @@ bool acquire_scheduler::reopens(request_port& port) noexcept {
     waiter_.keep_turn(c);
     return port.now();
   });
-  return true;
 }
 
 void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const time_point now = port.now();
   const quorum_round& round = lock_.round();
-  // If the end of the wait or try left the nodes too little time, the attempt before says more.
+  // If the end of the wait or try left the nodes too little time, the attempt before says more. So
+  // it does if this one was not sent.
   const bool was_cut_short = lock_.context().why == errc::no_quorum && attempts() > 1 &&
                              round.deadline() < round.start() + config_->effective_timeout() &&
                              now >= round.last_quarter();
-  if (!was_cut_short) {
-    if (reopens(port)) return;
+  const bool is_unsent = !was_cut_short && reopened_ < reopened_max && was_left_unsent();
+  if (is_unsent && (attempts() == reopened_ + 1U || now < give_up_at())) return reopen(port);
+  if (!was_cut_short && !is_unsent) {
     why_ = lock_.context().why;
     last_votes_ = round.votes();
     last_round_ = round.id();

@@ -129,7 +129,8 @@ class acquire_scheduler {
   [[nodiscard]] bool is_contact_over(time_point now) const noexcept;
   [[nodiscard]] bool pauses_first(request_port& port) noexcept;
   [[nodiscard]] std::optional<attempt_request> attempt_if_admitted(request_port& port) noexcept;
-  [[nodiscard]] bool reopens(request_port& port) noexcept;
+  [[nodiscard]] bool was_left_unsent() const noexcept;
+  void reopen(request_port& port) noexcept;
   [[nodiscard]] attempt_request begin_attempt(std::uint64_t random, time_point now) noexcept;
   void skip_attempt(request_port& port) noexcept;
   void end_early_attempt(request_port& port) noexcept;
