@@ -211,7 +211,8 @@ class REDLOCK_API lock_manager {
 
   /// Returns the holders of `resource`, as each node sees them.
   ///
-  /// It takes at most one node timeout and the first contact. Silent nodes are not an error: see
+  /// It takes at most one node timeout and the first contact, and another node timeout for a lock
+  /// that may have several holders. Silent nodes are not an error: see
   /// lock_status::known.
   ///
   /// Errors: `invalid_argument`, `shut_down`; `limit_reached` if options::max_locks inspections are

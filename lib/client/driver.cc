@@ -79,6 +79,7 @@ void driver::close() {
   const core::time_point now = scheduler_.now();
   phase_ = phase::signalling;
   close_by_ = now + settings_.node_timeout;
+  nodes_.on_closing();
   sessions_.close(now);
   inspections_.for_each([](inspection& one) { one.close(); });
   scheduler_.timers().set(*this, now + settings_.node_timeout / 2);

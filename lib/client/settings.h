@@ -18,7 +18,7 @@ namespace redlock::client {
 struct internal_limits {
   core::milliseconds attempt = core::default_attempt_limit;  // G8
   std::size_t slice = 1000;  // of each kind of work in one iteration (A5)
-  std::size_t window = 256;  // the least; even a busy master answers so many commands in 10 ms
+  std::size_t window = 256;  // at first; even a busy master answers so many commands in 10 ms
   std::size_t batch_items = protocol::batch_items_max;
 };
 

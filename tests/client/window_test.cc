@@ -73,6 +73,19 @@ TEST(Window, LeavesCommandsTimeWhereTheRoundTripTakesHalfTheTimeout) {
   EXPECT_GE(w.size(), 25ms / 10us);
 }
 
+TEST(Window, NarrowsForCommandsThatAreSlow) {
+  window w(least, 50ms);
+  EXPECT_LE(saturate(w, 100us, 200us), 26ms);
+}
+
+TEST(Window, LetsRenewalsPassWhenReleasesFillIt) {
+  window w(least, 50ms);
+  for (std::size_t i = 0; i < 4 * least; ++i) w.on_written(rank::urgent);
+  EXPECT_TRUE(w.is_full_for(rank::urgent));
+  EXPECT_TRUE(w.is_full_for(rank::acquires));
+  EXPECT_FALSE(w.is_full_for(rank::renewals));
+}
+
 TEST(Window, GrowsAgainAfterThePathHasBecomeLonger) {
   window w(least, 1s);
   saturate(w, 100us, 10us);

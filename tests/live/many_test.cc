@@ -71,7 +71,8 @@ void expect_leases_to_outlive_an_outage(std::size_t many) {
     leases.push_back(std::move(*r));
   }
   // Each renewal of a lock is one PEXPIRE, whether it is batched or not.
-  const std::size_t before = nodes[0].calls("pexpire");
+  std::vector<std::size_t> before;
+  for (redis_server& n : nodes) before.push_back(n.calls("pexpire"));
   const std::uint64_t failed_before = locks.metrics().failed_renewals;
   const clock::time_point from = clock::now();
   for (redis_server& n : nodes) n.stop();
@@ -83,7 +84,11 @@ void expect_leases_to_outlive_an_outage(std::size_t many) {
     return std::ranges::all_of(
         leases, [&](const lease& l) { return l.held() && l.expires_at() > from + 60s; });
   }));
-  const std::size_t executed = nodes[0].calls("pexpire") - before;
+  // A node that resumes last is spared the renewals that a quorum has confirmed (R3).
+  std::size_t executed = 0;
+  for (std::size_t n = 0; n < before.size(); ++n) {
+    executed = std::max(executed, nodes[n].calls("pexpire") - before[n]);
+  }
   const auto recovery = std::chrono::duration<double>(clock::now() - until).count();
   // A lease sends one request during the outage, and not one for each node timeout (N3). It may add
   // one just before, a retry, and the regular ones afterwards.

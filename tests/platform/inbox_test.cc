@@ -76,6 +76,18 @@ TEST(Inbox, RunsOneSliceOfABurstInEachIterationAndLetsOtherJobsPass) {  // A5
   EXPECT_TRUE(std::ranges::is_sorted(ran));
 }
 
+TEST(Inbox, LimitsAllJobsOfAnIteration) {  // A5
+  inbox mail;
+  std::size_t ran = 0;
+  for (std::size_t i = 0; i <= inbox::jobs_max; ++i) mail.post([&ran, i] { EXPECT_EQ(ran++, i); });
+  mail.drain();
+  mail.drain();
+  EXPECT_EQ(ran, inbox::jobs_max);
+  ASSERT_TRUE(mail.end_iteration());
+  mail.drain();
+  EXPECT_EQ(ran, inbox::jobs_max + 1);
+}
+
 TEST(Inbox, RunsAllOfABurstWhenItCloses) {
   inbox mail;
   numbers ran;

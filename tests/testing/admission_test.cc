@@ -62,7 +62,8 @@ TEST_F(admission, without_a_quorum_all_tries_fail_within_two_node_timeouts) {
   for (const failure& why : all.failures) ASSERT_EQ(why.code(), errc::no_quorum);
   const failure& last = all.failures.back();
   EXPECT_EQ(last.votes().faults, 2);
-  EXPECT_NE(last.message().find("waited for admission"), std::string::npos) << last.message();
+  EXPECT_NE(last.message().find("queued behind other acquires"), std::string::npos)
+      << last.message();
   EXPECT_EQ(locks.metrics().admission_queue, 0U);
 }
 
@@ -127,6 +128,46 @@ TEST_F(admission, renewals_and_releases_overtake_a_burst) {
   EXPECT_TRUE(renewal.outcome());
   EXPECT_TRUE(release.outcome());
   nodes.advance(1s);
+}
+
+TEST_F(admission, a_renewal_overtakes_a_burst_of_releases) {
+  lease renewed = locks.acquire("renewed").value();
+  burst all(many, free_locks());
+  nodes.advance(10 * round_trip);
+  all.leases.clear();
+  const started renewal(renewed.renew_async());
+  nodes.advance(round_trip / 2);
+  EXPECT_LT(locks.nodes().front().pending, many) << "the releases would delay it on the node";
+  nodes.advance(round_trip / 2);
+  EXPECT_TRUE(renewal.outcome());
+}
+
+TEST_F(admission, a_burst_of_releases_does_not_time_itself_out) {
+  std::vector<lease> leases;
+  for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 0ms);
+  for (std::size_t i = 0; i < many; ++i) leases.push_back(locks.acquire(std::to_string(i)).value());
+  for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 40ms);
+  std::vector<started<void>> releases;
+  for (lease& one : leases) releases.emplace_back(one.release_async());
+  nodes.advance(1s);
+  for (const started<void>& one : releases) ASSERT_TRUE(one.outcome());
+}
+
+TEST_F(admission, without_a_quorum_a_burst_of_releases_ends_within_two_node_timeouts) {
+  burst all(many, free_locks());
+  nodes.advance(10 * round_trip);
+  silence_quorum();
+  all.leases.clear();
+  nodes.advance(2 * options{}.node_timeout);
+  EXPECT_EQ(locks.metrics().unconfirmed_releases, many);
+}
+
+TEST_F(admission, closing_sends_all_releases_at_once) {
+  const burst all(many, free_locks());
+  nodes.advance(10 * round_trip);
+  const clock::time_point before = nodes.now();
+  EXPECT_TRUE(locks.close().get());
+  EXPECT_EQ(nodes.now() - before, round_trip);
 }
 
 TEST_F(admission, a_woken_waiter_skips_the_queue) {

@@ -168,5 +168,11 @@ TEST_F(a_set, that_waits_longer_than_its_ttl_keeps_what_it_has) {
   EXPECT_TRUE(waiting.outcome()->stop_token().stop_requested());
 }
 
+TEST_F(a_lease, a_shared_lock_is_inspected_where_two_round_trips_exceed_the_node_timeout) {
+  const lease reader = locks.acquire_shared("r").value();
+  for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 30ms);
+  EXPECT_EQ(locks.inspect("r").value().token, reader.token());
+}
+
 }  // namespace
 }  // namespace redlock::testing

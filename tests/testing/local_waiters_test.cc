@@ -91,6 +91,21 @@ TEST_F(local_waiters, of_one_owner_each_keep_their_own_wait) {
   EXPECT_TRUE(patient.outcome());
 }
 
+TEST_F(local_waiters, of_one_owner_keep_their_own_retry_policy_without_fairness) {
+  options o = nodes.options();
+  o.fairness = false;
+  lock_manager polling(o);
+  block("job", 500ms);
+  const started slow(polling.acquire_async("job", {.wait = 1h,
+                                                   .policy = retry_policy::fixed,
+                                                   .retry_delay = 1min,
+                                                   .retry_max = 1min,
+                                                   .owner = "me"}));
+  const started quick(polling.acquire_async("job", {.wait = 1s, .owner = "me"}));
+  nodes.advance(1s);
+  EXPECT_TRUE(quick.outcome());
+}
+
 TEST_F(local_waiters, of_one_owner_learn_that_no_quorum_answers) {
   nodes.stop(0);
   nodes.stop(1);

@@ -36,7 +36,8 @@ void inspection::start(core::time_point now) noexcept {
     }
   }
   const auto contact = reach.fresh.empty() ? core::nanoseconds{0} : settings_.connect_timeout;
-  scheduler_.set_timeout(*this, now + contact + settings_.node_timeout);
+  ends_at_ = now + contact + settings_.node_timeout;
+  scheduler_.set_timeout(*this, ends_at_);
   if (pending_ == 0) end();
 }
 
@@ -45,6 +46,8 @@ void inspection::on_settled(const core::command& c, const protocol::node_reply& 
   --pending_;
   if (!ended_ && c.round == 0 && r.is_other_type && nodes_[c.node].is_up()) {
     nodes_.send_inspect(*this, {.node = c.node, .round = 1}, now);
+    ends_at_ = std::max(ends_at_, now + settings_.node_timeout);  // for a round trip of its own
+    scheduler_.set_timeout(*this, ends_at_);
     ++pending_;
   } else if (!ended_) {
     read(c.node, r, now);

@@ -53,6 +53,7 @@ class inspection final : public sender, public timer {
   callback then_;
   lock_status found_;
   std::size_t pending_ = 0;
+  core::time_point ends_at_{};
   bool ended_ = false;
 };
 

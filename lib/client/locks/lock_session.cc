@@ -71,7 +71,7 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
   const bool has_lease = is_held() || is_lost();
   services_.loop.timers().set(*this, op_.next_deadline(),
                               has_lease ? timer_kind::deadline : timer_kind::wait);
-  services_.loop.set_timeout(round_timer_, op_.next_timeout());
+  services_.loop.set_timeout(round_timer_, round_timeout());
   if (op_.lock().is_pending() || !admission.is_idle() || local_slot_ != 0) track_attempt(now);
   watch_nodes();
   if (is_held()) {
@@ -337,9 +337,22 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   waiter_.after_reply(reply, link());
 }
 
+// A2: a release does not time out behind other releases of this client.
+void lock_session::on_round_timer(core::time_point now) noexcept {
+  const bool is_unwritten =
+      op_.lock().state() == core::lock_state::releasing && releases_written_ < config_->quorum;
+  if (is_unwritten && services_.nodes.has_release_backlog()) {
+    release_times_out_at_ = now + config_->effective_timeout();
+  }
+  const core::time_point due = round_timeout();
+  due > services_.loop.timeouts().now() ? services_.loop.set_timeout(round_timer_, due)
+                                        : on_time(now);
+}
+
 void lock_session::on_time(core::time_point now) noexcept {
   notice_detached(now);
-  const core::time_point read_until = services_.loop.timeouts().now();
+  core::time_point read_until = services_.loop.timeouts().now();
+  if (read_until < release_times_out_at_) read_until = {};
   step({input_kind::on_timer, static_cast<std::uint64_t>(read_until.time_since_epoch().count())},
        now, [&](core::outbox& out) { op_.on_timer(read_until, now, out); });
 }
@@ -400,6 +413,11 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
                                                    core::time_point now) noexcept {
   if (services_.tracer != nullptr) services_.tracer->on_write(op_, c, now);
   op_.on_written(c, now);
+  if (op_.lock().state() == core::lock_state::releasing && c.what == core::verb::release &&
+      !c.again && ++releases_written_ == config_->quorum &&
+      now - op_.attempt_start() > config_->node_timeout / 4) {
+    release_times_out_at_ = now + config_->effective_timeout();
+  }
   if (encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
   const auto median_time = [&] { return services_.nodes.median_time(now); };
   const command_source self{.key = key(),

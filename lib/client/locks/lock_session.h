@@ -134,7 +134,7 @@ class lock_session final : public session,
   // The timeout of the open round. The session's own timer has all other deadlines.
   struct round_timer final : timer {
     explicit round_timer(lock_session& s) noexcept : session(s) {}
-    void on_time(core::time_point now) noexcept override { session.on_time(now); }
+    void on_time(core::time_point now) noexcept override { session.on_round_timer(now); }
     lock_session& session;
   };
 
@@ -154,6 +154,10 @@ class lock_session final : public session,
   void trace(const operation_input& input) const noexcept;
   void tell(core::event n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
+  void on_round_timer(core::time_point now) noexcept;
+  [[nodiscard]] core::time_point round_timeout() const noexcept {
+    return std::max(op_.next_timeout(), release_times_out_at_);
+  }
   void prepare_attempt() noexcept;
   void track_attempt(core::time_point now) noexcept;
   [[nodiscard]] waiter_link::context link() noexcept {
@@ -175,6 +179,7 @@ class lock_session final : public session,
   const util::rare_text given_token_;  // of adopt() or release_by_token()
   const util::rare_text owner_name_;
   round_timer round_timer_{*this};
+  core::time_point release_times_out_at_{};   // if a backlog has delayed its writes (A2)
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
   std::shared_ptr<lock_observer> observer_;
   vote_report report_;
@@ -182,6 +187,7 @@ class lock_session final : public session,
   core::attempt_id attempts_ = 0;  // counted
   waiter_link waiter_;
   std::uint8_t nodes_held_ = 0;
+  std::uint8_t releases_written_ = 0;
   core::slot_id local_slot_ = 0;         // that it has entered in the key's local slots
   core::lane lane_ = core::lane::first;  // of its next attempt, as of the last input
   core::lock_operation::interest interest_ =

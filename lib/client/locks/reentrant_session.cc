@@ -77,7 +77,10 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   // E9: the first of the list acquires. The others start their own timers once it has to wait.
   void proceed(core::time_point now) {
     const hold& leader = *list_->front();
-    if (&leader == this && role_ < role::trying) {
+    const bool has_own_pace = !config_.fair && config_.retry != leader.config_.retry;
+    if (&leader == this && role_ == role::waiting) {
+      start_followers(now);
+    } else if (role_ < role::trying && (&leader == this || has_own_pace)) {
       role_ = role::trying;
       tries_for_ = lock_.arrivals_;
       session_->acquire(now);

@@ -87,7 +87,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
     } else if (a == answer::timed_out) {
       one.text = pool[n].why_timed_out(op.config().effective_timeout());
     } else if (a == answer::unsent && pool[n].is_up()) {
-      one.text = "more is asked of it than it answers in time";
+      one.text = "its replies to earlier commands took too long";
     } else if (absent) {
       one.text = pool[n].last_error();
     } else if (a != answer::yes && n < said.size() && said[n].answer == a) {  // not later ones
@@ -95,7 +95,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
       one.left = said[n].key_left;
     }
   }
-  if (was_stalled) detail = "the nodes stopped answering while the attempt waited for admission";
+  if (was_stalled) detail = "it was queued behind other acquires";
   if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);
   if (code == errc::lost && was_held && now >= op.valid_until()) detail = ran_out;
   return {code, votes, std::move(nodes), std::move(detail)};

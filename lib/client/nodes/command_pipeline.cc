@@ -125,7 +125,10 @@ void command_pipeline::flush(core::time_point now) noexcept {
     resend_rejected(now);
   }
   while (!queue_.empty()) {
-    const rank r = queue_.next(window_.background_is_due());
+    rank r = queue_.next(window_.background_is_due());
+    if (r == rank::urgent && window_.is_full_for(r) && queue_.size_of(rank::renewals) > 0) {
+      r = rank::renewals;
+    }
     const queued& next = queue_.front(r);
     const bool wanted = next.from == nullptr || next.from->wants(next.command, now);
     const bool is_held_back = wanted && window_.is_full_for(r);

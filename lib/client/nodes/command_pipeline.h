@@ -68,6 +68,11 @@ class command_pipeline final : private timer {
   // promotion record that the node has refused for now (D7).
   void enqueue_health_check() noexcept;
   void enqueue_promotion_record() noexcept;
+  // The client is closing, so releases that it kept back would never be sent.
+  void on_closing() noexcept {
+    window_.admit_all_urgent();
+    needs_flush_ = true;
+  }
 
   // True once for each time that flush() has got new work.
   [[nodiscard]] bool take_flush_request() noexcept { return std::exchange(needs_flush_, false); }
@@ -89,6 +94,9 @@ class command_pipeline final : private timer {
         window_.under_way() + queue_.size() - queue_.size_of(rank::background);
     return std::max(ahead, attempts) < window_.size() && !connection_.is_blocked() &&
            (retries == 0 || retries < window_.size_for_retries());
+  }
+  [[nodiscard]] bool holds_releases_back() const noexcept {
+    return is_open_ && queue_.size_of(rank::urgent) > 0;
   }
   // Since when the node has owed a reply and sent nothing; `never` if it owes none.
   [[nodiscard]] core::time_point quiet_since() const noexcept {

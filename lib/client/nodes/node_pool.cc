@@ -1,5 +1,7 @@
 #include "client/nodes/node_pool.h"
 
+#include <algorithm>
+
 #include "protocol/token.h"
 
 namespace redlock::client {
@@ -32,6 +34,10 @@ node_pool::node_pool(scheduler& loop, const settings& config, status_cache& stat
 void node_pool::start(observer& o, core::time_point now) noexcept {
   observer_ = &o;
   for (const auto& n : nodes_) n->connect(now);
+}
+
+void node_pool::on_closing() noexcept {
+  for (const auto& n : nodes_) n->commands().on_closing();
 }
 
 void node_pool::stop(core::time_point now) noexcept {
@@ -97,6 +103,13 @@ core::node_set node_pool::busy_nodes() const noexcept {
     if (nodes_[n]->commands().is_busy()) busy.insert(n);
   }
   return busy;
+}
+
+bool node_pool::has_release_backlog() const noexcept {
+  const core::time_point silent_since = scheduler_.timeouts().now() - node_timeout_;
+  return std::ranges::any_of(nodes_, [&](const auto& n) {
+    return n->commands().holds_releases_back() && n->commands().quiet_since() > silent_since;
+  });
 }
 
 core::nanoseconds node_pool::slowest_round_trip() const noexcept {

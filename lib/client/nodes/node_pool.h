@@ -30,6 +30,7 @@ class node_pool final : private timer, private node_session::coordinator {
 
   // The observer must live until stop().
   void start(observer& o, core::time_point now) noexcept;
+  void on_closing() noexcept;
   void stop(core::time_point now) noexcept;
 
   // These queue a command until flush(). REQUIRES: its node is up or fresh.
@@ -50,6 +51,8 @@ class node_pool final : private timer, private node_session::coordinator {
   // Those of view().denied that may accept the next credentials. They end no wait (D8).
   [[nodiscard]] core::node_set denied_for_now() const noexcept;
   [[nodiscard]] core::node_set busy_nodes() const noexcept;
+  // Whether releases wait for a node that is working through earlier ones.
+  [[nodiscard]] bool has_release_backlog() const noexcept;
   [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
   // The channel on which this client receives wake-ups.
   [[nodiscard]] const std::string& channel() const noexcept { return channel_; }

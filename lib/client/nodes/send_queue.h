@@ -14,7 +14,7 @@
 namespace redlock::client {
 
 enum class rank : std::uint8_t {
-  urgent,      // first releases, TIME and INFO: the window never holds them back
+  urgent,      // first releases, joins, leaves, TIME and INFO: only their own kind holds them back
   renewals,    // before acquires, so that holders keep their locks
   acquires,    // and inspections
   background,  // refills, and releases sent again: a few at a time, but always some

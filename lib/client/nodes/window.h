@@ -5,6 +5,7 @@
 #define REDLOCK_LIB_CLIENT_NODES_WINDOW_H
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -19,27 +20,32 @@ class window {
   static constexpr std::size_t background_min = 16;  // however full the window is
   static constexpr std::size_t background_max = 256;
 
+  // `least`: the first size. Only replies that come close to the timeout cut it below that.
   window(std::size_t least, core::nanoseconds node_timeout) noexcept
-      : least_(least), delay_max_(node_timeout / 4) {}
+      : least_(least), node_timeout_(node_timeout) {}
 
   // Returns the command's place among those under way, from 1.
   std::uint32_t on_written(rank r) noexcept {
-    if (r == rank::background) ++background_under_way_;
+    ++of(r);
     return static_cast<std::uint32_t>(++under_way_);
   }
   void on_lost(rank r) noexcept {
     --under_way_;
-    if (r == rank::background) --background_under_way_;
+    --of(r);
   }
   void on_answered(rank r, std::uint32_t place, core::nanoseconds took) noexcept;
 
+  // Urgent commands have a window of their own, so they and renewals do not hold each other back.
   [[nodiscard]] bool is_full_for(rank r) const noexcept {
-    if (r == rank::urgent || (r == rank::background && background_is_due())) return false;
-    return under_way_ >= size_ ||
-           (r == rank::background && background_under_way_ >= background_max);
+    if (r == rank::urgent) return of(r) >= std::max(size_, 4 * least_) && limits_urgent_;
+    if (r == rank::renewals) return under_way_ - of(rank::urgent) >= size_;
+    if (r == rank::background && (background_is_due() || of(r) >= background_max))
+      return !background_is_due();
+    return under_way_ >= size_;
   }
+  void admit_all_urgent() noexcept { limits_urgent_ = false; }
   [[nodiscard]] bool background_is_due() const noexcept {
-    return background_under_way_ < background_min;
+    return of(rank::background) < background_min;
   }
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::size_t under_way() const noexcept { return under_way_; }
@@ -48,7 +54,7 @@ class window {
   [[nodiscard]] std::size_t size_for_retries() const noexcept {
     const auto micros =
         std::min(shortest_, core::nanoseconds{core::milliseconds{1000}}).count() / 1000;
-    return std::clamp(least_ * static_cast<std::size_t>(micros) / 10'000, (least_ + 7) / 8, size_);
+    return std::clamp(least_ * static_cast<std::size_t>(micros) / 10'000, narrowest(), size_);
   }
 
   // Forgets what it learned from the lost connection.
@@ -65,13 +71,20 @@ class window {
   // A node that was idle answers one batch faster than it can for long.
   static constexpr core::nanoseconds command_time_min = std::chrono::microseconds{8};
 
+  [[nodiscard]] std::size_t narrowest() const noexcept { return (least_ + 7) / 8; }
+  [[nodiscard]] std::size_t& of(rank r) noexcept { return by_rank_[static_cast<std::size_t>(r)]; }
+  [[nodiscard]] std::size_t of(rank r) const noexcept {
+    return by_rank_[static_cast<std::size_t>(r)];
+  }
+
   const std::size_t least_;
-  const core::nanoseconds delay_max_;
+  const core::nanoseconds node_timeout_;
   core::nanoseconds shortest_ = core::nanoseconds::max();  // the shortest round trip
   std::size_t size_ = least_;
   std::size_t under_way_ = 0;
-  std::size_t background_under_way_ = 0;
+  std::array<std::size_t, ranks> by_rank_{};
   std::size_t excused_ = 0;  // of those under way, written before the window shrank
+  bool limits_urgent_ = true;
 };
 
 // A reply is in time if queues delayed it by no more than a round trip. The node has answered
@@ -79,8 +92,9 @@ class window {
 inline void window::on_answered(rank r, std::uint32_t place, core::nanoseconds took) noexcept {
   on_lost(r);
   shortest_ = std::min(shortest_, took);
-  const core::nanoseconds in_time =
-      shortest_ + std::min(std::max(shortest_, delay_min), delay_max_);
+  const core::nanoseconds delay_max =
+      std::clamp((node_timeout_ - shortest_) / 3, node_timeout_ / 16, node_timeout_ / 4);
+  const core::nanoseconds in_time = shortest_ + std::min(std::max(shortest_, delay_min), delay_max);
   const bool excused = excused_ > 0;
   if (excused) --excused_;
   const std::size_t twice = std::min(2 * std::size_t{place}, most);
@@ -90,8 +104,9 @@ inline void window::on_answered(rank r, std::uint32_t place, core::nanoseconds t
   if (took <= in_time) {
     size_ = std::max(size_, std::min(supported, twice));
   } else {
-    if (size_ == least_ && place <= least_) shortest_ = took;  // the path may have become longer
-    size_ = std::max(std::clamp(supported, size_ / 2, size_), least_);
+    const std::size_t floor = std::min(took - shortest_ > delay_max ? narrowest() : least_, size_);
+    if (size_ == floor && place <= floor) shortest_ = took;  // the path may have become longer
+    size_ = std::max(std::clamp(supported, size_ / 2, size_), floor);
     excused_ = under_way_;
   }
 }

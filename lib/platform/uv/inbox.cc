@@ -4,6 +4,8 @@
 
 #include <uv.h>
 
+#include <limits>
+
 namespace redlock::platform::uv {
 
 void inbox::open(uv_async_s* wake) noexcept {
@@ -38,16 +40,22 @@ bool inbox::drain() noexcept {
   {
     const std::lock_guard lock(mutex_);
     woken_ = false;
-    if (jobs_.empty()) return false;
-    running_.swap(jobs_);
+    if (running_.empty()) running_.swap(jobs_);
+    if (running_.empty()) return false;
   }
-  for (job& j : running_) j.run();
+  for (; jobs_left_ > 0 && next_ < running_.size(); --jobs_left_) {
+    job(std::move(running_[next_++])).run();
+  }
+  if (next_ < running_.size()) return false;
   running_.clear();
+  next_ = 0;
   const std::lock_guard lock(mutex_);
   return !jobs_.empty();
 }
 
 bool inbox::end_iteration() {
+  jobs_left_ = jobs_max;
+  if (!running_.empty()) return true;
   const std::lock_guard lock(mutex_);
   for (slice_left_ = slice; slice_left_ > 0 && !deferred_.empty(); --slice_left_) {
     jobs_.push_back(std::move(deferred_.front()));
@@ -63,7 +71,9 @@ void inbox::close() noexcept {
     wake_ = nullptr;
     for (job& j : std::exchange(deferred_, {})) jobs_.push_back(std::move(j));
   }
-  drain();
+  jobs_left_ = std::numeric_limits<std::size_t>::max();
+  while (drain()) {
+  }
 }
 
 }  // namespace redlock::platform::uv

@@ -27,6 +27,8 @@ class inbox {
 
   // The deferrable jobs of one iteration. Further ones wait, in order, and other jobs pass them.
   static constexpr std::size_t slice = 1000;
+  // All jobs of one iteration.
+  static constexpr std::size_t jobs_max = 2 * slice;
 
   // From now until close(), wakes the loop through `wake`.
   void open(uv_async_s* wake) noexcept;
@@ -43,7 +45,8 @@ class inbox {
   // Wakes the loop if a job is left here that a helper has posted.
   void wake() noexcept;
 
-  // Runs the jobs that were posted before the call, in order. True if more have come meanwhile.
+  // Runs the jobs that were posted before the call, in order and up to the iteration's limit. True
+  // if more have come meanwhile.
   bool drain() noexcept;
 
   // Gives the next slice to drain(). Returns true if there are jobs for it.
@@ -57,7 +60,10 @@ class inbox {
   std::vector<job> jobs_;
   std::deque<job> deferred_;
   std::size_t slice_left_ = slice;  // 0 while there are deferred jobs
-  std::vector<job> running_;        // only drain() uses it: keeps its memory
+  // These three belong to the loop thread.
+  std::vector<job> running_;  // keeps its memory
+  std::size_t next_ = 0;      // in running_
+  std::size_t jobs_left_ = jobs_max;
   uv_async_s* wake_ = nullptr;
   bool woken_ = false;  // since the last drain()
   bool closed_ = false;
