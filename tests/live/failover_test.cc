@@ -94,7 +94,7 @@ TEST_F(a_promoted_node, gets_its_record_once_it_accepts_writes_again) {
   ASSERT_TRUE(all_up(witness));
   ASSERT_EQ(nodes_.get(0, record_key), "");
   nodes_[0].command({"CONFIG", "SET", "maxmemory", "0"});
-  EXPECT_TRUE(eventually([&] { return nodes_.get(0, record_key) != ""; }));
+  EXPECT_TRUE(eventually([&] { return !nodes_.get(0, record_key).empty(); }));
 }
 
 TEST_F(a_promoted_node, is_guarded_and_recorded_by_a_client_that_only_saw_it_as_a_replica) {

@@ -284,8 +284,8 @@ void operation_checker::judge_patience(const core::lock_operation& c, ns now) {
     return;
   }
   // First contact has a whole node timeout.
-  const ns end = std::max(budget_end(), is == state::contacting ? started_ + timeout() : 0);
-  expect(!limited() || now < end, "G4", "an acquire outlives its budget");
+  const ns least = is == state::contacting ? started_ + timeout() : 0;
+  expect(!limited() || now < std::max(budget_end(), least), "G4", "an acquire outlives its budget");
   expect(is != state::contacting || now < contact_end(), "G4",
          "first contact outlives its time-out");
 }

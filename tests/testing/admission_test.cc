@@ -148,6 +148,7 @@ TEST_F(admission, a_burst_of_releases_does_not_time_itself_out) {
   for (std::size_t i = 0; i < many; ++i) leases.push_back(locks.acquire(std::to_string(i)).value());
   for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 40ms);
   std::vector<started<void>> releases;
+  releases.reserve(many);
   for (lease& one : leases) releases.emplace_back(one.release_async());
   nodes.advance(1s);
   for (const started<void>& one : releases) ASSERT_TRUE(one.outcome());
