@@ -106,6 +106,20 @@ TEST_F(local_waiters, of_one_owner_keep_their_own_retry_policy_without_fairness)
   EXPECT_TRUE(quick.outcome());
 }
 
+TEST_F(local_waiters, of_one_owner_end_with_their_wait_beside_one_with_another_retry_policy) {
+  options o = nodes.options();
+  o.fairness = false;
+  lock_manager polling(o);
+  block("job", 10s);
+  const started first(polling.acquire_async("job", {.wait = 5s, .owner = "me"}));
+  const started brief(polling.acquire_async("job", {.wait = 200ms, .owner = "me"}));
+  const started other(
+      polling.acquire_async("job", {.wait = 5s, .policy = retry_policy::fixed, .owner = "me"}));
+  nodes.advance(200ms);
+  ASSERT_TRUE(brief.has_ended());
+  EXPECT_EQ(error_of(brief.outcome()), errc::held_by_other);
+}
+
 TEST_F(local_waiters, of_one_owner_learn_that_no_quorum_answers) {
   nodes.stop(0);
   nodes.stop(1);

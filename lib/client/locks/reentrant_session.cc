@@ -81,6 +81,8 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
     if (&leader == this && role_ == role::waiting) {
       start_followers(now);
     } else if (role_ < role::trying && (&leader == this || has_own_pace)) {
+      // The idle ones must stay at the end of the list.
+      if (&leader != this) list_->splice(std::next(list_->begin()), *list_, position_);
       role_ = role::trying;
       tries_for_ = lock_.arrivals_;
       session_->acquire(now);
