@@ -192,7 +192,8 @@ class [[nodiscard]] REDLOCK_API lease {
   /// One last renewal extends the keys, and nothing follows it, so the process may exit. The call
   /// returns once all connected nodes have replied, or after one node timeout, and succeeds if a
   /// quorum has confirmed. A key is never shortened, so it can also last for the rest of its TTL.
-  /// A `delay` of 0 is the same as release().
+  /// A `delay` of 0 is the same as release(). In a burst of calls, the timeout counts from when
+  /// this one is sent.
   ///
   /// This spaces runs out, and is no guarantee: nodes that restart forget the keys, and no guard
   /// covers that beyond options::max_ttl (rule R6). Do not adopt the token afterwards.

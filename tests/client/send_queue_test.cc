@@ -32,5 +32,16 @@ TEST(Backlog, LetsSomeOfTheLastRankThroughRightBehindTheFirst) {
   for (int i = 1; i <= 3; ++i) EXPECT_EQ(b.pop(b.next(true)), i);
 }
 
+TEST(Backlog, GivesOutRenewalsByTheirDeadlinesAndEqualOnesInOrder) {
+  send_queue<int> b;
+  const core::time_point soon{core::milliseconds{1}};
+  for (int i = 2; i <= 9; ++i) b.push(rank::renewals, i, core::never);
+  b.push(rank::renewals, 1, soon);
+  for (int i = 1; i <= 9; ++i) {
+    EXPECT_EQ(b.front(rank::renewals), i);
+    EXPECT_EQ(b.pop(b.next(false)), i);
+  }
+}
+
 }  // namespace
 }  // namespace redlock::client

@@ -4,6 +4,7 @@ redlock_test(cluster_test
   SOURCES calls_test.cc faults_test.cc lease_timing_test.cc lifetime_test.cc setup_test.cc
           time_test.cc node_loss_test.cc admission_test.cc local_waiters_test.cc
           release_after_test.cc renew_ttl_test.cc stopped_test.cc election_test.cc
+          extension_burst_test.cc
   LINK redlock::testing LABEL unit)
 # g++ warns that TSan does not model the memory fences in Asio.
 target_compile_options(cluster_test PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)

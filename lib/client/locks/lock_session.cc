@@ -50,7 +50,9 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   out.clear();
   op_.set_nodes(screened(waiter_link::nodes_for(link()), now));
   if (op_.lock().state() == core::lock_state::idle) prepare_attempt();
+  const core::round_id round = op_.lock().round().id();
   input(out);
+  if (op_.lock().round().id() != round) backlog_ = {};
   // A copy, so that `traced` is not built in memory when there is no tracer.
   if (services_.tracer != nullptr)
     services_.tracer->on_input(op_, operation_input(traced), out, now);
@@ -350,13 +352,8 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   waiter_.after_reply(reply, link());
 }
 
-// A2: a release does not time out behind other releases of this client.
 void lock_session::on_round_timer(core::time_point now) noexcept {
-  const bool is_unwritten =
-      op_.lock().state() == core::lock_state::releasing && releases_written_ < config_->quorum;
-  if (is_unwritten && services_.nodes.has_release_backlog()) {
-    release_times_out_at_ = now + config_->effective_timeout();
-  }
+  backlog_.on_timeout(op_.lock(), services_.nodes, now);
   const core::time_point due = round_timeout();
   due > services_.loop.timeouts().now() ? services_.loop.set_timeout(round_timer_, due)
                                         : on_time(now);
@@ -365,7 +362,7 @@ void lock_session::on_round_timer(core::time_point now) noexcept {
 void lock_session::on_time(core::time_point now) noexcept {
   notice_detached(now);
   core::time_point read_until = services_.loop.timeouts().now();
-  if (read_until < release_times_out_at_) read_until = {};
+  if (read_until < backlog_.until()) read_until = {};
   step({input_kind::on_timer, static_cast<std::uint64_t>(read_until.time_since_epoch().count())},
        now, [&](core::outbox& out) { op_.on_timer(read_until, now, out); });
 }
@@ -427,11 +424,7 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
                                                    core::time_point now) noexcept {
   if (services_.tracer != nullptr) services_.tracer->on_write(op_, c, now);
   op_.on_written(c, now);
-  if (op_.lock().state() == core::lock_state::releasing && c.what == core::verb::release &&
-      !c.again && ++releases_written_ == config_->quorum &&
-      now - op_.attempt_start() > config_->node_timeout / 4) {
-    release_times_out_at_ = now + config_->effective_timeout();
-  }
+  backlog_.on_write(op_.lock(), c, services_.nodes, now);
   if (encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
   const auto median_time = [&] { return services_.nodes.median_time(now); };
   const command_source self{.key = key(),

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "client/locks/backlog_allowance.h"
 #include "client/locks/command_encoder.h"
 #include "client/locks/config_cache.h"
 #include "client/locks/lock_observer.h"
@@ -151,6 +152,7 @@ class lock_session final : public session,
                                        core::time_point now) noexcept override;
   void on_settled(const core::command& c, const protocol::node_reply& r,
                   core::time_point now) noexcept override;
+  core::time_point renewal_due() const noexcept override { return last_useful_time(op_.lock()); }
   std::string_view changed_key() const noexcept override { return key(); }
   void on_time(core::time_point now) noexcept override;
 
@@ -164,7 +166,7 @@ class lock_session final : public session,
   void watch_nodes() noexcept;
   void on_round_timer(core::time_point now) noexcept;
   [[nodiscard]] core::time_point round_timeout() const noexcept {
-    return std::max(op_.next_timeout(), release_times_out_at_);
+    return std::max(op_.next_timeout(), backlog_.until());
   }
   [[nodiscard]] core::node_view screened(core::node_view nodes, core::time_point now) noexcept {
     if (candidacy_ != nullptr && op_.lock().is_pending()) {
@@ -197,15 +199,14 @@ class lock_session final : public session,
   const util::rare_text owner_name_;
   std::unique_ptr<candidacy> candidacy_;  // null but for an election
   round_timer round_timer_{*this};
-  core::time_point release_times_out_at_{};   // if a backlog has delayed its writes (A2)
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
   std::shared_ptr<lock_observer> observer_;
   vote_report report_;
+  [[no_unique_address]] backlog_allowance backlog_;
   std::uint32_t pending_ = 0;      // commands not yet settled
   core::attempt_id attempts_ = 0;  // counted
   waiter_link waiter_;
   std::uint8_t nodes_held_ = 0;
-  std::uint8_t releases_written_ = 0;
   core::slot_id local_slot_ = 0;         // that it has entered in the key's local slots
   core::lane lane_ = core::lane::first;  // of its next attempt, as of the last input
   core::lock_operation::interest interest_ =

@@ -90,7 +90,9 @@ bool command_pipeline::is_vote(const queued& q) noexcept {
 }
 
 void command_pipeline::enqueue(sender& from, const core::command& c) {
-  queue_.push(rank_of(c), {.from = &from, .command = c, .what = protocol::script_of(c)});
+  const rank r = rank_of(c);
+  queue_.push(r, {.from = &from, .command = c, .what = protocol::script_of(c)},
+              r == rank::renewals ? from.renewal_due() : core::time_point{});
   needs_flush_ = true;
 }
 

@@ -68,9 +68,9 @@ class command_pipeline final : private timer {
   // promotion record that the node has refused for now (D7).
   void enqueue_health_check() noexcept;
   void enqueue_promotion_record() noexcept;
-  // The client is closing, so releases that it kept back would never be sent.
+  // The client is closing, so releases and last extensions that it kept back would never be sent.
   void on_closing() noexcept {
-    window_.admit_all_urgent();
+    window_.lift_for_closing();
     needs_flush_ = true;
   }
 
@@ -94,9 +94,6 @@ class command_pipeline final : private timer {
         window_.under_way() + queue_.size() - queue_.size_of(rank::background);
     return std::max(ahead, attempts) < window_.size() && !connection_.is_blocked() &&
            (retries == 0 || retries < window_.size_for_retries());
-  }
-  [[nodiscard]] bool holds_releases_back() const noexcept {
-    return is_open_ && queue_.size_of(rank::urgent) > 0;
   }
   // Since when the node has owed a reply and sent nothing; `never` if it owes none.
   [[nodiscard]] core::time_point quiet_since() const noexcept {

@@ -109,11 +109,13 @@ core::node_set node_pool::busy_nodes() const noexcept {
   return busy;
 }
 
-bool node_pool::has_release_backlog() const noexcept {
+core::node_set node_pool::answering_nodes() const noexcept {
   const core::time_point silent_since = scheduler_.timeouts().now() - node_timeout_;
-  return std::ranges::any_of(nodes_, [&](const auto& n) {
-    return n->commands().holds_releases_back() && n->commands().quiet_since() > silent_since;
-  });
+  core::node_set answering;
+  for (const core::node_id n : view().up) {
+    if (nodes_[n]->commands().quiet_since() > silent_since) answering.insert(n);
+  }
+  return answering;
 }
 
 core::nanoseconds node_pool::slowest_round_trip() const noexcept {

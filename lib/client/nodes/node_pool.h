@@ -53,8 +53,8 @@ class node_pool final : private timer, private node_session::coordinator {
   // Whether the client's login and permissions have been right at some time.
   [[nodiscard]] bool has_worked() const noexcept;
   [[nodiscard]] core::node_set busy_nodes() const noexcept;
-  // Whether releases wait for a node that is working through earlier ones.
-  [[nodiscard]] bool has_release_backlog() const noexcept;
+  // Those that are up, and have not owed a reply in silence for a node timeout.
+  [[nodiscard]] core::node_set answering_nodes() const noexcept;
   [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
   // The channel on which this client receives wake-ups.
   [[nodiscard]] const std::string& channel() const noexcept { return channel_; }

@@ -9,13 +9,15 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/safety/types.h"
+#include "util/deadline_queue.h"
 #include "util/ring.h"
 
 namespace redlock::client {
 
 enum class rank : std::uint8_t {
   urgent,      // first releases, joins, leaves, TIME and INFO: only their own kind holds them back
-  renewals,    // before acquires, so that holders keep their locks
+  renewals,    // and last extensions: before acquires, so that holders keep their locks
   acquires,    // and inspections
   background,  // refills, and releases sent again: a few at a time, but always some
 };
@@ -25,13 +27,17 @@ inline constexpr std::size_t ranks = 4;
 template <class T>
 class send_queue {
  public:
-  void push(rank r, T command) {
-    waiting_[index(r)].push(std::move(command));
+  // Renewals leave in the order of `due`, the other ranks in arrival order.
+  void push(rank r, T command, core::time_point due = {}) {
+    r == rank::renewals ? renewals_.push(std::move(command), due)
+                        : waiting_[index(r)].push(std::move(command));
     ++size_;
   }
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
-  [[nodiscard]] std::size_t size_of(rank r) const noexcept { return waiting_[index(r)].size(); }
+  [[nodiscard]] std::size_t size_of(rank r) const noexcept {
+    return r == rank::renewals ? renewals_.size() : waiting_[index(r)].size();
+  }
   [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
 
   // The first rank that has commands; but if background commands are due, only urgent ones go
@@ -41,20 +47,23 @@ class send_queue {
     const bool background = !waiting_[index(rank::background)].empty();
     if (!urgent && background && background_is_due) return rank::background;
     std::size_t r = 0;
-    while (waiting_[r].empty()) ++r;
+    while (size_of(static_cast<rank>(r)) == 0) ++r;
     return static_cast<rank>(r);
   }
-  // The oldest command of a rank. REQUIRES: there is one.
-  [[nodiscard]] const T& front(rank r) noexcept { return waiting_[index(r)].front(); }
+  // The next command of a rank. REQUIRES: there is one.
+  [[nodiscard]] const T& front(rank r) noexcept {
+    return r == rank::renewals ? renewals_.front() : waiting_[index(r)].front();
+  }
   T pop(rank r) noexcept {
     --size_;
-    return waiting_[index(r)].pop();
+    return r == rank::renewals ? renewals_.pop() : waiting_[index(r)].pop();
   }
 
  private:
   static constexpr std::size_t index(rank r) noexcept { return static_cast<std::size_t>(r); }
 
-  std::array<util::ring<T>, ranks> waiting_;
+  std::array<util::ring<T>, ranks> waiting_;  // that of the renewals stays empty
+  util::deadline_queue<T, core::time_point> renewals_;
   std::size_t size_ = 0;  // of all
 };
 

@@ -23,6 +23,9 @@ class sender {
   [[nodiscard]] virtual const protocol::call_words& on_write(const core::command& c,
                                                              core::time_point now) noexcept = 0;
 
+  // The renewals of all senders are written in the order of these times (A2).
+  [[nodiscard]] virtual core::time_point renewal_due() const noexcept { return {}; }
+
   // The lock that its commands change; empty if they only read.
   [[nodiscard]] virtual std::string_view changed_key() const noexcept { return {}; }
 

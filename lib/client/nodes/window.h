@@ -37,13 +37,13 @@ class window {
 
   // Urgent commands have a window of their own, so they and renewals do not hold each other back.
   [[nodiscard]] bool is_full_for(rank r) const noexcept {
-    if (r == rank::urgent) return of(r) >= std::max(size_, 4 * least_) && limits_urgent_;
-    if (r == rank::renewals) return under_way_ - of(rank::urgent) >= size_;
+    if (r == rank::urgent) return of(r) >= std::max(size_, 4 * least_) && !is_lifted_;
+    if (r == rank::renewals) return under_way_ - of(rank::urgent) >= size_ && !is_lifted_;
     if (r == rank::background && (background_is_due() || of(r) >= background_max))
       return !background_is_due();
     return under_way_ >= size_;
   }
-  void admit_all_urgent() noexcept { limits_urgent_ = false; }
+  void lift_for_closing() noexcept { is_lifted_ = true; }
   [[nodiscard]] bool background_is_due() const noexcept {
     return of(rank::background) < background_min;
   }
@@ -84,7 +84,7 @@ class window {
   std::size_t under_way_ = 0;
   std::array<std::size_t, ranks> by_rank_{};
   std::size_t excused_ = 0;  // of those under way, written before the window shrank
-  bool limits_urgent_ = true;
+  bool is_lifted_ = false;   // for urgent commands and renewals
 };
 
 // A reply is in time if queues delayed it by no more than a round trip. The node has answered
