@@ -83,7 +83,7 @@ enum class answer : std::uint8_t {
   guarded,    ///< The node has no vote for now, after a restart, promotion or clock step.
   duplicate,  ///< The node is the same server as an earlier one in the list.
   replica,    ///< The node is not a master.
-  denied,     ///< A permanent refusal: password, permissions, certificate, Cluster or Sentinel.
+  denied,     ///< A permanent refusal: password, permissions, certificate or kind of server.
   error,      ///< The server replied with any other error.
   timed_out,  ///< No reply came within the node timeout.
   unreachable,  ///< There is no connection, or it broke before the reply.

@@ -26,7 +26,7 @@ namespace detail {
 class runtime;
 }
 
-/// Acquires locks on a fixed set of independent Redis masters, the *nodes*.
+/// Acquires locks on a fixed set of *nodes*: Redis masters, Sentinel groups or a cluster.
 ///
 /// Create one manager per set of nodes and share it. It owns the connections to the nodes and these
 /// threads:
@@ -224,6 +224,8 @@ class REDLOCK_API lock_manager {
   operation<lock_status> inspect_async(std::string_view resource);
 
   /// Returns the state of each node, in the order of options::nodes. It never waits for a node.
+  ///
+  /// A cluster has one element for each master with votes, so the size can change.
   [[nodiscard]] std::vector<node_status> nodes() const;
 
   /// Returns a copy of the manager's counters. It never waits for a node, and may be called often.

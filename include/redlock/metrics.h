@@ -90,7 +90,7 @@ struct metrics {
   histogram renewal_slack;  ///< The validity that was left when a renewal was confirmed.
 
   std::size_t quorum = 0;           ///< The number of votes needed.
-  std::vector<node_metrics> nodes;  ///< Each node's metrics, in the order of options::nodes.
+  std::vector<node_metrics> nodes;  ///< Each node's metrics, as lock_manager::nodes() lists them.
 
   /// Attempts that wait now because the nodes have as much work as they can answer in time.
   std::uint64_t admission_queue = 0;

@@ -54,21 +54,42 @@ inline constexpr std::size_t permits_max = 64;
 /// The longest endpoint::unix_path, in bytes. This is the system's limit.
 inline constexpr std::size_t unix_path_bytes_max = 107;
 
-/// The address and credentials of one Redis master.
+/// What an endpoint stands for. docs/deployments.md helps to choose.
+enum class topology : std::uint8_t {
+  standalone,  ///< One master.
+  sentinel,    ///< The master of one group, whichever server its Sentinels name.
+  cluster,     ///< A Redis Cluster, of version 7.0 or later.
+};
+
+/// The TCP address of a Sentinel or a cluster node.
+struct REDLOCK_API server_address {
+  std::string host;        ///< A host name or IP address.
+  std::uint16_t port = 0;  ///< The TCP port. It must not be 0.
+
+  /// Returns the address as `10.0.0.1:6379` or `[::1]:6379`.
+  [[nodiscard]] std::string name() const;
+
+  /// Compares all members.
+  friend bool operator==(const server_address&, const server_address&) = default;
+};
+
+/// The address and credentials of one Redis master, Sentinel group or cluster.
 ///
-/// The masters must be independent. Replicas of each other, or shards of one Cluster, cannot form a
-/// quorum. A URI has one of these forms:
+/// The entries of a node list must be independent. Replicas of each other cannot form a quorum. A
+/// URI has one of these forms:
 ///
 ///     redis://[user[:password]@]host[:port][/db]   host: a name, an IPv4 address, or [IPv6]
 ///     rediss://…                                   the same over TLS; see options::tls
 ///     unix:/path/to.sock
 ///     unix://user:password@/path/to.sock
 ///     host[:port]
+///     redis+sentinel://…s1[:port][/db]?addr=s2:port&addr=s3:port&master=GROUP
+///     redis+cluster://…seed[:port]?addr=seed2:port&votes=3
 ///
 /// Parameters may follow, as in `?db=1&durable=1`. `db` selects the database, and `durable` is 1 or
 /// 0. A user without a password gets it from options::password_file or options::credentials. User,
 /// password and path are percent-decoded. docs/input.md lists the accepted forms of other clients,
-/// such as `valkey://` and `?password=`.
+/// such as `valkey://` and `?password=`. `rediss+sentinel://` and `rediss+cluster://` use TLS.
 struct REDLOCK_API endpoint {
   std::string host;           ///< A host name or IP address.
   std::uint16_t port = 6379;  ///< The TCP port. It must not be 0.
@@ -84,6 +105,24 @@ struct REDLOCK_API endpoint {
   /// library checks these settings if the server allows CONFIG GET. If they differ, the node is
   /// guarded like any other, and node_status::last_error says why. See options::restart_guard.
   bool durable = false;
+
+  /// The kind of deployment. Unless it is standalone, `host` and `port` name the first Sentinel or
+  /// cluster node, the credentials are those of the masters, and `durable` must be false.
+  redlock::topology topology = redlock::topology::standalone;
+
+  /// The other Sentinels, or further cluster nodes to ask first: the URI's `addr` parameters, at
+  /// most 30. All clients must list the same Sentinels, since a majority of these decides.
+  std::vector<server_address> more_addresses;
+
+  /// The name of a Sentinel group: the URI's `master` parameter.
+  std::string master_name;
+
+  std::string sentinel_username;  ///< The ACL user on the Sentinels, or empty for the default user.
+  std::string sentinel_password;  ///< The password of the Sentinels, or empty for none.
+
+  /// The votes of a cluster, which must be given: 3 if it is the whole node list, or else 1. All
+  /// clients must use the same number. It must be 0 for other deployments.
+  std::size_t votes = 0;
 
   /// Creates an endpoint without an address. Set `host` or `unix_path` before using it.
   endpoint() = default;
@@ -102,7 +141,8 @@ struct REDLOCK_API endpoint {
 
   /// Returns the address for logs, without credentials.
   ///
-  /// Examples are `10.0.0.1:6379`, `[::1]:6379` and `unix:/run/redis.sock`.
+  /// Examples are `10.0.0.1:6379`, `[::1]:6379`, `unix:/run/redis.sock`, `sentinel:s1:26379/locks`
+  /// and `cluster:seed:6379`.
   [[nodiscard]] std::string name() const;
 };
 
@@ -159,11 +199,11 @@ struct options {
   /// Throws: lock_error with `invalid_argument` if the variable names no node, or an invalid one.
   [[nodiscard]] REDLOCK_API static options from_environment();
 
-  /// The masters: 1 to 31, each listed once. An even number tolerates no more failures than one
-  /// fewer.
+  /// The nodes: 1 to 31, each listed once. An even number tolerates no more failures than one
+  /// fewer. A cluster with `votes=3` stands alone, and counts as three nodes.
   std::vector<endpoint> nodes = {};
 
-  /// The number of nodes that must agree. 0 means the majority, `nodes.size() / 2 + 1`.
+  /// The number of nodes that must agree. 0 means the majority: half of them, rounded down, plus 1.
   ///
   /// Range: 0, or the majority to the number of nodes.
   std::size_t quorum = 0;
@@ -204,7 +244,8 @@ struct options {
   /// It may have forgotten locks that are still held (rules D3, D6, T3). The minute counts from:
   /// - the server's start, by its own uptime, so a new client does not have to wait;
   /// - for a promoted replica, the time when the first client recorded the promotion (rule D7);
-  /// - for a node that denies INFO, each new connection. Such a node still votes on adoptions.
+  /// - for a node that denies INFO, each new connection. Such a node still votes on adoptions;
+  /// - behind Sentinel or in a cluster, the time when the first client found the new master (V7).
   ///
   /// Turn it off only if all nodes keep every write through any crash, or for throw-away nodes.
   bool restart_guard = true;

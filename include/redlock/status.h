@@ -23,8 +23,8 @@ enum class node_state : std::uint8_t {
   up,          ///< The node takes part in every round.
   down,        ///< There is no connection. A retry is scheduled.
 
-  /// The node refuses permanently (password, permissions or certificate), or is a Cluster node or a
-  /// Sentinel. The client still retries.
+  /// The node refuses permanently (password, permissions or certificate), or is not the kind of
+  /// server that its URI says. The client still retries.
   denied,
 
   /// The node is the same server as an earlier one in the list, and has no vote (rule D1).
@@ -52,9 +52,22 @@ enum class no_vote_reason : std::uint8_t {
 /// Returns "restarted", "promoted", "unverified" or "clock stepped", or an empty view for `none`.
 [[nodiscard]] REDLOCK_API std::string_view to_string(no_vote_reason g) noexcept;
 
+/// The exact reason why a master of a Sentinel group or a cluster is guarded (rules V4 to V7).
+///
+/// Its no_vote_reason is `promoted` for `new_owner`, and `unverified` for the other two.
+enum class owner_guard : std::uint8_t {
+  none,         ///< The node is standalone, is not guarded, or its clock has stepped.
+  unconfirmed,  ///< No majority of the witnesses has recently named it. It has no vote at all.
+  unmarked,   ///< No client has recorded since when it has been the master. It has no vote at all.
+  new_owner,  ///< It recently became the master, restarted or was flushed. Renewals wait 8 s.
+};
+
+/// Returns "unconfirmed", "unmarked" or "new owner", or an empty view for `none`.
+[[nodiscard]] REDLOCK_API std::string_view to_string(owner_guard g) noexcept;
+
 /// The state of one node, as lock_manager::nodes() returns it.
 struct node_status {
-  /// The node's address without credentials, such as "10.0.0.1:6379".
+  /// endpoint::name(), such as "10.0.0.1:6379". For a master of a cluster, it is `address`.
   std::string node;
 
   /// The state of the connection.
@@ -88,8 +101,19 @@ struct node_status {
   /// The old spelling of `no_vote`.
   node_guard guard = node_guard::none;
 
-  /// The time until the guard ends. It is meaningful only if `no_vote` is not `none`.
+  /// The time until the guard ends. It is meaningful only if `no_vote` is not `none`, and is 0 for
+  /// an unconfirmed or unmarked owner, where the end is unknown.
   std::chrono::nanoseconds no_vote_for{0};
+
+  /// The exact reason for `no_vote`, for a Sentinel group or a cluster.
+  owner_guard ownership = owner_guard::none;
+
+  /// The index of its entry in options::nodes.
+  std::size_t entry = 0;
+
+  /// The master's announced address, for a Sentinel group or a cluster. It is empty for a
+  /// standalone node, and while no master is known.
+  std::string address = {};
 
   /// Describes the guard, as in "no vote for another 12.4 s: restarted". Empty without a guard.
   [[nodiscard]] REDLOCK_API std::string no_vote_text() const;
@@ -152,7 +176,7 @@ struct node_lock_status {
 ///
 /// It is not a snapshot, because the nodes reply at different times.
 struct lock_status {
-  /// Each node's view, in the order of options::nodes.
+  /// Each node's view, in the order of options::nodes. A cluster has one view for each vote.
   std::vector<node_lock_status> nodes;
 
   /// The token that a quorum of nodes has, or empty. With several, it is the one that expires last.

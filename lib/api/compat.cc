@@ -22,6 +22,7 @@ std::string_view name(node_guard g) noexcept {
 
 std::string node_status::guarded() const {
   if (guard == node_guard::none) return {};
+  if (ownership != owner_guard::none) return no_vote_text();
   const bool is_endless = no_vote_for == std::chrono::nanoseconds::max();
   const std::string how_long = is_endless ? "now" : "another " + detail::in_seconds(no_vote_for);
   return "no vote for " + how_long + ": " + std::string(name(guard));

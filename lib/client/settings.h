@@ -3,6 +3,7 @@
 #ifndef REDLOCK_LIB_CLIENT_SETTINGS_H
 #define REDLOCK_LIB_CLIENT_SETTINGS_H
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -16,11 +17,20 @@ namespace redlock::client {
 
 // Only the simulator changes these, so that its small worlds reach them.
 struct internal_limits {
-  core::milliseconds attempt = core::default_attempt_limit;  // G8
+  core::milliseconds attempt = core::default_attempt_limit;          // G8
+  core::milliseconds witness_window = core::default_witness_window;  // V4
   std::size_t slice = 1000;  // of each kind of work in one iteration (A5)
   std::size_t window = 256;  // at first; even a busy master answers so many commands in 10 ms
   std::size_t batch_items = protocol::batch_items_max;
 };
+
+// How many of the N nodes an entry of the node list stands for.
+[[nodiscard]] inline std::size_t votes_of(const endpoint& e) noexcept {
+  return e.topology == topology::cluster ? e.votes : 1;
+}
+[[nodiscard]] inline bool has_cluster(const std::vector<endpoint>& nodes) noexcept {
+  return std::ranges::count(nodes, topology::cluster, &endpoint::topology) > 0;
+}
 
 struct settings {
   std::vector<endpoint> nodes;
@@ -41,9 +51,14 @@ struct settings {
   bool has_credentials_callback = false;  // `credentials` is the user's, not a password file
   tls_options tls;
 
-  [[nodiscard]] platform::route_request route_to(std::size_t node) const {
-    return {.to = nodes.at(node), .credentials = credentials, .tls = tls};
+  // These take an index into `nodes`. The last two are for its Sentinel group or cluster.
+  [[nodiscard]] platform::route_request route_to(std::size_t entry) const {
+    return {.to = nodes.at(entry), .credentials = credentials, .tls = tls};
   }
+  [[nodiscard]] platform::route_request route_to_master(std::size_t entry,
+                                                        const server_address& at) const;
+  [[nodiscard]] platform::route_request route_to_witness(std::size_t entry,
+                                                         const server_address& at) const;
 };
 
 }  // namespace redlock::client

@@ -1,5 +1,6 @@
 #include "client/status_cache.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/errors.h"
@@ -15,6 +16,10 @@ std::string code_of(std::string_view text) {
   const std::string_view word = protocol::code_of_error(text);
   const bool is_code = !word.empty() && word.size() <= 16;
   return is_code ? std::string(word) : "other";
+}
+
+bool is_listed_before(const node_status& a, const node_status& b) noexcept {
+  return a.entry != b.entry ? a.entry < b.entry : a.node < b.node;
 }
 
 }  // namespace
@@ -47,9 +52,10 @@ node_status status_cache::status_of(const entry& e, core::time_point now) {
   s.latency = e.work.latency;
   s.pending = e.work.pending;
   if (e.last.guarded_until > now) {
-    s.no_vote_for = e.last.guarded_until - now;
+    if (e.last.guarded_until != core::never) s.no_vote_for = e.last.guarded_until - now;
   } else {
     s.no_vote = no_vote_reason::none;
+    s.ownership = owner_guard::none;
   }
   s.guard = static_cast<node_guard>(s.no_vote);
   return s;
@@ -57,10 +63,12 @@ node_status status_cache::status_of(const entry& e, core::time_point now) {
 
 std::vector<node_status> status_cache::nodes() const {
   std::vector<node_status> all;
-  all.reserve(nodes_.size());
   const core::time_point now = time_.now();
   const std::lock_guard lock(mutex_);
-  for (const entry& e : nodes_) all.push_back(status_of(e, now));
+  for (const entry& e : nodes_) {
+    if (e.last.is_listed) all.push_back(status_of(e, now));
+  }
+  std::ranges::sort(all, is_listed_before);
   return all;
 }
 
@@ -69,33 +77,40 @@ redlock::metrics status_cache::metrics() const {
   const std::lock_guard lock(mutex_);
   redlock::metrics m = counts_;
   for (const entry& e : nodes_) {
+    if (!e.last.is_listed) continue;
     m.nodes.push_back({.status = status_of(e, now),
                        .reply_time = e.work.reply_time,
                        .timeouts = e.work.timeouts,
                        .errors = e.errors});
   }
+  std::ranges::sort(m.nodes, is_listed_before, &node_metrics::status);
   return m;
 }
 
-void status_cache::publish(core::node_id n, notice s) {
+void status_cache::add_node() {
+  const std::lock_guard lock(mutex_);
+  nodes_.emplace_back().last.is_listed = false;
+}
+
+void status_cache::publish(std::size_t n, notice s) {
   entry& e = nodes_[n];
   {
     const std::lock_guard lock(mutex_);
     e.last = std::move(s);
   }
-  if (!reports()) return;
+  if (!reports() || !e.last.is_listed) return;
   const node_status now = status_of(e, time_.now());
   for (const event_kind k : e.changes.on_status(now, e.last.process)) {
     report({.kind = k, .node = now});
   }
 }
 
-void status_cache::publish(core::node_id n, const load& l) noexcept {
+void status_cache::publish(std::size_t n, const load& l) noexcept {
   const std::lock_guard lock(mutex_);
   nodes_[n].work = l;
 }
 
-void status_cache::count_error(core::node_id n, std::string_view text) {
+void status_cache::count_error(std::size_t n, std::string_view text) {
   const std::lock_guard lock(mutex_);
   auto& errors = nodes_[n].errors;
   std::string code = code_of(text);

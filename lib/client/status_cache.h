@@ -21,6 +21,7 @@ struct notice {
   node_status status;
   core::time_point guarded_until{};
   std::uint64_t process = 0;  // the server's; 0: it does not say
+  bool is_listed = true;      // false for a session that a cluster does not need at present
 };
 
 // What changes with every command.
@@ -62,15 +63,16 @@ class status_cache {
 
   // f is called with each event, on the loop thread. Empty: there are none.
   void report_to(std::function<void(event)> f) { report_to_ = std::move(f); }
-  void publish(core::node_id n, notice s);
-  void publish(core::node_id n, const load& l) noexcept;
+  void add_node();
+  void publish(std::size_t n, notice s);
+  void publish(std::size_t n, const load& l) noexcept;
   // Updates load::pending alone, which is all that a write changes.
-  void publish_pending(core::node_id n, std::size_t commands) noexcept {
+  void publish_pending(std::size_t n, std::size_t commands) noexcept {
     const std::lock_guard lock(mutex_);
     nodes_[n].work.pending = commands;
   }
   // `text`: the server's words.
-  void count_error(core::node_id n, std::string_view text);
+  void count_error(std::size_t n, std::string_view text);
   [[nodiscard]] bool reports() const noexcept { return report_to_ != nullptr; }
   void report(event e);  // REQUIRES: reports()
 

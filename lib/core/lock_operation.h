@@ -80,7 +80,7 @@ class lock_operation {
     lock_.set_nodes(nodes);
     scheduler_.set_nodes(nodes);
   }
-  // Before an input between attempts. An attempt that is not admitted shows in awaited_lane().
+  // Before an input between attempts. An attempt that is not admitted shows in awaits_admission().
   void set_admission(admission_state room) noexcept { scheduler_.set_admission(room); }
   void set_local_slots(slot_set in_use) noexcept { scheduler_.set_local_slots(in_use); }
   // Before its first input, if its wait began earlier.

@@ -133,6 +133,14 @@ bool is_transient(const redisReply& reply) noexcept {
   return is_not_ready(reply) || has_code(reply, {"OOM", "MISCONF", "NOREPLICAS"});
 }
 
+bool is_redirection(const redisReply& reply) noexcept {
+  if (reply.type != REDIS_REPLY_ERROR) return false;
+  return has_code(reply, {"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN"}) ||
+         contains(text_of(reply), "non local key in a cluster node") ||
+         contains(text_of(reply), "while the cluster is down") ||
+         contains(text_of(reply), "during rehashing of slot");
+}
+
 bool is_denied(const redisReply& reply) noexcept {
   return reply.type == REDIS_REPLY_ERROR && classify_error(text_of(reply)) == answer::denied;
 }

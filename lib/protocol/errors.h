@@ -48,6 +48,9 @@ namespace redlock::protocol {
 // True for an error that usually passes by itself: those, and refusals of writes such as OOM.
 [[nodiscard]] bool is_transient(const redisReply& reply) noexcept;
 
+// A cluster node does not serve the command's slot at present (V8). A script may have run in part.
+[[nodiscard]] bool is_redirection(const redisReply& reply) noexcept;
+
 // The server refused a call before it started, perhaps only because of some of its keys.
 [[nodiscard]] bool rejects_keys(const redisReply& reply) noexcept;
 

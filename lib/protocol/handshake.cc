@@ -42,9 +42,25 @@ void append_auth(std::string& out, const credentials& who) {
   }
 }
 
+std::optional<refusal> read_auth(const redisReply& reply, bool has_password,
+                                 std::string_view hint) {
+  if (reply.type == REDIS_REPLY_STATUS) return {};
+  std::string what = has_password ? "AUTH" : "PING";
+  if (reply.type != REDIS_REPLY_ERROR) {
+    what = "this is not a Redis server";
+  } else if (is_not_ready(reply)) {
+    what = not_ready;
+  } else if (has_password ? is_denied(reply) : rejects_credentials(text_of(reply))) {
+    what = "authentication";
+  }
+  refusal why = refused(what, reply);
+  if (has_password) why.why = what + ": " + explain_auth(text_of(reply), hint);
+  return why;
+}
+
 void append_record_promotion(std::string& out, const identity& who) {
   append_command(
-      out, {"EVAL", script_text::record_promotion, "1", promotion_record, recorded_identity(who)});
+      out, {"EVAL", script_text::record_identity, "1", promotion_record, recorded_identity(who)});
 }
 
 refusal refused(std::string_view what, const redisReply& reply) {
@@ -55,6 +71,7 @@ refusal refused(std::string_view what, const redisReply& reply) {
 
 void handshake::begin(std::string& out, const credentials& who, const endpoint& to,
                       const handshake_options& s, core::time_point now) {
+  to_ = to;
   server_ = {};
   server_.clock.sent = now;
   server_.durable = to.durable;
@@ -78,6 +95,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   ask(out, {"INFO", "server"}, &handshake::on_server);
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
   ask(out, {"INFO", "memory"}, &handshake::on_info);
+  if (to.topology == topology::cluster) ask(out, {"CLUSTER", "MYID"}, &handshake::on_node_id);
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &handshake::on_select);
   if (!is_read_only_) {
     // SCRIPT EXISTS would need a permission that the documented ACL lacks.
@@ -89,8 +107,8 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   if (checks_record_) ask(out, {"GET", promotion_record}, &handshake::on_record_read);
   ask(out, {"TIME"}, &handshake::on_time);
   if (!is_read_only_) {
-    ask(out, {"EVAL", text_of(script::probe), "1", "redlock-queue:" + s.key_prefix},
-        &handshake::on_queue);
+    const std::string queue = ("redlock-queue:" + s.key_prefix).append(s.tag);
+    ask(out, {"EVAL", text_of(script::probe), "1", queue, s.tag}, &handshake::on_queue);
   }
   if (to.durable) {
     ask(out, {"INFO", "persistence"}, &handshake::on_persistence);
@@ -147,17 +165,7 @@ bool handshake::plan_follow_up() {
 
 void handshake::on_auth(const redisReply& reply, core::time_point now) {
   server_.round_trip = now - server_.clock.sent;
-  if (reply.type == REDIS_REPLY_STATUS) return;
-  std::string what = has_password_ ? "AUTH" : "PING";
-  if (reply.type != REDIS_REPLY_ERROR) {
-    what = "this is not a Redis server";
-  } else if (is_not_ready(reply)) {
-    what = not_ready;
-  } else if (has_password_ ? is_denied(reply) : rejects_credentials(text_of(reply))) {
-    what = "authentication";
-  }
-  why_ = refused(what, reply);
-  if (has_password_) why_->why = what + ": " + explain_auth(text_of(reply), password_hint_);
+  why_ = read_auth(reply, has_password_, password_hint_);
 }
 
 // Without a name the connection is as good.
@@ -179,7 +187,12 @@ void handshake::on_server(const redisReply& reply, core::time_point now) {
 
 void handshake::on_replication(const redisReply& reply, core::time_point now) {
   on_info(reply, now);
-  if (!why_) why_ = server_.who.objection();
+  if (!why_) why_ = server_.who.objection(to_);
+}
+
+void handshake::on_node_id(const redisReply& reply, core::time_point /*now*/) {
+  server_.who.node_id = text_of(reply);
+  if (reply.type != REDIS_REPLY_STRING) why_ = refused("CLUSTER MYID", reply);
 }
 
 void handshake::on_select(const redisReply& reply, core::time_point /*now*/) {
@@ -228,6 +241,7 @@ void handshake::on_time(const redisReply& reply, core::time_point now) {
 void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   const std::optional<node_reply> read = read_reply(script::probe, reply);
   if (!read || read->answer != answer::denied) return;
+  if (to_.topology == topology::cluster && is_redirection(reply)) return;
   server_.allows_queues = false;
   server_.complaint = "the fair queue: " + std::string(text_of(reply));
 }

@@ -30,10 +30,15 @@ struct handshake_options {
   bool read_only = false;
   bool records_promotion = false;  // D7
   bool was_replica = false;        // when this client last reached the node
+  std::string_view tag = {};       // in a cluster, of a slot that the server owns
 };
 
 // AUTH, or PING, which asks whether a password is needed.
 void append_auth(std::string& out, const credentials& who);
+
+// Why the reply to append_auth() is a refusal, if it is one. `hint`: from password_hint().
+[[nodiscard]] std::optional<refusal> read_auth(const redisReply& reply, bool has_password,
+                                               std::string_view hint);
 
 // Writes the promotion record, unless the server has it already (D7). REQUIRES: who.has_ids().
 void append_record_promotion(std::string& out, const identity& who);
@@ -73,7 +78,7 @@ class handshake {
   void follow_up(std::string& out);
 
   [[nodiscard]] const refusal& why() const noexcept { return *why_; }
-  [[nodiscard]] bool has_answer() const noexcept { return read_ > 0; }  // to anything
+
   [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
   [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }  // in that
 
@@ -86,6 +91,7 @@ class handshake {
   void on_info(const redisReply& reply, core::time_point now);
   void on_server(const redisReply& reply, core::time_point now);
   void on_replication(const redisReply& reply, core::time_point now);
+  void on_node_id(const redisReply& reply, core::time_point now);
   void on_select(const redisReply& reply, core::time_point now);
   void on_script(const redisReply& reply, core::time_point now);
   void on_trial_load(const redisReply& reply, core::time_point now);
@@ -101,6 +107,7 @@ class handshake {
   void disregard_durable(std::string_view setting, std::string_view value);
 
   server_info& server_;
+  endpoint to_;
   std::optional<refusal> why_;
   std::string_view password_hint_;
   std::vector<reading> due_;     // one for each command

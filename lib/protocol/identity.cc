@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/waiting/lead.h"
+#include "core/safety/hash.h"
 #include "util/number.h"
 
 namespace redlock::protocol {
@@ -13,7 +13,42 @@ namespace {
 // Nothing that a server can have seen; it only must not overflow.
 constexpr std::int64_t uptime_max = std::int64_t{100} * 365 * 24 * 3600;
 
+constexpr int cluster_version_min = 7;  // for SPUBLISH
+
+// `who` has said that it is a Sentinel or a cluster node, although `to` names something else.
+refusal wrong_kind(const identity& who, const endpoint& to) {
+  const bool is_sentinel = who.mode == "sentinel";
+  const std::string what = is_sentinel ? "it is a Sentinel" : "it runs in cluster mode";
+  if (to.topology != topology::standalone) return {what, answer::denied};
+  const bool has_host = to.unix_path.empty() && !to.host.empty();
+  const std::string uri =
+      std::string(to.tls ? "rediss" : "redis")
+          .append(scheme_suffix(is_sentinel ? topology::sentinel : topology::cluster))
+          .append(has_host ? to.name() : "HOST:PORT");
+  return {what + ": write " + uri +
+              (is_sentinel ? "?addr=SENTINEL2:PORT&addr=SENTINEL3:PORT&master=GROUP"
+                           : "?votes=3 as the only node"),
+          answer::denied};
+}
+
+// What a Sentinel group or a cluster needs of a master.
+std::optional<refusal> lacks_for_markers(const identity& who, topology of) {
+  if (!who.has_ids()) {
+    return refusal{"it does not show run_id, role and master_replid: the user needs INFO",
+                   answer::denied};
+  }
+  if (of != topology::cluster) return {};
+  if (who.mode != "cluster") return refusal{"it does not run in cluster mode", answer::denied};
+  if (who.major_version >= cluster_version_min) return {};
+  return refusal{"it is too old: a cluster needs Redis 7.0 or later", answer::denied};
+}
+
 }  // namespace
+
+std::string_view scheme_suffix(topology of) noexcept {
+  if (of == topology::standalone) return "://";
+  return of == topology::sentinel ? "+sentinel://" : "+cluster://";
+}
 
 void identity::read(std::string_view info) {
   std::string host;
@@ -29,6 +64,9 @@ void identity::read(std::string_view info) {
     if (name == "run_id") run_id = value;
     if (name == "role") role = value;
     if (name == "redis_version" && server.empty()) server = "Redis " + std::string(value);
+    if (name == "redis_version") {
+      major_version = util::number_in<int>(value.substr(0, value.find('.'))).value_or(0);
+    }
     if (name == "valkey_version") server = "Valkey " + std::string(value);
     if (name == "maxmemory_policy") eviction = value;
     if (name == "redis_mode" || name == "server_mode") mode = value;
@@ -66,21 +104,20 @@ std::uint64_t identity::replication() const noexcept {
   return replid.empty() ? 0 : core::hash_of(replid);
 }
 
-std::optional<refusal> identity::objection() const {
-  if (mode == "cluster") {
-    return refusal{"it runs in cluster mode: a node must be a master that stands alone",
-                   answer::denied};
-  }
-  if (mode == "sentinel") {
-    return refusal{"it is a Sentinel: name the masters themselves", answer::denied};
+std::optional<refusal> identity::objection(const endpoint& to) const {
+  const bool is_standalone = to.topology == topology::standalone;
+  if (mode == "sentinel" || (mode == "cluster" && to.topology != topology::cluster)) {
+    return wrong_kind(*this, to);
   }
   if (role == "slave" || role == "replica") {
-    return refusal{"it is a replica of " + master + ": name the master itself", answer::replica};
+    return refusal{
+        "it is a replica of " + master + (is_standalone ? ": name the master itself" : ""),
+        answer::replica};
   }
   if (!role.empty() && role != "master") {
     return refusal{"its role is " + role + ": a node must be a master", answer::replica};
   }
-  return {};
+  return is_standalone ? std::nullopt : lacks_for_markers(*this, to.topology);
 }
 
 }  // namespace redlock::protocol

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "redlock/failure.h"
+#include "redlock/options.h"
 
 namespace redlock::protocol {
 
@@ -18,16 +19,22 @@ struct refusal {
   std::string why;
   redlock::answer absence = redlock::answer::unreachable;
   bool is_about_credentials = false;  // the server rejected the password or token
+  bool is_about_file = false;         // a password or certificate file cannot be used
 };
+
+// What follows "redis" or "rediss" in the URI of such a node, such as "+cluster://".
+[[nodiscard]] std::string_view scheme_suffix(topology of) noexcept;
 
 // Members are empty if the server did not say, or did not let us ask.
 struct identity {
   std::string run_id;       // drawn anew at every start of the server
+  std::string node_id;      // in a cluster, from CLUSTER MYID
   std::string role;         // master, slave
   std::string mode;         // standalone, cluster, sentinel
   std::string master;       // of a replica: host:port
   std::string replid;       // also drawn anew when a replica becomes a master
   std::string server;       // product and version
+  int major_version = 0;    // of Redis, or the one that the server imitates
   std::string eviction;     // maxmemory-policy
   std::string aof;          // aof_enabled
   std::string promoted_at;  // second_repl_offset
@@ -49,9 +56,9 @@ struct identity {
   [[nodiscard]] std::uint64_t process() const noexcept;
   [[nodiscard]] std::uint64_t replication() const noexcept;
 
-  // Why this server may not be a node, and what to do (D2). `nullopt` if it may; so may a server
-  // that does not say who it is, as unverified.
-  [[nodiscard]] std::optional<refusal> objection() const;
+  // Why the server at `to` may not be a node, and what to do (D2). `nullopt` if it may; so may a
+  // standalone server that does not say who it is, as unverified.
+  [[nodiscard]] std::optional<refusal> objection(const endpoint& to = {}) const;
 };
 
 }  // namespace redlock::protocol

@@ -67,7 +67,7 @@ extern const char acquire_batch[];
 extern const char renew_batch[];
 extern const char release_batch[];
 // These are rare, so they are sent as text and never loaded.
-extern const char record_promotion[];
+extern const char record_identity[];
 extern const char probe_shards[];
 }  // namespace script_text
 

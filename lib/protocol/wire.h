@@ -37,6 +37,12 @@ struct script_call {
 // A mode, as the scripts know it: "w", "r", or "p10" for one of 10 permits.
 [[nodiscard]] std::string word_of(core::lock_mode mode, core::slot_id permits);
 
+// Sets `out` to the key that a cluster stores: the prefix, the hash tag, and the resource (V2).
+inline void assign_tagged(std::string& out, std::string_view key, std::size_t prefix_size,
+                          std::string_view tag) {
+  out.assign(key.substr(0, prefix_size)).append(tag).append(key.substr(prefix_size));
+}
+
 // Pieces of a command: the number of its words, and one word.
 void append_length(std::string& out, std::size_t words);
 void append_word(std::string& out, std::string_view word);

@@ -1,5 +1,5 @@
-// node_table: who takes commands, who has a vote, who leads, and who is the same server. Rules D1
-// to D4, W2.
+// server_table and node_table: who takes commands, who has a vote, who leads, and who is the same
+// server. Rules D1 to D4, W2.
 
 #include "core/safety/node_table.h"
 
@@ -19,101 +19,103 @@ constexpr std::uint64_t key = hash_of("redlock:r");
 // Three nodes, of which a test sets up those that it is about.
 class NodeTable : public ::testing::Test {
  protected:
+  node_table::effects review(const server_table::effects& e = {}) { return table_.review(e, now_); }
   node_table::effects set_up(node_id n, std::uint64_t process, std::chrono::seconds uptime = 24h,
                              nanoseconds ahead = 0ns) {
-    table_.on_introduced(n, process);
-    return table_.on_set_up(n, {.replication = process, .uptime = uptime}, sample(ahead), 0ns,
-                            now_);
+    servers_.on_introduced(n, process);
+    return review(servers_.on_set_up(n, {.replication = process, .uptime = uptime}, sample(ahead),
+                                     0ns, now_));
   }
   node_table::effects show(node_id n, nanoseconds ahead) {
-    return table_.on_clock(n, sample(ahead), 0ns, now_);
+    return review(servers_.on_clock(n, sample(ahead), 0ns, now_));
   }
+  node_table::effects take_down(node_id n, answer why) { return review(servers_.on_down(n, why)); }
   [[nodiscard]] clock_sample sample(nanoseconds ahead) const {
     return {.shown = now_.time_since_epoch() + ahead, .sent = now_, .received = now_};
   }
 
-  node_table table_{3, both};
+  server_table servers_{3, both};
+  node_table table_{servers_, 3};
   queue_nodes queues_{{1, 2, 3}};
   time_point now_ = start;
 };
 
 TEST_F(NodeTable, TakesANodeForFreshUntilItsFirstSetUpHasEnded) {
   EXPECT_EQ(table_.known().fresh, node_set::first(3));
-  EXPECT_TRUE(set_up(0, 7).nodes_changed);
-  EXPECT_TRUE(table_.on_down(1, answer::unreachable).nodes_changed);
+  EXPECT_TRUE(set_up(0, 7).has_changed);
+  EXPECT_TRUE(take_down(1, answer::unreachable).has_changed);
   EXPECT_EQ(table_.known().up, node_set{0});
   EXPECT_EQ(table_.known().fresh, node_set{2});
 }
 
 TEST_F(NodeTable, KnowsWhyANodeIsAway) {
-  table_.on_down(0, answer::denied);
-  table_.on_down(1, answer::duplicate);
-  table_.on_down(2, answer::replica);
+  take_down(0, answer::denied);
+  take_down(1, answer::duplicate);
+  take_down(2, answer::replica);
   EXPECT_EQ(table_.known().denied, node_set{0});
   EXPECT_EQ(table_.known().duplicate, node_set{1});
   EXPECT_EQ(table_.known().replica, node_set{2});
   EXPECT_EQ(table_.absence(2), answer::replica);
-  table_.on_down(0, answer::unreachable);
+  take_down(0, answer::unreachable);
   EXPECT_TRUE(table_.known().denied.empty());
   set_up(2, 7);
   EXPECT_TRUE(table_.known().replica.empty());
 }
 
 TEST_F(NodeTable, GivesARestartedNodeItsVoteBackWhenItsTimeHasCome) {  // D3
-  EXPECT_EQ(set_up(0, 7, 10s).guard_changed, node_set{0});
+  set_up(0, 7, 10s);
   EXPECT_EQ(table_.known().guarded, node_set{0});
   const time_point until = table_.vote(0).until;
   ASSERT_GT(until, now_ + 50s);
-  for (now_ = table_.next_timer(); now_ < until; now_ = table_.next_timer()) {
-    EXPECT_FALSE(table_.on_timer(now_).nodes_changed);
-    show(0, 0ns);
-  }
-  EXPECT_EQ(now_, until);
-  EXPECT_TRUE(table_.on_timer(now_).nodes_changed);
+  EXPECT_EQ(table_.next_timer(), until);
+  now_ = until - 1ns;
+  EXPECT_FALSE(review().has_changed);
+  now_ = until;
+  EXPECT_TRUE(review().has_changed);
   EXPECT_TRUE(table_.known().guarded.empty());
 }
 
 TEST_F(NodeTable, TellsTheTimeThatMostNodesShow) {  // F1
   constexpr nanoseconds ours = 7s;
-  EXPECT_EQ(table_.wall_ahead(ours), ours) << "nobody was seen";
+  EXPECT_EQ(servers_.wall_ahead(ours), ours) << "nobody was seen";
   set_up(0, 7, 24h, 1h);
-  EXPECT_EQ(table_.wall_ahead(ours), ours) << "one is not most";
+  EXPECT_EQ(servers_.wall_ahead(ours), ours) << "one is not most";
   set_up(1, 8, 24h, 2s);
   set_up(2, 9, 24h, 1s);
-  EXPECT_EQ(table_.wall_ahead(ours), 2s);
+  EXPECT_EQ(servers_.wall_ahead(ours), 2s);
 }
 
 TEST_F(NodeTable, NoticesAnotherProcessBehindANodeWhateverItsUptime) {  // D3
   set_up(0, 7);
-  table_.on_down(0, answer::unreachable);
+  take_down(0, answer::unreachable);
   set_up(0, 7);
   EXPECT_TRUE(table_.known().guarded.empty());
-  table_.on_down(0, answer::unreachable);
+  take_down(0, answer::unreachable);
   set_up(0, 8);
   EXPECT_EQ(table_.known().guarded, node_set{0});
 }
 
 TEST_F(NodeTable, GuardsANodeThatWasPromotedOnTheSameConnection) {  // D3
   set_up(0, 7);
-  EXPECT_TRUE(table_.on_promoted(0, 9, now_).nodes_changed);
+  EXPECT_TRUE(review(servers_.on_promoted(0, 9, now_)).has_changed);
   EXPECT_EQ(table_.vote(0).why, no_vote_reason::promoted);
 }
 
 TEST_F(NodeTable, LooksAtEachClockMoreOftenThanOnceASecondAndNotAgainBeforeAnAnswer) {  // D4
   set_up(0, 7);
-  EXPECT_EQ(table_.next_timer(), now_ + sample_every);
-  now_ = table_.next_timer();
-  EXPECT_EQ(table_.on_timer(now_).to_sample, node_set{0});
-  EXPECT_EQ(table_.next_timer(), never);
-  EXPECT_TRUE(table_.on_timer(now_ + 10s).to_sample.empty());
+  EXPECT_EQ(servers_.next_timer(), now_ + sample_every);
+  now_ = servers_.next_timer();
+  EXPECT_EQ(servers_.on_timer(now_).to_sample, server_list{0});
+  EXPECT_EQ(servers_.next_timer(), never);
+  EXPECT_TRUE(servers_.on_timer(now_ + 10s).to_sample.empty());
   show(0, 0ns);
-  EXPECT_EQ(table_.next_timer(), now_ + sample_every);
-  now_ = table_.next_timer();
-  table_.on_timer(now_);
-  table_.on_no_clock(0, now_);
-  EXPECT_EQ(table_.next_timer(), now_ + sample_every) << "it did not say";
-  table_.on_down(0, answer::unreachable);
-  EXPECT_EQ(table_.next_timer(), never);
+  EXPECT_EQ(servers_.next_timer(), now_ + sample_every);
+  now_ = servers_.next_timer();
+  servers_.on_timer(now_);
+  servers_.on_no_clock(0);
+  EXPECT_EQ(servers_.next_timer(), now_ + sample_every) << "it did not say";
+  take_down(0, answer::unreachable);
+  EXPECT_EQ(servers_.next_timer(), never);
 }
 
 TEST_F(NodeTable, TellsOfAClockThatWentForwardAndLooksAtItAtOnce) {  // D4
@@ -123,9 +125,9 @@ TEST_F(NodeTable, TellsOfAClockThatWentForwardAndLooksAtItAtOnce) {  // D4
   now_ += 300ms;
   const node_table::effects e = show(1, 5s);
   EXPECT_EQ(e.stepped, node_set{1});
-  EXPECT_TRUE(e.nodes_changed);
+  EXPECT_TRUE(e.has_changed);
   EXPECT_EQ(table_.known().guarded, node_set{1});
-  EXPECT_EQ(table_.next_timer(), now_);
+  EXPECT_EQ(servers_.next_timer(), now_);
 }
 
 TEST_F(NodeTable, ComparesAClockThatNobodyWatchedWithThoseOfTheOthers) {  // D4
@@ -138,23 +140,24 @@ TEST_F(NodeTable, ComparesAClockThatNobodyWatchedWithThoseOfTheOthers) {  // D4
 TEST_F(NodeTable, ComparesAClockAgainThatItHadToWaitFor) {  // D4
   set_up(0, 7);
   set_up(1, 8);
-  table_.on_introduced(2, 9);
+  servers_.on_introduced(2, 9);
   clock_sample slow = sample(1700ms);
   slow.received += 800ms;
   now_ += 800ms;
-  EXPECT_TRUE(table_.on_set_up(2, {.uptime = 24h}, slow, 0ns, now_).stepped.empty());
+  EXPECT_TRUE(servers_.on_set_up(2, {.uptime = 24h}, slow, 0ns, now_).stepped.empty());
   now_ += 50ms;
   EXPECT_EQ(show(2, 1700ms).stepped, node_set{2});
   EXPECT_TRUE(show(2, 1700ms).stepped.empty()) << "once";
 }
 
 TEST_F(NodeTable, LeadsWithTheSameNodeWhateverItsPlaceInTheList) {  // W2
-  node_table other(3, both);
+  server_table others(3, both);
+  node_table other(others, 3);
   for (const node_id n : node_set::first(3)) {
     set_up(n, 7U + n);
     const auto mirrored = static_cast<node_id>(2 - n);
-    other.on_introduced(mirrored, 7U + n);
-    other.on_set_up(mirrored, {}, sample(0ns), 0ns, now_);
+    others.on_introduced(mirrored, 7U + n);
+    other.review(others.on_set_up(mirrored, {}, sample(0ns), 0ns, now_), now_);
   }
   EXPECT_EQ(*queues_.lead_of(key, table_), 2 - *queues_.lead_of(key, other));
 }
@@ -166,7 +169,7 @@ TEST_F(NodeTable, ComparesANewClockWithThoseSampledSoFar) {  // D4
 
 TEST_F(NodeTable, ComparesASingleNodeWithTheClientsWallClock) {  // D4
   for (const nanoseconds wall : {nanoseconds{7s}, nanoseconds{9s}}) {
-    node_table single(1, both);
+    server_table single(1, both);
     const auto e = single.on_set_up(0, {.uptime = 24h}, sample(9s), wall, now_);
     EXPECT_EQ(e.stepped.empty(), wall == 9s);
   }
@@ -181,7 +184,7 @@ TEST_F(NodeTable, LeadsWithNobodyWhoCannotKeepAQueue) {  // W2, G3
   queues_.forbidden = {second};
   const node_id third = *queues_.lead_of(key, table_);
   EXPECT_NE(third, second);
-  table_.on_down(third, answer::unreachable);
+  take_down(third, answer::unreachable);
   EXPECT_EQ(queues_.lead_of(key, table_), std::nullopt);
   queues_.silent = {};
   EXPECT_EQ(queues_.lead_of(key, table_), first);
@@ -189,40 +192,40 @@ TEST_F(NodeTable, LeadsWithNobodyWhoCannotKeepAQueue) {  // W2, G3
 
 TEST_F(NodeTable, KnowsAServerUnderTheFirstOfItsNodesAlsoWhileThatIsDown) {  // D1
   set_up(0, 7);
-  table_.on_down(0, answer::unreachable);
-  table_.on_introduced(2, 7);
-  EXPECT_EQ(table_.admit(2, {}, 0).duplicate_of, 0);
-  EXPECT_TRUE(table_.admit(0, {}, 0).is_granted());
-  table_.on_introduced(0, 8);
-  EXPECT_TRUE(table_.admit(2, {}, 0).is_granted());
+  take_down(0, answer::unreachable);
+  servers_.on_introduced(2, 7);
+  EXPECT_EQ(servers_.admit(2, {}, 0).duplicate_of, 0);
+  EXPECT_TRUE(servers_.admit(0, {}, 0).is_granted());
+  servers_.on_introduced(0, 8);
+  EXPECT_TRUE(servers_.admit(2, {}, 0).is_granted());
 }
 
 TEST_F(NodeTable, TakesAServerFromTheNodesBehindOnceNobodyAsksIt) {  // D1
   set_up(1, 7);
   set_up(2, 7);
-  table_.on_introduced(0, 7);
-  EXPECT_TRUE(table_.admit(0, {}, 0).is_granted());
-  EXPECT_EQ(table_.admit(0, {}, 0).displaced, (node_set{1, 2}));
-  const node_table::admission later = table_.admit(0, {2}, 4);
+  servers_.on_introduced(0, 7);
+  EXPECT_TRUE(servers_.admit(0, {}, 0).is_granted());
+  EXPECT_EQ(servers_.admit(0, {}, 0).displaced, (server_list{1, 2}));
+  const server_table::admission later = servers_.admit(0, {2}, 4);
   EXPECT_FALSE(later.is_granted());
   EXPECT_EQ(later.still, 2);
-  EXPECT_EQ(later.displaced, node_set{1});
-  EXPECT_EQ(table_.admit(0, {1}, 4).displaced, node_set{});
-  EXPECT_EQ(table_.admit(0, {1}, 5).displaced, node_set{1}) << "not for ever";
-  table_.on_down(1, answer::duplicate);
-  table_.on_down(2, answer::duplicate);
-  EXPECT_TRUE(table_.admit(0, {1}, 0).displaced.empty());
+  EXPECT_EQ(later.displaced, server_list{1});
+  EXPECT_EQ(servers_.admit(0, {1}, 4).displaced, server_list{});
+  EXPECT_EQ(servers_.admit(0, {1}, 5).displaced, server_list{1}) << "not for ever";
+  take_down(1, answer::duplicate);
+  take_down(2, answer::duplicate);
+  EXPECT_TRUE(servers_.admit(0, {1}, 0).displaced.empty());
 }
 
 TEST_F(NodeTable, TakesANodeThatIsAwayForADuplicateWhileItsServerIsUpAsAnother) {  // D1
   set_up(2, 7);
-  table_.on_down(2, answer::unreachable);
+  take_down(2, answer::unreachable);
   EXPECT_TRUE(table_.known().duplicate.empty());
-  table_.on_introduced(0, 7);
-  EXPECT_TRUE(table_.may_have_voted_behind(0));
+  servers_.on_introduced(0, 7);
+  EXPECT_TRUE(servers_.may_have_voted_behind(0));
   set_up(0, 7);
   EXPECT_EQ(table_.known().duplicate, node_set{2});
-  table_.on_down(0, answer::unreachable);
+  take_down(0, answer::unreachable);
   EXPECT_TRUE(table_.known().duplicate.empty());
 }
 
@@ -230,7 +233,7 @@ TEST_F(NodeTable, RemembersWhatItKnowsOfAServerUnderAnotherNode) {  // D1, D4
   for (const node_id n : node_set::first(3)) set_up(n, 7U + n);
   now_ += 300ms;
   show(2, 5s);
-  table_.on_down(2, answer::unreachable);
+  take_down(2, answer::unreachable);
   now_ += 300ms;
   set_up(0, 9, 24h, 5s);
   EXPECT_EQ(table_.vote(0).why, no_vote_reason::clock_stepped);
@@ -238,8 +241,8 @@ TEST_F(NodeTable, RemembersWhatItKnowsOfAServerUnderAnotherNode) {  // D1, D4
 
 TEST_F(NodeTable, TakesNoTwoServersForOneThatDoNotSayWhoTheyAre) {  // D1
   for (const node_id n : node_set::first(3)) set_up(n, 0);
-  EXPECT_TRUE(table_.admit(2, {}, 0).is_granted());
-  EXPECT_TRUE(table_.admit(0, {}, 0).displaced.empty());
+  EXPECT_TRUE(servers_.admit(2, {}, 0).is_granted());
+  EXPECT_TRUE(servers_.admit(0, {}, 0).displaced.empty());
 }
 
 }  // namespace

@@ -48,7 +48,7 @@ TEST(Admission, KeepsARetryOnlyUntilTheEndOfItsWait) {  // A1
   c.set_admission(full);
   for (const node_id n : node_set::first(3)) c.answer(n, answer::refused);
   c.pass(999ms);
-  EXPECT_EQ(c.op().scheduler().next_lane(), lane::retry);
+  EXPECT_EQ(c.op().scheduler().next_priority(), priority::retry);
   EXPECT_EQ(c.where(), state::pausing);
   c.pass(1ms);
   EXPECT_EQ(c.told(), event::gave_up);

@@ -128,7 +128,7 @@ void server::after_script(testing::command_words words, const testing::resp_valu
   const bool is_number = reply.is == testing::resp_value::type::integer;
   if (reply.text.starts_with("ERR")) run_.violated("script", reply.text);
   const std::optional<protocol::script> what = scripts_of_thread().find(words[1]);
-  if (words[1] == protocol::script_text::record_promotion && is_number && reply.number == 0) {
+  if (words[1] == protocol::script_text::record_identity && is_number && reply.number == 0) {
     on_promotion_recorded();
   }
   if (!what || what == protocol::script::probe) return;

@@ -99,7 +99,7 @@ struct a_memory_node : ::testing::Test {
   command random_script_call(unsigned seed) {
     using core::queueing;
     if (one_in(50)) {
-      return {"EVAL", protocol::script_text::record_promotion, "1", pick({"record", "queue"}),
+      return {"EVAL", protocol::script_text::record_identity, "1", pick({"record", "queue"}),
               pick({"run one", "run two"})};
     }
     constexpr std::array modes{"", "r", "w", "p2", "p3"};
@@ -232,7 +232,7 @@ TEST_F(a_memory_node, counts_a_repeated_subscription_once) {
 }
 
 TEST_F(a_memory_node, replaces_a_promotion_record_of_another_type_like_a_server) {  // D7
-  const command record{"EVAL", protocol::script_text::record_promotion, "1", "k", "run repl"};
+  const command record{"EVAL", protocol::script_text::record_identity, "1", "k", "run repl"};
   both.send({"RPUSH", "k", "item"});
   both.send(record);
   both.advance(5s);

@@ -248,7 +248,7 @@ TEST_F(scripts, fail_their_test_if_they_let_the_server_print_a_number) {
 // ---- Promotions ----
 
 TEST_F(scripts, a_promotion_record_counts_only_with_a_past_time_of_this_identity) {  // D7
-  const command record{"EVAL", protocol::script_text::record_promotion, "1", "k", "run repl"};
+  const command record{"EVAL", protocol::script_text::record_identity, "1", "k", "run repl"};
   for (const char* bad : {"", "run repl", "run repl -5", "run repl 1e3", "run other 1000",
                           "other repl 1000", "run repl 99999999999999"}) {
     send({"SET", "k", bad, "EX", "1"});

@@ -218,7 +218,7 @@ std::optional<parameter> cli_value_of(std::string_view flag) {
     } else if (flag == "--insecure") {
       t.add(parameter::skip_verify, "true");
     } else if (flag == "-c") {
-      t.advise("-c is for Cluster, which is not supported: list independent masters");
+      t.advise("for a Cluster (-c), start with redis+cluster:// instead, and add ?votes=3");
     } else if (flag.starts_with('-') && !is_one_of(flag, "-2 -3 --raw --no-auth-warning")) {
       t.add(parameter::unknown, {});
     }

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "api/config/connection_string.h"
+#include "api/config/topology.h"
 #include "api/config/uri.h"
 #include "redlock/options.h"
 #include "util/typed_text.h"
@@ -127,6 +128,10 @@ void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
   if (path.ends_with('/')) path.remove_suffix(1);
   parse_host(e, rest, has_scheme);
   std::optional<int> database;
+  const bool may_name_group =
+      e.topology == topology::sentinel && path.find_first_not_of("0123456789") != path.npos;
+  if (may_name_group)
+    reject_uri("the path is the database: name the Sentinel group with ?master=GROUP");
   if (!path.empty()) database = detail::database_number(path);
   detail::apply_parameters(e, query, database);
 }
@@ -154,6 +159,19 @@ bool names_socket(std::string_view rest) {
          rest.find('@', path) == rest.npos && rest.ends_with(".sock");
 }
 
+// Removes "+sentinel" or "+cluster" from the scheme.
+topology take_topology(std::string& prefix) {
+  for (const topology kind : {topology::sentinel, topology::cluster}) {
+    const std::string_view suffix = kind == topology::sentinel ? "+sentinel://" : "+cluster://";
+    if (!prefix.ends_with(suffix)) continue;
+    prefix.replace(prefix.size() - suffix.size(), suffix.size(), "://");
+    return kind;
+  }
+  return topology::standalone;
+}
+
+std::uint16_t default_port(topology of) noexcept { return of == topology::sentinel ? 26379 : 6379; }
+
 bool scheme_uses_tls(const std::string& prefix) {
   for (const char* plain : {"", "redis://", "valkey://", "tcp://"}) {
     if (prefix == plain) return false;
@@ -163,7 +181,7 @@ bool scheme_uses_tls(const std::string& prefix) {
     if (prefix == secure) return true;
   }
   if (prefix.find("sentinel") != prefix.npos || prefix.find("cluster") != prefix.npos) {
-    reject_uri("Sentinel and Cluster are not supported: list independent masters");
+    reject_uri(detail::topology_forms);
   }
   if (prefix.starts_with("http")) {
     reject_uri("a REST endpoint cannot be used: it must start with redis://, rediss:// or unix:");
@@ -190,14 +208,25 @@ endpoint detail::parse_uri(std::string_view uri) {
   } else if (prefix.empty() && uri.find("://") != uri.npos) {
     reject_uri("it must start with redis://, rediss:// or unix:");
   } else {
-    e.tls = scheme_uses_tls(util::lower_case(prefix));
+    std::string scheme = util::lower_case(prefix);
+    e.topology = take_topology(scheme);
+    e.port = default_port(e.topology);
+    e.tls = scheme_uses_tls(scheme);
     if (!prefix.empty() && names_socket(rest)) {
       parse_unix(e, rest, true);
     } else {
       parse_redis(e, rest, !prefix.empty());
     }
   }
+  if (const std::string wrong = topology_error(e); !wrong.empty()) reject_uri(wrong);
   return e;
+}
+
+server_address detail::parse_address(std::string_view text, topology of) {
+  endpoint e;
+  e.port = default_port(of);
+  parse_host(e, text, false);
+  return {e.host, e.port};
 }
 
 std::optional<endpoint> detail::try_uri(std::string_view uri) {
@@ -220,6 +249,13 @@ endpoint::endpoint(std::string_view uri) {
 
 std::string endpoint::name() const {
   if (!unix_path.empty()) return "unix:" + unix_path;
+  std::string address = server_address{host, port}.name();
+  if (topology == topology::standalone) return address;
+  return topology == topology::cluster ? "cluster:" + address
+                                       : "sentinel:" + address + "/" + master_name;
+}
+
+std::string server_address::name() const {
   const bool v6 = host.find(':') != std::string::npos;
   return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }

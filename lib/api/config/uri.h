@@ -38,6 +38,8 @@ namespace redlock::detail {
 // connection strings, so they suit a piece of a longer text. parse_uri() throws as reject_uri().
 [[nodiscard]] endpoint parse_uri(std::string_view uri);
 [[nodiscard]] std::optional<endpoint> try_uri(std::string_view uri);
+// "host[:port]", with the default port of this kind of deployment. Throws as reject_uri().
+[[nodiscard]] server_address parse_address(std::string_view text, topology of);
 
 // The query, in uri_parameters.cc.
 
@@ -55,7 +57,13 @@ enum class parameter : std::uint8_t {
   skip_verify,
   tls_setting,
   key_prefix,
-  topology,
+  address,
+  master,
+  votes,
+  sentinel_username,
+  sentinel_password,
+  topology,  // of other clients
+
   tuning,
   unknown
 };

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/config/topology.h"
 #include "api/config/uri.h"
 #include "util/typed_text.h"
 
@@ -33,8 +34,13 @@ constexpr std::pair<parameter, std::string_view> parameter_names[] = {
      "tlsservername sslcafile ssllocalcert ssllocalpk sslpeername streamcafile streamlocalcert "
      "streamlocalpk cacert cacertdir cert key"},
     {parameter::key_prefix, "keyprefix prefix namespace"},
+    {parameter::address, "addr"},
+    {parameter::master, "master mastername masterset sentinelmasterid servicename"},
+    {parameter::votes, "votes"},
+    {parameter::sentinel_username, "sentinelusername sentineluser"},
+    {parameter::sentinel_password, "sentinelpassword"},
     {parameter::topology,
-     "addr mastername masterset sentinelmasterid servicename sentinel sentinels redissentinel "
+     "sentinel sentinels redissentinel "
      "cluster rediscluster replication failover role"},
     {parameter::tuning,
      "protocol family clientname connectionname libname libversion libraryname libraryversion "
@@ -92,6 +98,27 @@ void set_credential(std::string& field, std::string_view value, const std::strin
   field = plain;
 }
 
+// Returns false if the parameter is none of a Sentinel group or a cluster.
+bool apply_topology(endpoint& e, parameter kind, std::string_view value) {
+  if (kind == parameter::address) {
+    e.more_addresses.push_back(parse_address(percent_decode(value, "addr parameter"), e.topology));
+  } else if (kind == parameter::master) {
+    set_credential(e.master_name, value, "group name");
+  } else if (kind == parameter::sentinel_username) {
+    set_credential(e.sentinel_username, value, "Sentinel user name");
+  } else if (kind == parameter::sentinel_password) {
+    set_credential(e.sentinel_password, value, "Sentinel password");
+  } else if (kind == parameter::votes) {
+    if (value != "1" && value != "3") reject_uri(votes_rule);
+    const std::size_t votes = value == "1" ? 1 : 3;
+    if (e.votes != 0 && e.votes != votes) reject_uri("it gives two different numbers of votes");
+    e.votes = votes;
+  } else {
+    return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 parameter parameter_named(std::string_view name) {
@@ -132,8 +159,13 @@ std::string_view objection_to(parameter kind, std::string_view value) {
              "--tls-name, or options::tls";
     case parameter::key_prefix:
       return "the key prefix is not a parameter: use --key-prefix or options::key_prefix";
+    case parameter::address:
+    case parameter::master:
+    case parameter::votes:
+    case parameter::sentinel_username:
+    case parameter::sentinel_password:
     case parameter::topology:
-      return "Sentinel and Cluster parameters are not supported: list independent masters";
+      return topology_forms;
     default:
       return {};
   }
@@ -145,6 +177,7 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
   const std::vector<assignment> all = split_query(query);
   auto logins_left = std::ranges::count(all, parameter::login_list, &assignment::kind);
   for (const auto& [kind, value] : all) {
+    if (e.topology != topology::standalone && apply_topology(e, kind, value)) continue;
     if (objection.empty()) objection = objection_to(kind, value);
     switch (kind) {
       case parameter::database:
@@ -183,6 +216,11 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
       case parameter::host:
       case parameter::port:
         reject_uri("the address is not a parameter: write redis://host:port or unix:/path");
+      case parameter::address:
+      case parameter::master:
+      case parameter::votes:
+      case parameter::sentinel_username:
+      case parameter::sentinel_password:
       case parameter::topology:
         reject_uri(objection_to(kind, value));
       case parameter::skip_verify:
@@ -191,16 +229,22 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
       case parameter::tuning:
         break;
       case parameter::unknown:  // its name may be the rest of a password
-        reject_uri(
-            "unknown parameter: use db=N, durable=1, username=, password= or tls=1, and "
-            "percent-encode '&' in a value as %26");
+        reject_uri(std::string("unknown parameter: use ") +
+                   (e.topology == topology::standalone
+                        ? "db=N, durable=1, username=, password= or tls=1"
+                    : e.topology == topology::cluster
+                        ? "votes=, addr=, username=, password= or tls=1"
+                        : "master=, addr=, sentinel_username=, sentinel_password=, db=N, "
+                          "username=, password= or tls=1") +
+                   ", and percent-encode '&' in a value as %26");
     }
   }
   e.database = database.value_or(0);
   if (!objection.empty()) {
     e.tls = e.tls || expects_tls;
     if (e.password.empty()) e.password = std::exchange(e.username, {});  // as Lettuce reads it
-    reject_uri(std::string(objection) + ", and write " + masked_uri(e));
+    const bool is_standalone = e.topology == topology::standalone;
+    reject_uri(std::string(objection) + (is_standalone ? ", and write " + masked_uri(e) : ""));
   }
   if (expects_tls && !e.tls) reject_uri("a parameter asks for TLS verification: use rediss://");
 }
@@ -211,8 +255,9 @@ bool has_known_parameter(std::string_view text) {
 }
 
 bool has_password_parameter(std::string_view text) {
-  return std::ranges::any_of(assignments_in(text),
-                             [](const assignment& a) { return is_password(a.kind); });
+  return std::ranges::any_of(assignments_in(text), [](const assignment& a) {
+    return is_password(a.kind) || a.kind == parameter::sentinel_password;
+  });
 }
 
 }  // namespace redlock::detail

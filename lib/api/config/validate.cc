@@ -10,6 +10,7 @@
 #include <cmath>
 
 #include "api/config/password_file.h"
+#include "api/config/topology.h"
 #include "api/config/ttl_limit.h"
 #include "platform/uv/tls.h"
 
@@ -192,12 +193,15 @@ result<void> check_ttl(const options& o, nanoseconds ttl, const char* name = "lo
                ": to hold a lock for longer, renew it, or raise options::max_ttl on every client");
 }
 
-std::size_t majority_of(const options& o) { return o.nodes.size() / 2 + 1; }  // G1
+std::size_t node_count_of(const options& o) {
+  return o.nodes.size() == 1 ? client::votes_of(o.nodes.front()) : o.nodes.size();
+}
+std::size_t majority_of(const options& o) { return node_count_of(o) / 2 + 1; }  // G1
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
 
 core::lock_config common_config_of(const options& all, const client::internal_limits& limits) {
   core::lock_config config;
-  config.nodes = all.nodes.size();
+  config.nodes = node_count_of(all);
   config.quorum = quorum_of(all);
   config.node_timeout = all.node_timeout;
   config.connect_timeout = all.connect_timeout;
@@ -214,6 +218,7 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   if (o.nodes.empty() || o.nodes.size() > nodes_max) {
     return wrong("options::nodes has " + std::to_string(o.nodes.size()) + " nodes, not 1 to 31");
   }
+  if (std::string what = topology_error(o); !what.empty()) return wrong(std::move(what));
   const bool has_password_source = o.credentials || !o.password_file.empty();
   for (const endpoint& e : o.nodes) {
     if (auto ok = check_node(e, has_password_source); !ok) return ok.error();
@@ -223,10 +228,10 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   }
   if (auto ok = check_tls(o); !ok) return ok.error();
   if (auto ok = check_distinct(o.nodes); !ok) return ok.error();
-  if (o.quorum != 0 && (o.quorum < majority_of(o) || o.quorum > o.nodes.size())) {
+  if (o.quorum != 0 && (o.quorum < majority_of(o) || o.quorum > node_count_of(o))) {
     return wrong(
         "options::quorum is " + std::to_string(o.quorum) + ", not " +
-        std::to_string(majority_of(o)) + " to " + std::to_string(o.nodes.size()) +
+        std::to_string(majority_of(o)) + " to " + std::to_string(node_count_of(o)) +
         (o.quorum < majority_of(o) ? ": fewer than a majority would let two holders in" : ""));
   }
   if (!within(o.node_timeout, shortest, longest)) {
@@ -278,7 +283,9 @@ result<client::settings> settings_of(const options& o, const client::internal_li
              .max_ttl = guarded_ttl_of(o),
              .drift_factor = o.drift_factor,
              .max_clock_offset = o.max_clock_offset,
-             .attempt_limit = s.limits.attempt};
+             .attempt_limit = s.limits.attempt,
+             .witness_window = s.limits.witness_window,
+             .writes_markers = !o.read_only_setup};
   s.tls = o.tls;
   s.credentials = o.credentials;
   if (!o.password_file.empty()) {

@@ -38,9 +38,25 @@ std::string_view to_string(no_vote_reason g) noexcept {
   return "unknown";
 }
 
+std::string_view to_string(owner_guard g) noexcept {
+  switch (g) {
+    case owner_guard::none:
+      return "";
+    case owner_guard::unconfirmed:
+      return "unconfirmed";
+    case owner_guard::unmarked:
+      return "unmarked";
+    case owner_guard::new_owner:
+      return "new owner";
+  }
+  return "unknown";
+}
+
 std::string node_status::no_vote_text() const {
   if (no_vote == no_vote_reason::none) return {};
-  const std::string why = ": " + std::string(redlock::to_string(no_vote));
+  const bool is_owner = ownership != owner_guard::none;
+  const std::string why = ": " + std::string(is_owner ? to_string(ownership) : to_string(no_vote));
+  if (is_owner && ownership != owner_guard::new_owner) return "no vote for now" + why;
   // Rounded up to tenths of a second, so that the text never promises a vote too early.
   const auto tenths =
       std::chrono::ceil<std::chrono::duration<std::int64_t, std::deci>>(no_vote_for).count();

@@ -26,20 +26,20 @@ class backlog_allowance {
 
   // A late write that the round may wait for gets a whole timeout.
   void on_write(const core::lock_fsm& lock, const core::command& c, const node_pool& nodes,
-                core::time_point now) noexcept {
+                core::lane_id lane, core::time_point now) noexcept {
     if (!applies(lock, now) || !is_request(lock, c)) return;
     written_.insert(c.node);
     const core::lease_config& config = *lock.context().config;
     if (written_.size() >= config.quorum && now - lock.round().start() > config.node_timeout / 4) {
-      prolong(lock, nodes.answering_nodes(), now);
+      prolong(lock, nodes.answering_nodes(lane), now);
     }
   }
 
   // The round's timeout is due. It waits on for an answering node that has not been asked yet.
-  void on_timeout(const core::lock_fsm& lock, const node_pool& nodes,
+  void on_timeout(const core::lock_fsm& lock, const node_pool& nodes, core::lane_id lane,
                   core::time_point now) noexcept {
     if (!applies(lock, now)) return;
-    const core::node_set answering = nodes.answering_nodes();
+    const core::node_set answering = nodes.answering_nodes(lane);
     const core::node_set unwritten = lock.round().votes().pending() - written_;
     if (!(unwritten & answering).empty()) prolong(lock, answering, now);
   }

@@ -18,7 +18,7 @@ bool is_for_one_node(const core::command& c) noexcept {
 const protocol::call_words& command_encoder::encode(const core::command& c,
                                                     const command_source& from,
                                                     std::unique_ptr<encoded_command>& cache) {
-  if (is_for_one_node(c)) {
+  if (is_for_one_node(c) || !from.tag.empty()) {
     write(c, from, words_);
     return words_;
   }
@@ -46,9 +46,11 @@ std::string_view command_encoder::token_of(const core::operation_id& id, core::a
 
 void command_encoder::write(const core::command& c, const command_source& from,
                             protocol::call_words& words) {
+  if (!from.tag.empty()) protocol::assign_tagged(key_, from.key, prefix_size_, from.tag);
+  const std::string_view key = from.tag.empty() ? from.key : key_;
   const bool queues = c.what == core::verb::join || c.what == core::verb::leave ||
                       (c.what == core::verb::release && c.queue != core::queueing::none);
-  if (queues) queue_.assign("redlock-queue:").append(from.key);
+  if (queues) queue_.assign("redlock-queue:").append(key);
   field_.clear();
   if (c.mode != core::lock_mode::exclusive) {
     mode_ = protocol::word_of(c.mode, from.permits);
@@ -62,12 +64,13 @@ void command_encoder::write(const core::command& c, const command_source& from,
   if (queues && c.what != core::verb::release) {
     waiter_.clear();
     protocol::append_hexadecimal(waiter_, from.id);
-    waiter_.append(1, ' ').append(c.options.is_polling ? "0" : channel_);
+    waiter_.append(1, ' ');
+    c.options.is_polling ? waiter_.append(1, '0') : waiter_.append(from.tag).append(channel_);
     if (!core::is_writer(c.mode)) waiter_.append(1, ' ').append(mode_);
   }
-  if (c.fenced) counter_.assign("redlock-fence:").append(from.key);
+  if (c.fenced) counter_.assign("redlock-fence:").append(key);
   words.write({.what = protocol::script_of(c),
-               .key = from.key,
+               .key = key,
                .token = from.given_token.empty() ? token_of(from.id, c.attempt, from.label)
                                                  : from.given_token,
                .ttl = c.what == core::verb::release ? from.ttl : c.ttl,

@@ -27,6 +27,7 @@ struct encoded_command {
 // What a command needs from its session.
 struct command_source {
   std::string_view key;
+  std::string_view tag;  // for a node of a cluster (V2)
   core::operation_id id{};
   std::string_view owner_name;
   std::string_view label;         // not empty: in the token, instead of the client's name
@@ -41,8 +42,9 @@ struct command_source {
 class command_encoder {
  public:
   // Both texts must outlive the encoder.
-  command_encoder(std::string_view client_name, std::string_view channel) noexcept
-      : client_name_(client_name), channel_(channel) {}
+  command_encoder(std::string_view client_name, std::string_view channel,
+                  std::size_t prefix_size) noexcept
+      : client_name_(client_name), channel_(channel), prefix_size_(prefix_size) {}
 
   // Leaves the result in `cache` if other nodes may need it. Valid until the next call.
   [[nodiscard]] const protocol::call_words& encode(const core::command& c,
@@ -59,7 +61,8 @@ class command_encoder {
   void write(const core::command& c, const command_source& from, protocol::call_words& words);
 
   const std::string_view client_name_, channel_;
-  std::string token_, queue_, waiter_, counter_, field_, mode_;
+  const std::size_t prefix_size_;
+  std::string key_, token_, queue_, waiter_, counter_, field_, mode_;
   protocol::call_words words_;
   std::vector<std::unique_ptr<encoded_command>> spare_;
 };

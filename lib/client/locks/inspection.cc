@@ -13,10 +13,12 @@ constexpr core::milliseconds endless_ttl = std::chrono::days{365};
 
 inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes,
                        retiring_list<inspection>& list, std::string_view key, callback then)
-    : scheduler_(loop), settings_(config), nodes_(nodes), list_(list), then_(std::move(then)) {
-  protocol::append_inspect(question_.bytes, key);
-  protocol::append_inspect_holders(second_question_.bytes, key);
-}
+    : scheduler_(loop),
+      settings_(config),
+      pool_(nodes),
+      key_(key),
+      list_(list),
+      then_(std::move(then)) {}
 
 inspection::~inspection() {
   core::check(pending_ == 0);
@@ -30,34 +32,45 @@ void inspection::start(core::nanoseconds delay, core::time_point now) noexcept {
 
 void inspection::ask(core::time_point now) noexcept {
   const core::node_view reach = nodes_.view();
-  const std::size_t count = settings_.nodes.size();
+  const std::size_t count = nodes_.size();
   found_.quorum = settings_.quorum;
   found_.nodes.resize(count);
   counters_.resize(count);
   for (core::node_id n = 0; n < count; ++n) {
-    const node_session& at = nodes_[n];
-    found_.nodes[n].node = at.name();
-    if (at.is_up() || at.is_fresh()) {
+    if (reach.reachable().contains(n)) {
       // What nobody answers in time has timed out, unless it is heard of otherwise.
       found_.nodes[n].answer = answer::timed_out;
-      nodes_.send_inspect(*this, {.node = n}, now);
+      pool_.send_inspect(lane_, *this, {.node = n}, now);
       ++pending_;
     } else {
       found_.nodes[n].answer = nodes_.table().absence(n);
-      found_.nodes[n].text = at.last_error();
+      found_.nodes[n].text = nodes_[n].last_error();
     }
   }
-  const auto contact = reach.fresh.empty() ? core::nanoseconds{0} : settings_.connect_timeout;
+  const auto contact = settings_.connect_timeout * (reach.fresh.empty()        ? 0
+                                                    : reach.is_loading_scripts ? 2
+                                                                               : 1);
   ends_at_ = now + contact + settings_.node_timeout;
   scheduler_.set_timeout(*this, ends_at_);
   if (pending_ == 0) end();
 }
 
+// The second round asks where the key is a hash.
+const protocol::call_words& inspection::on_write(const core::command& c,
+                                                 core::time_point /*now*/) noexcept {
+  std::string key;
+  protocol::assign_tagged(key, key_, settings_.key_prefix.size(), nodes_.tag(c.node));
+  question_.bytes.clear();
+  c.round == 0 ? protocol::append_inspect(question_.bytes, key)
+               : protocol::append_inspect_holders(question_.bytes, key);
+  return question_;
+}
+
 void inspection::on_settled(const core::command& c, const protocol::node_reply& r,
                             core::time_point now) noexcept {
   --pending_;
-  if (!ended_ && c.round == 0 && r.is_other_type && nodes_[c.node].is_up()) {
-    nodes_.send_inspect(*this, {.node = c.node, .round = 1}, now);
+  if (!ended_ && c.round == 0 && r.is_other_type && nodes_.view().up.contains(c.node)) {
+    pool_.send_inspect(lane_, *this, {.node = c.node, .round = 1}, now);
     ends_at_ = std::max(ends_at_, now + settings_.node_timeout);  // for a round trip of its own
     scheduler_.set_timeout(*this, ends_at_);
     ++pending_;
@@ -78,7 +91,7 @@ void inspection::read(core::node_id n, const protocol::node_reply& r, core::time
   h.answer = r.answer;
   counters_[n] = r.fence;
   if (r.holders != nullptr) {
-    const auto node_time = std::chrono::floor<core::milliseconds>(nodes_.time_on(n, now));
+    const auto node_time = std::chrono::floor<core::milliseconds>(pool_.time_on(nodes_[n], now));
     protocol::hash_contents hash = protocol::read_hash(*r.holders, node_time);
     h.holders = std::move(hash.holders);
     is_reserved = hash.has_waiters;
@@ -120,6 +133,7 @@ void inspection::end() noexcept {
   if (ended_) return;
   ended_ = true;
   for (core::node_id n = 0; n < found_.nodes.size(); ++n) {
+    found_.nodes[n].node = nodes_[n].name();
     if (found_.nodes[n].answer != answer::timed_out) continue;
     found_.nodes[n].text = nodes_[n].why_timed_out(settings_.node_timeout);
   }

@@ -36,9 +36,7 @@ class inspection final : public sender, public timer {
 
  private:
   bool wants(const core::command&, core::time_point) noexcept override { return !ended_; }
-  const protocol::call_words& on_write(const core::command& c, core::time_point) noexcept override {
-    return c.round == 0 ? question_ : second_question_;
-  }
+  const protocol::call_words& on_write(const core::command& c, core::time_point) noexcept override;
   void on_settled(const core::command& c, const protocol::node_reply& r,
                   core::time_point now) noexcept override;
   void on_time(core::time_point now) noexcept override;
@@ -50,9 +48,12 @@ class inspection final : public sender, public timer {
 
   scheduler& scheduler_;
   const settings& settings_;
-  node_pool& nodes_;
+  node_pool& pool_;
+  const std::string key_;
+  const core::lane_id lane_ = pool_.lane_of(key_);
+  const lane_nodes& nodes_ = pool_.lane(lane_);
   retiring_list<inspection>& list_;
-  protocol::call_words question_, second_question_;  // the second where the key is a hash
+  protocol::call_words question_;
   callback then_;
   lock_status found_;
   std::vector<std::uint64_t> counters_;  // by node; 0: unknown

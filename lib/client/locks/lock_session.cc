@@ -22,8 +22,8 @@ lock_session::lock_session(session_services& services,
     : place(std::max<std::uint8_t>(config->permits, 1)),
       services_(services),
       config_(std::move(config)),
-      entry_(services.keys.open(std::move(key))),
-      op_(*config_, id, services.nodes.view()),
+      entry_(services.keys.open(services.nodes.lane_of(key), std::move(key))),
+      op_(*config_, id, services.nodes.lane(entry_.lane).view()),
       given_token_(std::move(token)),
       owner_name_(std::move(name)),
       observer_(std::move(observer)) {
@@ -64,7 +64,7 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
   const bool was_held = before == core::lock_operation::state::held;
   for (core::command& c : out.commands()) {
     if (c.what == core::verb::join || c.what == core::verb::leave) {
-      if (const auto first = waiter_.name_entry(c, services_.nodes)) send(*first, now);
+      if (const auto first = waiter_.name_entry(c, nodes())) send(*first, now);
     }
     send(c, now);
   }
@@ -95,8 +95,8 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
 
 // The input may open an attempt.
 void lock_session::prepare_attempt() noexcept {
-  lane_ = op_.scheduler().next_lane();
-  op_.set_admission(services_.admission.state_for(admission, lane_));
+  priority_ = op_.scheduler().next_priority();
+  op_.set_admission(services_.admission.state_for(admission, priority_, lane()));
   op_.set_local_slots(entry_.queues.slots());
 }
 
@@ -104,9 +104,9 @@ void lock_session::track_attempt(core::time_point now) noexcept {
   const core::acquire_scheduler& scheduler = op_.scheduler();
   const bool is_open = op_.lock().is_pending() && op_.lock().round().is_open();
   if (scheduler.awaits_admission()) {
-    services_.admission.on_queued(*this, admission, scheduler.next_lane(), now);
+    services_.admission.on_queued(*this, admission, scheduler.next_priority(), now);
   } else if (is_open) {
-    services_.admission.on_open(admission, lane_, now);
+    services_.admission.on_open(admission, priority_, now);
   } else {
     services_.admission.on_idle(admission, now);
   }
@@ -116,11 +116,11 @@ void lock_session::track_attempt(core::time_point now) noexcept {
   }
   if (scheduler.is_waiting()) observer_->on_waiting();
   if (candidacy_ == nullptr) return;
-  if (const auto refusal = candidacy_->take_news(services_.nodes)) observer_->on_refused(*refusal);
+  if (const auto refusal = candidacy_->take_news(nodes())) observer_->on_refused(*refusal);
 }
 
 void lock_session::send(const core::command& c, core::time_point now) noexcept {
-  services_.nodes.send(*this, c, now);
+  services_.nodes.send(lane(), *this, c, now);
   ++pending_;
 }
 
@@ -250,9 +250,9 @@ void lock_session::stop_signalled(core::time_point now) noexcept {
 
 void lock_session::on_nodes_changed(core::time_point now) noexcept {
   notice_detached(now);
-  const core::node_view nodes = screened(waiter_.changed_nodes_for(link()), now);
+  const core::node_view view = screened(waiter_.changed_nodes_for(link()), now);
   step({input_kind::on_nodes_changed}, now,
-       [&](core::outbox& out) { op_.on_nodes_changed(nodes, now, out); });
+       [&](core::outbox& out) { op_.on_nodes_changed(view, now, out); });
 }
 
 void lock_session::on_clock_step(core::node_id n, core::time_point now) noexcept {
@@ -325,7 +325,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   report_.note(c, r);
   if (watches_holds() && r.answer == answer::refused) {
     // One node is enough; two may name different holders.
-    if (c.node == *services_.nodes.view().up.begin()) watch_hold(r.text, now);
+    if (c.node == *nodes().view().up.begin()) watch_hold(r.text, now);
   }
   core::reply reply{.to = c,
                     .answer = r.answer,
@@ -337,11 +337,11 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
                     .was_queued = r.was_queued,
                     .would_deadlock = r.would_deadlock,
                     .free_slots = r.free_slots,
-                    .guard = services_.nodes.table().renewals(c.node)};
-  if (candidacy_ != nullptr) candidacy_->screen(reply, services_.nodes, now);
+                    .guard = nodes().table().vote(c.node).renewals};
+  if (candidacy_ != nullptr) candidacy_->screen(reply, nodes(), now);
   if (c.what == core::verb::acquire && r.answer != answer::yes) {
     reply.holder = holder_of(r);
-    reply.slowest_round_trip = services_.nodes.slowest_round_trip();
+    reply.slowest_round_trip = nodes().slowest_round_trip();
   }
   if (r.answer != answer::yes || c.mode != core::lock_mode::exclusive) {
     waiter_.before_reply(reply, r.owners, owner(), link());
@@ -353,7 +353,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
 }
 
 void lock_session::on_round_timer(core::time_point now) noexcept {
-  backlog_.on_timeout(op_.lock(), services_.nodes, now);
+  backlog_.on_timeout(op_.lock(), services_.nodes, lane(), now);
   const core::time_point due = round_timeout();
   due > services_.loop.timeouts().now() ? services_.loop.set_timeout(round_timer_, due)
                                         : on_time(now);
@@ -417,17 +417,19 @@ failure lock_session::why_waiting() const {
 }
 
 failure lock_session::why(errc code) const {
-  return report_.explain(code, op_, services_.nodes, services_.loop.now());
+  return report_.explain(code, op_, nodes(), services_.loop.now());
 }
 
 const protocol::call_words& lock_session::on_write(const core::command& c,
                                                    core::time_point now) noexcept {
   if (services_.tracer != nullptr) services_.tracer->on_write(op_, c, now);
   op_.on_written(c, now);
-  backlog_.on_write(op_.lock(), c, services_.nodes, now);
-  if (encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
+  backlog_.on_write(op_.lock(), c, services_.nodes, lane(), now);
+  const std::string_view tag = nodes().tag(c.node);
+  if (tag.empty() && encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
   const auto median_time = [&] { return services_.nodes.median_time(now); };
   const command_source self{.key = key(),
+                            .tag = tag,
                             .id = op_.id(),
                             .owner_name = owner_name_.view(),
                             .label = label(),

@@ -110,6 +110,7 @@ class lock_session final : public session,
   void close(core::time_point now) noexcept;
 
   [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
+  [[nodiscard]] core::lane_id lane() const noexcept { return entry_.lane; }
   [[nodiscard]] std::string_view owner() const noexcept { return owner_name_.view(); }
   [[nodiscard]] const core::operation_id& base() const noexcept { return op_.id(); }
   [[nodiscard]] const core::lock_config& config() const noexcept { return *config_; }
@@ -168,11 +169,12 @@ class lock_session final : public session,
   [[nodiscard]] core::time_point round_timeout() const noexcept {
     return std::max(op_.next_timeout(), backlog_.until());
   }
-  [[nodiscard]] core::node_view screened(core::node_view nodes, core::time_point now) noexcept {
+  [[nodiscard]] const lane_nodes& nodes() const noexcept { return services_.nodes.lane(lane()); }
+  [[nodiscard]] core::node_view screened(core::node_view view, core::time_point now) noexcept {
     if (candidacy_ != nullptr && op_.lock().is_pending()) {
-      candidacy_->screen(nodes, services_.nodes, config_->quorum, now);
+      candidacy_->screen(view, nodes(), config_->quorum, now);
     }
-    return nodes;
+    return view;
   }
   [[nodiscard]] std::string_view label() const noexcept {
     return candidacy_ != nullptr ? candidacy_->label() : std::string_view();
@@ -180,7 +182,7 @@ class lock_session final : public session,
   void prepare_attempt() noexcept;
   void track_attempt(core::time_point now) noexcept;
   [[nodiscard]] waiter_link::context link() noexcept {
-    return {op_, services_.keys, entry_, services_.nodes};
+    return {op_, services_.keys, entry_, nodes()};
   }
   void count_attempts(core::lock_operation::state before) noexcept;
   [[nodiscard]] failure why(errc code) const;
@@ -207,8 +209,8 @@ class lock_session final : public session,
   core::attempt_id attempts_ = 0;  // counted
   waiter_link waiter_;
   std::uint8_t nodes_held_ = 0;
-  core::slot_id local_slot_ = 0;         // that it has entered in the key's local slots
-  core::lane lane_ = core::lane::first;  // of its next attempt, as of the last input
+  core::slot_id local_slot_ = 0;                     // that it has entered in the key's local slots
+  core::priority priority_ = core::priority::first;  // of its next attempt, as of the last input
   core::lock_operation::interest interest_ =
       core::lock_operation::interest::none;  // as told to the registry
   bool closing_ = false;

@@ -29,8 +29,8 @@ class multi_lock_session::member_observer final : public lock_observer {
     const core::attempt_id attempts = all_->put_down(i_)->attempts();
     all_->why_ = all_->named(i_, why);
     // A set's first pass does not wait, so it sees denials that must end no wait (D8).
-    const bool may_pass =
-        why.code() == errc::bad_configuration && !all_->nodes_.denied_for_now().empty();
+    const lane_nodes& lane = all_->nodes_.lane(all_->nodes_.lane_of(all_->keys_[i_]));
+    const bool may_pass = why.code() == errc::bad_configuration && !lane.denied_for_now().empty();
     all_->plan_.on_refused(i_, may_pass ? errc::no_quorum : why.code(), all_->scheduler_.now(),
                            attempts);
     all_->follow_plan();
@@ -307,7 +307,7 @@ core::time_point multi_lock_session::valid_until() const noexcept {
 }
 
 std::size_t multi_lock_session::nodes_held() const noexcept {
-  std::size_t least = nodes_.size();
+  std::size_t least = nodes_.lane(0).size();
   for (const member& m : members_) least = std::min(least, m.nodes_held);
   return least;
 }

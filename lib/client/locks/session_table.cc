@@ -13,7 +13,7 @@ session_table::session_table(scheduler& loop, const settings& config, node_pool&
                 .status = status,
                 .registry = *this,
                 .tracer = tracer,
-                .encoder = {config.client_name, nodes.channel()},
+                .encoder = {config.client_name, nodes.channel(), config.key_prefix.size()},
                 .admission = {loop, config, nodes, status, *this}},
       node_watchers_(slice_),
       lead_watchers_(slice_) {}
@@ -50,15 +50,17 @@ void session_table::on_ended(lock_session& s) noexcept {
   if (sessions_.size() - active_ > max_locks_) s.forget_releases();
 }
 
-void session_table::on_nodes_changed(const core::node_table::effects& e,
+void session_table::on_nodes_changed(std::span<const core::node_table::effects> by_lane,
                                      core::time_point now) noexcept {
-  for (const core::node_id n : e.stepped) {
-    sessions_.for_each([&](lock_session& s) { s.on_clock_step(n, now); });
+  const auto concerns_all = [](const core::node_table::effects& e) {
+    return !(e.stepped | e.connected).empty();
+  };
+  if (std::ranges::any_of(by_lane, concerns_all)) {
+    sessions_.for_each([&](lock_session& s) {
+      for (const core::node_id n : by_lane[s.lane()].stepped) s.on_clock_step(n, now);
+      for (const core::node_id n : by_lane[s.lane()].connected) s.on_reconnected(n);
+    });
   }
-  for (const core::node_id n : e.connected) {
-    sessions_.for_each([&](lock_session& s) { s.on_reconnected(n); });
-  }
-  if (!e.nodes_changed) return;
   on_queues_changed(now);
   node_watchers_.mark_all();
   node_watchers_.tell_some(now);
@@ -106,7 +108,7 @@ void session_table::release_unsignalled(core::time_point now) noexcept {
 }
 
 bool session_table::is_quiet() const noexcept {
-  const bool nodes_are_idle = (services_.nodes.busy_nodes() & services_.nodes.view().up).empty();
+  const bool nodes_are_idle = services_.nodes.is_idle();
   return std::ranges::all_of(sessions_.items(),
                              [&](const auto& s) { return s->is_quiet(nodes_are_idle); });
 }

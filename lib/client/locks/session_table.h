@@ -46,7 +46,8 @@ class session_table final : public node_pool::observer,
   void clear() noexcept { sessions_.clear(); }
 
  private:
-  void on_nodes_changed(const core::node_table::effects& e, core::time_point now) noexcept override;
+  void on_nodes_changed(std::span<const core::node_table::effects> by_lane,
+                        core::time_point now) noexcept override;
   void on_queues_changed(core::time_point now) noexcept override;
   void on_wakeup(core::node_id from, const protocol::call_message& m,
                  core::time_point now) noexcept override;

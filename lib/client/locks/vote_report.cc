@@ -19,15 +19,15 @@ std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
 }
 
 // The faults that an attempt would have met, had it been admitted (A3).
-core::ballot absences(const core::lock_config& config, const node_pool& pool,
+core::ballot absences(const core::lock_config& config, const lane_nodes& lane,
                       core::time_point now) {
   core::ballot b(config.nodes, config.quorum);
   for (const core::node_id n : b.pending()) {
-    if (!pool[n].is_up()) {
-      b.cast(n, core::vote::fault, pool.table().absence(n));
-    } else if (pool.view().guarded.contains(n)) {
+    if (!lane[n].is_up()) {
+      b.cast(n, core::vote::fault, lane.table().absence(n));
+    } else if (lane.view().guarded.contains(n)) {
       b.cast(n, core::vote::fault, answer::guarded);
-    } else if (pool[n].commands().quiet_since() <= now - config.node_timeout) {
+    } else if (lane[n].commands().quiet_since() <= now - config.node_timeout) {
       b.cast(n, core::vote::fault, answer::timed_out);
     }
   }
@@ -45,14 +45,14 @@ void vote_report::remember(const core::command& c, const protocol::node_reply& r
   (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer};
 }
 
-failure vote_report::explain(errc code, const core::lock_operation& op, const node_pool& pool,
+failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                              core::time_point now) const {
   const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
   if (code == errc::held_by_other && op.attempt() == 0) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
   const bool was_stalled = code == errc::no_quorum && op.scheduler().was_stalled();
-  const core::ballot b = was_stalled ? absences(op.config(), pool, now) : op.votes();
+  const core::ballot b = was_stalled ? absences(op.config(), lane, now) : op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
@@ -64,32 +64,32 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const no
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
     const answer a = b.said(n);
-    nodes.push_back({.node = pool[n].name(), .answer = a});
+    nodes.push_back({.node = lane[n].name(), .answer = a});
     node_answer& one = nodes.back();
     const bool absent = a == answer::unreachable || a == answer::unsent || a == answer::denied ||
                         a == answer::duplicate || a == answer::replica;
     if (a == answer::guarded) {
-      const core::guard::standing vote = pool.table().vote(n);
-      one.text = to_string(vote.why);
-      const std::string& lack = pool[n].why_not_durable();
-      if (vote.why == no_vote_reason::restarted && !lack.empty()) {
-        one.text += "; durable=1 is disregarded because " + lack;
-      }
+      const core::guard::standing vote = lane.table().vote(n);
+      one.text =
+          vote.ownership != owner_guard::none ? to_string(vote.ownership) : to_string(vote.why);
+      if (const std::string more = lane.explain_guard(n); !more.empty()) one.text += "; " + more;
       const core::time_point until = was_held ? vote.renewals.until
                                      : adopts ? vote.adoptions_until
                                               : vote.until;
-      one.left = std::max(core::nanoseconds{0}, until - now);
+      if (until != core::never) one.left = std::max(core::nanoseconds{0}, until - now);
       const bool renews = op.where() == core::lock_operation::state::held;
-      if (code == errc::no_quorum && (renews || (adopts && !was_held))) {
-        detail = renews ? "a guarded node has no vote on renewals for its first 5 s"
-                        : "a guarded node cannot confirm a token that was handed over";
+      if (code == errc::no_quorum && until != core::never && (renews || (adopts && !was_held))) {
+        detail = vote.ownership == owner_guard::new_owner && renews
+                     ? "a new master has no vote on renewals for its first 8 s"
+                 : renews ? "a guarded node has no vote on renewals for its first 5 s"
+                          : "a guarded node cannot confirm a token that was handed over";
       }
     } else if (a == answer::timed_out) {
-      one.text = pool[n].why_timed_out(op.config().effective_timeout());
-    } else if (a == answer::unsent && pool[n].is_up()) {
+      one.text = lane[n].why_timed_out(op.config().effective_timeout());
+    } else if (a == answer::unsent && lane[n].is_up()) {
       one.text = "its replies to earlier commands took too long";
     } else if (absent) {
-      one.text = pool[n].last_error();
+      one.text = lane[n].last_error();
     } else if (a != answer::yes && n < said.size() && said[n].answer == a) {  // not later ones
       one.text = said[n].text;
       one.left = said[n].key_left;

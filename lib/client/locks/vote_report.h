@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/nodes/node_pool.h"
+#include "client/nodes/lane_nodes.h"
 #include "core/lock_operation.h"
 
 namespace redlock::client {
@@ -20,7 +20,7 @@ class vote_report {
   }
 
   // The code, with the answers in the vote that decided it.
-  [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const node_pool& pool,
+  [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                                 core::time_point now) const;
 
  private:

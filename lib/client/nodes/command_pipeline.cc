@@ -13,6 +13,8 @@ constexpr const char* unexpected_reply = "the server's reply does not belong to 
 
 // Bytes in one write.
 constexpr std::size_t write_max = std::size_t{64} * 1024;
+// Commands in one write to a cluster node: enough for half a full batch in each lane.
+constexpr std::size_t staged_max = 1024;
 
 rank rank_of(const core::command& c) noexcept {
   switch (c.what) {
@@ -34,19 +36,22 @@ rank rank_of(const core::command& c) noexcept {
 }  // namespace
 
 command_pipeline::command_pipeline(scheduler& loop, const settings& config, connection& to,
-                                   protocol::server_info& server, handler& h)
+                                   protocol::server_info& server, handler& h,
+                                   std::span<const vote_names> votes)
     : scheduler_(loop),
       settings_(config),
       connection_(to),
       server_(server),
       handler_(h),
+      markers_(votes),
+      is_in_cluster_(!votes.empty() && !votes.front().tag.empty()),
       calls_(server.scripts, to.out(), config.limits.batch_items),
       window_(config.limits.window, config.node_timeout) {}
 
 void command_pipeline::open() noexcept {
   is_open_ = true;
   connection_.trim();  // the handshake may have loaded scripts
-  calls_.allow_batches(false);
+  calls_.allow_batches(is_in_cluster_ && settings_.batching);  // one slot needs no probe
   probe_.on_connected();
   needs_flush_ = true;  // commands may have waited for the first handshake
   measure(server_.round_trip);
@@ -60,6 +65,7 @@ void command_pipeline::close() noexcept {
 
 void command_pipeline::fail_all(std::string_view why, core::time_point now) noexcept {
   clock_is_due_ = false;
+  markers_.clear();
   while (!votes_.empty()) {
     settle(votes_.pop().q, {.answer = answer::unreachable, .text = why}, now);
   }
@@ -89,16 +95,27 @@ bool command_pipeline::is_vote(const queued& q) noexcept {
          q.command.what == core::verb::refill || q.command.what == core::verb::raise;
 }
 
-void command_pipeline::enqueue(sender& from, const core::command& c) {
+void command_pipeline::enqueue(sender& from, const core::command& c, core::vote_id v) {
   const rank r = rank_of(c);
-  queue_.push(r, {.from = &from, .command = c, .what = protocol::script_of(c)},
+  queue_.push(r, {.from = &from, .command = c, .what = protocol::script_of(c), .vote = v},
               r == rank::renewals ? from.renewal_due() : core::time_point{});
   needs_flush_ = true;
 }
 
-void command_pipeline::enqueue_inspect(sender& from, const core::command& c) {
-  queue_.push(rank::acquires, {.from = &from, .command = c, .kind = request::inspect});
+void command_pipeline::enqueue_inspect(sender& from, const core::command& c, core::vote_id v) {
+  queue_.push(rank::acquires, {.from = &from, .command = c, .kind = request::inspect, .vote = v});
   needs_flush_ = true;
+}
+
+void command_pipeline::enqueue_marker_read(core::vote_id v) {
+  queue_.push(rank::urgent, {.command = {}, .kind = request::marker, .vote = v});
+  needs_flush_ = true;
+}
+
+void command_pipeline::enqueue_marker_write(core::vote_id v, std::uint64_t epoch) {
+  queue_.push(rank::urgent,
+              {.command = {.fence = epoch}, .kind = request::marker_write, .vote = v});
+  enqueue_marker_read(v);
 }
 
 void command_pipeline::enqueue_health_check() noexcept {
@@ -144,8 +161,8 @@ void command_pipeline::flush(core::time_point now) noexcept {
     if (q.command.what == core::verb::release && !server_.allows_queues) {
       q.command.queue = core::queueing::none;
     }
-    append(q, r, queue_.empty(), now);
-    if (connection_.out().size() < write_max) continue;
+    is_in_cluster_ ? stage(q, r) : append(q, r, queue_.empty(), now);
+    if (connection_.out().size() < write_max && staged_.size() < staged_max) continue;
     end_write(now);
     connection_.write(now);
     if (!is_open_ || connection_.is_blocked()) return;
@@ -164,17 +181,49 @@ void command_pipeline::time_renewals(bool are_held_back, core::time_point now) n
     scheduler_.timeouts().on_written(since, now, settings_.node_timeout);
 }
 
+// The command takes its place in the window at once.
+void command_pipeline::stage(const queued& q, rank r) {
+  window_.on_written(r);
+  staged_.emplace_back(q, r);
+}
+
+// A batch holds one slot (V2). The commands for one key have the same slot, and keep their order.
+void command_pipeline::append_staged(core::time_point now) noexcept {
+  const auto slot_of = [](const auto& one) { return one.first.vote; };
+  if (staged_.size() > 2) std::ranges::stable_sort(staged_, {}, slot_of);
+  for (const auto& [q, r] : staged_) window_.on_lost(r);
+  for (std::size_t i = 0; i < staged_.size(); ++i) {
+    const auto& [q, r] = staged_[i];
+    const bool ends_slot = i + 1 == staged_.size() || slot_of(staged_[i + 1]) != q.vote;
+    // Settling another command may have ended this one's round (R3).
+    if (q.from == nullptr || q.from->wants(q.command, now)) {
+      append(q, r, ends_slot, now);
+    } else {
+      settle(q, {.answer = answer::unsent}, now);
+    }
+    if (ends_slot) calls_.finish();
+  }
+  staged_.clear();
+}
+
 void command_pipeline::append(const queued& q, rank r, bool is_last,
                               core::time_point now) noexcept {
+  if (markers_.is_used() &&
+      (q.kind == request::marker || (q.kind == request::script && is_vote(q)))) {
+    markers_.require(q.vote);
+    clock_is_due_ = true;
+  }
+  if (q.kind == request::marker) return;
   if (q.kind == request::script) {
     const bool has_joined = calls_.append(q.what, q.from->on_write(q.command, now), is_last);
-    if (is_vote(q)) clock_is_due_ = settings_.guard.clocks;
+    if (is_vote(q)) clock_is_due_ = holds_votes_;
     return expect_reply({.q = q, .rank = r, .joins_previous = has_joined, .at = now});
   }
   calls_.finish();
-  if (q.kind == request::clock) {
-    connection_.out() += protocol::time_command;
-    clock_is_due_ = false;
+  if (q.kind == request::clock) return append_clock(q, r, now);
+  if (q.kind == request::marker_write) {
+    protocol::append_write_marker(connection_.out(), markers_.names(q.vote).marker_key, server_.who,
+                                  q.command.fence);
   } else if (q.kind == request::role) {
     protocol::append_command(connection_.out(), {"INFO", "replication"});
   } else if (q.kind == request::record) {
@@ -190,11 +239,28 @@ void command_pipeline::append(const queued& q, rank r, bool is_last,
   expect_reply({.q = q, .rank = r, .at = now});
 }
 
+// Every TIME settles the votes before it, so their markers come first (V5).
+void command_pipeline::append_clock(const queued& q, rank r, core::time_point now) noexcept {
+  if (markers_.is_used()) {
+    markers_.write_due([&](core::vote_id v) {
+      connection_.out() += markers_.names(v).read_marker;
+      expect_reply(
+          {.q = {.command = {}, .kind = request::marker, .vote = v}, .rank = r, .at = now});
+    });
+  }
+  connection_.out() += protocol::time_command;
+  clock_is_due_ = false;
+  expect_reply({.q = q, .rank = r, .at = now});
+}
+
 // A TIME follows the votes of a write (D4). The probe comes last, so that it delays no vote (B4).
 void command_pipeline::end_write(core::time_point now) noexcept {
+  if (!staged_.empty()) append_staged(now);
   calls_.finish();
-  if (clock_is_due_) append({.command = {}, .kind = request::clock}, rank::urgent, false, now);
-  if (!calls_.take_missed_batch() || !settings_.batching || !probe_.is_due(now)) return;
+  if (clock_is_due_) append_clock({.command = {}, .kind = request::clock}, rank::urgent, now);
+  if (!calls_.take_missed_batch() || !settings_.batching || is_in_cluster_ || !probe_.is_due(now)) {
+    return;
+  }
   probe_.begin(connection_.out(), scheduler_.jitter(), now);
   for (std::size_t i = 0; i < protocol::shard_probe::commands; ++i) {
     expect_reply({.q = {.command = {}, .kind = request::shard_probe}, .at = now});
@@ -234,6 +300,9 @@ void command_pipeline::on_reply(const redisReply& reply, core::time_point now) n
   }
   const std::size_t items = items_of_oldest_call();
   const bool is_error = reply.type == REDIS_REPLY_ERROR;
+  if (is_error && is_in_cluster_ && protocol::is_redirection(reply)) {
+    return on_redirected(items, reply, now);
+  }
   if (is_error && reject_call(items, reply)) return;
   // Its text may have followed the call that was rejected (B5).
   if (!is_error && !rejected_.empty()) server_.scripts.on_ran(script_of_oldest_call(items));
@@ -254,6 +323,7 @@ std::size_t command_pipeline::script_of_oldest_call(std::size_t items) noexcept 
 // For the oldest pending command, whether it was sent alone or in a batch.
 void command_pipeline::on_result(const redisReply& reply, core::time_point now) noexcept {
   if (reply.type == REDIS_REPLY_ERROR) {
+    if (is_in_cluster_ && protocol::is_redirection(reply)) return on_redirected(1, reply, now);
     const core::command failed = pending_.front().q.command;
     handler_.on_script_error(failed, reply, now);
     if (!is_open_) return;
@@ -298,12 +368,21 @@ void command_pipeline::on_batch_error(std::size_t items, const redisReply& error
   for (; items > 0 && connection == connection_.number(); --items) deliver(fault, now);
 }
 
+// V8: a fault that passes.
+void command_pipeline::on_redirected(std::size_t items, const redisReply& error,
+                                     core::time_point now) noexcept {
+  const std::uint64_t connection = connection_.number();
+  const protocol::node_reply fault{.answer = answer::error, .text = protocol::text_of(error)};
+  handler_.on_redirected(error, now);
+  for (; items > 0 && connection == connection_.number(); --items) deliver(fault, now);
+}
+
 void command_pipeline::deliver(const protocol::node_reply& r, core::time_point now) noexcept {
   const sent answered = take_answered();
   if (!rejected_.empty()) rejected_.on_executed(answered.q.from->changed_key());
   measure(now - answered.at);
   handler_.on_script_reply(r, now);
-  if (r.answer == answer::yes && is_vote(answered.q) && settings_.guard.clocks) {
+  if (r.answer == answer::yes && is_vote(answered.q) && holds_votes_) {
     votes_.push({answered.q, r.fence});
     return;
   }
@@ -342,7 +421,8 @@ void command_pipeline::resend_rejected(core::time_point now) noexcept {
     if ((is_overtaken && one.was_batched) || !one.q.from->wants(one.q.command, now)) {
       settle(one.q, {.answer = answer::unsent}, now);
     } else {
-      append(one.q, rank_of(one.q.command), false, now);
+      const rank r = rank_of(one.q.command);
+      is_in_cluster_ ? stage(one.q, r) : append(one.q, r, false, now);
     }
   }
 }
@@ -362,6 +442,9 @@ void command_pipeline::on_look(const sent& asked, const redisReply& reply,
     case request::record:
       server_.refused_record = protocol::is_transient(reply);
       break;
+    case request::marker:
+    case request::marker_write:
+      return on_marker(asked.q, reply, now);
     case request::clock:
       return on_clock(reply, asked.at, now);
     case request::role:
@@ -380,9 +463,24 @@ void command_pipeline::on_look(const sent& asked, const redisReply& reply,
   }
 }
 
+// A marker of another type counts as missing, and is overwritten.
+void command_pipeline::on_marker(const queued& asked, const redisReply& reply,
+                                 core::time_point now) noexcept {
+  const std::string_view text = protocol::text_of(reply);
+  if (reply.type == REDIS_REPLY_ERROR && !protocol::is_wrong_type(text)) {
+    handler_.on_marker_error(asked.vote, reply, now);
+  } else if (asked.kind == request::marker) {
+    markers_.on_read(asked.vote,
+                     reply.type == REDIS_REPLY_STRING ? protocol::read_marker(text) : std::nullopt);
+  }
+}
+
 void command_pipeline::on_inspected(const sent& asked, const redisReply& reply,
                                     core::time_point now) noexcept {
-  if (const std::optional<protocol::node_reply> read = inspected_.read(reply)) {
+  if (is_in_cluster_ && protocol::is_redirection(reply)) {
+    handler_.on_redirected(reply, now);
+    settle(asked.q, {.answer = answer::error, .text = protocol::text_of(reply)}, now);
+  } else if (const std::optional<protocol::node_reply> read = inspected_.read(reply)) {
     settle(asked.q, *read, now);
   } else {
     settle(asked.q, {.answer = answer::error}, now);
@@ -393,13 +491,19 @@ void command_pipeline::on_inspected(const sent& asked, const redisReply& reply,
 void command_pipeline::on_clock(const redisReply& reply, core::time_point asked,
                                 core::time_point now) noexcept {
   if (const auto shown = protocol::read_time(reply)) {
-    const bool stepped =
-        handler_.on_clock(core::clock_sample{.shown = *shown, .sent = asked, .received = now}, now);
+    const core::clock_sample sample{.shown = *shown, .sent = asked, .received = now};
+    const bool stepped = handler_.on_clock(sample, now);
+    if (markers_.is_used()) {
+      markers_.judge([&](core::vote_id v, const std::optional<core::marker>& read) {
+        return handler_.on_marker(v, read, sample);
+      });
+    }
     settle_votes({.answer = stepped ? answer::guarded : answer::yes}, now);
   } else if (reply.type != REDIS_REPLY_ERROR || protocol::is_denied(reply)) {
     handler_.fail(protocol::refused("TIME", reply), now);
   } else {  // one that passes
     handler_.on_clock({}, now);
+    markers_.forget_replies();
     settle_votes({.answer = answer::error, .text = protocol::text_of(reply)}, now);
   }
 }
@@ -410,6 +514,10 @@ void command_pipeline::settle_votes(const protocol::node_reply& as, core::time_p
     const vote next = votes_.pop();
     protocol::node_reply r = as;
     r.fence = next.fence;
+    if (r.answer == answer::yes && markers_.is_used()) {
+      r.answer = markers_.verdict(next.q.vote);
+      if (r.answer == answer::error) r.text = "its marker could not be read";
+    }
     settle(next.q, r, now);
   }
 }

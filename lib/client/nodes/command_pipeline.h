@@ -3,7 +3,8 @@
 // The commands queued in one iteration leave in one write, and neighbours of one kind in one script
 // call where that is safe (rules B). While the socket is full, or too many replies are outstanding,
 // they stay queued and can still be withdrawn. A TIME follows the votes of each write, and the
-// votes are reported only once that TIME has been checked (D4).
+// votes are reported only once that TIME has been checked (D4). Behind Sentinel or in a cluster,
+// their markers are read before it (V5).
 
 #ifndef REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_NODES_COMMAND_PIPELINE_H
@@ -11,9 +12,11 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "client/nodes/call_writer.h"
 #include "client/nodes/connection.h"
+#include "client/nodes/marker_reads.h"
 #include "client/nodes/resend_list.h"
 #include "client/nodes/send_queue.h"
 #include "client/nodes/sender.h"
@@ -40,6 +43,13 @@ class command_pipeline final : private timer {
     // Returns true if the node's clock has stepped forward. No sample: TIME failed.
     virtual bool on_clock(const std::optional<core::clock_sample>& sample,
                           core::time_point now) noexcept = 0;
+    // Returns true if the votes that preceded this marker count.
+    virtual bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
+                           const core::clock_sample& s) noexcept = 0;
+    virtual void on_marker_error(core::vote_id v, const redisReply& error,
+                                 core::time_point now) noexcept = 0;
+    // A cluster node does not serve the command's slot at present (V8).
+    virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
     virtual void on_role(const redisReply& info, core::time_point now) noexcept = 0;
     virtual void on_silence(core::time_point now) noexcept = 0;  // for a node timeout
     virtual void on_load_changed() noexcept = 0;
@@ -51,8 +61,9 @@ class command_pipeline final : private timer {
     ~handler() = default;
   };
 
+  // `votes`: those of its Sentinel group or cluster; empty for a standalone node.
   command_pipeline(scheduler& loop, const settings& config, connection& to,
-                   protocol::server_info& server, handler& h);
+                   protocol::server_info& server, handler& h, std::span<const vote_names> votes);
 
   // Commands are written only between these two calls. open() follows a handshake.
   void open() noexcept;
@@ -62,8 +73,10 @@ class command_pipeline final : private timer {
   // The same, and ends those that were written as `unreachable`. REQUIRES: closed.
   void fail_all(std::string_view why, core::time_point now) noexcept;
 
-  void enqueue(sender& from, const core::command& c);
-  void enqueue_inspect(sender& from, const core::command& c);
+  void enqueue(sender& from, const core::command& c, core::vote_id v);
+  void enqueue_inspect(sender& from, const core::command& c, core::vote_id v);
+  void enqueue_marker_read(core::vote_id v);
+  void enqueue_marker_write(core::vote_id v, std::uint64_t epoch);  // and a read behind it
   // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3). Repeats a
   // promotion record that the node has refused for now (D7).
   void enqueue_health_check() noexcept;
@@ -107,6 +120,8 @@ class command_pipeline final : private timer {
     clock,
     role,
     record,
+    marker,
+    marker_write,
     key_left,
     first_value,
     counter,
@@ -115,9 +130,10 @@ class command_pipeline final : private timer {
   };
   struct queued {
     sender* from = nullptr;  // of a script or an inspection
-    core::command command;
+    core::command command;   // of a marker write: `fence` is the epoch
     request kind = request::script;
     protocol::script what = protocol::script::acquire;
+    core::vote_id vote = 0;
   };
   struct sent {
     queued q;
@@ -151,6 +167,11 @@ class command_pipeline final : private timer {
   static void settle(const queued& q, const protocol::node_reply& r, core::time_point now) noexcept;
   void expect_reply(sent s) noexcept;
   void append(const queued& q, rank r, bool is_last, core::time_point now) noexcept;
+  void append_clock(const queued& q, rank r, core::time_point now) noexcept;
+  void stage(const queued& q, rank r);
+  void append_staged(core::time_point now) noexcept;
+  void on_redirected(std::size_t items, const redisReply& error, core::time_point now) noexcept;
+  void on_marker(const queued& asked, const redisReply& reply, core::time_point now) noexcept;
   void time_renewals(bool are_held_back, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
@@ -160,6 +181,11 @@ class command_pipeline final : private timer {
   connection& connection_;
   protocol::server_info& server_;
   handler& handler_;
+
+  marker_reads markers_;
+  const bool is_in_cluster_;
+  // The commands of one write to a cluster node, until they are sorted by slot.
+  std::vector<std::pair<queued, rank>> staged_;
 
   bool is_open_ = false;
   bool needs_flush_ = false;
@@ -174,6 +200,7 @@ class command_pipeline final : private timer {
   };
   util::ring<vote> votes_;     // commands answered with yes, until the TIME behind them is checked
   bool clock_is_due_ = false;  // a vote was asked for since the last TIME
+  const bool holds_votes_ = settings_.guard.clocks || markers_.is_used();
   window window_;
   core::time_point held_back_at_ = core::never;  // when a flush last left renewals in the queue
   protocol::inspect_prelude inspected_;          // the replies before the last one of an inspection

@@ -5,131 +5,232 @@
 #include "protocol/token.h"
 
 namespace redlock::client {
-namespace {
-
-std::vector<std::uint64_t> names_of(const std::vector<endpoint>& nodes) {
-  std::vector<std::uint64_t> names;
-  names.reserve(nodes.size());
-  for (const endpoint& e : nodes) names.push_back(core::hash_of(e.name()));
-  return names;
-}
-
-}  // namespace
 
 node_pool::node_pool(scheduler& loop, const settings& config, status_cache& status)
     : scheduler_(loop),
-      node_timeout_(config.node_timeout),
-      table_(config.nodes.size(), config.guard),
-      queues_{names_of(config.nodes)},
-      channel_(protocol::hexadecimal(loop.draw_base())),
-      must_subscribe_(config.wakeups) {
-  coordinator& self = *this;
-  for (const core::node_id n : core::node_set::first(config.nodes.size())) {
-    nodes_.push_back(
-        std::make_unique<node_session>(loop, config, status, table_, queues_, self, n));
-    nodes_.back()->publish();
+      settings_(config),
+      status_(status),
+      servers_(config.nodes.size(), config.guard),
+      channel_(protocol::hexadecimal(loop.draw_base())) {
+  std::vector<std::uint64_t> names;
+  for (const endpoint& e : config.nodes) {
+    names.insert(names.end(), votes_of(e), core::hash_of(e.name()));
   }
+  lanes_.assign(has_cluster(config.nodes) ? core::lane_count : 1, lane_nodes(servers_, names));
+  for (core::server_id entry = 0; entry < config.nodes.size(); ++entry) {
+    deployment* group = nullptr;
+    if (config.nodes[entry].topology != topology::standalone) {
+      deployment::host& self = *this;
+      deployments_.push_back(std::make_unique<deployment>(loop, config, servers_, self, entry));
+      group = deployments_.back().get();
+    }
+    sessions_.push_back(std::make_unique<node_session>(services_, entry, entry, group));
+    if (group != nullptr) group->set_first_session(*sessions_.back());
+    add_routes(entry, group);
+  }
+  for (lane_nodes& l : lanes_) l.review({}, {});
+  for (const auto& s : sessions_) publish(*s);
+}
+
+// A cluster with several votes is the only entry, so an entry's first node has its own number.
+void node_pool::add_routes(std::size_t entry, const deployment* group) {
+  const endpoint& e = settings_.nodes[entry];
+  for (std::size_t l = 0; l < lanes_.size(); ++l) {
+    for (std::size_t i = 0; i < votes_of(e); ++i) {
+      const auto v =
+          static_cast<core::vote_id>(e.topology == topology::cluster ? l * e.votes + i : 0);
+      lanes_[l].routes_[entry + i] = {sessions_[entry].get(), group, v,
+                                      group != nullptr ? group->names()[v].tag : ""};
+    }
+  }
+}
+
+node_session& node_pool::add_session(std::size_t entry, vote_owner& owner) {
+  status_.add_node();
+  sessions_.push_back(
+      std::make_unique<node_session>(services_, servers_.add(entry), entry, &owner));
+  if (has_waited_ && settings_.wakeups) sessions_.back()->subscribe(channel_, scheduler_.now());
+  return *sessions_.back();
 }
 
 void node_pool::start(observer& o, core::time_point now) noexcept {
   observer_ = &o;
-  for (const auto& n : nodes_) n->connect(now);
+  for (const auto& s : sessions_) {
+    if (settings_.nodes[s->entry()].topology == topology::standalone) s->connect(now);
+  }
+  for (const auto& group : deployments_) group->start(now);
 }
 
 void node_pool::on_closing() noexcept {
-  for (const auto& n : nodes_) n->commands().on_closing();
+  for (const auto& s : sessions_) s->commands().on_closing();
 }
 
 void node_pool::stop(core::time_point now) noexcept {
-  for (const auto& n : nodes_) n->stop(now);
+  for (const auto& group : deployments_) group->stop();
+  for (const auto& s : sessions_) s->stop(now);
 }
 
-command_pipeline& node_pool::pipeline_of(core::node_id n) noexcept {
-  core::check(nodes_[n]->is_up() || nodes_[n]->is_fresh());
-  return nodes_[n]->commands();
-}
+// ---- Commands ----
 
-void node_pool::send(sender& from, const core::command& c, core::time_point now) {
-  pipeline_of(c.node).enqueue(from, c);
+void node_pool::send(core::lane_id l, sender& from, const core::command& c, core::time_point now) {
+  enqueue({&from, c, l, false});
   queued_since_ = std::min(queued_since_, now);
-  if (c.queue == core::queueing::call) write_first_ = c.node;
-  if (c.what == core::verb::join && std::exchange(must_subscribe_, false)) {
-    for (const auto& n : nodes_) n->subscribe(channel_, now);
+  if (c.queue == core::queueing::call) write_first_ = lanes_[l][c.node].id();
+  if (c.what == core::verb::join && !std::exchange(has_waited_, true) && settings_.wakeups) {
+    for (const auto& s : sessions_) s->subscribe(channel_, now);
   }
 }
 
-void node_pool::send_inspect(sender& from, const core::command& c, core::time_point now) {
+void node_pool::send_inspect(core::lane_id l, sender& from, const core::command& c,
+                             core::time_point now) {
   queued_since_ = std::min(queued_since_, now);
-  pipeline_of(c.node).enqueue_inspect(from, c);
+  enqueue({&from, c, l, true});
+}
+
+inline void node_pool::enqueue(const parked& p) {
+  const lane_nodes& nodes = lanes_[p.lane];
+  const lane_nodes::route& to = nodes.routes_[p.command.node];
+  if (!nodes.table().known().up.contains(p.command.node)) {
+    core::check(nodes.table().known().fresh.contains(p.command.node));
+    if (to.group != nullptr) return parked_.push_back(p);
+  }
+  command_pipeline& pipeline = to.session->commands();
+  p.is_inspection ? pipeline.enqueue_inspect(*p.from, p.command, to.vote)
+                  : pipeline.enqueue(*p.from, p.command, to.vote);
+}
+
+// Queues the commands whose node has been found, and returns those that cannot be sent.
+std::vector<node_pool::parked> node_pool::unpark() {
+  std::vector<parked> unsent;
+  for (const parked& p : std::exchange(parked_, {})) {
+    const core::node_table& table = lanes_[p.lane].table();
+    const core::node_id n = p.command.node;
+    // D1: the round may have asked the same server as another node meanwhile.
+    const bool may_send =
+        table.known().up.contains(n) && !servers_.may_have_voted_behind(table.server(n));
+    may_send || table.known().fresh.contains(n) ? enqueue(p) : unsent.push_back(p);
+  }
+  return unsent;
 }
 
 bool node_pool::flush(core::time_point now) noexcept {
   bool has_work = false;
-  for (const auto& n : nodes_) has_work = n->commands().take_flush_request() || has_work;
+  for (const auto& s : sessions_) has_work = s->commands().take_flush_request() || has_work;
   if (!has_work) return false;
   const core::time_point queued = std::min(std::exchange(queued_since_, core::never), now);
   // The lead comes first, since it wakes the next waiter.
-  nodes_[std::exchange(write_first_, core::node_id{0})]->commands().flush(now);
-  for (const auto& n : nodes_) n->commands().flush(now);
-  scheduler_.timeouts().on_written(queued, scheduler_.now(), node_timeout_);
+  sessions_[std::exchange(write_first_, core::server_id{0})]->commands().flush(now);
+  for (const auto& s : sessions_) s->commands().flush(now);
+  scheduler_.timeouts().on_written(queued, scheduler_.now(), settings_.node_timeout);
   return true;
 }
 
-void node_pool::apply(const core::node_table::effects& e, core::time_point now) noexcept {
-  scheduler_.timers().set(*this, table_.next_timer());
-  for (const core::node_id n : e.guard_changed) nodes_[n]->publish();
-  for (const core::node_id n : e.to_sample) nodes_[n]->commands().enqueue_health_check();
-  observer_->on_nodes_changed(e, now);
+// ---- Changes of the servers ----
+
+void node_pool::on_time(core::time_point now) noexcept {
+  if (now >= review_at_) review({}, now);
+  apply(servers_.on_timer(now), now);
 }
 
-core::node_table::admission node_pool::admit(core::node_id n, std::uint32_t tries,
-                                             core::time_point now) noexcept {
-  const core::node_table::admission a = table_.admit(n, busy_nodes(), tries);
-  for (const core::node_id other : a.displaced) nodes_[other]->become_duplicate_of(n, now);
+void node_pool::apply(const core::server_table::effects& e, core::time_point now) noexcept {
+  for (const core::server_id s : e.to_sample) sessions_[s]->commands().enqueue_health_check();
+  if (!e.has_changed) {
+    return scheduler_.timers().set(*this, std::min(servers_.next_timer(), review_at_));
+  }
+  for (const auto& group : deployments_) group->on_servers_changed(now);
+  review(e, now);
+}
+
+void node_pool::review(const core::server_table::effects& e, core::time_point now) noexcept {
+  std::vector<core::node_table::effects> by_lane;
+  by_lane.reserve(lanes_.size());
+  review_at_ = core::never;
+  bool has_changed = e.has_changed;
+  for (lane_nodes& l : lanes_) {
+    by_lane.push_back(l.review(e, now));
+    has_changed = has_changed || by_lane.back().has_changed;
+    review_at_ = std::min(review_at_, l.table().next_timer());
+  }
+  scheduler_.timers().set(*this, std::min(servers_.next_timer(), review_at_));
+  for (const auto& s : sessions_) publish(*s);
+  if (!has_changed) return;
+  const std::vector<parked> unsent = unpark();
+  observer_->on_nodes_changed(by_lane, now);
+  for (const parked& p : unsent) {
+    const std::string why = lanes_[p.lane][p.command.node].last_error();
+    p.from->on_settled(p.command, {.answer = answer::unsent, .text = why}, now);
+  }
+}
+
+void node_pool::on_queues_changed(core::time_point now) noexcept {
+  bool has_changed = false;
+  for (lane_nodes& l : lanes_) has_changed = l.review_queues() || has_changed;
+  if (has_changed) observer_->on_queues_changed(now);
+}
+
+// A server's status shows the longest guard among its votes.
+void node_pool::publish(const node_session& s) {
+  notice n = s.status();
+  const lane_nodes* worst_lane = nullptr;
+  core::node_id worst = 0;
+  for (const lane_nodes& l : lanes_) {
+    for (core::node_id node = 0; node < l.size() && s.is_up(); ++node) {
+      if (&l[node] != &s) continue;
+      if (l.table().known().fresh.contains(node)) n.status.state = node_state::connecting;
+      if (l.table().vote(node).until <= n.guarded_until) continue;
+      n.guarded_until = l.table().vote(node).until;
+      worst_lane = &l;
+      worst = node;
+    }
+  }
+  if (worst_lane != nullptr && n.status.state == node_state::up) {
+    n.status.no_vote = worst_lane->table().vote(worst).why;
+    n.status.ownership = worst_lane->table().vote(worst).ownership;
+    if (n.guarded_until == core::never) n.status.last_error = worst_lane->explain_guard(worst);
+  }
+  status_.publish(s.id(), std::move(n));
+}
+
+core::server_table::admission node_pool::admit(core::server_id s, std::uint32_t tries,
+                                               core::time_point now) noexcept {
+  core::server_list busy;
+  for (const auto& one : sessions_) {
+    if (one->commands().is_busy()) busy.push_back(one->id());
+  }
+  core::server_table::admission a = servers_.admit(s, busy, tries);
+  for (const core::server_id other : a.displaced) sessions_[other]->become_duplicate_of(s, now);
   return a;
 }
 
-core::node_set node_pool::denied_for_now() const noexcept {
-  core::node_set denied;
-  for (const core::node_id n : view().denied) {
-    if (nodes_[n]->is_denied_for_now()) denied.insert(n);
+// In a cluster, the tag in the key tells which of the lane's nodes has sent it.
+void node_pool::on_wakeup(std::size_t entry, const protocol::call_message& m,
+                          core::time_point now) noexcept {
+  const endpoint& from = settings_.nodes[entry];
+  const auto first = static_cast<core::node_id>(entry);
+  if (from.topology != topology::cluster) return observer_->on_wakeup(first, m, now);
+  const std::string& prefix = settings_.key_prefix;
+  const std::size_t tag_end = m.key.find('}');
+  if (!m.key.starts_with(prefix) || tag_end == m.key.npos) return;
+  const std::string key = prefix + std::string(m.key.substr(tag_end + 1));
+  const std::string_view tag = m.key.substr(prefix.size(), tag_end + 1 - prefix.size());
+  protocol::call_message untagged = m;
+  untagged.key = key;
+  for (core::node_id n = first; n < first + from.votes; ++n) {
+    if (lanes_[lane_of(key)].tag(n) == tag) return observer_->on_wakeup(n, untagged, now);
   }
-  return denied;
 }
 
-bool node_pool::has_worked() const noexcept {
-  return std::ranges::any_of(nodes_, [](const auto& n) { return n->has_worked(); });
-}
+// ---- Queries ----
 
-core::node_set node_pool::busy_nodes() const noexcept {
-  core::node_set busy;
-  for (core::node_id n = 0; n < nodes_.size(); ++n) {
-    if (nodes_[n]->commands().is_busy()) busy.insert(n);
-  }
-  return busy;
-}
-
-core::node_set node_pool::answering_nodes() const noexcept {
-  const core::time_point silent_since = scheduler_.timeouts().now() - node_timeout_;
-  core::node_set answering;
-  for (const core::node_id n : view().up) {
-    if (nodes_[n]->commands().quiet_since() > silent_since) answering.insert(n);
-  }
-  return answering;
-}
-
-core::nanoseconds node_pool::slowest_round_trip() const noexcept {
-  core::nanoseconds slowest{0};
-  for (const core::node_id n : view().up) {
-    if (!queues_.silent.contains(n)) slowest = std::max(slowest, nodes_[n]->round_trip());
-  }
-  return slowest;
+bool node_pool::is_idle() const noexcept {
+  return std::ranges::none_of(sessions_,
+                              [](const auto& s) { return s->is_up() && s->commands().is_busy(); });
 }
 
 std::uint64_t node_pool::median_time(core::time_point now) noexcept {
   if (std::exchange(median_at_, now) != now) {
     const core::nanoseconds shown =
-        now.time_since_epoch() + table_.wall_ahead(scheduler_.wall_ahead_of(now));
+        now.time_since_epoch() + servers_.wall_ahead(scheduler_.wall_ahead_of(now));
     const auto micros = std::chrono::floor<std::chrono::microseconds>(shown).count();
     median_time_ = static_cast<std::uint64_t>(std::max<std::int64_t>(0, micros));
   }

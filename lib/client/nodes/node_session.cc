@@ -3,79 +3,79 @@
 #include <hiredis/hiredis.h>
 
 #include "core/safety/ballot.h"
+#include "core/safety/hash.h"
 #include "protocol/errors.h"
 
 namespace redlock::client {
 
-node_session::node_session(scheduler& loop, const settings& config, status_cache& status,
-                           core::node_table& table, core::queue_nodes& queues, coordinator& pool,
-                           core::node_id id)
-    : scheduler_(loop),
-      settings_(config),
-      status_(status),
-      table_(table),
-      queues_(queues),
-      pool_(pool),
-      id_(id) {}
+node_session::node_session(const services& with, core::server_id id, std::size_t entry,
+                           vote_owner* owner)
+    : scheduler_(with.loop),
+      settings_(with.config),
+      status_(with.status),
+      servers_(with.servers),
+      pool_(with.pool),
+      owner_(owner),
+      id_(id),
+      entry_(entry),
+      pipeline_(scheduler_, settings_, connector_.link(), server_, *this,
+                owner != nullptr ? owner->names() : std::span<const vote_names>()) {}
+
+// ---- The address ----
 
 void node_session::connect(core::time_point now) noexcept {
-  state_ = state::resolving;
-  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
-  publish();
-  platform::route_request request = settings_.route_to(id_);
-  if (auto found = scheduler_.loop().resolve_now(request)) return on_route(*std::move(found), now);
-  // One lookup at a time. A late result is still used, or a slow name server would never do.
-  if (std::exchange(is_resolving_, true)) return;
-  scheduler_.loop().resolve(std::move(request), [this](platform::route found) {
-    is_resolving_ = false;
-    if (state_ != state::resolving && state_ != state::resting) return;
-    on_route(std::move(found), scheduler_.now());
-    publish();
-  });
+  connector_.start(settings_.route_to(entry_), now);
 }
 
-void node_session::on_route(platform::route found, core::time_point now) noexcept {
-  route_ = std::move(found);
-  next_address_ = 0;
-  deadline_ = now + settings_.connect_timeout;
-  if (route_.error.empty()) return try_next_address(now);
-  // A file that was usable before is probably being replaced.
-  is_denied_for_now_ = route_.is_misconfigured && connects_ > 0;
-  rest(route_.error, route_.is_misconfigured ? answer::denied : answer::unreachable, now);
-}
-
-void node_session::try_next_address(core::time_point now) noexcept {
-  state_ = state::connecting;
-  std::string why = "no address to connect to";
-  while (next_address_ < route_.addresses.size()) {
-    // Each address gets its share of the time: one that swallows everything must not take it all.
-    const auto left = static_cast<std::int64_t>(route_.addresses.size() - next_address_);
-    scheduler_.set_timeout(*this, now + (deadline_ - now) / left);
-    connection_.close();
-    why = connection_.open(route_.addresses[next_address_++], route_.tls);
-    if (why.empty()) return;
+void node_session::serve(const server_address& at, std::vector<core::vote_id> votes,
+                         core::time_point now) noexcept {
+  const bool has_new_votes = std::exchange(votes_, std::move(votes)) != votes_;
+  if (at != address_) {
+    move_to(at, is_fresh() ? "" : "connecting to the new master at " + at.name(),
+            is_fresh() ? std::nullopt : std::optional(answer::unreachable), now);
+    connector_.start(settings_.route_to_master(entry_, at), now);
+  } else if (has_new_votes) {
+    start_subscriber(now);
   }
-  fail({std::move(why)}, now);
 }
+
+void node_session::stay_down(const protocol::refusal& why, std::vector<core::vote_id> votes,
+                             core::time_point now) noexcept {
+  const bool is_same = std::exchange(votes_, std::move(votes)) == votes_ && !is_fresh() &&
+                       address_.host.empty() && last_error_ == why.why &&
+                       servers_.absence(id_) == why.absence;
+  if (is_same) return;
+  is_denied_for_now_ = may_pass(why);
+  move_to({}, why.why, why.absence, now);
+}
+
+void node_session::move_to(const server_address& at, std::string why, std::optional<answer> absence,
+                           core::time_point now) noexcept {
+  connector_.stop();
+  address_ = at;
+  name_ = is_in_cluster() && !at.host.empty() ? at.name() : listed().name();
+  was_replica_ = false;
+  disconnect(std::move(why), absence, now);
+  servers_.on_moved(id_, !at.host.empty());
+}
+
+// ---- The handshake ----
 
 void node_session::on_connected(core::time_point now) noexcept {
-  state_ = state::setting_up;
-  // The client's own pause may have used the time up (A4).
-  now < deadline_ ? scheduler_.set_timeout(*this, deadline_) : extend_setup(now);
-  handshake_.begin(connection_.out(), route_.who, endpoint_,
+  handshake_.begin(connector_.link().out(), connector_.login(), connector_.target().to,
                    {.connection_name = settings_.connection_name,
                     .key_prefix = settings_.key_prefix,
                     .node_timeout = settings_.node_timeout,
                     .read_only = settings_.read_only_setup,
-                    .records_promotion = settings_.guard.restarts,
-                    .was_replica = was_replica_},
+                    .records_promotion = settings_.guard.restarts && owner_ == nullptr,
+                    .was_replica = was_replica_,
+                    .tag = votes_.empty() ? "" : owner_->names()[votes_.front()].tag},
                    now);
-  connection_.write(now);
+  connector_.link().write(now);
 }
 
 void node_session::on_reply(const redisReply& reply, core::time_point now) noexcept {
-  if (state_ == state::setting_up) return on_setup_reply(reply, scheduler_.now());
-  pipeline_.on_reply(reply, now);
+  is_up_ ? pipeline_.on_reply(reply, now) : on_setup_reply(reply, scheduler_.now());
 }
 
 void node_session::on_setup_reply(const redisReply& reply, core::time_point now) noexcept {
@@ -84,16 +84,16 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
       if (handshake_.is_following_up()) extend_setup(now);
       break;
     case protocol::handshake::step::known:
-      table_.on_introduced(id_, server_.who.process());
+      servers_.on_introduced(id_, server_.who.process());
       break;
     case protocol::handshake::step::follow_up:
       extend_setup(now);
-      if (is_fresh() && handshake_.loads_scripts()) queues_.loading_scripts.insert(id_);
-      handshake_.follow_up(connection_.out());
-      connection_.write(now);
+      if (is_fresh() && handshake_.loads_scripts()) mark(queues_.is_loading_scripts, true, now);
+      handshake_.follow_up(connector_.link().out());
+      connector_.link().write(now);
       break;
     case protocol::handshake::step::failed:
-      fail(handshake_.why(), now);
+      on_failed(handshake_.why(), now);
       break;
     case protocol::handshake::step::done:
       if (admit(now)) come_up(now);
@@ -104,173 +104,152 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
 // A distant node may have used up connect_timeout before the follow-up, and scripts take several
 // round trips more. So each of its few commands gets that time anew.
 void node_session::extend_setup(core::time_point now) noexcept {
-  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
+  connector_.set_deadline(now + settings_.connect_timeout);
 }
 
-// Takes this server for this node, and for no other (D1), or fails. Whether it has it.
+// Takes this server for this entry, and for no other (D1), or fails. Whether it has it.
 bool node_session::admit(core::time_point now) noexcept {
-  if (table_.may_have_voted_behind(id_)) {
+  if (servers_.may_have_voted_behind(id_)) {
     // A round that had to wait for this node asks once more.
     while (pipeline_.has_queued()) pipeline_.fail_queued(last_error_, now);
   }
-  const core::node_table::admission a = pool_.admit(id_, backoff_.failures(), now);
+  const core::server_table::admission a = pool_.admit(id_, connector_.backoff().failures(), now);
   if (a.duplicate_of) {
     become_duplicate_of(*a.duplicate_of, now);
   } else if (a.still) {
-    rest("it was connected to as " + settings_.nodes[*a.still].name() + ": connecting again",
+    rest("it was connected to as " + pool_.name_of(*a.still) + ": connecting again",
          is_fresh() ? std::nullopt : std::optional(answer::unreachable), now);
   }
   return a.is_granted();
 }
 
-void node_session::become_duplicate_of(core::node_id first, core::time_point now) noexcept {
-  fail({"the same server as " + settings_.nodes[first].name() +
+void node_session::become_duplicate_of(core::server_id first, core::time_point now) noexcept {
+  fail({"the same server as " + pool_.name_of(first) +
             ": it has one vote; every node needs its own server",
         answer::duplicate},
        now);
 }
 
 void node_session::come_up(core::time_point now) noexcept {
-  state_ = state::up;
+  is_up_ = true;
   ++connects_;
-  queues_.loading_scripts.erase(id_);
   was_replica_ = false;
   if (!server_.complaint.empty()) last_error_ = server_.complaint;
-  scheduler_.timers().clear(*this);
-  server_.allows_queues ? queues_.forbidden.erase(id_) : queues_.forbidden.insert(id_);
-  const core::node_table::effects e =
-      table_.on_set_up(id_,
-                       {.replication = server_.who.replication(),
-                        .promoted = server_.who.promoted,
-                        .uptime = server_.who.is_verified() ? server_.who.uptime : std::nullopt,
-                        .durable = server_.durable,
-                        .record_age = server_.record_age},
-                       server_.clock, scheduler_.wall_ahead_of(now), now);
+  connector_.set_deadline(core::never);
+  queues_ = {.is_forbidden = !server_.allows_queues};
+  const std::string& named_as = is_in_cluster() ? server_.who.node_id : server_.who.run_id;
+  const core::server_table::effects e =
+      servers_.on_set_up(id_,
+                         {.replication = server_.who.replication(),
+                          .promoted = server_.who.promoted,
+                          .uptime = server_.who.is_verified() ? server_.who.uptime : std::nullopt,
+                          .durable = server_.durable,
+                          .record_age = server_.record_age,
+                          .id = owner_ != nullptr ? core::hash_of(named_as) : 0},
+                         server_.clock, scheduler_.wall_ahead_of(now), now);
   pipeline_.open();  // first, so that the latency is published before the state
-  publish();
   start_subscriber(now);
   pool_.apply(e, now);
 }
 
-void node_session::on_broken(protocol::refusal why, core::time_point now) noexcept {
-  const bool may_be_elsewhere =
-      why.absence != answer::denied && next_address_ < route_.addresses.size();
-  if (state_ == state::connecting && may_be_elsewhere) {
-    return try_next_address(now);
-  }
-  if (state_ == state::setting_up && !handshake_.has_answer() && !endpoint_.tls) {
-    why.why += ", before any answer; if it speaks only TLS, write rediss://";
+// ---- The end of a connection ----
+
+void node_session::on_failed(protocol::refusal why, core::time_point now) noexcept {
+  if (owner_ != nullptr && !is_up_) {
+    why.why = "the master announced as " + address_.name() + ": " + why.why;
   }
   fail(std::move(why), now);
 }
 
-// A callback may return a stale token at any time. A password file that has never worked is taken
-// to be wrong, and one that has worked to be in the middle of a rotation.
-bool node_session::credentials_may_change() const noexcept {
-  const settings& s = settings_;
-  return s.has_credentials_callback ||
-         (s.credentials && endpoint_.password.empty() && connects_ > 0);
+// D8. A callback may return a stale token at any time. A file that has never worked is taken to be
+// wrong, and one that has worked to be in the middle of a rotation.
+bool node_session::may_pass(const protocol::refusal& why) const noexcept {
+  if (why.is_about_file) return connects_ > 0;
+  return why.is_about_credentials &&
+         (settings_.has_credentials_callback ||
+          (settings_.credentials && listed().password.empty() && connects_ > 0));
 }
 
 // Every way in which a connection ends, or does not come about.
 void node_session::fail(protocol::refusal why, core::time_point now) noexcept {
-  is_denied_for_now_ = why.is_about_credentials && credentials_may_change();
+  is_denied_for_now_ = may_pass(why);
   was_replica_ = was_replica_ || why.absence == answer::replica;
   rest(std::move(why.why), why.absence, now);
 }
 
 void node_session::rest(std::string why, std::optional<answer> absence,
                         core::time_point now) noexcept {
-  state_ = state::resting;
-  scheduler_.set_timeout(*this, now + backoff_.next(scheduler_.jitter()));
+  connector_.rest(now);
   disconnect(std::move(why), absence, now);
 }
 
 void node_session::stop(core::time_point now) noexcept {
-  state_ = state::idle;
-  scheduler_.timers().clear(*this);
+  connector_.stop();
   disconnect("the lock_manager was closed", answer::unreachable, now);
 }
 
-// Without an absence, the node keeps its state in the table.
+// Without an absence, the server keeps its state in the table.
 void node_session::disconnect(std::string why, std::optional<answer> absence,
                               core::time_point now) noexcept {
-  connection_.close();
+  is_up_ = false;
   pipeline_.close();
   subscriber_.stop();
   last_error_ = std::move(why);
-  core::node_table::effects gone;
-  if (absence) gone = table_.on_down(id_, *absence);
-  queues_.silent.erase(id_);
-  queues_.subscribed.erase(id_);
-  queues_.loading_scripts.erase(id_);
-  publish();
+  queues_ = {.is_forbidden = queues_.is_forbidden};
   // In this order: the sender of a lost command must already know that the node is down.
-  pool_.apply(gone, now);
+  pool_.apply(
+      absence ? servers_.on_down(id_, *absence) : core::server_table::effects{.has_changed = true},
+      now);
   pipeline_.fail_all(last_error_, now);
 }
 
-void node_session::on_time(core::time_point now) noexcept {
-  switch (state_) {
-    case state::idle:
-    case state::up:
-      break;
-    case state::resolving:
-      fail({settings_.credentials ? "the credentials did not come in time"
-                                  : "the name was not resolved in time"},
-           now);
-      break;
-    case state::connecting:
-      on_broken({connection_.why_not_connected()}, now);
-      break;
-    case state::setting_up:
-      fail({"the server did not answer in time: connect_timeout is over"}, now);
-      break;
-    case state::resting:
-      connect(now);
-      break;
-  }
-}
+// ---- Replies ----
 
 void node_session::on_script_error(const core::command& c, const redisReply& error,
                                    core::time_point now) noexcept {
   const std::string_view text = protocol::text_of(error);
   status_.count_error(id_, text);
   if (!protocol::is_denied(error)) return;
-  if (protocol::rejects_credentials(text) && credentials_may_change()) {
-    fail(protocol::refused("authentication", error), now);  // they expired on an open connection
+  if (protocol::refusal why = protocol::refused("authentication", error); may_pass(why)) {
+    fail(std::move(why), now);  // the credentials expired on an open connection
   } else if (c.what == core::verb::join) {
     last_error_ = "the fair queue: " + std::string(text);
     server_.allows_queues = false;
-    mark(queues_.forbidden, true, now);
+    mark(queues_.is_forbidden, true, now);
   }
 }
 
 void node_session::on_script_reply(const protocol::node_reply& r, core::time_point now) noexcept {
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
-  backoff_.reset();  // a handshake alone does not prove that the server works
-  if (queues_.silent.contains(id_)) mark(queues_.silent, false, now);
+  connector_.backoff().reset();  // a handshake alone does not prove that the server works
+  if (queues_.is_silent) mark(queues_.is_silent, false, now);
 }
 
 bool node_session::on_clock(const std::optional<core::clock_sample>& sample,
                             core::time_point now) noexcept {
-  const core::node_table::effects seen =
-      sample ? table_.on_clock(id_, *sample, scheduler_.wall_ahead_of(now), now)
-             : table_.on_no_clock(id_, now);
+  if (!sample) servers_.on_no_clock(id_);
+  const core::server_table::effects seen =
+      sample ? servers_.on_clock(id_, *sample, scheduler_.wall_ahead_of(now), now)
+             : core::server_table::effects{};
   pool_.apply(seen, now);
-  return seen.stepped.contains(id_);
+  return std::ranges::count(seen.stepped, id_) > 0;
 }
 
-void node_session::on_silence(core::time_point now) noexcept { mark(queues_.silent, true, now); }
+void node_session::on_marker_error(core::vote_id v, const redisReply& error,
+                                   core::time_point now) noexcept {
+  const std::string_view text = protocol::text_of(error);
+  owner_->on_marker_error(v, text, now);
+  if (is_in_cluster() && protocol::is_redirection(error)) return on_redirected(error, now);
+  status_.count_error(id_, text);
+  if (protocol::is_denied(error)) {
+    fail(protocol::refused("the marker " + owner_->names()[v].marker_key, error), now);
+  }
+}
 
-// Changes a set of queues_, and tells the waiters if they would see a difference.
-void node_session::mark(core::node_set& set, bool is_member, core::time_point now) noexcept {
-  const core::node_view before = queues_.view(table_);
-  is_member ? set.insert(id_) : set.erase(id_);
-  const core::node_view after = queues_.view(table_);
-  if (before.queues != after.queues || before.subscribed != after.subscribed)
-    pool_.on_queues_changed(now);
+void node_session::on_redirected(const redisReply& error, core::time_point now) noexcept {
+  status_.count_error(id_, protocol::text_of(error));
+  owner_->on_redirected(now);
 }
 
 void node_session::on_role(const redisReply& reply, core::time_point now) noexcept {
@@ -286,16 +265,24 @@ void node_session::on_role(const redisReply& reply, core::time_point now) noexce
     fail({"the server's reply does not belong to the command"}, now);
     return;
   }
+  const bool outdates_markers = owner_ != nullptr && seen.replid != server_.who.replid;  // V5
   const bool promoted = server_.who.update_replication(seen);
-  if (const auto objection = server_.who.objection()) {
+  if (const auto objection = server_.who.objection(connector_.target().to)) {
     fail(*objection, now);
-  } else if (promoted) {
+  } else if (promoted || outdates_markers) {
     // Later clients may find no trace of it in INFO (D7).
-    if (settings_.guard.restarts && !settings_.read_only_setup && server_.who.has_ids()) {
+    if (settings_.guard.restarts && !settings_.read_only_setup && server_.who.has_ids() &&
+        owner_ == nullptr) {
       pipeline_.enqueue_promotion_record();
     }
-    pool_.apply(table_.on_promoted(id_, server_.who.replication(), now), now);
+    pool_.apply(servers_.on_promoted(id_, server_.who.replication(), now), now);
   }
+}
+
+// ---- Waiters ----
+
+void node_session::mark(bool& flag, bool is_set, core::time_point now) noexcept {
+  if (std::exchange(flag, is_set) != is_set) pool_.on_queues_changed(now);
 }
 
 void node_session::subscribe(const std::string& channel, core::time_point now) noexcept {
@@ -305,14 +292,20 @@ void node_session::subscribe(const std::string& channel, core::time_point now) n
 
 void node_session::start_subscriber(core::time_point now) noexcept {
   if (!is_up() || channel_.empty()) return;
-  subscriber_.start(route_.addresses[next_address_ - 1], channel_, now);
+  std::vector<std::string> channels;
+  for (const core::vote_id v : votes_) {
+    channels.push_back(std::string(owner_->names()[v].tag) + channel_);
+  }
+  if (owner_ == nullptr) channels.push_back(channel_);
+  subscriber_.listen(connector_.target(), connector_.address(), std::move(channels), now);
 }
 
-void node_session::on_subscription(bool was_listening, core::time_point now) noexcept {
-  publish();
-  if (subscriber_.is_listening() == was_listening) return;
-  mark(queues_.subscribed, !was_listening, now);
+void node_session::on_subscription(core::time_point now) noexcept {
+  pool_.publish(*this);
+  mark(queues_.is_subscribed, subscriber_.is_listening(), now);
 }
+
+// ---- Reports ----
 
 std::string node_session::why_timed_out(core::nanoseconds limit) const {
   const auto in_ms = [](core::nanoseconds t) {
@@ -324,27 +317,28 @@ std::string node_session::why_timed_out(core::nanoseconds limit) const {
          (limit < timeout ? ", cut to half the ttl: " + in_ms(limit) : "");
 }
 
-void node_session::publish() const {
+notice node_session::status() const {
   notice n;
   node_status& s = n.status;
   s.node = name_;
-  const answer absence = table_.absence(id_);
-  s.state = is_up()                                             ? node_state::up
-            : absence == answer::denied                         ? node_state::denied
-            : absence == answer::duplicate                      ? node_state::duplicate
-            : absence == answer::replica                        ? node_state::replica
-            : state_ == state::resting || state_ == state::idle ? node_state::down
-                                                                : node_state::connecting;
+  const answer absence = servers_.absence(id_);
+  const bool is_trying = connector_.is_trying() || (is_fresh() && owner_ != nullptr);
+  s.state = is_up()                        ? node_state::up
+            : absence == answer::denied    ? node_state::denied
+            : absence == answer::duplicate ? node_state::duplicate
+            : absence == answer::replica   ? node_state::replica
+            : is_trying                    ? node_state::connecting
+                                           : node_state::down;
   s.connects = connects_;
   s.verified = server_.who.is_verified();
   s.server = server_.who.server;
   s.eviction = server_.who.eviction;
   s.last_error = last_error_.empty() ? subscriber_.last_error() : last_error_;
-  const core::guard::standing standing = table_.vote(id_);
-  s.no_vote = is_up() ? standing.why : no_vote_reason::none;
-  n.guarded_until = standing.until;
+  s.entry = entry_;
+  if (!address_.host.empty()) s.address = address_.name();
   n.process = server_.who.process();
-  status_.publish(id_, std::move(n));
+  n.is_listed = owner_ == nullptr || !votes_.empty() || (is_fresh() && id_ == entry_);
+  return n;
 }
 
 }  // namespace redlock::client

@@ -5,6 +5,7 @@
 #define REDLOCK_LIB_CLIENT_WAITING_ADMISSION_QUEUE_H
 
 #include <array>
+#include <bitset>
 #include <list>
 #include <optional>
 
@@ -42,7 +43,7 @@ class admission_queue final : private timer {
     enum class stage : std::uint8_t { idle, queued, open };
     std::list<entry>::iterator at_;
     stage stage_ = stage::idle;
-    core::lane lane_ = core::lane::first;
+    core::priority priority_ = core::priority::first;
   };
 
   admission_queue(scheduler& loop, const settings& config, const node_pool& nodes,
@@ -52,12 +53,13 @@ class admission_queue final : private timer {
   admission_queue& operator=(const admission_queue&) = delete;
   ~admission_queue() { scheduler_.timers().clear(*this); }
 
-  // For a session whose next attempt belongs in this lane.
-  [[nodiscard]] core::admission_state state_for(const ticket& t, core::lane in) const noexcept;
+  // For a session whose next attempt has this priority, and whose key is in this lane.
+  [[nodiscard]] core::admission_state state_for(const ticket& t, core::priority in,
+                                                core::lane_id lane) const noexcept;
 
   // After each input of a session: its attempt waits, is open, or neither.
-  void on_queued(lock_session& s, ticket& t, core::lane in, core::time_point now);
-  void on_open(ticket& t, core::lane in, core::time_point now) noexcept;
+  void on_queued(lock_session& s, ticket& t, core::priority in, core::time_point now);
+  void on_open(ticket& t, core::priority in, core::time_point now) noexcept;
   void on_idle(ticket& t, core::time_point now) noexcept;
 
   // Opens the attempts that there is room for, up to `most`, and returns their number.
@@ -66,16 +68,16 @@ class admission_queue final : private timer {
   [[nodiscard]] bool on_iteration_end(core::time_point now) noexcept;
 
  private:
-  [[nodiscard]] std::list<entry>& lane(core::lane in) noexcept {
-    return lanes_[static_cast<std::size_t>(in)];
+  [[nodiscard]] std::list<entry>& waiting(core::priority in) noexcept {
+    return waiting_[static_cast<std::size_t>(in)];
   }
-  [[nodiscard]] bool is_empty(core::lane in) const noexcept {
-    return lanes_[static_cast<std::size_t>(in)].empty();
+  [[nodiscard]] bool is_empty(core::priority in) const noexcept {
+    return waiting_[static_cast<std::size_t>(in)].empty();
   }
-  [[nodiscard]] core::node_set voters() const noexcept;
-  [[nodiscard]] bool has_room(core::lane in) const noexcept;
-  [[nodiscard]] std::optional<core::lane> next_lane() const noexcept;
-  [[nodiscard]] core::time_point stalls_at() const noexcept;
+  [[nodiscard]] bool has_room(core::priority in, core::lane_id lane) const noexcept;
+  [[nodiscard]] bool is_ready(core::priority in) const noexcept;
+  [[nodiscard]] std::optional<core::priority> next_priority() const noexcept;
+  [[nodiscard]] core::time_point stalls_at(core::lane_id lane) const noexcept;
   void on_time(core::time_point now) noexcept override;
 
   scheduler& scheduler_;
@@ -83,13 +85,13 @@ class admission_queue final : private timer {
   const node_pool& nodes_;
   status_cache& status_;
   handler& handler_;
-  std::array<std::list<entry>, core::lanes> lanes_;
+  std::array<std::list<entry>, core::priorities> waiting_;
   std::size_t queued_ = 0;
   std::size_t open_ = 0;
   std::size_t open_retries_ = 0;
   const ticket* admitted_ = nullptr;  // during admit()
   bool is_retry_next_ = false;
-  bool is_stalled_ = false;
+  std::bitset<core::lane_count> is_stalled_;
 };
 
 }  // namespace redlock::client

@@ -9,11 +9,11 @@ constexpr std::chrono::seconds refusals_max{60};
 
 }  // namespace
 
-bool candidacy::tolerates(const node_pool& nodes, core::time_point now) const noexcept {
+bool candidacy::tolerates(const lane_nodes& nodes, core::time_point now) const noexcept {
   return nodes.has_worked() && now - refusals_max < refused_since_;
 }
 
-void candidacy::screen(core::node_view& view, const node_pool& nodes, std::size_t quorum,
+void candidacy::screen(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
                        core::time_point now) noexcept {
   denied_login_ = view.denied;
   denied_attempt_ = denied_attempt_ & view.up;
@@ -26,7 +26,7 @@ void candidacy::screen(core::node_view& view, const node_pool& nodes, std::size_
   if (tolerates(nodes, now)) view.denied = {};
 }
 
-void candidacy::screen(core::reply& r, const node_pool& nodes, core::time_point now) noexcept {
+void candidacy::screen(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept {
   if (r.to.what != core::verb::acquire) return;
   if (core::vote_of(r.answer) != core::vote::fault) denied_attempt_.erase(r.to.node);
   if (r.answer != answer::denied) return;
@@ -34,7 +34,7 @@ void candidacy::screen(core::reply& r, const node_pool& nodes, core::time_point 
   if (tolerates(nodes, now)) r.answer = answer::error;
 }
 
-std::optional<failure> candidacy::take_news(const node_pool& nodes) {
+std::optional<failure> candidacy::take_news(const lane_nodes& nodes) {
   if (!std::exchange(has_news_, false)) return {};
   std::vector<node_answer> refusing;
   for (const core::node_id n : denied_login_ | denied_attempt_) {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "client/nodes/node_pool.h"
+#include "client/nodes/lane_nodes.h"
 #include "redlock/failure.h"
 
 namespace redlock::client {
@@ -20,15 +20,15 @@ class candidacy {
   [[nodiscard]] std::string_view label() const noexcept { return label_; }  // empty: the client's
 
   // While refusals are tolerated, these two turn them into faults that end no wait.
-  void screen(core::node_view& view, const node_pool& nodes, std::size_t quorum,
+  void screen(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
               core::time_point now) noexcept;
-  void screen(core::reply& r, const node_pool& nodes, core::time_point now) noexcept;
+  void screen(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept;
 
   // Returns the cause, once each time that refusals begin to prevent a quorum.
-  [[nodiscard]] std::optional<failure> take_news(const node_pool& nodes);
+  [[nodiscard]] std::optional<failure> take_news(const lane_nodes& nodes);
 
  private:
-  [[nodiscard]] bool tolerates(const node_pool& nodes, core::time_point now) const noexcept;
+  [[nodiscard]] bool tolerates(const lane_nodes& nodes, core::time_point now) const noexcept;
 
   const std::string label_;
   core::node_set denied_login_, denied_attempt_;

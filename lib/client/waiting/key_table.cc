@@ -23,9 +23,10 @@ void let_readers_attempt(key_table::entry& e, core::time_point now) noexcept {
 
 }  // namespace
 
-key_table::entry& key_table::open(std::string key) {
+key_table::entry& key_table::open(core::lane_id lane, std::string&& key) {
   const auto [found, fresh] = all_.try_emplace(std::move(key));
   if (fresh) found->second.key = &found->first;
+  found->second.lane = lane;
   ++found->second.sessions;
   return found->second;
 }

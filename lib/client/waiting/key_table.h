@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "core/safety/lanes.h"
 #include "core/waiting/local_queue.h"
 #include "protocol/replies.h"
 
@@ -26,12 +27,13 @@ class key_table {
     core::local_queues queues;
     const std::string* key = nullptr;
     std::uint32_t sessions = 0;
+    core::lane_id lane = 0;
     bool changed = false;
     core::early_attempt invitation = core::early_attempt::none;  // to the queued readers
   };
 
   // The entry for a new session; made if there is none.
-  [[nodiscard]] entry& open(std::string key);
+  [[nodiscard]] entry& open(core::lane_id lane, std::string&& key);
   void close(entry& e) noexcept;
 
   // Puts a fair session in its local queue, if it belongs in one (W12). Returns nullopt if it may

@@ -82,7 +82,7 @@ void waiter_link::invite_readers(const context& c) noexcept {
 // A node finds a queue entry by its text, which says whether the waiter can subscribe. If that has
 // changed since the last join, the old entry is removed, without passing a turn on.
 std::optional<core::command> waiter_link::name_entry(core::command& c,
-                                                     const node_pool& nodes) noexcept {
+                                                     const lane_nodes& nodes) noexcept {
   const core::node_id n = c.node;
   const bool was_polling = polls_at_.contains(n);
   const bool had_entry = joined_at_.contains(n);

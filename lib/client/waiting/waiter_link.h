@@ -4,7 +4,7 @@
 #ifndef REDLOCK_LIB_CLIENT_WAITING_WAITER_LINK_H
 #define REDLOCK_LIB_CLIENT_WAITING_WAITER_LINK_H
 
-#include "client/nodes/node_pool.h"
+#include "client/nodes/lane_nodes.h"
 #include "client/waiting/key_table.h"
 #include "core/lock_operation.h"
 
@@ -17,7 +17,7 @@ class waiter_link {
     core::lock_operation& op;
     key_table& keys;
     key_table::entry& entry;
-    const node_pool& nodes;
+    const lane_nodes& nodes;
   };
 
   // To a waiting operation, a node that may accept the next credentials is only unreachable (D8).
@@ -48,7 +48,7 @@ class waiter_link {
 
   // Completes a join or leave. Returns a command that must be sent first, if any (W6).
   [[nodiscard]] std::optional<core::command> name_entry(core::command& c,
-                                                        const node_pool& nodes) noexcept;
+                                                        const lane_nodes& nodes) noexcept;
 
  private:
   [[nodiscard]] std::optional<core::node_id> choose_lead(const context& c) const noexcept;

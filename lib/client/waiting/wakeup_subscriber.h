@@ -2,7 +2,7 @@
 // subscribes can do nothing else). It is opened when an acquire first waits in a queue, to the
 // address that the node has found. Wake-ups are only hints: without this connection, waiters poll.
 //
-//      start()    credentials, certificates     connected           subscribed
+//      listen()   credentials, certificates     connected           subscribed
 //   off ────► asking ────────────────► connecting ───────────► greeting ───────────► listening
 //    ▲          ▲                                                  │ failed, broken, silent    │
 //    │ stop()   └─────────────────────────────── pause over ── resting ◄───────────────────────┘
@@ -12,6 +12,7 @@
 #define REDLOCK_LIB_CLIENT_WAITING_WAKEUP_SUBSCRIBER_H
 
 #include <string>
+#include <vector>
 
 #include "client/nodes/connection.h"
 #include "client/nodes/reconnect_backoff.h"
@@ -30,20 +31,22 @@ class wakeup_subscriber final : public timer, private connection::user {
   class handler {
    public:
     // is_listening() or last_error() has changed.
-    virtual void on_subscription(bool was_listening, core::time_point now) noexcept = 0;
+    virtual void on_subscription(core::time_point now) noexcept = 0;
     virtual void on_wakeup(const protocol::call_message& m, core::time_point now) noexcept = 0;
 
    protected:
     ~handler() = default;
   };
 
-  wakeup_subscriber(scheduler& loop, const settings& config, core::node_id of, handler& h);
+  wakeup_subscriber(scheduler& loop, const settings& config, handler& h);
   wakeup_subscriber(const wakeup_subscriber&) = delete;
   wakeup_subscriber& operator=(const wakeup_subscriber&) = delete;
   ~wakeup_subscriber();
 
-  // No-op if it is on.
-  void start(const std::any& to, const std::string& channel, core::time_point now) noexcept;
+  // If it is on, only adds the channels. Their names lack the prefix. A cluster node has one for
+  // each of its slots (V10).
+  void listen(const platform::route_request& to, const std::any& address,
+              std::vector<std::string> channels, core::time_point now) noexcept;
   void stop() noexcept;
 
   [[nodiscard]] bool is_denied() const noexcept { return is_denied_; }
@@ -61,6 +64,11 @@ class wakeup_subscriber final : public timer, private connection::user {
   void open(platform::route found, core::time_point now) noexcept;
   void on_broken(protocol::refusal why, core::time_point now) noexcept override;
   void on_message(const redisReply& reply, core::time_point now) noexcept;
+  void append_subscriptions();
+  void subscribe_again_soon(core::time_point now) noexcept;
+  [[nodiscard]] bool is_in_cluster() const noexcept {
+    return target_.to.topology == topology::cluster;
+  }
   void ping(core::time_point now) noexcept;
   void rest(std::string why, bool for_good, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
@@ -68,17 +76,18 @@ class wakeup_subscriber final : public timer, private connection::user {
   scheduler& scheduler_;
   const settings& settings_;
   handler& handler_;
-  const core::node_id node_;
   state state_ = state::off;
+  platform::route_request target_;
   std::any address_;
-  std::string channel_;
+  std::vector<std::string> channels_;
   credentials who_;
   std::string last_error_;
   reconnect_backoff backoff_;
   core::time_point pinged_at_{};
-  bool is_denied_ = false;    // by the last attempt to subscribe
-  bool asks_ = false;         // on a thread of its own
-  std::uint8_t greeted_ = 0;  // replies so far to what on_connected() sends
+  bool is_denied_ = false;      // by the last attempt to subscribe
+  bool lacks_channel_ = false;  // the server has refused or ended a subscription
+  bool asks_ = false;           // on a thread of its own
+  std::uint8_t greeted_ = 0;    // replies so far to what on_connected() sends
   connection connection_;
 };
 

@@ -23,6 +23,7 @@ nanoseconds rise(time_point at) noexcept { return at.time_since_epoch() / rate_b
 
 void guard::on_set_up(const introduction& server, time_point now) noexcept {
   durable_ = server.durable;
+  has_markers_ = server.has_markers;
   const bool was_seen = std::exchange(was_seen_, true);
   if (!server.spoke) {
     // Any new connection may lead to another process.
@@ -107,13 +108,14 @@ guard::standing guard::vote() const noexcept {
     if (until > worst.until) worst = {why, until};
   };
   const nanoseconds longest = length();
-  if (config_.restarts && !durable_) {
+  const bool guards_restarts = config_.restarts && !has_markers_;
+  if (guards_restarts && !durable_) {
     const auto age = std::chrono::ceil<std::chrono::seconds>(longest) + std::chrono::seconds{1};
     if (born_by_) extend(no_vote_reason::restarted, *born_by_ + age);
     if (changed_) extend(no_vote_reason::restarted, *changed_ + longest);
   }
   // Durability does not help where another server may have taken its place (D3).
-  if (config_.restarts && promoted_) extend(no_vote_reason::promoted, *promoted_ + longest);
+  if (guards_restarts && promoted_) extend(no_vote_reason::promoted, *promoted_ + longest);
   if (stepped_) extend(no_vote_reason::clock_stepped, *stepped_ + longest);
   const time_point verified_until = worst.until;
 

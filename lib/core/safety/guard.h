@@ -17,14 +17,24 @@ namespace redlock::core {
 // How often a node's clock is sampled. It counts as unwatched after a second without a sample (D4).
 inline constexpr nanoseconds sample_every = milliseconds{800};
 
+// For how long a poll of the witnesses confirms an owner (V4). All clients must use the same time.
+inline constexpr milliseconds default_witness_window{3000};
+
 // The settings of the guards of one lock_manager.
 struct guard_config {
-  bool restarts = true;     // D3
+  bool restarts = true;     // D3, V7
   bool clocks = true;       // D4
   milliseconds max_ttl{0};  // that the guards cover (D6)
   double drift_factor = 0.01;
   nanoseconds max_clock_offset{0};
   milliseconds attempt_limit = default_attempt_limit;  // G8
+  milliseconds witness_window = default_witness_window;
+  bool writes_markers = true;
+
+  // 800 ms, so that a confirmation outlasts two lost polls.
+  [[nodiscard]] nanoseconds poll_every() const noexcept {
+    return nanoseconds{witness_window} * 4 / 15;
+  }
 };
 
 // What a server said about itself when a connection was set up.
@@ -38,6 +48,7 @@ struct introduction {
   bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
   // The least age of its promotion record, if it has one for this process (D7).
   std::optional<nanoseconds> record_age = {};
+  bool has_markers = false;  // they take the place of D3 (V5)
 };
 
 // A node's clock showed `shown` at some instant between `sent` and `received`.
@@ -62,6 +73,7 @@ class guard {
     time_point until{};
     time_point adoptions_until{};  // the same, if being unverified were no reason (T3)
     renewal_guard renewals = {};
+    owner_guard ownership = owner_guard::none;  // set by vote_guard
   };
 
   explicit guard(const guard_config& t) noexcept : config_(t) {}
@@ -101,6 +113,7 @@ class guard {
 
   // D3
   bool durable_ = false;
+  bool has_markers_ = false;
   bool was_seen_ = false;  // in any state: a later promotion is one that we saw ourselves
   std::optional<time_point> born_by_;    // by its own uptime, it has run since then
   std::optional<time_point> changed_;    // when we saw that it is another process than before

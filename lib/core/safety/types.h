@@ -103,6 +103,8 @@ struct node_availability {
 
   // The nodes that commands may be sent to.
   [[nodiscard]] constexpr node_set reachable() const noexcept { return up | fresh; }
+
+  friend bool operator==(const node_availability&, const node_availability&) = default;
 };
 
 // Drawn once from the system's random source. With an attempt number, it forms a token (T1).

@@ -94,12 +94,12 @@ class acquire_scheduler {
   [[nodiscard]] bool is_early() const noexcept { return early_ != early_attempt::none; }
   [[nodiscard]] time_point started() const noexcept { return started_; }
   [[nodiscard]] bool awaits_admission() const noexcept { return awaits_admission_; }
-  // The lane of the next attempt.
-  [[nodiscard]] lane next_lane() const noexcept {
-    if (is_urgent_ || waiter_.where() == waiter_fsm::state::woken) return lane::urgent;
+  // The priority of the next attempt.
+  [[nodiscard]] priority next_priority() const noexcept {
+    if (is_urgent_ || waiter_.where() == waiter_fsm::state::woken) return priority::urgent;
     const bool waits = config_->wait > nanoseconds{0} && lock_.purpose() == lock_purpose::acquire;
     const bool is_retry = is_early() ? early_ == early_attempt::reentry : waits && attempts() > 0;
-    return is_retry ? lane::retry : lane::first;
+    return is_retry ? priority::retry : priority::first;
   }
   // It is waiting for the lock or for the nodes, and not merely for the result of a try.
   [[nodiscard]] bool is_waiting() const noexcept {

@@ -8,13 +8,13 @@
 
 namespace redlock::core {
 
-// Each lane of the queue is first in, first out.
-enum class lane : std::uint8_t {
+// Attempts of one priority leave the queue in arrival order.
+enum class priority : std::uint8_t {
   urgent,  // a waiter whose turn has come, and an attempt that is reopened
   first,   // first attempts, and the early attempts of readers
   retry,   // other attempts of a waiter
 };
-inline constexpr std::size_t lanes = 3;
+inline constexpr std::size_t priorities = 3;
 
 struct admission_state {
   bool has_room = true;     // for the operation's next attempt

@@ -11,18 +11,12 @@
 #include <string_view>
 #include <vector>
 
+#include "core/safety/hash.h"
 #include "core/safety/node_table.h"
 
 namespace redlock::core {
 
-// FNV-1a, 64 bits: of the identity of a node, and of a lock key.
-[[nodiscard]] constexpr std::uint64_t hash_of(std::string_view text) noexcept {
-  std::uint64_t h = 14695981039346656037U;
-  for (const char c : text) h = (h ^ static_cast<unsigned char>(c)) * 1099511628211U;
-  return h;
-}
-
-// Mixes the two hashes. All clients must compute the same weight.
+// Mixes the hashes of a node's identity and a lock key. All clients must compute the same weight.
 [[nodiscard]] constexpr std::uint64_t lead_weight(std::uint64_t identity,
                                                   std::uint64_t key) noexcept {
   std::uint64_t h = identity ^ std::rotl(key, 32);
@@ -45,7 +39,7 @@ struct queue_nodes {
   node_set silent = {};              // have not replied for a node timeout
   node_set forbidden = {};           // deny the list commands
   node_set subscribed = {};
-  node_set loading_scripts = {};  // in their first handshake
+  node_set loading_scripts = {};  // in their first handshake, or they need time to be found
 
   [[nodiscard]] node_view view(const node_table& table) const noexcept {
     return {table.known(),

@@ -12,9 +12,10 @@ local dead_waiters_max = 32
 local readers_woken_max = 1024
 
 -- An entry is "base channel" and then the mode, unless that is 'w'. The channel is '0' if the
--- waiter cannot subscribe. Such a waiter finds its reservation when it polls.
+-- waiter cannot subscribe. Such a waiter finds its reservation when it polls. In a cluster, the
+-- channel starts with the lock's hash tag.
 local function parse_waiter(entry)
-  local base, channel = string.match(entry, '^(%x+) (%x+)')
+  local base, channel = string.match(entry, '^(%x+) ([%w{}]+)')
   return {base = base or '', channel = channel, mode = string.match(entry, ' ([rp]%d*)$') or 'w'}
 end
 
@@ -38,6 +39,9 @@ end
 local function deliver(waiter, message)
   if waiter.channel == '0' then return true end
   local channel = 'redlock-wake:' .. waiter.channel
+  if string.sub(waiter.channel, 1, 1) == '{' then  -- V10
+    return redis.call('SPUBLISH', channel, message) > 0
+  end
   local receivers = redis.call('PUBLISH', channel, message)
   if receivers == 0 then return false end
   local subscribers = count_subscribers(channel) or

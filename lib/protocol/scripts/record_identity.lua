@@ -1,5 +1,5 @@
--- record_promotion: records when a client first saw this server as a promoted replica (D7).
--- KEYS[1] the record, "run_id master_replid ms"; ARGV[1] "run_id master_replid".
+-- Records since when a server has had an identity: the promotion record (D7), or a marker (V5).
+-- KEYS[1] the record, "identity ms"; ARGV[1] the identity.
 -- Returns the age of the record in ms by the node's clock, rounded down; 0 for a new record.
 local clock = redis.call('TIME')
 local now = clock[1] * 1000 + math.floor(clock[2] / 1000)

@@ -1,0 +1,84 @@
+#include "api/config/topology.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "util/typed_text.h"
+
+namespace redlock::detail {
+namespace {
+
+constexpr std::size_t group_name_bytes_max = 256;
+
+bool is_visible_text(std::string_view text) {
+  return std::ranges::all_of(text, [](unsigned char c) { return c > ' ' && c != 0x7f; });
+}
+
+std::string addresses_error(const endpoint& e) {
+  if (!e.unix_path.empty()) return "Sentinel and Cluster need TCP addresses, not a unix socket";
+  if (e.more_addresses.size() >= nodes_max) return "there are more than 30 addr parameters";
+  std::vector<server_address> all = e.more_addresses;
+  all.push_back({e.host, e.port});
+  for (server_address& one : all) {
+    if (one.host.empty() || !is_visible_text(one.host) || one.port == 0) {
+      return "an address of a Sentinel or cluster node lacks its host or port";
+    }
+    one.host = util::lower_case(one.host);
+  }
+  // A second address adds no witness, and would raise the majority.
+  for (const server_address& one : all) {
+    if (e.topology == topology::sentinel && std::ranges::count(all, one) > 1) {
+      return "the Sentinel " + one.name() + " is listed twice";
+    }
+  }
+  return {};
+}
+
+std::string sentinel_error(const endpoint& e) {
+  if (e.master_name.empty())
+    return "the group's name is missing: " +
+           std::string(topology_forms.substr(0, topology_forms.find(',')));
+  if (!is_visible_text(e.master_name) || e.master_name.size() > group_name_bytes_max) {
+    return "the group's name has white space, a control character or more than 256 bytes";
+  }
+  if (!e.sentinel_username.empty() && e.sentinel_password.empty()) {
+    return "sentinel_username needs a sentinel_password";
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string topology_error(const endpoint& e) {
+  const bool has_sentinel_settings =
+      !e.master_name.empty() || !e.sentinel_username.empty() || !e.sentinel_password.empty();
+  if (e.topology != topology::sentinel && has_sentinel_settings) {
+    return "master, sentinel_username and sentinel_password are for redis+sentinel:// only";
+  }
+  if (e.topology != topology::cluster && e.votes != 0) return "votes is for redis+cluster:// only";
+  if (e.topology == topology::standalone) {
+    return e.more_addresses.empty() ? "" : "a standalone node has only one address";
+  }
+  if (e.durable)
+    return "durable=1 is for standalone nodes: a replica may lack what its master saved";
+  if (std::string wrong = addresses_error(e); !wrong.empty()) return wrong;
+  if (e.topology == topology::sentinel) return sentinel_error(e);
+  if (e.votes != 1 && e.votes != 3) return std::string(votes_rule);
+  return e.database == 0 ? "" : "a Cluster has only database 0";
+}
+
+std::string topology_error(const options& o) {
+  for (const endpoint& e : o.nodes) {
+    if (std::string wrong = topology_error(e); !wrong.empty()) return wrong;
+    if (e.topology != topology::cluster) continue;
+    if (e.votes > 1 && o.nodes.size() > 1) {
+      return std::string(votes_rule) + "; name further seeds with addr=, not as nodes";
+    }
+    if (o.key_prefix.find_first_of("{}") != std::string::npos) {
+      return "options::key_prefix has a brace, which a Cluster would take for a hash tag";
+    }
+  }
+  return {};
+}
+
+}  // namespace redlock::detail

@@ -1,0 +1,43 @@
+// How the servers of a Sentinel group or a cluster are reached (V11).
+
+#include "client/settings.h"
+
+namespace redlock::client {
+namespace {
+
+bool is_numeric_host(std::string_view host) noexcept {
+  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+}
+
+}  // namespace
+
+platform::route_request settings::route_to_master(std::size_t entry,
+                                                  const server_address& at) const {
+  const endpoint& listed = nodes.at(entry);
+  platform::route_request r{.to = listed, .tls = tls};
+  r.to.host = at.host;
+  r.to.port = at.port;
+  // The callback is asked about the entry that the user knows.
+  if (credentials)
+    r.credentials = [ask = credentials, listed](const endpoint&) { return ask(listed); };
+  // Servers that announce only an IP address usually share a certificate for the listed name.
+  if (tls.server_name.empty() && is_numeric_host(at.host) && !is_numeric_host(listed.host)) {
+    r.tls.server_name = listed.host;
+  }
+  return r;
+}
+
+platform::route_request settings::route_to_witness(std::size_t entry,
+                                                   const server_address& at) const {
+  platform::route_request r = route_to_master(entry, at);
+  if (r.to.topology == topology::sentinel) {
+    r.to.username = r.to.sentinel_username;
+    r.to.password = r.to.sentinel_password;
+    r.to.database = 0;
+    r.credentials = nullptr;
+    r.tls = tls;
+  }
+  return r;
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,87 @@
+#include "core/safety/directory.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace redlock::core {
+
+// V3: a witness counts once, however many addresses lead to it.
+void directory::on_reply(witness_reply reply) {
+  check(reply.terms.size() == owners_.size());
+  const auto known = std::ranges::find(replies_, reply.from, &witness_reply::from);
+  if (known != replies_.end()) {
+    if (known->sent > reply.sent) return;
+    replies_.erase(known);
+  }
+  const auto is_older = [&reply](const witness_reply& r) { return r.sent <= reply.sent; };
+  const auto place = std::ranges::find_if(replies_, is_older);
+  replies_.insert(place, std::move(reply));
+}
+
+void directory::review(time_point now) noexcept {
+  while (!replies_.empty() && replies_.back().sent + window_ <= now) replies_.pop_back();
+  for (vote_id v = 0; v < owners_.size(); ++v) review(v, now);
+}
+
+void directory::review(vote_id v, time_point now) noexcept {
+  ownership& known = owners_[v];
+  std::optional<ownership> found;
+  for (const witness_reply& claim : replies_) {
+    const term named = claim.terms[v];
+    if (named.server == 0 || (owners_witness_ && named.server != claim.from)) continue;
+    if (found && found->of == named) continue;
+    const std::optional<ownership> confirmed = confirm(v, claim);
+    if (confirmed && found) {
+      known = {.of = known.of, .is_disputed = true};
+      return;
+    }
+    if (confirmed) found = confirmed;
+  }
+  if (found) {
+    // A confirmation lasts for its window, so that news may spread without a gap in the votes.
+    if (found->of == known.of) {
+      found->confirmed_until = std::max(found->confirmed_until, known.confirmed_until);
+    }
+    known = *found;
+  } else if (now < known.confirmed_until) {
+    known.attested_since.reset();
+  } else {
+    known = {.of = best_guess(v)};
+  }
+}
+
+// In a cluster, `claim` is the owner's own reply.
+std::optional<ownership> directory::confirm(vote_id v, const witness_reply& claim) const noexcept {
+  const std::size_t majority = claim.witnesses / 2 + 1;
+  // V6: an old and a new owner could each count themselves, and share no witness.
+  const std::size_t others_needed = std::min(majority, claim.witnesses - (owners_witness_ ? 1 : 0));
+  ownership result{.of = claim.terms[v]};
+  if (others_needed == 0) result.attested_since = claim.sent;
+  std::size_t all = 0;
+  std::size_t others = 0;
+  for (const witness_reply& r : replies_) {
+    if (!r.is_witness || r.masters != claim.masters || r.terms[v] != result.of) continue;
+    if (++all == majority) result.confirmed_until = r.sent + window_;
+    if (r.from != result.of.server && ++others == others_needed) result.attested_since = r.sent;
+  }
+  if (all < majority) return {};
+  if (owners_witness_) {
+    result.confirmed_until = std::min(result.confirmed_until, claim.sent + window_);
+  }
+  return result;
+}
+
+// This only decides where releases go, and which server the client connects to.
+term directory::best_guess(vote_id v) const noexcept {
+  const term known = owners_[v].of;
+  term best;
+  for (const witness_reply& r : replies_) {
+    const term named = r.terms[v];
+    const bool is_better = best.server == 0 || named.epoch > best.epoch ||
+                           (named.epoch == best.epoch && named == known);
+    if (named.server != 0 && is_better) best = named;
+  }
+  return best.server != 0 ? best : known;
+}
+
+}  // namespace redlock::core

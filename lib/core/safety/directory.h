@@ -1,0 +1,70 @@
+// directory: which server owns each vote of a Sentinel group or a cluster, according to the
+// witnesses (V3, V4, V6). A replaced master cannot know that it was replaced, so only a majority of
+// the witnesses can confirm an owner.
+
+#ifndef REDLOCK_LIB_CORE_SAFETY_DIRECTORY_H
+#define REDLOCK_LIB_CORE_SAFETY_DIRECTORY_H
+
+#include <optional>
+#include <vector>
+
+#include "core/safety/lanes.h"
+#include "core/safety/types.h"
+
+namespace redlock::core {
+
+// One server's time as the owner of a vote. IDs are hashed to numbers.
+struct term {
+  std::uint64_t server = 0;  // its node ID in a cluster, else its run ID; 0: none
+  std::uint64_t epoch = 0;
+
+  friend bool operator==(term, term) = default;
+};
+
+// The reply to one poll.
+struct witness_reply {
+  std::uint64_t from = 0;
+  time_point sent{};          // when the poll was
+  bool is_witness = true;     // false for a cluster node without slots
+  std::size_t witnesses = 0;  // the listed Sentinels, or the masters with slots that it knows
+  std::uint64_t masters = 0;  // identifies the list of those masters
+  std::vector<term> terms;    // by vote
+};
+
+struct ownership {
+  term of;                       // if unconfirmed, the best guess
+  time_point confirmed_until{};  // V4
+  // Enough witnesses besides the owner have named it, in answer to polls sent since then (V6).
+  std::optional<time_point> attested_since = {};
+  bool is_disputed = false;  // two majorities name different owners
+};
+
+class directory {
+ public:
+  // `window`: for how long a poll confirms a term. `owners_witness`: true for a cluster.
+  directory(std::size_t votes, nanoseconds window, bool owners_witness)
+      : window_(window), owners_witness_(owners_witness), owners_(votes) {}
+
+  // Takes effect with the next review(). REQUIRES: it has a term for each vote.
+  void on_reply(witness_reply reply);
+  void review(time_point now) noexcept;
+
+  [[nodiscard]] const ownership& owner(vote_id v) const noexcept { return owners_[v]; }
+  // Whether any reply was recent at the last review().
+  [[nodiscard]] bool has_replies() const noexcept { return !replies_.empty(); }
+
+ private:
+  void review(vote_id v, time_point now) noexcept;
+  [[nodiscard]] std::optional<ownership> confirm(vote_id v,
+                                                 const witness_reply& claim) const noexcept;
+  [[nodiscard]] term best_guess(vote_id v) const noexcept;
+
+  nanoseconds window_;
+  bool owners_witness_;
+  std::vector<witness_reply> replies_;  // one for each server, the latest poll first
+  std::vector<ownership> owners_;
+};
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_SAFETY_DIRECTORY_H

@@ -1,0 +1,189 @@
+#include "core/safety/server_table.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace redlock::core {
+
+server_table::server_table(std::size_t entries, const guard_config& config) : config_(config) {
+  for (std::size_t entry = 0; entry < entries; ++entry) add(entry);
+}
+
+server_id server_table::add(std::size_t entry) {
+  servers_.push_back({.entry = entry, .guard = guard(config_)});
+  offsets_.reserve(servers_.size());
+  return static_cast<server_id>(servers_.size() - 1);
+}
+
+// The difference between two servers' clocks is no step. The process stays known, for D1.
+void server_table::on_moved(server_id s, bool has_address) noexcept {
+  check(servers_[s].state != server_state::up);
+  servers_[s].has_address = has_address;
+  servers_[s].guard = guard(config_);
+  servers_[s].heard = {};
+}
+
+// What is known of a server goes with it from one address to another (D1).
+void server_table::on_introduced(server_id s, std::uint64_t process) noexcept {
+  servers_[s].process = process;
+  const record& latest = servers_[latest_of_server(s)];
+  servers_[s].guard = latest.guard;
+  servers_[s].told_process = latest.told_process;
+  servers_[s].told_replication = latest.told_replication;
+}
+
+server_id server_table::latest_of_server(server_id s) const noexcept {
+  server_id latest = s;
+  for (server_id other = 0; other < servers_.size(); ++other) {
+    const record& one = servers_[other];
+    if (one.is_same_server(servers_[s]) && one.heard > servers_[latest].heard) latest = other;
+  }
+  return latest;
+}
+
+server_table::effects server_table::on_set_up(server_id s, const server& info,
+                                              const clock_sample& first, nanoseconds wall,
+                                              time_point now) noexcept {
+  record& node = servers_[s];
+  introduction self{.durable = info.durable, .has_markers = info.id != 0};
+  if (info.uptime) {
+    self.spoke = true;
+    self.uptime = *info.uptime;
+    self.changed = node.told_process != 0 && node.told_process != node.process;
+    self.promoted = info.promoted;
+    self.record_age = info.record_age;
+    self.again = info.replication == 0 || node.told_replication != info.replication;
+    node.told_process = node.process;
+    node.told_replication = info.replication;
+  }
+  node.guard.on_set_up(self, now);
+  node.id = info.id;
+  node.next_sample = now + sample_every;
+  node.absence = answer::unreachable;
+  node.state = server_state::up;
+  effects e{.connected = {s}, .has_changed = true};
+  on_sample(s, first, wall, now, e);
+  return e;
+}
+
+server_table::effects server_table::on_down(server_id s, answer why) noexcept {
+  servers_[s].state = server_state::away;
+  servers_[s].absence = why;
+  servers_[s].is_sampling = false;
+  if (why == answer::replica) servers_[s].guard.on_seen_as_replica();
+  return {.has_changed = true};
+}
+
+bool server_table::is_duplicate(server_id s) const noexcept {
+  const record& self = servers_[s];
+  if (self.state != server_state::away) return false;
+  return self.absence == answer::duplicate || std::ranges::any_of(servers_, [&](const record& r) {
+           return r.state == server_state::up && r.entry != self.entry && r.is_same_server(self);
+         });
+}
+
+server_table::effects server_table::on_clock(server_id s, const clock_sample& sample,
+                                             nanoseconds wall, time_point now) noexcept {
+  effects e;
+  on_sample(s, sample, wall, now, e);
+  return e;
+}
+
+server_table::effects server_table::on_promoted(server_id s, std::uint64_t replication,
+                                                time_point now) noexcept {
+  servers_[s].told_replication = replication;
+  servers_[s].guard.on_promoted(now);
+  return {.has_changed = true};
+}
+
+time_point server_table::next_timer() const noexcept {
+  time_point at = never;
+  for (const record& node : servers_) {
+    if (node.state == server_state::up && !node.is_sampling) at = std::min(at, node.next_sample);
+  }
+  return at;
+}
+
+server_table::effects server_table::on_timer(time_point now) noexcept {
+  effects e;
+  for (server_id s = 0; s < servers_.size(); ++s) {
+    record& node = servers_[s];
+    if (node.state != server_state::up || node.is_sampling || now < node.next_sample) continue;
+    node.is_sampling = true;
+    node.next_sample = now + sample_every;
+    e.to_sample.push_back(s);
+  }
+  return e;
+}
+
+void server_table::on_sample(server_id s, const clock_sample& sample, nanoseconds wall,
+                             time_point now, effects& e) noexcept {
+  record& node = servers_[s];
+  node.is_sampling = false;
+  node.heard = now;
+  if (node.guard.on_sample(sample) == clock_change::forward) note_step(s, now, e);
+  if (node.guard.was_unwatched()) is_compared_ = false;
+  if (!is_compared_) compare_clocks(wall, now, e);
+}
+
+// D4: with the median of the servers sampled so far or, for a single one, the client's wall clock.
+void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
+  offsets_.clear();
+  for (server_id s = 0; s < servers_.size(); ++s) {
+    const std::optional<nanoseconds> ahead = servers_[s].guard.ahead_at_most();
+    if (ahead && latest_of_server(s) == s) offsets_.push_back(*ahead);
+  }
+  if (offsets_.empty()) return;
+  const nanoseconds median_offset = servers_.size() == 1 ? wall : lower_median(offsets_);
+  for (server_id s = 0; s < servers_.size(); ++s) {
+    if (servers_[s].guard.compare(median_offset, now)) note_step(s, now, e);
+  }
+  // The comparison is repeated after a slow sample: one of 0.8 s could hide a step of 1.7 s.
+  is_compared_ = true;
+  for (const record& node : servers_) is_compared_ = is_compared_ && !node.guard.is_vague();
+}
+
+nanoseconds server_table::wall_ahead(nanoseconds wall) const noexcept {
+  offsets_.clear();
+  for (server_id s = 0; s < servers_.size(); ++s) {
+    if (servers_[s].has_address) offsets_.push_back(wall_ahead(s, wall));
+  }
+  return offsets_.empty() ? wall : lower_median(offsets_);
+}
+
+void server_table::note_step(server_id s, time_point now, effects& e) noexcept {
+  servers_[s].next_sample = now;
+  e.stepped.push_back(s);
+  e.has_changed = true;
+}
+
+bool server_table::may_have_voted_behind(server_id s) const noexcept {
+  const record& self = servers_[s];
+  return std::ranges::any_of(servers_, [&self](const record& other) {
+    return other.entry > self.entry && other.is_same_server(self);
+  });
+}
+
+server_table::admission server_table::admit(server_id s, const server_list& busy,
+                                            std::uint32_t tries) const {
+  const auto is_busy = [&busy](server_id one) { return std::ranges::count(busy, one) > 0; };
+  check(!is_busy(s) || !may_have_voted_behind(s));
+  constexpr std::uint32_t tries_max = 5;
+  const record& self = servers_[s];
+  for (server_id other = 0; other < servers_.size(); ++other) {
+    const record& one = servers_[other];
+    if (one.entry < self.entry && one.is_same_server(self)) return {.duplicate_of = other};
+  }
+  admission a;
+  for (server_id other = 0; other < servers_.size() && !a.still; ++other) {
+    const record& one = servers_[other];
+    if (one.state != server_state::up || one.entry <= self.entry || !one.is_same_server(self)) {
+      continue;
+    }
+    if (!is_busy(other) || tries >= tries_max) a.displaced.push_back(other);
+    if (is_busy(other)) a.still = other;
+  }
+  return a;
+}
+
+}  // namespace redlock::core

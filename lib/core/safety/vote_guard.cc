@@ -1,0 +1,74 @@
+#include "core/safety/vote_guard.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace redlock::core {
+namespace {
+
+// Longer than any guard, and far from an overflow.
+constexpr milliseconds marker_age_max = std::chrono::hours{24 * 365 * 10};
+
+constexpr guard::standing no_vote(owner_guard why) noexcept {
+  return {no_vote_reason::unverified, never, never, {never, never}, why};
+}
+
+}  // namespace
+
+// V5. A marker other than the known one voids the votes even if it is valid, since they may have
+// been given before it was written.
+vote_guard::reading vote_guard::on_marker(const server_identity& server, std::optional<marker> read,
+                                          const clock_sample& s) noexcept {
+  const auto shown = std::chrono::floor<milliseconds>(s.shown);
+  if (read && (read->written > shown || read->of.process != server.process)) read.reset();
+  read_for_ = expected(server);
+  if (read == marker_) return {.counts = is_marked(server) && is_confirmed(server, s.received)};
+  if (is_marked(server)) invalid_since_ = s.received;
+  marker_ = read;
+  if (read) {
+    const milliseconds least_age = shown - read->written - milliseconds{1};
+    marked_by_ = s.received - std::clamp(least_age, milliseconds{0}, marker_age_max);
+  }
+  return {.is_new = true};
+}
+
+vote_guard::task vote_guard::take_task(const server_identity& server, time_point now) noexcept {
+  if (server.id != owner_.of.server || is_marked(server)) return task::none;
+  // V6. Older polls would be safe, but another client may have written the marker for a newer term.
+  const bool may_write = config_->writes_markers && owner_.attested_since >= invalid_since_;
+  const bool writes = may_write && read_for_ == expected(server) && now >= next_write_;
+  const bool is_first = std::exchange(asked_for_, expected(server)) != expected(server);
+  if (!writes && !is_first && now < next_read_) return task::none;
+  next_read_ = now + config_->poll_every();
+  if (writes) next_write_ = next_read_;
+  return writes ? task::write_marker : task::read_marker;
+}
+
+guard::standing vote_guard::vote(const server_identity& server, guard::standing clock,
+                                 time_point now) const noexcept {
+  if (!is_confirmed(server, now)) return no_vote(owner_guard::unconfirmed);
+  if (!is_marked(server)) return no_vote(owner_guard::unmarked);
+  // V7: the previous owner may vote for one more window. A forward step makes a marker look older,
+  // so the same wait follows a step.
+  const milliseconds window = config_->witness_window;
+  const auto with_drift = [this](milliseconds t) { return t + drift_of(t, config_->drift_factor); };
+  if (clock.why != no_vote_reason::none) {
+    clock.until += with_drift(window);
+    clock.renewals.until += with_drift(window);
+  }
+  if (config_->restarts) {
+    const time_point acquires = marked_by_ + with_drift(window + config_->max_ttl);
+    const time_point renewals = marked_by_ + with_drift(window + config_->attempt_limit);
+    if (acquires > clock.until) {
+      clock.why = no_vote_reason::promoted;
+      clock.ownership = owner_guard::new_owner;
+      clock.until = acquires;
+    }
+    clock.renewals.until = std::max(clock.renewals.until, std::min(renewals, acquires));
+  }
+  clock.adoptions_until = clock.until;
+  clock.renewals.until_if_kept = clock.renewals.until;
+  return clock;
+}
+
+}  // namespace redlock::core

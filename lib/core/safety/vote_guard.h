@@ -1,0 +1,87 @@
+// vote_guard: when one vote of a Sentinel group or a cluster counts. The witnesses must confirm its
+// server as the owner (V4), and its marker must name that owner (V5) and be old enough (V7).
+
+#ifndef REDLOCK_LIB_CORE_SAFETY_VOTE_GUARD_H
+#define REDLOCK_LIB_CORE_SAFETY_VOTE_GUARD_H
+
+#include <optional>
+
+#include "core/safety/directory.h"
+#include "core/safety/guard.h"
+
+namespace redlock::core {
+
+// What a server has said on the voting connection. IDs are hashed to numbers; 0: it did not say.
+struct server_identity {
+  std::uint64_t id = 0;  // as witnesses name it
+  std::uint64_t process = 0;
+  std::uint64_t replication = 0;
+};
+
+// Says since when a server process has owned a vote, without a break in its data.
+struct marker {
+  struct identity {
+    std::uint64_t process = 0;
+    std::uint64_t replication = 0;
+    std::uint64_t epoch = 0;
+
+    friend bool operator==(const identity&, const identity&) = default;
+  };
+  identity of;
+  milliseconds written{0};  // by the server's clock, since 1970
+
+  friend bool operator==(const marker&, const marker&) = default;
+};
+
+// The functions take the identity of the server that the vote is sent to.
+class vote_guard {
+ public:
+  enum class task : std::uint8_t { none, read_marker, write_marker };
+
+  // The configuration must outlive the guard.
+  explicit vote_guard(const guard_config& config) noexcept : config_(&config) {}
+
+  void on_owner(const ownership& owner) noexcept { owner_ = owner; }
+  [[nodiscard]] const ownership& owner() const noexcept { return owner_; }
+
+  struct reading {
+    bool counts = false;  // the votes that the server gave before it
+    bool is_new = false;  // vote() may have changed
+  };
+  // `read` is empty if the marker is missing or malformed. `s` follows it on the same connection.
+  reading on_marker(const server_identity& server, std::optional<marker> read,
+                    const clock_sample& s) noexcept;
+
+  // What the client must do now to get a marker. A write is followed by a read.
+  [[nodiscard]] task take_task(const server_identity& server, time_point now) noexcept;
+
+  // `clock`: the standing of the server by D4.
+  [[nodiscard]] guard::standing vote(const server_identity& server, guard::standing clock,
+                                     time_point now) const noexcept;
+
+  [[nodiscard]] bool is_confirmed(const server_identity& server, time_point now) const noexcept {
+    return server.id == owner_.of.server && now < owner_.confirmed_until;
+  }
+  [[nodiscard]] bool is_marked(const server_identity& server) const noexcept {
+    return marker_ && marker_->of == expected(server);
+  }
+
+ private:
+  [[nodiscard]] marker::identity expected(const server_identity& server) const noexcept {
+    return {server.process, server.replication, owner_.of.epoch};
+  }
+
+  const guard_config* config_;
+  ownership owner_;
+  std::optional<marker> marker_;  // as last read
+  time_point marked_by_{};        // it was written no later than this
+  time_point invalid_since_{};    // when a valid marker was last found changed
+  marker::identity asked_for_;    // what was expected at the last task, and at the last read
+  marker::identity read_for_;
+  time_point next_read_{};
+  time_point next_write_{};
+};
+
+}  // namespace redlock::core
+
+#endif  // REDLOCK_LIB_CORE_SAFETY_VOTE_GUARD_H

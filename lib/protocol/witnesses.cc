@@ -1,0 +1,141 @@
+#include "protocol/witnesses.h"
+
+#include <hiredis/hiredis.h>
+
+#include <algorithm>
+#include <string>
+
+#include "core/safety/hash.h"
+#include "protocol/reader.h"
+#include "util/number.h"
+#include "util/words.h"
+
+namespace redlock::protocol {
+namespace {
+
+using util::take_word;
+
+// Empty unless both parts are usable. Hosts appear in messages, so they must be plain text.
+server_address announced_address(std::string_view host, std::string_view port) {
+  constexpr std::size_t host_bytes_max = 255;
+  constexpr std::string_view allowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:%";
+  const std::uint16_t number = util::number_in<std::uint16_t>(port).value_or(0);
+  const bool is_plain =
+      host.size() <= host_bytes_max && host.find_first_not_of(allowed) == host.npos;
+  if (number == 0 || host.empty() || !is_plain) return {};
+  return {std::string(host), number};
+}
+
+// "id ip:port@bus[,hostname[,more]] flags master ping pong epoch link slots…"
+struct cluster_line {
+  explicit cluster_line(std::string_view line)
+      : id(take_word(line, ' ')), where(take_word(line, ' ')), flags(take_word(line, ' ')) {
+    for (int skipped = 0; skipped < 3; ++skipped) take_word(line, ' ');
+    epoch = util::number_in<std::uint64_t>(take_word(line, ' '));
+    take_word(line, ' ');
+    slots = line.substr(0, line.find('['));  // the rest names the slots that are being migrated
+  }
+
+  [[nodiscard]] bool has_flag(std::string_view flag) const noexcept {
+    for (std::string_view rest = flags; !rest.empty();) {
+      if (take_word(rest, ',') == flag) return true;
+    }
+    return false;
+  }
+
+  // V11: the hostname if there is one.
+  [[nodiscard]] server_address address(std::string_view default_host) const {
+    std::string_view rest = where;
+    std::string_view socket = take_word(rest, ',');
+    socket = take_word(socket, '@');
+    std::string_view host = take_word(rest, ',');
+    const std::size_t colon = socket.rfind(':');
+    if (colon == socket.npos) return {};
+    if (host.empty() || host.find('=') != host.npos) host = socket.substr(0, colon);
+    return announced_address(host.empty() ? default_host : host, socket.substr(colon + 1));
+  }
+
+  std::string_view id, where, flags, slots;
+  std::optional<std::uint64_t> epoch;
+};
+
+// Gives the owner's term to the votes in these ranges. False if a range is malformed, or if a vote
+// has two owners.
+bool assign_slots(std::string_view ranges, core::term owner, std::span<const core::hash_slot> slots,
+                  std::vector<core::term>& terms) {
+  while (!ranges.empty()) {
+    const std::string_view range = take_word(ranges, ' ');
+    const std::size_t dash = range.find('-');
+    const auto first = util::number_in<std::uint16_t>(range.substr(0, dash));
+    const auto last = util::number_in<std::uint16_t>(range.substr(dash + 1));
+    if (!first || !last) return false;
+    for (std::size_t v = 0; v < slots.size(); ++v) {
+      if (slots[v].number < *first || slots[v].number > *last) continue;
+      if (terms[v].server != 0) return false;
+      terms[v] = owner;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<topology_report> read_sentinel_master(const redisReply& reply) {
+  const auto field = [&reply](std::string_view name) {
+    for (std::size_t i = 0; i + 1 < reply.elements; i += 2) {
+      if (text_of(*reply.element[i]) == name) return text_of(*reply.element[i + 1]);
+    }
+    return std::string_view();
+  };
+  const auto epoch = util::number_in<std::uint64_t>(field("config-epoch"));
+  if (!epoch) return {};
+  const std::string_view run_id = field("runid");
+  const core::term owner{run_id.empty() ? 0 : core::hash_of(run_id), *epoch};
+  topology_report report;
+  report.reply.terms = {owner};
+  report.masters = {{owner.server, announced_address(field("ip"), field("port"))}};
+  return report;
+}
+
+std::optional<topology_report> read_cluster_nodes(std::string_view text,
+                                                  std::span<const core::hash_slot> slots,
+                                                  const server_address& asked) {
+  topology_report report;
+  core::witness_reply& reply = report.reply;
+  reply.terms.resize(slots.size());
+  std::vector<std::string_view> masters;
+  while (!text.empty()) {
+    std::string_view row = take_word(text, '\n');
+    if (row.ends_with('\r')) row.remove_suffix(1);
+    if (row.empty()) continue;
+    const cluster_line line(row);
+    const bool is_self = line.has_flag("myself");
+    if (line.id.empty() || !line.epoch || (is_self && reply.from != 0)) return {};
+    const bool has_slots = line.has_flag("master") && !line.slots.empty();
+    const core::term owner{core::hash_of(line.id), *line.epoch};
+    server_address address = line.address(is_self ? std::string_view(asked.host) : "");
+    if (is_self) {
+      reply.from = owner.server;
+      reply.is_witness = has_slots;
+    }
+    if (has_slots) {
+      if (masters.size() == cluster_masters_max) return {};
+      if (!assign_slots(line.slots, owner, slots, reply.terms)) return {};
+      masters.push_back(line.id);
+      report.masters.push_back({owner.server, std::move(address)});
+    } else if (line.has_flag("slave") && !address.host.empty() &&
+               report.replicas.size() < replicas_kept_max) {
+      report.replicas.push_back(std::move(address));
+    }
+  }
+  std::ranges::sort(masters);
+  if (reply.from == 0 || std::ranges::adjacent_find(masters) != masters.end()) return {};
+  std::string list;
+  for (const std::string_view id : masters) list.append(id).append(1, ' ');
+  reply.masters = core::hash_of(list);
+  reply.witnesses = masters.size();
+  return report;
+}
+
+}  // namespace redlock::protocol
