@@ -1,4 +1,4 @@
-// How the servers of a Sentinel group or a cluster are reached (V11).
+// How the servers of a Sentinel group or a cluster are reached.
 
 #include "client/settings.h"
 

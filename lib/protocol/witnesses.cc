@@ -44,7 +44,7 @@ struct cluster_line {
     return false;
   }
 
-  // V11: the hostname if there is one.
+  // Prefers the hostname, if there is one.
   [[nodiscard]] server_address address(std::string_view default_host) const {
     std::string_view rest = where;
     std::string_view socket = take_word(rest, ',');

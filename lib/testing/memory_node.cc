@@ -29,7 +29,7 @@ resp_value memory_node::execute(peer& from, command_words words, std::chrono::na
     return resp_value::array({resp_value::bulk("appendfsync"),
                               resp_value::bulk(state_.is_durable ? "always" : "everysec")});
   }
-  if (name == "SUBSCRIBE" && words.size() == 2) {
+  if ((name == "SUBSCRIBE" || name == "SSUBSCRIBE") && words.size() == 2) {
     const auto is_same = [&](const subscription& s) {
       return s.who == &from && s.channel == words[1];
     };
@@ -59,7 +59,9 @@ resp_value memory_node::run_data_command(command_words words) {
     return resp_value::array({resp_value::bulk(std::to_string(micros / 1'000'000)),
                               resp_value::bulk(std::to_string(micros % 1'000'000))});
   }
-  if (words[0] == "PUBLISH" && words.size() == 3) return publish(words[1], words[2]);
+  if ((words[0] == "PUBLISH" || words[0] == "SPUBLISH") && words.size() == 3) {
+    return publish(words[1], words[2]);
+  }
   if (words[0] == "PUBSUB" && words.size() == 3 && words[1] == "NUMSUB") {
     const auto count = std::ranges::count(subscriptions_, words[2], &subscription::channel);
     return resp_value::array({resp_value::bulk(words[2]), resp_value::integer(count)});

@@ -10,7 +10,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
 
 add_custom_target(fuzz)
-foreach(target replies endpoint operation)
+foreach(target replies endpoint operation witnesses)
   add_executable(fuzz_${target} ${target}_fuzz.cc)
   target_include_directories(fuzz_${target}
     PRIVATE ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/lib)

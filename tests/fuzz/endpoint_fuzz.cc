@@ -19,7 +19,7 @@ void look_at(const endpoint& e) {
   must(e.port != 0, "a port");
   must(e.database >= 0, "a database");
   if (!tcp || e.host.find_first_of("[]") != std::string::npos) return;
-  const endpoint again("redis://" + e.name());
+  const endpoint again("redis://" + server_address{e.host, e.port}.name());
   must(again.host == e.host && again.port == e.port, "a name that means the same endpoint");
 }
 

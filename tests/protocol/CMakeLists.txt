@@ -9,5 +9,5 @@ pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
 
 redlock_test(protocol_test
   SOURCES errors_test.cc handshake_test.cc identity_test.cc reader_test.cc replies_test.cc
-          token_test.cc wire_test.cc
+          token_test.cc wire_test.cc witnesses_test.cc
   LINK redlock::redlock PkgConfig::hiredis LABEL unit)

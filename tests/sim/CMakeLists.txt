@@ -16,6 +16,10 @@ add_library(sim_world STATIC
   link.cc
   liveness_checker.cc
   machine.cc
+  owners/owner_faults.cc
+  owners/owner_world.cc
+  owners/replicated_set.cc
+  owners/replicated_set_replies.cc
   place_checker.cc
   refill_checker.cc
   release_checker.cc

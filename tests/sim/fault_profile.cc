@@ -17,6 +17,14 @@ namespace {
 
 constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(nodes),
+    REDLOCK_SIM_KNOB(deployments),
+    REDLOCK_SIM_KNOB(shards),
+    REDLOCK_SIM_KNOB(sentinels),
+    REDLOCK_SIM_KNOB(witness_window_ms),
+    REDLOCK_SIM_KNOB(gossip_ms),
+    REDLOCK_SIM_KNOB(split),
+    REDLOCK_SIM_KNOB(migration),
+
     REDLOCK_SIM_KNOB(unanimous),
     REDLOCK_SIM_KNOB(clients),
     REDLOCK_SIM_KNOB(claims),
@@ -491,6 +499,46 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(40)) draw_contention(w, c);
   if (c.of_1000(10)) draw_broken_leads(w, c);
   if (c.of_1000(30)) draw_burst(w, c);
+  return c.of_1000(40) ? drawn_with_owners(seed) : w;
+}
+
+fault_profile fault_profile::drawn_with_owners(std::uint64_t seed) {
+  chance c(~seed);
+  fault_profile w;
+  w.deployments = c.between(1, 4);
+  w.shards = c.between(2, 5);
+  w.sentinels = c.of_1000(600) ? 3 : c.between(1, 5);
+  w.twins = w.sentinels > 1 && c.of_1000(200) ? 1 : 0;
+  w.clients = c.between(2, 3);
+  w.users = c.between(1, 2);
+  w.restart_guard = 1;
+  w.fair = c.of_1000(700) ? 1 : 0;
+  // Longer than the servers' clocks are apart, as fences need when a counter is lost.
+  w.ttl_ms = c.between(220, 400);
+  w.witness_window_ms = c.between(250, 500);
+  w.attempt_limit_ms = c.between(50, 150);
+  w.node_timeout_ms = c.of_1000(500) ? 40 : 100;
+  w.wait_ms = 1'000;
+  w.hold_ms = c.of_1000(700) ? 4'000 : 200;
+  if (c.of_1000(200)) w.window = 4;
+  if (c.of_1000(300)) w.sets = 500;
+  if (c.of_1000(300)) w.readers = 500;
+  if (c.of_1000(200)) w.owners = 500;
+  if (c.of_1000(200)) w.permit_claims = 800, w.permits = 2;
+  w.delay_us = c.of_1000(500) ? 1'000 : 8'000;
+  w.clock_ppm = c.upto(4'000);
+  if (c.of_1000(300)) w.slow = c.between(1, 10), w.slow_ms = c.between(50, 1'000);
+  if (c.of_1000(200)) w.cut = 2, w.after_cut = 500, w.late_ms = 1'000;
+  if (c.of_1000(300)) w.pause = 2, w.pause_ms = c.between(50, 1'200);
+  w.chaos_ms = 3'000;
+  w.fault_gap_ms = c.of_1000(500) ? 1'500 : 400;
+  w.fault_ms = 2'500;
+  w.gossip_ms = c.of_1000(500) ? 20 : 400;
+  w.split = 10;
+  for (knob_value* const weight : {&w.failover, &w.migration, &w.amnesia, &w.flush_all}) {
+    if (c.of_1000(400)) *weight = c.between(2, 20);
+  }
+  if (c.of_1000(200)) w.clock_forward = 1;
   return w;
 }
 

@@ -22,6 +22,15 @@ namespace redlock::sim {
 using knob_value = std::int64_t;
 struct knob;
 
+// The values of the knob `deployments`. `mixed` is a cluster with one vote and two Sentinel groups.
+enum class deployment_kind : std::uint8_t {
+  none,
+  one_group,
+  cluster_as_node,
+  whole_cluster,
+  mixed
+};
+
 struct fault_profile {
   // What there is, and what is asked for.
   knob_value nodes = 1;
@@ -66,6 +75,15 @@ struct fault_profile {
   // For some seconds after all other faults have stopped:
   knob_value sick = 0;   // of 1000 clients, those that reach the lead and no quorum
   knob_value stale = 0;  // the lead has a key that nobody holds
+
+  // Sentinel and Cluster. Such a world (owners/owner_world.h) uses only some of the other knobs.
+  knob_value deployments = 0;
+  knob_value shards = 2;
+  knob_value sentinels = 1;
+  knob_value witness_window_ms = 3'000;  // V4
+  knob_value gossip_ms = 0;              // how late a server learns of a change, at most
+  knob_value split = 0;                  // weight: a master is replaced, and lives on
+  knob_value migration = 0;              // weight
 
   // The network. Delays are at most so long; the rest is cases per thousand messages.
   knob_value delay_us = 0;
@@ -159,6 +177,7 @@ struct fault_profile {
   knob_value counts_permits = 0;   // each counts permits for itself (E7)
 
   static fault_profile drawn(std::uint64_t seed);
+  static fault_profile drawn_with_owners(std::uint64_t seed);  // as drawn() does for a few seeds
   [[nodiscard]] static bool is_fault(
       const knob& k) noexcept;  // of those that is_orderly() excludes
 

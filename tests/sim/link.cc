@@ -92,7 +92,7 @@ std::string link::execute(std::string_view commands) {
   std::string replies;
   while (const std::size_t length = testing::parse_command(commands, words_)) {
     const testing::resp_value r = path_.to.execute(*this, path_.user, words_);
-    is_subscribed_ = is_subscribed_ || (words_[0] == "SUBSCRIBE" && !r.items.empty());
+    is_subscribed_ = is_subscribed_ || (words_[0].ends_with("SUBSCRIBE") && !r.items.empty());
     if (is_open_) check_texts(r);
     r.append_to(replies);
     commands.remove_prefix(length);

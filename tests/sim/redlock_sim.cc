@@ -5,6 +5,7 @@
 //   redlock-sim --seeds 1..1000 --hashes    a hash of each history, to compare two builds
 //   redlock-sim --shrink 4711               the smallest world that still fails as that one does
 //   redlock-sim … --with 'amnesia=10 strict=1'   with these knobs turned
+//   redlock-sim … --owners                 only worlds with Sentinel groups or a cluster
 //   redlock-sim --world 'nodes=3 …' --seed 1     with these knobs and no others
 //
 // The last line is the number of violations. Exit: 0 if there are none, 1 if there are, 64 usage.
@@ -35,6 +36,7 @@ struct arguments {
   std::string world;
   bool fail_fast = false;
   bool hashes = false;
+  bool owners = false;
 };
 
 void turn_knobs(fault_profile& c, const std::string& assignments) {
@@ -45,7 +47,8 @@ void turn_knobs(fault_profile& c, const std::string& assignments) {
 }
 
 fault_profile profile_of(const arguments& a, std::uint64_t seed) {
-  fault_profile c = a.world.empty() ? fault_profile::drawn(seed) : fault_profile{};
+  fault_profile c = a.owners ? fault_profile::drawn_with_owners(seed) : fault_profile::drawn(seed);
+  if (!a.world.empty()) c = {};
   turn_knobs(c, a.world);
   turn_knobs(c, a.with);
   return c;
@@ -85,18 +88,14 @@ int run_many(const arguments& a) {
   const std::uint64_t all = range.last - range.first + 1;
   const bool terminal = ::isatty(STDERR_FILENO) == 1;
   const auto began = std::chrono::steady_clock::now();
-  const auto adapt = [&](fault_profile& c) {
-    if (!a.world.empty()) c = fault_profile{};
-    turn_knobs(c, a.world);
-    turn_knobs(c, a.with);
-  };
+  const auto draw = [&a](std::uint64_t seed) { return profile_of(a, seed); };
   const auto progress = [&](std::uint64_t done, std::uint64_t violations) {
     if (!terminal) return;
     std::fprintf(stderr, "\r%llu of %llu worlds, %llu violations",
                  static_cast<unsigned long long>(done), static_cast<unsigned long long>(all),
                  static_cast<unsigned long long>(violations));
   };
-  const run_report report = run_seeds(range, a.jobs, adapt, progress);
+  const run_report report = run_seeds(range, a.jobs, draw, progress);
   if (terminal) std::fputs("\r\033[K", stderr);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   for (const specimen& s : report.found) print(s);
@@ -156,6 +155,7 @@ int run(int argc, char** argv) {
   app.add_flag("--trace", a.trace, "Print its history")->needs(seed);
   app.add_flag("--fail-fast", a.fail_fast, "Stop after the first violation")->needs(seeds);
   app.add_flag("--hashes", a.hashes, "Print a hash of each history")->needs(seeds);
+  app.add_flag("--owners", a.owners, "Only worlds with Sentinel groups or a cluster");
   app.add_option("--jobs", a.jobs, "Threads")->check(CLI::Range(1U, 1024U));
   app.add_option("--with", a.with, "Knobs to turn: 'name=value …'");
   app.add_option("--world", a.world, "A world with these knobs turned and no others");

@@ -16,8 +16,8 @@ constexpr std::size_t specimens_max = 100;
 
 class runner {
  public:
-  runner(seed_range range, const std::function<void(fault_profile&)>& adapt)
-      : range_(range), adapt_(adapt), next_(range.first) {}
+  runner(seed_range range, const std::function<fault_profile(std::uint64_t)>& draw)
+      : range_(range), draw_(draw), next_(range.first) {}
 
   // Until no seed is left. Every worker counts for itself.
   void work() {
@@ -51,8 +51,7 @@ class runner {
 
  private:
   void run(std::uint64_t seed, coverage& seen) {
-    fault_profile c = fault_profile::drawn(seed);
-    adapt_(c);
+    const fault_profile c = draw_(seed);
     auto found = simulate(c, seed, seen).found;
     if (!found) return;
     ++violations_;
@@ -63,7 +62,7 @@ class runner {
   }
 
   const seed_range range_;
-  const std::function<void(fault_profile&)>& adapt_;
+  const std::function<fault_profile(std::uint64_t)>& draw_;
   std::atomic<std::uint64_t> next_;
   std::atomic<std::uint64_t> done_{0};
   std::atomic<std::uint64_t> violations_{0};
@@ -75,9 +74,9 @@ class runner {
 }  // namespace
 
 run_report run_seeds(seed_range range, unsigned jobs,
-                     const std::function<void(fault_profile&)>& adapt,
+                     const std::function<fault_profile(std::uint64_t)>& draw,
                      const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
-  return runner(range, adapt).run(std::max(jobs, 1U), progress);
+  return runner(range, draw).run(std::max(jobs, 1U), progress);
 }
 
 }  // namespace redlock::sim

@@ -25,10 +25,10 @@ struct run_report {
   std::vector<specimen> found;  // the first few, by seed
 };
 
-// `adapt` changes what each seed has drawn. `progress` is called on this thread, now and then, with
+// `draw` gives the world of a seed. `progress` is called on this thread, now and then, with
 // the number of worlds run and of violations so far.
 [[nodiscard]] run_report run_seeds(
-    seed_range range, unsigned jobs, const std::function<void(fault_profile&)>& adapt,
+    seed_range range, unsigned jobs, const std::function<fault_profile(std::uint64_t)>& draw,
     const std::function<void(std::uint64_t, std::uint64_t)>& progress);
 
 }  // namespace redlock::sim

@@ -66,6 +66,7 @@ server::server(run_state& run, std::size_t number, script_observer on_script)
 testing::resp_value server::execute(testing::memory_node::peer& from, const account& as,
                                     testing::command_words words) {
   if (const char* const error = refusal_of(as, words)) return testing::resp_value::error(error);
+  if (auto own = intercept ? intercept(words) : std::nullopt) return *std::move(own);
   std::optional<std::string> broken;
   std::vector<std::string_view> changed;
   const std::size_t text_at = words[0] == "EVAL" ? 1 : 2;
@@ -203,7 +204,8 @@ void server::restart(real up_at) {
   stopped = 0;
   restarted = run_.now();
   promoted = recorded = no_time;
-  node_.restart({.run_id = run_.random.next(),
+  run_id_ = run_.random.next();
+  node_.restart({.run_id = run_id_,
                  .replication_id = run_.random.next(),
                  .started = nanoseconds{clock.at(up_at)},
                  .is_durable = run_.profile.durable != 0});

@@ -53,6 +53,9 @@ class server {
   [[nodiscard]] bool is_free(std::size_t key) const;
   [[nodiscard]] bool has_waiter(std::size_t key, std::string_view base) const;
 
+  [[nodiscard]] std::uint64_t run_id() const noexcept { return run_id_; }
+  [[nodiscard]] testing::keyspace& keys() noexcept { return node_.keys(); }
+
   // Faults. A restart keeps the keys.
   void restart(real up_at);
   void replace_by_replica(real up_at);
@@ -65,6 +68,8 @@ class server {
   void restore_snapshot();  // the keys of some earlier moment
 
   const core::node_id id;
+  // Answers in its place, for a Sentinel or a cluster node.
+  std::function<std::optional<testing::resp_value>(testing::command_words)> intercept;
   skewed_clock clock;
   // The ends of the faults that last.
   real down = 0, stopped = 0, slow = 0, out_of_memory = 0, errors = 0;
@@ -90,6 +95,7 @@ class server {
   testing::memory_node node_;
   testing::keyspace snapshot_;
   std::map<std::string_view, std::string_view> variants_;  // digests, which the engine owns
+  std::uint64_t run_id_ = 0;
   real replica_until_ = 0;
   std::array<std::vector<stored_holder>, lock_keys.size()> locks_;
 };

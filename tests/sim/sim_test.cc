@@ -27,6 +27,7 @@ std::optional<specimen> first_to_break(const std::string& rule, const std::strin
                                        std::uint64_t most = seeds) {
   for (std::uint64_t seed = 1; seed <= most; ++seed) {
     const fault_profile c = turned(fault_profile::drawn(seed), knobs_to_turn);
+    if (c.deployments != 0) continue;
     auto found = run_world(c, seed);
     if (found && found->broken.rule == rule) return specimen{c, seed, *found};
   }
@@ -81,6 +82,20 @@ TEST(worlds, can_be_told_again_from_their_description) {
 
 TEST(a_world_that_must_fail, is_one_whose_nodes_forget_and_nobody_guards_it) {  // D3
   EXPECT_TRUE(first_to_break("promise", "amnesia=10 strict=1 holders_only=1 restart_guard=0"));
+}
+
+TEST(a_world_that_must_fail, is_one_whose_new_masters_vote_at_once) {  // V7
+  for (const char* const kind : {"1", "2", "3", "4"}) {
+    const std::string knobs_to_turn = std::string("restart_guard=0 deployments=") + kind;
+    const auto has_two_holders = [&](std::uint64_t seed) {
+      const auto found =
+          run_world(turned(fault_profile::drawn_with_owners(seed), knobs_to_turn), seed);
+      return found && found->broken.what == "two holders";
+    };
+    std::uint64_t seed = 1;
+    while (seed <= seeds && !has_two_holders(seed)) ++seed;
+    EXPECT_LE(seed, seeds) << kind;
+  }
 }
 
 TEST(a_world_that_must_fail, is_one_whose_clocks_run_apart_faster_than_the_drift_factor) {  // B19

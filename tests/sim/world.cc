@@ -7,6 +7,7 @@
 
 #include "short_guards/short_guards.h"
 #include "sim/fault_injector.h"
+#include "sim/owners/owner_world.h"
 #include "sim/rollout.h"
 
 namespace redlock::sim {
@@ -107,7 +108,7 @@ run_outcome simulate(const fault_profile& p, std::uint64_t seed, coverage& seen,
   // The guards then last for max_ttl, and not for a minute.
   detail::shorten_ttl_limit(std::chrono::milliseconds{1});
   run_state run{p, seed, chance(seed ^ 0xfeedU), seen, history(std::move(print))};
-  world(run).run();
+  p.deployments != 0 ? run_owner_world(run) : world(run).run();
   return {run.verdict, run.log.hash()};
 }
 

@@ -11,6 +11,7 @@
 
 #include "api/messages/printable.h"
 #include "core/safety/ballot.h"
+#include "redlock/status.h"
 
 namespace redlock {
 namespace {
@@ -107,7 +108,9 @@ std::string describe_group(const answer_group& group) {
   append_printable(reason, group.text);
   if (!reason.empty()) text.append(" (").append(reason).append(")");
   const char* separator = ": ";
-  for (const std::string_view node : group.nodes) {
+  for (auto one = group.nodes.begin(); one != group.nodes.end(); ++one) {
+    const std::string_view node = *one;
+    if (std::find(group.nodes.begin(), one, node) != one) continue;  // it has several votes
     text += std::exchange(separator, ", ");
     append_printable(text, node);
   }
@@ -144,7 +147,9 @@ std::string guarded_among(std::span<const node_answer> nodes, const votes& all) 
   std::vector<std::chrono::nanoseconds> ends;
   bool have_all_started = true;
   for (const node_answer& n : nodes) {
-    if (n.answer != answer::guarded) continue;
+    const bool has_no_end = n.text.starts_with(to_string(owner_guard::unconfirmed)) ||
+                            n.text.starts_with(to_string(owner_guard::unmarked));
+    if (n.answer != answer::guarded || has_no_end) continue;
     ends.push_back(n.left);
     have_all_started = have_all_started && n.text.starts_with("restarted");
   }

@@ -242,7 +242,8 @@ void node_session::on_marker_error(core::vote_id v, const redisReply& error,
   owner_->on_marker_error(v, text, now);
   if (is_in_cluster() && protocol::is_redirection(error)) return on_redirected(error, now);
   status_.count_error(id_, text);
-  if (protocol::is_denied(error)) {
+  // A monitoring user can inspect locks without it.
+  if (protocol::is_denied(error) && !settings_.read_only_setup) {
     fail(protocol::refused("the marker " + owner_->names()[v].marker_key, error), now);
   }
 }

@@ -44,7 +44,7 @@ class wakeup_subscriber final : public timer, private connection::user {
   ~wakeup_subscriber();
 
   // If it is on, only adds the channels. Their names lack the prefix. A cluster node has one for
-  // each of its slots (V10).
+  // each of its slots.
   void listen(const platform::route_request& to, const std::any& address,
               std::vector<std::string> channels, core::time_point now) noexcept;
   void stop() noexcept;

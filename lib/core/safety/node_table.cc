@@ -42,7 +42,7 @@ void node_table::classify(node_id n, time_point now) noexcept {
   }
   if (owned != nullptr ? one.next.is_discovering : state == server_state::fresh) {
     known_.fresh.insert(n);
-  } else if (state == server_state::up) {
+  } else if (state == server_state::ready) {
     known_.up.insert(n);
     if (one.standing.until <= now) return;
     known_.guarded.insert(n);

@@ -17,7 +17,7 @@ server_id server_table::add(std::size_t entry) {
 
 // The difference between two servers' clocks is no step. The process stays known, for D1.
 void server_table::on_moved(server_id s, bool has_address) noexcept {
-  check(servers_[s].state != server_state::up);
+  check(servers_[s].state != server_state::ready);
   servers_[s].has_address = has_address;
   servers_[s].guard = guard(config_);
   servers_[s].heard = {};
@@ -60,7 +60,7 @@ server_table::effects server_table::on_set_up(server_id s, const server& info,
   node.id = info.id;
   node.next_sample = now + sample_every;
   node.absence = answer::unreachable;
-  node.state = server_state::up;
+  node.state = server_state::ready;
   effects e{.connected = {s}, .has_changed = true};
   on_sample(s, first, wall, now, e);
   return e;
@@ -78,7 +78,7 @@ bool server_table::is_duplicate(server_id s) const noexcept {
   const record& self = servers_[s];
   if (self.state != server_state::away) return false;
   return self.absence == answer::duplicate || std::ranges::any_of(servers_, [&](const record& r) {
-           return r.state == server_state::up && r.entry != self.entry && r.is_same_server(self);
+           return r.state == server_state::ready && r.entry != self.entry && r.is_same_server(self);
          });
 }
 
@@ -99,7 +99,7 @@ server_table::effects server_table::on_promoted(server_id s, std::uint64_t repli
 time_point server_table::next_timer() const noexcept {
   time_point at = never;
   for (const record& node : servers_) {
-    if (node.state == server_state::up && !node.is_sampling) at = std::min(at, node.next_sample);
+    if (node.state == server_state::ready && !node.is_sampling) at = std::min(at, node.next_sample);
   }
   return at;
 }
@@ -108,7 +108,7 @@ server_table::effects server_table::on_timer(time_point now) noexcept {
   effects e;
   for (server_id s = 0; s < servers_.size(); ++s) {
     record& node = servers_[s];
-    if (node.state != server_state::up || node.is_sampling || now < node.next_sample) continue;
+    if (node.state != server_state::ready || node.is_sampling || now < node.next_sample) continue;
     node.is_sampling = true;
     node.next_sample = now + sample_every;
     e.to_sample.push_back(s);
@@ -177,7 +177,7 @@ server_table::admission server_table::admit(server_id s, const server_list& busy
   admission a;
   for (server_id other = 0; other < servers_.size() && !a.still; ++other) {
     const record& one = servers_[other];
-    if (one.state != server_state::up || one.entry <= self.entry || !one.is_same_server(self)) {
+    if (one.state != server_state::ready || one.entry <= self.entry || !one.is_same_server(self)) {
       continue;
     }
     if (!is_busy(other) || tries >= tries_max) a.displaced.push_back(other);

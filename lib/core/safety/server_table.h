@@ -2,7 +2,7 @@
 // their guards (D3, D4), and which are the same server (D1).
 //
 //            on_set_up()
-//     fresh ─────────────► up ◄──────────────► away, for a reason
+//     fresh ───────────► ready ◄─────────────► away, for a reason
 //        │                      on_down(), on_set_up()    ▲
 //        └────────────────────────────────────────────────┘
 //                     on_down(): the first set-up has failed
@@ -27,7 +27,7 @@ namespace redlock::core {
 using server_id = std::uint16_t;
 using server_list = std::vector<server_id>;
 
-enum class server_state : std::uint8_t { fresh, up, away };
+enum class server_state : std::uint8_t { fresh, ready, away };
 
 class server_table {
  public:

@@ -39,7 +39,7 @@ end
 local function deliver(waiter, message)
   if waiter.channel == '0' then return true end
   local channel = 'redlock-wake:' .. waiter.channel
-  if string.sub(waiter.channel, 1, 1) == '{' then  -- V10
+  if string.sub(waiter.channel, 1, 1) == '{' then  -- a shard channel counts exactly
     return redis.call('SPUBLISH', channel, message) > 0
   end
   local receivers = redis.call('PUBLISH', channel, message)

@@ -1,0 +1,103 @@
+// The URIs of Sentinel groups and clusters, and the node lists that may have them.
+
+#include <gtest/gtest.h>
+
+#include "redlock/lock_manager.h"
+
+namespace redlock {
+namespace {
+
+template <class Make>
+std::string refusal_of(Make make) {
+  try {
+    make();
+  } catch (const lock_error& e) {
+    EXPECT_EQ(e.why().code(), errc::invalid_argument);
+    return e.why().message();
+  }
+  return "accepted";
+}
+
+TEST(a_sentinel_uri, names_the_sentinels_the_group_and_both_logins) {
+  const endpoint e(
+      "rediss+sentinel://app:p%40@s1/2?addr=s2:1&addr=[::1]&master=locks&sentinel_username=watch&"
+      "sentinel_password=a%26b");
+  EXPECT_EQ(e.topology, topology::sentinel);
+  EXPECT_TRUE(e.tls);
+  EXPECT_EQ(e.name(), "sentinel:s1:26379/locks");
+  EXPECT_EQ(e.more_addresses, (std::vector<server_address>{{"s2", 1}, {"::1", 26379}}));
+  EXPECT_EQ(e.username + " " + e.password, "app p@");
+  EXPECT_EQ(e.sentinel_username + " " + e.sentinel_password, "watch a&b");
+  EXPECT_EQ(e.database, 2);
+}
+
+TEST(a_cluster_uri, names_the_seeds_and_the_votes) {
+  const endpoint e("valkey+cluster://:pw@seed?addr=other&votes=3");
+  EXPECT_EQ(e.topology, topology::cluster);
+  EXPECT_EQ(e.name(), "cluster:seed:6379");
+  EXPECT_EQ(e.more_addresses, (std::vector<server_address>{{"other", 6379}}));
+  EXPECT_EQ(e.votes, 3U);
+}
+
+TEST(a_node_list, may_mix_all_three_kinds) {
+  const auto nodes = parse_nodes(
+      "redis+sentinel://s?master=m&sentinel_password=p, redis://:q@a,redis+cluster://c?votes=1");
+  ASSERT_EQ(nodes.size(), 3U);
+  EXPECT_EQ(nodes[0].sentinel_password, "p");
+  EXPECT_EQ(nodes[1].topology, topology::standalone);
+  EXPECT_EQ(nodes[2].votes, 1U);
+}
+
+TEST(a_wrong_deployment, is_refused_with_its_cause_and_without_its_password) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"redis+sentinel://s", "master=GROUP"},
+      {"redis+sentinel://s1:1,s2:2,s3:3/main", "addr=S2"},
+      {"redis+sentinel://s/main", "?master=GROUP"},
+      {"redis+sentinel://s?master=a%20b", "white space"},
+      {"redis+sentinel://s?master=a&master=b", "two different"},
+      {"redis+sentinel://s?master=m&addr=S:26379", "twice"},
+      {"redis+sentinel://s?master=m&addr=", "host is missing"},
+      {"redis+sentinel://s?master=m&addr=t:Zq", "port"},
+      {"redis+sentinel://s?master=m&votes=1", "redis+cluster:// only"},
+      {"redis+sentinel://s?master=m&durable=1", "standalone"},
+      {"redis+sentinel://s?master=m&sentinel_username=u", "needs a sentinel_password"},
+      {"redis+sentinel://s?master=m&sentinel_password=Zq&Zq", "unknown parameter"},
+      {"redis+sentinel://s?master=m&sentinel_password=Zq,Zq", "%2C"},
+      {"redis+sentinel:///run/s.sock?master=m", "unix socket"},
+      {"redis+cluster://:Zq@c", "votes=3 if"},
+      {"redis+cluster://c?votes=2", "votes=3 if"},
+      {"redis+cluster://c?votes=1&votes=3", "two different"},
+      {"redis+cluster://c/1?votes=3", "database 0"},
+      {"redis+cluster://c?votes=3&master=m", "redis+sentinel:// only"},
+      {"redis+cluster://c?votes=3,d", "addr="},
+      {"redis+cluster://c?votes=1,redis+cluster://c?votes=1", "twice"},
+      {"redis://c?votes=3", "redis+cluster://"},
+      {"redis://s?sentinel_password=Zq", "redis+sentinel://"}};
+  for (const auto& [list, cause] : cases) {
+    const std::string said =
+        refusal_of([list = list] { lock_manager({.nodes = parse_nodes(list)}); });
+    EXPECT_NE(said.find(cause), said.npos) << list << ": " << said;
+    EXPECT_EQ(said.find("Zq"), said.npos) << said;
+  }
+}
+
+TEST(the_options_of_a_cluster, allow_no_brace_in_the_prefix_and_no_quorum_beyond_its_votes) {
+  const endpoint cluster("redis+cluster://127.0.0.1:1?votes=3");
+  const auto refusal = [](const options& o) { return refusal_of([&] { lock_manager{o}; }); };
+  EXPECT_NE(refusal({.nodes = {cluster}, .key_prefix = "{app}:"}).find("brace"), std::string::npos);
+  EXPECT_NE(refusal({.nodes = {cluster}, .quorum = 1}).find("not 2 to 3"), std::string::npos);
+  endpoint without_votes = cluster;
+  without_votes.votes = 0;
+  EXPECT_NE(refusal({.nodes = {without_votes}}).find("votes=3"), std::string::npos);
+}
+
+TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_once) {
+  const node_answer said{.node = "m:1", .answer = answer::guarded, .text = "unconfirmed; why"};
+  const failure why(errc::no_quorum, votes{.nodes = 3, .quorum = 2, .faults = 3},
+                    {said, said, said}, "");
+  EXPECT_EQ(why.message(),
+            "no vote (unconfirmed; why): m:1; no quorum: 0 of 3 nodes said yes, 2 needed");
+}
+
+}  // namespace
+}  // namespace redlock

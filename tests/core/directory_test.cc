@@ -1,0 +1,147 @@
+// directory: when witnesses confirm an owner, and when its marker may be written. Rules V3, V4, V6.
+
+#include "core/safety/directory.h"
+
+#include <gtest/gtest.h>
+
+#include "core/setting.h"
+
+namespace redlock::core {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr nanoseconds witness_window = 3s;
+constexpr term old_term{1, 5};
+constexpr term new_term{11, 6};
+
+// One vote. Witnesses are numbered, and in a cluster the owner of `old_term` is witness 1.
+class Witnesses {
+ public:
+  Witnesses(std::size_t count, bool is_cluster)
+      : count_(count), directory_(1, witness_window, is_cluster) {}
+
+  void name(std::uint64_t from, term owner, nanoseconds sent_ago = 0s, std::uint64_t masters = 0,
+            bool is_witness = true) {
+    directory_.on_reply({from, now - sent_ago, is_witness, count_, masters, {owner}});
+    directory_.review(now);
+  }
+  void wait(nanoseconds time) { directory_.review(now += time); }
+  [[nodiscard]] const ownership& owner() const { return directory_.owner(0); }
+  [[nodiscard]] bool confirm(term t) const {
+    return owner().of == t && now < owner().confirmed_until;
+  }
+
+  time_point now = start;
+
+ private:
+  std::size_t count_;
+  directory directory_;
+};
+
+TEST(Directory, NeedsAMajorityOfTheListedSentinels) {
+  for (std::size_t count = 1; count <= 6; ++count) {
+    Witnesses w(count, false);
+    for (std::uint64_t replies = 1; replies <= count; ++replies) {
+      w.name(100 + replies, old_term);
+      EXPECT_EQ(w.owner().of, old_term) << "even a guess is where releases go";
+      EXPECT_EQ(w.confirm(old_term), 2 * replies > count) << replies << " of " << count;
+      EXPECT_EQ(w.owner().attested_since.has_value(), 2 * replies > count);
+    }
+  }
+}
+
+TEST(Directory, CountsAWitnessOnceAndByItsLatestPoll) {
+  Witnesses w(3, false);
+  w.name(101, old_term, 1s);
+  w.name(101, old_term);
+  EXPECT_FALSE(w.confirm(old_term));
+  w.name(102, new_term);
+  w.name(102, old_term, 1s);  // a slow reply on a second connection
+  EXPECT_FALSE(w.confirm(old_term));
+}
+
+TEST(Directory, ConfirmsForOneWindowFromWhenTheDecidingPollWasSent) {
+  Witnesses w(3, false);
+  w.name(101, old_term, 2s);
+  w.name(102, old_term, 1s);
+  EXPECT_EQ(w.owner().confirmed_until, w.now + 1s);
+  w.name(103, old_term);
+  EXPECT_EQ(w.owner().confirmed_until, w.now + 2s);
+  EXPECT_EQ(w.owner().attested_since, w.now - 1s);
+  w.wait(2s);
+  EXPECT_FALSE(w.confirm(old_term));
+  EXPECT_EQ(w.owner().of, old_term);
+}
+
+TEST(Directory, TellsTermsApartByServerAndByEpoch) {
+  for (const term other : {term{1, 6}, term{11, 5}, term{0, 5}}) {
+    Witnesses w(3, false);
+    w.name(101, old_term);
+    w.name(102, other);
+    EXPECT_FALSE(w.confirm(old_term) || w.confirm(other));
+  }
+  Witnesses w(1, false);
+  w.name(101, {0, 5});
+  EXPECT_FALSE(w.confirm({0, 5})) << "a Sentinel that knows no run ID";
+}
+
+TEST(Directory, KeepsAConfirmationWhileNewsSpreadsAndGivesNoneToTheNextOwner) {
+  Witnesses w(3, false);
+  w.name(101, old_term);
+  w.name(102, old_term);
+  w.name(101, new_term);
+  EXPECT_TRUE(w.confirm(old_term));
+  EXPECT_FALSE(w.owner().attested_since);
+  w.name(103, new_term, 2s);
+  EXPECT_TRUE(w.confirm(new_term));
+  EXPECT_EQ(w.owner().confirmed_until, w.now + 1s);
+}
+
+TEST(Directory, NeedsTheRecentWordOfAClusterOwnerItself) {
+  Witnesses w(3, true);
+  w.name(2, old_term);
+  w.name(3, old_term);
+  EXPECT_FALSE(w.confirm(old_term));
+  w.name(1, old_term, 2s);
+  EXPECT_EQ(w.owner().confirmed_until, w.now + 1s);
+}
+
+TEST(Directory, CountsOnlyMastersWithTheOwnersList) {
+  Witnesses w(3, true);
+  w.name(1, old_term, 0s, 77);
+  w.name(2, old_term, 0s, 78);
+  w.name(4, old_term, 0s, 77, false);
+  EXPECT_FALSE(w.confirm(old_term));
+  w.name(3, old_term, 0s, 77);
+  EXPECT_TRUE(w.confirm(old_term));
+}
+
+TEST(Directory, AllowsAMarkerOnlyWithoutTheOwnersOwnReply) {
+  const std::pair<std::size_t, std::uint64_t> others_needed[] = {{1, 0}, {2, 1}, {3, 2},
+                                                                 {4, 3}, {5, 3}, {6, 4}};
+  for (const auto& [masters, needed] : others_needed) {
+    Witnesses w(masters, true);
+    for (std::uint64_t others = 0; others < masters; ++others) {
+      w.name(1 + others, old_term);
+      EXPECT_EQ(w.confirm(old_term), 2 * (others + 1) > masters);
+      EXPECT_EQ(w.owner().attested_since.has_value(), others >= needed)
+          << others << " others of " << masters;
+    }
+  }
+}
+
+TEST(Directory, ConfirmsNeitherOfTwoClustersThatClaimASlot) {
+  Witnesses w(1, true);
+  w.name(1, old_term, 0s, 77);
+  w.name(11, new_term, 0s, 78);
+  EXPECT_TRUE(w.owner().is_disputed);
+  EXPECT_FALSE(w.confirm(old_term) || w.confirm(new_term));
+  w.wait(2s);
+  w.name(11, new_term, 0s, 78);
+  w.wait(1s);
+  EXPECT_TRUE(w.confirm(new_term));
+}
+
+}  // namespace
+}  // namespace redlock::core

@@ -1,0 +1,172 @@
+// vote_guard: when the vote of a Sentinel group or a hash slot counts. Rules V4 to V7.
+
+#include "core/safety/vote_guard.h"
+
+#include <gtest/gtest.h>
+
+#include "core/safety/node_table.h"
+#include "core/setting.h"
+
+namespace redlock::core {
+namespace {
+
+using namespace std::chrono_literals;
+
+class VoteGuard : public ::testing::Test {
+ protected:
+  using task = vote_guard::task;
+  static constexpr milliseconds server_time = 1'000'000s;
+  static constexpr marker old_marker{{20, 30, 5}, server_time - 1h};
+
+  VoteGuard() { confirm(5); }
+
+  void confirm(std::uint64_t epoch) { guard_.on_owner({{10, epoch}, now_ + 3s, now_}); }
+  // The server's clock shows server_time at the start.
+  [[nodiscard]] clock_sample sample() const { return {server_time + (now_ - start), now_, now_}; }
+  bool read(std::optional<marker> m) { return guard_.on_marker(server_, m, sample()).counts; }
+  [[nodiscard]] guard::standing vote() const { return guard_.vote(server_, {}, now_); }
+  task next_task() { return guard_.take_task(server_, now_); }
+
+  guard_config config_{.max_ttl = 60s, .max_clock_offset = 1s};
+  time_point now_ = start;
+  server_identity server_{10, 20, 30};
+  vote_guard guard_{config_};
+};
+
+TEST_F(VoteGuard, CountsVotesOnlyUnderAMarkerThatWasKnownBeforeThem) {
+  EXPECT_EQ(vote().ownership, owner_guard::unmarked);
+  EXPECT_FALSE(read(old_marker));
+  EXPECT_LT(vote().until, now_);
+  EXPECT_TRUE(read(old_marker));
+  EXPECT_FALSE(read(marker{old_marker.of, old_marker.written + 1ms})) << "flushed and rewritten";
+}
+
+TEST_F(VoteGuard, VoidsVotesUnderAMarkerThatIsMissingForeignOrFromTheFuture) {
+  const milliseconds written = old_marker.written;
+  for (const std::optional<marker> wrong : {std::optional<marker>(),
+                                            {marker{{21, 30, 5}, written}},
+                                            {marker{{20, 31, 5}, written}},
+                                            {marker{{20, 30, 4}, written}},
+                                            {marker{{20, 30, 6}, written}},
+                                            {marker{old_marker.of, server_time + 1ms}},
+                                            {marker{old_marker.of, milliseconds::max()}}}) {
+    read(old_marker);
+    EXPECT_FALSE(read(wrong));
+    EXPECT_FALSE(read(wrong));
+    EXPECT_EQ(vote().ownership, owner_guard::unmarked);
+    EXPECT_EQ(vote().renewals.until_if_kept, never);
+  }
+}
+
+TEST_F(VoteGuard, VoidsVotesThatAreProcessedAfterTheConfirmationHasEnded) {
+  read(old_marker);
+  now_ += 3s - 1ns;
+  EXPECT_TRUE(read(old_marker));
+  now_ += 1ns;
+  EXPECT_FALSE(read(old_marker));
+  EXPECT_EQ(vote().ownership, owner_guard::unconfirmed);
+  EXPECT_EQ(vote().adoptions_until, never);
+}
+
+TEST_F(VoteGuard, GivesNoVoteAndNoMarkerToAnotherServerAtTheAddress) {
+  server_.id = 11;
+  read(old_marker);
+  EXPECT_FALSE(read(old_marker));
+  EXPECT_EQ(vote().ownership, owner_guard::unconfirmed);
+  read({});
+  EXPECT_EQ(next_task(), task::none);
+}
+
+TEST_F(VoteGuard, WaitsOutThePreviousOwnerAndItsLeases) {
+  read(marker{old_marker.of, server_time - 2001ms});
+  const time_point written = now_ - 2s;
+  EXPECT_EQ(vote().ownership, owner_guard::new_owner);
+  EXPECT_EQ(vote().until, written + 63s + 632ms);
+  EXPECT_EQ(vote().adoptions_until, vote().until);
+  EXPECT_EQ(vote().renewals.until, written + 8s + 82ms);
+  EXPECT_EQ(vote().renewals.until_if_kept, vote().renewals.until);
+}
+
+TEST_F(VoteGuard, AddsTheWindowToTheGuardAfterAClockStep) {
+  read(old_marker);
+  const guard::standing clock{
+      no_vote_reason::clock_stepped, now_ + 61s, now_ + 61s, {now_ + 5s, now_ + 5s}};
+  const guard::standing longer = guard_.vote(server_, clock, now_);
+  EXPECT_EQ(longer.why, no_vote_reason::clock_stepped);
+  EXPECT_GT(longer.adoptions_until, now_ + 64s);
+  EXPECT_GT(longer.renewals.until_if_kept, now_ + 8s);
+}
+
+TEST_F(VoteGuard, StillNeedsWitnessesAndAMarkerWithoutTheRestartGuard) {
+  config_.restarts = false;
+  EXPECT_EQ(vote().until, never);
+  read(marker{old_marker.of, server_time});
+  EXPECT_LE(vote().until, now_);
+  now_ += 3s;
+  EXPECT_EQ(vote().until, never);
+}
+
+TEST_F(VoteGuard, ReadsFirstThenWritesAndRepeatsNeitherAtOnce) {
+  EXPECT_EQ(next_task(), task::read_marker);
+  EXPECT_EQ(next_task(), task::none);
+  read({});
+  EXPECT_EQ(next_task(), task::write_marker);
+  read({});
+  EXPECT_EQ(next_task(), task::none);
+  now_ += 800ms;
+  EXPECT_EQ(next_task(), task::write_marker);
+  read(old_marker);
+  now_ += 800ms;
+  EXPECT_EQ(next_task(), task::none);
+}
+
+TEST_F(VoteGuard, WritesNoMarkerWithoutTheWitnessesOrThePermission) {
+  guard_.on_owner({{10, 5}, now_ + 3s});
+  read({});
+  EXPECT_EQ(next_task(), task::read_marker);
+  confirm(5);
+  config_.writes_markers = false;
+  now_ += 800ms;
+  EXPECT_EQ(next_task(), task::read_marker);
+}
+
+TEST_F(VoteGuard, DoesNotReplaceANewerMarkerOnTheStrengthOfOlderPolls) {
+  read(old_marker);
+  now_ += 100ms;
+  read(marker{{20, 30, 6}, server_time});
+  EXPECT_NE(next_task(), task::write_marker);
+  confirm(6);
+  EXPECT_EQ(next_task(), task::none);
+  EXPECT_EQ(vote().ownership, owner_guard::new_owner);
+}
+
+TEST_F(VoteGuard, TakesThePlaceOfTheRestartGuardInANodeTable) {
+  server_table servers(1, config_);
+  node_table table(servers, 1);
+  const nanoseconds wall = sample().shown - now_.time_since_epoch();
+  const auto set_up = [&](server_id s) {
+    servers.on_introduced(s, 20);
+    return servers.on_set_up(s, {.replication = 30, .promoted = true, .uptime = 0s, .id = 10},
+                             sample(), wall, now_);
+  };
+  table.set_route(0, {0, &guard_, true});
+  table.review(set_up(0), now_);
+  EXPECT_EQ(table.known().fresh, node_set{0});
+
+  read(old_marker);
+  table.set_route(0, {0, &guard_, false});
+  table.review({}, now_);
+  EXPECT_EQ(table.known(), node_availability{.up = {0}});
+
+  const server_id other = servers.add(0);
+  set_up(other);
+  table.set_route(0, {other, &guard_, false});
+  EXPECT_EQ(table.review({}, now_).connected, node_set{0}) << "V8";
+
+  EXPECT_EQ(table.next_timer(), now_ + 3s);
+  EXPECT_TRUE(table.review({}, now_ + 3s).has_changed);
+  EXPECT_EQ(table.known(), (node_availability{.up = {0}, .guarded = {0}}));
+}
+
+}  // namespace
+}  // namespace redlock::core

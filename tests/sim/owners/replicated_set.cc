@@ -1,0 +1,184 @@
+// How owners change, and how the servers learn of it.
+
+#include "sim/owners/replicated_set.h"
+
+#include <algorithm>
+#include <set>
+
+#include "protocol/markers.h"
+
+namespace redlock::sim {
+
+replicated_set::replicated_set(run_state& run, server_list& servers, std::size_t votes)
+    : run_(run), votes_(votes) {
+  // A cluster starts with one empty shard.
+  const auto used = static_cast<std::size_t>(is_cluster() ? run.profile.shards : 1);
+  const std::size_t shards = used + (is_cluster() ? 1 : 0);
+  const auto sentinels = static_cast<std::size_t>(is_cluster() ? 0 : run.profile.sentinels);
+  for (std::size_t i = 0; i < 2 * shards + sentinels; ++i) {
+    server& s = servers.emplace_back(run, servers.size(), [](const server&, const script_run&) {});
+    s.intercept = [this, i](testing::command_words words) { return answer(i, words); };
+    members_.push_back({s});
+  }
+  configuration first;
+  for (std::size_t shard = 0; shard < shards; ++shard) {
+    first.masters.push_back({0, shard + 1, members_[2 * shard].host.run_id()});
+  }
+  for (std::size_t slot = 0; slot < slots_.size(); ++slot) {
+    first.shard_of.at(slot) = slots_[slot].number * used / 16384;
+  }
+  history_.push_back(first);
+  lagging_.resize(shards);
+  for (std::size_t i = 0; i < members_.size(); ++i) learn(i, 0);
+}
+
+endpoint replicated_set::as_endpoint() const {
+  endpoint e;
+  e.topology = is_cluster() ? topology::cluster : topology::sentinel;
+  e.votes = votes_;
+  if (!is_cluster()) e.master_name = "locks";
+  for (std::size_t i = is_cluster() ? 0 : 2; i < (is_cluster() ? 3 : members_.size()); ++i) {
+    e.more_addresses.push_back({std::to_string(members_[i].host.id) + ".invalid", 1});
+  }
+  e.host = e.more_addresses.front().host;
+  // With twins, the first witness also has a second address.
+  e.port = run_.profile.twins != 0 ? 2 : 1;
+  if (run_.profile.twins == 0) e.more_addresses.erase(e.more_addresses.begin());
+  return e;
+}
+
+std::size_t replicated_set::draw_slot() {
+  const std::size_t lane = core::lane_of(lock_keys[0]);
+  const auto any = static_cast<std::size_t>(run_.random.upto(core::slots_per_lane - 1));
+  return lane * core::slots_per_lane + (votes_ == 1 ? lane % core::slots_per_lane : any);
+}
+
+std::size_t replicated_set::draw_shard() { return history_.back().shard_of.at(draw_slot()); }
+
+server& replicated_set::master_of(std::size_t shard) const {
+  return members_[index_of(shard, history_.back())].host;
+}
+
+std::vector<std::size_t> replicated_set::masters_with_slots(const configuration& c) const {
+  std::vector<std::size_t> list;
+  for (std::size_t shard = 0; shard < c.masters.size(); ++shard) {
+    if (std::ranges::count(c.shard_of, shard) > 0) list.push_back(index_of(shard, c));
+  }
+  return list;
+}
+
+// The promise needs this of a cluster. Neighbours in the history differ by one master at most.
+bool replicated_set::keeps_lists_close(const configuration& next) const {
+  if (!is_cluster()) return true;
+  std::set lists{masters_with_slots(next)};
+  if (lists.begin()->size() < 2) return false;
+  const std::size_t oldest = std::ranges::min_element(members_, {}, &member::view)->view;
+  for (std::size_t version = oldest; version < history_.size(); ++version) {
+    lists.insert(masters_with_slots(history_[version]));
+  }
+  return lists.size() <= 2;
+}
+
+std::uint64_t replicated_set::highest_epoch() const {
+  return std::ranges::max(history_.back().masters, {}, &master::epoch).epoch;
+}
+
+// A master that never learned of its replacement returns with its old keys and replication ID.
+server* replicated_set::fail_over(std::size_t shard) {
+  configuration next = history_.back();
+  master& m = next.masters.at(shard);
+  m.side = 1 - m.side;
+  m.epoch = highest_epoch() + 1;
+  const std::size_t i = index_of(shard, next);
+  member& heir = members_[i];
+  m.run_id = heir.host.run_id();
+  if (!keeps_lists_close(next)) return nullptr;
+  if (heir.is_replica) {
+    heir.host.keys() = run_.random.of_1000(500) ? lagging_.at(shard) : master_of(shard).keys();
+  } else {
+    run_.seen.saw(fault::returning_owner);
+  }
+  publish(std::move(next));
+  learn(i, history_.size() - 1);
+  return &heir.host;
+}
+
+void replicated_set::on_restarted(const server& s) {
+  if (is_cluster() || &s != &master_of(0)) return;
+  configuration next = history_.back();
+  next.masters[0].run_id = s.run_id();
+  publish(std::move(next));
+}
+
+void replicated_set::migrate() {
+  if (!is_cluster() || migrating_) return;
+  migrating_ = draw_slot();
+  run_.at(run_.now() + run_.random.upto(run_.profile.ttl_ms * ms),
+          [this] { move_slots(*std::exchange(migrating_, std::nullopt)); });
+}
+
+// The receiver raises its epoch, unless that is the highest.
+void replicated_set::move_slots(std::size_t slot) {
+  const configuration before = history_.back();
+  configuration next = before;
+  const std::size_t from = before.shard_of.at(slot);
+  const auto to = static_cast<std::size_t>(run_.random.upto(std::ssize(next.masters) - 1));
+  const bool moves_all = run_.random.of_1000(200);
+  for (std::size_t one = 0; one < slots_.size(); ++one) {
+    if (one == slot || (moves_all && before.shard_of.at(one) == from)) next.shard_of.at(one) = to;
+  }
+  if (next.masters[to].epoch < highest_epoch()) next.masters[to].epoch = highest_epoch() + 1;
+  if (from == to || run_.is_calm || !keeps_lists_close(next)) return;
+  run_.note(
+      [&] { return "shard " + std::to_string(from) + " gives slots to " + std::to_string(to); });
+  run_.seen.saw(fault::migration);
+  if (masters_with_slots(next) != masters_with_slots(before)) run_.seen.saw(fault::other_shards);
+  for (std::size_t one = 0; one < slots_.size(); ++one) {
+    if (next.shard_of.at(one) == before.shard_of.at(one)) continue;
+    std::vector names{protocol::marker_key(slots_[one].tag)};
+    for (const std::string_view lock : lock_keys) {
+      for (const char* const side : {"", "redlock-queue:", "redlock-fence:"}) {
+        names.push_back(std::string(side).append(slots_[one].tag).append(lock));
+      }
+    }
+    for (const std::string& name : names) {
+      master_of(to).keys().erase(name);
+      const auto* const found =
+          master_of(from).keys().find(name, master_of(from).local_time() / ms);
+      if (found != nullptr) master_of(to).keys().put(name, *found);
+      master_of(from).keys().erase(name);
+    }
+  }
+  publish(std::move(next));
+  for (const std::size_t shard : {from, to}) {
+    learn(index_of(shard, history_.back()), history_.size() - 1);
+  }
+}
+
+void replicated_set::freeze(const server& s, real until) {
+  for (member& m : members_) {
+    if (&m.host == &s) m.frozen_until = std::max(m.frozen_until, until);
+  }
+}
+
+void replicated_set::publish(configuration next) {
+  history_.push_back(std::move(next));
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    const real gossip = run_.now() + 1 + run_.random.upto(run_.profile.gossip_ms * ms);
+    run_.at(gossip, [this, i, version = history_.size() - 1] {
+      run_.at(members_[i].frozen_until, [this, i, version] { learn(i, version); });
+    });
+  }
+}
+
+void replicated_set::learn(std::size_t i, std::size_t version) {
+  member& m = members_[i];
+  m.view = std::max(m.view, version);
+  const configuration& c = history_[m.view];
+  if (i / 2 >= c.masters.size()) return;  // a Sentinel
+  const bool is_replica = index_of(i / 2, c) != i;
+  if (std::exchange(m.is_replica, is_replica) != is_replica)
+    m.host.demote(is_replica ? no_time : 0);
+}
+
+}  // namespace redlock::sim

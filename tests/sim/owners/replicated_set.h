@@ -1,0 +1,86 @@
+// replicated_set: a simulated Sentinel group or cluster. Its configurations form one history, which
+// each server learns in order and at its own pace. A master that lags keeps serving its old slots.
+
+#ifndef REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H
+#define REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H
+
+#include <array>
+#include <optional>
+#include <vector>
+
+#include "core/safety/lanes.h"
+#include "sim/server.h"
+
+namespace redlock::sim {
+
+class replicated_set {
+ public:
+  // Appends its servers to the list. `votes`: 0 for a Sentinel group.
+  replicated_set(run_state& run, server_list& servers, std::size_t votes);
+  replicated_set(const replicated_set&) = delete;
+  replicated_set& operator=(const replicated_set&) = delete;
+
+  [[nodiscard]] endpoint as_endpoint() const;
+  [[nodiscard]] bool is_cluster() const noexcept { return votes_ != 0; }
+  // A shard that has a vote on the first lock, and its master.
+  [[nodiscard]] std::size_t draw_shard();
+  [[nodiscard]] server& master_of(std::size_t shard) const;
+
+  // The shard's other server becomes its master, and is returned. Returns null if that would change
+  // the list of masters again before all servers know of the last change.
+  server* fail_over(std::size_t shard);
+  // Moves a slot of the first lock to another shard, and sometimes all slots of its shard.
+  void migrate();
+  // The replica's copy of the keys stays as it is now, until the next call.
+  void replicate(std::size_t shard) { lagging_.at(shard) = master_of(shard).keys(); }
+  void on_restarted(const server& s);
+  // The server learns nothing until then.
+  void freeze(const server& s, real until);
+
+ private:
+  struct master {
+    std::size_t side = 0;  // which of the shard's two servers
+    std::uint64_t epoch = 0;
+    std::uint64_t run_id = 0;
+  };
+  struct configuration {
+    std::vector<master> masters;                          // by shard
+    std::array<std::size_t, core::votes_max> shard_of{};  // by slot
+  };
+  struct member {
+    server& host;
+    std::size_t view = 0;  // in the history
+    real frozen_until = 0;
+    bool is_replica = false;
+  };
+
+  [[nodiscard]] std::size_t index_of(std::size_t shard, const configuration& c) const noexcept {
+    return 2 * shard + c.masters.at(shard).side;
+  }
+  [[nodiscard]] std::size_t draw_slot();
+  [[nodiscard]] std::vector<std::size_t> masters_with_slots(const configuration& c) const;
+  [[nodiscard]] bool keeps_lists_close(const configuration& next) const;
+  [[nodiscard]] std::uint64_t highest_epoch() const;
+  void publish(configuration next);
+  void learn(std::size_t i, std::size_t version);
+  void move_slots(std::size_t slot);
+
+  [[nodiscard]] std::optional<testing::resp_value> answer(std::size_t i,
+                                                          testing::command_words words);
+  [[nodiscard]] std::optional<testing::resp_value> route(std::size_t i,
+                                                         testing::command_words words);
+  [[nodiscard]] std::string cluster_nodes(std::size_t i) const;
+  [[nodiscard]] testing::resp_value sentinel_master(std::size_t i) const;
+
+  run_state& run_;
+  const std::size_t votes_;
+  const std::vector<core::hash_slot> slots_ = core::voting_slots(core::slots_per_lane);
+  std::vector<member> members_;  // two for each shard, and then the Sentinels
+  std::vector<configuration> history_;
+  std::vector<testing::keyspace> lagging_;  // by shard
+  std::optional<std::size_t> migrating_;    // a slot
+};
+
+}  // namespace redlock::sim
+
+#endif  // REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H

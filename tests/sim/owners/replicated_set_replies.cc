@@ -1,0 +1,82 @@
+// What the servers of a replicated_set answer, each by its own view.
+
+#include <algorithm>
+
+#include "sim/owners/replicated_set.h"
+
+namespace redlock::sim {
+
+using testing::resp_value;
+
+std::optional<resp_value> replicated_set::answer(std::size_t i, testing::command_words words) {
+  const server& host = members_[i].host;
+  if (words[0] == "SENTINEL" || words[0] == "CLUSTER") {
+    if (words[1] == "MYID") return resp_value::bulk("id" + std::to_string(host.id));
+    return is_cluster() ? resp_value::bulk(cluster_nodes(i)) : sentinel_master(i);
+  }
+  if (!is_cluster()) return {};
+  if (words[0] == "INFO" && words[1] == "server") {
+    return resp_value::bulk(
+        "redis_version:7.0.0\nredis_mode:cluster\nuptime_in_seconds:1\nrun_id:" +
+        std::to_string(host.run_id()));
+  }
+  return route(i, words);
+}
+
+// Returns nothing if the server has the command's slot.
+std::optional<resp_value> replicated_set::route(std::size_t i, testing::command_words words) {
+  testing::command_words keys;
+  if (words[0].starts_with("EVAL")) {
+    keys = words.subspan(3, std::stoul(std::string(words[2])));
+  } else if (words.size() > 1 && words[1].find('{') != std::string_view::npos) {
+    keys = words.subspan(1, 1);
+  }
+  if (keys.empty()) return {};
+  const auto is_in = [](std::string_view key, const core::hash_slot& slot) {
+    return key.find(slot.tag) != key.npos;
+  };
+  const auto slot = std::ranges::find_if(slots_, [&](const auto& s) { return is_in(keys[0], s); });
+  if (slot == slots_.end() || !std::ranges::all_of(keys, [&](auto k) { return is_in(k, *slot); })) {
+    run_.violated("V2", "the keys of a call are not in one voting slot");
+    return resp_value::error("CROSSSLOT");
+  }
+  const auto number = static_cast<std::size_t>(slot - slots_.begin());
+  const configuration& c = history_[members_[i].view];
+  if (index_of(c.shard_of.at(number), c) != i) return resp_value::error("MOVED 1 elsewhere:1");
+  if (migrating_ != number || run_.random.of_1000(500)) return {};
+  return resp_value::error(run_.random.of_1000(500) ? "ASK 1 elsewhere:1" : "TRYAGAIN");
+}
+
+std::string replicated_set::cluster_nodes(std::size_t i) const {
+  const configuration& c = history_[members_[i].view];
+  std::string text;
+  for (std::size_t j = 0; j < members_.size(); ++j) {
+    const std::string id = std::to_string(members_[j].host.id);
+    const bool is_master = index_of(j / 2, c) == j;
+    text.append("id").append(id).append(" ").append(id).append(".invalid:1@2 ");
+    text.append(j == i ? "myself," : "").append(is_master ? "master" : "slave");
+    text.append(" - 0 0 ").append(std::to_string(c.masters[j / 2].epoch)).append(" connected");
+    for (std::size_t slot = 0; slot < slots_.size() && is_master; ++slot) {
+      if (c.shard_of.at(slot) == j / 2)
+        text.append(" ").append(std::to_string(slots_[slot].number));
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+resp_value replicated_set::sentinel_master(std::size_t i) const {
+  const configuration& c = history_[members_[i].view];
+  std::vector<resp_value> fields;
+  const auto add = [&fields](std::string_view name, const std::string& value) {
+    fields.push_back(resp_value::bulk(name));
+    fields.push_back(resp_value::bulk(value));
+  };
+  add("ip", std::to_string(members_[index_of(0, c)].host.id) + ".invalid");
+  add("port", "1");
+  add("runid", std::to_string(c.masters[0].run_id));
+  add("config-epoch", std::to_string(c.masters[0].epoch));
+  return resp_value::array(std::move(fields));
+}
+
+}  // namespace redlock::sim
