@@ -100,7 +100,7 @@ def report(findings: set[Line]) -> bool:
 
 @dataclass
 class Batch:
-    """C++ files of one directory that clang-tidy reads as one translation unit."""
+    """C++ files of one directory, read as one translation unit with the flags of them all."""
 
     files: list[Path]
     flags: tuple[str, ...]
@@ -131,19 +131,17 @@ def make_batches(files: set[Path], one_source_each: bool) -> list[Batch]:
                 return near.most_common(1)[0][0]
         raise LintError("the compilation database is empty")
 
-    batches: dict[tuple[Path, tuple[str, ...]], Batch] = {}
+    batches: dict[Path, Batch] = {}
     for file in sorted(files, key=lambda file: (file.suffix in SOURCES, file)):
         # A source that is not built may be the alternative to one that is, like no_tls.cc.
-        alone = file.suffix in SOURCES and (
-            one_source_each
-            or file not in built
-            or (file.parts[0] not in PRODUCT and b"int main(" in file.read_bytes())
-        )
+        is_alternative = file not in built and file.parts[0] in PRODUCT
+        is_frozen = file.is_relative_to("tests/compat")  # their names clash, and cannot change
+        alone = file.suffix in SOURCES and (one_source_each or is_alternative or is_frozen)
         alone = alone or b"#include <boost/" in file.read_bytes()  # clashes with standalone Asio
-        flags = flags_of(file)
         # Subdirectories join their parent, since the shared headers take most of the time.
-        key = (file if alone else Path(*file.parent.parts[:2]), flags)
-        batches.setdefault(key, Batch([], flags)).files.append(file)
+        batch = batches.setdefault(file if alone else Path(*file.parent.parts[:2]), Batch([], ()))
+        batch.files.append(file)
+        batch.flags = tuple(dict.fromkeys(batch.flags + flags_of(file)))
     return sorted(batches.values(), key=lambda batch: -len(batch.files))
 
 
@@ -153,12 +151,16 @@ def run_clang_tidy(batch: Batch, checks: str) -> set[Line]:
     for file in batch.files:
         include = Line(file, 1, f'#include "{file.resolve()}"')
         lines += lines_of(file) if file.suffix in SOURCES else [include]
+    # Several programs can share a batch.
+    mains = [index for index, line in enumerate(lines) if line.text.startswith("int main(")]
+    for index in mains if len(batch.files) > 1 else []:
+        lines[index] = replace(lines[index], text=f"int main_{index}{lines[index].text[8:]}")
     with tempfile.TemporaryDirectory() as scratch:
         unit = Path(scratch, "batch.cc").resolve()
         unit.write_text(joined(lines), encoding="utf-8")
         command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
         command += [f"--checks={checks}", "--warnings-as-errors=-*", str(unit), "--"]
-        command += ["-std=c++20", "-w", "-ferror-limit=0"]
+        command += ["-std=c++20", "-Wno-everything", "-Wreserved-identifier", "-ferror-limit=0"]
         command += sorted({f"-iquote{file.parent}" for file in batch.files})
         command += [*batch.flags, "-Iinclude", "-Ilib", "-Itests"]
         done = subprocess.run(command, capture_output=True, encoding="utf-8")
@@ -208,6 +210,8 @@ def check_cpp(new: set[Path], analyze: bool) -> bool:
     if b"version 14." not in subprocess.check_output(["clang-tidy", "--version"]):
         off += ONLY_IN_VERSION_14
     checks = ",".join(f"-{check}" for check in off)
+    if not analyze:  # the compiler finds the same names, and the check takes a seventh of the time
+        checks += ",-bugprone-reserved-identifier,clang-diagnostic-reserved-*"
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = list(pool.map(lambda batch: tidy_batch(batch, checks), batches))
     return report({f for r in results for f in r if f.file in covered or is_compile_error(f)})

@@ -68,6 +68,15 @@ class LintCodeTest(unittest.TestCase):
         self.write("lib/b.cc", "static int twin() { return 2; }\nint* p = 0;\n")
         self.expect("tidy", "lib/b.cc:2")
 
+    def test_programs_share_a_batch_and_each_is_checked(self) -> None:
+        for name in ("docs/a.cc", "docs/b.cc"):
+            self.write(name, "int main() {\n  int* p = 0;\n}\n")
+        self.expect("tidy", "docs/a.cc:2", "docs/b.cc:2")
+
+    def test_reserved_names_are_found(self) -> None:
+        self.write("lib/b.cc", "int a__b();\n#define A__B\n")
+        self.expect("tidy", "lib/b.cc:1", "lib/b.cc:2")
+
     def test_code_that_does_not_compile_fails(self) -> None:
         self.write("lib/b.cc", '#include "missing.h"\n')
         self.expect("tidy", "lib/b.cc:1")

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-void schedule(const redlock::lease& lease, const std::stop_token& stop) {
+void run_jobs(const redlock::lease& lease, const std::stop_token& stop) {
   std::mutex mutex;
   std::unique_lock lock(mutex);
   std::condition_variable_any sleep;
@@ -52,7 +52,7 @@ int main() {
   });
   redlock::result<void> ended;
   std::jthread candidate([&](const std::stop_token& stop) {
-    ended = scheduler.run(schedule, stop);
+    ended = scheduler.run(run_jobs, stop);
     kill(getpid(), SIGTERM);  // wakes the main thread
   });
 

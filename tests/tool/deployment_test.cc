@@ -9,8 +9,6 @@
 
 namespace redlock::live {
 
-const char* const tool_program = REDLOCK_TOOL;
-
 namespace {
 
 server_options durable(strings arguments = {}) {

@@ -10,8 +10,6 @@
 
 namespace redlock::live {
 
-const char* const tool_program = REDLOCK_TOOL;
-
 namespace {
 
 outcome doctor_on(const std::string& uri, const std::string& flags = "") {

@@ -16,7 +16,7 @@
 
 namespace redlock::live {
 
-extern const char* const tool_program;  // each test program defines it
+inline constexpr const char* tool_program = REDLOCK_TOOL;
 
 using strings = std::vector<std::string>;
 
