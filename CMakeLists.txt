@@ -49,6 +49,12 @@ function(redlock_compile_together target)
   endif()
 endfunction()
 
+# redlock_compile_in_large_units(TARGET): sixteen at a time, for a large program whose files
+# instantiate the same templates. More file-local names can clash.
+function(redlock_compile_in_large_units target)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
+endfunction()
+
 add_subdirectory(lib)
 if(REDLOCK_TOOLS)
   add_subdirectory(tools)

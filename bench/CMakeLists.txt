@@ -17,9 +17,10 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
 
-# redlock_bench(NAME SOURCE…)
+# redlock_bench(NAME SOURCE…): built by its name, or by the target `slow`.
 function(redlock_bench name)
-  add_executable(${name} ${name}.cc ${ARGN})
+  add_executable(${name} EXCLUDE_FROM_ALL ${name}.cc ${ARGN})
+  add_dependencies(slow ${name})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/lib)
   target_link_libraries(${name} PRIVATE
     redlock::redlock redlock_flags live_fixture benchmark::benchmark PkgConfig::libuv)
@@ -79,4 +80,4 @@ add_test(NAME bench_locks COMMAND bench_locks --rounds=1
   "--benchmark_filter=pairs/nodes:3/in_flight:1/|in_flight:8/|one_of_five/dead|nodes:1/rate:1000/|new_client/warm")
 add_test(NAME bench_contention COMMAND bench_contention --smoke)
 set_tests_properties(bench_locks bench_contention PROPERTIES
-  LABELS live TIMEOUT 300 PROCESSORS 2 FAIL_REGULAR_EXPRESSION "ERROR OCCURRED")
+  LABELS slow TIMEOUT 300 PROCESSORS 2 FAIL_REGULAR_EXPRESSION "ERROR OCCURRED")

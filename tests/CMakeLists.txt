@@ -22,6 +22,13 @@ add_library(redlock_test_headers OBJECT headers.cc)
 target_link_libraries(redlock_test_headers PRIVATE redlock::redlock redlock_test_flags)
 target_precompile_headers(redlock_test_headers PRIVATE headers.h)
 
+# The label of unit tests that the sanitizers slow down much, and in which they have little to find.
+if(REDLOCK_SANITIZE)
+  set(unit_unless_sanitized slow)
+else()
+  set(unit_unless_sanitized unit)
+endif()
+
 # redlock_test_code(TARGET): compiles it so.
 function(redlock_test_code target)
   target_link_libraries(${target} PRIVATE redlock_test_flags)
@@ -38,11 +45,11 @@ if(REDLOCK_SANITIZE STREQUAL "thread")  # g++ warns about Asio's fences
 endif()
 
 # The label of a test is also the target that builds all tests with it.
-foreach(label unit sim live fault matrix)
+foreach(label unit sim live fault matrix slow)
   add_custom_target(${label})
 endforeach()
 
-# redlock_test(NAME SOURCES … LINK … LABEL unit|sim|live|fault|matrix)
+# redlock_test(NAME SOURCES … LINK … LABEL unit|sim|live|fault|matrix|slow)
 function(redlock_test name)
   cmake_parse_arguments(ARG "" "LABEL;TIMEOUT" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
@@ -52,6 +59,16 @@ function(redlock_test name)
   add_dependencies(${ARG_LABEL} ${name})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES LABELS ${ARG_LABEL} TIMEOUT 600)
+endfunction()
+
+# redlock_slow_cases(NAME PATTERN…): moves the cases of a test that match these gtest patterns to the
+# test NAME_slow, with the label `slow`, which only the long stages run.
+function(redlock_slow_cases name)
+  list(JOIN ARGN ":" filter)
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-${filter}")
+  add_test(NAME ${name}_slow COMMAND ${name} --gtest_filter=${filter})
+  set_tests_properties(${name}_slow PROPERTIES LABELS slow TIMEOUT 600)
+  add_dependencies(slow ${name})
 endfunction()
 
 # redlock_tests(PROGRAM SUBJECTS … LINK … LABEL …): the same of many SUBJECT_test.cc, each a test

@@ -51,6 +51,7 @@ add_executable(redlock_tool
 target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
 redlock_compile_together(redlock_tool)
+redlock_compile_in_large_units(redlock_tool)
 # It waits for people and for the network, and what it uses takes long to optimise.
 target_compile_options(redlock_tool PRIVATE $<$<CONFIG:Release>:-O1>)
 target_link_libraries(redlock_tool PRIVATE

@@ -12,7 +12,13 @@ redlock_test(operation_test
           operation_fence_test.cc operation_queue_test.cc operation_semaphore_test.cc operation_shared_test.cc
           operation_tie_test.cc operation_forgotten_vote_test.cc operation_admission_test.cc
   LINK redlock_core LABEL unit)
+redlock_compile_in_large_units(operation_test)
 set_tests_properties(operation_test PROPERTIES COST 100)  # it takes long, so it goes first
+
+if(REDLOCK_SANITIZE)
+  redlock_slow_cases(core_parts_test Thorough*)
+  redlock_slow_cases(operation_test Operation.TriesForEver*)
+endif()
 
 # REDLOCK_REWRITE=1 bin/scenario_test writes down what the operations say now.
 redlock_test(scenario_test SOURCES scenario_test.cc LINK redlock_core LABEL unit)

@@ -68,8 +68,11 @@ add_test(NAME live_c_leader COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/with_ma
   $<TARGET_FILE:example_c_leader>)
 set_tests_properties(live_c_leader PROPERTIES LABELS live TIMEOUT 600)
 
+redlock_compile_in_large_units(live_tests)
+
 redlock_test(live_asio SOURCES asio_test.cc LINK live_fixture asio_coroutines LABEL live)
-redlock_test(live_boost_asio SOURCES asio_test.cc LINK live_fixture asio_coroutines LABEL live)
+redlock_test(live_boost_asio SOURCES asio_test.cc LINK live_fixture asio_coroutines LABEL matrix)
+set_target_properties(live_boost_asio PROPERTIES EXCLUDE_FROM_ALL ON)
 target_compile_definitions(live_boost_asio PRIVATE REDLOCK_TEST_BOOST)
 
 # These replace functions of the C or C++ library for all that they are linked with.

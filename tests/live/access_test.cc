@@ -10,8 +10,6 @@
 namespace redlock::live {
 namespace {
 
-constexpr auto at_once = 5s;  // for what must not wait for anything
-
 std::vector<endpoint> with_wrong_password(masters& nodes, std::size_t n) {
   std::vector<endpoint> all = nodes.endpoints();
   for (std::size_t i = 0; i < n; ++i) all[i].password = "wr0ng-pass";

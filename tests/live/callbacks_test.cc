@@ -15,13 +15,6 @@
 namespace redlock::live {
 namespace {
 
-lock_options watchful() {
-  lock_options o;
-  o.ttl = 10s;
-  o.renewal = renewal::every(50ms);
-  return o;
-}
-
 void flush_until(masters& nodes, const std::function<bool()>& done) {
   EXPECT_TRUE(eventually([&] {
     for (redis_server& node : nodes) node.command({"FLUSHALL"});

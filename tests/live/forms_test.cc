@@ -11,14 +11,6 @@
 namespace redlock::live {
 namespace {
 
-// A lease that notices at once, and would stand long if it did not.
-lock_options watchful() {
-  lock_options o;
-  o.ttl = 10s;
-  o.renewal = renewal::every(50ms);
-  return o;
-}
-
 // A renewal between two deletions fills a node up again; so until none does.
 [[nodiscard]] bool lose(masters& nodes, const std::stop_token& stop) {
   return eventually([&] {

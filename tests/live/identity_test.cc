@@ -10,8 +10,6 @@
 namespace redlock::live {
 namespace {
 
-constexpr auto at_once = 5s;  // for what must not wait for anything
-
 node_state state_of(const lock_manager& locks, std::size_t n) { return locks.nodes()[n].state; }
 
 // Two servers under three addresses: {a, a by its socket, b}.

@@ -26,6 +26,16 @@ namespace redlock::live {
 
 using namespace std::chrono_literals;
 
+inline constexpr auto at_once = 5s;  // for what must not wait for anything
+
+// A lease that notices a loss at once, and would last long if it did not.
+[[nodiscard]] inline lock_options watchful() {
+  lock_options o;
+  o.ttl = 10s;
+  o.renewal = renewal::every(50ms);
+  return o;
+}
+
 template <class T>
 [[nodiscard]] testing::AssertionResult succeeded(const result<T>& r) {
   if (r) return testing::AssertionSuccess();

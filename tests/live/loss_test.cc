@@ -8,14 +8,6 @@
 namespace redlock::live {
 namespace {
 
-// A lease that notices at once, and would stand long if it did not.
-lock_options watchful() {
-  lock_options o;
-  o.ttl = 10s;
-  o.renewal = renewal::every(50ms);
-  return o;
-}
-
 void expect_lost(const lease& l, const signal_log& signal) {
   EXPECT_TRUE(eventually([&] { return signal.count() > 0; }));
   EXPECT_FALSE(l.held());

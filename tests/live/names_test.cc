@@ -45,17 +45,17 @@ class name_server {
   int answered_ = 0;
 };
 
-name_server& names() {
+name_server& fake_dns() {
   static name_server& only = *new name_server;
   return only;
 }
 
 // While it lives, whoever looks slow.test up, waits.
 struct names_hang {
-  names_hang() { names().answer(false); }
+  names_hang() { fake_dns().answer(false); }
   ~names_hang() {
-    names().answer(true);
-    EXPECT_TRUE(eventually([] { return names().waiting() == 0; }));
+    fake_dns().answer(true);
+    EXPECT_TRUE(eventually([] { return fake_dns().waiting() == 0; }));
   }
 };
 
@@ -72,7 +72,7 @@ TEST(a_name_server_that_hangs, holds_up_nothing_but_its_own_node) {
   o.connect_timeout = 1h;
   std::optional<names_hang> hang(std::in_place);
   lock_manager locks(std::move(o));
-  ASSERT_TRUE(eventually([] { return names().waiting() == 1; }));
+  ASSERT_TRUE(eventually([] { return fake_dns().waiting() == 1; }));
   const result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(50ms)});
   ASSERT_TRUE(succeeded(held));
   for (int i = 0; i < 10; ++i) {
@@ -81,7 +81,7 @@ TEST(a_name_server_that_hangs, holds_up_nothing_but_its_own_node) {
     ASSERT_TRUE(succeeded(locks.acquire("s" + std::to_string(i))));
   }
   EXPECT_EQ(locks.nodes()[2].state, node_state::connecting);
-  EXPECT_EQ(names().waiting(), 1);
+  EXPECT_EQ(fake_dns().waiting(), 1);
 
   hang.reset();
   EXPECT_TRUE(all_up(locks));
@@ -93,11 +93,11 @@ TEST(a_name_server_that_hangs, is_given_up_in_time_and_not_asked_again_while_it_
   options o = by_name(nodes);
   o.connect_timeout = 50ms;
   std::optional<names_hang> hang(std::in_place);
-  const int before = names().asked();
+  const int before = fake_dns().asked();
   lock_manager locks(std::move(o));
   EXPECT_TRUE(eventually(
       [&] { return locks.nodes()[2].last_error == "the name was not resolved in time"; }));
-  EXPECT_TRUE(throughout(500ms, [&] { return names().asked() == before + 1; }));
+  EXPECT_TRUE(throughout(500ms, [&] { return fake_dns().asked() == before + 1; }));
   EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = 10s})));
   hang.reset();
   EXPECT_TRUE(eventually([&] { return locks.nodes()[2].connects > 0; }));
@@ -108,9 +108,9 @@ TEST(a_name_server_that_hangs, does_not_hold_up_the_end_of_a_lock_manager) {
   const names_hang hang;
   {
     lock_manager locks(by_name(nodes));
-    ASSERT_TRUE(eventually([] { return names().waiting() == 1; }));
+    ASSERT_TRUE(eventually([] { return fake_dns().waiting() == 1; }));
   }
-  EXPECT_EQ(names().waiting(), 1);
+  EXPECT_EQ(fake_dns().waiting(), 1);
 }
 
 TEST(a_slow_name_lookup, is_used_when_it_arrives_between_two_attempts_to_connect) {
@@ -118,7 +118,7 @@ TEST(a_slow_name_lookup, is_used_when_it_arrives_between_two_attempts_to_connect
   options o = by_name(nodes);
   o.connect_timeout = 1s;
   std::optional<names_hang> hang(std::in_place);
-  const int before = names().asked();
+  const int before = fake_dns().asked();
   lock_manager locks(std::move(o));
   // The pauses double; the fourth is long enough for the answer to arrive in it.
   for (int pause = 0; pause < 4; ++pause) {
@@ -127,7 +127,7 @@ TEST(a_slow_name_lookup, is_used_when_it_arrives_between_two_attempts_to_connect
   }
   hang.reset();
   EXPECT_TRUE(all_up(locks));
-  EXPECT_EQ(names().asked(), before + 1);
+  EXPECT_EQ(fake_dns().asked(), before + 1);
 }
 
 }  // namespace
@@ -140,7 +140,7 @@ extern "C" int getaddrinfo(const char* host, const char* port, const addrinfo* h
   static const auto real = reinterpret_cast<function>(::dlsym(RTLD_NEXT, "getaddrinfo"));
   const bool numbers_only = hints != nullptr && (hints->ai_flags & AI_NUMERICHOST) != 0;
   if (host != nullptr && !numbers_only && std::strcmp(host, "slow.test") == 0) {
-    redlock::live::names().ask();
+    redlock::live::fake_dns().ask();
     host = "127.0.0.1";
   }
   return real(host, port, hints, found);

@@ -13,8 +13,6 @@
 namespace redlock::live {
 namespace {
 
-constexpr auto at_once = 5s;  // for what must not wait for anything
-
 // Rule D2.
 TEST(a_replica, has_no_vote_until_it_is_a_master_again) {
   masters nodes(5);

@@ -34,6 +34,7 @@ add_library(sim_world STATIC
 target_include_directories(sim_world PUBLIC ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/lib)
 target_link_libraries(sim_world PUBLIC redlock::testing PRIVATE redlock_flags INTERFACE short_guards)
 redlock_compile_together(sim_world)
+redlock_compile_in_large_units(sim_world)
 target_compile_options(sim_world PRIVATE $<$<CONFIG:Release>:-O2>)  # compiles faster than -O3
 # The linker keeps the first copy of a template, and the programs below are not optimised.
 target_link_options(sim_world INTERFACE
@@ -55,6 +56,8 @@ endif()
 redlock_test(sim_test SOURCES sim_test.cc LINK sim_world LABEL sim)
 if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")
+else()  # these test the simulator itself, and search long
+  redlock_slow_cases(sim_test *.is_one_that_adopts_on_unverified_nodes_* a_shrunk_world.*)
 endif()
 set_tests_properties(sim_test PROPERTIES COST 100)  # it takes long, so it goes first
 

@@ -6,8 +6,15 @@ redlock_test(cluster_test
           release_after_test.cc renew_ttl_test.cc stopped_test.cc election_test.cc
           extension_burst_test.cc
   LINK redlock::testing LABEL unit)
+redlock_compile_in_large_units(cluster_test)
 # g++ warns that TSan does not model the memory fences in Asio.
 target_compile_options(cluster_test PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
+if(REDLOCK_SANITIZE)  # thousands of locks each; the bursts that are cancelled, closed or failed stay
+  redlock_slow_cases(cluster_test
+    admission.a_burst_* admission.a_first_* admission.a_renewal_* admission.a_slow_*
+    admission.a_woken_* admission.beyond_* admission.first_* admission.metrics_*
+    admission.renewals_* admission.waiters_* node_loss.more_waiters_* long_waits.* endless_waits.*)
+endif()
 
 # The others use lib/protocol, which a shared library hides.
 get_target_property(kind redlock TYPE)
@@ -19,7 +26,7 @@ pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
 
 redlock_test(scripts_test SOURCES scripts_test.cc queue_scripts_test.cc large_hash_test.cc
   batch_scripts_test.cc
-  LINK redlock::testing PkgConfig::hiredis LABEL unit)
+  LINK redlock::testing PkgConfig::hiredis LABEL ${unit_unless_sanitized})
 
 add_library(frozen_clock SHARED ../fault/clock_shim.cc)
 target_compile_features(frozen_clock PRIVATE cxx_std_20)

@@ -9,7 +9,7 @@ set(tool ${PROJECT_SOURCE_DIR}/tools/redlock)
 redlock_test(diagnosis_test
   SOURCES diagnosis_test.cc list_change_test.cc
     ${tool}/diagnostics/diagnosis.cc ${tool}/diagnostics/list_change.cc ${tool}/output/text.cc
-  LINK redlock::redlock fmt::fmt LABEL unit)
+  LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 
 if(REDLOCK_TLS)
