@@ -46,6 +46,6 @@ foreach(program fault_tests live_processes)
   add_dependencies(${program} clock_shim fault_client)
 endforeach()
 
-# Only the long stages run these, so only the target `fault` builds them.
-set_target_properties(storm_parts redlock-storm fault_tests PROPERTIES EXCLUDE_FROM_ALL ON)
+# Only the long stages run these tests, so only the target `fault` builds them.
+set_target_properties(fault_tests PROPERTIES EXCLUDE_FROM_ALL ON)
 add_dependencies(fault redlock-storm)
