@@ -127,7 +127,7 @@ bool admission_queue::on_iteration_end(core::time_point now) noexcept {
     if (at > now) is_stalled_[lane] = false;
     if (!is_stalled_[lane]) next = std::min(next, at);
   }
-  scheduler_.set_timeout(*this, next);
+  if (queued_ > 0) scheduler_.set_timeout(*this, next);
   return next_priority().has_value();
 }
 

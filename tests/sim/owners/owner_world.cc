@@ -12,6 +12,7 @@ namespace redlock::sim {
 namespace {
 
 constexpr real recovery_max = 30'000 * ms;
+constexpr std::uint64_t owner_events_max = 1'000'000;
 
 class machine_platform final : public detail::virtual_platform {
  public:
@@ -73,6 +74,7 @@ class owner_world {
     const real deadline = (run_.profile.chaos_ms + run_.profile.fault_ms) * ms + recovery_max;
     while (!run_.is_over && !std::ranges::all_of(contenders_, &contender::is_done)) {
       run_.step();
+      if (run_.events > owner_events_max) run_.violated("H1", "it spins");
       if (run_.now() > deadline) run_.violated("V3", "the lock does not return after the faults");
     }
     run_.seen.saw_world(run_.events);
