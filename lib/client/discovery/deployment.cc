@@ -117,7 +117,7 @@ bool deployment::on_marker(const node_session& from, core::vote_id id,
   v.marker_error.clear();
   if (was_marked) witnesses_.poll_soon(s.received);
   // Before any vote under the new marker can arrive.
-  host_.on_votes_changed(s.received);
+  if (!v.is_discovering) host_.on_votes_changed(s.received);
   return reading.counts;
 }
 

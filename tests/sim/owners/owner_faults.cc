@@ -47,6 +47,7 @@ void owner_faults::strike() {
   } else if (is_drawn(p.flush_all)) {
     note(" is flushed");
     master.keys().clear();
+    if (random.of_1000(300)) set.hide_markers(run_.now() + p.ttl_ms * ms);
   }
   if (random.of_1000(300)) set.replicate(shard);
 }

@@ -34,6 +34,8 @@ class replicated_set {
   // The replica's copy of the keys stays as it is now, until the next call.
   void replicate(std::size_t shard) { lagging_.at(shard) = master_of(shard).keys(); }
   void on_restarted(const server& s);
+  // Reading a marker fails until then, although votes succeed.
+  void hide_markers(real until) { hides_markers_until_ = until; }
   // The server learns nothing until then.
   void freeze(const server& s, real until);
 
@@ -79,6 +81,7 @@ class replicated_set {
   std::vector<configuration> history_;
   std::vector<testing::keyspace> lagging_;  // by shard
   std::optional<std::size_t> migrating_;    // a slot
+  real hides_markers_until_ = 0;
 };
 
 }  // namespace redlock::sim

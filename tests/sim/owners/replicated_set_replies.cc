@@ -14,6 +14,7 @@ std::optional<resp_value> replicated_set::answer(std::size_t i, testing::command
     if (words[1] == "MYID") return resp_value::bulk("id" + std::to_string(host.id));
     return is_cluster() ? resp_value::bulk(cluster_nodes(i)) : sentinel_master(i);
   }
+  if (words[0] == "GET" && hides_markers_until_ > run_.now()) return resp_value::error("BUSY");
   if (!is_cluster()) return {};
   if (words[0] == "INFO" && words[1] == "server") {
     return resp_value::bulk(
