@@ -9,13 +9,17 @@ add_library(live_fixture STATIC
   actor.cc
   authority.cc
   candidates.cc
+  cluster.cc
   fair_queue.cc
   fake_server.cc
+  markers.cc
   masters.cc
+  member.cc
   process.cc
   proxy.cc
   proxy_run.cc
   redis_server.cc
+  sentinel_group.cc
   sharding_proxy.cc
   sockets.cc
   stand_in.cc

@@ -61,6 +61,17 @@ void proxy::accept() {
   });
 }
 
+void proxy::block(std::set<loopback_host> sources) {
+  ask([this, &sources] {
+    blocked_ = std::move(sources);
+    links_.remove_if([this](link& l) {
+      if (!blocked_.contains(l.source)) return false;
+      for (descriptor& end : l.ends) abort_connection(end);
+      return true;
+    });
+  });
+}
+
 void proxy::half_close(direction d) {
   ask([this, d] {
     for (link& l : links_) l.streams[index(d)].source_ended = true;

@@ -13,6 +13,7 @@
 #include <functional>
 #include <list>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -39,6 +40,7 @@ class proxy {
   proxy(const proxy&) = delete;
   proxy& operator=(const proxy&) = delete;
 
+  [[nodiscard]] std::uint16_t port() const noexcept { return port_.number(); }
   [[nodiscard]] std::string uri() const;
   [[nodiscard]] std::string name() const;
 
@@ -54,6 +56,8 @@ class proxy {
   void cut();                                   // reset all connections
   void refuse();                                // and those to come
   void accept();                                // ends refuse()
+  // Resets the connections from these hosts, present and future. Replaces the previous set.
+  void block(std::set<loopback_host> sources);
 
   [[nodiscard]] std::size_t held(direction d) const;       // bytes kept back now
   [[nodiscard]] std::size_t swallowed(direction d) const;  // bytes lost so far
@@ -84,6 +88,7 @@ class proxy {
     descriptor ends[2];  // client and server: where requests, and where replies, come from
     stream streams[2];
     bool stranded = false;
+    loopback_host source = 0;
   };
 
   void tell(direction d, rule r);
@@ -115,6 +120,7 @@ class proxy {
   bool ending_ = false;
   std::function<void()> wish_;
   rule rules_[2];
+  std::set<loopback_host> blocked_;
   descriptor listener_;
   std::list<link> links_;
   std::size_t accepted_ = 0;

@@ -63,9 +63,10 @@ void proxy::accept_new() {
     descriptor client = accept_from(listener_);
     if (!client) return;
     ++accepted_;
-    descriptor server = connect_to(server_port_);
+    const loopback_host source = peer_of(client);
+    descriptor server = blocked_.contains(source) ? descriptor() : connect_to(server_port_);
     if (server) {
-      links_.push_back({{std::move(client), std::move(server)}, {}});
+      links_.push_back({{std::move(client), std::move(server)}, {}, false, source});
     } else {
       abort_connection(client);
     }

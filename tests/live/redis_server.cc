@@ -159,6 +159,11 @@ std::vector<std::string> redis_server::command_line() const {
                                  "16",
                                  "--maxclients",
                                  "1000"};
+  if (options_.is_sentinel) {
+    const std::filesystem::path state = dir_.path() / "sentinel.conf";
+    const std::ofstream created(state, std::ios::app);
+    words.insert(words.begin() + 1, {state, "--sentinel"});
+  }
   const std::string keeps = options_.keeps_data ? "yes" : "no";
   words.insert(words.end(), {"--appendonly", keeps, "--appendfsync", "always"});
   if (!options_.password.empty()) {
@@ -244,6 +249,25 @@ void redis_server::start_loading() {
 void redis_server::set_password(const std::string& password) {
   command({"CONFIG", "SET", "requirepass", password});
   options_.password = password;
+}
+
+void redis_server::configure(const std::string& name, const std::string& value) {
+  require({"CONFIG", "SET", name, value});
+  options_.arguments.insert(options_.arguments.end(), {"--" + name, value});
+}
+
+reply redis_server::require(const std::vector<std::string>& words) const {
+  reply r = command(words);
+  if (r.failed()) throw std::runtime_error(name() + " refuses " + words.front() + ": " + r.text);
+  return r;
+}
+
+std::string redis_server::info(const std::string& section, const std::string& field) const {
+  const std::string all = command({"INFO", section}).text;
+  const std::size_t line = all.find('\n' + field + ':');
+  if (line == std::string::npos) return {};
+  const std::size_t value = line + field.size() + 2;
+  return all.substr(value, all.find('\r', value) - value);
 }
 
 void redis_server::step_clock(std::chrono::nanoseconds by) {

@@ -40,6 +40,7 @@ struct server_options {
       {};  // the library that lets its clock be stepped (tests/fault); "": none
   std::string certificate = {};  // with its key: then it speaks TLS as well, on a port of its own
   std::string authority = {};    // the certificate of whoever signed that, and those of clients
+  bool is_sentinel = false;      // runs as a Sentinel, which keeps its state across restarts
 };
 
 // A server process on 127.0.0.1, ::1 (where there is one) and a unix socket, that keeps nothing on
@@ -62,6 +63,7 @@ class redis_server {
   [[nodiscard]] std::string name() const;  // as the library calls it: "127.0.0.1:20001"
   [[nodiscard]] bool has_ipv6() const;     // answers on ::1 too
   [[nodiscard]] std::string socket_path() const { return dir_.path() / "redis.sock"; }
+  [[nodiscard]] pid_t pid() const noexcept { return process_ ? process_->pid() : -1; }
 
   void kill() { process_.reset(); }  // SIGKILL; clients see their connections reset
   void start();          // after kill(): on the same port, with the data that it keeps, or empty
@@ -76,11 +78,20 @@ class redis_server {
   // From now on, and after restarts too. Connections that are there stay. "": none.
   void set_password(const std::string& password);
 
+  // CONFIG SET, which also lasts across restarts. Throws std::runtime_error if it is refused.
+  void configure(const std::string& name, const std::string& value);
+
   // Steps its wall clock, for good. REQUIRES: a clock_shim.
   void step_clock(std::chrono::nanoseconds by);
 
   // Asks it, on a connection of its own. Throws std::runtime_error if it does not answer.
   reply command(const std::vector<std::string>& words) const;
+
+  // Like command(), but also throws if the reply is an error.
+  reply require(const std::vector<std::string>& words) const;
+
+  // One field of INFO, or "" if there is none: info("replication", "role").
+  [[nodiscard]] std::string info(const std::string& section, const std::string& field) const;
 
   // How often it has executed a command: "evalsha".
   [[nodiscard]] std::size_t calls(const std::string& command) const;

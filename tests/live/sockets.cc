@@ -119,6 +119,13 @@ descriptor accept_from(const descriptor& listener) {
   return socket;
 }
 
+loopback_host peer_of(const descriptor& socket) noexcept {
+  sockaddr_in address{};
+  socklen_t size = sizeof address;
+  ::getpeername(socket.get(), static_cast<sockaddr*>(static_cast<void*>(&address)), &size);
+  return static_cast<loopback_host>(ntohl(address.sin_addr.s_addr));
+}
+
 void abort_connection(descriptor& socket) noexcept {
   if (!socket) return;
   const linger at_once{1, 0};

@@ -53,6 +53,12 @@ class reserved_port {
 // A connection waiting at a listener, non-blocking. Nothing if there is none.
 [[nodiscard]] descriptor accept_from(const descriptor& listener);
 
+// The N of 127.0.0.N. A process that connects from its own address can be told apart by a proxy.
+using loopback_host = std::uint8_t;
+
+// Returns 0 if the connection has ended.
+[[nodiscard]] loopback_host peer_of(const descriptor& socket) noexcept;
+
 // Closes with RST rather than FIN: what a peer sees when a process or a path dies rudely.
 void abort_connection(descriptor& socket) noexcept;
 

@@ -1,0 +1,104 @@
+#include "sentinel_group.h"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "eventually.h"
+#include "markers.h"
+
+namespace redlock::live {
+namespace {
+
+// One field of SENTINEL MASTER.
+std::string group_field(const member& sentinel, const std::string& field) {
+  const reply all = sentinel->require({"SENTINEL", "MASTER", sentinel_group::name});
+  for (std::size_t i = 0; i + 1 < all.items.size(); i += 2) {
+    if (all.items[i].text == field) return all.items[i + 1].text;
+  }
+  return {};
+}
+
+}  // namespace
+
+sentinel_group::sentinel_group(sentinel_group_options o) : options_(std::move(o)) {
+  for (std::size_t i = 0; i <= options_.replicas; ++i) {
+    const member& added =
+        servers_.emplace_back(member_kind::replicated, options_.each, options_.is_proxied);
+    if (i > 0) added->require({"REPLICAOF", "127.0.0.1", std::to_string(servers_[0].port())});
+  }
+  const server_options of_sentinels{.arguments = {},
+                                    .password = options_.sentinel_password,
+                                    .certificate = options_.each.certificate,
+                                    .authority = options_.each.authority};
+  for (std::size_t i = 0; i < options_.sentinels; ++i) {
+    sentinels_.emplace_back(member_kind::sentinel, of_sentinels, options_.is_proxied);
+  }
+  // The first replica changes the master's replication ID. Also, a Sentinel that misses a replica
+  // looks again only after 10 s.
+  const bool synced = eventually([this] {
+    return std::all_of(servers_.begin() + 1, servers_.end(),
+                       [](const member& m) { return m.is_synced_replica(); });
+  });
+  if (!synced) throw std::runtime_error("the replicas do not sync");
+  for (const member& sentinel : sentinels_) monitor(sentinel);
+  for (const member& sentinel : sentinels_) {
+    if (!eventually([&] { return !group_field(sentinel, "runid").empty(); })) {
+      throw std::runtime_error("a Sentinel does not reach the master");
+    }
+  }
+}
+
+void sentinel_group::monitor(const member& sentinel) const {
+  sentinel->require({"SENTINEL", "MONITOR", name, "127.0.0.1", std::to_string(servers_[0].port()),
+                     std::to_string(options_.sentinels / 2 + 1)});
+  std::vector<std::string> set{"SENTINEL", "SET", name};
+  set.insert(set.end(), {"down-after-milliseconds", std::to_string(options_.down_after.count())});
+  set.insert(set.end(),
+             {"failover-timeout", "4000"});  // a split election is repeated after twice this
+  if (!options_.each.password.empty()) set.insert(set.end(), {"auth-pass", options_.each.password});
+  sentinel->require(set);
+}
+
+void sentinel_group::await_discovery() const {
+  for (const member& sentinel : sentinels_) {
+    const bool knows_all = eventually([&] {
+      return group_field(sentinel, "num-slaves") == std::to_string(options_.replicas) &&
+             group_field(sentinel, "num-other-sentinels") == std::to_string(options_.sentinels - 1);
+    });
+    if (!knows_all) throw std::runtime_error("a Sentinel does not discover its group");
+  }
+}
+
+std::string sentinel_group::uri() const {
+  std::vector<std::string> all;
+  for (const member& sentinel : sentinels_) all.push_back(sentinel.address());
+  return uri(all);
+}
+
+std::string sentinel_group::uri(const std::vector<std::string>& sentinel_addresses) const {
+  const server_options& each = options_.each;
+  std::string text = each.certificate.empty() ? "redis+sentinel://" : "rediss+sentinel://";
+  if (!each.password.empty()) text += ":" + each.password + "@";
+  text += sentinel_addresses.front() + "?master=" + name;
+  for (std::size_t i = 1; i < sentinel_addresses.size(); ++i) {
+    text += "&addr=" + sentinel_addresses[i];
+  }
+  if (!options_.sentinel_password.empty()) {
+    text += "&sentinel_password=" + options_.sentinel_password;
+  }
+  return text;
+}
+
+void sentinel_group::skip_guard() {
+  backdate_markers(uri(), {.ca_file = options_.each.authority}, {&master()}, 1);
+}
+
+member& sentinel_group::master(std::size_t sentinel) {
+  const int port = std::stoi(group_field(sentinels_[sentinel], "port"));
+  const auto found = std::ranges::find(servers_, port, &member::port);
+  if (found == servers_.end()) throw std::runtime_error("a Sentinel names an unknown master");
+  return *found;
+}
+
+}  // namespace redlock::live
