@@ -31,6 +31,7 @@ redlock_bench(bench_locks
   arrivals.cc
   bare_client.cc
   batched.cc
+  cluster_pairs.cc
   entrant.cc
   floor.cc
   held.cc

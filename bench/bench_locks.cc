@@ -14,6 +14,7 @@
 
 #include "bench/arrivals.h"
 #include "bench/batched.h"
+#include "bench/cluster_pairs.h"
 #include "bench/entrant.h"
 #include "bench/floor.h"
 #include "bench/held.h"
@@ -24,18 +25,6 @@
 
 namespace redlock::bench {
 namespace {
-
-constexpr std::chrono::milliseconds round_length{200};
-
-// Contestants take turns within each round, so that all meet the same machine.
-void run(benchmark::State& state, std::vector<entrant>& all, std::size_t in_flight,
-         nanoseconds length = round_length) {
-  for (entrant& e : all) e.run(in_flight, length);
-  for ([[maybe_unused]] auto _ : state) {
-    for (entrant& e : all) e.run(in_flight, length);
-  }
-  for (const entrant& e : all) e.show(state);
-}
 
 void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
   live::masters nodes(count);
@@ -48,7 +37,7 @@ void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
   if (in_flight <= 64) {
     all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
   }
-  run(state, all, in_flight);
+  run_in_turns(state, all, in_flight);
 }
 
 // Each driver's counters are named after its file.
@@ -68,7 +57,7 @@ void peers(benchmark::State& state, const std::vector<std::string>& drivers,
     peer->run(stopwatch::now() + length, in_flight, not_counted);
     all.emplace_back(std::filesystem::path(driver).stem(), nodes, std::move(peer));
   }
-  run(state, all, in_flight, length);
+  run_in_turns(state, all, in_flight, length);
 }
 
 // The masters keep their data in the temporary directory, and fsync is free in memory.
@@ -86,7 +75,7 @@ void fsync_pairs(benchmark::State& state, std::size_t count, std::size_t in_flig
   std::vector<entrant> all;
   all.emplace_back("floor", nodes, std::make_unique<floor_client>(nodes));
   all.emplace_back("loop", nodes, std::make_unique<loop_client>(nodes.options()));
-  run(state, all, in_flight);
+  run_in_turns(state, all, in_flight);
 }
 
 // What costs more than a plain lock.
@@ -106,7 +95,7 @@ void kinds(benchmark::State& state, std::size_t in_flight) {
            {"again", {.how = {.owner = "me"}, .held = 1}}}) {
     all.emplace_back(name, nodes, std::make_unique<loop_client>(nodes.options(), what));
   }
-  run(state, all, in_flight);
+  run_in_turns(state, all, in_flight);
 }
 
 // With the library's own time-outs, since these are what it lives with such a node by. On few CPUs
@@ -120,7 +109,7 @@ void one_of_five(benchmark::State& state, void (*harm)(live::redis_server&)) {
                      std::make_unique<callback_client>(with_default_timeouts(*nodes)));
   }
   harm(harmed[0]);
-  run(state, all, 1);
+  run_in_turns(state, all, 1);
 }
 
 void add(const std::string& name, int rounds, std::function<void(benchmark::State&)> body) {
@@ -161,6 +150,10 @@ void add_all(int rounds) {
   for (const std::size_t in_flight : {1U, 64U}) {
     add("kinds/in_flight:" + std::to_string(in_flight), rounds,
         [=](benchmark::State& s) { kinds(s, in_flight); });
+  }
+  for (const std::size_t in_flight : {1U, 512U}) {
+    add("cluster/in_flight:" + std::to_string(in_flight), rounds,
+        [=](benchmark::State& s) { measure_cluster_pairs(s, in_flight); });
   }
   for (const std::size_t leases : {25'000U, 50'000U, 100'000U}) {
     add("held/leases:" + std::to_string(leases), 1,

@@ -5,17 +5,24 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <numeric>
 #include <stdexcept>
 
 namespace redlock::bench {
 namespace {
 
-double info_total(live::masters& nodes, const std::string& section,
+server_list list_of(live::masters& nodes) {
+  server_list all;
+  for (const live::redis_server& node : nodes) all.push_back(&node);
+  return all;
+}
+
+double info_total(const server_list& servers, const std::string& section,
                   std::initializer_list<std::string_view> fields) {
   double total = 0;
-  for (const live::redis_server& node : nodes) {
-    if (!node.answers()) continue;
-    const std::string info = node.command({"INFO", section}).text;
+  for (const live::redis_server* const node : servers) {
+    if (!node->answers()) continue;
+    const std::string info = node->command({"INFO", section}).text;
     for (const std::string_view field : fields) {
       const std::size_t at = info.find(field);
       if (at == std::string::npos) throw std::runtime_error("INFO lacks " + std::string(field));
@@ -25,16 +32,20 @@ double info_total(live::masters& nodes, const std::string& section,
   return total;
 }
 
-}  // namespace
-
-double server_time(live::masters& nodes) {
-  return info_total(nodes, "cpu", {"used_cpu_sys:", "used_cpu_user:"}) * 1e6;
+double cpu_time_of(const server_list& servers) {
+  return info_total(servers, "cpu", {"used_cpu_sys:", "used_cpu_user:"}) * 1e6;
 }
 
-double server_bytes(live::masters& nodes) { return info_total(nodes, "memory", {"used_memory:"}); }
+}  // namespace
+
+double server_time(live::masters& nodes) { return cpu_time_of(list_of(nodes)); }
+
+double server_bytes(live::masters& nodes) {
+  return info_total(list_of(nodes), "memory", {"used_memory:"});
+}
 
 double server_input(live::masters& nodes) {
-  return info_total(nodes, "stats", {"total_net_input_bytes:"});
+  return info_total(list_of(nodes), "stats", {"total_net_input_bytes:"});
 }
 
 double percentile(std::vector<nanoseconds> values, double rank) {
@@ -67,18 +78,21 @@ double client_time() {
 }
 
 entrant::entrant(std::string name, live::masters& nodes, std::unique_ptr<contestant> who)
-    : name_(std::move(name)), nodes_(nodes), who_(std::move(who)) {}
+    : entrant(std::move(name), list_of(nodes), std::move(who)) {}
+
+entrant::entrant(std::string name, server_list servers, std::unique_ptr<contestant> who)
+    : name_(std::move(name)), servers_(std::move(servers)), who_(std::move(who)) {}
 
 void entrant::run(std::size_t in_flight, nanoseconds length) {
   if (rounds_++ < 0) {
     std::vector<sample> not_counted;
     return who_->run(stopwatch::now() + length / 4, in_flight, not_counted);
   }
-  const double server_before = server_time(nodes_);
+  for (std::size_t i = 0; i < servers_.size(); ++i) server_times_[i] -= cpu_time_of({servers_[i]});
   const double client_before = client_time() + who_->child_time();
   who_->run(stopwatch::now() + length, in_flight, samples_);
   client_time_ += client_time() + who_->child_time() - client_before;
-  server_time_ += server_time(nodes_) - server_before;
+  for (std::size_t i = 0; i < servers_.size(); ++i) server_times_[i] += cpu_time_of({servers_[i]});
   took_ += length;
 }
 
@@ -86,7 +100,18 @@ void entrant::show(benchmark::State& state) const {
   show_samples(state, name_, samples_, took_);
   const auto count = static_cast<double>(samples_.size());
   state.counters[name_ + "_client_time"] = client_time_ / count;
-  state.counters[name_ + "_server_time"] = server_time_ / count;
+  state.counters[name_ + "_server_time"] =
+      std::accumulate(server_times_.begin(), server_times_.end(), 0.0) / count;
+  state.counters[name_ + "_busiest_time"] = std::ranges::max(server_times_) / count;
+}
+
+void run_in_turns(benchmark::State& state, std::vector<entrant>& all, std::size_t in_flight,
+                  nanoseconds length) {
+  for (entrant& e : all) e.run(in_flight, length);
+  for ([[maybe_unused]] auto _ : state) {
+    for (entrant& e : all) e.run(in_flight, length);
+  }
+  for (const entrant& e : all) e.show(state);
 }
 
 }  // namespace redlock::bench

@@ -14,6 +14,8 @@
 
 namespace redlock::bench {
 
+using server_list = std::vector<const live::redis_server*>;
+
 // The processor time of this process so far, in microseconds.
 [[nodiscard]] double client_time();
 // The same of all masters that answer, together.
@@ -35,23 +37,30 @@ class entrant {
  public:
   // The masters must outlive it.
   entrant(std::string name, live::masters& nodes, std::unique_ptr<contestant> who);
+  entrant(std::string name, server_list servers, std::unique_ptr<contestant> who);
 
   void run(std::size_t in_flight, nanoseconds length);  // one round
 
   // Sets the counters of show_samples() for all rounds but the first, which is the warm-up. Adds
-  // the CPU microseconds per pair: NAME_client_time, and NAME_server_time of all masters together.
+  // the CPU microseconds per pair: NAME_client_time, NAME_server_time of all masters together, and
+  // NAME_busiest_time of one.
   void show(benchmark::State& state) const;
 
  private:
   std::string name_;
-  live::masters& nodes_;
+  server_list servers_;
   std::unique_ptr<contestant> who_;
   std::vector<sample> samples_;
   int rounds_ = -1;
   nanoseconds took_{0};
   double client_time_ = 0;
-  double server_time_ = 0;
+  std::vector<double> server_times_ = std::vector<double>(servers_.size());
 };
+
+// Runs the benchmark's rounds after a warm-up, and sets the counters. The contestants take turns
+// within each round, so that all meet the same machine.
+void run_in_turns(benchmark::State& state, std::vector<entrant>& all, std::size_t in_flight,
+                  nanoseconds length = std::chrono::milliseconds{200});
 
 }  // namespace redlock::bench
 

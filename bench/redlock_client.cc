@@ -36,7 +36,7 @@ class chain {
  public:
   chain(race& r, std::size_t which) : race_(r) {
     const std::string name = "callback/" + std::to_string(which);
-    for (std::size_t i = 0; i < r.what.resources; ++i) {
+    for (std::size_t i = 0; i < r.what.resources * r.what.names; ++i) {
       resources_.push_back(name + '/' + std::to_string(i));
     }
   }
@@ -49,9 +49,10 @@ class chain {
  private:
   void attempt() {
     const lock_options& how = race_.what.how;
-    auto held = race_.what.shared        ? race_.locks.acquire_shared_async(resources_[0], how)
-                : resources_.size() == 1 ? race_.locks.acquire_async(resources_[0], how)
-                                         : race_.locks.acquire_async(resources_, how);
+    if (++next_ >= race_.what.names) next_ = 0;
+    auto held = race_.what.shared ? race_.locks.acquire_shared_async(resources_[next_], how)
+                : race_.what.resources == 1 ? race_.locks.acquire_async(resources_[next_], how)
+                                            : race_.locks.acquire_async(resources_, how);
     std::move(held).then([this](result<lease> r) noexcept { on_acquired(std::move(r)); });
   }
 
@@ -87,6 +88,7 @@ class chain {
 
   race& race_;
   std::vector<std::string> resources_;
+  std::size_t next_ = 0;
   lease lease_;
   std::vector<lease> outer_;  // held all the time
   stopwatch::time_point start_{};

@@ -23,6 +23,7 @@ struct errand {
   std::size_t resources = 1;
   bool shared = false;     // to read
   std::uint32_t held = 0;  // so many more leases of it are held all the time
+  std::size_t names = 1;   // that the pairs of a single resource take in turn
 };
 
 // All of them wait in the constructor until all nodes are up.
