@@ -144,6 +144,10 @@ std::string deployment::explain(core::vote_id id, owner_guard why) const {
   const bool is_cluster = !witnesses_.slots().empty();
   if (why == owner_guard::unconfirmed) {
     if (owner.is_disputed) return "two majorities name different masters: are these two clusters?";
+    if (const server_address next = witnesses_.address_of(0); !next.host.empty()) {
+      return "a Sentinel names " + next.name() +
+             " without its run ID, which it learns within 10 s of reaching it" + because;
+    }
     if (owner.of.server != 0 && owner.of.server != server_of(v).id) {
       return "the server at the announced address " + v.session->address().name() +
              " is not the one that the witnesses name";

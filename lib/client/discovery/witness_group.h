@@ -38,7 +38,7 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] const core::ownership& owner(core::vote_id v) const noexcept {
     return directory_.owner(v);
   }
-  // The host is empty if no address is known.
+  // The host is empty if no address is known. Server 0 is a master that a Sentinel has no ID for.
   [[nodiscard]] server_address address_of(std::uint64_t server) const;
   // Whether a witness has neither replied nor failed yet.
   [[nodiscard]] bool has_fresh() const noexcept;
