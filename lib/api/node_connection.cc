@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <stdexcept>
+#include <utility>
 
 #include "api/config/validate.h"
 #include "platform/uv/blocking_stream.h"
@@ -16,8 +17,8 @@
 namespace redlock::detail {
 
 struct node_connection::parts {
-  parts(const client::settings& all, std::size_t node)
-      : request(all.route_to(node)), stream(all.connect_timeout) {
+  parts(const client::settings& all, platform::route_request to)
+      : request(std::move(to)), stream(all.connect_timeout) {
     protocol::check_hiredis();
   }
 
@@ -51,8 +52,18 @@ struct node_connection::parts {
   std::optional<protocol::copying_reader> reader;  // none while it is not connected
 };
 
-node_connection::node_connection(const options& all, std::size_t node)
-    : parts_(std::make_unique<parts>(settings_of(all).value(), node)) {}
+node_connection::node_connection(const options& all, std::size_t node) {
+  const client::settings s = settings_of(all).value();
+  parts_ = std::make_unique<parts>(s, s.route_to(node));
+}
+
+node_connection::node_connection(const options& all, std::size_t node, server_role role,
+                                 const server_address& at) {
+  const client::settings s = settings_of(all).value();
+  parts_ = std::make_unique<parts>(
+      s, role == server_role::master ? s.route_to_master(node, at) : s.route_to_witness(node, at));
+}
+
 node_connection::node_connection(node_connection&&) noexcept = default;
 node_connection& node_connection::operator=(node_connection&&) noexcept = default;
 node_connection::~node_connection() = default;

@@ -24,12 +24,17 @@ struct reply {
 
 using words = std::vector<std::string>;  // of a command
 
+enum class server_role : std::uint8_t { master, witness };
+
 // Thread safety: one thread at a time.
 class REDLOCK_API node_connection {
  public:
   // Takes credentials, certificates and time-outs from the options. Throws
   // lock_error(invalid_argument).
   node_connection(const options& all, std::size_t node);
+  // Connects to one server of the Sentinel group or cluster `all.nodes[node]`, with the credentials
+  // and the TLS name that a client uses for a server in that role.
+  node_connection(const options& all, std::size_t node, server_role role, const server_address& at);
   node_connection(node_connection&&) noexcept;
   node_connection& operator=(node_connection&&) noexcept;
   ~node_connection();

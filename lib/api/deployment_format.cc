@@ -1,0 +1,92 @@
+// Gives the tool the library's own slot table, markers and directory.
+
+#include "redlock/detail/deployment_format.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "core/safety/directory.h"
+#include "core/safety/hash.h"
+#include "core/safety/lanes.h"
+#include "protocol/markers.h"
+#include "protocol/witnesses.h"
+#include "util/number.h"
+
+namespace redlock::detail {
+namespace {
+
+// As protocol::read_sentinel_master(), for a copied reply.
+std::optional<protocol::topology_report> read_sentinel_poll(const endpoint& of,
+                                                            const witness_poll& poll) {
+  std::map<std::string, std::string> fields;
+  const std::vector<reply>& items = poll.said.items;
+  for (std::size_t i = 0; i + 1 < items.size(); i += 2) fields[items[i].text] = items[i + 1].text;
+  const auto epoch = util::number_in<std::uint64_t>(fields["config-epoch"]);
+  const auto port = util::number_in<std::uint16_t>(fields["port"]);
+  if (!epoch || !port) return {};
+  const core::term owner{fields["runid"].empty() ? 0 : core::hash_of(fields["runid"]), *epoch};
+  protocol::topology_report report;
+  report.reply.from = core::hash_of(poll.sentinel_id);
+  report.reply.witnesses = of.more_addresses.size() + 1;
+  report.reply.terms = {owner};
+  report.masters = {{owner.server, {fields["ip"], *port}}};
+  return report;
+}
+
+}  // namespace
+
+std::vector<voting_slot> voting_slots(std::size_t votes) {
+  std::vector<voting_slot> all;
+  for (const core::hash_slot& slot : core::voting_slots(votes)) {
+    all.push_back({all.size() / votes, slot.number, std::string(slot.tag)});
+  }
+  return all;
+}
+
+std::size_t lane_of_resource(std::string_view resource) noexcept { return core::lane_of(resource); }
+
+words write_marker_command(std::string_view tag, std::string_view run_id, std::string_view replid,
+                           std::uint64_t epoch, std::chrono::milliseconds since_1970) {
+  std::string value = std::string(run_id).append(" ").append(replid);
+  value += ' ' + std::to_string(epoch) + ' ' + std::to_string(since_1970.count());
+  return {"SET", protocol::marker_key(tag), value};
+}
+
+owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& polls) {
+  const bool is_cluster = of.topology == topology::cluster;
+  const auto slots = is_cluster ? core::voting_slots(of.votes) : std::vector<core::hash_slot>();
+  const std::size_t votes = std::max<std::size_t>(slots.size(), 1);
+  // All polls count as sent at the instant of the review, so the window does not matter.
+  core::directory directory(votes, std::chrono::seconds{1}, is_cluster);
+  std::map<std::uint64_t, server_address> addresses;
+  std::map<std::uint64_t, std::size_t> replies_with_list;
+  owner_table table;
+  for (std::size_t i = 0; i < polls.size(); ++i) {
+    const auto report =
+        is_cluster ? protocol::read_cluster_nodes(polls[i].said.text, slots, polls[i].asked)
+                   : read_sentinel_poll(of, polls[i]);
+    if (!report) {
+      table.malformed.push_back(i);
+      continue;
+    }
+    for (const protocol::announced_master& m : report->masters) {
+      // After a failover, Sentinels name the address some seconds before the run ID.
+      if (!m.address.host.empty()) addresses.emplace(m.id, m.address);
+    }
+    directory.on_reply(report->reply);
+    if (!is_cluster) continue;
+    const std::size_t most = replies_with_list[table.masters_id];
+    if (++replies_with_list[report->reply.masters] <= most) continue;
+    table.masters_id = report->reply.masters;
+    table.masters.clear();
+    for (const protocol::announced_master& m : report->masters) table.masters.push_back(m.address);
+  }
+  directory.review({});
+  for (core::vote_id v = 0; v < votes; ++v) {
+    table.owners.push_back(addresses[directory.owner(v).of.server]);
+  }
+  return table;
+}
+
+}  // namespace redlock::detail
