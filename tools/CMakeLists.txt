@@ -21,11 +21,14 @@ add_executable(redlock_tool
   redlock/diagnostics/behaviours.cc
   redlock/diagnostics/census.cc
   redlock/diagnostics/client_view.cc
+  redlock/diagnostics/deployment_diagnosis.cc
   redlock/diagnostics/diagnosis.cc
   redlock/diagnostics/each_node.cc
   redlock/diagnostics/list_change.cc
   redlock/diagnostics/node_reports.cc
   redlock/diagnostics/sharding.cc
+  redlock/diagnostics/survey.cc
+  redlock/diagnostics/vote_map.cc
   redlock/exit_code.cc
   redlock/main.cc
   redlock/output/complaint.cc

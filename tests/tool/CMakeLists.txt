@@ -7,8 +7,9 @@ add_dependencies(live redlock_tool)
 find_package(fmt REQUIRED)
 set(tool ${PROJECT_SOURCE_DIR}/tools/redlock)
 redlock_test(diagnosis_test
-  SOURCES diagnosis_test.cc list_change_test.cc
-    ${tool}/diagnostics/diagnosis.cc ${tool}/diagnostics/list_change.cc ${tool}/output/text.cc
+  SOURCES diagnosis_test.cc deployment_diagnosis_test.cc list_change_test.cc vote_map_test.cc
+    ${tool}/diagnostics/deployment_diagnosis.cc ${tool}/diagnostics/diagnosis.cc
+    ${tool}/diagnostics/list_change.cc ${tool}/diagnostics/vote_map.cc ${tool}/output/text.cc
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 

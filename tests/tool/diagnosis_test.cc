@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "fake_survey.h"
+
 namespace redlock::tool {
 namespace {
 
@@ -40,9 +42,14 @@ client_view all_voting(std::size_t count) {
   return seen;
 }
 
-strings names(const std::vector<node_report>& all, const client_view& seen = all_voting(5)) {
+vote_map standalone(std::size_t count) {
+  return map_votes(std::vector<endpoint>(count, "n"), std::vector<survey>(count));
+}
+
+strings names(const std::vector<node_report>& all, const client_view& seen = all_voting(5),
+              const std::optional<vote_map>& map = {}, const options& o = {}) {
   strings found;
-  for (const finding& f : diagnose(all, seen, {})) {
+  for (const finding& f : diagnose(all, map.value_or(standalone(all.size())), seen, o)) {
     found.push_back((f.severity == severity::unsafe ? "unsafe " : "weak ") + f.name +
                     (f.node.empty() ? "" : " " + f.node));
   }
@@ -123,12 +130,76 @@ TEST(a_diagnosis, counts_nodes_and_machines) {
   EXPECT_EQ(names(five), strings{"weak host"});
 }
 
+// Without persistence, which would be a finding on a standalone node.
+std::vector<node_report> masters(std::size_t count, topology of) {
+  std::vector<node_report> all = sound(count);
+  for (node_report& n : all) {
+    n.topology = of;
+    n.is_declared_durable = false;
+    n.info["aof_enabled"] = "0";
+    if (of == topology::cluster) n.info["redis_mode"] = "cluster";
+  }
+  return all;
+}
+
+strings cluster_names(const std::vector<node_report>& all, const client_view& seen = all_voting(5),
+                      const survey& s = cluster_survey(3)) {
+  options o;
+  o.nodes = {fake_cluster(3)};
+  return names(all, seen, map_votes(o.nodes, {s}), o);
+}
+
+TEST(a_diagnosis, gives_no_advice_for_standalone_nodes_to_other_deployments) {
+  EXPECT_EQ(cluster_names(masters(3, topology::cluster)), strings{});
+  EXPECT_EQ(cluster_names(masters(4, topology::cluster), all_voting(4), cluster_survey(4)),
+            strings{});
+  std::vector<node_report> group = masters(1, topology::sentinel);
+  group[0].clock_ahead = 0s;
+  EXPECT_EQ(names(group, all_voting(1)), strings{});
+  group[0].info["role"] = "slave";
+  EXPECT_EQ(diagnose(group, standalone(1), all_voting(1), {})[0].fix,
+            "wait until the witnesses name the new master");
+}
+
+TEST(a_diagnosis, finds_what_is_wrong_with_one_master_of_a_cluster) {
+  std::vector<node_report> all = masters(3, topology::cluster);
+  client_view seen = all_voting(3);
+  seen.nodes[1].no_vote = no_vote_reason::promoted;
+  for (const auto& [why, name] : {std::pair{owner_guard::unconfirmed, "unsafe unconfirmed n1"},
+                                  {owner_guard::unmarked, "unsafe unmarked n1"},
+                                  {owner_guard::new_owner, "weak new_owner n1"}}) {
+    seen.nodes[1].ownership = why;
+    EXPECT_EQ(cluster_names(all, seen), strings{name});
+  }
+  all[1].config[full_coverage_setting] = "yes";
+  all[2].failures = {"OOM"};
+  EXPECT_EQ(cluster_names(all), (strings{"weak full_coverage n1", "unsafe failure n2"}));
+}
+
+TEST(a_diagnosis, finds_a_lane_without_a_quorum_that_the_scratch_lock_has_missed) {
+  std::vector<node_report> all = masters(3, topology::cluster);
+  all[0].error = "gone";
+  survey shared = cluster_survey(3);
+  shared.table.owners[1] = fake_master(0);
+  EXPECT_EQ(cluster_names(all), strings{"unsafe unreachable n0"});
+  EXPECT_EQ(cluster_names(all, all_voting(3), shared),
+            (strings{"unsafe unreachable n0", "unsafe quorum"}));
+}
+
+TEST(a_diagnosis, minds_masters_of_a_cluster_on_one_machine_unless_they_announce_loopback) {
+  std::vector<node_report> all = masters(3, topology::cluster);
+  all[1].host = all[0].host;
+  EXPECT_EQ(cluster_names(all), strings{"weak host"});
+  all[1].host = all[0].host = "127.0.0.1";
+  EXPECT_EQ(cluster_names(all), strings{});
+}
+
 // Whatever a name has in it, the line can be given to a shell.
 TEST(a_diagnosis, quotes_what_a_shell_would_read_otherwise) {
   std::vector<node_report> all = sound(3);
   all[0].user = "it's; me";
   all[0].denials = {{"~redlock:*", ""}, {"+get", ""}};
-  EXPECT_EQ(diagnose(all, all_voting(3), {})[0].fix,
+  EXPECT_EQ(diagnose(all, standalone(3), all_voting(3), {})[0].fix,
             R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock:*' +get)");
 }
 

@@ -74,6 +74,41 @@ TEST(a_list_change, never_has_two_databases_of_one_server_in_a_list) {
   EXPECT_TRUE(steps_between({{"a", "1"}}, {{"a/1", "1"}}).empty());
 }
 
+TEST(a_list_change, takes_a_group_for_the_same_node_only_with_the_same_sentinels) {
+  const listed_node group{"redis+sentinel://a?addr=b:1&master=g", "1", "", {"x", "y"}};
+  const auto is_safe = [&](const listed_node& to) { return quorums_intersect({group}, {to}, 0); };
+  EXPECT_TRUE(is_safe({"redis+sentinel://c?addr=d:1&master=g", "1", "", {"x", "y"}}));
+  EXPECT_TRUE(is_safe({"redis+sentinel://b:1?addr=a:26379&master=g", "1"}));
+  EXPECT_FALSE(is_safe({"redis+sentinel://a?addr=b:1&master=g", "1", "", {"x", "z"}}));
+  EXPECT_FALSE(is_safe({"redis+sentinel://a?master=g", "1", "", {"x"}}));
+  EXPECT_FALSE(is_safe({"redis://master", "1"}));
+}
+
+TEST(a_list_change, puts_a_master_behind_sentinels_by_removing_it_first) {
+  const auto steps =
+      steps_between({{"a", "1"}, {"b", "2"}}, {{"a", "1"}, {"redis+sentinel://s?master=g", "2"}});
+  ASSERT_EQ(steps.size(), 2U);
+  EXPECT_EQ(as_uris(steps[0]), "redis://a:6379");
+}
+
+TEST(a_list_change, has_no_steps_to_or_from_a_cluster_with_three_votes) {
+  const listed_nodes whole{{"redis+cluster://a?votes=3", "1"}};
+  const listed_nodes mixed{{"redis+cluster://a?votes=1", "1"}, {"b", "2"}};
+  EXPECT_TRUE(quorums_intersect(whole, {{"redis+cluster://seed?votes=3", "1"}}, 0));
+  EXPECT_FALSE(quorums_intersect(whole, {mixed[0]}, 0));
+  EXPECT_TRUE(steps_between(whole, mixed).empty());
+  EXPECT_TRUE(steps_between({{"b", "2"}}, whole).empty());
+}
+
+TEST(a_list_change, prints_deployments_as_they_are_parsed) {
+  const std::string uris =
+      "rediss+sentinel://s:1/2?addr=[::1]:7&master=a%26b,redis+cluster://c:3?addr=d:4&votes=1";
+  const std::vector<endpoint> both = parse_nodes(uris);
+  EXPECT_EQ(as_uris({{both[0], ""}, {both[1], ""}}), uris);
+  EXPECT_EQ(as_uris({{"redis+sentinel://u:p@s:1?master=g&sentinel_password=q", ""}}),
+            "redis+sentinel://s:1?master=g");
+}
+
 TEST(a_list_change, prints_uris_without_credentials) {
   EXPECT_EQ(
       as_uris({{"rediss://u:secret@[::1]:7/2?durable=1", ""}, {"unix:/a%2Cb?db=3&durable=1", ""}}),

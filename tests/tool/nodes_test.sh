@@ -14,7 +14,7 @@ it_shows_each_node() {
     fail "$(cat "$scratch/exits.out")"
   exits 0 nodes --json
   local node='\{"node":"127\.0\.0\.1:[0-9]+","state":"up","votes":true,"no_vote":null,"latency_ms":[0-9.]+,'
-  node+='"server":"[^"]+","eviction":"noeviction","error":null\}'
+  node+='"server":"[^"]+","eviction":"noeviction","error":null,"entry":[0-2],"address":null,"ownership":null\}'
   expect_line "$scratch/exits.out" "^\\[$node,$node,$node\\]\$"
 }
 

@@ -133,7 +133,8 @@ void add_quorum(CLI::App& app, options& o) {
 void add_node_options(CLI::App& app, node_words& to) {
   add_values(
       app, "--node", [&to](const std::string& s) { to.uris.push_back(s); },
-      fmt::format("Node as redis[s]://[user:password@]host[:port][/db][?durable=1], or a list; "
+      fmt::format("Node as redis[s]://[user:password@]host[:port][/db][?durable=1], "
+                  "redis[s]+sentinel://..., redis[s]+cluster://..., or a list; "
                   "repeatable (default: {})",
                   nodes_variable))
       ->type_name("URI");

@@ -7,6 +7,7 @@
 
 #include "arguments/request.h"
 #include "commands/waiting.h"
+#include "diagnostics/vote_map.h"
 #include "exit_code.h"
 #include "output/complaint.h"
 #include "output/text.h"
@@ -24,15 +25,11 @@ constexpr clock::duration fill_up_min = std::chrono::milliseconds{50};
 // Gives the nodes that are up or on their way, but were not among the quorum, a moment to get the
 // key too: once detached, the lease fills nobody up any more.
 void fill_up(const lock_manager& locks, lease& held, const options& o) {
-  const auto may_get_it = [](const node_status& n) {
-    return n.state == node_state::up || n.state == node_state::connecting;
-  };
   const auto start = clock::now();
   const auto limit =
       std::min(std::clamp(held.remaining() / 6, fill_up_min, fill_up_max), 2 * o.node_timeout);
   for (; clock::now() - start < limit; std::this_thread::sleep_for(std::chrono::milliseconds{1})) {
-    const auto most = std::ranges::count_if(locks.nodes(), may_get_it);
-    if (held.nodes_held() >= static_cast<std::size_t>(most)) break;
+    if (held.nodes_held() >= votes_within_reach(o, locks.nodes())) break;
   }
   // The script counts on the whole TTL. If this fails, the lease keeps the validity that it has.
   if (clock::now() - start > 2 * fill_up_min) static_cast<void>(held.renew());

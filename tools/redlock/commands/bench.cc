@@ -11,9 +11,11 @@
 #include <future>
 #include <map>
 #include <random>
+#include <set>
 #include <string_view>
 
 #include "arguments/request.h"
+#include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/complaint.h"
 #include "output/json.h"
@@ -104,7 +106,7 @@ figures measure(const options& all, std::size_t count, const bench_request& r) {
   auto first = locks.acquire(resource, {.wait = std::chrono::seconds{5}});
   if (!first) throw failed_on(resource, first.error());
   static_cast<void>(first->release());
-  figures f{.nodes = count};
+  figures f{.nodes = node_count(some)};
   measure_one(locks, resource, r.span, f);
   measure_many(locks, resource, r, f);
   return f;
@@ -156,7 +158,7 @@ set y2range [0:*]
 set key below
 $figures << EOD
 )",
-                                   static_cast<double>(all.size()) + 0.5);
+                                   static_cast<double>(all.back().nodes) + 0.5);
   for (const figures& f : all) {
     script += fmt::format("{} {} {} {}\n", f.nodes, in_ms(f.median), in_ms(f.p99), f.per_second);
   }
@@ -172,37 +174,38 @@ plot $figures using 1:2 with linespoints lw 2 pt 7 ps 0.6 lc "#1a73e8" title "me
   }
 }
 
-// Those that vote now. Says why the others do not.
+// The entries that vote now. Says why the others do not. A cluster needs all its masters, since the
+// scratch locks are spread over all lanes.
 options usable(const options& all) {
   lock_manager locks(all);
-  // Any question waits until each node has been reached, or cannot be in time.
-  static_cast<void>(locks.inspect("redlock"));
-  const std::vector<node_status> seen = locks.nodes();
-  options some = all;
-  some.nodes.clear();
   std::map<std::string, std::vector<std::string>> left_out;  // by cause
-  std::size_t misconfigured = 0;
-  for (std::size_t i = 0; i < seen.size(); ++i) {
-    const std::string why =
-        seen[i].state == node_state::up ? seen[i].no_vote_text() : seen[i].last_error;
-    if (why.empty()) {
-      some.nodes.push_back(all.nodes[i]);
-    } else {
-      left_out[why].push_back(seen[i].node);
+  std::set<std::size_t> unusable;
+  std::set<std::size_t> misconfigured;
+  for (const node_status& n : await_nodes(locks, all)) {
+    const std::string why = n.state == node_state::up ? n.no_vote_text() : n.last_error;
+    if (!why.empty()) {
+      unusable.insert(n.entry);
+      left_out[why].push_back(n.node);
     }
-    if (seen[i].state == node_state::denied || seen[i].state == node_state::duplicate)
-      ++misconfigured;
+    if (n.state == node_state::denied || n.state == node_state::duplicate) {
+      misconfigured.insert(n.entry);
+    }
   }
   for (const auto& [why, names] : left_out) {
     warn(printable(fmt::format("{}: left out: {}", fmt::join(names, ", "), why)));
   }
-  if (some.nodes.size() <= all.nodes.size() / 2) {
-    const bool is_permanent = all.nodes.size() - misconfigured <= all.nodes.size() / 2;
-    throw failed(is_permanent ? exit_code::misconfigured : exit_code::unavailable,
-                 fmt::format("{} of {} nodes vote, {} needed", some.nodes.size(), all.nodes.size(),
-                             all.nodes.size() / 2 + 1));
+  options some = all;
+  some.nodes.clear();
+  for (std::size_t entry = 0; entry < all.nodes.size(); ++entry) {
+    if (!unusable.contains(entry)) some.nodes.push_back(all.nodes[entry]);
   }
-  return some;
+  if (some.nodes.size() > all.nodes.size() / 2) return some;
+  const bool is_permanent = all.nodes.size() - misconfigured.size() <= all.nodes.size() / 2;
+  throw failed(is_permanent ? exit_code::misconfigured : exit_code::unavailable,
+               node_count(all) > all.nodes.size()
+                   ? "bench needs all masters of the cluster"
+                   : fmt::format("{} of {} nodes vote, {} needed", some.nodes.size(),
+                                 all.nodes.size(), all.nodes.size() / 2 + 1));
 }
 
 }  // namespace

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <cstdlib>
 #include <future>
+#include <iterator>
 #include <string_view>
 
 #include "arguments/request.h"
+#include "diagnostics/deployment_diagnosis.h"
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/node_reports.h"
 #include "exit_code.h"
@@ -62,13 +64,22 @@ std::string as_json(const std::vector<finding>& all) {
 }
 
 std::vector<finding> examine_nodes(const options& o) {
-  auto reports = std::async(std::launch::async, ask_nodes, o);
-  const client_view client = try_as_new_client(o);
+  auto trial = std::async(std::launch::async, try_as_new_client, o);
+  const std::vector<survey> surveys = survey_entries(o);
+  const vote_map map = map_votes(o.nodes, surveys);
+  const std::vector<node_report> all = ask_nodes(o, map);
+  client_view client = trial.get();
   if (client.refusal && client.refusal->code() == errc::invalid_argument)
     throw failed_on({}, *client.refusal);
-  const std::vector<node_report> all = reports.get();
-  delete_from_sharded_nodes(o, all, client.resource);
-  return diagnose(all, client, o);
+  client.nodes = map.align(client.nodes);
+  delete_from_sharded_nodes(o, map, all, client.resource);
+  std::vector<finding> found;
+  for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
+    std::ranges::move(diagnose_deployment(o.nodes[entry], surveys[entry]),
+                      std::back_inserter(found));
+  }
+  std::ranges::move(diagnose(all, map, client, o), std::back_inserter(found));
+  return found;
 }
 
 std::vector<finding> examine_change(const doctor_request& r) {

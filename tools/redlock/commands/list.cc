@@ -85,13 +85,17 @@ std::string complaints(const census& all) {
   return out;
 }
 
+std::string unknown_lanes_text(const census& all) {
+  return "locks may be missing: no quorum answered in " + lanes_text(all.unknown_lanes);
+}
+
 std::string summary(const census& all) {
   std::int64_t waiting = 0;
   for (const counted_lock& l : all.locks) waiting += l.waiting.value_or(0);
   return fmt::format("{:%H:%M:%S}  {} held, {} wait, on {} of {} nodes\n",
                      fmt::localtime(std::time(nullptr)),
                      std::ranges::count_if(all.locks, std::bind_front(&census::is_held, &all)),
-                     waiting, all.nodes - all.silent.size(), all.nodes);
+                     waiting, all.counted, all.nodes);
 }
 
 // 0 if it is no terminal.
@@ -106,6 +110,7 @@ std::size_t terminal_rows() {
 int list(const list_request& r) {
   const census all = take_census(r.nodes, r.pattern);
   print(r.json ? as_json(all) : as_table(all, all.locks.size()) + complaints(all));
+  if (!all.unknown_lanes.empty()) throw failed(exit_code::unavailable, unknown_lanes_text(all));
   return exit_code::ok;
 }
 
@@ -117,9 +122,14 @@ int top(const top_request& r) {
     try {
       census all = take_census(r.nodes, r.pattern);
       std::ranges::stable_sort(all.locks, std::greater{}, &counted_lock::waiting);
-      const std::size_t above = 4 + all.silent.size();
-      screen += summary(all) + complaints(all) + "\n" +
-                as_table(all, rows == 0 ? 20 : rows - std::min(rows, above));
+      std::size_t above = 4 + all.silent.size();
+      screen += summary(all) + complaints(all);
+      if (!all.unknown_lanes.empty()) {
+        screen += unknown_lanes_text(all) + "\n";
+        ++above;
+        code = exit_code::unavailable;
+      }
+      screen += "\n" + as_table(all, rows == 0 ? 20 : rows - std::min(rows, above));
     } catch (const failed& why) {  // it may pass
       screen += fmt::format("{}\n", why.what());
       code = why.code();

@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <future>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "arguments/request.h"
 #include "diagnostics/client_view.h"
+#include "diagnostics/each_node.h"
 #include "exit_code.h"
 #include "output/json.h"
 #include "output/table.h"
@@ -20,12 +22,24 @@ namespace {
 
 constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
 
+struct node_look {
+  vote_map map;
+  std::vector<node_status> nodes;
+};
+
+node_look look_once(const options& o) {
+  auto map = std::async(std::launch::async, find_votes, o);
+  std::vector<node_status> all = look_at_nodes(o);
+  return {map.get(), std::move(all)};
+}
+
 // Each look is that of a new client, as the job behind the gate will be.
-std::vector<node_status> await_voters(const nodes_request& r, std::size_t needed) {
+node_look await_voters(const nodes_request& r, std::size_t needed) {
   const auto left = [&r, start = clock::now()] { return r.wait - (clock::now() - start); };
   for (;;) {
-    std::vector<node_status> all = try_each_node(r.nodes, needed);
-    if (voters(all) >= needed || left().count() <= 0) return all;
+    node_look seen{find_votes(r.nodes), {}};
+    seen.nodes = try_each_node(r.nodes, seen.map, needed);
+    if (voters(seen.map, seen.nodes) >= needed || left().count() <= 0) return seen;
     std::this_thread::sleep_for(std::min(look_every, left()));
   }
 }
@@ -34,10 +48,19 @@ bool may_evict(const node_status& n) { return !n.eviction.empty() && n.eviction 
 
 double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(t.count()) / 1e6; }
 
-std::string as_table(const std::vector<node_status>& all, const options& o) {
+std::string quorum_note(const node_look& seen, const options& o) {
+  const std::vector<std::size_t> able = voters_by_lane(seen.map, seen.nodes);
+  const std::vector<std::size_t> lacking = lanes_below(able, quorum_of(o));
+  if (lacking.empty()) return {};
+  return fmt::format("No new locks{}: {} of {} nodes vote, {} needed.\n",
+                     lacking.size() < able.size() ? " in " + lanes_text(lacking) : "",
+                     std::ranges::min(able), node_count(o), quorum_of(o));
+}
+
+std::string as_table(const node_look& seen, const options& o) {
   std::vector<std::vector<std::string>> rows{{"NODE", "STATE", "VOTE", "SERVER", "LATENCY"}};
   std::string notes;
-  for (const node_status& n : all) {
+  for (const node_status& n : seen.nodes) {
     const std::string vote = may_vote(n)                         ? "yes"
                              : n.no_vote == no_vote_reason::none ? "no"
                                                                  : n.no_vote_text();
@@ -45,6 +68,9 @@ std::string as_table(const std::vector<node_status>& all, const options& o) {
         {printable(n.node), std::string(to_string(n.state)), vote,
          n.server.empty() ? "-" : printable(n.server),
          n.latency.count() == 0 ? "-" : fmt::format("{:.2f} ms", milliseconds_of(n.latency))});
+    if (!n.address.empty() && n.address != n.node) {
+      notes += fmt::format("{}: its master is {}\n", printable(n.node), printable(n.address));
+    }
     if (!n.last_error.empty()) {
       notes += fmt::format("{}: {}\n", printable(n.node), printable(n.last_error));
     }
@@ -57,12 +83,10 @@ std::string as_table(const std::vector<node_status>& all, const options& o) {
           printable(n.node), printable(n.eviction));
     }
   }
-  const std::size_t able = voters(all);
-  if (able < quorum_of(o)) {
-    notes += fmt::format("No new locks: {} of {} nodes vote, {} needed.\n", able, all.size(),
-                         quorum_of(o));
+  notes += quorum_note(seen, o);
+  if (o.nodes.size() == 1 && o.nodes[0].topology == topology::standalone) {
+    notes += "One node tolerates no failure: take three, or five.\n";
   }
-  if (all.size() == 1) notes += "One node tolerates no failure: take three, or five.\n";
   return layout(rows) + notes;
 }
 
@@ -79,6 +103,10 @@ std::string as_json(const std::vector<node_status>& all) {
     one["server"] = n.server.empty() ? json(nullptr) : json(n.server);
     one["eviction"] = n.eviction.empty() ? json(nullptr) : json(n.eviction);
     one["error"] = n.last_error.empty() ? json(nullptr) : json(n.last_error);
+    one["entry"] = n.entry;
+    one["address"] = n.address.empty() ? json(nullptr) : json(n.address);
+    one["ownership"] = n.ownership == owner_guard::none ? json(nullptr)
+                                                        : json(std::string(to_string(n.ownership)));
     out.push_back(std::move(one));
   }
   return as_line(out);
@@ -89,12 +117,13 @@ std::string as_json(const std::vector<node_status>& all) {
 int nodes(const nodes_request& r) {
   const bool needs_all = r.required == nodes_request::voters::all;
   const bool is_gate = r.required != nodes_request::voters::unspecified || r.wait.count() > 0;
-  const std::size_t needed = needs_all ? r.nodes.nodes.size() : quorum_of(r.nodes);
-  const std::vector<node_status> all = is_gate ? await_voters(r, needed) : look_at_nodes(r.nodes);
-  print(r.json ? as_json(all) : as_table(all, r.nodes));
-  const std::size_t able = voters(all);
+  const std::size_t count = node_count(r.nodes);
+  const std::size_t needed = needs_all ? count : quorum_of(r.nodes);
+  const node_look seen = is_gate ? await_voters(r, needed) : look_once(r.nodes);
+  print(r.json ? as_json(seen.nodes) : as_table(seen, r.nodes));
+  const std::size_t able = voters(seen.map, seen.nodes);
   if (able >= needed) return exit_code::ok;
-  if (needs_all) warn(fmt::format("{} of {} nodes vote, and all are required", able, all.size()));
+  if (needs_all) warn(fmt::format("{} of {} nodes vote, and all are required", able, count));
   return exit_code::unavailable;
 }
 

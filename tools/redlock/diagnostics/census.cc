@@ -8,12 +8,12 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
-#include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/text.h"
 
@@ -38,8 +38,8 @@ struct key {
 };
 struct node_keys {
   std::string run_id;
-  std::unordered_map<std::string, key> by_resource;
-  std::string silence;  // why it does not count
+  std::unordered_map<std::string, key> by_name;  // what follows the key prefix
+  std::string silence;                           // why it does not count
 };
 
 bool is_token(std::string_view text) {
@@ -47,6 +47,9 @@ bool is_token(std::string_view text) {
   const std::size_t at = text.find_first_not_of("0123456789", dot + 1);
   return dot == 32 && text[dot] == '.' && at != text.npos && at > dot + 1 && text[at] == '@';
 }
+
+// A slot that is being migrated redirects for the keys that it no longer has.
+bool has_left(const reply& r) { return r.is == reply::type::error && r.text.starts_with("ASK "); }
 
 // Reads the values "deadline mode token" of a hash (docs/internals/storage.md) into `k`. Returns
 // true if the hash has a live entry, flag or reservation.
@@ -76,7 +79,7 @@ void look_at_hashes(const std::vector<std::string>& keys, std::string_view key_p
   if (keys.empty()) return;
   std::vector<words> questions{{"TIME"}};
   for (const std::string& name : keys) {
-    const bool expires = found.by_resource[name.substr(key_prefix.size())].left != endless;
+    const bool expires = found.by_name[name.substr(key_prefix.size())].left != endless;
     questions.push_back(expires ? words{"HGETALL", name}
                                 : words{"HRANDFIELD", name, "100", "WITHVALUES"});
   }
@@ -85,17 +88,17 @@ void look_at_hashes(const std::vector<std::string>& keys, std::string_view key_p
   const std::int64_t now_ms =
       number_in(said[0].items[0].text) * 1000 + number_in(said[0].items[1].text) / 1000;
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    const std::string resource = keys[i].substr(key_prefix.size());
+    const std::string name = keys[i].substr(key_prefix.size());
     const reply& hash = said[i + 1];
-    key& k = found.by_resource[resource];
-    if (hash.is == reply::type::error) {
+    key& k = found.by_name[name];
+    if (hash.is == reply::type::error && !has_left(hash)) {
       if (k.left != endless && !hash.text.starts_with("WRONGTYPE")) {
         throw std::runtime_error(hash.text);
       }
       k.foreign = true;
     }
     if (!read_hash(hash, now_ms, k) && !k.foreign) {
-      found.by_resource.erase(resource);
+      found.by_name.erase(name);
     } else if (k.left == endless) {
       k.foreign = true;
     }
@@ -121,6 +124,7 @@ void look_at(const std::vector<reply>& names, std::string_view key_prefix,
     const reply& value = said[3 * i];
     const reply& left = said[3 * i + 1];
     const reply& waiting = said[3 * i + 2];
+    if (has_left(value) || has_left(left)) continue;
     const bool is_string = value.is != reply::type::error;
     if (!is_string && !value.text.starts_with("WRONGTYPE")) throw std::runtime_error(value.text);
     if (left.number < -1) continue;
@@ -132,27 +136,34 @@ void look_at(const std::vector<reply>& names, std::string_view key_prefix,
       if (is_holder) k.holders = {{value.text, k.foreign ? endless_holder : k.left}};
     }
     // SCAN may name a key twice.
-    const bool is_new = found.by_resource.emplace(name.substr(key_prefix.size()), k).second;
+    const bool is_new = found.by_name.emplace(name.substr(key_prefix.size()), k).second;
     if (is_new && !is_string) hashes.push_back(name);
   }
   look_at_hashes(hashes, key_prefix, to, found);
 }
 
-node_keys keys_of(detail::node_connection& to, std::string_view key_prefix,
-                  const std::string& pattern) {
+node_keys keys_of(detail::node_connection& to, const vote_map& map, std::size_t server,
+                  std::string_view key_prefix, const std::string& pattern) {
   node_keys found;
   const std::vector<reply> about = to.ask({words{"INFO", "server"}, words{"INFO", "replication"}});
   found.run_id = fields_of(about[0])["run_id"];
   const std::string role = fields_of(about[1])["role"];
   if (!role.empty() && role != "master") throw std::runtime_error("it is a replica");
-  const std::string all = glob_escaped(key_prefix) + pattern;
+  const std::string any_tag(map.servers[server].tag_size(), '?');
+  const std::string all = glob_escaped(key_prefix) + any_tag + pattern;
+  // These go first: a master would redirect us for a key of a slot that it is still importing.
+  const auto is_no_vote = [&](const reply& name) {
+    return name.text.starts_with(key_prefix) &&
+           !map.resource_of(server, std::string_view(name.text).substr(key_prefix.size()));
+  };
   std::string cursor = "0";
   const auto end = std::chrono::steady_clock::now() + scan_max;
   do {
-    const reply page = to.ask({words{"SCAN", cursor, "MATCH", all, "COUNT", "1000"}}).front();
+    reply page = to.ask({words{"SCAN", cursor, "MATCH", all, "COUNT", "1000"}}).front();
     if (page.items.size() != 2) throw std::runtime_error(page.text);
     if (std::chrono::steady_clock::now() > end) throw std::runtime_error("SCAN does not end");
     cursor = page.items[0].text;
+    std::erase_if(page.items[1].items, is_no_vote);
     look_at(page.items[1].items, key_prefix, to, found);
   } while (cursor != "0");
   return found;
@@ -168,24 +179,32 @@ void silence_duplicates(std::vector<node_keys>& all) {
   }
 }
 
-// What the nodes have of one resource.
-counted_lock count(const std::string& resource, const std::vector<const key*>& on,
-                   const census& all) {
-  const std::size_t quorum = all.quorum;
+// What the nodes of its lane have of one resource.
+counted_lock count(const std::string& resource, const lane& votes,
+                   const std::vector<node_keys>& seen, std::size_t quorum) {
   std::map<std::string, std::vector<milliseconds>> left;  // of each token
   counted_lock l;
   l.resource = resource;
-  l.keys = on.size();
-  // One for each node that was counted, with 0 for a free one.
-  std::vector<milliseconds> key_lives(all.nodes - all.silent.size() - on.size());
-  for (const key* k : on) {
-    key_lives.push_back(k->left);
-    l.foreign = l.foreign || k->foreign;
-    l.waiting = std::max(l.waiting, k->waiting);  // nullopt is the least
-    for (const holder& h : k->holders) left[h.token].push_back(h.left);
+  std::vector<milliseconds> key_lives;  // one for each node that was counted, with 0 for a free one
+  for (const vote& v : votes) {
+    const node_keys& on = seen[v.server];
+    if (!on.silence.empty()) {
+      ++l.uncounted;
+      continue;
+    }
+    const auto found = on.by_name.find(v.tag + resource);
+    key_lives.push_back(found == on.by_name.end() ? milliseconds{0} : found->second.left);
+    if (found == on.by_name.end()) continue;
+    const key& k = found->second;
+    ++l.keys;
+    l.foreign = l.foreign || k.foreign;
+    l.waiting = std::max(l.waiting, k.waiting);  // nullopt is the least
+    for (const holder& h : k.holders) left[h.token].push_back(h.left);
   }
   std::ranges::sort(key_lives);
-  if (key_lives[quorum - 1] != endless) l.taken_for = key_lives[quorum - 1];
+  // In a lane without a quorum, the longest known life has to do.
+  const milliseconds life = key_lives[std::min(quorum, key_lives.size()) - 1];
+  if (life != endless) l.taken_for = life;
   for (auto& [token, each] : left) {
     const bool is_held = each.size() >= quorum;
     std::ranges::sort(each, std::greater{});
@@ -200,11 +219,10 @@ counted_lock count(const std::string& resource, const std::vector<const key*>& o
 }
 
 // "connection refused: 10.0.0.1:6379, 10.0.0.2:6379; no quorum answered"
-std::string why_no_quorum(const std::vector<detail::node_connection>& nodes,
-                          const std::vector<node_keys>& seen) {
+std::string why_no_quorum(const vote_map& map, const std::vector<node_keys>& seen) {
   std::map<std::string, std::vector<std::string>> by_cause;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (!seen[i].silence.empty()) by_cause[seen[i].silence].push_back(nodes[i].name());
+  for (std::size_t i = 0; i < seen.size(); ++i) {
+    if (!seen[i].silence.empty()) by_cause[seen[i].silence].push_back(map.servers[i].name);
   }
   std::string text;
   for (const auto& [cause, names] : by_cause) {
@@ -216,31 +234,38 @@ std::string why_no_quorum(const std::vector<detail::node_connection>& nodes,
 }  // namespace
 
 census take_census(const options& o, const std::string& pattern) {
-  std::vector<detail::node_connection> nodes = connections_to(o);
-  std::vector<node_keys> seen(nodes.size());
-  for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
+  const vote_map map = find_votes(o);
+  std::vector<node_keys> seen(map.servers.size());
+  for (std::size_t i = 0; i < seen.size(); ++i) seen[i].silence = map.servers[i].error;
+  for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
     try {
-      seen[i] = keys_of(to, o.key_prefix, pattern);
+      seen[i] = keys_of(to, map, i, o.key_prefix, pattern);
     } catch (const std::runtime_error& why) {
       seen[i].silence = why.what();
     }
   });
   silence_duplicates(seen);
 
-  census all{.nodes = nodes.size(), .quorum = quorum_of(o), .silent = {}, .locks = {}};
-  std::map<std::string, std::vector<const key*>> by_resource;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
+  const auto counted = map.count([&](std::size_t i) { return seen[i].silence.empty(); });
+  census all{.nodes = node_count(o),
+             .quorum = quorum_of(o),
+             .counted = std::ranges::min(counted),
+             .silent = {},
+             .unknown_lanes = lanes_below(counted, quorum_of(o)),
+             .locks = {}};
+  if (all.unknown_lanes.size() == map.lanes.size()) {
+    throw failed(exit_code::unavailable, why_no_quorum(map, seen));
+  }
+  std::set<std::string> resources;
+  for (std::size_t i = 0; i < seen.size(); ++i) {
     if (!seen[i].silence.empty()) {
-      all.silent.push_back(printable(nodes[i].name() + ": " + seen[i].silence));
+      all.silent.push_back(printable(map.servers[i].name + ": " + seen[i].silence));
       continue;
     }
-    for (const auto& [resource, k] : seen[i].by_resource) by_resource[resource].push_back(&k);
+    for (const auto& [name, k] : seen[i].by_name) resources.emplace(*map.resource_of(i, name));
   }
-  if (nodes.size() - all.silent.size() < all.quorum) {
-    throw failed(exit_code::unavailable, why_no_quorum(nodes, seen));
-  }
-  for (const auto& [resource, on] : by_resource) {
-    all.locks.push_back(count(resource, on, all));
+  for (const std::string& resource : resources) {
+    all.locks.push_back(count(resource, map.lane_of(resource), seen, all.quorum));
   }
   return all;
 }

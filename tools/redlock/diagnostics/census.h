@@ -22,8 +22,9 @@ struct counted_lock {
   std::chrono::milliseconds left{0};
   std::optional<std::int64_t> waiting;  // at most, on any node; none may have told
 
-  std::size_t keys = 0;  // the nodes whose key refuses an acquire, with or without a holder
-  bool foreign = false;  // another program has written into one, or removed its expiry
+  std::size_t uncounted = 0;  // the nodes of its lane that were not counted
+  std::size_t keys = 0;       // the nodes whose key refuses an acquire, with or without a holder
+  bool foreign = false;       // another program has written into one, or removed its expiry
   // Until a quorum of the counted nodes is free; empty if too many keys have no expiry.
   std::optional<std::chrono::milliseconds> taken_for;
 };
@@ -31,25 +32,27 @@ struct counted_lock {
 struct census {
   std::size_t nodes = 0;
   std::size_t quorum = 0;
-  std::vector<std::string> silent;  // the nodes that were not counted, and why
-  std::vector<counted_lock> locks;  // by resource
+  std::size_t counted = 0;  // the nodes that were; with a cluster, in the lane with the fewest
+  std::vector<std::string> silent;         // the servers that were not counted, and why
+  std::vector<std::size_t> unknown_lanes;  // those without a quorum: their locks may be missing
+  std::vector<counted_lock> locks;         // by resource
 
   [[nodiscard]] bool is_held(const counted_lock& l) const noexcept { return l.votes >= quorum; }
   // Whether those that were not counted can make no difference.
   [[nodiscard]] bool is_known(const counted_lock& l) const noexcept {
-    return is_held(l) || l.votes + silent.size() < quorum;
+    return is_held(l) || l.votes + l.uncounted < quorum;
   }
   // As lock_status::taken.
   [[nodiscard]] std::optional<bool> is_taken(const counted_lock& l) const noexcept {
     if (nodes - l.keys < quorum) return true;
-    return nodes - l.keys - silent.size() >= quorum ? std::optional(false) : std::nullopt;
+    return nodes - l.keys - l.uncounted >= quorum ? std::optional(false) : std::nullopt;
   }
 };
 
 // Resources whose names match, as KEYS matches them. Goes through the keys with SCAN, so that the
 // nodes serve others meanwhile. A lock that comes or goes in that time may be missing. Throws
-// failed(unavailable) if no quorum answers. Each census connects anew, so that it follows restarts,
-// failovers and idle time-outs.
+// failed(unavailable) if no lane has a quorum that answers. Each census connects anew, so that it
+// follows restarts, failovers and idle time-outs.
 [[nodiscard]] census take_census(const options& o, const std::string& pattern);
 
 }  // namespace redlock::tool

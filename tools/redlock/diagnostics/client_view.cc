@@ -6,9 +6,11 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
+#include <functional>
 #include <random>
 #include <thread>
+
+#include "diagnostics/each_node.h"
 
 namespace redlock::tool {
 namespace {
@@ -20,53 +22,101 @@ bool has_settled(const node_status& n) {
 // The name lookup, the set-up and the promotion record each have connect_timeout.
 std::chrono::nanoseconds setup_limit(const options& o) { return 3 * o.connect_timeout; }
 
-// The nodes once each has come up or failed, `enough` of them may vote, or `limit` has passed.
+using node_test = std::function<bool(const std::vector<node_status>&)>;
+
+// The nodes once each has come up or failed, they pass `is_enough`, or `limit` has passed.
 std::vector<node_status> settled_nodes(const lock_manager& locks, std::chrono::nanoseconds limit,
-                                       std::size_t enough = nodes_max) {
+                                       const node_test& is_enough = {}) {
   for (const auto start = clock::now();;
        std::this_thread::sleep_for(std::chrono::milliseconds{2})) {
     std::vector<node_status> all = locks.nodes();
-    const bool is_done = std::ranges::all_of(all, has_settled) || voters(all) >= enough;
+    const bool is_done = std::ranges::all_of(all, has_settled) || (is_enough && is_enough(all));
     if (is_done || clock::now() - start >= limit) return all;
   }
 }
 
-// The guards have been judged beside the other nodes.
-client_view try_alone(options o, std::size_t node) {
-  o.nodes = {o.nodes[node]};
+result<lease> take_scratch_lock(lock_manager& locks, const options& o,
+                                const std::string& resource) {
+  // The shortest ttl that leaves the nodes their whole time-out: the release may be denied.
+  const auto ttl = std::max<std::chrono::nanoseconds>(2 * o.node_timeout, std::chrono::seconds{1});
+  return locks.acquire(resource, {.ttl = std::min(ttl, o.max_ttl)});
+}
+
+// Options with which each lock has one vote, on this entry. The guards have been judged beside the
+// other nodes.
+options alone(options o, std::size_t entry) {
+  o.nodes = {o.nodes[entry]};
   o.quorum = 0;
   o.restart_guard = o.clock_guard = false;
   if (!o.nodes[0].tls) o.tls = {};
-  return try_as_new_client(o);
+  if (o.nodes[0].topology == topology::cluster) o.nodes[0].votes = 1;
+  return o;
+}
+
+// A scratch resource whose only vote under alone() is on this server. Empty if it has no such slot.
+std::string scratch_resource_on(const voting_server& server) {
+  constexpr int names_max = 10'000;
+  std::string resource = scratch_resource();
+  if (server.topology != topology::cluster) return resource;
+  const std::vector<detail::voting_slot> by_lane = detail::voting_slots(1);
+  for (int i = 0; i < names_max; ++i) {
+    std::string name = fmt::format("{}/{}", resource, i);
+    const std::string& tag = by_lane[detail::lane_of_resource(name)].tag;
+    if (std::ranges::count(server.tags, tag) > 0) return name;
+  }
+  return {};
+}
+
+// Marks the servers of this entry that should vote, but refuse a lock.
+void try_entry(const options& all, const vote_map& map, std::size_t entry,
+               std::vector<node_status>& nodes) {
+  const options o = alone(all, entry);
+  std::optional<lock_manager> locks;
+  for (node_status& n : nodes) {
+    if (n.entry != entry || !may_vote(n)) continue;
+    const auto server = std::ranges::find_if(map.servers, [&n](const voting_server& s) {
+      return s.entry == n.entry && s.name == n.node;
+    });
+    const std::string resource = server != map.servers.end() ? scratch_resource_on(*server) : "";
+    if (resource.empty()) continue;
+    if (!locks) static_cast<void>(settled_nodes(locks.emplace(o), setup_limit(o)));
+    const result<lease> taken = take_scratch_lock(*locks, o, resource);
+    if (taken) continue;
+    const failure& why = taken.error();
+    n.state = why.code() == errc::bad_configuration ? node_state::denied : node_state::down;
+    n.last_error = "grants no lock: " + (why.nodes().empty() ? why.message() : why.nodes()[0].text);
+  }
 }
 
 // Only a write shows that a node is out of memory, or that its ACL denies a lock.
-std::vector<node_status> with_trials(std::vector<node_status> all, const options& o) {
-  std::vector<std::future<client_view>> trials(all.size());
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    if (may_vote(all[i])) trials[i] = std::async(std::launch::async, try_alone, o, i);
-  }
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const std::optional<failure> why = trials[i].valid() ? trials[i].get().refusal : std::nullopt;
-    if (!why) continue;
-    all[i].state = why->code() == errc::bad_configuration ? node_state::denied : node_state::down;
-    all[i].last_error =
-        "grants no lock: " + (why->nodes().empty() ? why->message() : why->nodes()[0].text);
-  }
+std::vector<node_status> with_trials(std::vector<node_status> all, const options& o,
+                                     const vote_map& map) {
+  in_parallel(o.nodes.size(), [&](std::size_t entry) { try_entry(o, map, entry, all); });
   return all;
 }
 
 }  // namespace
 
-std::size_t voters(const std::vector<node_status>& all) {
-  return static_cast<std::size_t>(std::ranges::count_if(all, may_vote));
+std::vector<std::size_t> voters_by_lane(const vote_map& map, const std::vector<node_status>& all) {
+  const std::vector<node_status> by_server = map.align(all);
+  return map.count([&by_server](std::size_t i) { return may_vote(by_server[i]); });
 }
 
-std::vector<node_status> try_each_node(const options& o, std::size_t needed) {
+std::size_t voters(const vote_map& map, const std::vector<node_status>& all) {
+  return std::ranges::min(voters_by_lane(map, all));
+}
+
+std::vector<node_status> try_each_node(const options& o, const vote_map& map, std::size_t needed) {
+  const node_test is_enough = [&](const auto& all) { return voters(map, all) >= needed; };
   const lock_manager locks(o);
-  std::vector<node_status> first = with_trials(settled_nodes(locks, setup_limit(o), needed), o);
-  if (voters(first) >= needed || std::ranges::all_of(first, has_settled)) return first;
-  return with_trials(settled_nodes(locks, setup_limit(o)), o);
+  std::vector<node_status> first =
+      with_trials(settled_nodes(locks, setup_limit(o), is_enough), o, map);
+  if (is_enough(first) || std::ranges::all_of(first, has_settled)) return first;
+  return with_trials(settled_nodes(locks, setup_limit(o)), o, map);
+}
+
+std::vector<node_status> await_nodes(const lock_manager& locks, const options& o) {
+  return settled_nodes(locks, setup_limit(o));
 }
 
 std::vector<node_status> look_at_nodes(const options& o) {
@@ -74,13 +124,16 @@ std::vector<node_status> look_at_nodes(const options& o) {
   reading.read_only_setup = true;
   const lock_manager reader(reading);
   const lock_manager writer(o);
-  const std::vector<node_status> read = settled_nodes(reader, setup_limit(o));
-  std::vector<node_status> all = settled_nodes(writer, o.node_timeout);
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    if (all[i].state == node_state::up) continue;
-    all[i] = read[i];
-    if (read[i].state != node_state::up) continue;
-    all[i].last_error = "it answers reads, but no write in time (CLIENT PAUSE WRITE?)";
+  std::vector<node_status> all = settled_nodes(reader, setup_limit(o));
+  const std::vector<node_status> written = settled_nodes(writer, o.node_timeout);
+  for (node_status& n : all) {
+    const auto same = std::ranges::find_if(
+        written, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
+    if (same != written.end() && same->state == node_state::up) {
+      n = *same;
+    } else if (n.state == node_state::up) {
+      n.last_error = "it answers reads, but no write in time (CLIENT PAUSE WRITE?)";
+    }
   }
   return all;
 }
@@ -92,10 +145,8 @@ std::string scratch_resource() {
 client_view try_as_new_client(const options& o) {
   lock_manager locks(o);
   static_cast<void>(settled_nodes(locks, setup_limit(o)));
-  // The shortest ttl that leaves the nodes their whole time-out: the release may be denied.
-  const auto ttl = std::max<std::chrono::nanoseconds>(2 * o.node_timeout, std::chrono::seconds{1});
   const std::string resource = scratch_resource();
-  const result<lease> taken = locks.acquire(resource, {.ttl = std::min(ttl, o.max_ttl)});
+  const result<lease> taken = take_scratch_lock(locks, o, resource);
   client_view seen{.nodes = locks.nodes(), .refusal = {}, .resource = resource};
   if (!taken) seen.refusal = taken.error();
   return seen;

@@ -7,17 +7,17 @@
 #include <string>
 #include <vector>
 
+#include "diagnostics/vote_map.h"
 #include "redlock/lock_manager.h"
 
 namespace redlock::tool {
 
-[[nodiscard]] inline std::size_t quorum_of(const options& o) noexcept {
-  return o.quorum != 0 ? o.quorum : o.nodes.size() / 2 + 1;
-}
-
 [[nodiscard]] inline bool may_vote(const node_status& n) noexcept {
   return n.state == node_state::up && n.no_vote == no_vote_reason::none;
 }
+
+// The nodes of a new manager with the options `o`, once each has come up or failed.
+[[nodiscard]] std::vector<node_status> await_nodes(const lock_manager& locks, const options& o);
 
 // The state of each node, also of one whose writes are paused.
 [[nodiscard]] std::vector<node_status> look_at_nodes(const options& o);
@@ -36,9 +36,15 @@ struct client_view {
 
 // The nodes once `needed` of them have granted a new client a scratch lock, or all have been tried.
 // One that should vote and does not grant it is `denied` or `down`, with the reason in last_error.
-[[nodiscard]] std::vector<node_status> try_each_node(const options& o, std::size_t needed);
+[[nodiscard]] std::vector<node_status> try_each_node(const options& o, const vote_map& map,
+                                                     std::size_t needed);
 
-[[nodiscard]] std::size_t voters(const std::vector<node_status>& all);
+// For each lane, the number of its nodes that may vote. `all` is from lock_manager::nodes().
+[[nodiscard]] std::vector<std::size_t> voters_by_lane(const vote_map& map,
+                                                      const std::vector<node_status>& all);
+
+// The same for the lane with the fewest.
+[[nodiscard]] std::size_t voters(const vote_map& map, const std::vector<node_status>& all);
 
 }  // namespace redlock::tool
 

@@ -26,13 +26,19 @@ std::string field(const std::map<std::string, std::string>& of, const std::strin
   return found == of.end() ? "" : found->second;
 }
 
-bool is_in_cluster(const node_report& n) {
-  return field(n.info, "redis_mode") == "cluster" || field(n.info, "server_mode") == "cluster";
+// A cluster node that the list names as something else.
+bool is_stray_cluster_node(const node_report& n) {
+  return n.topology != topology::cluster &&
+         (field(n.info, "redis_mode") == "cluster" || field(n.info, "server_mode") == "cluster");
 }
 
 bool is_replica(const node_report& n) {
   const std::string role = field(n.info, "role");
   return !role.empty() && role != "master";
+}
+
+bool is_loopback(const std::string& address) {
+  return address.starts_with("127.") || address == "::1";
 }
 
 // D6: a smaller max_ttl does not shorten the guards.
@@ -52,8 +58,10 @@ std::string guard_text(nanoseconds ttl) {
 
 class diagnosis {
  public:
-  diagnosis(const std::vector<node_report>& all, const client_view& client, const options& o)
+  diagnosis(const std::vector<node_report>& all, const vote_map& map, const client_view& client,
+            const options& o)
       : all_(all),
+        map_(map),
         client_(client),
         options_(o),
         guarded_ttl_(std::max(o.max_ttl, guarded_ttl_min)) {}
@@ -62,16 +70,14 @@ class diagnosis {
     for (std::size_t i = 0; i < all_.size(); ++i) {
       const node_report& n = all_[i];
       if (!n.error.empty()) {
-        add(severity::unsafe, "unreachable", n, n.error,
-            n.error.starts_with("authentication") || n.error.starts_with("NOAUTH")
-                ? "check the user name and the password"
-                : "see whether it runs, and can be reached from here: " + n.client + " PING");
+        add_unreachable(n);
         continue;
       }
       check_role(n);
       check_identity(n);
       check_eviction(n);
       check_restarts(n);
+      check_coverage(n);
       check_clock(n);
       check_rights(n);
       check_failures(n);
@@ -94,18 +100,30 @@ class diagnosis {
     found_.push_back({severity::weak, std::move(name), "", std::move(what), std::move(fix)});
   }
 
+  void add_unreachable(const node_report& n) {
+    // The findings about the witnesses have the fix.
+    if (n.client.empty()) return add(severity::unsafe, "no_master", n, n.error, "");
+    add(severity::unsafe, "unreachable", n, n.error,
+        n.error.starts_with("authentication") || n.error.starts_with("NOAUTH")
+            ? "check the user name and the password"
+            : "see whether it runs, and can be reached from here: " + n.client + " PING");
+  }
+
   void check_role(const node_report& n) {
-    if (is_in_cluster(n)) {
+    if (is_stray_cluster_node(n)) {
       add(severity::unsafe, "cluster", n, "runs in cluster mode, and has no vote",
-          "take a master that stands alone: cluster-enabled no");
+          "name the cluster as redis+cluster://HOST:PORT?votes=3, or take a master with "
+          "cluster-enabled no");
     }
     if (is_replica(n)) {
       const std::string master = field(n.info, "master_host") + ":" + field(n.info, "master_port");
       add(severity::unsafe, "replica", n,
           (master == ":" ? "has the role " + field(n.info, "role") : "is a replica of " + master) +
               ", and has no vote",
-          "name a master that is not a node yet, or make this one: " + n.client +
-              " REPLICAOF NO ONE");
+          n.topology != topology::standalone
+              ? "wait until the witnesses name the new master"
+              : "name a master that is not a node yet, or make this one: " + n.client +
+                    " REPLICAOF NO ONE");
     }
   }
 
@@ -134,6 +152,7 @@ class diagnosis {
 
   // The guard stands in for what a node may forget, unless it is declared to forget nothing.
   void check_restarts(const node_report& n) {
+    if (n.topology != topology::standalone) return;  // a replica may lack what its master saved
     const std::string logs = field(n.info, "aof_enabled");
     const std::string syncs = field(n.config, "appendfsync");
     std::vector<std::string> lack;
@@ -157,6 +176,14 @@ class diagnosis {
               " after it",
           "say that it is durable: redis://...?durable=1");
     }
+  }
+
+  void check_coverage(const node_report& n) {
+    if (field(n.config, full_coverage_setting) != "yes") return;
+    add(severity::weak, "full_coverage", n,
+        fmt::format("stops voting while any shard has no master: {} is yes", full_coverage_setting),
+        fmt::format("{} CONFIG SET {} no  # also on its replicas", n.client,
+                    full_coverage_setting));
   }
 
   // Beside most others; beside this machine, if these cannot tell who is right.
@@ -205,7 +232,7 @@ class diagnosis {
 
   // What a replica or a part of a cluster refuses is no news.
   void check_failures(const node_report& n) {
-    if (is_replica(n) || is_in_cluster(n)) return;
+    if (is_replica(n) || is_stray_cluster_node(n)) return;
     for (const std::string& one : n.failures) {
       add(severity::unsafe, "failure", n, "fails at what locks need: " + one, "");
     }
@@ -216,7 +243,7 @@ class diagnosis {
   }
 
   void check_behaviours(const node_report& n) {
-    if (is_replica(n) || is_in_cluster(n)) return;
+    if (is_replica(n) || is_stray_cluster_node(n)) return;
     for (const std::string& one : n.deviations) {
       add(severity::unsafe, "behaviour", n, "fails the test that " + one,
           "use Redis or Valkey: the lock scripts rely on this");
@@ -224,7 +251,7 @@ class diagnosis {
   }
 
   void check_sharding(const node_report& n) {
-    if (n.sharding.empty() || is_in_cluster(n)) return;
+    if (n.sharding.empty() || is_stray_cluster_node(n)) return;
     add(severity::unsafe, "sharded", n,
         "is sharded, and the guards see only one shard: " + n.sharding,
         "name a standalone master, without a proxy that routes by key");
@@ -246,6 +273,7 @@ class diagnosis {
   void check_vote(const node_report& n, const node_status& seen) {
     const std::string left =
         fmt::format("has no vote for another {} s", whole_seconds(seen.no_vote_for));
+    if (seen.ownership != owner_guard::none) return check_ownership(n, seen, left);
     switch (seen.no_vote) {
       case no_vote_reason::none:
         if (seen.state == node_state::up || is_barred(n)) return;
@@ -269,19 +297,43 @@ class diagnosis {
     }
   }
 
-  void check_quorum() {
-    if (!client_.refusal) return;
-    std::size_t able = 0;
-    for (std::size_t i = 0; i < all_.size(); ++i) {
-      able += may_vote(client_.nodes[i]) && !is_barred(all_[i]) ? 1 : 0;
+  void check_ownership(const node_report& n, const node_status& seen, const std::string& left) {
+    const std::string why = seen.last_error.empty() ? "" : ": " + seen.last_error;
+    switch (seen.ownership) {
+      case owner_guard::none:
+        return;
+      case owner_guard::unconfirmed:
+        return add(severity::unsafe, "unconfirmed", n,
+                   "is not confirmed as the master, and has no vote" + why,
+                   "restore a majority of the witnesses, or wait for the end of a failover");
+      case owner_guard::unmarked:
+        return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
+                   "allow ~redlock-queue:*, and restore the witnesses that do not answer");
+      case owner_guard::new_owner:
+        return add(severity::weak, "new_owner", n,
+                   "is a new master, or has restarted or been flushed, and " + left, "wait");
     }
-    const std::size_t needed = quorum_of(options_);
-    const std::string why =
-        able < needed ? fmt::format("{} of {} nodes can vote, {} needed", able, all_.size(), needed)
-                      : client_.refusal->message();
-    found_.push_back({severity::unsafe, "quorum", "", "no new locks: " + why,
-                      "fix the nodes that cannot vote, or wait for them"});
   }
+
+  // The scratch lock has tried only one lane of a cluster.
+  void check_quorum() {
+    const std::vector<std::size_t> able = map_.count(
+        [this](std::size_t i) { return may_vote(client_.nodes[i]) && !is_barred(all_[i]); });
+    const std::size_t needed = quorum_of(options_);
+    const std::vector<std::size_t> lacking = lanes_below(able, needed);
+    const bool is_partial = !lacking.empty() && lacking.size() < able.size();
+    if (!client_.refusal && !is_partial) return;
+    const std::string why = lacking.empty()
+                                ? client_.refusal->message()
+                                : fmt::format("{} of {} nodes can vote, {} needed",
+                                              std::ranges::min(able), node_total(), needed);
+    found_.push_back(
+        {severity::unsafe, "quorum", "",
+         fmt::format("no new locks{}: {}", is_partial ? " in " + lanes_text(lacking) : "", why),
+         "fix the nodes that cannot vote, or wait for them"});
+  }
+
+  std::size_t node_total() const { return map_.lanes.front().size(); }
 
   bool has_unsafe(const node_report& n, const std::set<std::string>& names) const {
     return std::ranges::any_of(found_, [&](const finding& f) {
@@ -290,13 +342,17 @@ class diagnosis {
   }
 
   bool is_barred(const node_report& n) const {
-    return has_unsafe(
-        n, {"unreachable", "cluster", "replica", "duplicate", "failure", "rights", "latency"});
+    return has_unsafe(n, {"unreachable", "no_master", "cluster", "replica", "duplicate", "failure",
+                          "rights", "latency"});
   }
 
   void check_count() {
-    const std::size_t count = all_.size();
-    if (count <= 2) {
+    const std::size_t count = node_total();
+    if (count == 1 && all_.front().topology == topology::sentinel) return;  // it fails over
+    if (count == 1 && all_.front().topology == topology::cluster) {
+      add("count", "one vote for each lock: without its master, the lock is lost",
+          "write votes=3, and stop all clients for that change");
+    } else if (count <= 2) {
       add("count",
           count == 1 ? "one node: without it there are no locks"
                      : "two nodes: without either there are no locks",
@@ -310,20 +366,28 @@ class diagnosis {
   }
 
   void check_hosts() {
-    std::map<std::string, std::size_t> on;
+    std::map<std::string, std::size_t> servers_on;
     for (const node_report& n : all_) {
-      if (!n.host.empty()) ++on[n.host];
+      // A deployment that announces loopback addresses can only be meant for one machine.
+      const bool is_meant = n.topology != topology::standalone && is_loopback(n.host);
+      if (!n.host.empty() && !is_meant) ++servers_on[n.host];
     }
-    for (const auto& [host, count] : on) {
-      if (count < 2 || all_.size() - count > all_.size() / 2) continue;
+    for (const auto& on : servers_on) {
+      const std::string& host = on.first;
+      const std::vector<std::size_t> left =
+          map_.count([&](std::size_t i) { return all_[i].host != host; });
+      const std::vector<std::size_t> lacking = lanes_below(left, node_total() / 2 + 1);
+      if (on.second < 2 || lacking.empty()) continue;
       add("host",
-          fmt::format("{} of {} nodes run on {}: without it there are no locks", count, all_.size(),
-                      host),
+          fmt::format("{} of {} nodes run on {}: without it there are no locks{}", on.second,
+                      all_.size(), host,
+                      lacking.size() < left.size() ? " in " + lanes_text(lacking) : ""),
           "run each node on a machine of its own");
     }
   }
 
   const std::vector<node_report>& all_;
+  const vote_map& map_;
   const client_view& client_;
   const options& options_;
   const nanoseconds guarded_ttl_;
@@ -332,9 +396,18 @@ class diagnosis {
 
 }  // namespace
 
-std::vector<finding> diagnose(const std::vector<node_report>& all, const client_view& client,
-                              const options& o) {
-  return diagnosis(all, client, o).run();
+std::string redis_cli_for(const endpoint& e) {
+  const std::string where = e.unix_path.empty()
+                                ? fmt::format("-h {} -p {}", shell_word(e.host), e.port)
+                                : "-s " + shell_word(e.unix_path);
+  const bool has_password = e.username.empty() && !e.password.empty();
+  return fmt::format("redis-cli {}{}{}", where, e.tls ? " --tls" : "",
+                     has_password ? " --askpass" : "");
+}
+
+std::vector<finding> diagnose(const std::vector<node_report>& all, const vote_map& map,
+                              const client_view& client, const options& o) {
+  return diagnosis(all, map, client, o).run();
 }
 
 std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,
@@ -365,7 +438,8 @@ std::vector<finding> diagnose_change(const listed_nodes& from, const listed_node
                    "the leases and tokens of the list before have ended"});
   for (const listed_nodes& step : steps_between(from, to))
     found.back().steps.push_back(as_uris(step));
-  if (found.back().steps.empty()) found.back().fix = "stop all clients before the change";
+  if (found.back().steps.empty())
+    found.back().fix = "stop all clients before the change, and let their leases end";
   return found;
 }
 

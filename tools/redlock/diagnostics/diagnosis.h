@@ -26,14 +26,17 @@ inline constexpr const char* share = "share locks";
 inline constexpr const char* queue = "wait in turn";
 }  // namespace purpose
 
+inline constexpr const char* full_coverage_setting = "cluster-require-full-coverage";
+
 // Empty where the node did not tell, or did not let us ask.
 struct node_report {
-  std::string node;                           // endpoint::name()
-  std::string client;                         // how to reach it: "redis-cli -h 10.0.0.1 -p 6379"
-  std::string host;                           // its IP address
-  std::string error;                          // why it could not be asked
-  std::map<std::string, std::string> info;    // INFO
-  std::map<std::string, std::string> config;  // CONFIG GET
+  std::string node;  // voting_server::name
+  redlock::topology topology = redlock::topology::standalone;
+  std::string client;  // how to reach it: "redis-cli -h 10.0.0.1 -p 6379"; empty without a master
+  std::string host;    // its IP address
+  std::string error;   // why it could not be asked
+  std::map<std::string, std::string> info;              // INFO
+  std::map<std::string, std::string> config;            // CONFIG GET
   std::optional<std::chrono::nanoseconds> clock_ahead;  // of this machine's
   std::string user = "default";
   std::vector<denial> denials;
@@ -59,10 +62,15 @@ struct finding {
   std::vector<std::string> steps = {};  // the node lists that `fix` refers to
 };
 
+// How to reach `e.host` or `e.unix_path`: "redis-cli -h 10.0.0.1 -p 6379".
+[[nodiscard]] std::string redis_cli_for(const endpoint& e);
+
 // Those about one node first, in the order of the nodes. Which nodes vote, and whether there are
-// new locks, is taken from `client`, which has the options `o`.
+// new locks, is taken from `client`, which has the options `o`. REQUIRES: `all` and `client.nodes`
+// follow `map.servers`.
 [[nodiscard]] std::vector<finding> diagnose(const std::vector<node_report>& all,
-                                            const client_view& client, const options& o);
+                                            const vote_map& map, const client_view& client,
+                                            const options& o);
 
 // What speaks against running clients with both lists side by side. `quorum`: 0 for the majorities.
 [[nodiscard]] std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,

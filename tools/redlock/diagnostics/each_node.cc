@@ -8,20 +8,27 @@
 
 namespace redlock::tool {
 
-void for_each_node(std::vector<detail::node_connection>& nodes,
-                   const std::function<void(std::size_t, detail::node_connection&)>& f) {
+void in_parallel(std::size_t count, const std::function<void(std::size_t)>& f) {
   std::vector<std::future<void>> all;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    all.push_back(std::async(std::launch::async, [&, i] { f(i, nodes[i]); }));
-  }
+  all.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) all.push_back(std::async(std::launch::async, f, i));
   for (std::future<void>& one : all) one.get();
 }
 
-std::vector<detail::node_connection> connections_to(const options& o) {
-  std::vector<detail::node_connection> all;
-  for (std::size_t i = 0; i < o.nodes.size(); ++i) all.emplace_back(o, i);
-  return all;
+void for_each_server(const options& o, const vote_map& map,
+                     const std::function<void(std::size_t, detail::node_connection&)>& f) {
+  in_parallel(map.servers.size(), [&](std::size_t i) {
+    const voting_server& s = map.servers[i];
+    if (!s.error.empty()) return;
+    detail::node_connection to =
+        s.topology == topology::standalone
+            ? detail::node_connection(o, s.entry)
+            : detail::node_connection(o, s.entry, detail::server_role::master, s.address);
+    f(i, to);
+  });
 }
+
+vote_map find_votes(const options& o) { return map_votes(o.nodes, survey_entries(o)); }
 
 std::map<std::string, std::string> fields_of(const reply& info) {
   std::map<std::string, std::string> fields;
@@ -34,6 +41,14 @@ std::map<std::string, std::string> fields_of(const reply& info) {
     if (colon != line.npos) fields.emplace(line.substr(0, colon), line.substr(colon + 1));
   }
   return fields;
+}
+
+std::map<std::string, std::string> pairs_of(const reply& list) {
+  std::map<std::string, std::string> pairs;
+  for (std::size_t i = 0; i + 1 < list.items.size(); i += 2) {
+    pairs[list.items[i].text] = list.items[i + 1].text;
+  }
+  return pairs;
 }
 
 }  // namespace redlock::tool

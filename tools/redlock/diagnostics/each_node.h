@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "diagnostics/vote_map.h"
 #include "redlock/detail/node_connection.h"
 
 namespace redlock::tool {
@@ -15,16 +16,23 @@ namespace redlock::tool {
 using detail::reply;
 using detail::words;
 
-// Calls f(i, to) for each node, on a thread of its own, and waits for all. An exception of f ends
-// the tool, after all have ended.
-void for_each_node(std::vector<detail::node_connection>& nodes,
-                   const std::function<void(std::size_t, detail::node_connection&)>& f);
+// Calls f(0) to f(count - 1), each on a thread of its own, and waits for all. An exception of f
+// ends the tool, after all have ended.
+void in_parallel(std::size_t count, const std::function<void(std::size_t)>& f);
 
-// Throws lock_error(invalid_argument).
-[[nodiscard]] std::vector<detail::node_connection> connections_to(const options& o);
+// Calls f(i, to) in parallel for each of `map.servers` that has no error. Throws
+// lock_error(invalid_argument).
+void for_each_server(const options& o, const vote_map& map,
+                     const std::function<void(std::size_t, detail::node_connection&)>& f);
+
+// Asks the witnesses, if the list has any. Throws lock_error(invalid_argument).
+[[nodiscard]] vote_map find_votes(const options& o);
 
 // The lines `name:value` of INFO.
 [[nodiscard]] std::map<std::string, std::string> fields_of(const reply& info);
+
+// A list of alternating names and values, as from CONFIG GET.
+[[nodiscard]] std::map<std::string, std::string> pairs_of(const reply& list);
 
 }  // namespace redlock::tool
 

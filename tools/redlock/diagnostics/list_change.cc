@@ -7,13 +7,28 @@
 #include <algorithm>
 #include <cctype>
 
+#include "diagnostics/vote_map.h"
+
 namespace redlock::tool {
 namespace {
 
-// Two databases of one server share no lock.
-bool is_same_node(const listed_node& a, const listed_node& b) {
-  return is_same_server(a, b) && a.where.database == b.where.database;
+bool have_same_sentinels(const listed_node& a, const listed_node& b) {
+  const std::vector<server_address> of_a = listed_addresses(a.where);
+  const std::vector<server_address> of_b = listed_addresses(b.where);
+  if (a.where.master_name != b.where.master_name || of_a.size() != of_b.size()) return false;
+  if (!a.sentinel_ids.empty() && !b.sentinel_ids.empty()) return a.sentinel_ids == b.sentinel_ids;
+  return std::ranges::is_permutation(of_a, of_b);
 }
+
+// Two databases of one server share no lock. After a failover, clients that find one master in
+// different ways may each use another server.
+bool is_same_node(const listed_node& a, const listed_node& b) {
+  return is_same_server(a, b) && a.where.database == b.where.database &&
+         a.where.topology == b.where.topology && a.where.votes == b.where.votes &&
+         (a.where.topology != topology::sentinel || have_same_sentinels(a, b));
+}
+
+bool must_stand_alone(const listed_node& n) { return votes_of(n.where) > 1; }
 
 // `list` without one entry for each of `others`.
 listed_nodes without(listed_nodes list, const listed_nodes& others) {
@@ -35,7 +50,18 @@ std::string percent_encoded(const std::string& text) {
   return encoded;
 }
 
+std::string deployment_uri_of(const endpoint& e) {
+  const bool is_cluster = e.topology == topology::cluster;
+  std::string uri = fmt::format("{}+{}://{}", e.tls ? "rediss" : "redis",
+                                is_cluster ? "cluster" : "sentinel", listed_addresses(e)[0].name());
+  uri += e.database != 0 ? fmt::format("/{}?", e.database) : "?";
+  for (const server_address& at : e.more_addresses) uri += "addr=" + at.name() + "&";
+  return uri + (is_cluster ? fmt::format("votes={}", e.votes)
+                           : "master=" + percent_encoded(e.master_name));
+}
+
 std::string uri_of(const endpoint& e) {
+  if (e.topology != topology::standalone) return deployment_uri_of(e);
   const bool is_unix = !e.unix_path.empty();
   std::string uri = is_unix ? "unix:" + percent_encoded(e.unix_path)
                             : (e.tls ? "rediss://" : "redis://") + e.name();
@@ -62,6 +88,8 @@ bool quorums_intersect(const listed_nodes& from, const listed_nodes& to, std::si
 }
 
 std::vector<listed_nodes> steps_between(const listed_nodes& from, const listed_nodes& to) {
+  if (std::ranges::any_of(from, must_stand_alone) || std::ranges::any_of(to, must_stand_alone))
+    return {};
   listed_nodes joining = without(to, from);
   listed_nodes leaving = without(from, to);
   // Dead nodes leave first, so that a quorum stays reachable.
@@ -70,7 +98,7 @@ std::vector<listed_nodes> steps_between(const listed_nodes& from, const listed_n
   std::vector<listed_nodes> steps;
   for (listed_nodes list = from; !joining.empty() || !leaving.empty(); steps.push_back(list)) {
     const bool has_room = list.size() <= from.size() && list.size() < nodes_max;
-    // Another database of a server can join only after the old one has left.
+    // Another database or topology of a server can join only after the old one has left.
     const auto next = std::ranges::find_if(joining, [&](const listed_node& n) {
       return std::ranges::none_of(leaving,
                                   [&](const listed_node& old) { return is_same_server(n, old); });

@@ -4,6 +4,7 @@
 #ifndef REDLOCK_TOOLS_LIST_CHANGE_H
 #define REDLOCK_TOOLS_LIST_CHANGE_H
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,11 @@ namespace redlock::tool {
 
 struct listed_node {
   endpoint where;
-  std::string run_id;      // empty: unknown, so it is compared by address
-  std::string error = {};  // why it could not be asked
+  // Of the server, or of a Sentinel group's master; for a cluster, it stands for its list of
+  // masters. Empty: unknown, so it is compared by address.
+  std::string run_id;
+  std::string error = {};                   // why it could not be asked
+  std::set<std::string> sentinel_ids = {};  // empty unless all listed Sentinels have told theirs
 };
 using listed_nodes = std::vector<listed_node>;
 
@@ -27,7 +31,8 @@ using listed_nodes = std::vector<listed_node>;
                                      std::size_t quorum);
 
 // The lists to roll out one after the other. Each adds or removes one node; the last has the nodes
-// of `to`. Empty if there is no such way: a single server changes its database.
+// of `to`. Empty if there is no such way: a single server changes its database, its Sentinels or
+// its topology, or one of the lists is a cluster with votes=3.
 [[nodiscard]] std::vector<listed_nodes> steps_between(const listed_nodes& from,
                                                       const listed_nodes& to);
 

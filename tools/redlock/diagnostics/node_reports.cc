@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <set>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
@@ -23,9 +24,10 @@ namespace {
 using std::chrono::system_clock;
 
 // Tries each command that the library's scripts need, on a string, a hash and a list (KEYS) under
-// the key prefix, whose ACL rule is ARGV[1]. ARGV[2] and ARGV[3] are purposes. Gives three texts
-// for each that fails: the server's; if it is denied, what ACL SETUSER has to give; and what locks
-// lack without it. Nothing is written that could not be removed.
+// the key prefix, whose ACL rule is ARGV[1]. ARGV[2] and ARGV[3] are purposes, and ARGV[4] is the
+// hash tag in a cluster. Gives three texts for each that fails: the server's; if it is denied, what
+// ACL SETUSER has to give; and what locks lack without it. Nothing is written that could not be
+// removed.
 constexpr const char* try_commands = R"(
 local failed = {}
 local function try(purpose, names, ...)
@@ -69,7 +71,8 @@ try(turn, names, 'LPOS', queue, '')
 try(turn, names, 'LREM', queue, '0', '')
 try(turn, names, 'LPOP', queue)
 redis.pcall('DEL', queue)
-try(turn, '&redlock-wake:*', 'PUBLISH', 'redlock-wake:doctor', '')
+local publish = ARGV[4] == '' and 'PUBLISH' or 'SPUBLISH'
+try(turn, '&redlock-wake:*', publish, 'redlock-wake:' .. ARGV[4] .. 'doctor', '')
 return failed)";
 
 struct question {
@@ -84,11 +87,7 @@ void add(std::vector<denial>& to, denial d) {
   if (std::ranges::find(to, d.rule, &denial::rule) == to.end()) to.push_back(std::move(d));
 }
 
-void read_config(node_report& n, const reply& r) {
-  for (std::size_t i = 0; i + 1 < r.items.size(); i += 2) {
-    n.config[r.items[i].text] = r.items[i + 1].text;
-  }
-}
+void read_config(node_report& n, const reply& r) { n.config = pairs_of(r); }
 
 void read_tries(node_report& n, const reply& r) {
   if (r.is != reply::type::list) n.failures.emplace_back("an odd reply to EVAL");
@@ -106,21 +105,37 @@ void read_tries(node_report& n, const reply& r) {
   }
 }
 
-std::vector<question> reading_questions() {
-  return {
+std::vector<question> reading_questions(topology of) {
+  std::vector<question> all{
       {{"TIME"}, "+time", ""},
-      {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }},
-      {{"CONFIG", "GET", "*append*"}, "+config|get", "see whether it is durable", "", read_config}};
+      {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }}};
+  if (of == topology::standalone) {
+    all.push_back({{"CONFIG", "GET", "*append*"},
+                   "+config|get",
+                   "see whether it is durable",
+                   "",
+                   read_config});
+  } else if (of == topology::cluster) {
+    all.push_back({{"CLUSTER", "MYID"}, "+cluster|myid", ""});
+    all.push_back({{"CONFIG", "GET", full_coverage_setting},
+                   "+config|get",
+                   "see whether it needs full coverage",
+                   "",
+                   read_config});
+  }
+  return all;
 }
 
 // A server whose writes are paused answers none of these.
-std::vector<question> writing_questions(const std::string& key_prefix, const std::string& name) {
-  const std::string key = key_prefix + name + "{0}";  // one slot, for a node that insists on it
+std::vector<question> writing_questions(topology of, const std::string& key_prefix,
+                                        const std::string& tag, const std::string& name) {
+  const std::string key =
+      key_prefix + tag + name + "{0}";  // one slot, for a node that insists on it
   const std::string keys = fmt::format("~{}*", glob_escaped(key_prefix));
   return {{{"SCRIPT", "LOAD", "return 1"}, "+script|load", "call scripts by their names"},
           {{"EVALSHA", std::string(40, '0'), "0"}, "+evalsha", "call scripts by their names"},
           {{"EVAL", try_commands, "3", key, key + "/hash", key + "/list", keys, purpose::share,
-            purpose::queue},
+            purpose::queue, tag},
            "+eval",
            "",
            keys,
@@ -131,13 +146,16 @@ std::vector<question> writing_questions(const std::string& key_prefix, const std
            "~redlock-fence:*"},
           {{"EVAL", "return 1", "1", "redlock-queue:" + key},
            "+eval",
-           purpose::queue,
+           of == topology::standalone ? purpose::queue : "",  // the markers are there, too
            "~redlock-queue:*"}};
 }
 
 // Nothing else can be asked after it.
-question last_question() {
-  return {{"SUBSCRIBE", "redlock-wake:doctor"}, "+subscribe", purpose::queue, "&redlock-wake:*"};
+question last_question(const std::string& tag) {
+  return {{tag.empty() ? "SUBSCRIBE" : "SSUBSCRIBE", "redlock-wake:" + tag + "doctor"},
+          tag.empty() ? "+subscribe" : "+ssubscribe",
+          purpose::queue,
+          "&redlock-wake:*"};
 }
 
 void take(node_report& n, const question& asked, const reply& r) {
@@ -159,7 +177,22 @@ void ask_all(node_report& n, detail::node_connection& to, const std::vector<ques
   for (std::size_t i = 0; i < said.size(); ++i) take(n, all[i], said[i]);
 }
 
-void ask(node_report& n, detail::node_connection& to, const std::string& key_prefix) {
+// One of the server's tags; if possible, not that of a slot that it is migrating.
+std::string tag_to_try(detail::node_connection& to, const voting_server& server,
+                       const std::string& key_prefix, const std::string& name) {
+  if (server.tags.empty()) return {};
+  std::vector<words> commands;
+  commands.reserve(server.tags.size());
+  for (const std::string& tag : server.tags) {
+    commands.push_back({"PTTL", fmt::format("{}{}{}", key_prefix, tag, name)});
+  }
+  const std::vector<reply> said = to.ask(commands);
+  const auto served = std::ranges::find(said, reply::type::number, &reply::is);
+  return server.tags[served == said.end() ? 0 : static_cast<std::size_t>(served - said.begin())];
+}
+
+void ask(node_report& n, detail::node_connection& to, const voting_server& server,
+         const std::string& key_prefix) {
   to.ask({words{"PING"}});  // so that it is connected when the clock is read
   const auto asked = system_clock::now();
   const reply time = to.ask({words{"TIME"}}).front();
@@ -171,53 +204,66 @@ void ask(node_report& n, detail::node_connection& to, const std::string& key_pre
     n.clock_ahead = shown - (asked + (answered - asked) / 2).time_since_epoch();
   }
   n.round_trip = answered - asked;
-  ask_all(n, to, reading_questions());
+  ask_all(n, to, reading_questions(n.topology));
   try {
     const std::string name = scratch_resource();
-    ask_all(n, to, writing_questions(key_prefix, name));
-    test_behaviours(n, to, key_prefix + name);
-    n.sharding = test_sharding(to, key_prefix, name);
-    ask_all(n, to, {last_question()});
+    const std::string tag = tag_to_try(to, server, key_prefix, name);
+    ask_all(n, to, writing_questions(n.topology, key_prefix, tag, name));
+    test_behaviours(n, to, key_prefix + tag + name);
+    if (n.topology != topology::cluster) n.sharding = test_sharding(to, key_prefix, name);
+    ask_all(n, to, {last_question(tag)});
   } catch (const std::runtime_error& why) {
     n.failures.push_back(
         fmt::format("it answers reads, but no write (CLIENT PAUSE WRITE?): {}", why.what()));
   }
 }
 
-std::string client_of(const endpoint& e) {
-  const std::string where = e.unix_path.empty()
-                                ? fmt::format("-h {} -p {}", shell_word(e.host), e.port)
-                                : "-s " + shell_word(e.unix_path);
-  const bool has_password = e.username.empty() && !e.password.empty();
-  return fmt::format("redis-cli {}{}{}", where, e.tls ? " --tls" : "",
-                     has_password ? " --askpass" : "");
+// What is known without asking.
+node_report blank_report(endpoint e, const voting_server& server) {
+  if (!server.address.host.empty()) {
+    e.host = server.address.host;
+    e.port = server.address.port;
+  }
+  node_report n;
+  n.node = server.name;
+  n.topology = server.topology;
+  n.error = server.error;
+  if (server.error.empty()) n.client = redis_cli_for(e);
+  n.is_declared_durable = e.durable;
+  if (!e.username.empty()) n.user = e.username;
+  return n;
+}
+
+// Empty unless each listed Sentinel has told its ID.
+std::set<std::string> sentinel_ids_of(const survey& s) {
+  std::set<std::string> ids;
+  for (const witness_report& w : s.witnesses) {
+    if (w.sentinel_id.empty()) return {};
+    ids.insert(w.sentinel_id);
+  }
+  return ids;
 }
 
 }  // namespace
 
-std::vector<node_report> ask_nodes(const options& o) {
-  std::vector<detail::node_connection> nodes = connections_to(o);
-  std::vector<node_report> all(nodes.size());
-  for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
-    const endpoint& e = o.nodes[i];
-    node_report& n = all[i];
-    n.node = e.name();
-    n.client = client_of(e);
-    n.is_declared_durable = e.durable;
-    if (!e.username.empty()) n.user = e.username;
+std::vector<node_report> ask_nodes(const options& o, const vote_map& map) {
+  std::vector<node_report> all;
+  all.reserve(map.servers.size());
+  for (const voting_server& s : map.servers) all.push_back(blank_report(o.nodes[s.entry], s));
+  for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
     try {
-      ask(n, to, o.key_prefix);
+      ask(all[i], to, map.servers[i], o.key_prefix);
     } catch (const std::runtime_error& why) {
-      n.error = why.what();
+      all[i].error = why.what();
     }
   });
   return all;
 }
 
-void delete_from_sharded_nodes(const options& o, const std::vector<node_report>& reports,
+void delete_from_sharded_nodes(const options& o, const vote_map& map,
+                               const std::vector<node_report>& reports,
                                const std::string& resource) {
-  std::vector<detail::node_connection> nodes = connections_to(o);
-  for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
+  for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
     if (reports[i].sharding.empty()) return;
     try {
       to.ask({words{"DEL", o.key_prefix + resource}});
@@ -228,13 +274,23 @@ void delete_from_sharded_nodes(const options& o, const std::vector<node_report>&
 }
 
 listed_nodes identify_nodes(const options& o) {
-  std::vector<detail::node_connection> nodes = connections_to(o);
-  listed_nodes all(nodes.size());
-  for_each_node(nodes, [&](std::size_t i, detail::node_connection& to) {
+  const std::vector<survey> surveys = survey_entries(o);
+  const vote_map map = map_votes(o.nodes, surveys);
+  listed_nodes all;
+  for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
+    const detail::owner_table& table = surveys[entry].table;
+    all.push_back({.where = o.nodes[entry],
+                   .run_id = table.masters.empty() ? "" : std::to_string(table.masters_id),
+                   .sentinel_ids = sentinel_ids_of(surveys[entry])});
+  }
+  for (const voting_server& s : map.servers) all[s.entry].error += s.error;
+  for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
+    if (map.servers[i].topology == topology::cluster) return;
+    listed_node& n = all[map.servers[i].entry];
     try {
-      all[i] = {o.nodes[i], fields_of(to.ask({words{"INFO", "server"}}).front())["run_id"]};
+      n.run_id = fields_of(to.ask({words{"INFO", "server"}}).front())["run_id"];
     } catch (const std::runtime_error& why) {
-      all[i] = {o.nodes[i], "", why.what()};
+      n.error = why.what();
     }
   });
   return all;

@@ -12,16 +12,17 @@
 
 namespace redlock::tool {
 
-// Tries on each node what locks need there, on keys of no lock, and leaves no key. Throws
-// lock_error(invalid_argument).
-[[nodiscard]] std::vector<node_report> ask_nodes(const options& o);
+// Tries on each of `map.servers` what locks need there, on keys of no lock, and leaves no key.
+// Throws lock_error(invalid_argument).
+[[nodiscard]] std::vector<node_report> ask_nodes(const options& o, const vote_map& map);
 
 // Deletes the lock from the nodes that `reports` calls sharded. They may have rejected its release,
 // which also names the lock's queue. Ignores errors: the lock expires anyway.
-void delete_from_sharded_nodes(const options& o, const std::vector<node_report>& reports,
+void delete_from_sharded_nodes(const options& o, const vote_map& map,
+                               const std::vector<node_report>& reports,
                                const std::string& resource);
 
-// Asks each node only for its run_id.
+// Asks each entry of the node list only for its identity.
 [[nodiscard]] listed_nodes identify_nodes(const options& o);
 
 }  // namespace redlock::tool

@@ -1,0 +1,78 @@
+// What speaks against witnesses and slot layouts that differ from sound ones in one point.
+
+#include "diagnostics/deployment_diagnosis.h"
+
+#include <gtest/gtest.h>
+
+#include "fake_survey.h"
+
+namespace redlock::tool {
+namespace {
+
+std::string summary(const endpoint& e, const survey& s) {
+  std::string text;
+  for (const finding& f : diagnose_deployment(e, s)) {
+    text += (f.severity == severity::unsafe ? "unsafe " : "weak ") + f.name + " " + f.node + ";";
+  }
+  return text;
+}
+
+TEST(a_deployment_diagnosis, finds_nothing_in_sound_deployments) {
+  EXPECT_EQ(summary("a", {}), "");
+  EXPECT_EQ(summary(fake_group(), group_survey(fake_group())), "");
+  EXPECT_EQ(summary(fake_cluster(3), cluster_survey(3)), "");
+  EXPECT_EQ(summary(fake_cluster(1), cluster_survey(3, 1)), "");
+}
+
+TEST(a_deployment_diagnosis, calls_only_a_cluster_without_any_witness_unsafe) {
+  EXPECT_EQ(summary(fake_cluster(1), cluster_survey(1, 1)), "unsafe witnesses cluster:m0:6379;");
+  EXPECT_EQ(summary(fake_cluster(1), cluster_survey(2, 1)), "weak witnesses cluster:m0:6379;");
+  const endpoint one("redis+sentinel://s0?master=g");
+  EXPECT_EQ(summary(one, group_survey(one)), "weak witnesses sentinel:s0:26379/g;");
+}
+
+TEST(a_deployment_diagnosis, finds_what_is_wrong_with_one_sentinel) {
+  const auto with = [](auto change) {
+    survey s = group_survey(fake_group());
+    change(s.witnesses[1]);
+    return summary(fake_group(), s);
+  };
+  EXPECT_EQ(with([](witness_report& w) { w = {w.at, "refused"}; }), "weak witness s1:26379;");
+  EXPECT_EQ(with([](witness_report& w) { w.denied = {"+sentinel|myid"}; }),
+            "unsafe rights s1:26379;");
+  EXPECT_EQ(with([](witness_report& w) { w.sentinels_known = 5; }),
+            "weak unlisted_witnesses sentinel:s0:26379/g;");
+  EXPECT_EQ(with([](witness_report& w) { w.sentinel_id = "s0"; }),
+            "weak duplicate_witness s1:26379;weak unlisted_witnesses sentinel:s0:26379/g;"
+            "weak witnesses sentinel:s0:26379/g;");
+}
+
+TEST(a_deployment_diagnosis, reports_a_dead_seed_but_leaves_a_dead_master_to_the_node_diagnosis) {
+  survey s = cluster_survey(3);
+  s.witnesses[0].error = "refused";
+  s.witnesses.push_back({{"seed", 1}, "refused"});
+  EXPECT_EQ(summary(fake_cluster(3), s), "weak witness seed:1;");
+}
+
+TEST(a_deployment_diagnosis, names_shared_lanes_and_the_moves_that_mend_them) {
+  constexpr std::size_t votes = 3;
+  survey s = cluster_survey(3);
+  s.table.owners[1] = fake_master(0);
+  s.table.owners[2 * votes + 1] = s.table.owners[2 * votes + 2] = fake_master(0);
+  const std::vector<finding> found = diagnose_deployment(fake_cluster(votes), s);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].node, "m0:6379");
+  EXPECT_NE(found[0].what.find("in lanes 0, 2:"), std::string::npos) << found[0].what;
+  EXPECT_TRUE(found[0].fix.starts_with(
+      "move slot 973 to m1:6379, slot 3924 to m1:6379, slot 7979 to m2:6379;"))
+      << found[0].fix;
+}
+
+TEST(a_deployment_diagnosis, suggests_no_move_between_two_masters) {
+  for (const finding& f : diagnose_deployment(fake_cluster(3), cluster_survey(2))) {
+    EXPECT_EQ(f.fix, "spread the slots over three masters or more");
+  }
+}
+
+}  // namespace
+}  // namespace redlock::tool

@@ -1,0 +1,187 @@
+// One function for each kind of finding.
+
+#include "diagnostics/deployment_diagnosis.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "output/text.h"
+
+namespace redlock::tool {
+namespace {
+
+// The fewest of which a majority survives one failure.
+constexpr std::size_t witnesses_min = 3;
+
+class deployment_diagnosis {
+ public:
+  deployment_diagnosis(const endpoint& e, const survey& s) : entry_(e), survey_(s) {}
+
+  std::vector<finding> run() {
+    for (const witness_report& w : survey_.witnesses) check_witness(w);
+    if (is_cluster()) {
+      check_master_count();
+      check_shared_lanes();
+    } else {
+      check_sentinel_count();
+    }
+    return std::move(found_);
+  }
+
+ private:
+  bool is_cluster() const { return entry_.topology == topology::cluster; }
+
+  void add(severity s, std::string name, std::string node, std::string what, std::string fix) {
+    found_.push_back({s, std::move(name), std::move(node), std::move(what), std::move(fix)});
+  }
+
+  void check_witness(const witness_report& w) {
+    if (!w.denied.empty()) return add_denial(w);
+    // diagnose() reports a master with votes that cannot be reached.
+    const bool has_votes = is_cluster() && std::ranges::count(survey_.table.owners, w.at) > 0;
+    if (!w.error.empty() && !has_votes) {
+      add(severity::weak, "witness", w.at.name(),
+          fmt::format("does not answer as a {} of {}: {}", is_cluster() ? "node" : "Sentinel",
+                      entry_.name(), w.error),
+          fix_for(w));
+    }
+    if (const witness_report& first = first_with_id(w); &first != &w) {
+      add(severity::weak, "duplicate_witness", w.at.name(),
+          "is the same Sentinel as " + first.at.name() +
+              ": it counts once, but raises the majority",
+          "list each Sentinel once, on all clients");
+    }
+  }
+
+  std::string fix_for(const witness_report& w) const {
+    if (w.error.starts_with("authentication") || w.error.starts_with("NOAUTH")) {
+      return is_cluster() ? "check the user name and the password"
+                          : "check sentinel_username and sentinel_password in the URI";
+    }
+    if (w.error.find("No such master") != std::string::npos) {
+      return "check master= in the URI: " + cli_for(w) + " SENTINEL MASTERS";
+    }
+    return "see whether it runs, and can be reached from here: " + cli_for(w) + " PING";
+  }
+
+  void add_denial(const witness_report& w) {
+    std::string user = is_cluster() ? entry_.username : entry_.sentinel_username;
+    if (user.empty()) user = "default";
+    std::string fix = cli_for(w) + " ACL SETUSER " + shell_word(user);
+    for (const std::string& rule : w.denied) fix += " " + shell_word(rule);
+    add(severity::unsafe, "rights", w.at.name(),
+        "does not let user " + user + " ask which server is the master", std::move(fix));
+  }
+
+  std::string cli_for(const witness_report& w) const {
+    endpoint direct = entry_;
+    direct.host = w.at.host;
+    direct.port = w.at.port;
+    if (!is_cluster()) {
+      direct.username = entry_.sentinel_username;
+      direct.password = entry_.sentinel_password;
+    }
+    return redis_cli_for(direct);
+  }
+
+  const witness_report& first_with_id(const witness_report& w) const {
+    if (w.sentinel_id.empty()) return w;
+    return *std::ranges::find(survey_.witnesses, w.sentinel_id, &witness_report::sentinel_id);
+  }
+
+  void check_sentinel_count() {
+    std::size_t listed = 0;
+    std::size_t known = 0;
+    for (const witness_report& w : survey_.witnesses) {
+      listed += &first_with_id(w) == &w ? 1 : 0;
+      known = std::max(known, w.sentinels_known);
+    }
+    if (known > listed) {
+      add(severity::weak, "unlisted_witnesses", entry_.name(),
+          fmt::format("lists {} of the {} Sentinels that monitor the group, and only those count",
+                      listed, known),
+          "list all with addr=, on all clients (see --change-to); SENTINEL RESET forgets retired "
+          "ones");
+    }
+    if (listed >= witnesses_min) return;
+    add(severity::weak, "witnesses", entry_.name(),
+        listed == 1 ? "lists one Sentinel: without it the group has no vote"
+                    : "lists two Sentinels: without either the group has no vote",
+        "run three Sentinels, and list all with addr=");
+  }
+
+  void check_master_count() {
+    const std::size_t count = survey_.table.masters.size();
+    if (count == 0 || count >= witnesses_min) return;
+    add(count == 1 ? severity::unsafe : severity::weak, "witnesses", entry_.name(),
+        count == 1 ? "has one master, and so no witness: a takeover can give a lock two holders"
+                   : "has two masters: without either, no majority confirms the other",
+        "spread the slots over three masters or more");
+  }
+
+  // Suggests the moves that give each lane different masters, and keep the load even.
+  void check_shared_lanes() {
+    if (entry_.votes == 1) return;
+    const std::vector<detail::voting_slot> slots = detail::voting_slots(entry_.votes);
+    std::vector<server_address> owners = survey_.table.owners;
+    struct sharing {
+      std::vector<std::size_t> lanes;
+      std::vector<std::string> moves;
+    };
+    std::map<std::string, sharing> by_master;
+    for (std::size_t v = 0; v < owners.size(); ++v) {
+      const auto of_lane = std::span(owners).subspan(slots[v].lane * entry_.votes, entry_.votes);
+      if (owners[v].host.empty() || std::ranges::count(of_lane, owners[v]) < 2) continue;
+      sharing& shared = by_master[owners[v].name()];
+      if (shared.lanes.empty() || shared.lanes.back() != slots[v].lane) {
+        shared.lanes.push_back(slots[v].lane);
+      }
+      if (const server_address* to = least_loaded(owners, of_lane)) {
+        shared.moves.push_back(fmt::format("slot {} to {}", slots[v].number, to->name()));
+        owners[v] = *to;
+      }
+    }
+    const bool has_room = survey_.table.masters.size() >= entry_.votes;
+    for (const auto& [master, shared] : by_master) {
+      add(severity::weak, "shared_lanes", master,
+          fmt::format("has more than one vote in {}: without it there are no locks there",
+                      lanes_text(shared.lanes)),
+          has_room && !shared.moves.empty()
+              ? fmt::format("move {}; a master that imports a slot has no vote for about a minute",
+                            fmt::join(shared.moves, ", "))
+              : "spread the slots over three masters or more");
+    }
+  }
+
+  // The master with the fewest votes among those without one in this lane; null if there is none.
+  const server_address* least_loaded(const std::vector<server_address>& owners,
+                                     std::span<const server_address> of_lane) const {
+    const server_address* best = nullptr;
+    for (const server_address& m : survey_.table.masters) {
+      if (m.host.empty() || std::ranges::count(of_lane, m) > 0) continue;
+      if (best == nullptr || std::ranges::count(owners, m) < std::ranges::count(owners, *best)) {
+        best = &m;
+      }
+    }
+    return best;
+  }
+
+  const endpoint& entry_;
+  const survey& survey_;
+  std::vector<finding> found_;
+};
+
+}  // namespace
+
+std::vector<finding> diagnose_deployment(const endpoint& e, const survey& s) {
+  if (e.topology == topology::standalone) return {};
+  return deployment_diagnosis(e, s).run();
+}
+
+}  // namespace redlock::tool

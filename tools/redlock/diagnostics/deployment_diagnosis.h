@@ -1,0 +1,19 @@
+// deployment_diagnosis: what speaks against the witnesses and the slot layout of a Sentinel group
+// or a cluster. diagnosis.h judges its masters. No I/O.
+
+#ifndef REDLOCK_TOOLS_DEPLOYMENT_DIAGNOSIS_H
+#define REDLOCK_TOOLS_DEPLOYMENT_DIAGNOSIS_H
+
+#include <vector>
+
+#include "diagnostics/diagnosis.h"
+#include "diagnostics/survey.h"
+
+namespace redlock::tool {
+
+// Finds nothing for a standalone node.
+[[nodiscard]] std::vector<finding> diagnose_deployment(const endpoint& e, const survey& s);
+
+}  // namespace redlock::tool
+
+#endif  // REDLOCK_TOOLS_DEPLOYMENT_DIAGNOSIS_H

@@ -1,0 +1,41 @@
+// survey: what the witnesses of each Sentinel group and cluster of a node list say.
+
+#ifndef REDLOCK_TOOLS_SURVEY_H
+#define REDLOCK_TOOLS_SURVEY_H
+
+#include <string>
+#include <vector>
+
+#include "redlock/detail/deployment_format.h"
+
+namespace redlock::tool {
+
+// A listed Sentinel, or a seed or master of a cluster.
+struct witness_report {
+  server_address at;
+  std::string error = {};                // why its reply does not count
+  std::vector<std::string> denied = {};  // what ACL SETUSER has to give: "+cluster|nodes"
+  std::string sentinel_id = {};
+  std::size_t sentinels_known = 0;  // by this Sentinel, including itself
+};
+
+// Empty for a standalone node.
+struct survey {
+  std::vector<witness_report> witnesses;  // the listed addresses first
+  detail::owner_table table;
+};
+
+// The first address of the entry, and its `addr` parameters.
+[[nodiscard]] inline std::vector<server_address> listed_addresses(const endpoint& e) {
+  std::vector<server_address> all{{e.host, e.port}};
+  all.insert(all.end(), e.more_addresses.begin(), e.more_addresses.end());
+  return all;
+}
+
+// One for each entry of the node list. Polls each witness once, and writes nothing. Throws
+// lock_error(invalid_argument).
+[[nodiscard]] std::vector<survey> survey_entries(const options& o);
+
+}  // namespace redlock::tool
+
+#endif  // REDLOCK_TOOLS_SURVEY_H

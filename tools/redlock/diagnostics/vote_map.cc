@@ -1,0 +1,133 @@
+// Groups the votes of each entry by their owner.
+
+#include "diagnostics/vote_map.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+
+namespace redlock::tool {
+namespace {
+
+std::string why_no_owner(const endpoint& e, const survey& s) {
+  const bool is_cluster = e.topology == topology::cluster;
+  const auto has_replied = [](const witness_report& w) { return w.error.empty(); };
+  if (s.witnesses.empty() || std::ranges::any_of(s.witnesses, has_replied)) {
+    return is_cluster ? "some voting slots have no master with a known address"
+                      : "its master announces no usable address";
+  }
+  const witness_report& first = s.witnesses.front();
+  return fmt::format("no {} names a master ({}: {})", is_cluster ? "seed" : "Sentinel",
+                     first.at.name(), first.error);
+}
+
+voting_server server_of(const endpoint& e, std::size_t entry, const survey& s,
+                        const server_address& at) {
+  voting_server server{.entry = entry, .topology = e.topology, .name = e.name(), .address = at};
+  if (e.topology == topology::standalone) return server;
+  if (at.host.empty()) {
+    server.error = why_no_owner(e, s);
+  } else if (e.topology == topology::cluster) {
+    server.name = at.name();
+  }
+  return server;
+}
+
+void add_cluster(vote_map& map, const endpoint& e, std::size_t entry, const survey& s) {
+  const std::vector<detail::voting_slot> slots = detail::voting_slots(e.votes);
+  std::map<std::string, server_address> owners;
+  for (const server_address& at : s.table.owners) owners[at.name()] = at;
+  std::map<std::string, std::size_t> index;
+  for (const auto& [name, at] : owners) {
+    index[name] = map.servers.size();
+    map.servers.push_back(server_of(e, entry, s, at));
+  }
+  // Earlier entries have the same votes in every lane.
+  map.lanes.resize(slots.size() / e.votes, lane(map.lanes.front()));
+  for (std::size_t v = 0; v < slots.size(); ++v) {
+    const std::size_t server = index[s.table.owners[v].name()];
+    map.servers[server].tags.push_back(slots[v].tag);
+    map.lanes[slots[v].lane].push_back({server, slots[v].number, slots[v].tag});
+  }
+}
+
+}  // namespace
+
+const lane& vote_map::lane_of(std::string_view resource) const {
+  return lanes[lanes.size() == 1 ? 0 : detail::lane_of_resource(resource)];
+}
+
+std::optional<std::string_view> vote_map::resource_of(std::size_t server,
+                                                      std::string_view name) const {
+  const std::string_view tag = name.substr(0, servers[server].tag_size());
+  const std::string_view resource = name.substr(tag.size());
+  const auto is_it = [&](const vote& v) { return v.server == server && v.tag == tag; };
+  return std::ranges::any_of(lane_of(resource), is_it) ? std::optional(resource) : std::nullopt;
+}
+
+std::vector<std::size_t> vote_map::count(const std::function<bool(std::size_t)>& test) const {
+  std::vector<std::size_t> counts;
+  counts.reserve(lanes.size());
+  for (const lane& l : lanes) {
+    counts.push_back(static_cast<std::size_t>(std::ranges::count_if(l, test, &vote::server)));
+  }
+  return counts;
+}
+
+std::vector<node_status> vote_map::align(const std::vector<node_status>& seen) const {
+  std::vector<node_status> all;
+  for (const voting_server& s : servers) {
+    const auto found = std::ranges::find_if(seen, [&s](const node_status& n) {
+      return n.entry == s.entry && (s.topology != topology::cluster || n.node == s.name);
+    });
+    node_status& n = all.emplace_back(found != seen.end() ? *found : node_status());
+    if (found != seen.end()) continue;
+    n.node = s.name;
+    n.entry = s.entry;
+    n.state = node_state::down;
+    n.last_error = s.error.empty() ? "the client did not find it among the masters" : s.error;
+  }
+  return all;
+}
+
+vote_map map_votes(const std::vector<endpoint>& entries, const std::vector<survey>& surveys) {
+  vote_map map{.servers = {}, .lanes = {lane()}};
+  for (std::size_t entry = 0; entry < entries.size(); ++entry) {
+    const endpoint& e = entries[entry];
+    const survey& s = surveys[entry];
+    if (e.topology == topology::cluster) {
+      add_cluster(map, e, entry, s);
+      continue;
+    }
+    for (lane& l : map.lanes) l.push_back({.server = map.servers.size()});
+    const bool has_owner = !s.table.owners.empty();
+    map.servers.push_back(server_of(e, entry, s, has_owner ? s.table.owners[0] : server_address()));
+  }
+  return map;
+}
+
+std::size_t votes_within_reach(const options& o, const std::vector<node_status>& all) {
+  std::vector<std::size_t> lost(o.nodes.size());
+  for (const node_status& n : all) {
+    if (n.state == node_state::up || n.state == node_state::connecting) continue;
+    lost[n.entry] = std::min(lost[n.entry] + 1, votes_of(o.nodes[n.entry]));
+  }
+  return node_count(o) - std::reduce(lost.begin(), lost.end());
+}
+
+std::vector<std::size_t> lanes_below(const std::vector<std::size_t>& counts, std::size_t needed) {
+  std::vector<std::size_t> found;
+  for (std::size_t l = 0; l < counts.size(); ++l) {
+    if (counts[l] < needed) found.push_back(l);
+  }
+  return found;
+}
+
+std::string lanes_text(const std::vector<std::size_t>& lanes) {
+  return fmt::format("{} {}", lanes.size() == 1 ? "lane" : "lanes", fmt::join(lanes, ", "));
+}
+
+}  // namespace redlock::tool
