@@ -48,9 +48,13 @@ add_executable(redlock_tool
   redlock/process/watchdog.cc
   redlock/process/watchdog_channel.cc
   redlock/process/watched_job.cc
+  redlock/sandbox/cluster_shards.cc
   redlock/sandbox/loopback.cc
+  redlock/sandbox/old_markers.cc
   redlock/sandbox/scratch_directory.cc
-  redlock/sandbox/server.cc)
+  redlock/sandbox/sentinel_groups.cc
+  redlock/sandbox/server.cc
+  redlock/sandbox/server_set.cc)
 target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
 redlock_compile_together(redlock_tool)

@@ -86,6 +86,20 @@ it_leaves_nothing_after_a_signal() {
   done
 }
 
+it_leaves_nothing_after_a_signal_while_a_cluster_forms() {
+  mkdir "$scratch/tmp"
+  TMPDIR="$scratch/tmp" "$redlock" sandbox --cluster -n 1 -- sleep 60 2>"$scratch/err" &
+  sandbox=$!
+  await has_pid_file 2
+  local servers pid
+  servers=$(cat "$scratch"/tmp/*/*/pid)
+  kill -TERM "$sandbox"
+  expect_end 143 "$sandbox"
+  for pid in $servers; do await gone "$pid"; done
+  nothing_is_left
+}
+has_pid_file() { grep -qs . "$scratch"/tmp/*/"$1"/pid; }
+
 it_does_not_wait_forever_for_cmd_to_obey() {
   start_sandbox "trap '' TERM;"
   kill -TERM "$sandbox"
@@ -150,6 +164,7 @@ it_refuses_a_wrong_command_line() {
   local count
   for count in 0 32 -1 1.5 x ''; do expect 64 "$redlock" sandbox "-n$count" -- true; done
   expect 64 "$redlock" sandbox --
+  expect 64 "$redlock" sandbox --sentinel --cluster -- true
   expect 64 "$redlock" sandbox true 2>"$scratch/err"
   expect_line "$scratch/err" '^redlock: put -- before the command$'
   expect 64 "$redlock" sandbox -n 3 sh -c true

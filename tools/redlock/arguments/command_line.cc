@@ -64,6 +64,11 @@ std::string once_per_conflict(const run_request& r) {
   return {};
 }
 
+unsigned sandbox_masters(topology of) {
+  if (of == topology::standalone) return 5;
+  return of == topology::cluster ? 3 : 1;
+}
+
 // Usage lines of our own: CLI11 knows nothing of what stands behind "--".
 class formatter : public CLI::Formatter {
  public:
@@ -343,6 +348,10 @@ class command_line {
                           if (!left_over().empty()) refuse("only -- and CMD may follow");
                           if (has_mark_ && behind_.empty()) refuse("CMD is missing");
                           r->command = std::move(behind_);
+                          if (chosen().count("--sentinel") > 0 && chosen().count("--cluster") > 0) {
+                            refuse("--sentinel excludes --cluster");
+                          }
+                          if (r->nodes == 0) r->nodes = sandbox_masters(r->topology);
                         });
     app.footer(
         "Starts a shell if CMD is omitted.\n"
@@ -350,8 +359,16 @@ class command_line {
         "126 CMD not executable; 127 CMD not found.");
     add_value(
         app, "-n,--nodes", [r](const std::string& s) { r->nodes = parse_number(s, nodes_max); },
-        fmt::format("Number of masters (default {})", r->nodes))
+        fmt::format("Number of masters (default {}), Sentinel groups ({}) or shards ({})",
+                    sandbox_masters(topology::standalone), sandbox_masters(topology::sentinel),
+                    sandbox_masters(topology::cluster)))
         ->type_name("N");
+    app.add_flag_callback(
+        "--sentinel", [r] { r->topology = topology::sentinel; },
+        "Give each master a replica, and monitor them with three Sentinels");
+    app.add_flag_callback(
+        "--cluster", [r] { r->topology = topology::cluster; },
+        "Start a Redis Cluster with a replica in each shard");
   }
 
   // A command that fills `r`; `finish` is called once all words are read.

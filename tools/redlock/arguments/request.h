@@ -96,7 +96,8 @@ struct bench_request {
 };
 
 struct sandbox_request {
-  unsigned nodes = 5;
+  redlock::topology topology = redlock::topology::standalone;
+  unsigned nodes = 0;                // masters: standalone ones, Sentinel groups or shards
   std::vector<std::string> command;  // empty: a shell
 };
 

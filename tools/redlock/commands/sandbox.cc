@@ -1,4 +1,4 @@
-// redlock sandbox: some throw-away masters, for as long as CMD runs. server.h is one master;
+// redlock sandbox: some throw-away servers, for as long as CMD runs. server_set.h keeps them;
 // supervisor.h deals with CMD.
 
 #include <fmt/format.h>
@@ -7,7 +7,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,15 +20,13 @@
 #include "process/signals.h"
 #include "process/spawn.h"
 #include "process/supervisor.h"
+#include "sandbox/deployments.h"
 #include "sandbox/scratch_directory.h"
-#include "sandbox/server.h"
+#include "sandbox/server_set.h"
 
 namespace redlock::tool {
 namespace {
 
-constexpr auto start_patience = std::chrono::seconds{30};
-constexpr auto start_pause = std::chrono::milliseconds{10};
-constexpr int ports_per_server = 20;
 constexpr auto kill_after = std::chrono::seconds{5};
 constexpr const char* directory_variable = "REDLOCK_SANDBOX";
 
@@ -52,44 +49,26 @@ program prepare_command(const sandbox_request& r) {
   return prepare({usable ? shell : "sh"});
 }
 
-[[noreturn]] void give_up(const server& s) {
-  throw failed(exit_code::unavailable,
-               fmt::format("the server on {} does not come up; its log ends:\n{}", s.address(),
-                           s.last_words()));
-}
-
-// Waits until the server answers; gives the signal that ended the waiting, if one did.
-std::optional<int> wait_until_ready(server& s, signal_queue& signals) {
-  const auto deadline = std::chrono::steady_clock::now() + start_patience;
-  int ports_tried = 1;
-  while (!s.is_ready()) {
-    if (const auto signal = signals.next_terminating()) return signal;
-    s.notice_end();
-    if (!s.is_running()) {
-      // Most likely somebody else was given its port meanwhile.
-      if (++ports_tried > ports_per_server) give_up(s);
-      s.start_elsewhere();
-    }
-    if (std::chrono::steady_clock::now() > deadline) give_up(s);
-    signals.wait(-1, start_pause);
+// Returns the value of REDLOCK_NODES.
+std::string start_servers(server_set& servers, const sandbox_request& r) {
+  if (r.topology == topology::sentinel) return start_sentinel_groups(servers, r.nodes);
+  if (r.topology == topology::cluster) return start_cluster(servers, r.nodes);
+  std::string uris;
+  for (const server* s : servers.start(std::vector<server_role>(r.nodes))) {
+    if (!uris.empty()) uris += ',';
+    uris += "redis://" + s->address() + "?durable=1";
   }
-  return std::nullopt;
+  return uris;
 }
 
-std::string uris_of(const std::vector<server>& servers) {
-  std::string out;
-  for (const auto& s : servers) {
-    if (!out.empty()) out += ',';
-    out += "redis://" + s.address() + "?durable=1";
-  }
-  return out;
-}
-
-void announce(const std::vector<server>& servers) {
-  std::string text = fmt::format("export {}={}\n", nodes_variable, uris_of(servers));
+void announce(const server_set& servers, const std::string& uris) {
+  const bool needs_quotes = uris.find('&') != std::string::npos;
+  std::string text =
+      fmt::format("export {}={}\n", nodes_variable, needs_quotes ? shell_word(uris) : uris);
   std::size_t i = 0;
-  for (const auto& s : servers) {
-    text += fmt::format("node {}: {} pid {}\n", ++i, s.address(), s.pid());
+  for (const server& s : servers.all()) {
+    text += fmt::format("node {}: {} pid {}{}\n", ++i, s.address(), s.pid(),
+                        s.role().empty() ? "" : " (" + s.role() + ")");
   }
   if (!print_error(text)) throw failed(exit_code::output, "cannot write to standard error");
 }
@@ -112,22 +91,20 @@ int sandbox(const sandbox_request& r) {
   signal_queue signals;
   const scratch_directory scratch;
 
-  std::vector<server> servers;
-  servers.reserve(r.nodes);
-  for (unsigned i = 1; i <= r.nodes; ++i) {
-    servers.emplace_back(server_program, scratch.path() / std::to_string(i));
+  server_set servers(server_program, scratch.path(), signals);
+  std::string uris;
+  try {
+    uris = start_servers(servers, r);
+  } catch (const start_interrupted& by) {
+    return exit_code_of_signal(by.signal);
   }
-  for (auto& s : servers) {
-    if (const auto signal = wait_until_ready(s, signals)) return exit_code_of_signal(*signal);
-  }
-  announce(servers);
+  servers.disconnect();
+  announce(servers, uris);
 
-  command.set_variable(nodes_variable, uris_of(servers));
+  command.set_variable(nodes_variable, uris);
   command.set_variable(directory_variable, scratch.path().native());
   group_job group(spawn(command, {.own = belonging::group, .death_signal = SIGTERM}), kill_after);
-  signals.on_child([&servers] {
-    for (auto& s : servers) s.notice_end();
-  });
+  signals.on_child([&servers] { servers.notice_ends(); });
   supervisor s(group, signals, {.signals_end_it = true});
   return s.wait();
 }

@@ -6,9 +6,11 @@
 #include <sys/wait.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <fstream>
 #include <iterator>
+#include <stdexcept>
 #include <utility>
 
 #include "exit_code.h"
@@ -20,6 +22,7 @@ namespace redlock::tool {
 namespace {
 
 constexpr std::size_t last_words_bytes = 600;
+constexpr auto reply_patience = std::chrono::seconds{10};
 
 // A word of the configuration file.
 std::string quoted(const std::string& word) {
@@ -33,17 +36,20 @@ std::string quoted(const std::string& word) {
 
 // Everything that a server must not lose is on disk before it answers, so that it may be killed and
 // started again. No rewriting of the log, which would be another process to keep track of.
+constexpr const char* persistence =
+    "save \"\"\n"
+    "appendonly yes\n"
+    "appendfsync always\n"
+    "auto-aof-rewrite-percentage 0\n";
+
+// `bind` also applies to the cluster bus.
 std::string configuration(const std::filesystem::path& directory, std::uint16_t port) {
   return fmt::format(
       "bind 127.0.0.1\n"
       "port {}\n"
       "dir {}\n"
       "pidfile {}\n"
-      "daemonize no\n"
-      "save \"\"\n"
-      "appendonly yes\n"
-      "appendfsync always\n"
-      "auto-aof-rewrite-percentage 0\n",
+      "daemonize no\n",
       port, quoted(directory.native()), quoted((directory / "pid").native()));
 }
 
@@ -55,30 +61,32 @@ void write_file(const std::filesystem::path& path, const std::string& text) {
 
 }  // namespace
 
-server::server(const std::string& program_path, std::filesystem::path directory)
-    : program_(prepare({program_path})), directory_(std::move(directory)) {
+server::server(const std::string& program_path, std::filesystem::path directory, server_role role)
+    : program_(prepare({program_path})), directory_(std::move(directory)), role_(std::move(role)) {
   std::filesystem::create_directory(directory_);
-  program_.arguments.push_back((directory_ / "server.conf").native());
+  program_.arguments.push_back(configuration_file().native());
+  if (role_.is_sentinel) program_.arguments.emplace_back("--sentinel");
   start();
 }
 
-server::server(server&& other) noexcept
-    : program_(std::move(other.program_)),
-      directory_(std::move(other.directory_)),
-      port_(other.port_),
-      pid_(std::exchange(other.pid_, 0)) {}
-
 server::~server() {
   if (!is_running()) return;
-  // Not waited for before, so the number is still its own.
-  ::kill(pid_, SIGKILL);
+  // Not waited for before, so the number is still its own. Its group includes the children that it
+  // forks for replication.
+  ::kill(-pid_, SIGKILL);
   while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
   }
 }
 
 void server::start() {
   port_ = free_port();
-  write_file(program_.arguments.back(), configuration(directory_, port_));
+  std::string text = configuration(directory_, port_);
+  if (!role_.is_sentinel) text += persistence;
+  if (role_.has_bus) {
+    bus_port_ = free_port();
+    text += fmt::format("cluster-port {}\n", bus_port_);
+  }
+  write_file(configuration_file(), text + role_.settings);
   pid_ = spawn(program_,
                {.own = belonging::session, .death_signal = SIGKILL, .output = log().native()});
 }
@@ -86,6 +94,18 @@ void server::start() {
 void server::start_elsewhere() { start(); }
 
 bool server::is_ready() const { return is_running() && answers(port_, pid_); }
+
+detail::reply server::ask(const detail::words& command) const {
+  if (!connection_) {
+    options o;
+    o.nodes = {endpoint(address())};
+    o.connect_timeout = reply_patience;
+    connection_.emplace(o, 0);
+  }
+  detail::reply said = std::move(connection_->ask({command}).front());
+  if (said.is == detail::reply::type::error) throw std::runtime_error(said.text);
+  return said;
+}
 
 void server::notice_end() noexcept {
   if (is_running() && ::waitpid(pid_, nullptr, WNOHANG) == pid_) pid_ = 0;

@@ -1,4 +1,4 @@
-// server: one throw-away Redis master of the sandbox, on the loopback address.
+// server: one throw-away Redis server of the sandbox, on the loopback address.
 
 #ifndef REDLOCK_TOOLS_SERVER_H
 #define REDLOCK_TOOLS_SERVER_H
@@ -7,24 +7,33 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include "process/program.h"
+#include "redlock/detail/node_connection.h"
 
 namespace redlock::tool {
+
+struct server_role {
+  std::string name = {};      // for people; empty for a standalone master
+  std::string settings = {};  // further lines of the configuration
+  bool is_sentinel = false;
+  bool has_bus = false;  // a cluster node needs a second port
+};
 
 // Owns the process that it started, and no other: one that somebody starts by hand on the same
 // port, after this one was killed, is theirs. The process has a session of its own, so no signal of
 // a terminal reaches it, and the kernel kills it when we die.
 //
-// Move-only; main thread only.
+// Main thread only.
 class server {
  public:
   // Starts it, with its files and the configuration "server.conf" in `directory`, which is made if
   // it is not there. `program_path` is a redis-server or valkey-server.
-  server(const std::string& program_path, std::filesystem::path directory);
-  server(server&& other) noexcept;
-  server& operator=(server&&) = delete;
+  server(const std::string& program_path, std::filesystem::path directory, server_role role);
+  server(const server&) = delete;
+  server& operator=(const server&) = delete;
   ~server();  // kills it and waits for its end
 
   // Starts it again on another port. REQUIRES: !is_running().
@@ -33,22 +42,36 @@ class server {
   // Whether it is up and answers on its port.
   [[nodiscard]] bool is_ready() const;
 
+  // Throws std::runtime_error if it cannot be reached, or replies with an error. REQUIRES:
+  // is_ready() has been true.
+  detail::reply ask(const detail::words& command) const;
+  void disconnect() noexcept { connection_.reset(); }  // until the next ask()
+
   // Takes note of its end, if it has ended. To be called when a child has ended.
   void notice_end() noexcept;
 
   [[nodiscard]] bool is_running() const noexcept { return pid_ != 0; }
   [[nodiscard]] pid_t pid() const noexcept { return pid_; }
+  [[nodiscard]] const std::string& role() const noexcept { return role_.name; }
+  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
+  [[nodiscard]] std::uint16_t bus_port() const noexcept { return bus_port_; }
   [[nodiscard]] std::string address() const;     // "127.0.0.1:7001"
   [[nodiscard]] std::string last_words() const;  // the end of its log, for people
 
  private:
   [[nodiscard]] std::filesystem::path log() const { return directory_ / "log"; }
+  [[nodiscard]] std::filesystem::path configuration_file() const {
+    return directory_ / "server.conf";
+  }
   void start();
 
   program program_;
   std::filesystem::path directory_;
+  server_role role_;
   std::uint16_t port_ = 0;
+  std::uint16_t bus_port_ = 0;
   pid_t pid_ = 0;
+  mutable std::optional<detail::node_connection> connection_;
 };
 
 }  // namespace redlock::tool
