@@ -44,10 +44,15 @@ if(REDLOCK_TLS)
 endif()
 list(APPEND subjects election failover refill split_vote takeover)
 list(APPEND subjects batch c_api fair_kinds many_waiters pause setup wakeups)
+list(APPEND subjects deployment_errors deployment_locks)
+if(REDLOCK_TLS)
+  list(APPEND subjects deployment_tls)
+endif()
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
 target_compile_definitions(live_tests PRIVATE
   REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md"
+  REDLOCK_DEPLOYMENTS="${PROJECT_SOURCE_DIR}/docs/deployments.md"
   REDLOCK_MONITORING="${PROJECT_SOURCE_DIR}/docs/monitoring.md")
 add_dependencies(live_tests live_actor live_candidate)
 

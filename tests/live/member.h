@@ -25,6 +25,7 @@ class member {
  public:
   member(member_kind kind, server_options o, bool is_proxied);
 
+  redis_server& operator*() noexcept { return server_; }
   redis_server* operator->() noexcept { return &server_; }
   const redis_server* operator->() const noexcept { return &server_; }
 

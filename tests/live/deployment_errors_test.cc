@@ -1,0 +1,160 @@
+// Mistakes in the setup of a Sentinel group or a cluster give errors that name their cause.
+
+#include <string>
+#include <vector>
+
+#include "deployment_acl.h"
+#include "deployments.h"
+#include "proxy.h"
+
+namespace redlock::live {
+namespace {
+
+// Succeeds if acquires come to fail with `code`, and with `cause` in their message. None may
+// succeed.
+testing::AssertionResult fails_naming(errc code, const std::string& cause, lock_manager& locks) {
+  result<lease> last = errc::shut_down;
+  const bool named = eventually([&] {
+    last = locks.acquire("orders");
+    return last ||
+           (last.error().code() == code && last.error().message().find(cause) != std::string::npos);
+  });
+  if (last) return testing::AssertionFailure() << "the lock was granted";
+  if (named) return testing::AssertionSuccess();
+  return testing::AssertionFailure()
+         << to_string(last.error().code()) << ": " << last.error().message();
+}
+
+testing::AssertionResult fails_naming(errc code, const std::string& cause,
+                                      std::vector<endpoint> nodes) {
+  lock_manager locks(options_for(std::move(nodes)));
+  return fails_naming(code, cause, locks);
+}
+
+TEST(a_sentinel_uri, with_a_wrong_group_name_says_so) {
+  endpoint node(shared_group().uri());
+  node.master_name = "typo";
+  EXPECT_TRUE(fails_naming(errc::bad_configuration, "monitors no group named 'typo'", {node}));
+}
+
+TEST(a_sentinel_uri, needs_the_passwords_of_both_the_sentinels_and_the_master) {
+  sentinel_group group({.replicas = 0,
+                        .each = {.arguments = {}, .password = "for-data"},
+                        .sentinel_password = "for-sentinels"});
+  group.skip_guard();
+  const endpoint right(group.uri());
+  EXPECT_TRUE(succeeded(lock_manager(options_for({right})).acquire("r")));
+  for (const char* password : {"", "for-data"}) {
+    endpoint wrong = right;
+    wrong.sentinel_password = password;
+    EXPECT_TRUE(fails_naming(errc::bad_configuration, "sentinel_password", {wrong}));
+  }
+  endpoint wrong = right;
+  wrong.password = "for-sentinels";
+  EXPECT_TRUE(fails_naming(errc::bad_configuration, "WRONGPASS", {wrong}));
+}
+
+TEST(a_sentinel_uri, counts_a_sentinel_with_two_addresses_once) {  // V3
+  sentinel_group& group = shared_group();
+  const member& first = group.sentinels()[0];
+  const proxy alias(first.port());
+  proxy second(group.sentinels()[1].port());
+  second.refuse();
+  lock_manager locks(options_for({group.uri({first.address(), alias.name(), second.name()})}));
+  EXPECT_TRUE(fails_naming(errc::no_quorum, "each counted once", locks));
+  EXPECT_GT(alias.passed(direction::replies), 0U);
+  second.accept();
+  EXPECT_TRUE(succeeded(locks.acquire("orders", {.wait = patience})));
+}
+
+TEST(a_sentinel_uri, names_an_unreachable_master) {
+  sentinel_group group({.replicas = 0, .sentinels = 1, .is_proxied = true});
+  group.master().block({1});  // the client's host, but not the Sentinel's
+  EXPECT_TRUE(fails_naming(errc::no_quorum, group.master().address(), {group.uri()}));
+}
+
+TEST(a_sentinel_uri, names_a_missing_permission) {
+  sentinel_group& group = shared_group();
+  for (const std::string command : {"master", "myid"}) {
+    const endpoint node = with_documented_acl(group);
+    for (const member& sentinel : group.sentinels()) {
+      sentinel->require({"ACL", "SETUSER", "observer", "-sentinel|" + command});
+    }
+    EXPECT_TRUE(fails_naming(errc::bad_configuration, "sentinel|" + command, {node}));
+  }
+  const endpoint node = with_documented_acl(group);
+  add_locker(*group.master(), {"-info"});
+  EXPECT_TRUE(fails_naming(errc::bad_configuration, "INFO", {node}));
+}
+
+TEST(a_sentinel_uri, that_names_a_master_shows_the_right_uri) {
+  const std::string master = shared_group().master().address();
+  EXPECT_TRUE(
+      fails_naming(errc::bad_configuration, "redis://" + master, {shared_group().uri({master})}));
+}
+
+TEST(a_standalone_uri, that_names_a_sentinel_or_a_cluster_node_shows_the_right_uri) {
+  EXPECT_TRUE(fails_naming(errc::bad_configuration, "redis+sentinel://",
+                           {shared_group().sentinels()[0]->uri()}));
+  EXPECT_TRUE(
+      fails_naming(errc::bad_configuration, "redis+cluster://", {shared_cluster()[0]->uri()}));
+}
+
+TEST(a_node_list, counts_a_group_with_two_entries_once) {  // D1
+  sentinel_group& group = shared_group();
+  EXPECT_TRUE(fails_naming(
+      errc::bad_configuration, "same server",
+      {group.uri({group.sentinels()[0].address()}), group.uri({group.sentinels()[1].address()})}));
+}
+
+TEST(a_node_list, counts_a_cluster_with_two_entries_once) {  // D1
+  cluster& nodes = shared_cluster();
+  EXPECT_TRUE(
+      fails_naming(errc::bad_configuration, "same server",
+                   {nodes.uri(1, {nodes[0].address()}), nodes.uri(1, {nodes[1].address()})}));
+}
+
+TEST(a_cluster_uri, finds_all_masters_from_one_reachable_seed) {
+  cluster& nodes = shared_cluster();
+  const reserved_port nobody;
+  const std::string dead = "127.0.0.1:" + std::to_string(nobody.number());
+  lock_manager locks(options_for({nodes.uri(3, {dead, nodes[2].address()})}));
+  EXPECT_TRUE(succeeded(locks.acquire("orders")));
+  EXPECT_TRUE(eventually([&] { return all_vote(locks.nodes()); }));
+  EXPECT_EQ(locks.nodes().size(), 3U);
+}
+
+TEST(a_cluster_uri, names_a_missing_permission) {
+  cluster& nodes = shared_cluster();
+  for (const auto& [right, cause] : {std::pair{"-cluster|nodes", "cluster|nodes"},
+                                     {"-cluster|myid", "cluster|myid"},
+                                     {"-info", "INFO"}}) {
+    const endpoint listed = with_documented_acl(nodes, 3);
+    for (const member& node : nodes) node->require({"ACL", "SETUSER", "locker", right});
+    EXPECT_TRUE(fails_naming(errc::bad_configuration, cause, {listed}));
+  }
+}
+
+TEST(a_cluster_uri, names_an_unreachable_announced_address) {
+  cluster nodes({.shards = 1, .is_proxied = true});
+  nodes[0].path().refuse();
+  EXPECT_TRUE(
+      fails_naming(errc::no_quorum, nodes[0].address(), {nodes.uri(3, {nodes[0]->name()})}));
+}
+
+TEST(a_cluster_uri, with_seeds_of_two_clusters_grants_nothing) {
+  cluster other({.shards = 1});
+  other.skip_guard();
+  cluster& nodes = shared_cluster();
+  lock_manager locks(options_for({nodes.uri(3, {nodes[0].address(), other[0].address()})}));
+  // The faster cluster may be confirmed before the other one has answered.
+  EXPECT_TRUE(eventually([&] {
+    return std::ranges::all_of(locks.nodes(), [](const node_status& n) {
+      return n.last_error.find("two clusters") != std::string::npos;
+    });
+  }));
+  EXPECT_TRUE(fails_naming(errc::no_quorum, "two clusters", locks));
+}
+
+}  // namespace
+}  // namespace redlock::live
