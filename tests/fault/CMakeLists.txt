@@ -16,8 +16,8 @@ target_compile_definitions(fault_fixture
 target_link_libraries(fault_fixture PUBLIC live_fixture)
 redlock_test_code(fault_fixture)
 
-add_executable(fault_client client_main.cc wander.cc)
-target_link_libraries(fault_client PRIVATE short_guards fault_fixture)
+add_executable(fault_client client_main.cc source_address.cc wander.cc)
+target_link_libraries(fault_client PRIVATE short_guards fault_fixture ${CMAKE_DL_LIBS})
 redlock_test_code(fault_client)
 
 add_library(storm_parts STATIC
@@ -40,7 +40,9 @@ redlock_test_code(redlock-storm)
 add_dependencies(redlock-storm clock_shim fault_client)
 
 redlock_tests(fault_tests SUBJECTS fixture campaign clients clock nodes operations oracle paths restart vigil
+  cluster_failover cluster_split resharding sentinel_failover sentinel_split
   LINK short_guards storm_parts LABEL fault)
+target_sources(fault_tests PRIVATE migration.cc partition.cc workload.cc)
 redlock_test(live_processes SOURCES processes_test.cc LINK fault_fixture LABEL live)
 foreach(program fault_tests live_processes)
   add_dependencies(${program} clock_shim fault_client)

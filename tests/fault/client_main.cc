@@ -12,6 +12,7 @@
 #include "ledger.h"
 #include "redlock/redlock.h"
 #include "short_guards/short_guards.h"
+#include "source_address.h"
 #include "testimony.h"
 #include "wander.h"
 
@@ -52,13 +53,36 @@ void hold(const client_plan& plan, book& shared) {
   }
 }
 
+// Wanderers give a lock back within seconds, which would hide a replaced master that still renews.
+void keep(const client_plan& plan, book& shared) {
+  page& mine = shared.pages[plan.page];
+  const auto goes_on = [&] { return static_cast<phase>(shared.now.load()) != phase::end; };
+  lock_manager locks(plan.options());
+  const lock_options o{.ttl = std::chrono::milliseconds(plan.max_ttl_ms), .wait = 500ms};
+  while (goes_on()) {
+    const result<lease> held = locks.acquire(resource_name(kept_resource), o);
+    if (!held) {
+      ++mine.failures;
+      std::this_thread::sleep_for(10ms);
+      continue;
+    }
+    ++mine.grants;
+    testimony seen(mine, kept_resource);
+    while (seen.look(*held) && goes_on()) std::this_thread::sleep_for(5ms);
+    ++mine.losses;
+  }
+}
+
 int run(const std::vector<std::string>& words) {
   try {
     const client_plan plan = client_plan::of(words);
     const ledger shared(plan.ledger);
     detail::shorten_ttl_limit(std::chrono::milliseconds(plan.max_ttl_ms));
+    connect_from(plan.host);
     if (plan.role == "hold") {
       hold(plan, *shared);
+    } else if (plan.role == "keep") {
+      keep(plan, *shared);
     } else {
       wanderer(plan, *shared).run();
     }

@@ -13,10 +13,14 @@
 
 namespace redlock::fault {
 
+inline constexpr std::uint32_t kept_resource = 15;
+
 struct client_plan {
-  std::string role = "wander";  // or "hold": takes resource 0 as soon as it can, and keeps it
-  std::string ledger = {};      // the file
-  std::size_t page = 0;         // and the page in it
+  // Or "hold": takes resource 0 as soon as it can, and keeps it until it expires. Or "keep": takes
+  // kept_resource, and renews it for as long as it can.
+  std::string role = "wander";
+  std::string ledger = {};  // the file
+  std::size_t page = 0;     // and the page in it
   std::uint64_t seed = 0;
   std::uint32_t resources = 4;
   int readers = 30;         // per cent of those who want one resource
@@ -25,6 +29,7 @@ struct client_plan {
   std::int64_t node_timeout_ms = 100;
   bool restart_guard = true;
   bool clock_guard = true;
+  std::uint8_t host = 1;  // it connects from 127.0.0.host
   std::vector<std::string> uris = {};
 
   [[nodiscard]] std::vector<std::string> words() const;

@@ -97,6 +97,7 @@ void wanderer::round() {
   });
   if (held) {
     count_grant(kind_of(names.size(), reads, o));
+    if (held->fence() != 0 && most == 1) ++page_.fenced_grants;
     if (!o.owner.empty()) enter_again(*held, names[0], o);
     if (reads && owner != 0 && random_.chance(60)) upgrade(*held, resources[0], o, owner);
     hold(std::move(*held), resources, std::chrono::duration_cast<milliseconds>(o.ttl), most, owner);

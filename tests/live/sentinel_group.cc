@@ -53,7 +53,7 @@ void sentinel_group::monitor(const member& sentinel) const {
   sentinel->require({"SENTINEL", "MONITOR", name, "127.0.0.1", std::to_string(servers_[0].port()),
                      std::to_string(options_.sentinels / 2 + 1)});
   std::vector<std::string> set{"SENTINEL", "SET", name};
-  set.insert(set.end(), {"down-after-milliseconds", std::to_string(options_.down_after.count())});
+  set.insert(set.end(), {"down-after-milliseconds", "60000"});
   set.insert(set.end(),
              {"failover-timeout", "4000"});  // a split election is repeated after twice this
   if (!options_.each.password.empty()) set.insert(set.end(), {"auth-pass", options_.each.password});
@@ -67,6 +67,13 @@ void sentinel_group::await_discovery() const {
              group_field(sentinel, "num-other-sentinels") == std::to_string(options_.sentinels - 1);
     });
     if (!knows_all) throw std::runtime_error("a Sentinel does not discover its group");
+  }
+}
+
+void sentinel_group::hasten_failover() const {
+  for (const member& sentinel : sentinels_) {
+    if (!sentinel->answers()) continue;
+    sentinel->require({"SENTINEL", "SET", name, "down-after-milliseconds", "1000"});
   }
 }
 

@@ -3,7 +3,6 @@
 #ifndef REDLOCK_LIVE_SENTINEL_GROUP_H
 #define REDLOCK_LIVE_SENTINEL_GROUP_H
 
-#include <chrono>
 #include <cstddef>
 #include <deque>
 #include <string>
@@ -16,8 +15,7 @@ namespace redlock::live {
 struct sentinel_group_options {
   std::size_t replicas = 1;
   std::size_t sentinels = 3;
-  std::chrono::milliseconds down_after{60'000};  // by default, load causes no failover
-  server_options each = {};                      // of the master and the replicas
+  server_options each = {};  // of the master and the replicas
   std::string sentinel_password = {};
   bool is_proxied = false;  // see member
 };
@@ -39,6 +37,10 @@ class sentinel_group {
 
   // Waits until each Sentinel knows the others and the replicas, which a failover needs.
   void await_discovery() const;
+
+  // From now on, the running Sentinels replace a master that is silent for a second. Until then
+  // they wait for a minute, so that load causes no failover.
+  void hasten_failover() const;
 
   [[nodiscard]] std::deque<member>& servers() noexcept { return servers_; }  // first: the master
   [[nodiscard]] std::deque<member>& sentinels() noexcept { return sentinels_; }

@@ -1,0 +1,136 @@
+// A cluster under load, whose masters die, restart or are replaced.
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "live/deployments.h"
+#include "live/short_ttls.h"
+#include "workload.h"
+
+namespace redlock::fault {
+namespace {
+
+using namespace live;
+
+class a_cluster : public testing::Test {
+ public:
+  void start(const cluster_options& o) {
+    nodes.emplace(o).skip_guard();
+    clients = load.add_team({nodes->uri()});
+    ASSERT_TRUE(load.is_busy(clients));
+  }
+  void TearDown() override { EXPECT_TRUE(load.ends_without_violation()); }
+
+  // Waits until this master has the vote for new locks in all its lanes.
+  [[nodiscard]] bool comes_to_vote(const member& master) const {
+    const short_ttls limit(workload_ttl);
+    const lock_manager observer(options_for({nodes->uri()}));
+    return eventually(
+        [&] {
+          return std::ranges::any_of(observer.nodes(), [&](const node_status& n) {
+            return n.address == master.address() && all_vote({n});
+          });
+        },
+        recovery_limit);
+  }
+
+  member& node(std::size_t i) { return (*nodes)[i]; }
+
+  std::optional<cluster> nodes;
+  workload load;
+  team clients;
+};
+
+TEST_F(a_cluster, stays_exclusive_when_a_master_is_killed_and_returns) {
+  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1, .node_timeout = 3s}));
+  node(0)->kill();
+  EXPECT_TRUE(load.gets_every_kind(clients));
+  ASSERT_TRUE(comes_to_vote(node(3)));
+  node(0)->start();
+  ASSERT_TRUE(eventually([&] { return node(0).is_synced_replica(); }, recovery_limit));
+  // Every lock now needs the promoted replica.
+  node(4)->kill();
+  node(1)->kill();
+  EXPECT_TRUE(load.gets_every_kind(clients));
+}
+
+TEST_F(a_cluster, stays_exclusive_through_a_manual_failover_of_every_shard) {
+  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1}));
+  for (std::size_t replica = 3; replica < 6; ++replica) {
+    node(replica)->require({"CLUSTER", "FAILOVER"});
+    // An attempt gives up after 5 s.
+    ASSERT_TRUE(eventually(
+        [&] {
+          if (eventually([&] { return node(replica).is_master(); }, 6s)) return true;
+          node(replica)->command({"CLUSTER", "FAILOVER"});
+          return false;
+        },
+        recovery_limit));
+  }
+  ASSERT_TRUE(comes_to_vote(node(5)));
+  EXPECT_TRUE(load.gets_every_kind(clients));
+}
+
+// Together the two have forgotten a quorum of every lock.
+TEST_F(a_cluster, stays_exclusive_when_two_masters_restart_empty_and_when_all_do) {
+  ASSERT_NO_FATAL_FAILURE(start({}));
+  for (const std::size_t count : {2U, 3U}) {
+    ASSERT_TRUE(load.is_busy(clients));
+    for (std::size_t i = 0; i < count; ++i) node(i)->kill();
+    for (std::size_t i = 0; i < count; ++i) node(i)->start();
+    ASSERT_TRUE(comes_to_vote(node(0)));
+    ASSERT_TRUE(load.gets_every_kind(clients));
+  }
+}
+
+class a_cluster_of : public testing::TestWithParam<std::size_t> {};
+
+INSTANTIATE_TEST_SUITE_P(, a_cluster_of, testing::Values(3, 5, 6),
+                         testing::PrintToStringParamName());
+
+// With the default TTL and timeouts.
+TEST_P(a_cluster_of, shards_loses_no_lease_with_one_master) {
+  constexpr std::size_t count = 256;
+  cluster nodes({.shards = GetParam(), .node_timeout = 3s});
+  nodes.skip_guard();
+  lock_manager locks({nodes.uri()});
+  std::vector<lease> leases;
+  leases.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    leases.push_back(locks.acquire(std::to_string(i), {.wait = patience}).value());
+  }
+  std::set<std::string> tags;
+  ASSERT_TRUE(eventually([&] {
+    std::size_t keys = 0;
+    for (member& node : nodes) {
+      for (const std::string& key : keys_on(*node, "redlock:*")) {
+        tags.insert(key.substr(0, key.find('}')));
+        ++keys;
+      }
+    }
+    return keys == 3 * count;
+  }));
+  ASSERT_EQ(tags.size(), 96U) << "the leases cover all lanes";
+
+  nodes[0]->kill();  // also the first seed
+  // A lease that lasts beyond this was renewed after the last confirmation by the dead master, and
+  // after the cluster declared it failed.
+  const clock::time_point outlived = clock::now() + 2 * witness_window + lock_options().ttl;
+  EXPECT_TRUE(eventually(
+      [&] {
+        return std::ranges::all_of(
+            leases, [&](const lease& l) { return !l.held() || l.expires_at() > outlived; });
+      },
+      recovery_limit));
+  EXPECT_EQ(std::ranges::count_if(leases, &lease::held), count);
+  lock_manager newcomer(options_for({nodes.uri()}));
+  for (std::size_t i = 0; i < count; ++i) {
+    EXPECT_TRUE(failed_with(errc::held_by_other, newcomer.acquire(std::to_string(i))));
+    EXPECT_TRUE(succeeded(leases[i].release()));
+    ASSERT_TRUE(succeeded(newcomer.acquire(std::to_string(i), {.wait = patience})));
+  }
+}
+
+}  // namespace
+}  // namespace redlock::fault
