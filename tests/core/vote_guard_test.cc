@@ -151,7 +151,7 @@ TEST_F(VoteGuard, TakesThePlaceOfTheRestartGuardInANodeTable) {
   };
   table.set_route(0, {0, &guard_, true});
   table.review(set_up(0), now_);
-  EXPECT_EQ(table.known().fresh, node_set{0});
+  EXPECT_EQ(table.known(), (node_availability{.fresh = {0}, .guarded = {0}}));
 
   read(old_marker);
   table.set_route(0, {0, &guard_, false});

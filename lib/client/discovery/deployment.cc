@@ -36,6 +36,15 @@ void deployment::update_soon(core::time_point now) noexcept {
   }
 }
 
+// A4: the client's own pause is not blamed on the witnesses. Commands wait for the next polls.
+void deployment::on_paused(core::time_point now) noexcept {
+  for (vote& v : votes_)
+    v.is_discovering =
+        v.is_discovering || !v.guard.is_confirmed(server_of(v), now + settings_.guard.poll_every());
+  host_.on_votes_changed(now);
+  update_soon(now);
+}
+
 void deployment::on_time(core::time_point now) noexcept {
   witnesses_.review(now);
   for (core::vote_id v = 0; v < votes_.size(); ++v) votes_[v].guard.on_owner(witnesses_.owner(v));
@@ -97,7 +106,7 @@ void deployment::start_task(core::vote_id id, core::time_point now) noexcept {
       : to.enqueue_marker_read(id);
 }
 
-// The first search ends when the vote is ready, or when no outstanding reply could make it so.
+// A search ends when the vote is ready, or when no outstanding reply could make it so.
 bool deployment::is_discovered(const vote& v, core::time_point now) const noexcept {
   if (v.session->address().host.empty()) return !witnesses_.has_fresh();
   if (!v.session->is_up()) return !v.session->is_fresh();
@@ -117,7 +126,7 @@ bool deployment::on_marker(const node_session& from, core::vote_id id,
   v.marker_error.clear();
   if (was_marked) witnesses_.poll_soon(s.received);
   // Before any vote under the new marker can arrive.
-  if (!v.is_discovering) host_.on_votes_changed(s.received);
+  if (was_marked || !v.is_discovering) host_.on_votes_changed(s.received);
   return reading.counts;
 }
 

@@ -28,7 +28,7 @@ class deployment final : public vote_owner, private timer, private witness_group
   struct vote {
     core::vote_guard guard;
     node_session* session = nullptr;  // without an address, if no owner is known
-    bool is_discovering = true;       // commands wait for the end of the first search
+    bool is_discovering = true;       // commands wait: at the start, and after a pause
     bool awaits_marker = false;
     std::string marker_error = {};  // of the latest task
   };
@@ -58,6 +58,7 @@ class deployment final : public vote_owner, private timer, private witness_group
   }
 
   void on_witnesses_changed(core::time_point now) noexcept override { update_soon(now); }
+  void on_paused(core::time_point now) noexcept override;
 
   // vote_owner
   bool on_marker(const node_session& from, core::vote_id v, const std::optional<core::marker>& read,

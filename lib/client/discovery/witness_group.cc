@@ -37,6 +37,10 @@ void witness_group::stop() noexcept {
 }
 
 void witness_group::on_time(core::time_point now) noexcept {
+  if (now - settings_.guard.poll_every() > next_poll_) {
+    for (const auto& s : sessions_) s->refresh(now);
+    listener_.on_paused(now);
+  }
   polled_at_ = now;
   next_poll_ = now + settings_.guard.poll_every();
   scheduler_.timers().set(*this, next_poll_);

@@ -19,6 +19,8 @@ class witness_group final : private timer, private witness_session::listener {
    public:
     // Call review() soon, but not within this call.
     virtual void on_witnesses_changed(core::time_point now) noexcept = 0;
+    // The client has paused for so long that confirmations may end before the next replies.
+    virtual void on_paused(core::time_point now) noexcept = 0;
 
    protected:
     ~listener() = default;

@@ -42,6 +42,12 @@ void witness_session::poll(core::time_point now) noexcept {
   connector_.link().write(now);
 }
 
+void witness_session::refresh(core::time_point now) noexcept {
+  if (expects_ == step::none) return;
+  is_fresh_ = true;
+  refreshed_at_ = now;
+}
+
 void witness_session::append_poll(core::time_point now) {
   std::string& out = connector_.link().out();
   is_sentinel() ? protocol::append_command(out, {"SENTINEL", "MASTER", listed().master_name})
@@ -96,11 +102,12 @@ void witness_session::on_report(const redisReply& reply, core::time_point now) n
     report->reply.witnesses = listed().more_addresses.size() + 1;
   }
   expects_ = step::idle;
-  is_fresh_ = false;
+  is_fresh_ = polled_at_ < refreshed_at_;
   failure_.reset();
   connector_.set_deadline(core::never);
   connector_.backoff().reset();
   listener_.on_report(*std::move(report), now);
+  if (is_fresh_) poll(now);
 }
 
 protocol::refusal witness_session::explain(const redisReply& error) const {

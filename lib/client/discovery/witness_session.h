@@ -39,9 +39,12 @@ class witness_session final : private connector::handler {
   // Does nothing without a connection, or while a reply is due.
   void poll(core::time_point now) noexcept;
 
+  // Only the reply to a poll from now on ends is_fresh(). Does nothing without a connection.
+  void refresh(core::time_point now) noexcept;
+
   // The host is empty while the session is unused.
   [[nodiscard]] const server_address& address() const noexcept { return address_; }
-  // It has neither replied nor failed since start().
+  // It has neither replied nor failed since start() or refresh().
   [[nodiscard]] bool is_fresh() const noexcept { return is_fresh_; }
   // Why it has not answered the latest poll; empty if it has.
   [[nodiscard]] const std::optional<protocol::refusal>& failure() const noexcept {
@@ -78,6 +81,7 @@ class witness_session final : private connector::handler {
   bool is_fresh_ = false;
   std::uint64_t sentinel_id_ = 0;
   core::time_point polled_at_{};
+  core::time_point refreshed_at_{};
   std::optional<protocol::refusal> failure_;
 };
 

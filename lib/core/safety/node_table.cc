@@ -20,7 +20,7 @@ node_table::effects node_table::review(const server_table::effects& of_servers,
     const time_point guarded_until = one.standing.until;
     classify(n, now);
     if (std::ranges::count(of_servers.stepped, one.server) > 0) e.stepped.insert(n);
-    const bool is_new = has_moved || !before.up.contains(n) ||
+    const bool is_new = has_moved || !before.reachable().contains(n) ||
                         std::ranges::count(of_servers.connected, one.server) > 0;
     if (is_new && known_.up.contains(n)) e.connected.insert(n);
     if (has_moved || (known_.guarded.contains(n) && one.standing.until != guarded_until)) {
@@ -40,14 +40,15 @@ void node_table::classify(node_id n, time_point now) noexcept {
   if (owned != nullptr) {
     one.standing = owned->vote(servers_->identity(one.server), one.standing, now);
   }
-  if (owned != nullptr ? one.next.is_discovering : state == server_state::fresh) {
-    known_.fresh.insert(n);
-  } else if (state == server_state::ready) {
-    known_.up.insert(n);
+  const bool is_fresh = owned != nullptr ? one.next.is_discovering : state == server_state::fresh;
+  if (is_fresh) known_.fresh.insert(n);
+  if (state == server_state::ready) {
+    if (!is_fresh) known_.up.insert(n);
+    // A fresh node is guarded too, since its replies to earlier commands may still arrive.
     if (one.standing.until <= now) return;
     known_.guarded.insert(n);
     if (one.standing.adoptions_until <= now) known_.unverified.insert(n);
-  } else {
+  } else if (!is_fresh) {
     if (absence(n) == answer::denied) known_.denied.insert(n);
     if (absence(n) == answer::replica) known_.replica.insert(n);
     if (servers_->is_duplicate(one.server)) known_.duplicate.insert(n);

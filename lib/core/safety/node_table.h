@@ -15,7 +15,7 @@ class node_table {
   struct route {
     server_id server = 0;
     const vote_guard* guard = nullptr;  // null for a standalone node
-    bool is_discovering = false;        // the client's first search for its owner has not ended
+    bool is_discovering = false;        // the client is waiting for the witnesses' replies
   };
 
   // Node n starts as the standalone server n. The servers must outlive the table.

@@ -94,11 +94,11 @@ class node_set {
 // What the client knows of its nodes. A node in none of the sets has no connection.
 struct node_availability {
   node_set up = {};          // connected and set up
-  node_set fresh = {};       // in its first handshake, which commands wait for
+  node_set fresh = {};       // commands wait for its first handshake, or for its witnesses
   node_set denied = {};      // not up, for a reason that an operator must fix
   node_set duplicate = {};   // not up: the same server as an earlier node in the list (D1)
   node_set replica = {};     // not up: not a master (D2)
-  node_set guarded = {};     // up, but without a vote on acquires (D3, D4)
+  node_set guarded = {};     // connected, but without a vote on acquires (D3, D4)
   node_set unverified = {};  // guarded only because they do not identify themselves
 
   // The nodes that commands may be sent to.

@@ -167,7 +167,7 @@ void loop::begin_event(time_point now) noexcept {
 void loop::on_iteration_end() noexcept {
   // What has ended runs first, and then what that has asked for, so that both leave in one write.
   const std::shared_ptr<inbox> mail = mail_;
-  awake_ = true;
+  begin_event(clock::now());  // a loop of the user's may not have run for long (C4)
   if (mail->drain()) mail->drain();
   const time_point now = clock::now();
   const time_point alarm_at = handler_->on_iteration_end(std::exchange(polled_at_, now), now);
