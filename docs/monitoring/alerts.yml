@@ -3,7 +3,8 @@ groups:
   - name: redlock
     rules:
       - alert: RedlockNoQuorum
-        expr: sum without (node) (redlock_node_votes) < redlock_quorum
+        # Versions before 0.3.0 lack redlock_voters.
+        expr: (redlock_voters or sum without (node) (redlock_node_votes)) < redlock_quorum
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -12,7 +13,7 @@ groups:
 
       - alert: RedlockQuorumAtRisk
         expr: >-
-          sum without (node) (redlock_node_votes) == redlock_quorum
+          (redlock_voters or sum without (node) (redlock_node_votes)) == redlock_quorum
           and count without (node) (redlock_node_votes) > redlock_quorum
         for: 1m
         labels: {severity: warning}

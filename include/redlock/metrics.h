@@ -97,6 +97,9 @@ struct metrics {
 
   /// The time that attempts spent in that queue. Those that did not have to wait are not counted.
   histogram admission_delay = {};
+
+  /// The nodes that can vote on an acquire now. In a cluster, those of the lane with the fewest.
+  std::size_t voters = 0;
 };
 
 }  // namespace redlock

@@ -11,26 +11,19 @@
 #include "core/safety/lanes.h"
 #include "protocol/markers.h"
 #include "protocol/witnesses.h"
-#include "util/number.h"
 
 namespace redlock::detail {
 namespace {
 
-// As protocol::read_sentinel_master(), for a copied reply.
 std::optional<protocol::topology_report> read_sentinel_poll(const endpoint& of,
                                                             const witness_poll& poll) {
-  std::map<std::string, std::string> fields;
-  const std::vector<reply>& items = poll.said.items;
-  for (std::size_t i = 0; i + 1 < items.size(); i += 2) fields[items[i].text] = items[i + 1].text;
-  const auto epoch = util::number_in<std::uint64_t>(fields["config-epoch"]);
-  const auto port = util::number_in<std::uint16_t>(fields["port"]);
-  if (!epoch || !port) return {};
-  const core::term owner{fields["runid"].empty() ? 0 : core::hash_of(fields["runid"]), *epoch};
-  protocol::topology_report report;
-  report.reply.from = core::hash_of(poll.sentinel_id);
-  report.reply.witnesses = of.more_addresses.size() + 1;
-  report.reply.terms = {owner};
-  report.masters = {{owner.server, {fields["ip"], *port}}};
+  std::vector<std::string_view> fields;
+  fields.reserve(poll.said.items.size());
+  for (const reply& item : poll.said.items) fields.emplace_back(item.text);
+  std::optional<protocol::topology_report> report = protocol::read_sentinel_master(fields);
+  if (!report) return {};
+  report->reply.from = core::hash_of(poll.sentinel_id);
+  report->reply.witnesses = of.more_addresses.size() + 1;
   return report;
 }
 

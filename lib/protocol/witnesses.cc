@@ -82,9 +82,16 @@ bool assign_slots(std::string_view ranges, core::term owner, std::span<const cor
 }  // namespace
 
 std::optional<topology_report> read_sentinel_master(const redisReply& reply) {
-  const auto field = [&reply](std::string_view name) {
-    for (std::size_t i = 0; i + 1 < reply.elements; i += 2) {
-      if (text_of(*reply.element[i]) == name) return text_of(*reply.element[i + 1]);
+  std::vector<std::string_view> words;
+  words.reserve(reply.elements);
+  for (std::size_t i = 0; i < reply.elements; ++i) words.push_back(text_of(*reply.element[i]));
+  return read_sentinel_master(words);
+}
+
+std::optional<topology_report> read_sentinel_master(std::span<const std::string_view> words) {
+  const auto field = [words](std::string_view name) {
+    for (std::size_t i = 0; i + 1 < words.size(); i += 2) {
+      if (words[i] == name) return words[i + 1];
     }
     return std::string_view();
   };

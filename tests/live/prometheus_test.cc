@@ -32,6 +32,7 @@ TEST(a_prometheus_collector, gives_what_metrics_counts) {
            std::string(R"(redlock_acquires_total{service="billing",result="no_quorum"} 0)"),
            std::string(R"(redlock_leases{service="billing"} 1)"),
            std::string(R"(redlock_quorum{service="billing"} 2)"),
+           std::string(R"(redlock_voters{service="billing"} 3)"),
            std::string(R"(redlock_acquire_seconds_count{service="billing"} 1)"),
            std::string(R"(redlock_acquire_seconds_bucket{service="billing",le="100"} 1)"),
            std::string(R"(redlock_acquire_seconds_bucket{service="billing",le="+Inf"} 1)"),

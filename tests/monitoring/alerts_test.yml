@@ -35,6 +35,20 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: []}
 
+  # Four masters of a cluster vote, but one lane has only one of them.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x60'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '1x60'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n1"}', values: '1x60'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n2"}', values: '1x60'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n3"}', values: '1x60'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n4"}', values: '1x60'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{alertname="RedlockNoQuorum"}', value: 1}]
+
   # One node of three is down, and another has no vote.
   - interval: 10s
     input_series:

@@ -66,6 +66,7 @@ class prometheus_families {
     all.push_back(gauges("acquiring", "Acquires that go on, most of them waiting.", m.acquiring));
     all.push_back(gauges("leases", "Leases that are held.", m.leases));
     all.push_back(gauges("quorum", "How many nodes must agree.", m.quorum));
+    all.push_back(gauges("voters", "Nodes that can vote, in the lane with the fewest.", m.voters));
     all.push_back(durations("acquire", "From the call to the grant.", m.time_to_lock));
     all.push_back(durations("hold", "From the grant to the end of a lease.", m.hold_time));
     all.push_back(durations("renewal_slack", "What was left of a lease when it was renewed.",

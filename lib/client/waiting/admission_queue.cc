@@ -7,21 +7,13 @@
 
 namespace redlock::client {
 
-namespace {
-
-core::node_set voters_in(const lane_nodes& lane) noexcept {
-  return lane.table().known().up - lane.table().known().guarded;
-}
-
-}  // namespace
-
 // A2. Without a quorum of voters, an attempt fails at once, and tells the caller why.
 bool admission_queue::has_room(core::priority in, core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   const std::size_t retries = in == core::priority::retry ? open_retries_ : 0;
   std::size_t voters = 0;
   std::size_t with_room = 0;
-  for (const core::node_id n : voters_in(nodes)) {
+  for (const core::node_id n : nodes.voters()) {
     ++voters;
     // A master of a cluster gets the attempts of its own slots only.
     const std::size_t share = nodes.tag(n).empty() ? core::lane_count : nodes[n].votes().size();
@@ -111,7 +103,7 @@ core::time_point admission_queue::stalls_at(core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   std::array<core::time_point, nodes_max> all{};
   std::size_t count = 0;
-  for (const core::node_id n : voters_in(nodes)) all[count++] = nodes[n].commands().quiet_since();
+  for (const core::node_id n : nodes.voters()) all[count++] = nodes[n].commands().quiet_since();
   if (count < settings_.quorum) return core::never;
   const std::span quiet_since(all.data(), count);
   std::ranges::sort(quiet_since, std::ranges::greater{});
