@@ -34,7 +34,8 @@ struct topology_report {
 // Reads the reply to SENTINEL MASTER. Returns nullopt if it is none. Sets only the term of `reply`,
 // which names no server while the Sentinel has not reached the master.
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(const redisReply& reply);
-[[nodiscard]] std::optional<topology_report> read_sentinel_master(std::span<const std::string_view> words);
+[[nodiscard]] std::optional<topology_report> read_sentinel_master(
+    std::span<const std::string_view> words);
 
 // Reads the reply to CLUSTER NODES. Returns nullopt if it is malformed, or lists too many masters.
 // Leaves `reply.sent` unset. `asked` stands in if the node does not know its own address.

@@ -16,9 +16,9 @@ constexpr term old_term{1, 5};
 constexpr term new_term{11, 6};
 
 // One vote. Witnesses are numbered, and in a cluster the owner of `old_term` is witness 1.
-class Witnesses {
+class witness_set {
  public:
-  Witnesses(std::size_t count, bool is_cluster)
+  witness_set(std::size_t count, bool is_cluster)
       : count_(count), directory_(1, witness_window, is_cluster) {}
 
   void name(std::uint64_t from, term owner, nanoseconds sent_ago = 0s, std::uint64_t masters = 0,
@@ -41,7 +41,7 @@ class Witnesses {
 
 TEST(Directory, NeedsAMajorityOfTheListedSentinels) {
   for (std::size_t count = 1; count <= 6; ++count) {
-    Witnesses w(count, false);
+    witness_set w(count, false);
     for (std::uint64_t replies = 1; replies <= count; ++replies) {
       w.name(100 + replies, old_term);
       EXPECT_EQ(w.owner().of, old_term) << "even a guess is where releases go";
@@ -52,7 +52,7 @@ TEST(Directory, NeedsAMajorityOfTheListedSentinels) {
 }
 
 TEST(Directory, CountsAWitnessOnceAndByItsLatestPoll) {
-  Witnesses w(3, false);
+  witness_set w(3, false);
   w.name(101, old_term, 1s);
   w.name(101, old_term);
   EXPECT_FALSE(w.confirm(old_term));
@@ -62,7 +62,7 @@ TEST(Directory, CountsAWitnessOnceAndByItsLatestPoll) {
 }
 
 TEST(Directory, ConfirmsForOneWindowFromWhenTheDecidingPollWasSent) {
-  Witnesses w(3, false);
+  witness_set w(3, false);
   w.name(101, old_term, 2s);
   w.name(102, old_term, 1s);
   EXPECT_EQ(w.owner().confirmed_until, w.now + 1s);
@@ -76,18 +76,18 @@ TEST(Directory, ConfirmsForOneWindowFromWhenTheDecidingPollWasSent) {
 
 TEST(Directory, TellsTermsApartByServerAndByEpoch) {
   for (const term other : {term{1, 6}, term{11, 5}, term{0, 5}}) {
-    Witnesses w(3, false);
+    witness_set w(3, false);
     w.name(101, old_term);
     w.name(102, other);
     EXPECT_FALSE(w.confirm(old_term) || w.confirm(other));
   }
-  Witnesses w(1, false);
+  witness_set w(1, false);
   w.name(101, {0, 5});
   EXPECT_FALSE(w.confirm({0, 5})) << "a Sentinel that knows no run ID";
 }
 
 TEST(Directory, KeepsAConfirmationWhileNewsSpreadsAndGivesNoneToTheNextOwner) {
-  Witnesses w(3, false);
+  witness_set w(3, false);
   w.name(101, old_term);
   w.name(102, old_term);
   w.name(101, new_term);
@@ -99,7 +99,7 @@ TEST(Directory, KeepsAConfirmationWhileNewsSpreadsAndGivesNoneToTheNextOwner) {
 }
 
 TEST(Directory, NeedsTheRecentWordOfAClusterOwnerItself) {
-  Witnesses w(3, true);
+  witness_set w(3, true);
   w.name(2, old_term);
   w.name(3, old_term);
   EXPECT_FALSE(w.confirm(old_term));
@@ -108,7 +108,7 @@ TEST(Directory, NeedsTheRecentWordOfAClusterOwnerItself) {
 }
 
 TEST(Directory, CountsOnlyMastersWithTheOwnersList) {
-  Witnesses w(3, true);
+  witness_set w(3, true);
   w.name(1, old_term, 0s, 77);
   w.name(2, old_term, 0s, 78);
   w.name(4, old_term, 0s, 77, false);
@@ -121,7 +121,7 @@ TEST(Directory, AllowsAMarkerOnlyWithoutTheOwnersOwnReply) {
   const std::pair<std::size_t, std::uint64_t> others_needed[] = {{1, 0}, {2, 1}, {3, 2},
                                                                  {4, 3}, {5, 3}, {6, 4}};
   for (const auto& [masters, needed] : others_needed) {
-    Witnesses w(masters, true);
+    witness_set w(masters, true);
     for (std::uint64_t others = 0; others < masters; ++others) {
       w.name(1 + others, old_term);
       EXPECT_EQ(w.confirm(old_term), 2 * (others + 1) > masters);
@@ -132,7 +132,7 @@ TEST(Directory, AllowsAMarkerOnlyWithoutTheOwnersOwnReply) {
 }
 
 TEST(Directory, ConfirmsNeitherOfTwoClustersThatClaimASlot) {
-  Witnesses w(1, true);
+  witness_set w(1, true);
   w.name(1, old_term, 0s, 77);
   w.name(11, new_term, 0s, 78);
   EXPECT_TRUE(w.owner().is_disputed);

@@ -12,13 +12,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class VoteGuard : public ::testing::Test {
+class a_vote_guard : public ::testing::Test {
  protected:
   using task = vote_guard::task;
   static constexpr milliseconds server_time = 1'000'000s;
   static constexpr marker old_marker{{20, 30, 5}, server_time - 1h};
 
-  VoteGuard() { confirm(5); }
+  a_vote_guard() { confirm(5); }
 
   void confirm(std::uint64_t epoch) { guard_.on_owner({{10, epoch}, now_ + 3s, now_}); }
   // The server's clock shows server_time at the start.
@@ -33,7 +33,7 @@ class VoteGuard : public ::testing::Test {
   vote_guard guard_{config_};
 };
 
-TEST_F(VoteGuard, CountsVotesOnlyUnderAMarkerThatWasKnownBeforeThem) {
+TEST_F(a_vote_guard, CountsVotesOnlyUnderAMarkerThatWasKnownBeforeThem) {
   EXPECT_EQ(vote().ownership, owner_guard::unmarked);
   EXPECT_FALSE(read(old_marker));
   EXPECT_LT(vote().until, now_);
@@ -41,7 +41,7 @@ TEST_F(VoteGuard, CountsVotesOnlyUnderAMarkerThatWasKnownBeforeThem) {
   EXPECT_FALSE(read(marker{old_marker.of, old_marker.written + 1ms})) << "flushed and rewritten";
 }
 
-TEST_F(VoteGuard, VoidsVotesUnderAMarkerThatIsMissingForeignOrFromTheFuture) {
+TEST_F(a_vote_guard, VoidsVotesUnderAMarkerThatIsMissingForeignOrFromTheFuture) {
   const milliseconds written = old_marker.written;
   for (const std::optional<marker> wrong : {std::optional<marker>(),
                                             {marker{{21, 30, 5}, written}},
@@ -58,7 +58,7 @@ TEST_F(VoteGuard, VoidsVotesUnderAMarkerThatIsMissingForeignOrFromTheFuture) {
   }
 }
 
-TEST_F(VoteGuard, VoidsVotesThatAreProcessedAfterTheConfirmationHasEnded) {
+TEST_F(a_vote_guard, VoidsVotesThatAreProcessedAfterTheConfirmationHasEnded) {
   read(old_marker);
   now_ += 3s - 1ns;
   EXPECT_TRUE(read(old_marker));
@@ -68,7 +68,7 @@ TEST_F(VoteGuard, VoidsVotesThatAreProcessedAfterTheConfirmationHasEnded) {
   EXPECT_EQ(vote().adoptions_until, never);
 }
 
-TEST_F(VoteGuard, GivesNoVoteAndNoMarkerToAnotherServerAtTheAddress) {
+TEST_F(a_vote_guard, GivesNoVoteAndNoMarkerToAnotherServerAtTheAddress) {
   server_.id = 11;
   read(old_marker);
   EXPECT_FALSE(read(old_marker));
@@ -77,7 +77,7 @@ TEST_F(VoteGuard, GivesNoVoteAndNoMarkerToAnotherServerAtTheAddress) {
   EXPECT_EQ(next_task(), task::none);
 }
 
-TEST_F(VoteGuard, WaitsOutThePreviousOwnerAndItsLeases) {
+TEST_F(a_vote_guard, WaitsOutThePreviousOwnerAndItsLeases) {
   read(marker{old_marker.of, server_time - 2001ms});
   const time_point written = now_ - 2s;
   EXPECT_EQ(vote().ownership, owner_guard::new_owner);
@@ -87,7 +87,7 @@ TEST_F(VoteGuard, WaitsOutThePreviousOwnerAndItsLeases) {
   EXPECT_EQ(vote().renewals.until_if_kept, vote().renewals.until);
 }
 
-TEST_F(VoteGuard, AddsTheWindowToTheGuardAfterAClockStep) {
+TEST_F(a_vote_guard, AddsTheWindowToTheGuardAfterAClockStep) {
   read(old_marker);
   const guard::standing clock{
       no_vote_reason::clock_stepped, now_ + 61s, now_ + 61s, {now_ + 5s, now_ + 5s}};
@@ -97,7 +97,7 @@ TEST_F(VoteGuard, AddsTheWindowToTheGuardAfterAClockStep) {
   EXPECT_GT(longer.renewals.until_if_kept, now_ + 8s);
 }
 
-TEST_F(VoteGuard, StillNeedsWitnessesAndAMarkerWithoutTheRestartGuard) {
+TEST_F(a_vote_guard, StillNeedsWitnessesAndAMarkerWithoutTheRestartGuard) {
   config_.restarts = false;
   EXPECT_EQ(vote().until, never);
   read(marker{old_marker.of, server_time});
@@ -106,7 +106,7 @@ TEST_F(VoteGuard, StillNeedsWitnessesAndAMarkerWithoutTheRestartGuard) {
   EXPECT_EQ(vote().until, never);
 }
 
-TEST_F(VoteGuard, ReadsFirstThenWritesAndRepeatsNeitherAtOnce) {
+TEST_F(a_vote_guard, ReadsFirstThenWritesAndRepeatsNeitherAtOnce) {
   EXPECT_EQ(next_task(), task::read_marker);
   EXPECT_EQ(next_task(), task::none);
   read({});
@@ -120,7 +120,7 @@ TEST_F(VoteGuard, ReadsFirstThenWritesAndRepeatsNeitherAtOnce) {
   EXPECT_EQ(next_task(), task::none);
 }
 
-TEST_F(VoteGuard, WritesNoMarkerWithoutTheWitnessesOrThePermission) {
+TEST_F(a_vote_guard, WritesNoMarkerWithoutTheWitnessesOrThePermission) {
   guard_.on_owner({{10, 5}, now_ + 3s});
   read({});
   EXPECT_EQ(next_task(), task::read_marker);
@@ -130,7 +130,7 @@ TEST_F(VoteGuard, WritesNoMarkerWithoutTheWitnessesOrThePermission) {
   EXPECT_EQ(next_task(), task::read_marker);
 }
 
-TEST_F(VoteGuard, DoesNotReplaceANewerMarkerOnTheStrengthOfOlderPolls) {
+TEST_F(a_vote_guard, DoesNotReplaceANewerMarkerOnTheStrengthOfOlderPolls) {
   read(old_marker);
   now_ += 100ms;
   read(marker{{20, 30, 6}, server_time});
@@ -140,7 +140,7 @@ TEST_F(VoteGuard, DoesNotReplaceANewerMarkerOnTheStrengthOfOlderPolls) {
   EXPECT_EQ(vote().ownership, owner_guard::new_owner);
 }
 
-TEST_F(VoteGuard, TakesThePlaceOfTheRestartGuardInANodeTable) {
+TEST_F(a_vote_guard, TakesThePlaceOfTheRestartGuardInANodeTable) {
   server_table servers(1, config_);
   node_table table(servers, 1);
   const nanoseconds wall = sample().shown - now_.time_since_epoch();

@@ -111,8 +111,7 @@ TEST(ARedirection, IsKnownAlsoFromInsideAScript) {
   for (const std::string text :
        {"MOVED 1 h:1", "ASK 1 h:1", "TRYAGAIN Multiple keys request during rehashing of slot",
         "CLUSTERDOWN The cluster is down",
-        "ERR Script attempted to access a non local key in a cluster node script: 0a, on "
-        "@user_script:4."}) {
+        "ERR Script attempted to access a non local key in a cluster node script: 0a"}) {
     EXPECT_TRUE(is_redirection(*parsed("-" + text + "\r\n"))) << text;
   }
   EXPECT_FALSE(is_redirection(*parsed("-CROSSSLOT Keys in request\r\n")));

@@ -59,8 +59,8 @@ void parse_credentials(endpoint& e, std::string_view& rest) {
 
 void check_host(std::string_view host, bool is_ipv6) {
   if (host.empty()) reject_uri("the host is missing");
-  const std::string allowed =
-      std::string("abcdefghijklmnopqrstuvwxyz0123456789.-_") + (is_ipv6 ? ":%" : "");
+  std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789.-_:%";
+  if (!is_ipv6) allowed.remove_suffix(2);
   const std::size_t bad = util::lower_case(host).find_first_not_of(allowed);
   if (bad == host.npos && !host.starts_with('-')) return;
   const std::string_view rest = host.substr(bad == host.npos ? 0 : bad);

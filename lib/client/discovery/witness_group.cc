@@ -127,7 +127,7 @@ protocol::refusal witness_group::failures() const {
   }
   const auto is_denied = [](const protocol::refusal* r) { return r->absence == answer::denied; };
   const auto denied = static_cast<std::size_t>(std::ranges::count_if(all, is_denied));
-  std::ranges::stable_partition(all, is_denied);
+  std::stable_partition(all.begin(), all.end(), is_denied);
   protocol::refusal result;
   if (denied > 0 && polled - denied <= polled / 2) result = *all.front();
   result.why.clear();

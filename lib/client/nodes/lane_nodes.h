@@ -27,7 +27,9 @@ class lane_nodes {
   [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
   [[nodiscard]] core::node_view view() const noexcept { return queues_.view(table_); }
   // Those that may vote on an acquire.
-  [[nodiscard]] core::node_set voters() const noexcept { return table_.known().up - table_.known().guarded; }
+  [[nodiscard]] core::node_set voters() const noexcept {
+    return table_.known().up - table_.known().guarded;
+  }
   [[nodiscard]] std::optional<core::node_id> lead_of(std::string_view key) const noexcept {
     return queues_.lead_of(core::hash_of(key), table_);
   }

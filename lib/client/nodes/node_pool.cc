@@ -146,14 +146,14 @@ void node_pool::review(const core::server_table::effects& e, core::time_point no
   by_lane.reserve(lanes_.size());
   review_at_ = core::never;
   bool has_changed = e.has_changed;
- std::size_t voters = nodes_max;
- for (lane_nodes& l : lanes_) {
+  std::size_t voters = nodes_max;
+  for (lane_nodes& l : lanes_) {
     by_lane.push_back(l.review(e, now));
     has_changed = has_changed || by_lane.back().has_changed;
     review_at_ = std::min(review_at_, l.table().next_timer());
- voters = std::min(voters, l.voters().size());
- }
- status_.count([voters](metrics& m) { m.voters = voters; });
+    voters = std::min(voters, l.voters().size());
+  }
+  status_.count([voters](metrics& m) { m.voters = voters; });
   scheduler_.timers().set(*this, std::min(servers_.next_timer(), review_at_));
   for (const auto& s : sessions_) publish(*s);
   if (!has_changed) return;
