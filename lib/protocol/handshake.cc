@@ -233,6 +233,10 @@ void handshake::on_time(const redisReply& reply, core::time_point now) {
     server_.clock.received = now;
   } else {
     why_ = refused("TIME", reply);
+    // A Sentinel has no TIME, and its users may lack the right to INFO.
+    if (server_.who.mode.empty() && text_of(reply).starts_with("ERR unknown command")) {
+      why_->why += "; if it is a Sentinel, write redis+sentinel://HOST:PORT?master=GROUP";
+    }
   }
 }
 
@@ -244,6 +248,7 @@ void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   if (to_.topology == topology::cluster && is_redirection(reply)) return;
   server_.allows_queues = false;
   server_.complaint = "the fair queue: " + std::string(text_of(reply));
+  if (to_.topology == topology::cluster) server_.complaint += "; a cluster also needs +spublish";
 }
 
 // The operator's word counts, unless the server says otherwise (D3); one that does not let us ask

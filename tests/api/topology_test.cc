@@ -65,6 +65,7 @@ TEST(a_wrong_deployment, is_refused_with_its_cause_and_without_its_password) {
       {"redis+sentinel://s?master=m&sentinel_password=Zq,Zq", "%2C"},
       {"redis+sentinel:///run/s.sock?master=m", "unix socket"},
       {"redis+cluster://:Zq@c", "votes=3 if"},
+      {"redis+cluster://c,d?votes=3", "addr=SEED2"},
       {"redis+cluster://c?votes=2", "votes=3 if"},
       {"redis+cluster://c?votes=1&votes=3", "two different"},
       {"redis+cluster://c/1?votes=3", "database 0"},
@@ -95,8 +96,9 @@ TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_o
   const node_answer said{.node = "m:1", .answer = answer::guarded, .text = "unconfirmed; why"};
   const failure why(errc::no_quorum, votes{.nodes = 3, .quorum = 2, .faults = 3},
                     {said, said, said}, "");
-  EXPECT_EQ(why.message(),
-            "no vote (unconfirmed; why): m:1; no quorum: 0 of 3 nodes said yes, 2 needed");
+  EXPECT_EQ(
+      why.message(),
+      "no vote (unconfirmed; why): m:1 (3 votes); no quorum: 0 of 3 nodes said yes, 2 needed");
 }
 
 }  // namespace

@@ -100,6 +100,14 @@ TEST(a_standalone_uri, that_names_a_sentinel_or_a_cluster_node_shows_the_right_u
       fails_naming(errc::bad_configuration, "redis+cluster://", {shared_cluster()[0]->uri()}));
 }
 
+TEST(a_standalone_uri, that_names_a_sentinel_without_the_right_to_info_shows_the_right_uri) {
+  const endpoint group = with_documented_acl(shared_group());
+  endpoint node(shared_group().sentinels()[0]->uri());
+  node.username = group.sentinel_username;
+  node.password = group.sentinel_password;
+  EXPECT_TRUE(fails_naming(errc::bad_configuration, "redis+sentinel://", {node}));
+}
+
 TEST(a_node_list, counts_a_group_with_two_entries_once) {  // D1
   sentinel_group& group = shared_group();
   EXPECT_TRUE(fails_naming(

@@ -63,7 +63,9 @@ std::string topology_error(const endpoint& e) {
     return "durable=1 is for standalone nodes: a replica may lack what its master saved";
   if (std::string wrong = addresses_error(e); !wrong.empty()) return wrong;
   if (e.topology == topology::sentinel) return sentinel_error(e);
-  if (e.votes != 1 && e.votes != 3) return std::string(votes_rule);
+  if (e.votes != 1 && e.votes != 3) {
+    return std::string(votes_rule) + ", as in redis+cluster://SEED:6379?addr=SEED2:6379&votes=3";
+  }
   return e.database == 0 ? "" : "a Cluster has only database 0";
 }
 

@@ -110,9 +110,11 @@ std::string describe_group(const answer_group& group) {
   const char* separator = ": ";
   for (auto one = group.nodes.begin(); one != group.nodes.end(); ++one) {
     const std::string_view node = *one;
-    if (std::find(group.nodes.begin(), one, node) != one) continue;  // it has several votes
+    if (std::find(group.nodes.begin(), one, node) != one) continue;
     text += std::exchange(separator, ", ");
     append_printable(text, node);
+    const auto votes = std::count(one, group.nodes.end(), node);  // in one lane of a cluster
+    if (votes > 1) text += " (" + std::to_string(votes) + " votes)";
   }
   return text;
 }

@@ -125,13 +125,20 @@ std::vector<node_status> look_at_nodes(const options& o) {
   const lock_manager reader(reading);
   const lock_manager writer(o);
   std::vector<node_status> all = settled_nodes(reader, setup_limit(o));
-  const std::vector<node_status> written = settled_nodes(writer, o.node_timeout);
+  // Finding an owner takes several round trips, so the writer may be far behind the reader.
+  const bool is_discovered =
+      std::ranges::any_of(all, [](const auto& n) { return !n.address.empty(); });
+  const std::vector<node_status> written =
+      settled_nodes(writer, is_discovered ? setup_limit(o) : o.node_timeout);
   for (node_status& n : all) {
     const auto same = std::ranges::find_if(
         written, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
     if (same != written.end() && same->state == node_state::up) {
       n = *same;
-    } else if (n.state == node_state::up) {
+    } else if (same != written.end() && same->state == node_state::denied &&
+               n.state == node_state::up) {
+      n.last_error = same->last_error;
+    } else if (n.state == node_state::up && (same != written.end() || n.address.empty())) {
       n.last_error = "it answers reads, but no write in time (CLIENT PAUSE WRITE?)";
     }
   }

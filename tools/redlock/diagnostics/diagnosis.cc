@@ -308,7 +308,11 @@ class diagnosis {
                    "restore a majority of the witnesses, or wait for the end of a failover");
       case owner_guard::unmarked:
         return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
-                   "allow ~redlock-queue:*, and restore the witnesses that do not answer");
+                   why.find(": ASK ") != why.npos
+                       ? "finish the migration of that slot, or run redis-cli --cluster fix"
+                   : why.find(": CLUSTERDOWN") != why.npos
+                       ? "give every slot a running master"
+                       : "allow ~redlock-queue:*, and restore the witnesses that do not answer");
       case owner_guard::new_owner:
         return add(severity::weak, "new_owner", n,
                    "is a new master, or has restarted or been flushed, and " + left, "wait");
