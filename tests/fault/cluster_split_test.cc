@@ -94,9 +94,10 @@ TEST_F(a_split_cluster, has_two_holders_if_markers_are_written_without_witnesses
   expect_two_masters(0);
 }
 
-// With one vote, the old master alone would be a quorum, until its node timeout.
+// With one vote, the old master alone would be a quorum, until its node timeout. A longer timeout
+// would slow the recovery, since Valkey reconnects the bus only ten times in each.
 TEST_F(a_split_cluster, takes_the_vote_from_an_isolated_master) {  // V4
-  ASSERT_NO_FATAL_FAILURE(start(10min, 1));
+  ASSERT_NO_FATAL_FAILURE(start(2min, 1));
   std::size_t shard = 0;
   ASSERT_TRUE(eventually([&] {
     shard = (shard + 1) % 3;
