@@ -13,7 +13,7 @@ constexpr const char* unexpected_reply = "the server's reply does not belong to 
 
 // Bytes in one write.
 constexpr std::size_t write_max = std::size_t{64} * 1024;
-// Commands in one write to a cluster node: enough for half a full batch in each lane.
+// Commands in one write to a cluster node. With 32 slots, a batch then has 32 items.
 constexpr std::size_t staged_max = 1024;
 
 rank rank_of(const core::command& c) noexcept {

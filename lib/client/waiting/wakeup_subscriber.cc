@@ -16,11 +16,7 @@ constexpr core::nanoseconds ping_every = core::milliseconds{5000};
 }  // namespace
 
 wakeup_subscriber::wakeup_subscriber(scheduler& loop, const settings& config, handler& h)
-    : scheduler_(loop),
-      settings_(config),
-      handler_(h),
-
-      connection_(loop.loop(), *this) {}
+    : scheduler_(loop), settings_(config), handler_(h), connection_(loop.loop(), *this) {}
 
 wakeup_subscriber::~wakeup_subscriber() { scheduler_.timers().clear(*this); }
 
