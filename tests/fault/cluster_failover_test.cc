@@ -56,7 +56,8 @@ TEST_F(a_cluster, stays_exclusive_when_a_master_is_killed_and_returns) {
 }
 
 TEST_F(a_cluster, stays_exclusive_through_a_manual_failover_of_every_shard) {
-  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1}));
+  // A replica that loses an election holds the next one only after four node timeouts.
+  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1, .node_timeout = 5s}));
   for (std::size_t replica = 3; replica < 6; ++replica) {
     node(replica)->require({"CLUSTER", "FAILOVER"});
     // An attempt gives up after 5 s.
