@@ -155,8 +155,20 @@ word_list split_settings(std::string_view text, bool has_password) {
   return best;
 }
 
-[[noreturn]] void reject_settings(const word_list& words) {
+// The first word without what names the whole string: "jdbc:" or "ConnectionStrings__Redis=".
+std::string_view without_label(std::string_view word) {
+  if (word.starts_with("jdbc:") && word.find("://") != word.npos) return word.substr(5);
+  if (setting_in(word) != parameter::unknown) return word;
+  const std::string name = util::lower_case(word.substr(0, word.find('=')));
+  const bool is_label =
+      std::ranges::any_of(word_list{"redis", "valkey", "connectionstring", "connection_string"},
+                          [&name](std::string_view end) { return name.ends_with(end); });
+  return is_label ? value_in(word) : word;
+}
+
+[[noreturn]] void reject_settings(word_list words) {
   translation t;
+  if (!words.empty()) words.front() = without_label(words.front());
   for (const std::string_view word : words) {
     if (const auto kind = setting_in(word)) {
       t.add(*kind, value_in(word));
