@@ -160,6 +160,20 @@ it_says_why_a_server_does_not_start() {
   contains "$scratch/err" "no such luck" || fail "said: $(cat "$scratch/err")"
 }
 
+it_says_when_the_server_is_too_old_for_a_cluster() {
+  mkdir "$scratch/bin"
+  cat >"$scratch/bin/redis-server" <<'END'
+#!/bin/sh
+echo "*** FATAL CONFIG FILE ERROR (Redis 6.2.5) ***"
+echo ">>> '$(grep cluster-port "$1")'"
+echo "Bad directive or wrong number of arguments"
+exit 1
+END
+  chmod +x "$scratch/bin/redis-server"
+  expect 69 env PATH="$scratch/bin:$PATH" "$redlock" sandbox --cluster -n 1 -- true 2>"$scratch/err"
+  contains "$scratch/err" "needs Redis 7.0" || fail "said: $(cat "$scratch/err")"
+}
+
 it_refuses_a_wrong_command_line() {
   local count
   for count in 0 32 -1 1.5 x ''; do expect 64 "$redlock" sandbox "-n$count" -- true; done

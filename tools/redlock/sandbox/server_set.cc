@@ -20,9 +20,14 @@ constexpr auto start_pause = std::chrono::milliseconds{10};
 constexpr int ports_per_server = 20;
 
 [[noreturn]] void give_up(const server& s, const char* goal, const std::string& error = {}) {
+  const std::string log = s.last_words();
+  if (log.find(">>> 'cluster-port") != log.npos) {  // a directive that it does not know
+    throw failed(exit_code::unavailable,
+                 "the server is too old: --cluster needs Redis 7.0 or later");
+  }
   throw failed(exit_code::unavailable,
                fmt::format("the server on {} does not {}{}; its log ends:\n{}", s.address(), goal,
-                           error.empty() ? "" : " (" + printable(error) + ")", s.last_words()));
+                           error.empty() ? "" : " (" + printable(error) + ")", log));
 }
 
 }  // namespace
