@@ -40,7 +40,7 @@ redlock_test_code(redlock-storm)
 add_dependencies(redlock-storm clock_shim fault_client)
 
 redlock_tests(fault_tests SUBJECTS fixture campaign clients clock nodes operations oracle paths restart vigil
-  cluster_failover cluster_split resharding sentinel_failover sentinel_split
+  cluster_failover cluster_split mixed_list resharding sentinel_failover sentinel_split
   LINK short_guards storm_parts LABEL fault)
 target_sources(fault_tests PRIVATE migration.cc partition.cc workload.cc)
 redlock_test(live_processes SOURCES processes_test.cc LINK fault_fixture LABEL live)

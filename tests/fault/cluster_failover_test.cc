@@ -6,6 +6,7 @@
 
 #include "live/deployments.h"
 #include "live/short_ttls.h"
+#include "stepped.h"
 #include "workload.h"
 
 namespace redlock::fault {
@@ -15,9 +16,9 @@ using namespace live;
 
 class a_cluster : public testing::Test {
  public:
-  void start(const cluster_options& o) {
+  void start(const cluster_options& o, int votes = 3) {
     nodes.emplace(o).skip_guard();
-    clients = load.add_team({nodes->uri()});
+    clients = load.add_team({nodes->uri(votes)});
     ASSERT_TRUE(load.is_busy(clients));
   }
   void TearDown() override { EXPECT_TRUE(load.ends_without_violation()); }
@@ -31,6 +32,17 @@ class a_cluster : public testing::Test {
           return std::ranges::any_of(observer.nodes(), [&](const node_status& n) {
             return n.address == master.address() && all_vote({n});
           });
+        },
+        recovery_limit);
+  }
+
+  // An attempt gives up after 5 s. A replica that loses an election holds the next one only after
+  // four node timeouts.
+  [[nodiscard]] static bool fails_over_to(const member& replica) {
+    return eventually(
+        [&] {
+          replica->command({"CLUSTER", "FAILOVER"});
+          return eventually([&] { return replica.is_master(); }, 6s);
         },
         recovery_limit);
   }
@@ -56,21 +68,47 @@ TEST_F(a_cluster, stays_exclusive_when_a_master_is_killed_and_returns) {
 }
 
 TEST_F(a_cluster, stays_exclusive_through_a_manual_failover_of_every_shard) {
-  // A replica that loses an election holds the next one only after four node timeouts.
   ASSERT_NO_FATAL_FAILURE(start({.replicas = 1, .node_timeout = 5s}));
-  for (std::size_t replica = 3; replica < 6; ++replica) {
-    node(replica)->require({"CLUSTER", "FAILOVER"});
-    // An attempt gives up after 5 s.
-    ASSERT_TRUE(eventually(
-        [&] {
-          if (eventually([&] { return node(replica).is_master(); }, 6s)) return true;
-          node(replica)->command({"CLUSTER", "FAILOVER"});
-          return false;
-        },
-        recovery_limit));
-  }
+  for (std::size_t replica = 3; replica < 6; ++replica) ASSERT_TRUE(fails_over_to(node(replica)));
   ASSERT_TRUE(comes_to_vote(node(5)));
   EXPECT_TRUE(load.gets_every_kind(clients));
+}
+
+TEST_F(a_cluster, stays_exclusive_through_a_failover_with_delay_on_every_path) {
+  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1, .node_timeout = 3s, .is_proxied = true}));
+  for (member& one : *nodes) one.delay(15ms);
+  ASSERT_TRUE(load.is_busy(clients));
+  node(0)->kill();
+  ASSERT_TRUE(comes_to_vote(node(3)));
+  EXPECT_TRUE(load.is_busy(clients));
+}
+
+// With one vote, each replicated expiry and hash deadline is read on the new owner's clock alone.
+// The offsets stay within max_clock_offset of each other.
+TEST_F(a_cluster, stays_exclusive_when_the_new_masters_have_other_clocks) {  // V7
+  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1, .node_timeout = 5s, .each = stepped()}, 1));
+  for (std::size_t replica = 3; replica < 6; ++replica) node(replica)->step_clock(700ms);
+  for (const std::size_t first : {3U, 0U}) {  // to the later clocks, and back
+    for (std::size_t i = first; i < first + 3; ++i) ASSERT_TRUE(fails_over_to(node(i)));
+    for (std::size_t i = first; i < first + 3; ++i) ASSERT_TRUE(comes_to_vote(node(i)));
+    ASSERT_TRUE(load.is_busy(clients));
+  }
+}
+
+TEST_F(a_cluster, guards_a_new_master_whose_clock_is_far_ahead) {  // D4
+  ASSERT_NO_FATAL_FAILURE(start({.replicas = 1, .node_timeout = 5s, .each = stepped()}));
+  node(3)->step_clock(2s);
+  ASSERT_TRUE(fails_over_to(node(3)));
+  ASSERT_TRUE(comes_to_vote(node(3)));
+  // The marker is old enough now, but a new client has not watched this clock.
+  const lock_manager observer(options_for({nodes->uri()}));
+  const auto is_barred = [&] {
+    return std::ranges::any_of(observer.nodes(), [&](const node_status& n) {
+      return n.address == node(3).address() && n.no_vote == no_vote_reason::clock_stepped;
+    });
+  };
+  EXPECT_TRUE(eventually(is_barred));
+  EXPECT_TRUE(load.is_busy(clients));
 }
 
 // Together the two have forgotten a quorum of every lock.

@@ -5,6 +5,7 @@
 
 #include "live/deployments.h"
 #include "live/fair_queue.h"
+#include "live/process.h"
 #include "live/short_ttls.h"
 #include "migration.h"
 #include "workload.h"
@@ -85,6 +86,45 @@ TEST_F(resharding, that_stalls_at_any_step_leaves_the_other_two_votes) {  // V8
   }
   EXPECT_NE(nodes[0]->info("errorstats", "errorstat_ASK"), "") << "clients were redirected";
   ASSERT_TRUE(settles_on(3, added));
+}
+
+TEST_F(resharding, that_redis_cli_completes_keeps_locks_exclusive) {
+  ASSERT_NO_FATAL_FAILURE(start_clients(1));
+  member& added = nodes.add_node();
+  const std::vector<long long> slots = third_of(0);
+  migration moving(nodes, nodes[0], added, slots);
+  moving.open();
+  moving.move_locks();
+  // A run fails if a client creates a key on the source during its last step.
+  ASSERT_TRUE(eventually(
+      [&] {
+        process({"redis-cli", "--cluster", "fix", nodes[0].address(), "--cluster-yes"}).wait();
+        return voting_slots_of(added) == slots;
+      },
+      recovery_limit));
+  ASSERT_TRUE(settles_on(4, added));
+  EXPECT_TRUE(load.gets_every_kind(clients));
+}
+
+// Redis has it since 8.4, and Valkey since 9.0. Set REDLOCK_TEST_SERVER to one of these.
+TEST_F(resharding, by_atomic_migration_keeps_locks_exclusive) {
+  member& added = nodes.add_node();
+  const std::vector<long long> slots = voting_slots_of(nodes[0]);
+  const std::string last = std::to_string(slots.back());
+  ASSERT_NO_FATAL_FAILURE(start_clients(1));
+  const auto is_unknown = [](const reply& r) {
+    return r.failed() && r.text.find("unknown subcommand") != r.text.npos;
+  };
+  reply started = added->command({"CLUSTER", "MIGRATION", "IMPORT", "0", last});
+  if (is_unknown(started)) {
+    started = nodes[0]->command(
+        {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", last, "NODE", cluster_id(added)});
+  }
+  if (is_unknown(started)) GTEST_SKIP() << "this server has no atomic slot migration";
+  ASSERT_FALSE(started.failed()) << started.text;
+  ASSERT_TRUE(settles_on(3, added));
+  EXPECT_EQ(voting_slots_of(added), slots);
+  EXPECT_TRUE(load.is_busy(clients));
 }
 
 // With one vote, no other master makes up for the lost keys. The markers then arrive intact.

@@ -5,6 +5,7 @@
 
 #include "deployment_acl.h"
 #include "deployments.h"
+#include "fake_server.h"
 #include "proxy.h"
 
 namespace redlock::live {
@@ -85,6 +86,15 @@ TEST(a_sentinel_uri, names_a_missing_permission) {
   const endpoint node = with_documented_acl(group);
   add_locker(*group.master(), {"-info"});
   EXPECT_TRUE(fails_naming(errc::bad_configuration, "INFO", {node}));
+}
+
+TEST(a_sentinel_uri, names_a_sentinel_that_is_too_old) {
+  // The replies to PING, the name, the ID and the poll.
+  const fake_server old([](std::string_view) {
+    return "+PONG\r\n+OK\r\n-ERR Unknown sentinel subcommand 'MYID'\r\n*0\r\n";
+  });
+  const std::string uri = "redis+sentinel://" + endpoint(old.uri()).name() + "?master=locks";
+  EXPECT_TRUE(fails_naming(errc::bad_configuration, "Redis 6.2", {endpoint(uri)}));
 }
 
 TEST(a_sentinel_uri, that_names_a_master_shows_the_right_uri) {

@@ -70,6 +70,13 @@ void member::block(const std::set<loopback_host>& sources) {
   if (bus_path_) bus_path_->block(sources);
 }
 
+void member::delay(std::chrono::milliseconds each_way) {
+  for (const direction d : {direction::requests, direction::replies}) {
+    path().delay(d, each_way);
+    if (bus_path_) bus_path_->delay(d, each_way);
+  }
+}
+
 bool member::is_master() const {
   return server_.answers() && server_.info("replication", "role") == "master";
 }

@@ -3,6 +3,7 @@
 #ifndef REDLOCK_LIVE_MEMBER_H
 #define REDLOCK_LIVE_MEMBER_H
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -38,6 +39,7 @@ class member {
   [[nodiscard]] proxy& path() { return path_.value(); }  // for clients, Sentinels and replication
   [[nodiscard]] proxy& bus_path() { return bus_path_.value(); }
   void block(const std::set<loopback_host>& sources);  // on both paths
+  void delay(std::chrono::milliseconds each_way);      // likewise
 
   [[nodiscard]] bool is_master() const;          // running, and in that role
   [[nodiscard]] bool is_synced_replica() const;  // running, and connected to its master
