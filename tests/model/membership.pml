@@ -1,0 +1,64 @@
+/* Which cluster a client follows when addresses are reused (V3).
+
+   Two clusters accept the same login. A node that has left an address may be followed there by any
+   other node, and a master may leave its cluster for the other one with its ID. The client polls
+   its listed address and those that accepted replies name. witnesses.pml assumes `one_cluster`. */
+
+#include "common.pml"
+
+mtype:rule = {
+  V3_known_cluster,       /* off: every reply is accepted */
+  V3_most_known_masters,  /* off: one known master in a reply suffices */
+  V3_new_cluster_listed,  /* off: after a silence, any address may introduce another cluster */
+  assume_listed_addresses /* off: the listed address may lead to the other cluster */
+};
+mtype:goal = { follows_changed_cluster };
+
+/* Nodes 0 to 2 are the masters of the client's cluster, and nodes 3 and 4 those of the other one.
+   Node n starts at address n. */
+#define NODES 5
+#define FIRST_MASTERS 7
+#define LISTED 0
+
+byte ours = FIRST_MASTERS;
+byte node_at[NODES] = { 0, 1, 2, 3, 4 };
+byte known;                 /* the masters in the last accepted reply */
+byte polled = only(LISTED); /* addresses */
+bool is_silent = true;      /* no reply was accepted within L */
+
+#define list_of(n) (has(ours, n) -> ours : (only(NODES) - 1) & ~ours)
+#define list list_of(node_at[a])
+#define shares_masters (on(V3_most_known_masters) -> is_majority(list, known) : list & known)
+#define may_introduce (is_silent && (a == LISTED || !on(V3_new_cluster_listed)))
+#define names(a) has(known, node_at[a]) << a
+
+proctype poll(byte a) {
+  do
+  :: d_step { has(polled, a) && (shares_masters || may_introduce || !on(V3_known_cluster)) ->
+       require(one_cluster, has(ours, node_at[a]));
+       reach(follows_changed_cluster, a != LISTED && known != 0 && known != list);
+       known = list;
+       is_silent = false;
+       polled = only(LISTED) | names(1) | names(2) | names(3) | names(4) }
+  od
+}
+
+proctype reuse(byte a, n) {
+  do
+  :: d_step { a != LISTED || has(ours, n) || !on(assume_listed_addresses) -> node_at[a] = n }
+  od
+}
+
+init {
+  byte a, n;
+  atomic {
+    for (a : 0 .. NODES - 1) {
+      run poll(a);
+      for (n : 0 .. NODES - 1) { run reuse(a, n) }
+    }
+  }
+  do
+  :: is_silent = true
+  :: d_step { ours == FIRST_MASTERS && node_at[LISTED] != 2 -> remove(ours, 2) }
+  od
+}
