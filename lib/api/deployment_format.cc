@@ -53,28 +53,33 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   // All polls count as sent at the instant of the review, so the window does not matter.
   core::directory directory(votes, std::chrono::seconds{1}, is_cluster);
   std::map<std::uint64_t, server_address> addresses;
+  std::map<std::uint64_t, server_address> own_addresses;
+  std::vector<std::uint64_t> masters;
   std::map<std::uint64_t, std::size_t> replies_with_list;
   owner_table table;
   for (std::size_t i = 0; i < polls.size(); ++i) {
-    const auto report =
-        is_cluster ? protocol::read_cluster_nodes(polls[i].said.text, slots, polls[i].asked)
-                   : read_sentinel_poll(of, polls[i]);
+    auto report = is_cluster
+                      ? protocol::read_cluster_nodes(polls[i].said.text, slots, polls[i].asked)
+                      : read_sentinel_poll(of, polls[i]);
     if (!report) {
       table.malformed.push_back(i);
       continue;
     }
+    report->reply.is_listed = protocol::is_listed(polls[i].asked, of);
+    if (!directory.on_reply(report->reply)) continue;
     for (const protocol::announced_master& m : report->masters) {
       // After a failover, Sentinels name the address some seconds before the run ID.
-      if (!m.address.host.empty()) addresses.emplace(m.id, m.address);
+      if (m.address.host.empty()) continue;
+      (m.id == report->reply.from ? own_addresses : addresses).emplace(m.id, m.address);
     }
-    directory.on_reply(report->reply);
     if (!is_cluster) continue;
     const std::size_t most = replies_with_list[table.masters_id];
     if (++replies_with_list[report->reply.masters] <= most) continue;
     table.masters_id = report->reply.masters;
-    table.masters.clear();
-    for (const protocol::announced_master& m : report->masters) table.masters.push_back(m.address);
+    masters = report->reply.master_ids;
   }
+  addresses.merge(own_addresses);  // a master's own line may show its previous address
+  for (const std::uint64_t id : masters) table.masters.push_back(addresses[id]);
   directory.review({});
   for (core::vote_id v = 0; v < votes; ++v) {
     table.owners.push_back(addresses[directory.owner(v).of.server]);

@@ -81,6 +81,11 @@ bool assign_slots(std::string_view ranges, core::term owner, std::span<const cor
 
 }  // namespace
 
+bool is_listed(const server_address& at, const endpoint& entry) {
+  return at == server_address{entry.host, entry.port} ||
+         std::ranges::count(entry.more_addresses, at) > 0;
+}
+
 std::optional<topology_report> read_sentinel_master(const redisReply& reply) {
   std::vector<std::string_view> words;
   words.reserve(reply.elements);
@@ -122,6 +127,7 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
     const bool has_slots = line.has_flag("master") && !line.slots.empty();
     const core::term owner{core::hash_of(line.id), *line.epoch};
     server_address address = line.address(is_self ? std::string_view(asked.host) : "");
+    reply.node_ids.push_back(owner.server);
     if (is_self) {
       reply.from = owner.server;
       reply.is_witness = has_slots;
@@ -130,12 +136,14 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
       if (masters.size() == cluster_masters_max) return {};
       if (!assign_slots(line.slots, owner, slots, reply.terms)) return {};
       masters.push_back(line.id);
+      reply.master_ids.push_back(owner.server);
       report.masters.push_back({owner.server, std::move(address)});
     } else if (line.has_flag("slave") && !address.host.empty() &&
                report.replicas.size() < replicas_kept_max) {
       report.replicas.push_back(std::move(address));
     }
   }
+  std::ranges::sort(reply.node_ids);
   std::ranges::sort(masters);
   if (reply.from == 0 || std::ranges::adjacent_find(masters) != masters.end()) return {};
   std::string list;

@@ -31,6 +31,9 @@ struct topology_report {
   std::vector<server_address> replicas;   // some of a cluster's
 };
 
+// Whether the entry of the node list has this address.
+[[nodiscard]] bool is_listed(const server_address& at, const endpoint& entry);
+
 // Reads the reply to SENTINEL MASTER. Returns nullopt if it is none. Sets only the term of `reply`,
 // which names no server while the Sentinel has not reached the master.
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(const redisReply& reply);
@@ -38,7 +41,7 @@ struct topology_report {
     std::span<const std::string_view> words);
 
 // Reads the reply to CLUSTER NODES. Returns nullopt if it is malformed, or lists too many masters.
-// Leaves `reply.sent` unset. `asked` stands in if the node does not know its own address.
+// Leaves `sent` and `is_listed` unset. `asked` stands in if the node does not know its own address.
 [[nodiscard]] std::optional<topology_report> read_cluster_nodes(
     std::string_view text, std::span<const core::hash_slot> slots, const server_address& asked);
 

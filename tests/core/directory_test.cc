@@ -143,5 +143,73 @@ TEST(Directory, ConfirmsNeitherOfTwoClustersThatClaimASlot) {
   EXPECT_TRUE(w.confirm(new_term));
 }
 
+// Masters 1 to 3 are the client's cluster, and its replies have just confirmed `old_term`.
+class DirectoryOfACluster : public ::testing::Test {
+ protected:
+  using ids = std::vector<std::uint64_t>;
+
+  DirectoryOfACluster() { poll_ours(); }
+
+  // The first master owns the vote.
+  bool reply(std::uint64_t from, const ids& masters, bool is_listed) {
+    const term owner{masters.empty() ? 0 : masters.front(), old_term.epoch};
+    witness_reply r{from, now_, true, masters.size(), masters.size(), {owner}};
+    r.is_listed = is_listed;
+    r.master_ids = r.node_ids = masters;
+    const bool is_accepted = directory_.on_reply(std::move(r));
+    directory_.review(now_);
+    return is_accepted;
+  }
+  void poll_ours() {
+    for (const std::uint64_t from : ours) EXPECT_TRUE(reply(from, ours, from == 1));
+  }
+  [[nodiscard]] std::uint64_t confirmed() const {
+    return now_ < directory_.owner(0).confirmed_until ? directory_.owner(0).of.server : 0;
+  }
+
+  const ids ours{1, 2, 3};
+  time_point now_ = start;
+  directory directory_{1, witness_window, true};
+};
+
+TEST_F(DirectoryOfACluster, IgnoresAnotherClusterAtAReusedAddress) {
+  EXPECT_FALSE(reply(11, {11}, false));
+  EXPECT_EQ(confirmed(), 1U);
+  now_ += witness_window;
+  EXPECT_FALSE(reply(11, {11}, false));
+  EXPECT_FALSE(reply(3, {3, 11, 12}, false)) << "it has left with its ID";
+  EXPECT_EQ(confirmed(), 0U);
+}
+
+TEST_F(DirectoryOfACluster, ConfirmsNothingWhileAListedAddressLeadsToAnotherCluster) {
+  EXPECT_FALSE(reply(11, {11, 12, 13}, true));
+  now_ += witness_window - 1ns;
+  poll_ours();
+  EXPECT_TRUE(directory_.owner(0).is_disputed);
+  EXPECT_EQ(confirmed(), 0U);
+  now_ += 1ns;
+  poll_ours();
+  EXPECT_EQ(confirmed(), 1U);
+}
+
+TEST_F(DirectoryOfACluster, IsNotDisturbedByAListedNodeThatIsStillJoining) {
+  EXPECT_FALSE(reply(4, {}, true));
+  EXPECT_FALSE(reply(4, {2}, true));
+  EXPECT_EQ(confirmed(), 1U);
+}
+
+TEST_F(DirectoryOfACluster, FollowsItsMastersAsTheyChange) {
+  for (const ids& masters : {ids{2, 3, 4}, ids{3, 4, 5}, ids{4, 5, 6}}) {
+    EXPECT_TRUE(reply(masters.back(), masters, false));
+  }
+}
+
+TEST_F(DirectoryOfACluster, AcceptsARebuiltClusterAtAListedAddress) {
+  now_ += witness_window;
+  EXPECT_TRUE(reply(11, {11}, true));
+  EXPECT_EQ(confirmed(), 11U);
+  EXPECT_FALSE(reply(2, ours, false));
+}
+
 }  // namespace
 }  // namespace redlock::core

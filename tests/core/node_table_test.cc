@@ -175,6 +175,20 @@ TEST_F(NodeTable, ComparesASingleNodeWithTheClientsWallClock) {  // D4
   }
 }
 
+TEST_F(NodeTable, ComparesAClustersFirstMasterWithTheWallClockUntilItHasASecond) {  // D4, V9
+  for (const nanoseconds second : {nanoseconds{0s}, nanoseconds{9s}}) {
+    server_table cluster(1, both);
+    const server_id other = cluster.add(0);
+    cluster.on_set_up(0, {.uptime = 24h, .id = 1}, sample(9s), 0s, now_);
+    EXPECT_EQ(cluster.vote(0).why, no_vote_reason::clock_stepped);
+    EXPECT_GT(cluster.vote(0).until, now_ + 60s);
+    EXPECT_TRUE(cluster.is_suspected(0));
+    cluster.on_set_up(other, {.uptime = 24h, .id = 2}, sample(second), 0s, now_);
+    EXPECT_EQ(cluster.vote(0).until > now_, second == 0s) << "else the client's clock is behind";
+    EXPECT_FALSE(cluster.is_suspected(0));
+  }
+}
+
 TEST_F(NodeTable, LeadsWithNobodyWhoCannotKeepAQueue) {  // W2, G3
   for (const node_id n : node_set::first(3)) set_up(n, 7U + n);
   const node_id first = *queues_.lead_of(key, table_);

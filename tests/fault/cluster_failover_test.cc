@@ -123,6 +123,37 @@ TEST_F(a_cluster, stays_exclusive_when_two_masters_restart_empty_and_when_all_do
   }
 }
 
+// With one vote, each master is a quorum. The other two answer polls, but their paused script loads
+// keep a new client from sampling their clocks.
+TEST(a_cluster_with_one_stepped_clock, lets_no_new_client_in_on_that_master_alone) {  // D4, V9
+  cluster nodes({.node_timeout = 1h, .each = stepped()});
+  nodes.skip_guard();
+  lock_manager first(options_for({nodes.uri(1)}));
+  std::vector<lease> leases;
+  while (keys_on(*nodes[0], "redlock:*").empty()) {
+    const std::string name = std::to_string(leases.size());
+    leases.push_back(first.acquire(name, {.ttl = 60s, .wait = patience}).value());
+  }
+  const std::string resource(leases.back().resource());
+  ASSERT_TRUE(succeeded(leases.back().detach()));
+  nodes[0]->step_clock(2min);
+  for (const std::size_t i : {1U, 2U}) {
+    nodes[i]->require({"SCRIPT", "FLUSH"});
+    nodes[i]->require({"CLIENT", "PAUSE", "2000", "WRITE"});
+  }
+  lock_manager second(options_for({nodes.uri(1)}));
+  EXPECT_TRUE(failed_with(errc::no_quorum, second.acquire(resource)));
+}
+
+TEST(a_cluster_whose_clocks_are_all_ahead, grants_a_new_clients_first_attempt) {  // D4
+  cluster nodes({.node_timeout = 1h, .each = stepped()});
+  for (member& node : nodes) node->step_clock(2min);
+  nodes.skip_guard();
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_TRUE(succeeded(lock_manager(options_for({nodes.uri(1)})).acquire(std::to_string(i))));
+  }
+}
+
 class a_cluster_of : public testing::TestWithParam<std::size_t> {};
 
 INSTANTIATE_TEST_SUITE_P(, a_cluster_of, testing::Values(3, 5, 6),

@@ -174,5 +174,32 @@ TEST(a_cluster_uri, with_seeds_of_two_clusters_grants_nothing) {
   EXPECT_TRUE(fails_naming(errc::no_quorum, "two clusters", locks));
 }
 
+// The third master announces the other cluster's address, as if that had taken over its own.
+TEST(a_cluster_uri, never_leads_to_another_cluster_at_a_reused_address) {  // V3
+  cluster other({.shards = 1});
+  without_guard<cluster> nodes;
+  lock_manager locks(options_for({nodes.uri(3, {nodes[0].address()})}));
+  const result<lease> held = locks.acquire("orders", {.wait = patience});
+  ASSERT_TRUE(succeeded(held));
+  other[0]->require({"CONFIG", "RESETSTAT"});
+  nodes[2]->configure("cluster-announce-port", std::to_string(other[0].port()));
+  ASSERT_TRUE(eventually([&] { return other[0]->calls("cluster|nodes") >= 2; }, 2 * patience));
+  EXPECT_TRUE(succeeded(locks.acquire("invoices", {.wait = patience})));
+  EXPECT_TRUE(held->held());
+  EXPECT_TRUE(keys_on(*other[0], "*owner").empty());
+}
+
+// After a restart at a new IP address, a node still shows its old one in its own line.
+TEST(a_cluster_uri, prefers_the_address_by_which_other_nodes_know_a_master) {
+  cluster nodes({.is_proxied = true});
+  nodes.skip_guard();
+  nodes[0].bus_path().block({nodes[1].host(), nodes[2].host()});
+  for (const std::size_t i : {1U, 2U}) nodes[i].bus_path().block({nodes[0].host()});
+  const reserved_port nobody;
+  nodes[0]->configure("cluster-announce-port", std::to_string(nobody.number()));
+  const lock_manager locks(options_for({nodes.uri(3, {nodes[0].address()})}));
+  EXPECT_TRUE(eventually([&] { return locks.nodes().size() == 3 && all_vote(locks.nodes()); }));
+}
+
 }  // namespace
 }  // namespace redlock::live

@@ -110,6 +110,11 @@ void deployment::start_task(core::vote_id id, core::time_point now) noexcept {
 bool deployment::is_discovered(const vote& v, core::time_point now) const noexcept {
   if (v.session->address().host.empty()) return !witnesses_.has_fresh();
   if (!v.session->is_up()) return !v.session->is_fresh();
+  // D4: a second clock may clear the first one.
+  if (servers_.is_suspected(v.session->id()) &&
+      std::ranges::any_of(sessions_, &node_session::is_fresh)) {
+    return false;
+  }
   if (v.guard.is_confirmed(server_of(v), now) && v.guard.is_marked(server_of(v))) return true;
   return !witnesses_.has_fresh() && !v.awaits_marker;
 }
@@ -152,7 +157,8 @@ std::string deployment::explain(core::vote_id id, owner_guard why) const {
   const std::string because = failures.empty() ? "" : ": " + failures;
   const bool is_cluster = !witnesses_.slots().empty();
   if (why == owner_guard::unconfirmed) {
-    if (owner.is_disputed) return "two majorities name different masters: are these two clusters?";
+    if (owner.is_disputed)
+      return "the witnesses name different masters: do the listed addresses lead to two clusters?";
     if (const server_address next = witnesses_.address_of(0); !next.host.empty()) {
       return "a Sentinel names " + next.name() +
              " without its run ID, which it learns within 10 s of reaching it" + because;

@@ -55,24 +55,32 @@ void witness_group::poll_soon(core::time_point now) noexcept {
 }
 
 void witness_group::on_report(protocol::topology_report report, core::time_point now) noexcept {
-  for (protocol::announced_master& m : report.masters) {
-    const bool is_known = masters_.contains(m.id);
-    if (!is_known && masters_.size() >= 2 * protocol::cluster_masters_max) continue;
-    known_master& known = masters_[m.id];
-    known.named_at = now;
-    // Witnesses may know one server by different addresses. Changing between them at every poll
-    // would end the connection, so an address is kept until it stops being named.
-    if (m.address == known.address || known.address.host.empty() ||
-        now >= known.address_named_at + settings_.guard.witness_window) {
-      if (!m.address.host.empty()) known = {std::move(m.address), now, now};
-    }
+  const std::uint64_t from = report.reply.from;
+  if (directory_.on_reply(std::move(report.reply))) {
+    for (protocol::announced_master& m : report.masters) note_address(std::move(m), from, now);
+    if (!report.replicas.empty()) replicas_ = std::move(report.replicas);
+    std::erase_if(masters_, [&](const auto& one) {
+      return now >= one.second.named_at + settings_.guard.witness_window;
+    });
   }
-  if (!report.replicas.empty()) replicas_ = std::move(report.replicas);
-  std::erase_if(masters_, [&](const auto& one) {
-    return now >= one.second.named_at + settings_.guard.witness_window;
-  });
-  directory_.on_reply(std::move(report.reply));
   listener_.on_witnesses_changed(now);
+}
+
+// Witnesses may know one server by different addresses. Changing between them at every poll would
+// end the connection, so an address is kept until it stops being named. A master's own word counts
+// least, since it still shows its old IP address after a restart at a new one.
+void witness_group::note_address(protocol::announced_master m, std::uint64_t from,
+                                 core::time_point now) {
+  if (!masters_.contains(m.id) && masters_.size() >= 2 * protocol::cluster_masters_max) return;
+  known_master& known = masters_[m.id];
+  known.named_at = now;
+  if (m.address.host.empty()) return;
+  const bool is_own_word = m.id == from;
+  const bool is_outdated =
+      known.address.host.empty() || now >= known.address_named_at + settings_.guard.witness_window;
+  const bool is_as_good =
+      is_own_word == known.is_own_word ? m.address == known.address : known.is_own_word;
+  if (is_outdated || is_as_good) known = {std::move(m.address), now, now, is_own_word};
 }
 
 void witness_group::review(core::time_point now) noexcept {

@@ -52,8 +52,10 @@ class witness_group final : private timer, private witness_session::listener {
     server_address address;
     core::time_point named_at{};
     core::time_point address_named_at{};
+    bool is_own_word = false;  // only the master itself has named the address
   };
 
+  void note_address(protocol::announced_master m, std::uint64_t from, core::time_point now);
   [[nodiscard]] std::vector<server_address> addresses_to_poll() const;
   void on_time(core::time_point now) noexcept override;
   void on_report(protocol::topology_report report, core::time_point now) noexcept override;

@@ -97,6 +97,7 @@ void witness_session::on_report(const redisReply& reply, core::time_point now) n
   }
   if (!report) return on_failed(explain(reply), now);
   report->reply.sent = polled_at_;
+  report->reply.is_listed = protocol::is_listed(address_, listed());
   if (is_sentinel()) {
     report->reply.from = sentinel_id_;
     report->reply.witnesses = listed().more_addresses.size() + 1;

@@ -6,21 +6,44 @@
 namespace redlock::core {
 
 // V3: a witness counts once, however many addresses lead to it.
-void directory::on_reply(witness_reply reply) {
+bool directory::on_reply(witness_reply reply) {
   check(reply.terms.size() == owners_.size());
+  if (!admit(reply)) return false;
   const auto known = std::ranges::find(replies_, reply.from, &witness_reply::from);
   if (known != replies_.end()) {
-    if (known->sent > reply.sent) return;
+    if (known->sent > reply.sent) return true;
     replies_.erase(known);
   }
   const auto is_older = [&reply](const witness_reply& r) { return r.sent <= reply.sent; };
   const auto place = std::ranges::find_if(replies_, is_older);
   replies_.insert(place, std::move(reply));
+  return true;
+}
+
+// V3: another cluster may have taken over an address. Only a listed address can introduce one.
+bool directory::admit(const witness_reply& reply) {
+  const auto is_named = [&](std::uint64_t id) {
+    return std::ranges::binary_search(reply.node_ids, id);
+  };
+  const auto shared = static_cast<std::size_t>(std::ranges::count_if(master_ids_, is_named));
+  if (!master_ids_.empty() && 2 * shared <= master_ids_.size()) {
+    if (!reply.is_listed || reply.master_ids.empty()) return false;
+    if (!replies_.empty() && reply.sent < replies_.front().sent + window_) {
+      // A node that is joining this cluster knows only some of the masters.
+      if (shared == 0) disputed_until_ = std::max(disputed_until_, reply.sent + window_);
+      return false;
+    }
+  }
+  if (!reply.master_ids.empty()) master_ids_ = reply.master_ids;
+  return true;
 }
 
 void directory::review(time_point now) noexcept {
   while (!replies_.empty() && replies_.back().sent + window_ <= now) replies_.pop_back();
-  for (vote_id v = 0; v < owners_.size(); ++v) review(v, now);
+  for (vote_id v = 0; v < owners_.size(); ++v) {
+    review(v, now);
+    if (now < disputed_until_) owners_[v] = {.of = owners_[v].of, .is_disputed = true};
+  }
 }
 
 void directory::review(vote_id v, time_point now) noexcept {

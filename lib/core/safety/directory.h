@@ -29,6 +29,10 @@ struct witness_reply {
   std::size_t witnesses = 0;  // the listed Sentinels, or the masters with slots that it knows
   std::uint64_t masters = 0;  // identifies the list of those masters
   std::vector<term> terms;    // by vote
+  // These tell clusters apart. The lists are empty for a Sentinel.
+  bool is_listed = false;                      // the node list has the address that was polled
+  std::vector<std::uint64_t> master_ids = {};  // of the masters with slots
+  std::vector<std::uint64_t> node_ids = {};    // of all nodes that it knows, in ascending order
 };
 
 struct ownership {
@@ -36,7 +40,7 @@ struct ownership {
   time_point confirmed_until{};  // V4
   // Enough witnesses besides the owner have named it, in answer to polls sent since then (V6).
   std::optional<time_point> attested_since = {};
-  bool is_disputed = false;  // two majorities name different owners
+  bool is_disputed = false;  // two majorities name different owners, or two clusters reply
 };
 
 class directory {
@@ -45,8 +49,9 @@ class directory {
   directory(std::size_t votes, nanoseconds window, bool owners_witness)
       : window_(window), owners_witness_(owners_witness), owners_(votes) {}
 
-  // Takes effect with the next review(). REQUIRES: it has a term for each vote.
-  void on_reply(witness_reply reply);
+  // Takes effect with the next review(). Returns false if the reply is not from this cluster: the
+  // caller must then ignore its addresses. REQUIRES: it has a term for each vote.
+  bool on_reply(witness_reply reply);
   void review(time_point now) noexcept;
 
   [[nodiscard]] const ownership& owner(vote_id v) const noexcept { return owners_[v]; }
@@ -54,6 +59,7 @@ class directory {
   [[nodiscard]] bool has_replies() const noexcept { return !replies_.empty(); }
 
  private:
+  [[nodiscard]] bool admit(const witness_reply& reply);
   void review(vote_id v, time_point now) noexcept;
   [[nodiscard]] std::optional<ownership> confirm(vote_id v,
                                                  const witness_reply& claim) const noexcept;
@@ -63,6 +69,8 @@ class directory {
   bool owners_witness_;
   std::vector<witness_reply> replies_;  // one for each server, the latest poll first
   std::vector<ownership> owners_;
+  std::vector<std::uint64_t> master_ids_;  // as last reported
+  time_point disputed_until_{};
 };
 
 }  // namespace redlock::core

@@ -68,7 +68,7 @@ clock_change guard::on_sample(const clock_sample& s) noexcept {
   clock_change seen = clock_change::none;
   if (line_ && at_least > *line_ + rise(s.received)) {
     seen = clock_change::forward;
-    note_step(at_least - *ahead_at_least_, s.received);
+    note_step(stepped_, at_least - *ahead_at_least_, s.received);
     line_.reset();
   } else if (ahead_at_least_ && at_most < *ahead_at_least_ - since / rate_bound) {
     seen = clock_change::back;
@@ -82,18 +82,31 @@ clock_change guard::on_sample(const clock_sample& s) noexcept {
   return seen;
 }
 
+// Whether the clock may have stepped unnoticed while a live key was set.
+bool guard::is_unwatched(time_point now) const noexcept {
+  if (!ahead_at_least_ || stepped_ >= watched_since_) return false;
+  return now < watched_since_ + config_.max_ttl;
+}
+
 bool guard::compare(nanoseconds median, time_point now) noexcept {
-  if (!ahead_at_least_) return false;
-  if (stepped_ && *stepped_ >= watched_since_) return false;
-  if (now >= watched_since_ + config_.max_ttl) return false;
+  if (!is_unwatched(now)) return false;
+  suspected_.reset();
   const nanoseconds ahead = *ahead_at_least_ - median;
   if (ahead <= config_.max_clock_offset) return false;
-  note_step(ahead, now);
+  note_step(stepped_, ahead, now);
   return true;
 }
 
-void guard::note_step(nanoseconds by, time_point now) noexcept {
-  stepped_ = now;
+bool guard::compare_alone(nanoseconds wall, time_point now) noexcept {
+  if (!is_unwatched(now) || suspected_ >= watched_since_) return false;
+  const nanoseconds ahead = *ahead_at_least_ - wall;
+  if (ahead <= config_.max_clock_offset) return false;
+  note_step(suspected_, ahead, now);
+  return true;
+}
+
+void guard::note_step(std::optional<time_point>& when, nanoseconds by, time_point now) noexcept {
+  when = now;
   noticed_ = std::max(noticed_, now);
   step_ = by;
 }
@@ -117,6 +130,7 @@ guard::standing guard::vote() const noexcept {
   // Durability does not help where another server may have taken its place (D3).
   if (guards_restarts && promoted_) extend(no_vote_reason::promoted, *promoted_ + longest);
   if (stepped_) extend(no_vote_reason::clock_stepped, *stepped_ + longest);
+  if (suspected_) extend(no_vote_reason::clock_stepped, *suspected_ + longest);
   const time_point verified_until = worst.until;
 
   // N9: by then, every attempt that has a vote from before the event is over.

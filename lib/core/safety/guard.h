@@ -89,6 +89,11 @@ class guard {
   // it after any node's first sample after a gap, for as long as an earlier step could matter.
   [[nodiscard]] bool compare(nanoseconds median, time_point now) noexcept;
 
+  // The same while no other clock was sampled, with the client's wall clock. The next compare()
+  // replaces this verdict.
+  [[nodiscard]] bool compare_alone(nanoseconds wall, time_point now) noexcept;
+  [[nodiscard]] bool is_suspected() const noexcept { return suspected_.has_value(); }
+
   [[nodiscard]] standing vote() const noexcept;
 
   // How far the node's clock is ahead of the client's, at most; empty if never sampled. The median
@@ -104,7 +109,8 @@ class guard {
   }
 
  private:
-  void note_step(nanoseconds by, time_point now) noexcept;
+  [[nodiscard]] bool is_unwatched(time_point now) const noexcept;
+  void note_step(std::optional<time_point>& when, nanoseconds by, time_point now) noexcept;
 
   [[nodiscard]] nanoseconds length() const noexcept;
 
@@ -128,6 +134,7 @@ class guard {
   std::optional<time_point> last_;  // the last sample
   time_point watched_since_{};
   std::optional<time_point> stepped_;
+  std::optional<time_point> suspected_;  // by compare_alone()
   nanoseconds step_{0};
 };
 

@@ -5,7 +5,8 @@
 
 namespace redlock::core {
 
-server_table::server_table(std::size_t entries, const guard_config& config) : config_(config) {
+server_table::server_table(std::size_t entries, const guard_config& config)
+    : config_(config), entries_(entries) {
   for (std::size_t entry = 0; entry < entries; ++entry) add(entry);
 }
 
@@ -126,7 +127,8 @@ void server_table::on_sample(server_id s, const clock_sample& sample, nanosecond
   if (!is_compared_) compare_clocks(wall, now, e);
 }
 
-// D4: with the median of the servers sampled so far or, for a single one, the client's wall clock.
+// D4: with the median of the servers sampled so far. If the node list has one entry, one server can
+// be a quorum (V9), so the client's wall clock stands in until there is a second.
 void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
   offsets_.clear();
   for (server_id s = 0; s < servers_.size(); ++s) {
@@ -134,9 +136,13 @@ void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) 
     if (ahead && latest_of_server(s) == s) offsets_.push_back(*ahead);
   }
   if (offsets_.empty()) return;
-  const nanoseconds median_offset = servers_.size() == 1 ? wall : lower_median(offsets_);
+  const bool is_alone = entries_ == 1 && offsets_.size() == 1;
+  const nanoseconds median_offset = lower_median(offsets_);
   for (server_id s = 0; s < servers_.size(); ++s) {
-    if (servers_[s].guard.compare(median_offset, now)) note_step(s, now, e);
+    guard& one = servers_[s].guard;
+    if (is_alone ? one.compare_alone(wall, now) : one.compare(median_offset, now)) {
+      note_step(s, now, e);
+    }
   }
   // The comparison is repeated after a slow sample: one of 0.8 s could hide a step of 1.7 s.
   is_compared_ = true;

@@ -88,6 +88,11 @@ class server_table {
     return servers_[s].guard.vote();
   }
 
+  // True if its clock is ahead of ours, and no other server has been sampled (D4).
+  [[nodiscard]] bool is_suspected(server_id s) const noexcept {
+    return servers_[s].guard.is_suspected();
+  }
+
   // How far the servers' wall clocks are ahead of the clock of `now`: the median, so that no few
   // wrong ones matter. A server that was never seen counts as having ours, which is `wall` ahead.
   [[nodiscard]] nanoseconds wall_ahead(nanoseconds wall) const noexcept;
@@ -140,6 +145,7 @@ class server_table {
   void note_step(server_id s, time_point now, effects& e) noexcept;
 
   guard_config config_;
+  std::size_t entries_;
   std::vector<record> servers_;
   mutable std::vector<nanoseconds> offsets_;  // room for a median
   bool is_compared_ = false;  // each clock with the others, since the last began to be watched
