@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "core/setting.h"
 
 namespace redlock::core {
@@ -156,6 +158,7 @@ class DirectoryOfACluster : public ::testing::Test {
     witness_reply r{from, now_, true, masters.size(), masters.size(), {owner}};
     r.is_listed = is_listed;
     r.master_ids = r.node_ids = masters;
+    std::ranges::sort(r.node_ids);
     const bool is_accepted = directory_.on_reply(std::move(r));
     directory_.review(now_);
     return is_accepted;
@@ -181,24 +184,20 @@ TEST_F(DirectoryOfACluster, IgnoresAnotherClusterAtAReusedAddress) {
   EXPECT_EQ(confirmed(), 0U);
 }
 
-TEST_F(DirectoryOfACluster, ConfirmsNothingWhileAListedAddressLeadsToAnotherCluster) {
-  EXPECT_FALSE(reply(11, {11, 12, 13}, true));
-  now_ += witness_window - 1ns;
-  poll_ours();
-  EXPECT_TRUE(directory_.owner(0).is_disputed);
-  EXPECT_EQ(confirmed(), 0U);
-  now_ += 1ns;
+TEST_F(DirectoryOfACluster, IsNotDisturbedByAListedNodeThatHasLostItsConfiguration) {
+  EXPECT_TRUE(reply(4, {}, true));
+  EXPECT_TRUE(reply(4, {2}, true));
   poll_ours();
   EXPECT_EQ(confirmed(), 1U);
 }
 
-TEST_F(DirectoryOfACluster, IsNotDisturbedByAListedNodeThatIsStillJoining) {
-  EXPECT_FALSE(reply(4, {}, true));
-  EXPECT_FALSE(reply(4, {2}, true));
-  EXPECT_EQ(confirmed(), 1U);
+TEST_F(DirectoryOfACluster, KeepsItsMastersWhileAForgottenNodeRepliesWithAnOldList) {
+  EXPECT_TRUE(reply(9, {9, 8, 1}, true));
+  EXPECT_TRUE(reply(2, ours, false));
 }
 
 TEST_F(DirectoryOfACluster, FollowsItsMastersAsTheyChange) {
+  directory_.review(now_ += witness_window);  // a pause
   for (const ids& masters : {ids{2, 3, 4}, ids{3, 4, 5}, ids{4, 5, 6}}) {
     EXPECT_TRUE(reply(masters.back(), masters, false));
   }

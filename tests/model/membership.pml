@@ -9,7 +9,6 @@
 mtype:rule = {
   V3_known_cluster,       /* off: every reply is accepted */
   V3_most_known_masters,  /* off: one known master in a reply suffices */
-  V3_new_cluster_listed,  /* off: after a silence, any address may introduce another cluster */
   assume_listed_addresses /* off: the listed address may lead to the other cluster */
 };
 mtype:goal = { follows_changed_cluster };
@@ -22,23 +21,22 @@ mtype:goal = { follows_changed_cluster };
 
 byte ours = FIRST_MASTERS;
 byte node_at[NODES] = { 0, 1, 2, 3, 4 };
-byte known;                 /* the masters in the last accepted reply */
+byte known, earlier;        /* the masters in the last accepted reply, and in a recent one */
 byte polled = only(LISTED); /* addresses */
-bool is_silent = true;      /* no reply was accepted within L */
 
 #define list_of(n) (has(ours, n) -> ours : (only(NODES) - 1) & ~ours)
 #define list list_of(node_at[a])
-#define shares_masters (on(V3_most_known_masters) -> is_majority(list, known) : list & known)
-#define may_introduce (is_silent && (a == LISTED || !on(V3_new_cluster_listed)))
-#define names(a) has(known, node_at[a]) << a
+#define knows(masters) (on(V3_most_known_masters) -> is_majority(list, masters) : list & masters)
+#define is_accepted (a == LISTED || knows(known) || knows(earlier) || !on(V3_known_cluster))
+#define names(a) has(known | earlier, node_at[a]) << a
 
 proctype poll(byte a) {
   do
-  :: d_step { has(polled, a) && (shares_masters || may_introduce || !on(V3_known_cluster)) ->
+  :: d_step { has(polled, a) && is_accepted ->
        require(one_cluster, has(ours, node_at[a]));
        reach(follows_changed_cluster, a != LISTED && known != 0 && known != list);
+       earlier = (known != list -> known : earlier);
        known = list;
-       is_silent = false;
        polled = only(LISTED) | names(1) | names(2) | names(3) | names(4) }
   od
 }
@@ -58,7 +56,7 @@ init {
     }
   }
   do
-  :: is_silent = true
+  :: earlier = 0
   :: d_step { ours == FIRST_MASTERS && node_at[LISTED] != 2 -> remove(ours, 2) }
   od
 }

@@ -8,7 +8,8 @@ namespace redlock::core {
 // V3: a witness counts once, however many addresses lead to it.
 bool directory::on_reply(witness_reply reply) {
   check(reply.terms.size() == owners_.size());
-  if (!admit(reply)) return false;
+  if (!reply.is_listed && !is_from_known_cluster(reply)) return false;
+  if (!reply.master_ids.empty()) last_masters_ = reply.master_ids;
   const auto known = std::ranges::find(replies_, reply.from, &witness_reply::from);
   if (known != replies_.end()) {
     if (known->sent > reply.sent) return true;
@@ -20,30 +21,21 @@ bool directory::on_reply(witness_reply reply) {
   return true;
 }
 
-// V3: another cluster may have taken over an address. Only a listed address can introduce one.
-bool directory::admit(const witness_reply& reply) {
-  const auto is_named = [&](std::uint64_t id) {
-    return std::ranges::binary_search(reply.node_ids, id);
+// V3: another cluster may have taken over an address that a master once had.
+bool directory::is_from_known_cluster(const witness_reply& reply) const noexcept {
+  const auto knows_most = [&reply](const std::vector<std::uint64_t>& masters) {
+    const auto knows = [&reply](std::uint64_t id) {
+      return std::ranges::binary_search(reply.node_ids, id);
+    };
+    return 2 * std::ranges::count_if(masters, knows) > std::ssize(masters);
   };
-  const auto shared = static_cast<std::size_t>(std::ranges::count_if(master_ids_, is_named));
-  if (!master_ids_.empty() && 2 * shared <= master_ids_.size()) {
-    if (!reply.is_listed || reply.master_ids.empty()) return false;
-    if (!replies_.empty() && reply.sent < replies_.front().sent + window_) {
-      // A node that is joining this cluster knows only some of the masters.
-      if (shared == 0) disputed_until_ = std::max(disputed_until_, reply.sent + window_);
-      return false;
-    }
-  }
-  if (!reply.master_ids.empty()) master_ids_ = reply.master_ids;
-  return true;
+  return knows_most(last_masters_) ||
+         std::ranges::any_of(replies_, knows_most, &witness_reply::master_ids);
 }
 
 void directory::review(time_point now) noexcept {
   while (!replies_.empty() && replies_.back().sent + window_ <= now) replies_.pop_back();
-  for (vote_id v = 0; v < owners_.size(); ++v) {
-    review(v, now);
-    if (now < disputed_until_) owners_[v] = {.of = owners_[v].of, .is_disputed = true};
-  }
+  for (vote_id v = 0; v < owners_.size(); ++v) review(v, now);
 }
 
 void directory::review(vote_id v, time_point now) noexcept {

@@ -30,7 +30,7 @@ struct witness_reply {
   std::uint64_t masters = 0;  // identifies the list of those masters
   std::vector<term> terms;    // by vote
   // These tell clusters apart. The lists are empty for a Sentinel.
-  bool is_listed = false;                      // the node list has the address that was polled
+  bool is_listed = true;                       // the node list has the address that was polled
   std::vector<std::uint64_t> master_ids = {};  // of the masters with slots
   std::vector<std::uint64_t> node_ids = {};    // of all nodes that it knows, in ascending order
 };
@@ -40,7 +40,7 @@ struct ownership {
   time_point confirmed_until{};  // V4
   // Enough witnesses besides the owner have named it, in answer to polls sent since then (V6).
   std::optional<time_point> attested_since = {};
-  bool is_disputed = false;  // two majorities name different owners, or two clusters reply
+  bool is_disputed = false;  // two majorities name different owners
 };
 
 class directory {
@@ -59,7 +59,7 @@ class directory {
   [[nodiscard]] bool has_replies() const noexcept { return !replies_.empty(); }
 
  private:
-  [[nodiscard]] bool admit(const witness_reply& reply);
+  [[nodiscard]] bool is_from_known_cluster(const witness_reply& reply) const noexcept;
   void review(vote_id v, time_point now) noexcept;
   [[nodiscard]] std::optional<ownership> confirm(vote_id v,
                                                  const witness_reply& claim) const noexcept;
@@ -69,8 +69,7 @@ class directory {
   bool owners_witness_;
   std::vector<witness_reply> replies_;  // one for each server, the latest poll first
   std::vector<ownership> owners_;
-  std::vector<std::uint64_t> master_ids_;  // as last reported
-  time_point disputed_until_{};
+  std::vector<std::uint64_t> last_masters_;  // outlasts the replies
 };
 
 }  // namespace redlock::core

@@ -305,7 +305,9 @@ class diagnosis {
       case owner_guard::unconfirmed:
         return add(severity::unsafe, "unconfirmed", n,
                    "is not confirmed as the master, and has no vote" + why,
-                   "restore a majority of the witnesses, or wait for the end of a failover");
+                   why.find("two clusters") != why.npos
+                       ? "compare CLUSTER NODES at the listed addresses, and list only one cluster"
+                       : "restore a majority of the witnesses, or wait for the end of a failover");
       case owner_guard::unmarked:
         return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
                    why.find(": ASK ") != why.npos
