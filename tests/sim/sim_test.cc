@@ -187,6 +187,12 @@ TEST(a_waiter, is_not_queued_by_a_look_at_another_node) {  // W10, W13
   EXPECT_FALSE(run_world(world, 8420009079));
 }
 
+TEST(a_late_yes_to_a_reopened_attempt, counts_as_a_won_vote) {  // G7, A4
+  const fault_profile world =
+      turned({}, "nodes=3 clients=4 claims=2 users=3 delay_us=14999 slow=10 fresh=23");
+  EXPECT_FALSE(run_world(world, 18));
+}
+
 TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  // E3, W13
   const fault_profile world =
       turned({},

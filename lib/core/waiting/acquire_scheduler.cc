@@ -310,11 +310,13 @@ void acquire_scheduler::on_finished(request_port& port) noexcept {
 
 // ---- Replies, wake-ups and nodes ----
 
-// G7. Late votes count too. An acquire that no node refuses needs no tie_break.
+// G7. Late votes count too. Most acquires meet no refusal, and need no tie_break.
 void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.what != verb::acquire) return;
   if (!tie_) {
-    if (r.answer == answer::yes || vote_of(r.answer) != vote::no) return;
+    // The round does not record a yes to an earlier attempt.
+    const bool is_late_yes = r.answer == answer::yes && r.to.attempt != attempts();
+    if (!is_late_yes && vote_of(r.answer) != vote::no) return;
     const bool is_first =
         attempts() == reopened_ + 1U || ((repeats_ || reopened_ > 0) && tries_ == 1);
     const nanoseconds timeout = config_->effective_timeout();
