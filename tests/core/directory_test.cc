@@ -146,11 +146,11 @@ TEST(Directory, ConfirmsNeitherOfTwoClustersThatClaimASlot) {
 }
 
 // Masters 1 to 3 are the client's cluster, and its replies have just confirmed `old_term`.
-class DirectoryOfACluster : public ::testing::Test {
+class directory_of_a_cluster : public ::testing::Test {
  protected:
   using ids = std::vector<std::uint64_t>;
 
-  DirectoryOfACluster() { poll_ours(); }
+  directory_of_a_cluster() { poll_ours(); }
 
   // The first master owns the vote.
   bool reply(std::uint64_t from, const ids& masters, bool is_listed) {
@@ -164,18 +164,18 @@ class DirectoryOfACluster : public ::testing::Test {
     return is_accepted;
   }
   void poll_ours() {
-    for (const std::uint64_t from : ours) EXPECT_TRUE(reply(from, ours, from == 1));
+    for (const std::uint64_t from : ours_) EXPECT_TRUE(reply(from, ours_, from == 1));
   }
   [[nodiscard]] std::uint64_t confirmed() const {
     return now_ < directory_.owner(0).confirmed_until ? directory_.owner(0).of.server : 0;
   }
 
-  const ids ours{1, 2, 3};
+  const ids ours_{1, 2, 3};
   time_point now_ = start;
   directory directory_{1, witness_window, true};
 };
 
-TEST_F(DirectoryOfACluster, IgnoresAnotherClusterAtAReusedAddress) {
+TEST_F(directory_of_a_cluster, IgnoresAnotherClusterAtAReusedAddress) {
   EXPECT_FALSE(reply(11, {11}, false));
   EXPECT_EQ(confirmed(), 1U);
   now_ += witness_window;
@@ -184,30 +184,30 @@ TEST_F(DirectoryOfACluster, IgnoresAnotherClusterAtAReusedAddress) {
   EXPECT_EQ(confirmed(), 0U);
 }
 
-TEST_F(DirectoryOfACluster, IsNotDisturbedByAListedNodeThatHasLostItsConfiguration) {
+TEST_F(directory_of_a_cluster, IsNotDisturbedByAListedNodeThatHasLostItsConfiguration) {
   EXPECT_TRUE(reply(4, {}, true));
   EXPECT_TRUE(reply(4, {2}, true));
   poll_ours();
   EXPECT_EQ(confirmed(), 1U);
 }
 
-TEST_F(DirectoryOfACluster, KeepsItsMastersWhileAForgottenNodeRepliesWithAnOldList) {
+TEST_F(directory_of_a_cluster, KeepsItsMastersWhileAForgottenNodeRepliesWithAnOldList) {
   EXPECT_TRUE(reply(9, {9, 8, 1}, true));
-  EXPECT_TRUE(reply(2, ours, false));
+  EXPECT_TRUE(reply(2, ours_, false));
 }
 
-TEST_F(DirectoryOfACluster, FollowsItsMastersAsTheyChange) {
+TEST_F(directory_of_a_cluster, FollowsItsMastersAsTheyChange) {
   directory_.review(now_ += witness_window);  // a pause
   for (const ids& masters : {ids{2, 3, 4}, ids{3, 4, 5}, ids{4, 5, 6}}) {
     EXPECT_TRUE(reply(masters.back(), masters, false));
   }
 }
 
-TEST_F(DirectoryOfACluster, AcceptsARebuiltClusterAtAListedAddress) {
+TEST_F(directory_of_a_cluster, AcceptsARebuiltClusterAtAListedAddress) {
   now_ += witness_window;
   EXPECT_TRUE(reply(11, {11}, true));
   EXPECT_EQ(confirmed(), 11U);
-  EXPECT_FALSE(reply(2, ours, false));
+  EXPECT_FALSE(reply(2, ours_, false));
 }
 
 }  // namespace
