@@ -123,8 +123,16 @@ TEST_F(a_cluster, stays_exclusive_when_two_masters_restart_empty_and_when_all_do
   }
 }
 
-// With one vote, each master is a quorum. The other two answer polls, but their paused script loads
-// keep a new client from sampling their clocks.
+// All masters but the first answer polls, but their paused script loads keep a new client from
+// sampling their clocks.
+void stall_other_handshakes(cluster& nodes, std::chrono::milliseconds period) {
+  for (std::size_t i = 1; i < nodes.size(); ++i) {
+    nodes[i]->require({"SCRIPT", "FLUSH"});
+    nodes[i]->require({"CLIENT", "PAUSE", std::to_string(period.count()), "WRITE"});
+  }
+}
+
+// With one vote, each master is a quorum.
 TEST(a_cluster_with_one_stepped_clock, lets_no_new_client_in_on_that_master_alone) {  // D4, V9
   cluster nodes({.node_timeout = 1h, .each = stepped()});
   nodes.skip_guard();
@@ -137,10 +145,7 @@ TEST(a_cluster_with_one_stepped_clock, lets_no_new_client_in_on_that_master_alon
   const std::string resource(leases.back().resource());
   ASSERT_TRUE(succeeded(leases.back().detach()));
   nodes[0]->step_clock(2min);
-  for (const std::size_t i : {1U, 2U}) {
-    nodes[i]->require({"SCRIPT", "FLUSH"});
-    nodes[i]->require({"CLIENT", "PAUSE", "2000", "WRITE"});
-  }
+  stall_other_handshakes(nodes, 2s);
   lock_manager second(options_for({nodes.uri(1)}));
   EXPECT_TRUE(failed_with(errc::no_quorum, second.acquire(resource)));
 }
@@ -150,6 +155,7 @@ TEST(a_cluster_whose_clocks_are_all_ahead, grants_a_new_clients_first_attempt) {
   for (member& node : nodes) node->step_clock(2min);
   nodes.skip_guard();
   for (int i = 0; i < 20; ++i) {
+    stall_other_handshakes(nodes, 200ms);
     EXPECT_TRUE(succeeded(lock_manager(options_for({nodes.uri(1)})).acquire(std::to_string(i))));
   }
 }

@@ -59,10 +59,11 @@ TEST_F(a_mixed_list, grants_locks_while_one_group_after_the_other_has_no_master)
   }
 }
 
-// The two replicas then are a quorum that lacks every lock.
+// The two replicas then are a quorum that has lost its locks.
 TEST_F(a_mixed_list, stays_exclusive_when_two_groups_fail_over_to_empty_replicas) {
   for (sentinel_group* group : {&first, &second}) {
     group->servers()[0]->require({"FLUSHALL"});
+    ASSERT_TRUE(eventually([&] { return group->servers()[1]->calls("flushall") == 1; }));
     group->servers()[0]->kill();
     group->hasten_failover();
   }

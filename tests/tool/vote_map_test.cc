@@ -92,5 +92,28 @@ TEST(the_polls_of_sentinels, name_the_master_of_the_majority) {
   EXPECT_EQ(table.malformed, std::vector<std::size_t>{2});
 }
 
+// Only m0 is listed. Its own line shows an old address, and another cluster answers at m2's.
+TEST(the_polls_of_a_cluster, give_neither_an_outdated_address_nor_another_cluster) {  // V3
+  const auto poll = [](std::size_t asked, const std::string& lines) {
+    detail::witness_poll p{fake_master(asked), "", {}};
+    p.said.text = lines;
+    return p;
+  };
+  const std::string third = "c m2:6379@1 master - 0 0 3 connected 10923-16383\n";
+  const detail::owner_table table = detail::read_polls(
+      fake_cluster(3), {poll(0,
+                             "a old:6379@1 myself,master - 0 0 1 connected 0-5460\n"
+                             "b m1:6379@1 master - 0 0 2 connected 5461-10922\n" +
+                                 third),
+                        poll(1,
+                             "a m0:6379@1 master - 0 0 1 connected 0-5460\n"
+                             "b m1:6379@1 myself,master - 0 0 2 connected 5461-10922\n" +
+                                 third),
+                        poll(2, "x other:6379@1 myself,master - 0 0 9 connected 0-16383\n")});
+  const detail::owner_table expected = cluster_survey(3).table;
+  EXPECT_EQ(table.masters, expected.masters);
+  EXPECT_EQ(table.owners, expected.owners);
+}
+
 }  // namespace
 }  // namespace redlock::tool

@@ -110,7 +110,7 @@ void deployment::start_task(core::vote_id id, core::time_point now) noexcept {
 bool deployment::is_discovered(const vote& v, core::time_point now) const noexcept {
   if (v.session->address().host.empty()) return !witnesses_.has_fresh();
   if (!v.session->is_up()) return !v.session->is_fresh();
-  // D4: a second clock may clear the first one.
+  // D4: its clock is ahead of ours, but another master's may show that ours is behind.
   if (servers_.is_suspected(v.session->id()) &&
       std::ranges::any_of(sessions_, &node_session::is_fresh)) {
     return false;
@@ -157,8 +157,9 @@ std::string deployment::explain(core::vote_id id, owner_guard why) const {
   const std::string because = failures.empty() ? "" : ": " + failures;
   const bool is_cluster = !witnesses_.slots().empty();
   if (why == owner_guard::unconfirmed) {
-    if (owner.is_disputed)
+    if (owner.is_disputed) {
       return "the witnesses name different masters: do the listed addresses lead to two clusters?";
+    }
     if (const server_address next = witnesses_.address_of(0); !next.host.empty()) {
       return "a Sentinel names " + next.name() +
              " without its run ID, which it learns within 10 s of reaching it" + because;
