@@ -468,7 +468,9 @@ ns operation_checker::deadline() const noexcept {
   const ns late = round_.start + timeout();
   if (adopts_ && !held_once_) return try_end_;
   if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
-  const bool first = attempts_ <= reopened_ + 1 && round_.attempt <= reopened_ + 1;
+  // attempts_ misses those that failed at once, and only a command shows an attempt's number.
+  const core::attempt_id least_number = round_.id != 0 ? round_.attempt : last_attempt_ + 1;
+  const bool first = attempts_ <= reopened_ + 1 && least_number <= reopened_ + 1;
   const ns last = round_.what == core::verb::acquire ? std::min(late, try_end_) : late;
   return limited() && !first ? std::min(last, budget_end()) : last;
 }

@@ -193,6 +193,13 @@ TEST(a_late_yes_to_a_reopened_attempt, counts_as_a_won_vote) {  // G7, A4
   EXPECT_FALSE(run_world(world, 18));
 }
 
+TEST(a_later_attempt_that_is_reopened, ends_with_the_wait_although_it_sent_nothing) {  // G4, A4
+  const fault_profile world = turned({},
+                                     "wait_ms=171 hold_ms=122 delay_us=13125 fresh=41 "
+                                     "fault_gap_ms=22 fault_ms=1 flush_scripts=2 readers=1");
+  EXPECT_FALSE(run_world(world, 45));
+}
+
 TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  // E3, W13
   const fault_profile world =
       turned({},
