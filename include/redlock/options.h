@@ -385,6 +385,11 @@ struct options {
   /// server (rule B4). Turn it off behind a proxy that routes keys by their prefix, or that may get
   /// more shards. The probe cannot detect these, and two clients could hold one lock.
   bool batching = true;
+
+  /// If true, a node that can evict keys has no vote. By default it votes, and has a warning.
+  ///
+  /// Eviction deletes the keys of held locks, so that a lock can get a second holder.
+  bool require_noeviction = false;
 };
 
 /// Chooses the pause between two attempts while other clients hold the lock.

@@ -77,6 +77,8 @@ constexpr std::array table{
     option{"fairness", manager_use, [](all& o, number v) { o.manager.fairness = v.flag(); }},
     option{"wakeups", manager_use, [](all& o, number v) { o.manager.wakeups = v.flag(); }},
     option{"batching", manager_use, [](all& o, number v) { o.manager.batching = v.flag(); }},
+    option{"require_noeviction", manager_use,
+           [](all& o, number v) { o.manager.require_noeviction = v.flag(); }},
 
     option{"ttl_ms", acquire_use | election_use,
            [](all& o, number v) { o.election.ttl = o.lock.ttl = v.time(); }},

@@ -42,6 +42,7 @@ struct settings {
   bool wakeups = true;
   bool batching = true;
   bool read_only_setup = false;
+  bool require_noeviction = false;
   internal_limits limits;
   core::guard_config guard;
   std::string key_prefix;

@@ -275,6 +275,7 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   s.hung_timeout = std::max(o.hung_timeout, o.node_timeout);  // D5
   s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
   s.read_only_setup = o.read_only_setup;
+  s.require_noeviction = o.require_noeviction;
   s.wakeups = o.wakeups;
   s.batching = o.batching;
   s.limits = limits;
