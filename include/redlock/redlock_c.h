@@ -75,7 +75,7 @@ typedef void (*redlock_lease_callback)(void* context, redlock_status status, con
 typedef void (*redlock_leader_callback)(void* context, redlock_status status, const char* message,
                                         redlock_leader* leader);
 
-/// Returns the library's version, such as "0.3.0". The text is static. Any thread.
+/// Returns the library's version, such as "0.4.0". The text is static. Any thread.
 const char* redlock_version(void);
 
 /// Returns a status code's name, such as "held_by_other". The text is static. Any thread.
