@@ -8,8 +8,13 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
 
 redlock_test(platform_test
-  SOURCES inbox_test.cc resolver_test.cc shared_loop_test.cc socket_test.cc
+  SOURCES check_test.cc inbox_test.cc resolver_test.cc shared_loop_test.cc socket_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
+
+# The sanitizers themselves need the system calls that this test takes away.
+if(NOT REDLOCK_SANITIZE)
+  redlock_test(system_failure_test SOURCES system_failure_test.cc LINK redlock::redlock LABEL unit)
+endif()
 
 # The sanitizers and the compiler's own checks may need more than the sources ask for.
 if(NOT REDLOCK_SANITIZE AND CMAKE_NM)

@@ -29,13 +29,21 @@ void worker::put(platform::job j, wake when) {
     }
   }
   // The worker has stopped, but its last jobs may still be running. The new job waits for them.
-  pin_.detach(platform::uv::quiet_thread([q = queue_, late = std::move(j)]() mutable {
-    {
-      std::unique_lock lock(q->mutex);
-      q->emptied.wait(lock, [&] { return q->ended; });
-    }
-    late.run();
-  }));
+  const auto late = std::make_shared<platform::job>(std::move(j));
+  try {
+    pin_.detach(platform::uv::quiet_thread([q = queue_, late] {
+      {
+        std::unique_lock lock(q->mutex);
+        q->emptied.wait(lock, [&] { return q->ended; });
+      }
+      platform::job(std::move(*late)).run();
+    }));
+  } catch (const std::system_error&) {
+    // Many late jobs can use up the threads. The worker's own thread then takes the rest.
+    const std::lock_guard lock(queue_->mutex);
+    if (queue_->ended) throw;
+    queue_->jobs.push_back(std::move(*late));
+  }
 }
 
 void worker::wake_up() noexcept {

@@ -1,5 +1,6 @@
 #include "platform/uv/loop.h"
 
+#include <sys/eventfd.h>
 #include <sys/random.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -26,20 +27,57 @@ void check_libuv() {
                           why.append(uv_version_string()));
 }
 
+void throw_if_failed(int uv_status, const char* call) {
+  if (uv_status != 0) throw std::system_error(-uv_status, std::system_category(), call);
+}
+
+// The first uv_loop_init() of a process aborts if it gets no pipe, and a later one may leak a
+// descriptor when it fails. So this first opens as many as our own loop needs in any case.
+void check_free_descriptors() {
+  std::array<int, 7> probes{};
+  int error = 0;
+  for (int& fd : probes) {
+    fd = ::eventfd(0, EFD_CLOEXEC);
+    if (fd < 0) error = errno;
+  }
+  for (const int fd : probes) {
+    if (fd >= 0) ::close(fd);
+  }
+  if (error != 0) throw std::system_error(error, std::system_category(), "eventfd");
+}
+
+// getrandom() fails if the kernel lacks it or a sandbox forbids it, and can be interrupted while
+// the system boots.
+void check_random_source() {
+  char byte = 0;
+  while (::getrandom(&byte, 1, 0) < 0) {
+    if (errno != EINTR) throw std::system_error(errno, std::system_category(), "getrandom");
+  }
+}
+
 }  // namespace
 
 // Wakes the loop at a time of redlock::clock, sometimes earlier. It uses a timerfd on
 // CLOCK_BOOTTIME (C4), since a uv timer stops while the machine is suspended.
 class loop::alarm {
  public:
-  // Throws std::system_error if the system gives no descriptor.
+  // Throws std::system_error if the system gives no working timer.
   explicit alarm(loop& owner) : loop_(owner) {
     auto poll = std::make_unique<uv_poll_t>();  // while there is no descriptor to be left behind
     fd_ = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
     if (fd_ < 0) throw std::system_error(errno, std::system_category(), "timerfd_create");
+    try {
+      const itimerspec off{};
+      if (timerfd_settime(fd_, 0, &off, nullptr) != 0) {  // set() could not report this
+        throw std::system_error(errno, std::system_category(), "timerfd_settime");
+      }
+      throw_if_failed(uv_poll_init(loop_.uv(), poll.get(), fd_), "uv_poll_init");
+    } catch (...) {
+      ::close(fd_);
+      throw;
+    }
     poll_.reset(poll.release());
     poll_->data = this;
-    util::check(uv_poll_init(loop_.uv(), poll_.get(), fd_) == 0);
     util::check(uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* handle, int, int) {
                   static_cast<alarm*>(handle->data)->on_ring();
                 }) == 0);
@@ -92,12 +130,12 @@ void loop::handle_closer::operator()(uv_prepare_s* handle) const noexcept {
 
 loop::loop(uv_loop_s* users) : uv_(users) {
   check_libuv();
+  check_random_source();
   reserve_standard_descriptors();
   if (uv_ == nullptr) {
     auto fresh = std::make_unique<uv_loop_t>();
-    if (const int error = uv_loop_init(fresh.get()); error != 0) {
-      throw std::system_error(-error, std::system_category(), "uv_loop_init");
-    }
+    check_free_descriptors();
+    throw_if_failed(uv_loop_init(fresh.get()), "uv_loop_init");
     own_.reset(fresh.release());
     uv_ = own_.get();
     shared_ = std::make_unique<shared_loop>(uv_, awake_);
@@ -111,7 +149,7 @@ loop::loop(uv_loop_s* users) : uv_(users) {
     self->begin_event(clock::now());  // first of all, what has run out meanwhile (C4)
     self->mail_->drain();
   });
-  if (error != 0) throw std::system_error(-error, std::system_category(), "uv_async_init");
+  throw_if_failed(error, "uv_async_init");
   wake_.reset(async.release());
 
   iteration_end_.reset(new uv_prepare_t);
@@ -131,7 +169,7 @@ std::chrono::system_clock::time_point loop::wall_now() const noexcept {
 }
 
 void loop::fill_random(std::span<std::uint64_t> words) noexcept {
-  // Up to 256 bytes come whole and without failure once the system is up.
+  // Up to 256 bytes come whole and without failure once check_random_source() has passed.
   util::check(::getrandom(words.data(), words.size_bytes(), 0) ==
               static_cast<ssize_t>(words.size_bytes()));
 }

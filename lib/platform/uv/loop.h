@@ -26,7 +26,7 @@ namespace redlock::platform::uv {
 class loop final : public event_loop {
  public:
   // `users`: the user's loop, or null to make our own. Throws std::system_error if the system gives
-  // no descriptor, or if the process uses an unsuitable libuv.
+  // no descriptor, timer or random bytes, or if the process uses an unsuitable libuv.
   explicit loop(uv_loop_s* users);
   loop(const loop&) = delete;
   loop& operator=(const loop&) = delete;

@@ -4,6 +4,7 @@
 #define REDLOCK_LIB_PLATFORM_UV_THREAD_H
 
 #include <csignal>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -20,7 +21,11 @@ std::thread quiet_thread(F f) {
     const sigset_t* mask;
     ~restore() { pthread_sigmask(SIG_SETMASK, mask, nullptr); }
   } at_end{&before};
-  return std::thread(std::move(f));
+  try {
+    return std::thread(std::move(f));
+  } catch (const std::system_error& e) {
+    throw std::system_error(e.code(), "cannot start a thread");
+  }
 }
 
 }  // namespace redlock::platform::uv

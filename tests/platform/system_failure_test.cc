@@ -1,0 +1,124 @@
+// A failing system call is an error of the manager's constructor, and does not end the process.
+
+#include <dlfcn.h>
+#include <gtest/gtest.h>
+#include <sys/epoll.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/timerfd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <future>
+#include <string_view>
+
+#include "api/runtime/worker.h"
+#include "redlock/lock_manager.h"
+
+namespace redlock {
+namespace {
+
+// On this thread, the named function fails one time, after this many successes.
+thread_local std::string_view failing_call;
+thread_local int successes_left = 0;
+
+bool fails(std::string_view call) {
+  if (call != failing_call || successes_left-- != 0) return false;
+  errno = EPERM;
+  return true;
+}
+
+template <class Function>
+Function* original(Function* /*replacement*/, const char* name) {
+  return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
+}
+
+auto open_descriptors() {
+  return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
+}
+
+std::error_code start_manager() {
+  std::error_code error;
+  try {
+    const lock_manager locks({.nodes = {"unix:/dev/null/none"}, .on_event = [](const event&) {}});
+  } catch (const std::system_error& e) {
+    error = e.code();
+  }
+  failing_call = {};
+  return error;
+}
+
+// This comes first, because libuv opens more descriptors for the first loop of a process.
+TEST(a_new_manager, reports_a_lack_of_descriptors) {
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  rlimit few{0, usual.rlim_max};
+  std::error_code error;
+  do {
+    ++few.rlim_cur;
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &few), 0);
+    error = start_manager();
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
+  } while (error == std::errc::too_many_files_open);
+  EXPECT_FALSE(error) << error.message();
+  EXPECT_GT(few.rlim_cur, 3U);
+}
+
+TEST(a_new_manager, reports_each_failing_system_call_and_leaks_no_descriptor) {
+  ASSERT_FALSE(start_manager());
+  const auto before = open_descriptors();
+  for (const auto& [call, uses] : {std::pair{"getrandom", 1},
+                                   {"timerfd_settime", 1},
+                                   {"epoll_ctl", 3},
+                                   {"pthread_create", 4}}) {
+    for (int successes = 0; successes < uses; ++successes) {
+      failing_call = call;
+      successes_left = successes;
+      EXPECT_EQ(start_manager(), std::errc::operation_not_permitted) << call << successes;
+      EXPECT_EQ(open_descriptors(), before) << call << successes;
+    }
+  }
+}
+
+TEST(a_stopping_worker, runs_a_late_job_itself_if_no_thread_can_be_started) {
+  std::promise<bool> ran_on_worker;
+  std::promise<void> posted;
+  detail::worker w;
+  w.post([until = posted.get_future()] { until.wait(); });
+  w.leave();
+  auto ran = ran_on_worker.get_future();
+  failing_call = "pthread_create";
+  successes_left = 0;
+  EXPECT_NO_THROW(
+      w.post([&w, to = std::move(ran_on_worker)]() mutable { to.set_value(w.is_this_thread()); }));
+  failing_call = {};
+  posted.set_value();
+  EXPECT_TRUE(ran.get());
+}
+
+}  // namespace
+}  // namespace redlock
+
+// These replace the C library's functions in the whole program.
+
+using redlock::fails;
+using redlock::original;
+
+extern "C" ssize_t getrandom(void* buffer, size_t length, unsigned flags) {
+  return fails(__func__) ? -1 : original(getrandom, __func__)(buffer, length, flags);
+}
+
+extern "C" int timerfd_settime(int ufd, int flags, const itimerspec* utmr,
+                               itimerspec* otmr) noexcept {
+  return fails(__func__) ? -1 : original(timerfd_settime, __func__)(ufd, flags, utmr, otmr);
+}
+
+extern "C" int epoll_ctl(int epfd, int op, int fd, epoll_event* event) noexcept {
+  return fails(__func__) ? -1 : original(epoll_ctl, __func__)(epfd, op, fd, event);
+}
+
+extern "C" int pthread_create(pthread_t* newthread, const pthread_attr_t* attr,
+                              void* (*start_routine)(void*), void* arg) noexcept {
+  return fails(__func__) ? errno
+                         : original(pthread_create, __func__)(newthread, attr, start_routine, arg);
+}
