@@ -82,6 +82,7 @@ void use_asio() {
   const auto count = [&](result<lease> r) { granted += r && r->held() ? 1 : 0; };
 
   net::io_context io;
+  CHECK(redlock::async(io, locks.inspect_async("a"), net::use_future).get() && !io.stopped());
   redlock::async(io, locks.acquire_async("a"), count);
   redlock::async(io.get_executor(), locks.acquire_async("b"), count);
   io.run();

@@ -62,6 +62,33 @@ TEST_F(with_asio, a_future_gets_the_result_without_a_running_context) {
   EXPECT_TRUE(succeeded(async(io, held.value().release_async(), asio::use_future).get()));
 }
 
+TEST_F(with_asio, futures_neither_stop_nor_fill_a_context_that_is_not_running) {
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 3; ++i) {
+      EXPECT_TRUE(succeeded(async(io, locks.inspect_async("r"), asio::use_future).get()));
+      EXPECT_FALSE(io.stopped());
+    }
+    EXPECT_EQ(io.run_for(patience), 1U);
+    EXPECT_TRUE(io.stopped());
+    io.restart();
+  }
+}
+
+TEST_F(with_asio, a_handler_on_another_context_does_not_stop_the_io_context) {
+  for (const bool is_called : {true, false}) {
+    {
+      asio::io_context own;
+      // The first lease is still held, so the second acquire is pending when `own` is destroyed.
+      async(io, long_acquire(), asio::bind_executor(own, keep()));
+      if (is_called) own.run_for(patience);
+    }
+    EXPECT_FALSE(io.stopped()) << is_called;
+    io.run_for(patience);
+    EXPECT_TRUE(io.stopped());
+    io.restart();
+  }
+}
+
 TEST_F(with_asio, the_context_has_work_until_the_handler_has_run) {
   lease held = rival.acquire("r").value();
   async(io, long_acquire(), keep());

@@ -163,6 +163,9 @@ class asio_adapter {
           own != nullptr ? handlers_of<decltype(executor)>(own) : handlers_of<Io>(io),
           handlers_of<Io>(tracks_io && io != home ? io : nullptr));
       storage& stored = storage::make(std::forward<From>(handler), executor, io_, tracks_io);
+      // A handler's executor that names no context is separate too, although `home` is `io` then.
+      const bool is_separate = storage::is_posted_directly && tracks_io && io != own;
+      stored.set_separate_io(handlers_of<Io>(is_separate ? io : nullptr));
       if (!pending->keep(stored)) return;
       // If anything throws from here on, the handler must not stay behind as outstanding work.
       const auto abandon = [](pending_handler* p) { p->abandon(); };

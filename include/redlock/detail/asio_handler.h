@@ -47,6 +47,11 @@ class asio_handler final : public asio_outcome<Asio, T> {
 
   [[nodiscard]] const Handler& handler() const noexcept { return handler_; }
 
+  // Names the I/O executor's context, if that has work but will not get the ticket.
+  void set_separate_io(std::shared_ptr<pending_handlers> io) noexcept {
+    separate_io_ = std::move(io);
+  }
+
  private:
   using handler_allocator = decltype(Asio::allocator_of(std::declval<const Handler&>()));
   using allocator =
@@ -78,8 +83,20 @@ class asio_handler final : public asio_outcome<Asio, T> {
   }
   ~asio_handler() = default;
 
+  // An io_context stops when its last work ends, even before its first run(). A queued empty
+  // function defers that until the context runs.
+  void hand_work_to_io() {
+    if constexpr (Asio::template can_post<IoExecutor>) {
+      const auto io = std::exchange(separate_io_, nullptr);
+      if (auto claim = io ? io->claim_placeholder() : nullptr) {
+        Asio::post(io_work_->get_executor(), [held = std::move(claim)] {});
+      }
+    }
+  }
+
   void post(pending_handler::ticket t) override {
     this->wakeup.reset();
+    hand_work_to_io();
     const auto io_work = std::move(io_work_);
     io_work_.reset();
     if constexpr (is_posted_directly) {
@@ -101,6 +118,7 @@ class asio_handler final : public asio_outcome<Asio, T> {
   }
 
   void destroy() noexcept override {
+    hand_work_to_io();
     const Handler last(std::move(handler_));
     free_with(last);
   }
@@ -114,6 +132,7 @@ class asio_handler final : public asio_outcome<Asio, T> {
 
   typename Asio::template work_guard<Executor> work_;
   std::optional<typename Asio::template work_guard<IoExecutor>> io_work_;
+  std::shared_ptr<pending_handlers> separate_io_;
   Handler handler_;
 };
 

@@ -32,9 +32,20 @@ class pending_handlers {
   // Abandons all handlers.
   void close() noexcept;
 
+  // Returns the right to queue an empty function on the context, for that function to own. Null
+  // after close(), or while an earlier one is queued.
+  [[nodiscard]] std::shared_ptr<void> claim_placeholder() {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_ || !placeholder_.expired()) return nullptr;
+    auto claim = std::make_shared<char>();
+    placeholder_ = claim;
+    return claim;
+  }
+
  private:
   std::mutex mutex_;
   std::unordered_set<std::shared_ptr<pending_handler>> handlers_;
+  std::weak_ptr<void> placeholder_;
   bool is_closed_ = false;
 };
 
