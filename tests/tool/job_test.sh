@@ -170,6 +170,45 @@ it_steers_and_terminates_a_daemon_that_it_waits_for() {
   expect_drain 143 a
 }
 
+it_reports_children_that_a_forwarded_signal_ends() {
+  local signal
+  # Each run also needs the one before it to have left its period unused.
+  for signal in HUP QUIT USR1; do
+    start_job 'setsid -f "$WORKER" a' --wait-for-children --once-per 10m
+    await_started a
+    await test ! -e "/proc/$(pid_of cmd)"
+    kill "-$signal" "$holder"
+    expect_exit $((128 + $(kill -l "$signal")))
+  done
+}
+
+it_reports_a_child_that_traps_a_hangup_only_if_it_fails() {
+  local code
+  for code in 0 1; do
+    start_job 'mkfifo idle; (trap "exit '$code'" HUP; echo $BASHPID >a.pid
+      while [ -e a.pid ]; do read -rt 1 <>idle; done) &' --wait-for-children
+    await_started a
+    await test ! -e "/proc/$(pid_of cmd)"
+    kill -HUP "$holder"
+    expect_exit $((code * 129))
+  done
+}
+
+it_reports_killed_children_although_cmd_traps_the_signal() {
+  local signal
+  for signal in HUP TERM QUIT; do
+    start_job 'trap "exit 0" '$signal'; ("$WORKER" a &); "$WORKER" b' --wait-for-children
+    await_started a b
+    kill "-$signal" "$holder"
+    expect_exit $((128 + $(kill -l "$signal")))
+  done
+}
+
+it_ignores_a_helper_that_the_job_itself_kills() {
+  start_job 'kill "$("$WORKER" a >/dev/null & echo $!)"' --wait-for-children
+  expect_exit 0
+}
+
 it_ends_the_whole_job_whatever_it_signals_or_waits_for() {
   local options=(--wait-for-children --signal-command-only)
   start_job 'setsid "$WORKER" a &' "${options[@]}" --max-hold 500ms

@@ -35,6 +35,7 @@ tree_job::tree_job(pid_t command, const job_options& options, std::vector<proces
 }
 
 void tree_job::forward(received_signal signal) {
+  if (is_terminating(signal.number)) forwarded_.insert(signal.number);
   if (status_) return forward_to_rest(signal.number);
   forward_to_command(signal.number, signal.sender == received_signal::terminal);
 }
@@ -46,9 +47,7 @@ void tree_job::forward_to_command(int signal, bool is_from_terminal) {
   const bool with_group =
       (is_from_terminal || !options_.signal_command_only) && !is_suspending(signal);
   signal_command(signal, with_group);
-  if (!is_terminating(signal)) return;
-  was_signalled_ = true;
-  if (!is_stop_request(signal)) return;
+  if (!is_terminating(signal) || !is_stop_request(signal)) return;
   stop_request_ = signal;
   group_has_stop_request_ = with_group;
   signal_command(SIGCONT, with_group);
@@ -66,6 +65,7 @@ void tree_job::forward_to_rest(int signal) {
     const auto sent = std::exchange(terminated_at_, std::nullopt);
     if (sent && clock::now() - *sent <= signal_copy_window) return;
   }
+  if (is_terminating(signal) && is_stop_request(signal)) rest_stop_request_ = signal;
   if (!options_.signal_command_only) return signal_all(signal, 0);
   // The orphans, such as a server that has made itself a daemon, stand in for CMD.
   for (const auto& p : members()) {
@@ -93,10 +93,10 @@ job_state tree_job::update() {
   reap(state);
   const auto is_empty = [this] { return strangers_.empty() ? !has_child() : members().empty(); };
   if (!kill_at_) {
-    if (!options_.wait_for_children || is_empty()) state.status = status_;
+    if (!options_.wait_for_children || is_empty()) state.status = final_status();
     return state;
   }
-  if (is_empty() || (is_stuck && !waits_for_survivors_)) state.status = status_;
+  if (is_empty() || (is_stuck && !waits_for_survivors_)) state.status = final_status();
 
   // SIGKILL is repeated, less and less often, for processes that were forked during a scan.
   const auto left = *kill_at_ - clock::now();
@@ -121,7 +121,22 @@ bool tree_job::was_interrupted(int status) const {
   const bool is_reload = stop_request_ == SIGHUP && options_.wait_for_children;
   if (WIFSIGNALED(status) || (stop_request_ != 0 && !is_reload)) return true;
   const int code = WEXITSTATUS(status);
-  return is_stop_request(code - exit_code::signal_base) || (was_signalled_ && code != 0);
+  return is_stop_request(code - exit_code::signal_base) || (!forwarded_.empty() && code != 0);
+}
+
+// Returns the forwarded signal that cut an orphan's work short, or 0. Other deaths do not count,
+// since scripts often kill their own helpers.
+int tree_job::signal_that_ended(int status) const {
+  const int signal = exit_code_of_child(status) - exit_code::signal_base;
+  if (forwarded_.contains(signal)) return signal;
+  // A stop request that ended CMD makes us terminate the rest.
+  const bool is_ours = kill_at_ && (signal == SIGTERM || signal == SIGKILL);
+  if (is_ours && stop_request_ != 0) return stop_request_;
+  return WIFEXITED(status) && WEXITSTATUS(status) != 0 ? rest_stop_request_ : 0;
+}
+
+std::optional<int> tree_job::final_status() const {
+  return status_ == 0 && cut_short_by_ != 0 ? W_EXITCODE(0, cut_short_by_) : status_;
 }
 
 void tree_job::reap(job_state& state) {
@@ -137,6 +152,8 @@ void tree_job::reap(job_state& state) {
     } else if (is_command) {
       on_command_exit(status);
       state.left_children = !kill_at_;
+    } else if (options_.wait_for_children && cut_short_by_ == 0) {
+      cut_short_by_ = signal_that_ended(status);
     }
   }
 }

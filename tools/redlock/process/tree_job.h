@@ -3,6 +3,7 @@
 #ifndef REDLOCK_TOOLS_TREE_JOB_H
 #define REDLOCK_TOOLS_TREE_JOB_H
 
+#include <set>
 #include <vector>
 
 #include "process/descendants.h"
@@ -42,6 +43,8 @@ class tree_job final : public job {
   [[nodiscard]] bool is_stranger(const process& p) const;
   [[nodiscard]] std::vector<process> members() const;
   [[nodiscard]] bool was_interrupted(int status) const;
+  [[nodiscard]] int signal_that_ended(int status) const;
+  [[nodiscard]] std::optional<int> final_status() const;
   void reap(job_state& state);
   void on_command_exit(int status);
   void forward_to_command(int signal, bool is_from_terminal);
@@ -59,9 +62,11 @@ class tree_job final : public job {
   std::optional<clock::time_point> kill_at_;  // once the job is ending
   // When CMD ended before we had a signal to forward, so that we sent SIGTERM of our own accord.
   std::optional<clock::time_point> terminated_at_;
-  int stop_request_ = 0;  // the last forwarded signal that asks CMD to end
+  std::set<int> forwarded_;    // the terminating signals that we have passed on
+  int stop_request_ = 0;       // the last forwarded signal that asks CMD to end
+  int rest_stop_request_ = 0;  // the same for the remaining processes, after CMD has exited
+  int cut_short_by_ = 0;       // the first forwarded signal that ended a process we wait for
   bool group_has_stop_request_ = false;
-  bool was_signalled_ = false;
   bool waits_for_survivors_ = true;
 };
 
