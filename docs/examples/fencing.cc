@@ -23,7 +23,7 @@ class account {
  public:
   explicit account(const std::string& file) {
     if (sqlite3_open(file.c_str(), &db_) != SQLITE_OK) throw std::runtime_error("no database");
-    run("CREATE TABLE IF NOT EXISTS account (balance INT, fence INT)");
+    run("CREATE TABLE IF NOT EXISTS account (balance INT, fence BIGINT NOT NULL)");
     run("INSERT INTO account SELECT 0, 0 WHERE NOT EXISTS (SELECT * FROM account)");
   }
   account(const account&) = delete;
@@ -31,8 +31,8 @@ class account {
   ~account() { sqlite3_close(db_); }
 
   // Call before reading. Afterwards, writes with a lower fence fail.
-  bool enter(std::uint64_t fence) {
-    const std::string mine = std::to_string(fence);
+  [[nodiscard]] bool enter(std::uint64_t fence) {
+    const std::string mine = checked(fence);
     return run("UPDATE account SET fence = " + mine + " WHERE fence <= " + mine);
   }
 
@@ -46,12 +46,18 @@ class account {
     return found;
   }
 
-  bool write(int balance, std::uint64_t fence) {
+  [[nodiscard]] bool write(int balance, std::uint64_t fence) {
     return run("UPDATE account SET balance = " + std::to_string(balance) +
-               " WHERE fence = " + std::to_string(fence));
+               " WHERE fence = " + checked(fence));
   }
 
  private:
+  // Every unfenced lease has the fence 0, so accepting it would protect nothing.
+  static std::string checked(std::uint64_t fence) {
+    if (fence == 0) throw std::invalid_argument("the lease has no fence: set .fenced = true");
+    return std::to_string(fence);
+  }
+
   // Returns true if the statement changed the row.
   bool run(const std::string& sql) {
     if (sqlite3_exec(db_, sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) {

@@ -15,6 +15,7 @@ docs_test(links ${here}/links_test.sh)
 docs_test(example_testing example_testing)
 if(TARGET redlock_tool)
   docs_test(options ${here}/options_test.sh $<TARGET_FILE:redlock_tool>)
+  docs_test(fencing ${here}/run.sh $<TARGET_FILE:redlock_tool> ${here}/fencing_test.py)
   docs_test(acl ${here}/acl_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_renewal>)
   docs_test(example_partitions
     ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)

@@ -1,4 +1,5 @@
 /* journal FILE: appends five entries to a file that other processes write too, under a fenced lock.
+ * Each line carries its fence, so a reader can skip lines with a lower one than it has seen.
  *
  *     cc -std=c99 journal.c $(pkg-config --cflags --libs redlock-c) -o journal
  */
@@ -9,10 +10,12 @@
 #include <string.h>
 
 static int append(const char* path, const char* what, const redlock_lease* lease) {
+  const uint64_t fence = redlock_lease_fence(lease);
+  if (fence == 0) return 0;                 /* the option "fenced" was not set */
   if (!redlock_lease_held(lease)) return 0; /* check before each effect */
   FILE* file = fopen(path, "a");
   if (file == NULL) return 0;
-  const int written = fprintf(file, "%s %" PRIu64 " c\n", what, redlock_lease_fence(lease));
+  const int written = fprintf(file, "%s %" PRIu64 " c\n", what, fence);
   return fclose(file) == 0 && written > 0;
 }
 

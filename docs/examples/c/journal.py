@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from ctypes import CDLL, byref, c_int64, c_size_t, c_uint64, c_void_p, string_at
 
 lib = CDLL("libredlock-c.so.1")
-lib.redlock_lease_fence.restype = c_uint64
+lib.redlock_lease_fence.restype = c_uint64  # the default would cut it to 32 bits
 lib.redlock_free.restype = None
 
 
@@ -33,10 +33,13 @@ def handle(kind: str, function: str, *arguments: object) -> Iterator[c_void_p]:
 
 
 def append(path: str, what: str, lease: c_void_p) -> None:
+    fence = lib.redlock_lease_fence(lease)
+    if fence == 0:
+        sys.exit('journal.py: the lease has no fence: set the option "fenced"')
     if not lib.redlock_lease_held(lease):  # check before each effect
         sys.exit("journal.py: the lock is lost")
     with open(path, "a", encoding="ascii") as file:
-        file.write(f"{what} {lib.redlock_lease_fence(lease)} python\n")
+        file.write(f"{what} {fence} python\n")
 
 
 def main(path: str) -> None:
