@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/config/bounds.h"
 #include "api/config/validate.h"
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
@@ -99,8 +100,9 @@ void acquire_several(const std::shared_ptr<runtime>& rt, std::vector<std::string
   auto in_order = detail::order_resources(rt->options().key_prefix, std::move(resources));
   if (!in_order) return lease_state::refuse(*rt, w, in_order.error());
   if (in_order->size() > 1 && (!o.owner.empty() || o.permits != 0)) {
-    const char* const why = o.permits != 0 ? "lock_options::permits is for one resource"
-                                           : "lock_options::owner is for one resource";
+    const std::string why =
+        std::string(o.permits != 0 ? "lock_options::permits" : "lock_options::owner") +
+        " is for one resource, but " + std::to_string(in_order->size()) + " were given";
     return lease_state::refuse(*rt, w, {errc::invalid_argument, why});
   }
   start_lease(rt, *std::move(in_order), o, core::lock_mode::exclusive, w);
@@ -111,16 +113,23 @@ void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource
   if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
     return lease_state::refuse(*rt, w, ok.error());
   }
-  const auto reject = [&](const char* why) {
+  const auto reject = [&](const std::string& why) {
     lease_state::refuse(*rt, w, {errc::invalid_argument, why});
   };
   const auto parts = protocol::parse_token(token);
-  if (!parts) return reject("the token is not one that a lease has given");
+  if (!parts) {
+    return reject(
+        "the token must be one that a lease has given (32 hexadecimal digits, then "
+        ".ATTEMPT@CLIENT), but has another form");
+  }
   if (o.fenced) {
     return reject("an adopted lease has no fence: pass the detached lease's fence along yourself");
   }
-  if (!o.owner.empty()) return reject("an adopted lease has no owner");
-  if (o.permits != 0) return reject("a permit is neither detached nor adopted");
+  if (!o.owner.empty()) return reject("lock_options::owner must be empty for adopt(), but is set");
+  if (o.permits != 0) {
+    return reject("lock_options::permits must be 0 for adopt(), but is " +
+                  std::to_string(o.permits));
+  }
   start_lease(rt, {resource}, o, core::lock_mode::exclusive, w,
               {parts->base, parts->attempt, token});
 }
@@ -142,9 +151,8 @@ void release_token(const std::shared_ptr<runtime>& rt, const std::string& resour
   if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
     return rt->deliver(w, ok.error());
   }
-  if (token.empty() || token.size() > token_bytes_max) {
-    return rt->deliver(
-        w, failure(errc::invalid_argument, "the token is empty or has more than 512 bytes"));
+  if (auto ok = detail::check_length("the token", token, 1, token_bytes_max); !ok) {
+    return rt->deliver(w, ok.error());
   }
   post_for_key(rt, resource, w, [rt, token, w](client::driver& driver, const std::string& key) {
     client::lock_session* session = driver.sessions().open(

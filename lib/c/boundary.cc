@@ -25,7 +25,8 @@ void refuse(std::string why) { throw lock_error({errc::invalid_argument, std::mo
 std::string_view text_of(const char* bytes, std::size_t length, std::size_t most,
                          const char* name) {
   if (length > most) {
-    refuse(name + (" has " + std::to_string(length)) + " bytes, more than " + std::to_string(most));
+    refuse(std::string(name) + " must be at most " + std::to_string(most) + " bytes long, but is " +
+           std::to_string(length) + " bytes long");
   }
   return {required(bytes, name), length};
 }

@@ -15,7 +15,7 @@ namespace redlock::c {
 
 template <class T>
 T* required(T* argument, const char* name) {
-  if (argument == nullptr) refuse(name + std::string(" is NULL"));
+  if (argument == nullptr) refuse(name + std::string(" must not be NULL"));
   return argument;
 }
 

@@ -34,11 +34,13 @@ operation<lease> acquire_one(redlock_manager* manager, const char* resource, std
 operation<lease> acquire_set(redlock_manager* manager, const char* const* resources,
                              const std::size_t* lengths, std::size_t count,
                              const redlock_options* given, const redlock_cancel* cancel) {
-  if (count == 0 || count > resources_max) refuse("a set has 1 to 64 resources");
+  if (count == 0 || count > resources_max) {
+    refuse("the number of resources must be between 1 and 64, but is " + std::to_string(count));
+  }
   required(resources, "the array of resources");
   required(lengths, "the array of lengths");
   if (count == 1) return acquire_one(manager, resources[0], lengths[0], given, cancel);
-  if (given != nullptr && given->is_shared) refuse("shared is for one resource");
+  if (given != nullptr && given->is_shared) refuse("shared is for one resource, not for a set");
   std::vector<std::string> names(count);
   for (std::size_t i = 0; i < count; ++i) {
     names[i] = text_of(resources[i], lengths[i], resource_bytes_max, "a resource");

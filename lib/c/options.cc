@@ -19,11 +19,18 @@ struct number {
   const char* name;
   std::int64_t value;
 
+  [[noreturn]] void must_be(const std::string& allowed) const {
+    refuse(std::string(name) + " must be " + allowed + ", but is " + std::to_string(value));
+  }
   [[nodiscard]] std::int64_t up_to(std::int64_t most) const {
-    if (value < 0 || value > most) refuse(name + (" is not 0 to " + std::to_string(most)));
+    if (value < 0) must_be("at least 0");
+    if (value > most) must_be("at most " + std::to_string(most));
     return value;
   }
-  [[nodiscard]] bool flag() const { return up_to(1) != 0; }
+  [[nodiscard]] bool flag() const {
+    if (value != 0 && value != 1) must_be("0 or 1");
+    return value == 1;
+  }
   [[nodiscard]] std::uint32_t count() const {
     return static_cast<std::uint32_t>(up_to(std::numeric_limits<std::uint32_t>::max()));
   }
@@ -89,7 +96,7 @@ constexpr std::array table{
 
     option{"wait_ms", acquire_use,
            [](all& o, number v) {
-             if (v.value < -1) refuse("wait_ms is negative, but not -1 for no limit");
+             if (v.value < -1) v.must_be("-1 (no limit) or at least 0");
              o.lock.wait = v.value == -1 ? wait_forever : v.time();
            }},
     option{"max_attempts", acquire_use, [](all& o, number v) { o.lock.max_attempts = v.count(); }},
@@ -152,7 +159,7 @@ redlock_status redlock_options_set_int(redlock_options* options, const char* nam
                                        char** message) {
   return c::guarded(message, [&]() -> redlock::result<void> {
     const c::option& option = c::find_option(name);
-    if (option.set_int == nullptr) c::refuse(name + std::string(" takes a text"));
+    if (option.set_int == nullptr) c::refuse(name + std::string(" takes a text, not a number"));
     option.set_int(*c::required(options, "the options"), {option.name, value});
     c::note_use(*options, option);
     return {};
@@ -164,7 +171,7 @@ redlock_status redlock_options_set_text(redlock_options* options, const char* na
   return c::guarded(message, [&]() -> redlock::result<void> {
     constexpr std::size_t length_max = std::size_t{1} << 20;
     const c::option& option = c::find_option(name);
-    if (option.set_text == nullptr) c::refuse(name + std::string(" takes a number"));
+    if (option.set_text == nullptr) c::refuse(name + std::string(" takes a number, not a text"));
     option.set_text(*c::required(options, "the options"),
                     c::text_of(value, length, length_max, name));
     c::note_use(*options, option);

@@ -7,6 +7,7 @@
 #include <random>
 #include <vector>
 
+#include "api/config/bounds.h"
 #include "api/lease/lease_state.h"
 #include "api/runtime/virtual_platform.h"
 #include "redlock/testing.h"
@@ -38,8 +39,8 @@ void require(bool holds, const char* message) {
   if (!holds) throw lock_error({errc::invalid_argument, message});
 }
 
-bool is_within_a_day(nanoseconds time) {
-  return time >= nanoseconds{0} && time <= std::chrono::hours{24};
+void require_within_a_day(const char* name, nanoseconds time) {
+  detail::check_duration(name, time, {nanoseconds{0}}, {std::chrono::hours{24}}).value();
 }
 
 // The event loop of one manager. Its options::platform keeps the driver and the network alive.
@@ -174,7 +175,7 @@ class cluster::state final : public detail::virtual_platform,
 };
 
 cluster::cluster(std::size_t nodes) {
-  require(nodes >= 1 && nodes <= nodes_max, "a test cluster needs 1 to 31 nodes");
+  detail::check_count("the size of a test cluster", nodes, 1, nodes_max).value();
   state_ = std::make_shared<state>(nodes);
 }
 
@@ -195,7 +196,7 @@ clock::time_point cluster::now() const noexcept {
 }
 
 void cluster::advance(nanoseconds time) {
-  require(is_within_a_day(time), "cluster::advance() takes 0 to 24 h");
+  require_within_a_day("the time of cluster::advance()", time);
   const std::shared_ptr<state> alive = state_;
   const nanoseconds until = alive->time->now() + time;
   require(until <= std::chrono::years{100}, "the time of a test cluster ends after 100 years");
@@ -226,7 +227,7 @@ void cluster::restart(std::size_t node) {
 }
 
 void cluster::delay(std::size_t node, nanoseconds round_trip) {
-  require(is_within_a_day(round_trip), "cluster::delay() takes 0 to 24 h");
+  require_within_a_day("the round trip of cluster::delay()", round_trip);
   state_->change_node(node, [&] { state_->network.delay(node, round_trip); });
 }
 
@@ -248,8 +249,7 @@ void cluster::lose(const lease& held) {
 }
 
 std::size_t cluster::lose(std::string_view resource) {
-  require(!resource.empty() && resource.size() <= resource_bytes_max,
-          "cluster::lose() takes a resource name of 1 to 4096 bytes");
+  detail::check_length("the resource's name", resource, 1, resource_bytes_max).value();
   const std::shared_ptr<state> alive = state_;
   auto victims = alive->leases_on(resource);
   for (cluster_access::borrowed_lease& victim : victims) alive->lose(victim.handle);

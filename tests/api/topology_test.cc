@@ -86,7 +86,8 @@ TEST(the_options_of_a_cluster, allow_no_brace_in_the_prefix_and_no_quorum_beyond
   const endpoint cluster("redis+cluster://127.0.0.1:1?votes=3");
   const auto refusal = [](const options& o) { return refusal_of([&] { lock_manager{o}; }); };
   EXPECT_NE(refusal({.nodes = {cluster}, .key_prefix = "{app}:"}).find("brace"), std::string::npos);
-  EXPECT_NE(refusal({.nodes = {cluster}, .quorum = 1}).find("not 2 to 3"), std::string::npos);
+  EXPECT_NE(refusal({.nodes = {cluster}, .quorum = 1}).find("between 2 and 3, but is 1"),
+            std::string::npos);
   endpoint without_votes = cluster;
   without_votes.votes = 0;
   EXPECT_NE(refusal({.nodes = {without_votes}}).find("votes=3"), std::string::npos);

@@ -172,20 +172,21 @@ TEST(ValidateLock, SaysWhichNumbersDoNotGoTogether) {
             "invalid argument: lock_options::stop_margin of 7 s leaves no room for automatic "
             "renewal: with a ttl of 10 s, at most 6564 ms");
   EXPECT_EQ(words_for([](setup& s) { s.one.stop_margin = 12s; }),
-            "invalid argument: lock_options::ttl of 10 s leaves 9898 ms after the allowance for "
-            "clock drift (1 % and 2 ms), not more than 12 s (stop_margin)");
+            "invalid argument: lock_options::ttl must leave more than 12 s (stop_margin) after the "
+            "allowance for clock drift (1 % and 2 ms), but 10 s leaves 9898 ms");
   EXPECT_EQ(words_for([](setup& s) { s.one.ttl = 1ms; }),
-            "invalid argument: lock_options::ttl of 1 ms leaves 0 s after the allowance for clock "
-            "drift (1 % and 2 ms), not more than 1 ms (min_validity)");
+            "invalid argument: lock_options::ttl must leave more than 1 ms (min_validity) after "
+            "the allowance for clock drift (1 % and 2 ms), but 1 ms leaves 0 s");
   EXPECT_EQ(words_for([](setup& s) {
               s.all.drift_factor = 0;
               s.one.ttl = 3ms;
               s.one.min_validity = 0ns;
             }),
-            "invalid argument: lock_options::ttl of 3 ms leaves no room for automatic renewal");
+            "invalid argument: lock_options::ttl must stay valid beyond its automatic renewal "
+            "after 1 ms, but 3 ms leaves 1 ms after the allowance for clock drift");
   EXPECT_EQ(words_for([](setup& s) { s.one.renewal = renewal::every(100us); }),
-            "invalid argument: lock_options::renewal at 100 us is not from 1 ms to before the stop "
-            "signal, at 9898 ms (ttl less drift and stop_margin)");
+            "invalid argument: the interval of lock_options::renewal must be at least 1 ms and "
+            "below 9898 ms (ttl less drift and stop_margin), but is 100 us");
 }
 
 // 65 % of the ttl, as the message has it.

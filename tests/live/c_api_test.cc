@@ -212,9 +212,12 @@ TEST_F(the_c_api, refuses_null_handles_bad_lengths_and_wrong_options) {
   refused(redlock_options_set_int(o.get(), nullptr, 1, &message), "NULL");
   refused(redlock_options_set_int(o.get(), "ttl", 1, &message), "unknown option: ttl");
   refused(redlock_options_set_int(o.get(), "redis://:secret@h", 1, &message), "unknown option");
-  refused(redlock_options_set_int(o.get(), "ttl_ms", INT64_MAX, &message), "ttl_ms is not 0 to");
-  refused(redlock_options_set_int(o.get(), "wait_ms", -2, &message), "not -1");
-  refused(redlock_options_set_int(o.get(), "fenced", 2, &message), "fenced is not 0 to 1");
+  refused(redlock_options_set_int(o.get(), "ttl_ms", INT64_MAX, &message),
+          "ttl_ms must be at most");
+  refused(redlock_options_set_int(o.get(), "wait_ms", -2, &message),
+          "must be -1 (no limit) or at least 0, but is -2");
+  refused(redlock_options_set_int(o.get(), "fenced", 2, &message),
+          "fenced must be 0 or 1, but is 2");
   refused(redlock_options_set_int(o.get(), "owner", 1, &message), "takes a text");
   refused(redlock_options_set_text(o.get(), "ttl_ms", "1", 1, &message), "takes a number");
   refused(redlock_options_set_text(o.get(), "owner", nullptr, 1, &message), "NULL");
@@ -237,7 +240,7 @@ TEST_F(the_c_api, refuses_null_handles_bad_lengths_and_wrong_options) {
   refused(redlock_acquire_set(locks, nullptr, nullptr, 2, nullptr, nullptr, &none, &message),
           "NULL");
   refused(redlock_acquire_set(locks, nullptr, nullptr, 65, nullptr, nullptr, &none, &message),
-          "64");
+          "between 1 and 64, but is 65");
   refused(redlock_manager_close(nullptr, &message), "NULL");
   refused(redlock_cancel_request(nullptr, &message), "NULL");
   refused(redlock_lease_why(nullptr, &message), "NULL");

@@ -55,15 +55,15 @@ TEST_F(cluster_setup, refuses_options_that_it_cannot_serve) {
 }
 
 TEST_F(cluster_setup, refuses_numbers_out_of_range) {
-  expect_refused("1 to 31", [] { const cluster none(0); });
-  expect_refused("1 to 31", [] { const cluster many(32); });
+  expect_refused("between 1 and 31", [] { const cluster none(0); });
+  expect_refused("between 1 and 31", [] { const cluster many(32); });
   expect_refused("0 to 2, not 3", [&] { nodes.stop(3); });
   expect_refused("0 to 2, not 3", [&] { nodes.start(3); });
   expect_refused("0 to 2, not 3", [&] { nodes.restart(3); });
   expect_refused("0 to 2, not 3", [&] { nodes.delay(3, 1ms); });
   for (const nanoseconds time : {-1ns, 24h + 1ns, nanoseconds::max()}) {
-    expect_refused("0 to 24 h", [&] { nodes.advance(time); });
-    expect_refused("0 to 24 h", [&] { nodes.delay(0, time); });
+    expect_refused("between 0 s and 24 h", [&] { nodes.advance(time); });
+    expect_refused("between 0 s and 24 h", [&] { nodes.delay(0, time); });
   }
   expect_refused("100 years", [] {
     cluster idle;

@@ -318,6 +318,9 @@ it_refuses_a_wrong_command_line() {
   expect 64 run r --policy none -- true
   expect 64 run r --node 'redis://host:none' -- true
   expect 64 run r --ttl 2m -- true
+  says '--shared is for one RESOURCE, but 2 were given' run --shared a b -- true
+  says '--hold-at-least must be at most --max-hold .1s., but is 2s' \
+    run --max-hold 1s --hold-at-least 2s r -- true
   says 'unknown subcommand walk' walk r -- true
   says 'put -- before the command' run r true
   says 'put -- before the command' run --resource=r sh -c true

@@ -231,7 +231,7 @@ it_speaks_of_options_and_names_the_resource() {
   exits 64 "$redlock" run --stop-margin 9s r -- true || fail "a margin that leaves no renewal"
   expect_line "$scratch/exits.err" '^redlock: r: .*--stop-margin of 9 s leaves no room for .*, at most 6564 ms$'
   exits 64 "$redlock" run --stop-margin 10s r -- true || fail "a margin that leaves no validity"
-  expect_line "$scratch/exits.err" '^redlock: r: .*--ttl of 10 s .*, not more than 10 s \(--stop-margin\)$'
+  expect_line "$scratch/exits.err" '^redlock: r: .*--ttl must leave more than 10 s \(--stop-margin\) .*, but 10 s leaves'
   ! contains "$scratch/exits.err" options:: || fail "$(cat "$scratch/exits.err")"
   exits 64 renew r no-token || fail "a token that is none"
 }

@@ -68,7 +68,9 @@ void check_host(std::string_view host, bool is_ipv6) {
     reject_uri("the host has white space in it: separate nodes by commas");
   }
   if (util::leading_quote(rest) != 0) reject_uri("the host has a quote in it");
-  reject_uri("the host has a character that is not valid in a host name");
+  reject_uri(
+      "the host has a character that is not valid in a host name: use letters, digits, '.', '_' "
+      "and, except at the start, '-'");
 }
 
 // Only a URI with a scheme may leave the host or the port empty.
@@ -143,9 +145,12 @@ void parse_unix(endpoint& e, std::string_view rest, bool has_authority) {
   }
   const std::string_view query = take_after(rest, '?');
   e.unix_path = percent_decode(rest, "path");
-  if (!e.unix_path.starts_with('/')) reject_uri("the path of a unix socket must be absolute");
+  if (!e.unix_path.starts_with('/')) {
+    reject_uri("the path of a unix socket must be absolute, but does not start with '/'");
+  }
   if (e.unix_path.size() > unix_path_bytes_max) {
-    reject_uri("the path of a unix socket has more than 107 bytes");
+    reject_uri("the path of a unix socket must be at most 107 bytes long, but is " +
+               std::to_string(e.unix_path.size()) + " bytes long");
   }
   if (e.unix_path.find('\0') != std::string::npos) reject_uri("the path has a zero byte in it");
   detail::apply_parameters(e, query, {});

@@ -165,7 +165,10 @@ std::string_view without_array_brackets(std::string_view list) {
 }
 
 void append_nodes(std::vector<endpoint>& nodes, std::string_view list, int depth) {
-  if (depth > quote_depth_max) reject_list("there are too many nested quotes");
+  if (depth > quote_depth_max) {
+    reject_list("there are too many nested quotes: the limit is " +
+                std::to_string(quote_depth_max));
+  }
   list = without_array_brackets(util::trim_blanks(list));
   // An empty entry is often an unset shell variable, and skipping it would change the quorum.
   constexpr const char* empty_entry = "the entry is empty: the host is missing";

@@ -16,7 +16,10 @@ bool is_visible_text(std::string_view text) {
 
 std::string addresses_error(const endpoint& e) {
   if (!e.unix_path.empty()) return "Sentinel and Cluster need TCP addresses, not a unix socket";
-  if (e.more_addresses.size() >= nodes_max) return "there are more than 30 addr parameters";
+  if (e.more_addresses.size() >= nodes_max) {
+    return "a node may have at most 30 addr parameters, but has " +
+           std::to_string(e.more_addresses.size());
+  }
   std::vector<server_address> all = e.more_addresses;
   all.push_back({e.host, e.port});
   for (server_address& one : all) {
@@ -38,8 +41,12 @@ std::string sentinel_error(const endpoint& e) {
   if (e.master_name.empty())
     return "the group's name is missing: " +
            std::string(topology_forms.substr(0, topology_forms.find(',')));
-  if (!is_visible_text(e.master_name) || e.master_name.size() > group_name_bytes_max) {
-    return "the group's name has white space, a control character or more than 256 bytes";
+  if (!is_visible_text(e.master_name)) {
+    return "the group's name must not contain white space or a control character";
+  }
+  if (e.master_name.size() > group_name_bytes_max) {
+    return "the group's name must be at most 256 bytes long, but is " +
+           std::to_string(e.master_name.size()) + " bytes long";
   }
   if (!e.sentinel_username.empty() && e.sentinel_password.empty()) {
     return "sentinel_username needs a sentinel_password";
@@ -66,7 +73,8 @@ std::string topology_error(const endpoint& e) {
   if (e.votes != 1 && e.votes != 3) {
     return std::string(votes_rule) + ", as in redis+cluster://SEED:6379?addr=SEED2:6379&votes=3";
   }
-  return e.database == 0 ? "" : "a Cluster has only database 0";
+  if (e.database == 0) return {};
+  return "a Cluster has only database 0, but the node asks for " + std::to_string(e.database);
 }
 
 std::string topology_error(const options& o) {

@@ -63,8 +63,13 @@ std::string percent_decode(std::string_view text, std::string_view what) {
 int uri_number(std::string_view text, std::string_view what, int min, int max) {
   const auto n = util::number_in<int>(text);
   if (!n || *n < min || *n > max) {
-    reject_uri(std::string(what) + " is not a number from " + std::to_string(min) + " to " +
-               std::to_string(max));
+    // The text may be part of a password, so the message only describes it.
+    const char* given = "is larger";
+    if (text.find_first_not_of("0123456789") != text.npos) given = "has other characters";
+    if (n && *n < min) given = "is smaller";
+    if (text.empty()) given = "is empty";
+    reject_uri(std::string(what) + " must be a number from " + std::to_string(min) + " to " +
+               std::to_string(max) + ", but " + given);
   }
   return *n;
 }

@@ -9,6 +9,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "api/config/bounds.h"
 #include "api/config/password_file.h"
 #include "api/config/topology.h"
 #include "api/config/ttl_limit.h"
@@ -32,29 +33,26 @@ constexpr std::size_t default_max_locks = 100'000;
 
 failure wrong(std::string what) { return {errc::invalid_argument, std::move(what)}; }
 
-// Formats in the largest unit that gives a whole number: "10 s", "9898 ms".
-std::string shown(nanoseconds t) {
-  struct unit {
-    std::int64_t nanoseconds;
-    const char* name;
-  };
-  for (const unit u : {unit{1'000'000'000, " s"}, unit{1'000'000, " ms"}, unit{1'000, " us"}}) {
-    if (t.count() % u.nanoseconds == 0) return std::to_string(t.count() / u.nanoseconds) + u.name;
-  }
-  return std::to_string(t.count()) + " ns";
-}
-
-// 0.01 is "1 %".
-std::string percent(double factor) {
+std::string decimal(double number, int digits) {
   std::array<char, 32> text{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), factor * 100,
-                                 std::chars_format::general, 6)
+  const auto end = std::to_chars(text.data(), text.data() + text.size(), number,
+                                 std::chars_format::general, digits)
                        .ptr;
-  return std::string(text.data(), end) + " %";
+  return {text.data(), end};
 }
 
-bool within(nanoseconds t, nanoseconds least, nanoseconds most) noexcept {
-  return t >= least && t <= most;
+struct duration_rule {
+  const char* name;
+  nanoseconds given;
+  time_bound least = {shortest};
+  time_bound most = {longest};
+};
+
+result<void> check_durations(std::initializer_list<duration_rule> rules) {
+  for (const duration_rule& r : rules) {
+    if (auto ok = check_duration(r.name, r.given, r.least, r.most); !ok) return ok;
+  }
+  return {};
 }
 
 std::string host_and_pid() {
@@ -78,26 +76,29 @@ bool is_reserved(std::string_view key) noexcept {
 
 result<void> check_node(const endpoint& e, bool has_password_source) {
   static constexpr std::string_view blanks(" \t\r\n\0", 5);
-  if (e.unix_path.empty() && e.host.empty()) return wrong("a node has neither host nor path");
+  if (e.unix_path.empty() && e.host.empty()) {
+    return wrong("a node needs an address, but has neither host nor path");
+  }
   if (e.host.find_first_of(blanks) != std::string::npos) {
     return wrong("the host of " + e.name() + " has white space in it");
   }
   if (!e.unix_path.empty() && e.unix_path[0] != '/') {
-    return wrong("the path of a unix socket must be absolute");
+    return wrong("the path of a unix socket must be absolute, but is relative");
   }
   if (e.unix_path.find('\0') != std::string::npos) {
     return wrong("the path of a unix socket has a zero byte in it");
   }
-  if (e.unix_path.empty() && e.port == 0) return wrong("the port of " + e.name() + " is 0");
-  if (e.unix_path.size() > unix_path_bytes_max) {
-    return wrong("the path of a unix socket has more than 107 bytes");
+  if (e.unix_path.empty() && e.port == 0) {
+    return must_be("the port of " + e.name(), "between 1 and 65535", "0");
   }
   if (!e.username.empty() && e.password.empty() && !has_password_source) {
     return wrong("the node " + e.name() +
                  " has a user name and no password: write user:password@ or :password@");
   }
-  if (e.database < 0) return wrong("the database of " + e.name() + " is negative");
-  return {};
+  if (e.database < 0) {
+    return must_be("the database of " + e.name(), "at least 0", std::to_string(e.database));
+  }
+  return check_length("the path of a unix socket", e.unix_path, 0, unix_path_bytes_max);
 }
 
 // Another database of the same server is the same server (rule D1).
@@ -113,17 +114,20 @@ result<void> check_distinct(const std::vector<endpoint>& nodes) {
 
 std::string too_short(const core::lock_config& c, nanoseconds validity) {
   const bool margin = c.stop_margin >= c.min_validity;
-  return "lock_options::ttl of " + shown(c.ttl) + " leaves " +
-         shown(std::max(validity, nanoseconds{0})) + " after the allowance for clock drift (" +
-         percent(c.drift_factor) + " and 2 ms), not more than " +
+  return "lock_options::ttl must leave more than " +
          (margin ? shown(c.stop_margin) + " (stop_margin)"
-                 : shown(c.min_validity) + " (min_validity)");
+                 : shown(c.min_validity) + " (min_validity)") +
+         " after the allowance for clock drift (" + decimal(c.drift_factor * 100, 6) +
+         " % and 2 ms), but " + shown(c.ttl) + " leaves " +
+         shown(std::max(validity, nanoseconds{0}));
 }
 
 std::string no_room_to_renew(const core::lock_config& c, nanoseconds validity) {
   const nanoseconds room = validity - c.renew_every;  // for a stop_margin below it
   if (room <= nanoseconds{0}) {
-    return "lock_options::ttl of " + shown(c.ttl) + " leaves no room for automatic renewal";
+    return "lock_options::ttl must stay valid beyond its automatic renewal after " +
+           shown(c.renew_every) + ", but " + shown(c.ttl) + " leaves " + shown(validity) +
+           " after the allowance for clock drift";
   }
   return "lock_options::stop_margin of " + shown(c.stop_margin) +
          " leaves no room for automatic renewal: with a ttl of " + shown(c.ttl) + ", at most " +
@@ -131,9 +135,9 @@ std::string no_room_to_renew(const core::lock_config& c, nanoseconds validity) {
 }
 
 std::string bad_interval(const core::lock_config& c, nanoseconds validity) {
-  return "lock_options::renewal at " + shown(c.renew_every) +
-         " is not from 1 ms to before the stop signal, at " + shown(validity - c.stop_margin) +
-         " (ttl less drift and stop_margin)";
+  return "the interval of lock_options::renewal must be at least 1 ms and below " +
+         shown(validity - c.stop_margin) + " (ttl less drift and stop_margin), but is " +
+         shown(c.renew_every);
 }
 
 result<void> check_tls(const options& o) {
@@ -160,9 +164,7 @@ result<void> check_tls(const options& o) {
 
 result<void> check_permits(const lock_options& o, core::lock_mode mode) {
   if (o.permits == 0) return {};
-  if (o.permits > permits_max) {
-    return wrong("lock_options::permits is " + std::to_string(o.permits) + ", above 64");
-  }
+  if (auto ok = check_count("lock_options::permits", o.permits, 0, permits_max); !ok) return ok;
   if (mode == core::lock_mode::shared) {
     return wrong("lock_options::permits is for acquire(): readers share without a limit");
   }
@@ -184,8 +186,8 @@ milliseconds guarded_ttl_of(const options& o) {
 }
 
 result<void> check_ttl(const options& o, nanoseconds ttl, const char* name = "lock_options::ttl") {
-  if (ttl <= nanoseconds{0}) return wrong(name + std::string(" is not above 0"));
   const nanoseconds most = max_ttl_of(o);
+  if (ttl <= nanoseconds{0}) return must_be(name, "above 0 and at most " + shown(most), shown(ttl));
   if (ttl <= most) return {};
   const std::string above = name + (" is " + shown(ttl)) + ", above ";
   if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
@@ -198,6 +200,52 @@ std::size_t node_count_of(const options& o) {
 }
 std::size_t majority_of(const options& o) { return node_count_of(o) / 2 + 1; }  // G1
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
+
+result<void> check_quorum(const options& o) {
+  if (quorum_of(o) >= majority_of(o) && quorum_of(o) <= node_count_of(o)) return {};
+  return must_be(
+      "options::quorum",
+      "between " + std::to_string(majority_of(o)) + " and " + std::to_string(node_count_of(o)),
+      std::to_string(o.quorum) +
+          (o.quorum < majority_of(o) ? ": fewer than a majority would let two holders in" : ""));
+}
+
+result<void> check_ranges(const options& o) {
+  constexpr std::size_t locks_max = 10'000'000;
+  if (!std::isfinite(o.drift_factor) || o.drift_factor < 0 || o.drift_factor > 0.5) {
+    return must_be("options::drift_factor", "between 0 and 0.5", decimal(o.drift_factor, 15));
+  }
+  for (const result<void>& ok :
+       {check_count("options::max_locks", o.max_locks, 1, locks_max),
+        check_count("options::max_leases", o.max_leases, 1, locks_max),
+        check_length("options::client_name", o.client_name, 0, client_name_bytes_max),
+        check_length("options::key_prefix", o.key_prefix, 0, resource_bytes_max)}) {
+    if (!ok) return ok;
+  }
+  return check_durations({{"options::node_timeout", o.node_timeout},
+                          {"options::connect_timeout", o.connect_timeout},
+                          {"options::hung_timeout", o.hung_timeout},
+                          {"options::max_ttl", o.max_ttl, {shortest}, {hold_longest}},
+                          {"options::max_clock_offset", o.max_clock_offset},
+                          {"options::long_wait", o.long_wait}});
+}
+
+result<void> check_ranges(const lock_options& o) {
+  constexpr nanoseconds zero{0};
+  for (const auto& [name, given] : {std::pair{"lock_options::wait", o.wait},
+                                    {"lock_options::min_validity", o.min_validity},
+                                    {"lock_options::stop_margin", o.stop_margin}}) {
+    if (given < zero) return must_be(name, "at least 0", shown(given));
+  }
+  if (auto ok = check_length("lock_options::owner", o.owner, 0, owner_bytes_max); !ok) return ok;
+  return check_durations(
+      {{"lock_options::retry_delay", o.retry_delay},
+       {"lock_options::retry_max", o.retry_max, {o.retry_delay, "retry_delay"}},
+       {"lock_options::spin_interval", o.spin_interval},
+       {"lock_options::spin_budget", o.spin_budget, {zero}},
+       {"lock_options::long_hold", o.long_hold, {zero}},
+       {"lock_options::short_hold", o.short_hold, {zero}, {o.long_hold, "long_hold"}}});
+}
 
 core::lock_config common_config_of(const options& all, const client::internal_limits& limits) {
   core::lock_config config;
@@ -216,7 +264,8 @@ core::lock_config common_config_of(const options& all, const client::internal_li
 
 result<client::settings> settings_of(const options& o, const client::internal_limits& limits) {
   if (o.nodes.empty() || o.nodes.size() > nodes_max) {
-    return wrong("options::nodes has " + std::to_string(o.nodes.size()) + " nodes, not 1 to 31");
+    return wrong("options::nodes must have 1 to 31 nodes, but has " +
+                 std::to_string(o.nodes.size()));
   }
   if (std::string what = topology_error(o); !what.empty()) return wrong(std::move(what));
   const bool has_password_source = o.credentials || !o.password_file.empty();
@@ -224,49 +273,12 @@ result<client::settings> settings_of(const options& o, const client::internal_li
     if (auto ok = check_node(e, has_password_source); !ok) return ok.error();
   }
   if (o.credentials && !o.password_file.empty()) {
-    return wrong("options::credentials and options::password_file are both given");
+    return wrong("options::credentials and options::password_file are both given: set only one");
   }
   if (auto ok = check_tls(o); !ok) return ok.error();
   if (auto ok = check_distinct(o.nodes); !ok) return ok.error();
-  if (o.quorum != 0 && (o.quorum < majority_of(o) || o.quorum > node_count_of(o))) {
-    return wrong(
-        "options::quorum is " + std::to_string(o.quorum) + ", not " +
-        std::to_string(majority_of(o)) + " to " + std::to_string(node_count_of(o)) +
-        (o.quorum < majority_of(o) ? ": fewer than a majority would let two holders in" : ""));
-  }
-  if (!within(o.node_timeout, shortest, longest)) {
-    return wrong("options::node_timeout is not 1 ms to 1 h");
-  }
-  if (!within(o.connect_timeout, shortest, longest)) {
-    return wrong("options::connect_timeout is not 1 ms to 1 h");
-  }
-  if (!within(o.hung_timeout, shortest, longest)) {
-    return wrong("options::hung_timeout is not 1 ms to 1 h");
-  }
-  if (!std::isfinite(o.drift_factor) || o.drift_factor < 0 || o.drift_factor > 0.5) {
-    return wrong("options::drift_factor is not 0 to 0.5");
-  }
-  if (!within(o.max_ttl, shortest, hold_longest)) {
-    return wrong("options::max_ttl is not 1 ms to 365 days");
-  }
-  if (!within(o.max_clock_offset, shortest, longest)) {
-    return wrong("options::max_clock_offset is not 1 ms to 1 h");
-  }
-  if (!within(o.long_wait, shortest, longest)) {
-    return wrong("options::long_wait is not 1 ms to 1 h");
-  }
-  if (o.max_locks < 1 || o.max_locks > 10'000'000) {
-    return wrong("options::max_locks is not 1 to 10,000,000");
-  }
-  if (o.max_leases < 1 || o.max_leases > 10'000'000) {
-    return wrong("options::max_leases is not 1 to 10,000,000");
-  }
-  if (o.client_name.size() > client_name_bytes_max) {
-    return wrong("options::client_name has more than 256 bytes");
-  }
-  if (o.key_prefix.size() > resource_bytes_max) {
-    return wrong("options::key_prefix has more than 4,096 bytes");
-  }
+  if (auto ok = check_quorum(o); !ok) return ok.error();
+  if (auto ok = check_ranges(o); !ok) return ok.error();
   client::settings s;
   s.nodes = o.nodes;
   s.quorum = quorum_of(o);
@@ -304,33 +316,14 @@ result<client::settings> settings_of(const options& o, const client::internal_li
 result<core::lock_config> config_of(const options& all, const lock_options& one,
                                     core::lock_mode mode, const client::internal_limits& limits) {
   if (auto ok = check_ttl(all, one.ttl); !ok) return ok.error();
-  if (one.wait < nanoseconds{0}) return wrong("lock_options::wait is negative");
-  if (!within(one.retry_delay, shortest, longest)) {
-    return wrong("lock_options::retry_delay is not 1 ms to 1 h");
+  if (auto ok = check_ranges(one); !ok) return ok.error();
+  if (one.policy == retry_policy::custom && one.retry_pause == nullptr) {
+    return must_be("lock_options::retry_pause", "set for retry_policy::custom", "null");
   }
-  if (!within(one.retry_max, one.retry_delay, longest)) {
-    return wrong("lock_options::retry_max is not retry_delay to 1 h");
+  if (one.policy != retry_policy::custom && one.retry_pause != nullptr) {
+    return must_be("lock_options::retry_pause", "null without retry_policy::custom", "set");
   }
-  if (!within(one.spin_interval, shortest, longest)) {
-    return wrong("lock_options::spin_interval is not 1 ms to 1 h");
-  }
-  if (!within(one.spin_budget, nanoseconds{0}, longest)) {
-    return wrong("lock_options::spin_budget is not 0 to 1 h");
-  }
-  if (!within(one.long_hold, nanoseconds{0}, longest)) {
-    return wrong("lock_options::long_hold is not 0 to 1 h");
-  }
-  if (!within(one.short_hold, nanoseconds{0}, one.long_hold)) {
-    return wrong("lock_options::short_hold is not 0 to long_hold");
-  }
-  if ((one.policy == retry_policy::custom) != (one.retry_pause != nullptr)) {
-    return wrong("lock_options::retry_pause belongs to retry_policy::custom, and it to that");
-  }
-  if (one.owner.size() > owner_bytes_max)
-    return wrong("lock_options::owner has more than 256 bytes");
   if (auto ok = check_permits(one, mode); !ok) return ok.error();
-  if (one.min_validity < nanoseconds{0}) return wrong("lock_options::min_validity is negative");
-  if (one.stop_margin < nanoseconds{0}) return wrong("lock_options::stop_margin is negative");
 
   core::lock_config config = common_config_of(all, limits);
   config.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
@@ -359,10 +352,12 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   if (validity <= std::max(one.min_validity, one.stop_margin)) {
     return wrong(too_short(config, validity));
   }
-  if (one.max_hold < nanoseconds{0} || (one.max_hold > nanoseconds{0} && one.max_hold < one.ttl)) {
-    return wrong("lock_options::max_hold is neither 0 nor at least the ttl");
+  if (one.max_hold != nanoseconds{0} && (one.max_hold < one.ttl || one.max_hold > hold_longest)) {
+    return must_be(
+        "lock_options::max_hold",
+        "0 (no limit) or between ttl (" + shown(one.ttl) + ") and " + shown(hold_longest),
+        shown(one.max_hold));
   }
-  if (one.max_hold > hold_longest) return wrong("lock_options::max_hold is above 365 days");
   if (!one.renewal.is_manual()) {
     const bool automatic = one.renewal.is_automatic();
     config.renew_every = automatic ? nanoseconds{config.ttl} / 3 : one.renewal.interval();
@@ -385,13 +380,12 @@ core::lock_config release_config_of(const options& all, const client::internal_l
 }
 
 result<void> check_resource(std::string_view prefix, std::string_view resource) {
-  if (resource.empty()) return wrong("the resource's name is empty");
-  if (resource.size() > resource_bytes_max) {
-    return wrong("the resource's name has " + std::to_string(resource.size()) +
-                 " bytes, more than 4,096");
-  }
+  if (auto ok = check_length("the resource's name", resource, 1, resource_bytes_max); !ok)
+    return ok;
   if (is_reserved(std::string(prefix) + std::string(resource))) {
-    return wrong("the key, prefix and resource, begins with a name reserved for side keys");
+    return wrong(
+        "the key (prefix and resource) must not begin with redlock-fence: or redlock-queue:, which "
+        "are reserved");
   }
   return {};
 }
@@ -400,9 +394,8 @@ result<std::vector<std::string>> order_resources(std::string_view prefix,
                                                  std::vector<std::string> all) {
   std::ranges::sort(all);
   all.erase(std::unique(all.begin(), all.end()), all.end());
-  if (all.empty() || all.size() > resources_max) {
-    return wrong(std::to_string(all.size()) + " resources are asked for, not 1 to " +
-                 std::to_string(resources_max));
+  if (auto ok = check_count("the number of resources", all.size(), 1, resources_max); !ok) {
+    return ok.error();
   }
   for (const std::string& resource : all) {
     if (auto ok = check_resource(prefix, resource); !ok) return ok.error();

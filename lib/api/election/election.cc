@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <utility>
 
+#include "api/config/bounds.h"
 #include "api/config/validate.h"
 #include "api/election/leader_query.h"
 #include "api/lease/lease_state.h"
@@ -87,13 +88,10 @@ election::election(lock_manager& locks, std::string_view name, const election_op
   if (const auto config = detail::config_of(all, campaign_options(o)); !config) {
     throw lock_error(about_election_options(config.error()));
   }
-  if (o.poll_interval < std::chrono::milliseconds{1} || o.poll_interval > std::chrono::hours{1}) {
-    throw lock_error(
-        {errc::invalid_argument, "election_options::poll_interval is not 1 ms to 1 h"});
-  }
-  if (o.value.size() > client_name_bytes_max) {
-    throw lock_error({errc::invalid_argument, "election_options::value has more than 256 bytes"});
-  }
+  detail::check_duration("election_options::poll_interval", o.poll_interval,
+                         {std::chrono::milliseconds{1}}, {std::chrono::hours{1}})
+      .value();
+  detail::check_length("election_options::value", o.value, 0, client_name_bytes_max).value();
 }
 
 election::~election() {
@@ -168,7 +166,7 @@ operation<leader_info> election::next_leader_async(leader_info known, std::stop_
 
 result<void> election::observe(const std::function<void(const result<std::string>&)>& on_change,
                                const std::stop_token& stop) const {
-  if (!on_change) return failure(errc::invalid_argument, "observe() needs a function");
+  if (!on_change) return detail::must_be("the function of observe()", "callable", "empty");
   const detail::runtime& rt = *runtime_;
   const clock::time_point start = rt.now();
   std::optional<std::string> reported;  // the leader's token; none after a failure

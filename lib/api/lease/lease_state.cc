@@ -1,6 +1,8 @@
 #include "api/lease/lease_state.h"
 
+#include "api/config/bounds.h"
 #include "api/config/validate.h"
+#include "api/messages/max_hold.h"
 #include "client/locks/multi_lock_session.h"
 #include "protocol/token.h"
 
@@ -12,7 +14,12 @@ constexpr std::size_t renewals_max = 1024;
 
 constexpr std::chrono::days release_delay_max{365};
 
-constexpr const char* max_hold_reached = "it has been held for as long as max_hold allows";
+failure not_plain(std::string call, std::size_t resources) {
+  call += " needs a plain or fenced lock on one resource, but this lease ";
+  call += resources > 1 ? "has " + std::to_string(resources) + " resources"
+                        : "is shared, has an owner or is a permit";
+  return {errc::invalid_argument, std::move(call)};
+}
 
 // How far renewals are certain to extend the validity of the grant before max_hold stops them (N7).
 nanoseconds room_to_renew(const core::lock_config& c) noexcept {
@@ -71,11 +78,11 @@ void lease_state::acquire(const core::lock_config& config, origin&& from, std::s
 }
 
 void lease_state::renew_for(nanoseconds ttl, waiter<void> w) {
-  if (!is_plain() || !is_manual_) {
+  if (!is_plain()) return runtime_->deliver(w, not_plain("renew(ttl)", resources_.size()));
+  if (!is_manual_) {
     return runtime_->deliver(
         w, failure(errc::invalid_argument,
-                   "renew() with a ttl needs renewal::manual(), and a plain or fenced lock on one "
-                   "resource"));
+                   "renew(ttl) needs renewal::manual(), but this lease renews itself"));
   }
   auto rounded = renewal_ttl_of(runtime_->options(), ttl);
   if (!rounded) return runtime_->deliver(w, std::move(rounded).error());
@@ -99,13 +106,10 @@ void lease_state::request_renewal(renewal_call call) {
 }
 
 void lease_state::release_after(nanoseconds delay, waiter<void> w) {
-  const char* wrong = nullptr;
-  if (delay < nanoseconds{0} || delay > release_delay_max) {
-    wrong = "release_after() takes 0 to 365 days";
-  } else if (!is_plain()) {
-    wrong = "release_after() needs a plain or fenced lock on one resource";
-  }
-  if (wrong != nullptr) return runtime_->deliver(w, failure(errc::invalid_argument, wrong));
+  const auto ok =
+      check_duration("the delay of release_after()", delay, {nanoseconds{0}}, {release_delay_max});
+  if (!ok) return runtime_->deliver(w, ok.error());
+  if (!is_plain()) return runtime_->deliver(w, not_plain("release_after()", resources_.size()));
   end_by_release(std::chrono::ceil<core::milliseconds>(delay), w);
 }
 
@@ -130,12 +134,7 @@ void lease_state::end_by_release(core::milliseconds delay, waiter<void> w) {
 
 // Once the lease is detached, the loop writes no more commands for it, even queued ones (N1, R5).
 result<std::string> lease_state::detach() {
-  if (resources_.size() > 1) {
-    return failure(errc::invalid_argument, "a lease on several resources has a token for each");
-  }
-  if (is_shared_) {
-    return failure(errc::invalid_argument, "others may hold the lock, too: it cannot be handed on");
-  }
+  if (!is_plain()) return not_plain("detach()", resources_.size());
   const bool held = runtime_->now() < valid_until();
   const auto source =
       held ? stop_.end(state::detached, {errc::not_held, "detached"}) : std::nullopt;
@@ -354,7 +353,9 @@ void lease_state::on_nodes_held(std::size_t count) noexcept {
 }
 
 void lease_state::on_expiring() noexcept {
-  end_renewals(failure(errc::too_slow, "the stop signal came before a quorum confirmed"));
+  end_renewals(failure(errc::too_slow, is_capped_
+                                           ? max_hold_reached
+                                           : "the stop signal came before a quorum confirmed"));
   std::stop_source source =
       stop_.warn(is_capped_         ? failure(errc::too_slow, max_hold_reached)
                  : renewal_failure_ ? std::move(*renewal_failure_)

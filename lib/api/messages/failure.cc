@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/messages/max_hold.h"
 #include "api/messages/printable.h"
 #include "core/safety/ballot.h"
 #include "redlock/status.h"
@@ -200,6 +201,9 @@ std::string joined(std::string lead, std::span<const answer_group> groups) {
 
 std::string describe_failure(const failure& why, std::string_view explanation) {
   const errc code = why.code();
+  if (code == errc::too_slow && explanation == detail::max_hold_reached) {
+    return std::string(explanation);
+  }
   std::vector<answer_group> groups = group_answers(why.nodes());
   std::string outcome = make_error_code(code).message();
   const std::string count = vote_count(code, why.votes());

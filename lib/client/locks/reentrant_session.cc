@@ -27,8 +27,13 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
       return failure(errc::invalid_argument, std::string(because) + "without lock_options::fenced");
     }
     if (t.stop_margin > config_.stop_margin) {
+      const auto in_ms = [](core::nanoseconds d) {
+        return std::to_string(d / core::milliseconds{1}) + " ms";
+      };
       return failure(errc::invalid_argument,
-                     std::string(because) + "with a shorter lock_options::stop_margin");
+                     std::string(because) + "so lock_options::stop_margin must be at most " +
+                         in_ms(config_.stop_margin) + ", but is " +
+                         in_ms(std::chrono::ceil<core::milliseconds>(t.stop_margin)));
     }
     if (is_expiring_ || grant_.valid_until - lock_.scheduler_.now() <= t.least_validity()) {
       return failure(errc::too_slow, std::string(because) + "but not for long enough");

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "arguments/command_options.h"
+#include "arguments/duration.h"
 #include "arguments/node_list.h"
 #include "exit_code.h"
 #include "output/text.h"
@@ -53,10 +54,16 @@ std::string option_name(const std::string& word) {
   return word.substr(0, word.starts_with("--") ? word.find_first_of("=: ") : 2);
 }
 
+std::string needs_one_resource(std::string_view option, const run_request& r) {
+  return fmt::format("{} is for one RESOURCE, but {} were given", option, r.resources.size());
+}
+
 // Why --once-per cannot be used with the rest of `r`; empty if it can.
 std::string once_per_conflict(const run_request& r) {
-  if (r.once_per > std::chrono::days{365}) return "--once-per is longer than 365 days";
-  if (r.resources.size() > 1) return "--once-per is for one RESOURCE";
+  if (r.once_per > std::chrono::days{365}) {
+    return fmt::format("--once-per must be at most 365 days, but is {}", to_text(r.once_per));
+  }
+  if (r.resources.size() > 1) return needs_one_resource("--once-per", r);
   if (r.shared) return "--once-per excludes --shared";
   if (r.lock.permits != 0) return "--once-per excludes --permits";
   if (!r.owner.empty()) return "--once-per excludes --owner";
@@ -126,24 +133,26 @@ class command_line {
  private:
   void add_run() {
     const auto r = std::make_shared<run_request>();
-    CLI::App& app = add(r, "run", "[OPTIONS] RESOURCE... -- CMD [ARGS...]",
-                        "Run a command while holding one or more locks", [this, r] {
-                          expect_mark(resources_.empty() ? 1 : 0);
-                          r->resources = left_over();
-                          if (r->resources.empty()) refuse("RESOURCE is missing");
-                          if (behind_.empty()) refuse("CMD is missing");
-                          const bool has_permits = r->lock.permits != 0;
-                          if (r->resources.size() > 1) {
-                            if (r->shared) refuse("--shared is for one RESOURCE");
-                            if (has_permits) refuse("--permits is for one RESOURCE");
-                          }
-                          if (r->shared && has_permits) refuse("--shared excludes --permits");
-                          if (r->max_hold.count() != 0 && r->hold_at_least > r->max_hold) {
-                            refuse("--hold-at-least is longer than --max-hold");
-                          }
-                          if (r->once_per.count() != 0) finish_once_per(*r);
-                          r->command = std::move(behind_);
-                        });
+    CLI::App& app =
+        add(r, "run", "[OPTIONS] RESOURCE... -- CMD [ARGS...]",
+            "Run a command while holding one or more locks", [this, r] {
+              expect_mark(resources_.empty() ? 1 : 0);
+              r->resources = left_over();
+              if (r->resources.empty()) refuse("RESOURCE is missing");
+              if (behind_.empty()) refuse("CMD is missing");
+              const bool has_permits = r->lock.permits != 0;
+              if (r->resources.size() > 1) {
+                if (r->shared) refuse(needs_one_resource("--shared", *r));
+                if (has_permits) refuse(needs_one_resource("--permits", *r));
+              }
+              if (r->shared && has_permits) refuse("--shared excludes --permits");
+              if (r->max_hold.count() != 0 && r->hold_at_least > r->max_hold) {
+                refuse(fmt::format("--hold-at-least must be at most --max-hold ({}), but is {}",
+                                   to_text(r->max_hold), to_text(r->hold_at_least)));
+              }
+              if (r->once_per.count() != 0) finish_once_per(*r);
+              r->command = std::move(behind_);
+            });
     app.footer(
         "Exit status: CMD's (128+n for signal n); 64 usage; 69 no quorum replied in time;\n"
         "74 lock lost or --max-hold reached; 75 lock held by another client;\n"
@@ -439,7 +448,8 @@ class command_line {
     strings all = left_over_and_behind();
     if (all.empty()) refuse("RESOURCE is missing");
     if (all.size() > count) {
-      refuse(count == 1 ? "more than one RESOURCE" : "more than RESOURCE and TOKEN");
+      refuse(fmt::format("expected {}, but got {} arguments",
+                         count == 1 ? "one RESOURCE" : "RESOURCE and TOKEN", all.size()));
     }
     if (all.size() < count) refuse("TOKEN is missing");
     return all;

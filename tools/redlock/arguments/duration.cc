@@ -31,6 +31,8 @@ constexpr unit unit_words[] = {
 constexpr unit rare_units[] = {
     {"d", 86'400'000'000'000}, {"us", 1'000}, {"\u00B5s", 1'000}, {"\u03BCs", 1'000}, {"ns", 1}};
 
+constexpr std::string_view too_long = "is too long: the limit is 292 years";
+
 [[noreturn]] void refuse(std::string_view text, std::string_view why) {
   throw std::invalid_argument(fmt::format("'{}' {}", text, why));
 }
@@ -118,15 +120,15 @@ std::int64_t nanoseconds_in(const duration_term& term, std::int64_t scale, std::
   std::int64_t number = 0;
   for (const char digit : term.whole) {
     if (__builtin_mul_overflow(number, std::int64_t{10}, &number) || !add(number, digit, 1)) {
-      refuse(text, "is too long");
+      refuse(text, too_long);
     }
   }
   std::int64_t sum = 0;
-  if (__builtin_mul_overflow(number, scale, &sum)) refuse(text, "is too long");
+  if (__builtin_mul_overflow(number, scale, &sum)) refuse(text, too_long);
   for (const char digit : term.fraction) {
     if (digit != '0' && scale % 10 != 0) refuse(text, "is finer than a nanosecond");
     scale /= 10;
-    if (!add(sum, digit, scale)) refuse(text, "is too long");
+    if (!add(sum, digit, scale)) refuse(text, too_long);
   }
   return sum;
 }
@@ -149,11 +151,11 @@ std::chrono::nanoseconds parse_duration(std::string_view text) {
     if (std::ranges::count(scales, scale) != 0) refuse(text, "has the same unit twice");
     scales.push_back(scale);
     if (__builtin_add_overflow(sum, nanoseconds_in(term, scale, text), &sum)) {
-      refuse(text, "is too long");
+      refuse(text, too_long);
     }
   } while (!rest.empty());
   // The largest value stands for "forever", which has a word of its own.
-  if (sum == std::chrono::nanoseconds::max().count()) refuse(text, "is too long");
+  if (sum == std::chrono::nanoseconds::max().count()) refuse(text, too_long);
   return std::chrono::nanoseconds{sum};
 }
 
