@@ -12,6 +12,7 @@ current=$(realpath "$1")
 plain_only=$REDLOCK_RELEASES/bd41aff/bin/redlock
 all_kinds=$REDLOCK_RELEASES/20a68ef/bin/redlock
 batching=$REDLOCK_RELEASES/afa8315/bin/redlock
+with_failover=$REDLOCK_RELEASES/3927951/bin/redlock
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -48,6 +49,8 @@ it_excludes_20a68ef() { expect_exclusion "$current" "$all_kinds"; }
 it_is_excluded_by_20a68ef() { expect_exclusion "$all_kinds" "$current"; }
 it_excludes_afa8315() { expect_exclusion "$current" "$batching"; }
 it_is_excluded_by_afa8315() { expect_exclusion "$batching" "$current"; }
+it_excludes_3927951() { expect_exclusion "$current" "$with_failover"; }
+it_is_excluded_by_3927951() { expect_exclusion "$with_failover" "$current"; }
 
 pass_token() {  # FROM TO
   local token
@@ -62,7 +65,7 @@ pass_token() {  # FROM TO
 
 it_exchanges_tokens() {
   local released
-  for released in "$plain_only" "$all_kinds" "$batching"; do
+  for released in "$plain_only" "$all_kinds" "$batching" "$with_failover"; do
     pass_token "$released" "$current"
     pass_token "$current" "$released"
   done
@@ -76,18 +79,17 @@ it_continues_the_fences_of_a_release() {
     redis-cli -p "$port" SET redlock-fence:redlock:r "$(cat "$scratch/fences")" EX 600
   done
   for kind in --ttl=10s --resource=q --owner=a --shared; do
-    for tool in "$all_kinds" "$current" "$batching" "$current" "$all_kinds"; do
+    for tool in "$all_kinds" "$current" "$batching" "$current" "$with_failover" "$current" \
+      "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
   sort --check --numeric-sort --unique "$scratch/fences" || fail "$(cat "$scratch/fences")"
 }
 
-# bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
-it_serves_waiters_of_all_versions_one_at_a_time() {
+serve_one_at_a_time() {  # TOOL...
   local tool worker workers=()
-  for tool in "$plain_only" "$all_kinds" "$batching" "$current" \
-    "$plain_only" "$all_kinds" "$batching" "$current"; do
+  for tool in "$@" "$@"; do
     for _ in {1..15}; do
       "$tool" run --wait 60s r -- sh -ec 'mkdir "$0"; sleep 0.02; rmdir "$0"' "$scratch/inside"
     done &
@@ -95,6 +97,35 @@ it_serves_waiters_of_all_versions_one_at_a_time() {
   done
   for worker in "${workers[@]}"; do expect_end 0 "$worker"; done
 }
+
+# bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
+it_serves_waiters_of_all_versions_one_at_a_time() {
+  serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$current"
+}
+
+# Stored format 4: both versions must agree on the ownership markers, and on a cluster's lanes.
+share_deployment() {
+  local name tool
+  it_excludes_3927951
+  it_is_excluded_by_3927951
+  pass_token "$with_failover" "$current"
+  pass_token "$current" "$with_failover"
+  serve_one_at_a_time "$with_failover" "$current"
+  for name in job{1..16} 'a/{b}' '}{'; do
+    answers 75 "$with_failover" run --wait 30s "$name" -- "$current" run "$name" -- true
+  done
+  for tool in "$with_failover" "$current" "$with_failover"; do
+    "$tool" run --wait 30s --fence r -- printenv REDLOCK_FENCE >>"$scratch/fences"
+    await exits 1 "$current" status --json r
+    expect_line "$scratch/exits.out" "\"last_fence\":$(tail -n 1 "$scratch/fences")"
+  done
+  sort --check --numeric-sort --unique "$scratch/fences" || fail "$(cat "$scratch/fences")"
+}
+
+# The released sandbox writes the markers, as in a fleet that is being upgraded.
+on_deployment() { "$with_failover" sandbox "$1" -- bash "$0" "$current" share_deployment; }
+it_shares_a_sentinel_group_with_3927951() { on_deployment --sentinel; }
+it_shares_a_cluster_with_3927951() { on_deployment --cluster; }
 
 has_queue() { [ "$(redis-cli -p "$1" EXISTS redlock-queue:redlock:r)" = 1 ]; }
 

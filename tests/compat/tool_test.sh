@@ -116,4 +116,25 @@ it_keeps_the_interface_of_afa8315() {
   expect_fields steps
 }
 
+# Only its additions: the tests above cover the rest.
+it_keeps_the_interface_of_3927951() {
+  expect_flags sandbox sentinel cluster
+  gives 0 run --no-batching --once-per 10m nightly -- true
+  gives 75 run --quiet --once-per 10m nightly -- true
+  [ ! -s "$scratch/exits.err" ] || fail "--quiet printed: $(cat "$scratch/exits.err")"
+  # shellcheck disable=SC2016  # the job's shell expands it
+  gives 3 run -q --signal-command-only --wait-for-children job -- \
+    sh -c '(while kill -0 $$; do :; done; touch "$0") & exit 3' "$scratch/finished"
+  [ -e "$scratch/finished" ] || fail "it did not wait for the child"
+
+  gives 0 acquire --fence --json r
+  expect_fields resource token valid_ms fence
+  gives 0 status --json r
+  expect_fields taken foreign last_fence key_ttl_ms
+  gives 0 list --json
+  expect_fields taken foreign
+  gives 0 nodes --json
+  expect_fields ownership entry address
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
