@@ -14,7 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 
 class a_message : public ::testing::Test {
- protected:
+ public:
   template <class T>
   static void expect_refusal(const result<T>& r, const std::string& text) {
     ASSERT_FALSE(r.has_value()) << text;
