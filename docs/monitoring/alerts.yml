@@ -80,3 +80,13 @@ groups:
             Run `redlock nodes` to see the cause.
             restarted: check for a crash loop. promoted: check for repeated failovers.
             unverified: allow INFO. clock_stepped: configure NTP to slew the clock.
+
+      - alert: RedlockNodeUnsafe
+        expr: count by (job, node, code) (redlock_node_warning)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} can give a lock two holders: {{ $labels.code }}"
+          action: >-
+            Run `redlock doctor`. eviction: set maxmemory-policy to noeviction.
+            unlisted_sentinels: list all Sentinels in the URI.

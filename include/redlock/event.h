@@ -22,7 +22,7 @@ namespace redlock {
 /// The `node_` kinds concern a node, whose state is in event::node. The others concern an acquire
 /// or its lease.
 enum class event_kind : std::uint8_t {
-  node_up,        ///< The node takes part in rounds from now on.
+  node_up,        ///< The node takes part in rounds from now on, or has a new node_warning.
   node_down,      ///< The node takes no part in rounds. node_status::last_error says why.
   node_guarded,   ///< The node is up, but cannot vote on acquires: node_status::no_vote_text().
   node_replaced,  ///< Another server process answers: the server was restarted or replaced.

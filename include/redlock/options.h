@@ -388,7 +388,8 @@ struct options {
 
   /// If true, a node that can evict keys has no vote. By default it votes, and has a warning.
   ///
-  /// Eviction deletes the keys of held locks, so that a lock can get a second holder.
+  /// Eviction deletes the keys of held locks, so that a lock can get a second holder. With this
+  /// option, such a node is node_state::denied, and so is one that hides its `maxmemory-policy`.
   bool require_noeviction = false;
 };
 

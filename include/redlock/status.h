@@ -65,6 +65,18 @@ enum class owner_guard : std::uint8_t {
 /// Returns "unconfirmed", "unmarked" or "new owner", or an empty view for `none`.
 [[nodiscard]] REDLOCK_API std::string_view to_string(owner_guard g) noexcept;
 
+/// A risk to mutual exclusion that the client has noticed on a node. The node still votes.
+struct node_warning {
+  /// A stable name for programs: "eviction" or "unlisted_sentinels". Later versions may add codes.
+  std::string code = {};
+
+  /// The risk and its remedy, in one line. The wording may change.
+  std::string text = {};
+
+  /// Compares both members.
+  friend bool operator==(const node_warning&, const node_warning&) = default;
+};
+
 /// The state of one node, as lock_manager::nodes() returns it.
 struct node_status {
   /// endpoint::name(), such as "10.0.0.1:6379". For a master of a cluster, it is `address`.
@@ -114,6 +126,9 @@ struct node_status {
   /// The master's announced address, for a Sentinel group or a cluster. It is empty for a
   /// standalone node, and while no master is known.
   std::string address = {};
+
+  /// The node's warnings, at most one for each code. The list is empty unless the node is up.
+  std::vector<node_warning> warnings = {};
 
   /// Describes the guard, as in "no vote for another 12.4 s: restarted". Empty without a guard.
   [[nodiscard]] REDLOCK_API std::string no_vote_text() const;

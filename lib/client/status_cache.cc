@@ -33,7 +33,10 @@ std::vector<event_kind> node_changes::on_status(const node_status& s, std::uint6
     const std::uint64_t before = std::exchange(process_, process);
     if (before != 0 && before != process) told.push_back(event_kind::node_replaced);
   }
-  if (std::exchange(state_, s.state) != s.state) {
+  const bool has_new_warning = std::ranges::any_of(
+      s.warnings, [this](const node_warning& w) { return std::ranges::count(warnings_, w) == 0; });
+  warnings_ = s.warnings;
+  if (std::exchange(state_, s.state) != s.state || has_new_warning) {
     told.push_back(is_up ? event_kind::node_up : event_kind::node_down);
   }
   const bool is_new = std::exchange(no_vote_, s.no_vote) != s.no_vote;
@@ -51,6 +54,7 @@ node_status status_cache::status_of(const entry& e, core::time_point now) {
   node_status s = e.last.status;
   s.latency = e.work.latency;
   s.pending = e.work.pending;
+  if (s.state != node_state::up) s.warnings.clear();
   if (e.last.guarded_until > now) {
     if (e.last.guarded_until != core::never) s.no_vote_for = e.last.guarded_until - now;
   } else {

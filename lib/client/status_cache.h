@@ -42,6 +42,7 @@ class node_changes {
   node_state state_ = node_state::connecting;  // as last told
   no_vote_reason no_vote_ = no_vote_reason::none;
   std::uint64_t process_ = 0;
+  std::vector<node_warning> warnings_;
 };
 
 class status_cache {

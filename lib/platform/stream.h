@@ -29,8 +29,9 @@ struct route {
   std::vector<std::any> addresses = {};
   std::any tls = {};
   redlock::credentials who = {};
-  std::string error = {};         // not empty: the lookup failed
-  bool is_misconfigured = false;  // the error lasts until an operator acts
+  std::string error = {};               // not empty: the lookup failed
+  bool is_misconfigured = false;        // the error lasts until an operator acts
+  std::vector<std::string> hosts = {};  // `addresses` as numeric text, if a name was looked up
 };
 
 struct stream_error {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/errors.h"
+#include "protocol/eviction.h"
 #include "protocol/reader.h"
 #include "protocol/replies.h"
 #include "protocol/wire.h"
@@ -85,6 +86,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   has_password_ = !who.password.empty();
   password_hint_ = password_hint(who.password);
   is_read_only_ = s.read_only;
+  requires_noeviction_ = s.requires_noeviction;
   was_replica_ = s.was_replica;
   checks_record_ = s.records_promotion;
   record_.clear();
@@ -94,9 +96,10 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   ask(out, {"CLIENT", "SETNAME", s.connection_name}, &handshake::on_name);
   ask(out, {"INFO", "server"}, &handshake::on_server);
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
-  ask(out, {"INFO", "memory"}, &handshake::on_info);
+  ask(out, {"INFO", "memory"}, &handshake::on_memory);
   if (to.topology == topology::cluster) ask(out, {"CLUSTER", "MYID"}, &handshake::on_node_id);
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &handshake::on_select);
+  ask(out, {"INFO", "stats"}, &handshake::on_stats);
   if (!is_read_only_) {
     // SCRIPT EXISTS would need a permission that the documented ACL lacks.
     for (std::size_t i = 0; i < script_cache::size; ++i) {
@@ -188,6 +191,16 @@ void handshake::on_server(const redisReply& reply, core::time_point now) {
 void handshake::on_replication(const redisReply& reply, core::time_point now) {
   on_info(reply, now);
   if (!why_) why_ = server_.who.objection(to_);
+}
+
+void handshake::on_memory(const redisReply& reply, core::time_point now) {
+  on_info(reply, now);
+  if (!why_ && requires_noeviction_) why_ = eviction_refusal(server_.who);
+}
+
+// Only a warning's text depends on this section, so a server may refuse it.
+void handshake::on_stats(const redisReply& reply, core::time_point /*now*/) {
+  if (reply.type == REDIS_REPLY_STRING) server_.who.update_eviction(text_of(reply));
 }
 
 void handshake::on_node_id(const redisReply& reply, core::time_point /*now*/) {

@@ -28,9 +28,10 @@ struct handshake_options {
   std::string key_prefix;
   core::nanoseconds node_timeout{0};
   bool read_only = false;
-  bool records_promotion = false;  // D7
-  bool was_replica = false;        // when this client last reached the node
-  std::string_view tag = {};       // in a cluster, of a slot that the server owns
+  bool requires_noeviction = false;  // D10
+  bool records_promotion = false;    // D7
+  bool was_replica = false;          // when this client last reached the node
+  std::string_view tag = {};         // in a cluster, of a slot that the server owns
 };
 
 // AUTH, or PING, which asks whether a password is needed.
@@ -91,6 +92,8 @@ class handshake {
   void on_info(const redisReply& reply, core::time_point now);
   void on_server(const redisReply& reply, core::time_point now);
   void on_replication(const redisReply& reply, core::time_point now);
+  void on_memory(const redisReply& reply, core::time_point now);
+  void on_stats(const redisReply& reply, core::time_point now);
   void on_node_id(const redisReply& reply, core::time_point now);
   void on_select(const redisReply& reply, core::time_point now);
   void on_script(const redisReply& reply, core::time_point now);
@@ -119,6 +122,7 @@ class handshake {
   bool is_known_ = false;  // since the last reply
   bool has_password_ = false;
   bool is_read_only_ = false;
+  bool requires_noeviction_ = false;
   bool was_replica_ = false;
   bool checks_record_ = false;  // the restart guard is on
   bool writes_record_ = false;

@@ -69,6 +69,8 @@ void identity::read(std::string_view info) {
     }
     if (name == "valkey_version") server = "Valkey " + std::string(value);
     if (name == "maxmemory_policy") eviction = value;
+    if (name == "maxmemory") has_unlimited_memory = value == "0";
+    if (name == "evicted_keys") has_evicted = value != "0";
     if (name == "redis_mode" || name == "server_mode") mode = value;
     if (name == "uptime_in_seconds") {
       if (const auto n = util::number_in<std::int64_t>(value)) {
@@ -94,6 +96,14 @@ bool identity::update_replication(const identity& later) {
   promoted_at = later.promoted_at;
   promoted = later.promoted;
   return promoted && has_changed;
+}
+
+void identity::update_eviction(std::string_view info) {
+  identity later = *this;
+  later.read(info);
+  eviction = later.eviction;
+  has_unlimited_memory = later.has_unlimited_memory;
+  has_evicted = later.has_evicted;
 }
 
 std::uint64_t identity::process() const noexcept {

@@ -41,6 +41,8 @@ struct identity {
   bool promoted = true;     // it may have been a replica: false only if it says that it was none
   bool is_loading = false;  // it then shows no append-only file, even if it has one
   std::optional<std::chrono::seconds> uptime;
+  bool has_unlimited_memory = false;  // it shows maxmemory 0
+  bool has_evicted = false;           // it shows evicted_keys above 0
 
   // Adds the fields of one section of INFO. Skips everything else.
   void read(std::string_view info);
@@ -48,6 +50,8 @@ struct identity {
   // Takes over a later `INFO replication` of the same connection. True if the server may have been
   // promoted in between.
   [[nodiscard]] bool update_replication(const identity& later);
+  // Takes only the fields about eviction from a later `INFO memory` or `INFO stats`.
+  void update_eviction(std::string_view info);
 
   [[nodiscard]] bool is_verified() const noexcept { return !run_id.empty() && !role.empty(); }
   // Whether it gives all that a promotion record names (D7).

@@ -36,9 +36,14 @@ class memory_stream final : public platform::stream {
   std::shared_ptr<transport> transport_;
 };
 
-platform::route route_for(const platform::route_request& request) {
-  platform::route found{.addresses = {request.to},
-                        .who = {request.to.username, request.to.password}};
+platform::route route_for(const platform::route_request& request, std::vector<std::string> hosts) {
+  platform::route found{.who = {request.to.username, request.to.password},
+                        .hosts = std::move(hosts)};
+  for (const std::string& host : found.hosts) {
+    endpoint address = request.to;
+    address.host = host;
+    found.addresses.emplace_back(std::move(address));
+  }
   try {
     if (request.credentials) found.who = request.credentials(request.to);
   } catch (const std::exception& e) {
@@ -141,13 +146,14 @@ void memory_loop::close() noexcept {
 
 std::optional<platform::route> memory_loop::resolve_now(const platform::route_request& request) {
   if (request.credentials) return {};
-  return route_for(request);
+  return route_for(request, hosts_of(request.to.host));
 }
 
 void memory_loop::resolve(platform::route_request request,
                           std::function<void(platform::route)> then) {
-  platform::job lookup(
-      [request = std::move(request), then = std::move(then)] { then(route_for(request)); });
+  platform::job lookup([this, request = std::move(request), then = std::move(then)] {
+    then(route_for(request, hosts_of(request.to.host)));
+  });
   post(lookup);
 }
 

@@ -18,6 +18,8 @@ namespace {
 
 TEST(a_prometheus_collector, gives_what_metrics_counts) {
   masters nodes(3);
+  nodes[0].require({"CONFIG", "SET", "maxmemory-policy", "volatile-lru"});
+  nodes[0].require({"CONFIG", "SET", "maxmemory", "1gb"});
   lock_manager locks(nodes.options());
   ASSERT_TRUE(all_up(locks));
   const result<lease> held = locks.acquire("r");
@@ -38,6 +40,7 @@ TEST(a_prometheus_collector, gives_what_metrics_counts) {
            std::string(R"(redlock_acquire_seconds_bucket{service="billing",le="+Inf"} 1)"),
            "redlock_node_up{" + node + "} 1",
            "redlock_node_votes{" + node + "} 1",
+           "redlock_node_warning{" + node + R"(,code="eviction"} 1)",
            "redlock_node_connects_total{" + node + "} 1",
        }) {
     EXPECT_NE(text.find("\n" + line + "\n"), std::string::npos) << line << "\nis not in\n" << text;

@@ -94,3 +94,15 @@ tests:
           - {labels: '{alertname="RedlockLocksLost"}', value: 1}
           - {labels: '{alertname="RedlockRenewalsFail"}', value: 1}
           - {labels: '{alertname="RedlockRenewalSlackShrinks"}', value: 1}
+
+  # A node warning raises one alert for all instances, until it is gone.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_node_warning{job="app",instance="a",node="n1",code="eviction"}', values: '1x18 stale'}
+      - {series: 'redlock_node_warning{job="app",instance="b",node="n1",code="eviction"}', values: '1x18 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30s, exp_samples: []}
+      - expr: count by (alertname, node, code) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RedlockNodeUnsafe",node="n1",code="eviction"}', value: 1}]
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: []}

@@ -64,6 +64,9 @@ set_tests_properties(sim_test PROPERTIES COST 100)  # it takes long, so it goes 
 redlock_test(arbitrary_waiting_test SOURCES arbitrary_waiting_test.cc arbitrary_scheduler.cc
   LINK sim_world LABEL sim)
 
+redlock_test(scripted_test SOURCES owners/eviction_test.cc
+  LINK sim_world LABEL sim)
+
 add_dependencies(sim redlock-sim)
 add_test(NAME sim_fresh_seeds
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fresh_seeds.sh

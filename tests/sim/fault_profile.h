@@ -80,6 +80,7 @@ struct fault_profile {
   knob_value deployments = 0;
   knob_value shards = 2;
   knob_value sentinels = 1;
+  knob_value one_name = 0;               // clients list one name for them (V10)
   knob_value witness_window_ms = 3'000;  // V4
   knob_value gossip_ms = 0;              // how late a server learns of a change, at most
   knob_value split = 0;                  // weight: a master is replaced, and lives on

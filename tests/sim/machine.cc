@@ -54,6 +54,10 @@ class machine::loop final : public testing::memory_loop {
   void count_external_waits(int /*change*/) override {}
 
  private:
+  [[nodiscard]] std::vector<std::string> hosts_of(const std::string& name) const override {
+    return on_.names.contains(name) ? on_.names.at(name) : std::vector{name};
+  }
+
   void schedule(platform::time_point at, platform::job j) override {
     on_.at(at <= now() ? 0 : on_.clock.when(at.time_since_epoch().count()), std::move(j));
   }

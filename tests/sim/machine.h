@@ -5,8 +5,10 @@
 
 #include <array>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "sim/link.h"
 
@@ -44,6 +46,8 @@ class machine {
 
   const std::string name;
   const skewed_clock clock;
+  std::map<std::string, std::vector<std::string>> names;  // the hosts that a name resolves to
+
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped
 

@@ -14,7 +14,7 @@ it_shows_each_node() {
     fail "$(cat "$scratch/exits.out")"
   exits 0 nodes --json
   local node='\{"node":"127\.0\.0\.1:[0-9]+","state":"up","votes":true,"no_vote":null,"latency_ms":[0-9.]+,'
-  node+='"server":"[^"]+","eviction":"noeviction","error":null,"entry":[0-2],"address":null,"ownership":null\}'
+  node+='"server":"[^"]+","eviction":"noeviction","error":null,"entry":[0-2],"address":null,"ownership":null,"warnings":\[\]\}'
   expect_line "$scratch/exits.out" "^\\[$node,$node,$node\\]\$"
 }
 
@@ -27,6 +27,26 @@ it_says_what_speaks_against_a_node() {
   redis-cli -u "${first%%[?]*}" CONFIG SET maxmemory-policy noeviction >"$scratch/out"
   exits 69 nodes --node "${first%%[?]*}" || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" 'no vote for another [0-9.]+ s: restarted'
+}
+
+it_warns_once_of_a_node_that_can_evict() {
+  local first=${REDLOCK_NODES%%,*}
+  local cli=(redis-cli -u "${first%%[?]*}")
+  "${cli[@]}" CONFIG SET maxmemory-policy volatile-lru >"$scratch/out"
+  "${cli[@]}" CONFIG SET maxmemory 1gb >"$scratch/out"
+  # The release needs a new connection, which must not repeat the warning.
+  answers 0 "$redlock" run --node "$first" a -- "${cli[@]}" CLIENT KILL TYPE normal
+  [ "$(grep -c 'warning: .*it can evict keys' "$scratch/exits.err")" = 1 ] || fail "$(cat "$scratch/exits.err")"
+  answers 0 "$redlock" run --quiet --node "$first" b -- true
+  if contains "$scratch/exits.err" evict; then fail "--quiet prints the warning"; fi
+  answers 0 "$redlock" acquire --ttl 1m --node "$first" c
+  expect_line "$scratch/exits.err" 'warning: .*it can evict keys'
+  "${cli[@]}" CONFIG SET maxmemory 1 >"$scratch/out"
+  "${cli[@]}" CONFIG SET maxmemory 1gb >"$scratch/out"
+  answers 0 nodes --node "$first" --json
+  expect_line "$scratch/exits.out" '"warnings":\[\{"code":"eviction","text":"it has evicted keys'
+  answers 0 nodes --node "$first"
+  expect_line "$scratch/exits.out" 'warning: it has evicted keys'
 }
 
 it_reports_the_guard_that_max_ttl_asks_for() {

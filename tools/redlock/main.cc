@@ -9,6 +9,7 @@
 #include "arguments/request.h"
 #include "exit_code.h"
 #include "output/complaint.h"
+#include "output/node_warnings.h"
 #include "output/text.h"
 #include "process/signals.h"
 #include "redlock/failure.h"
@@ -19,8 +20,14 @@ using namespace redlock::tool;
 
 struct perform {
   int operator()(const text_request& r) const { return print(r.text), exit_code::ok; }
-  int operator()(const run_request& r) const { return run(r); }
-  int operator()(const acquire_request& r) const { return acquire(r); }
+  int operator()(run_request r) const {
+    if (!r.quiet) r.nodes.on_event = node_warning_printer();
+    return run(r);
+  }
+  int operator()(acquire_request r) const {
+    r.nodes.on_event = node_warning_printer();
+    return acquire(r);
+  }
   int operator()(const renew_request& r) const { return renew(r); }
   int operator()(const release_request& r) const { return release(r); }
   int operator()(const status_request& r) const { return status(r); }

@@ -81,6 +81,7 @@ class prometheus_families {
   void add_nodes(const metrics& m, std::vector<family>& all) const {
     family up = gauges("node_up", "1 if the node takes part in rounds.");
     family votes = gauges("node_votes", "1 if it also has a vote on acquires.");
+    family warnings = gauges("node_warning", "1 for each warning that the node has, by code.");
     family connects = counters("node_connects", "Connections that were set up.");
     family timeouts = counters("node_timeouts", "Commands that were not answered in time.");
     family errors = counters("node_errors", "Errors that the node replied, by code.");
@@ -91,6 +92,9 @@ class prometheus_families {
       up.metric.push_back(value(is_up ? 1 : 0, {node}));
       votes.metric.push_back(
           value(is_up && n.status.no_vote == no_vote_reason::none ? 1 : 0, {node}));
+      for (const node_warning& w : n.status.warnings) {
+        warnings.metric.push_back(value(1, {node, {"code", w.code}}));
+      }
       connects.metric.push_back(count(n.status.connects, {node}));
       timeouts.metric.push_back(count(n.timeouts, {node}));
       for (const auto& [code, times] : n.errors) {
@@ -98,7 +102,7 @@ class prometheus_families {
       }
       replies.metric.push_back(spread(n.reply_time, {node}));
     }
-    for (family* f : {&up, &votes, &connects, &timeouts, &errors, &replies}) {
+    for (family* f : {&up, &votes, &connects, &timeouts, &errors, &replies, &warnings}) {
       all.push_back(std::move(*f));
     }
   }

@@ -18,6 +18,10 @@ std::string about_node(event_kind what, const node_status& n) {
     text += ": ";
     detail::append_printable(text, n.last_error);
   }
+  for (const node_warning& w : n.warnings) {
+    text += "; warning: ";
+    detail::append_printable(text, w.text);
+  }
   return text;
 }
 

@@ -5,6 +5,7 @@
 #include <hiredis/hiredis.h>
 
 #include "protocol/errors.h"
+#include "protocol/eviction.h"
 
 namespace redlock::client {
 namespace {
@@ -123,8 +124,21 @@ void command_pipeline::enqueue_health_check() noexcept {
   if (!server_.who.role.empty()) {
     queue_.push(rank::urgent, {.command = {}, .kind = request::role});
   }
+  enqueue_eviction_check();
   if (std::exchange(server_.refused_record, false)) enqueue_promotion_record();
   needs_flush_ = true;
+}
+
+// These replies are long, so a mere warning is refreshed only every 5 s or so.
+void command_pipeline::enqueue_eviction_check() noexcept {
+  constexpr std::uint32_t health_checks_per_refresh = 6;
+  const bool is_due =
+      ++health_checks_ % health_checks_per_refresh == 0 || settings_.require_noeviction;
+  if (!is_due || server_.who.eviction.empty()) return;
+  queue_.push(rank::urgent, {.command = {}, .kind = request::memory});
+  if (protocol::can_evict(server_.who) && !server_.who.has_evicted) {
+    queue_.push(rank::urgent, {.command = {}, .kind = request::stats});
+  }
 }
 
 void command_pipeline::enqueue_promotion_record() noexcept {
@@ -226,6 +240,9 @@ void command_pipeline::append(const queued& q, rank r, bool is_last,
                                   q.command.fence);
   } else if (q.kind == request::role) {
     protocol::append_command(connection_.out(), {"INFO", "replication"});
+  } else if (q.kind == request::memory || q.kind == request::stats) {
+    protocol::append_command(connection_.out(),
+                             {"INFO", q.kind == request::memory ? "memory" : "stats"});
   } else if (q.kind == request::record) {
     protocol::append_record_promotion(connection_.out(), server_.who);
   } else {
@@ -449,6 +466,10 @@ void command_pipeline::on_look(const sent& asked, const redisReply& reply,
       return on_clock(reply, asked.at, now);
     case request::role:
       return handler_.on_role(reply, now);
+    case request::memory:
+      return handler_.on_memory(reply, now);
+    case request::stats:
+      return handler_.on_stats(reply);
     case request::key_left:
       return inspected_.on_key_left(reply);
     case request::first_value:

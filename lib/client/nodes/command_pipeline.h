@@ -51,6 +51,9 @@ class command_pipeline final : private timer {
     // A cluster node does not serve the command's slot at present (V8).
     virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
     virtual void on_role(const redisReply& info, core::time_point now) noexcept = 0;
+    // These get the replies to INFO memory and INFO stats (D10).
+    virtual void on_memory(const redisReply& info, core::time_point now) noexcept = 0;
+    virtual void on_stats(const redisReply& info) noexcept = 0;
     virtual void on_silence(core::time_point now) noexcept = 0;  // for a node timeout
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
@@ -77,8 +80,8 @@ class command_pipeline final : private timer {
   void enqueue_inspect(sender& from, const core::command& c, core::vote_id v);
   void enqueue_marker_read(core::vote_id v);
   void enqueue_marker_write(core::vote_id v, std::uint64_t epoch);  // and a read behind it
-  // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3). Repeats a
-  // promotion record that the node has refused for now (D7).
+  // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3) and eviction
+  // policy (D10). Repeats a promotion record that the node has refused for now (D7).
   void enqueue_health_check() noexcept;
   void enqueue_promotion_record() noexcept;
   // The client is closing, so releases and last extensions that it kept back would never be sent.
@@ -119,6 +122,8 @@ class command_pipeline final : private timer {
     script,
     clock,
     role,
+    memory,
+    stats,
     record,
     marker,
     marker_write,
@@ -149,6 +154,7 @@ class command_pipeline final : private timer {
   };
 
   void on_time(core::time_point now) noexcept override;
+  void enqueue_eviction_check() noexcept;
   void publish_load() noexcept;
   void measure(core::nanoseconds took) noexcept;
   [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
@@ -189,6 +195,7 @@ class command_pipeline final : private timer {
 
   bool is_open_ = false;
   bool needs_flush_ = false;
+  std::uint32_t health_checks_ = 0;
   send_queue<queued> queue_;
   util::ring<sent> pending_;
   call_writer calls_;

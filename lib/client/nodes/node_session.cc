@@ -5,6 +5,7 @@
 #include "core/safety/ballot.h"
 #include "core/safety/hash.h"
 #include "protocol/errors.h"
+#include "protocol/eviction.h"
 
 namespace redlock::client {
 
@@ -67,6 +68,7 @@ void node_session::on_connected(core::time_point now) noexcept {
                     .key_prefix = settings_.key_prefix,
                     .node_timeout = settings_.node_timeout,
                     .read_only = settings_.read_only_setup,
+                    .requires_noeviction = settings_.require_noeviction,
                     .records_promotion = settings_.guard.restarts && owner_ == nullptr,
                     .was_replica = was_replica_,
                     .tag = votes_.empty() ? "" : owner_->names()[votes_.front()].tag},
@@ -280,6 +282,20 @@ void node_session::on_role(const redisReply& reply, core::time_point now) noexce
   }
 }
 
+void node_session::on_memory(const redisReply& reply, core::time_point now) noexcept {
+  if (reply.type == REDIS_REPLY_STRING) server_.who.update_eviction(protocol::text_of(reply));
+  if (protocol::is_denied(reply)) server_.who.eviction.clear();
+  if (settings_.require_noeviction) {
+    if (auto why = protocol::eviction_refusal(server_.who)) return fail(*std::move(why), now);
+  }
+  pool_.publish(*this);
+}
+
+void node_session::on_stats(const redisReply& reply) noexcept {
+  if (reply.type == REDIS_REPLY_STRING) server_.who.update_eviction(protocol::text_of(reply));
+  pool_.publish(*this);
+}
+
 // ---- Waiters ----
 
 void node_session::mark(bool& flag, bool is_set, core::time_point now) noexcept {
@@ -318,6 +334,12 @@ std::string node_session::why_timed_out(core::nanoseconds limit) const {
          (limit < timeout ? ", cut to half the ttl: " + in_ms(limit) : "");
 }
 
+std::vector<node_warning> node_session::warnings() const {
+  std::vector<node_warning> all;
+  if (auto eviction = protocol::eviction_warning(server_.who)) all.push_back(*std::move(eviction));
+  return all;
+}
+
 notice node_session::status() const {
   notice n;
   node_status& s = n.status;
@@ -336,6 +358,7 @@ notice node_session::status() const {
   s.eviction = server_.who.eviction;
   s.last_error = last_error_.empty() ? subscriber_.last_error() : last_error_;
   s.entry = entry_;
+  s.warnings = warnings();
   if (!address_.host.empty()) s.address = address_.name();
   n.process = server_.who.process();
   n.is_listed = owner_ == nullptr || !votes_.empty() || (is_fresh() && id_ == entry_);

@@ -143,6 +143,7 @@ class node_session final : private connector::handler,
   [[nodiscard]] bool may_pass(const protocol::refusal& why) const noexcept;
   void rest(std::string why, std::optional<answer> absence, core::time_point now) noexcept;
   void disconnect(std::string why, std::optional<answer> absence, core::time_point now) noexcept;
+  [[nodiscard]] std::vector<node_warning> warnings() const;
   void mark(bool& flag, bool is_set, core::time_point now) noexcept;
 
   // connector::handler
@@ -166,6 +167,8 @@ class node_session final : private connector::handler,
                        core::time_point now) noexcept override;
   void on_redirected(const redisReply& error, core::time_point now) noexcept override;
   void on_role(const redisReply& reply, core::time_point now) noexcept override;
+  void on_memory(const redisReply& reply, core::time_point now) noexcept override;
+  void on_stats(const redisReply& reply) noexcept override;
   void on_silence(core::time_point now) noexcept override { mark(queues_.is_silent, true, now); }
   void on_load_changed() noexcept override { status_.publish(id_, pipeline_.current_load()); }
   void on_pending_changed(std::size_t commands) noexcept override {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <list>
 
-#include "api/runtime/virtual_platform.h"
 #include "redlock/lock_manager.h"
+#include "sim/owners/machine_platform.h"
 #include "sim/owners/owner_faults.h"
 #include "sim/traced_operation.h"
 
@@ -13,24 +13,6 @@ namespace {
 
 constexpr real recovery_max = 30'000 * ms;
 constexpr std::uint64_t owner_events_max = 1'000'000;
-
-class machine_platform final : public detail::virtual_platform {
- public:
-  machine_platform(const fault_profile& p, machine& host) : profile_(p), host_(host) {}
-
-  std::unique_ptr<platform::virtual_loop> make_loop(const options& /*o*/) override {
-    return host_.make_loop();
-  }
-  [[nodiscard]] client::internal_limits limits() const noexcept override {
-    return {.attempt = core::milliseconds{profile_.attempt_limit_ms},
-            .witness_window = core::milliseconds{profile_.witness_window_ms},
-            .window = static_cast<std::size_t>(profile_.window)};
-  }
-
- private:
-  const fault_profile& profile_;
-  machine& host_;
-};
 
 struct contender {
   machine& host;
@@ -84,7 +66,10 @@ class owner_world {
   void start_manager(machine& host, std::optional<lock_manager>& locks) {
     const fault_profile& p = run_.profile;
     options o;
-    for (const replicated_set& set : sets_) o.nodes.push_back(set.as_endpoint());
+    for (const replicated_set& set : sets_) {
+      o.nodes.push_back(p.one_name != 0 && !set.is_cluster() ? set.behind_one_name(host)
+                                                             : set.as_endpoint());
+    }
     o.node_timeout = core::milliseconds{p.node_timeout_ms};
     o.connect_timeout = core::milliseconds{100};
     o.hung_timeout = core::milliseconds{p.witness_window_ms * 2};

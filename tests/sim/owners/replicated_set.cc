@@ -47,6 +47,19 @@ endpoint replicated_set::as_endpoint() const {
   return e;
 }
 
+endpoint replicated_set::behind_one_name(machine& client) const {
+  endpoint e = as_endpoint();
+  e.host = "service." + e.host;
+  e.more_addresses.clear();
+  std::vector<std::string>& hosts = client.names[e.host];
+  for (std::size_t i = 2; i < members_.size(); ++i) {
+    hosts.push_back(endpoint_of(members_[i].host.id, 0).host);
+  }
+  std::ranges::rotate(hosts, hosts.begin() + run_.random.upto(std::ssize(hosts) - 1));
+  if (run_.random.of_1000(500)) hosts.resize(1);
+  return e;
+}
+
 std::size_t replicated_set::draw_slot() {
   const std::size_t lane = core::lane_of(lock_keys[0]);
   const auto any = static_cast<std::size_t>(run_.random.upto(core::slots_per_lane - 1));

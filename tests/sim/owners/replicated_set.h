@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/safety/lanes.h"
-#include "sim/server.h"
+#include "sim/machine.h"
 
 namespace redlock::sim {
 
@@ -21,6 +21,8 @@ class replicated_set {
   replicated_set& operator=(const replicated_set&) = delete;
 
   [[nodiscard]] endpoint as_endpoint() const;
+  // Gives the client a name for the Sentinels, which resolves to one of them or to all (V10).
+  [[nodiscard]] endpoint behind_one_name(machine& client) const;
   [[nodiscard]] bool is_cluster() const noexcept { return votes_ != 0; }
   // A shard that has a vote on the first lock, and its master.
   [[nodiscard]] std::size_t draw_shard();
@@ -73,6 +75,7 @@ class replicated_set {
                                                          testing::command_words words);
   [[nodiscard]] std::string cluster_nodes(std::size_t i) const;
   [[nodiscard]] testing::resp_value sentinel_master(std::size_t i) const;
+  [[nodiscard]] testing::resp_value sentinel_peers(std::size_t i) const;
 
   run_state& run_;
   const std::size_t votes_;

@@ -12,6 +12,7 @@ std::optional<resp_value> replicated_set::answer(std::size_t i, testing::command
   const server& host = members_[i].host;
   if (words[0] == "SENTINEL" || words[0] == "CLUSTER") {
     if (words[1] == "MYID") return resp_value::bulk("id" + std::to_string(host.id));
+    if (words[1] == "SENTINELS") return sentinel_peers(i);
     return is_cluster() ? resp_value::bulk(cluster_nodes(i)) : sentinel_master(i);
   }
   if (words[0] == "GET" && hides_markers_until_ > run_.now()) return resp_value::error("BUSY");
@@ -77,7 +78,20 @@ resp_value replicated_set::sentinel_master(std::size_t i) const {
   add("port", "1");
   add("runid", std::to_string(c.masters[0].run_id));
   add("config-epoch", std::to_string(c.masters[0].epoch));
+  add("num-other-sentinels", std::to_string(run_.profile.sentinels - 1));
   return resp_value::array(std::move(fields));
+}
+
+resp_value replicated_set::sentinel_peers(std::size_t i) const {
+  const auto bulk = resp_value::bulk;
+  std::vector<resp_value> peers;
+  for (std::size_t j = 2; j < members_.size(); ++j) {
+    if (j == i) continue;
+    const std::string id = std::to_string(members_[j].host.id);
+    peers.push_back(resp_value::array({bulk("ip"), bulk(id + ".invalid"), bulk("port"), bulk("1"),
+                                       bulk("runid"), bulk("id" + id)}));
+  }
+  return resp_value::array(std::move(peers));
 }
 
 }  // namespace redlock::sim

@@ -27,7 +27,7 @@ struct run_request {
   std::vector<std::string> command;
   bool signal_command_only = false;
   bool wait_for_children = false;
-  bool quiet = false;  // about a lock that another client holds
+  bool quiet = false;  // about warnings, and a lock that another client holds
   int conflict_exit_code = exit_code::not_acquired;
 };
 

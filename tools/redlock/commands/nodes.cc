@@ -44,6 +44,7 @@ node_look await_voters(const nodes_request& r, std::size_t needed) {
   }
 }
 
+// True also without a memory limit, where the node has no warning.
 bool may_evict(const node_status& n) { return !n.eviction.empty() && n.eviction != "noeviction"; }
 
 double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(t.count()) / 1e6; }
@@ -77,7 +78,10 @@ std::string as_table(const node_look& seen, const options& o) {
     if (n.latency > o.node_timeout) {
       notes += fmt::format("{}: its round trip is above --node-timeout\n", printable(n.node));
     }
-    if (may_evict(n)) {
+    for (const node_warning& w : n.warnings) {
+      notes += fmt::format("{}: warning: {}\n", printable(n.node), printable(w.text));
+    }
+    if (may_evict(n) && std::ranges::count(n.warnings, "eviction", &node_warning::code) == 0) {
       notes += fmt::format(
           "{}: may drop locks before their time: maxmemory-policy is {}, not noeviction\n",
           printable(n.node), printable(n.eviction));
@@ -107,6 +111,10 @@ std::string as_json(const std::vector<node_status>& all) {
     one["address"] = n.address.empty() ? json(nullptr) : json(n.address);
     one["ownership"] = n.ownership == owner_guard::none ? json(nullptr)
                                                         : json(std::string(to_string(n.ownership)));
+    one["warnings"] = json::array();
+    for (const node_warning& w : n.warnings) {
+      one["warnings"].push_back({{"code", w.code}, {"text", w.text}});
+    }
     out.push_back(std::move(one));
   }
   return as_line(out);

@@ -23,7 +23,8 @@ bool is_for_a_holder(const failure& why) {
 
 options telling_of_trouble(options o) {
   o.long_wait = std::chrono::seconds{3};
-  o.on_event = [](const redlock::event& e) {
+  o.on_event = [earlier = std::move(o.on_event)](const redlock::event& e) {
+    if (earlier) earlier(e);
     if (e.kind != event_kind::waiting || !e.why || is_for_a_holder(*e.why)) return;
     warn(with_flags(printable(e.message())));
   };
