@@ -5,26 +5,64 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "core/safety/directory.h"
 #include "core/safety/hash.h"
 #include "core/safety/lanes.h"
 #include "protocol/markers.h"
+#include "protocol/sentinel_roster.h"
 #include "protocol/witnesses.h"
 
 namespace redlock::detail {
 namespace {
 
+std::vector<std::string_view> fields_of(const reply& list) {
+  std::vector<std::string_view> fields;
+  fields.reserve(list.items.size());
+  for (const reply& item : list.items) fields.emplace_back(item.text);
+  return fields;
+}
+
 std::optional<protocol::topology_report> read_sentinel_poll(const endpoint& of,
                                                             const witness_poll& poll) {
-  std::vector<std::string_view> fields;
-  fields.reserve(poll.said.items.size());
-  for (const reply& item : poll.said.items) fields.emplace_back(item.text);
-  std::optional<protocol::topology_report> report = protocol::read_sentinel_master(fields);
+  std::optional<protocol::topology_report> report =
+      protocol::read_sentinel_master(fields_of(poll.said));
   if (!report) return {};
-  report->reply.from = core::hash_of(poll.sentinel_id);
-  report->reply.witnesses = of.more_addresses.size() + 1;
+  if (poll.peers.is == reply::type::list) {
+    auto& peers = report->peers.emplace();
+    for (const reply& row : poll.peers.items) {
+      peers.push_back(protocol::read_sentinel_peer(fields_of(row)));
+    }
+  }
+  report->set_sentinel(core::hash_of(poll.sentinel_id), poll.asked, of);
   return report;
+}
+
+// Fills in what the table says about unlisted Sentinels. Returns the polls that do not count.
+std::set<std::size_t> read_roster(const endpoint& of, const std::vector<witness_poll>& polls,
+                                  owner_table& table) {
+  protocol::sentinel_roster roster;
+  std::set<std::size_t> ignored;
+  for (std::size_t i = 0; i < polls.size(); ++i) {
+    const auto report = read_sentinel_poll(of, polls[i]);
+    if (!report) continue;
+    const core::witness_reply& r = report->reply;
+    if (report->peers) {
+      roster.on_peers(polls[i].asked, r.from, *report->peers, 0);
+      roster.on_hosts(polls[i].asked, polls[i].hosts);
+    }
+    const bool is_duplicate = !r.is_listed && roster.is_listed(r.from);
+    const bool is_outsider = !r.is_listed && !is_duplicate && !roster.is_peer(r.from);
+    if (is_duplicate || is_outsider) ignored.insert(i);
+    if (is_outsider) table.outsiders.push_back(i);
+    if (!is_outsider || table.group_size <= r.witnesses) {
+      table.group_size = std::max(table.group_size, r.group_size);
+    }
+  }
+  table.sentinels = roster.candidates();
+  table.sentinels_down = roster.peers_down();
+  return ignored;
 }
 
 }  // namespace
@@ -46,6 +84,8 @@ words write_marker_command(std::string_view tag, std::string_view run_id, std::s
   return {"SET", protocol::marker_key(tag), value};
 }
 
+bool may_hide_sentinels(const endpoint& e) { return protocol::may_hide_sentinels(e); }
+
 owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& polls) {
   const bool is_cluster = of.topology == topology::cluster;
   const auto slots = is_cluster ? core::voting_slots(of.votes) : std::vector<core::hash_slot>();
@@ -57,6 +97,7 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   std::vector<std::uint64_t> masters;
   std::map<std::uint64_t, std::size_t> replies_with_list;
   owner_table table;
+  const std::set<std::size_t> ignored = read_roster(of, polls, table);
   for (std::size_t i = 0; i < polls.size(); ++i) {
     auto report = is_cluster
                       ? protocol::read_cluster_nodes(polls[i].said.text, slots, polls[i].asked)
@@ -66,7 +107,7 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
       continue;
     }
     report->reply.is_listed = protocol::is_listed(polls[i].asked, of);
-    if (!directory.on_reply(report->reply)) continue;
+    if (ignored.contains(i) || !directory.on_reply(report->reply)) continue;
     for (const protocol::announced_master& m : report->masters) {
       // After a failover, Sentinels name the address some seconds before the run ID.
       if (m.address.host.empty()) continue;

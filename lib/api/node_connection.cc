@@ -8,6 +8,7 @@
 
 #include "api/config/validate.h"
 #include "platform/uv/blocking_stream.h"
+#include "platform/uv/resolver.h"
 #include "protocol/copying_reader.h"
 #include "protocol/errors.h"
 #include "protocol/handshake.h"
@@ -86,5 +87,9 @@ std::vector<reply> node_connection::ask(const std::vector<words>& commands) {
 std::string node_connection::name() const { return parts_->request.to.name(); }
 
 std::string node_connection::address() const { return parts_->stream.peer(); }
+
+std::vector<std::string> node_connection::look_up() const {
+  return platform::uv::look_up(parts_->request).hosts;
+}
 
 }  // namespace redlock::detail

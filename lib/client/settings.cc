@@ -2,14 +2,9 @@
 
 #include "client/settings.h"
 
+#include "protocol/witnesses.h"
+
 namespace redlock::client {
-namespace {
-
-bool is_numeric_host(std::string_view host) noexcept {
-  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
-}
-
-}  // namespace
 
 platform::route_request settings::route_to_master(std::size_t entry,
                                                   const server_address& at) const {
@@ -21,7 +16,8 @@ platform::route_request settings::route_to_master(std::size_t entry,
   if (credentials)
     r.credentials = [ask = credentials, listed](const endpoint&) { return ask(listed); };
   // Servers that announce only an IP address usually share a certificate for the listed name.
-  if (tls.server_name.empty() && is_numeric_host(at.host) && !is_numeric_host(listed.host)) {
+  if (tls.server_name.empty() && protocol::is_numeric_host(at.host) &&
+      !protocol::is_numeric_host(listed.host)) {
     r.tls.server_name = listed.host;
   }
   return r;
@@ -35,7 +31,7 @@ platform::route_request settings::route_to_witness(std::size_t entry,
     r.to.password = r.to.sentinel_password;
     r.to.database = 0;
     r.credentials = nullptr;
-    r.tls = tls;
+    if (protocol::is_listed(at, nodes[entry])) r.tls = tls;
   }
   return r;
 }

@@ -21,6 +21,8 @@ constexpr std::size_t bytes_max = std::size_t{1} << 20;
 // our scripts and CONFIG GET answer with about a dozen, a batch with one for each item.
 constexpr std::size_t elements_max = 2 * hash_fields_max;
 constexpr std::size_t elements_usual = 64;
+// In all rows of one reply. A Sentinel's row has about 30.
+constexpr std::size_t cells_max = 32'768;
 
 [[gnu::cold, gnu::noinline]] void describe_error(const redisReader& failed, std::string& out) {
   out = failed.err == REDIS_ERR_OOM ? "the server's reply is too long"
@@ -55,23 +57,33 @@ class reader::builder {
 
   [[nodiscard]] redisReplyObjectFunctions& functions() noexcept { return functions_; }
 
+  void allow_rows() noexcept { allows_rows_ = true; }
+
   // The last reply is not needed any more.
   void start_anew() {
     if (elements_.size() > elements_usual) make_room(elements_usual);
     count_ = 0;
     short_text_used_ = 0;
     long_texts_.clear();
+    rows_.clear();
+    cells_ = 0;
   }
 
  private:
+  struct row {
+    std::vector<redisReply> cells;
+    std::vector<redisReply*> elements = {};
+  };
+
   static builder& of(const redisReadTask* task) noexcept {
     return *static_cast<builder*>(task->privdata);
   }
 
   template <class Count>  // int in hiredis 0.14, std::size_t in 1.x
   static void* create_array(const redisReadTask* task, Count count) {
-    if (task->parent != nullptr || count > static_cast<Count>(elements_max)) return nullptr;
+    if (count > static_cast<Count>(elements_max)) return nullptr;
     const auto size = static_cast<std::size_t>(count);
+    if (task->parent != nullptr) return of(task).add_row(*task, size);
     if (size > elements_usual) of(task).make_room(size);  // nothing of this reply is there yet
     redisReply* const made = of(task).add(*task);
     if (made == nullptr) return nullptr;
@@ -96,7 +108,24 @@ class reader::builder {
     replies_ = std::vector<redisReply>(elements + 1);
   }
 
+  [[gnu::cold, gnu::noinline]] redisReply* add_row(const redisReadTask& task, std::size_t size) {
+    cells_ += size;
+    if (!allows_rows_ || task.parent->parent != nullptr || cells_ > cells_max) return nullptr;
+    redisReply* const made = add(task);
+    if (made == nullptr) return nullptr;
+    row& added = rows_.emplace_back(row{std::vector<redisReply>(size)});
+    for (redisReply& cell : added.cells) added.elements.push_back(&cell);
+    made->elements = size;
+    made->element = added.elements.data();
+    return made;
+  }
+
   redisReply* add(const redisReadTask& task) noexcept {
+    if (task.parent != nullptr && task.parent->parent != nullptr) {
+      redisReply& cell = rows_.back().cells[static_cast<std::size_t>(task.idx)];
+      cell.type = task.type;
+      return &cell;
+    }
     if (count_ == replies_.size()) return nullptr;
     redisReply& made = replies_[count_++];
     made = {};
@@ -130,6 +159,9 @@ class reader::builder {
   std::array<char, 1024> short_text_{};
   std::size_t short_text_used_ = 0;
   std::vector<std::unique_ptr<char[]>> long_texts_;
+  bool allows_rows_ = false;
+  std::vector<row> rows_;
+  std::size_t cells_ = 0;
 };
 
 reader::reader() : builder_(std::make_unique<builder>()), reader_(redisReaderCreate()) {
@@ -139,6 +171,8 @@ reader::reader() : builder_(std::make_unique<builder>()), reader_(redisReaderCre
 }
 
 reader::~reader() { redisReaderFree(reader_); }
+
+void reader::allow_rows() noexcept { builder_->allow_rows(); }
 
 void reader::feed(std::string_view bytes) {
   const bool fed = redisReaderFeed(reader_, bytes.data(), bytes.size()) == REDIS_OK;

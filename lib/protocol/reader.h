@@ -28,6 +28,9 @@ class reader {
   reader& operator=(const reader&) = delete;
   ~reader();
 
+  // From now on, accepts arrays of flat arrays too, as SENTINEL SENTINELS returns them.
+  void allow_rows() noexcept;
+
   void feed(std::string_view bytes);
 
   // The next complete reply, valid until the next call of any member but error(); null if more

@@ -27,6 +27,20 @@ server_address announced_address(std::string_view host, std::string_view port) {
   return {std::string(host), number};
 }
 
+std::vector<std::string_view> words_of(const redisReply& reply) {
+  std::vector<std::string_view> words;
+  words.reserve(reply.elements);
+  for (std::size_t i = 0; i < reply.elements; ++i) words.push_back(text_of(*reply.element[i]));
+  return words;
+}
+
+std::string_view field_in(std::span<const std::string_view> words, std::string_view name) noexcept {
+  for (std::size_t i = 0; i + 1 < words.size(); i += 2) {
+    if (words[i] == name) return words[i + 1];
+  }
+  return {};
+}
+
 // "id ip:port@bus[,hostname[,more]] flags master ping pong epoch link slots…"
 struct cluster_line {
   explicit cluster_line(std::string_view line)
@@ -81,33 +95,57 @@ bool assign_slots(std::string_view ranges, core::term owner, std::span<const cor
 
 }  // namespace
 
+bool is_numeric_host(std::string_view host) noexcept {
+  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+}
+
+void topology_report::set_sentinel(std::uint64_t id, const server_address& asked,
+                                   const endpoint& entry) {
+  reply.from = id;
+  reply.is_listed = is_listed(asked, entry);
+  reply.witnesses = entry.more_addresses.size() + 1;
+  if (peers) sentinels = std::max(sentinels, peers->size() + 1);
+  if (peers || !reply.is_listed) reply.group_size = sentinels;
+}
+
 bool is_listed(const server_address& at, const endpoint& entry) {
   return at == server_address{entry.host, entry.port} ||
          std::ranges::count(entry.more_addresses, at) > 0;
 }
 
 std::optional<topology_report> read_sentinel_master(const redisReply& reply) {
-  std::vector<std::string_view> words;
-  words.reserve(reply.elements);
-  for (std::size_t i = 0; i < reply.elements; ++i) words.push_back(text_of(*reply.element[i]));
-  return read_sentinel_master(words);
+  return read_sentinel_master(words_of(reply));
 }
 
 std::optional<topology_report> read_sentinel_master(std::span<const std::string_view> words) {
-  const auto field = [words](std::string_view name) {
-    for (std::size_t i = 0; i + 1 < words.size(); i += 2) {
-      if (words[i] == name) return words[i + 1];
-    }
-    return std::string_view();
-  };
+  const auto field = [words](std::string_view name) { return field_in(words, name); };
   const auto epoch = util::number_in<std::uint64_t>(field("config-epoch"));
   if (!epoch) return {};
   const std::string_view run_id = field("runid");
   const core::term owner{run_id.empty() ? 0 : core::hash_of(run_id), *epoch};
   topology_report report;
   report.reply.terms = {owner};
+  report.sentinels =
+      std::size_t{1} + util::number_in<std::uint16_t>(field("num-other-sentinels")).value_or(0);
   report.masters = {{owner.server, announced_address(field("ip"), field("port"))}};
   return report;
+}
+
+std::vector<sentinel_peer> read_sentinel_peers(const redisReply& reply) {
+  std::vector<sentinel_peer> peers;
+  peers.reserve(reply.elements);
+  for (std::size_t i = 0; i < reply.elements; ++i) {
+    peers.push_back(read_sentinel_peer(words_of(*reply.element[i])));
+  }
+  return peers;
+}
+
+sentinel_peer read_sentinel_peer(std::span<const std::string_view> words) {
+  const std::string_view id = field_in(words, "runid");  // the same as its SENTINEL MYID
+  if (id.empty()) return {};
+  return {.id = core::hash_of(id),
+          .address = announced_address(field_in(words, "ip"), field_in(words, "port")),
+          .is_down = field_in(words, "flags").find("s_down") != std::string_view::npos};
 }
 
 std::optional<topology_report> read_cluster_nodes(std::string_view text,

@@ -24,12 +24,26 @@ struct announced_master {
   server_address address;  // the host is empty if the witness knows none
 };
 
+// One row of SENTINEL SENTINELS.
+struct sentinel_peer {
+  std::uint64_t id = 0;
+  server_address address = {};  // the host is empty if it is unusable
+  bool is_down = false;
+};
+
 // The reply to one poll. The caller fills in what the reply itself does not say.
 struct topology_report {
   core::witness_reply reply;
-  std::vector<announced_master> masters;  // those with slots, or the group's master
-  std::vector<server_address> replicas;   // some of a cluster's
+  std::vector<announced_master> masters;            // those with slots, or the group's master
+  std::vector<server_address> replicas;             // some of a cluster's
+  std::size_t sentinels = 0;                        // that a Sentinel knows, with itself
+  std::optional<std::vector<sentinel_peer>> peers;  // if it has listed them
+
+  // Completes `reply` for the Sentinel `id` at `asked`, but for `sent`. Set `peers` first.
+  void set_sentinel(std::uint64_t id, const server_address& asked, const endpoint& entry);
 };
+
+[[nodiscard]] bool is_numeric_host(std::string_view host) noexcept;
 
 // Whether the entry of the node list has this address.
 [[nodiscard]] bool is_listed(const server_address& at, const endpoint& entry);
@@ -39,6 +53,10 @@ struct topology_report {
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(const redisReply& reply);
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(
     std::span<const std::string_view> words);
+
+// Reads the reply to SENTINEL SENTINELS, or one row. A malformed row gives a peer without address.
+[[nodiscard]] std::vector<sentinel_peer> read_sentinel_peers(const redisReply& reply);
+[[nodiscard]] sentinel_peer read_sentinel_peer(std::span<const std::string_view> words);
 
 // Reads the reply to CLUSTER NODES. Returns nullopt if it is malformed, or lists too many masters.
 // Leaves `sent` and `is_listed` unset. `asked` stands in if the node does not know its own address.

@@ -53,6 +53,26 @@ TEST(Directory, NeedsAMajorityOfTheListedSentinels) {
   }
 }
 
+TEST(Directory, DatesATermByTheOlderOfTheListedAndTheWholeMajority) {  // V10
+  for (const bool is_listed_older : {false, true}) {
+    directory d(1, witness_window, false);
+    witness_reply r{.from = 101,
+                    .sent = start,
+                    .witnesses = 1,
+                    .terms = {old_term},
+                    .is_listed = is_listed_older,
+                    .group_size = 3};
+    d.on_reply(r);
+    r.from = 102;
+    r.sent += 1s;
+    r.is_listed = !is_listed_older;
+    d.on_reply(r);
+    d.review(r.sent);
+    EXPECT_EQ(d.owner(0).confirmed_until, start + witness_window);
+    EXPECT_EQ(d.owner(0).attested_since, start);
+  }
+}
+
 TEST(Directory, CountsAWitnessOnceAndByItsLatestPoll) {
   witness_set w(3, false);
   w.name(101, old_term, 1s);

@@ -46,8 +46,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     fuzz::must(marker->written >= core::milliseconds{0}, "a time since 1970");
   }
   protocol::reader replies;
+  replies.allow_rows();
   replies.feed(text);
   while (const redisReply* const reply = replies.next()) {
+    for (const protocol::sentinel_peer& p : protocol::read_sentinel_peers(*reply)) {
+      fuzz::must(p.address.host.empty() == (p.address.port == 0), "a peer's address or none");
+    }
     if (auto report = protocol::read_sentinel_master(*reply)) {
       fuzz::look_at(*std::move(report), 1, false);
     }

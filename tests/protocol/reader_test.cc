@@ -72,6 +72,36 @@ TEST(Reader, ReadsAllWhoHoldOneLock) {
   }
 }
 
+TEST(Reader, ReadsRowsOnRequest) {
+  reader r;
+  r.allow_rows();
+  const redisReply* table = nullptr;
+  for (const char c : std::string_view("*4\r\n*2\r\n+a\r\n:7\r\n*0\r\n+b\r\n*1\r\n+c\r\n")) {
+    r.feed({&c, 1});
+    table = r.next();
+  }
+  ASSERT_NE(table, nullptr);
+  EXPECT_EQ(text_of(*table->element[0]->element[0]), "a");
+  EXPECT_EQ(table->element[0]->element[1]->integer, 7);
+  EXPECT_EQ(table->element[1]->elements, 0U);
+  EXPECT_EQ(text_of(*table->element[2]), "b");
+  EXPECT_EQ(text_of(*table->element[3]->element[0]), "c");
+}
+
+TEST(Reader, LimitsTheDepthAndTheSizeOfRows) {
+  std::string large = "*9\r\n";
+  for (int cell = 0; cell < 9 * 4000; ++cell) {
+    large += cell % 4000 == 0 ? "*4000\r\n:1\r\n" : ":1\r\n";
+  }
+  for (const std::string& bytes : {large, std::string("*1\r\n*1\r\n*1\r\n:1\r\n")}) {
+    reader r;
+    r.allow_rows();
+    r.feed(bytes);
+    EXPECT_EQ(r.next(), nullptr);
+    EXPECT_NE(r.error(), "");
+  }
+}
+
 TEST(Reader, MakesNoRoomForArraysThatAreNoReplyOfOurs) {
   for (const char* bytes :
        {"*4801\r\n", "*50000000\r\n:1\r\n", "*2147483647\r\n", "*1\r\n*1\r\n:1\r\n"}) {

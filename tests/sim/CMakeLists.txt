@@ -64,7 +64,7 @@ set_tests_properties(sim_test PROPERTIES COST 100)  # it takes long, so it goes 
 redlock_test(arbitrary_waiting_test SOURCES arbitrary_waiting_test.cc arbitrary_scheduler.cc
   LINK sim_world LABEL sim)
 
-redlock_test(scripted_test SOURCES owners/eviction_test.cc
+redlock_test(scripted_test SOURCES owners/eviction_test.cc owners/one_name_test.cc
   LINK sim_world LABEL sim)
 
 add_dependencies(sim redlock-sim)

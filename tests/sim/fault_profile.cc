@@ -20,6 +20,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(deployments),
     REDLOCK_SIM_KNOB(shards),
     REDLOCK_SIM_KNOB(sentinels),
+    REDLOCK_SIM_KNOB(one_name),
     REDLOCK_SIM_KNOB(witness_window_ms),
     REDLOCK_SIM_KNOB(gossip_ms),
     REDLOCK_SIM_KNOB(split),
@@ -539,6 +540,7 @@ fault_profile fault_profile::drawn_with_owners(std::uint64_t seed) {
     if (c.of_1000(400)) *weight = c.between(2, 20);
   }
   if (c.of_1000(200)) w.clock_forward = 1;
+  if (c.of_1000(300)) w.one_name = 1;
   return w;
 }
 

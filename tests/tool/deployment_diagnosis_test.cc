@@ -47,6 +47,27 @@ TEST(a_deployment_diagnosis, finds_what_is_wrong_with_one_sentinel) {
             "weak witnesses sentinel:s0:26379/g;");
 }
 
+TEST(a_deployment_diagnosis, reports_down_and_silent_sentinels_behind_one_name) {
+  const endpoint one("redis+sentinel://s0:1?master=g");
+  survey s = group_survey(one);
+  s.table.group_size = 5;
+  s.table.sentinels_down = 1;
+  s.discovered = {{{"s1", 1}}, {{"s2", 1}, "refused"}};
+  EXPECT_EQ(
+      summary(one, s),
+      "weak unlisted_witnesses sentinel:s0:1/g;weak witness s2:1;weak witnesses sentinel:s0:1/g;");
+}
+
+TEST(a_deployment_diagnosis, calls_names_unsafe_only_if_they_hide_half_of_the_group) {
+  const endpoint two("redis+sentinel://s0?addr=s1:1&master=g");
+  survey s = group_survey(two);
+  s.witnesses[0].denies_peers = true;
+  s.witnesses[0].sentinels_known = 3;
+  EXPECT_TRUE(summary(two, s).starts_with("weak unlisted_witnesses"));
+  s.witnesses[0].sentinels_known = 4;
+  EXPECT_TRUE(summary(two, s).starts_with("unsafe unlisted_witnesses"));
+}
+
 TEST(a_deployment_diagnosis, reports_a_dead_seed_but_leaves_a_dead_master_to_the_node_diagnosis) {
   survey s = cluster_survey(3);
   s.witnesses[0].error = "refused";

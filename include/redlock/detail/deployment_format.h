@@ -35,10 +35,15 @@ struct voting_slot {
                                                      std::string_view replid, std::uint64_t epoch,
                                                      std::chrono::milliseconds since_1970);
 
+// True if the entry lists one or two Sentinels by name, so that clients look for the others (V10).
+[[nodiscard]] REDLOCK_API bool may_hide_sentinels(const endpoint& e);
+
 struct witness_poll {
   server_address asked;
-  std::string sentinel_id;  // the reply to SENTINEL MYID
-  reply said;               // the reply to SENTINEL MASTER or CLUSTER NODES
+  std::string sentinel_id;              // the reply to SENTINEL MYID
+  reply said;                           // the reply to SENTINEL MASTER or CLUSTER NODES
+  reply peers = {};                     // the reply to SENTINEL SENTINELS, if it was asked
+  std::vector<std::string> hosts = {};  // the addresses of its name, in that case
 };
 
 struct owner_table {
@@ -48,9 +53,16 @@ struct owner_table {
   std::vector<server_address> masters;  // a cluster's masters with slots, as most replies list them
   std::uint64_t masters_id = 0;         // identifies that list
   std::vector<std::size_t> malformed;   // the polls that were left out
+
+  // These are set only where clients look for unlisted Sentinels.
+  std::size_t group_size = 0;
+  std::size_t sentinels_down = 0;
+  std::vector<server_address> sentinels = {};  // further addresses to poll
+  std::vector<std::size_t> outsiders = {};     // the polls of Sentinels that no listed one knows
 };
 
-// Judges the polls as a client does. REQUIRES: `of` is a valid Sentinel group or cluster.
+// Judges the polls as a client does. REQUIRES: `of` is a valid Sentinel group or cluster, and
+// the polls of listed addresses come first.
 [[nodiscard]] REDLOCK_API owner_table read_polls(const endpoint& of,
                                                  const std::vector<witness_poll>& polls);
 

@@ -48,6 +48,8 @@ class REDLOCK_API node_connection {
   [[nodiscard]] std::string name() const;  // endpoint::name()
   // The IP address that it has connected to; empty for a unix socket, and before.
   [[nodiscard]] std::string address() const;
+  // The IP addresses of its host name; empty if the lookup fails, or without a name. It blocks.
+  [[nodiscard]] std::vector<std::string> look_up() const;
 
  private:
   struct parts;

@@ -168,6 +168,9 @@ std::string deployment::explain(core::vote_id id, owner_guard why) const {
       return "the server at the announced address " + v.session->address().name() +
              " is not the one that the witnesses name";
     }
+    if (const std::string lack = witnesses_.search().why_no_majority(); !lack.empty()) {
+      return failures.empty() ? lack : lack + "; " + failures;
+    }
     return (is_cluster ? "no majority of the masters agrees on the owner"
                        : "no majority of the listed Sentinels, each counted once, names it") +
            because;

@@ -61,6 +61,9 @@ class deployment final : public vote_owner, private timer, private witness_group
   void on_paused(core::time_point now) noexcept override;
 
   // vote_owner
+  [[nodiscard]] std::optional<node_warning> warning() const override {
+    return witnesses_.search().warning();
+  }
   bool on_marker(const node_session& from, core::vote_id v, const std::optional<core::marker>& read,
                  const core::clock_sample& s) noexcept override;
   void on_marker_error(core::vote_id v, std::string_view text,

@@ -45,6 +45,9 @@ void witness_group::on_time(core::time_point now) noexcept {
   next_poll_ = now + settings_.guard.poll_every();
   scheduler_.timers().set(*this, next_poll_);
   for (const auto& s : sessions_) s->poll(now);
+  const bool has_failure =
+      std::ranges::any_of(sessions_, [](const auto& s) { return s->failure().has_value(); });
+  if (has_failure || directory_.replies() < directory_.group_size()) search_.refresh_names(now);
 }
 
 // At most four times as often as usual, so that many clients do not add to the trouble.
@@ -54,16 +57,20 @@ void witness_group::poll_soon(core::time_point now) noexcept {
   scheduler_.timers().set(*this, next_poll_);
 }
 
-void witness_group::on_report(protocol::topology_report report, core::time_point now) noexcept {
-  const std::uint64_t from = report.reply.from;
-  if (directory_.on_reply(std::move(report.reply))) {
-    for (protocol::announced_master& m : report.masters) note_address(std::move(m), from, now);
+bool witness_group::on_report(const witness_session& from, protocol::topology_report report,
+                              core::time_point now) noexcept {
+  using enum sentinel_search::sender;
+  const std::uint64_t id = report.reply.from;
+  const sentinel_search::sender who = search_.on_report(from, report);
+  if (who == member && directory_.on_reply(std::move(report.reply))) {
+    for (protocol::announced_master& m : report.masters) note_address(std::move(m), id, now);
     if (!report.replicas.empty()) replicas_ = std::move(report.replicas);
     std::erase_if(masters_, [&](const auto& one) {
       return now >= one.second.named_at + settings_.guard.witness_window;
     });
   }
   listener_.on_witnesses_changed(now);
+  return who != outsider;
 }
 
 // Witnesses may know one server by different addresses. Changing between them at every poll would
@@ -83,8 +90,17 @@ void witness_group::note_address(protocol::announced_master m, std::uint64_t fro
   if (is_outdated || is_as_good) known = {std::move(m.address), now, now, is_own_word};
 }
 
+bool witness_group::has_tried(const server_address& at) const noexcept {
+  return std::ranges::any_of(sessions_,
+                             [&at](const auto& s) { return s->address() == at && !s->is_fresh(); });
+}
+
 void witness_group::review(core::time_point now) noexcept {
-  directory_.review(now);
+  const auto was_tried = [this](const server_address& at) { return has_tried(at); };
+  if (!search_.is_probing() || std::ranges::all_of(search_.addresses(), was_tried)) {
+    search_.end_probe();
+    directory_.review(now);
+  }
   std::vector<server_address> wanted = addresses_to_poll();
   for (const auto& s : sessions_) {
     if (!s->address().host.empty() && std::erase(wanted, s->address()) == 0) s->stop();
@@ -111,6 +127,7 @@ std::vector<server_address> witness_group::addresses_to_poll() const {
   };
   add({listed.host, listed.port});
   std::ranges::for_each(listed.more_addresses, add);
+  std::ranges::for_each(search_.addresses(), add);
   if (listed.topology == topology::sentinel) return all;
   for (const auto& [id, master] : masters_) add(master.address);
   if (!directory_.has_replies()) std::ranges::for_each(replicas_, add);
@@ -123,7 +140,8 @@ server_address witness_group::address_of(std::uint64_t server) const {
 }
 
 bool witness_group::has_fresh() const noexcept {
-  return std::ranges::any_of(sessions_, [](const auto& s) { return s->is_fresh(); });
+  return search_.is_probing() ||
+         std::ranges::any_of(sessions_, [](const auto& s) { return s->is_fresh(); });
 }
 
 protocol::refusal witness_group::failures() const {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "client/discovery/sentinel_search.h"
 #include "client/discovery/witness_session.h"
 
 namespace redlock::client {
@@ -46,6 +47,7 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] bool has_fresh() const noexcept;
   // Why witnesses do not reply. It is a denial if the others are no majority. `why` may be empty.
   [[nodiscard]] protocol::refusal failures() const;
+  [[nodiscard]] const sentinel_search& search() const noexcept { return search_; }
 
  private:
   struct known_master {
@@ -55,10 +57,12 @@ class witness_group final : private timer, private witness_session::listener {
     bool is_own_word = false;  // only the master itself has named the address
   };
 
+  [[nodiscard]] bool has_tried(const server_address& at) const noexcept;
   void note_address(protocol::announced_master m, std::uint64_t from, core::time_point now);
   [[nodiscard]] std::vector<server_address> addresses_to_poll() const;
   void on_time(core::time_point now) noexcept override;
-  void on_report(protocol::topology_report report, core::time_point now) noexcept override;
+  bool on_report(const witness_session& from, protocol::topology_report report,
+                 core::time_point now) noexcept override;
   void on_witness_failed(core::time_point now) noexcept override {
     listener_.on_witnesses_changed(now);
   }
@@ -69,6 +73,7 @@ class witness_group final : private timer, private witness_session::listener {
   listener& listener_;
   const std::vector<core::hash_slot> slots_;
   core::directory directory_;
+  sentinel_search search_{scheduler_.loop(), settings_, entry_, directory_};
   std::vector<std::unique_ptr<witness_session>> sessions_;  // unused ones are kept for reuse
   std::map<std::uint64_t, known_master> masters_;           // by ID
   std::vector<server_address> replicas_;

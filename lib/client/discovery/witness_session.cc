@@ -5,6 +5,7 @@
 #include "core/safety/hash.h"
 #include "protocol/errors.h"
 #include "protocol/handshake.h"
+#include "protocol/sentinel_roster.h"
 #include "protocol/wire.h"
 
 namespace redlock::client {
@@ -29,6 +30,9 @@ void witness_session::on_connected(core::time_point now) noexcept {
   protocol::append_command(out, {"CLIENT", "SETNAME", settings_.connection_name});
   // Unlike its run ID, this ID survives a restart, so a Sentinel with two addresses counts once.
   if (is_sentinel()) protocol::append_command(out, {"SENTINEL", "MYID"});
+  asks_for_peers_ = settings_.guard.restarts && protocol::may_hide_sentinels(listed()) &&
+                    protocol::is_listed(address_, listed());
+  if (asks_for_peers_) connector_.link().allow_rows();
   append_poll(now);
   expects_ = step::login;
   connector_.link().write(now);
@@ -37,7 +41,7 @@ void witness_session::on_connected(core::time_point now) noexcept {
 void witness_session::poll(core::time_point now) noexcept {
   if (expects_ != step::idle) return;
   append_poll(now);
-  expects_ = step::report;
+  expects_ = first_step_of_poll();
   connector_.set_deadline(now + settings_.hung_timeout);
   connector_.link().write(now);
 }
@@ -50,6 +54,9 @@ void witness_session::refresh(core::time_point now) noexcept {
 
 void witness_session::append_poll(core::time_point now) {
   std::string& out = connector_.link().out();
+  peers_.reset();
+  if (asks_for_peers_)
+    protocol::append_command(out, {"SENTINEL", "SENTINELS", listed().master_name});
   is_sentinel() ? protocol::append_command(out, {"SENTINEL", "MASTER", listed().master_name})
                 : protocol::append_command(out, {"CLUSTER", "NODES"});
   polled_at_ = now;
@@ -68,8 +75,10 @@ void witness_session::on_reply(const redisReply& reply, core::time_point now) no
     case step::id:
       if (reply.type != REDIS_REPLY_STRING) return on_failed(explain(reply), now);
       sentinel_id_ = core::hash_of(protocol::text_of(reply));
-      expects_ = step::report;
+      expects_ = first_step_of_poll();
       return;
+    case step::peers:
+      return on_peers(reply, now);
     case step::report:
       return on_report(reply, now);
   }
@@ -88,6 +97,19 @@ void witness_session::on_login(const redisReply& reply, core::time_point now) no
   on_failed(*std::move(why), now);
 }
 
+// Only a lasting refusal exempts the group from V10. Asking again would fill the ACL log.
+void witness_session::on_peers(const redisReply& reply, core::time_point now) noexcept {
+  if (reply.type == REDIS_REPLY_ARRAY) {
+    peers_ = protocol::read_sentinel_peers(reply);
+  } else if (protocol::is_denied(reply) ||
+             protocol::text_of(reply).find("subcommand") != std::string_view::npos) {
+    asks_for_peers_ = false;
+  } else {
+    return on_failed(explain(reply), now);
+  }
+  expects_ = step::report;
+}
+
 void witness_session::on_report(const redisReply& reply, core::time_point now) noexcept {
   std::optional<protocol::topology_report> report;
   if (is_sentinel()) {
@@ -99,22 +121,26 @@ void witness_session::on_report(const redisReply& reply, core::time_point now) n
   report->reply.sent = polled_at_;
   report->reply.is_listed = protocol::is_listed(address_, listed());
   if (is_sentinel()) {
-    report->reply.from = sentinel_id_;
-    report->reply.witnesses = listed().more_addresses.size() + 1;
+    report->peers = std::move(peers_);
+    report->set_sentinel(sentinel_id_, address_, listed());
   }
   expects_ = step::idle;
   is_fresh_ = polled_at_ < refreshed_at_;
   failure_.reset();
   connector_.set_deadline(core::never);
   connector_.backoff().reset();
-  listener_.on_report(*std::move(report), now);
+  if (!listener_.on_report(*this, *std::move(report), now)) {
+    failure_ = protocol::refusal{"Sentinel " + address_.name() +
+                                 ": its ID is unknown to the listed Sentinels"};
+  }
   if (is_fresh_) poll(now);
 }
 
 protocol::refusal witness_session::explain(const redisReply& error) const {
-  const std::string command = !is_sentinel()         ? "CLUSTER NODES"
-                              : expects_ == step::id ? "SENTINEL MYID"
-                                                     : "SENTINEL MASTER";
+  const std::string command = !is_sentinel()            ? "CLUSTER NODES"
+                              : expects_ == step::id    ? "SENTINEL MYID"
+                              : expects_ == step::peers ? "SENTINEL SENTINELS"
+                                                        : "SENTINEL MASTER";
   if (error.type != REDIS_REPLY_ERROR) return {"its reply to " + command + " is malformed"};
   const auto says = [text = protocol::text_of(error)](std::string_view part) {
     return text.find(part) != text.npos;

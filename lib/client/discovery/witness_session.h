@@ -17,7 +17,9 @@ class witness_session final : private connector::handler {
  public:
   class listener {
    public:
-    virtual void on_report(protocol::topology_report report, core::time_point now) noexcept = 0;
+    // Returns false if the Sentinel is not a member of the group (V10).
+    virtual bool on_report(const witness_session& from, protocol::topology_report report,
+                           core::time_point now) noexcept = 0;
     virtual void on_witness_failed(core::time_point now) noexcept = 0;
 
    protected:
@@ -44,6 +46,10 @@ class witness_session final : private connector::handler {
 
   // The host is empty while the session is unused.
   [[nodiscard]] const server_address& address() const noexcept { return address_; }
+  // What its name resolved to. REQUIRES: it is connected.
+  [[nodiscard]] const std::vector<std::string>& hosts() const noexcept {
+    return connector_.hosts();
+  }
   // It has neither replied nor failed since start() or refresh().
   [[nodiscard]] bool is_fresh() const noexcept { return is_fresh_; }
   // Why it has not answered the latest poll; empty if it has.
@@ -53,14 +59,18 @@ class witness_session final : private connector::handler {
 
  private:
   // The next reply.
-  enum class step : std::uint8_t { none, login, name, id, report, idle };
+  enum class step : std::uint8_t { none, login, name, id, peers, report, idle };
 
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
   [[nodiscard]] bool is_sentinel() const noexcept {
     return listed().topology == topology::sentinel;
   }
+  [[nodiscard]] step first_step_of_poll() const noexcept {
+    return asks_for_peers_ ? step::peers : step::report;
+  }
   void append_poll(core::time_point now);
   void on_login(const redisReply& reply, core::time_point now) noexcept;
+  void on_peers(const redisReply& reply, core::time_point now) noexcept;
   void on_report(const redisReply& reply, core::time_point now) noexcept;
   [[nodiscard]] protocol::refusal explain(const redisReply& error) const;
 
@@ -79,6 +89,8 @@ class witness_session final : private connector::handler {
   server_address address_;
   step expects_ = step::none;
   bool is_fresh_ = false;
+  bool asks_for_peers_ = false;                                // on this connection
+  std::optional<std::vector<protocol::sentinel_peer>> peers_;  // of the current poll
   std::uint64_t sentinel_id_ = 0;
   core::time_point polled_at_{};
   core::time_point refreshed_at_{};

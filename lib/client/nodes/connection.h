@@ -43,6 +43,9 @@ class connection final : private platform::stream::handler {
   // The error text for a timeout while it connects.
   [[nodiscard]] const char* why_not_connected() const noexcept;
 
+  // As protocol::reader::allow_rows(), until it is closed. REQUIRES: connected.
+  void allow_rows() noexcept { reader_->allow_rows(); }
+
   // The next write() sends what is appended here.
   [[nodiscard]] std::string& out() noexcept { return out_; }
   // Writes as much as the socket takes; the rest follows by itself. REQUIRES: connected.

@@ -51,7 +51,8 @@ class connector final : private timer, private connection::user {
     return state_ != state::idle && state_ != state::resting;
   }
   [[nodiscard]] const platform::route_request& target() const noexcept { return target_; }
-  // REQUIRES for these two: connected.
+  // REQUIRES for these three: connected.
+  [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
   [[nodiscard]] const credentials& login() const noexcept { return route_.who; }
   [[nodiscard]] const std::any& address() const noexcept {
     return route_.addresses[next_address_ - 1];

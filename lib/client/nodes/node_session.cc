@@ -337,6 +337,9 @@ std::string node_session::why_timed_out(core::nanoseconds limit) const {
 std::vector<node_warning> node_session::warnings() const {
   std::vector<node_warning> all;
   if (auto eviction = protocol::eviction_warning(server_.who)) all.push_back(*std::move(eviction));
+  if (auto more = owner_ != nullptr ? owner_->warning() : std::nullopt) {
+    all.push_back(*std::move(more));
+  }
   return all;
 }
 

@@ -26,6 +26,8 @@ class node_session;
 class vote_owner {
  public:
   [[nodiscard]] virtual std::span<const vote_names> names() const noexcept = 0;
+  // Applies to each of its masters.
+  [[nodiscard]] virtual std::optional<node_warning> warning() const = 0;
   // Returns true if the votes that preceded this marker count (V4, V5).
   virtual bool on_marker(const node_session& from, core::vote_id v,
                          const std::optional<core::marker>& read,

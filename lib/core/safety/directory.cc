@@ -8,7 +8,8 @@ namespace redlock::core {
 // V3: a witness counts once, however many addresses lead to it.
 bool directory::on_reply(witness_reply reply) {
   check(reply.terms.size() == owners_.size());
-  if (!reply.is_listed && !is_from_known_cluster(reply)) return false;
+  if (owners_witness_ && !reply.is_listed && !is_from_known_cluster(reply)) return false;
+  raise_group_size(reply.group_size);
   if (!reply.master_ids.empty()) last_masters_ = reply.master_ids;
   const auto known = std::ranges::find(replies_, reply.from, &witness_reply::from);
   if (known != replies_.end()) {
@@ -33,8 +34,25 @@ bool directory::is_from_known_cluster(const witness_reply& reply) const noexcept
          std::ranges::any_of(replies_, knows_most, &witness_reply::master_ids);
 }
 
+std::size_t directory::listed_replies() const noexcept {
+  return static_cast<std::size_t>(std::ranges::count(replies_, true, &witness_reply::is_listed));
+}
+
+void directory::raise_group_size(std::size_t to) noexcept {
+  group_size_ = std::max(group_size_, to);
+}
+
+// V10: an isolated Sentinel that has forgotten its peers must not become a majority. A size below
+// the number of replies shows that the Sentinels have yet to find each other again.
+void directory::review_group_size() noexcept {
+  std::size_t reported = 0;
+  for (const witness_reply& r : replies_) reported = std::max(reported, r.group_size);
+  if (2 * replies_.size() >= group_size_ && reported >= replies_.size()) group_size_ = reported;
+}
+
 void directory::review(time_point now) noexcept {
   while (!replies_.empty() && replies_.back().sent + window_ <= now) replies_.pop_back();
+  review_group_size();
   for (vote_id v = 0; v < owners_.size(); ++v) review(v, now);
 }
 
@@ -74,12 +92,21 @@ std::optional<ownership> directory::confirm(vote_id v, const witness_reply& clai
   if (others_needed == 0) result.attested_since = claim.sent;
   std::size_t all = 0;
   std::size_t others = 0;
+  std::size_t members = 0;
+  std::optional<time_point> group_since;  // a majority of the whole group has named it (V10)
   for (const witness_reply& r : replies_) {
     if (!r.is_witness || r.masters != claim.masters || r.terms[v] != result.of) continue;
+    if (++members == group_size_ / 2 + 1) group_since = r.sent;
+    if (!owners_witness_ && !r.is_listed) continue;
     if (++all == majority) result.confirmed_until = r.sent + window_;
     if (r.from != result.of.server && ++others == others_needed) result.attested_since = r.sent;
   }
   if (all < majority) return {};
+  if (group_size_ > claim.witnesses) {
+    if (!group_since) return {};
+    result.confirmed_until = std::min(result.confirmed_until, *group_since + window_);
+    result.attested_since = std::min(result.attested_since, group_since);
+  }
   if (owners_witness_) {
     result.confirmed_until = std::min(result.confirmed_until, claim.sent + window_);
   }

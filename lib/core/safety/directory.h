@@ -1,6 +1,6 @@
 // directory: which server owns each vote of a Sentinel group or a cluster, according to the
-// witnesses (V3, V4, V6). A replaced master cannot know that it was replaced, so only a majority of
-// the witnesses can confirm an owner.
+// witnesses (V3, V4, V6, V10). A replaced master cannot know that it was replaced, so only a
+// majority of the witnesses can confirm an owner.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_DIRECTORY_H
 #define REDLOCK_LIB_CORE_SAFETY_DIRECTORY_H
@@ -33,6 +33,8 @@ struct witness_reply {
   bool is_listed = true;                       // the node list has the address that was polled
   std::vector<std::uint64_t> master_ids = {};  // of the masters with slots
   std::vector<std::uint64_t> node_ids = {};    // of all nodes that it knows, in ascending order
+  // The Sentinels that it knows, with itself and those that are down. 0 where V10 does not apply.
+  std::size_t group_size = 0;
 };
 
 struct ownership {
@@ -50,16 +52,24 @@ class directory {
       : window_(window), owners_witness_(owners_witness), owners_(votes) {}
 
   // Takes effect with the next review(). Returns false if the reply is not from this cluster: the
-  // caller must then ignore its addresses. REQUIRES: it has a term for each vote.
+  // caller must then ignore its addresses. REQUIRES: it has a term for each vote, and an unlisted
+  // Sentinel is a member of the group.
   bool on_reply(witness_reply reply);
   void review(time_point now) noexcept;
+  // Takes the group's size from a Sentinel whose reply does not count.
+  void raise_group_size(std::size_t to) noexcept;
 
   [[nodiscard]] const ownership& owner(vote_id v) const noexcept { return owners_[v]; }
   // Whether any reply was recent at the last review().
   [[nodiscard]] bool has_replies() const noexcept { return !replies_.empty(); }
+  [[nodiscard]] std::size_t replies() const noexcept { return replies_.size(); }
+  [[nodiscard]] std::size_t listed_replies() const noexcept;
+  // A term needs a majority of this many Sentinels (V10).
+  [[nodiscard]] std::size_t group_size() const noexcept { return group_size_; }
 
  private:
   [[nodiscard]] bool is_from_known_cluster(const witness_reply& reply) const noexcept;
+  void review_group_size() noexcept;
   void review(vote_id v, time_point now) noexcept;
   [[nodiscard]] std::optional<ownership> confirm(vote_id v,
                                                  const witness_reply& claim) const noexcept;
@@ -70,6 +80,7 @@ class directory {
   std::vector<witness_reply> replies_;  // one for each server, the latest poll first
   std::vector<ownership> owners_;
   std::vector<std::uint64_t> last_masters_;  // outlasts the replies
+  std::size_t group_size_ = 0;               // outlasts them too
 };
 
 }  // namespace redlock::core

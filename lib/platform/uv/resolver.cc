@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 
+#include <array>
 #include <system_error>
 #include <thread>
 
@@ -17,6 +18,13 @@ void resolve(const std::string& host, std::uint16_t port, route& result) {
     result.error = std::string("cannot resolve the name: ") + ::gai_strerror(error);
   }
   result.addresses.assign(all.begin(), all.end());
+  for (const socket_address& one : all) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(reinterpret_cast<const sockaddr*>(&one.storage), one.length, text.data(),
+                      text.size(), nullptr, 0, NI_NUMERICHOST) == 0) {
+      result.hosts.emplace_back(text.data());
+    }
+  }
 }
 
 // The user's code among it: whatever it throws, only this node goes without.

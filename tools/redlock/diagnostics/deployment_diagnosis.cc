@@ -19,6 +19,9 @@ namespace {
 // The fewest of which a majority survives one failure.
 constexpr std::size_t witnesses_min = 3;
 
+constexpr std::string_view list_all_sentinels =
+    "list all with addr=, on all clients (see --change-to)";
+
 class deployment_diagnosis {
  public:
   deployment_diagnosis(const endpoint& e, const survey& s) : entry_(e), survey_(s) {}
@@ -70,9 +73,13 @@ class deployment_diagnosis {
     return "see whether it runs, and can be reached from here: " + cli_for(w) + " PING";
   }
 
+  std::string user_name() const {
+    const std::string& user = is_cluster() ? entry_.username : entry_.sentinel_username;
+    return user.empty() ? "default" : user;
+  }
+
   void add_denial(const witness_report& w) {
-    std::string user = is_cluster() ? entry_.username : entry_.sentinel_username;
-    if (user.empty()) user = "default";
+    const std::string user = user_name();
     std::string fix = cli_for(w) + " ACL SETUSER " + shell_word(user);
     for (const std::string& rule : w.denied) fix += " " + shell_word(rule);
     add(severity::unsafe, "rights", w.at.name(),
@@ -102,18 +109,50 @@ class deployment_diagnosis {
       listed += &first_with_id(w) == &w ? 1 : 0;
       known = std::max(known, w.sentinels_known);
     }
-    if (known > listed) {
-      add(severity::weak, "unlisted_witnesses", entry_.name(),
-          fmt::format("lists {} of the {} Sentinels that monitor the group, and only those count",
-                      listed, known),
-          "list all with addr=, on all clients (see --change-to); SENTINEL RESET forgets retired "
-          "ones");
-    }
+    if (survey_.table.group_size > survey_.witnesses.size()) return check_discovered(listed);
+    if (known > listed) add_unlisted(listed, known);
     if (listed >= witnesses_min) return;
     add(severity::weak, "witnesses", entry_.name(),
         listed == 1 ? "lists one Sentinel: without it the group has no vote"
                     : "lists two Sentinels: without either the group has no vote",
         "run three Sentinels, and list all with addr=");
+  }
+
+  // A name may lead each client to another Sentinel, so a minority behind names is unsafe.
+  void add_unlisted(std::size_t listed, std::size_t known) {
+    const auto denier = std::ranges::find(survey_.witnesses, true, &witness_report::denies_peers);
+    const bool is_denied = denier != survey_.witnesses.end();
+    const std::string more =
+        is_denied ? fmt::format("or, on each Sentinel: {} ACL SETUSER {} '+sentinel|sentinels'",
+                                cli_for(*denier), shell_word(user_name()))
+                  : "SENTINEL RESET forgets retired ones";
+    add(is_denied && 2 * listed <= known ? severity::unsafe : severity::weak, "unlisted_witnesses",
+        entry_.name(),
+        fmt::format("lists {} of the {} Sentinels that monitor the group, and only those count: in "
+                    "a partition, clients that reach different ones can both hold a lock",
+                    listed, known),
+        fmt::format("{}; {}", list_all_sentinels, more));
+  }
+
+  void check_discovered(std::size_t listed) {
+    const detail::owner_table& table = survey_.table;
+    add(severity::weak, "unlisted_witnesses", entry_.name(),
+        fmt::format("lists {} of the {} Sentinels that monitor the group; clients find the others, "
+                    "unless they are older than 0.4.0, or start beside an isolated Sentinel that "
+                    "has forgotten its peers",
+                    listed, table.group_size),
+        std::string(list_all_sentinels));
+    for (const witness_report& w : survey_.discovered) {
+      if (w.error.empty()) continue;
+      add(severity::weak, "witness", w.at.name(),
+          fmt::format("does not answer as an unlisted Sentinel of {}: {}", entry_.name(), w.error),
+          fix_for(w));
+    }
+    if (table.sentinels_down == 0) return;
+    add(severity::weak, "witnesses", entry_.name(),
+        fmt::format("has {} of its {} Sentinels flagged down, and needs {} for its vote",
+                    table.sentinels_down, table.group_size, table.group_size / 2 + 1),
+        "restore them; if they are retired, run SENTINEL RESET on one Sentinel at a time");
   }
 
   void check_master_count() {

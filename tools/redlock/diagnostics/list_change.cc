@@ -15,7 +15,10 @@ namespace {
 bool have_same_sentinels(const listed_node& a, const listed_node& b) {
   const std::vector<server_address> of_a = listed_addresses(a.where);
   const std::vector<server_address> of_b = listed_addresses(b.where);
-  if (a.where.master_name != b.where.master_name || of_a.size() != of_b.size()) return false;
+  if (a.where.master_name != b.where.master_name) return false;
+  // A list that repeats a Sentinel needs a larger majority.
+  const bool has_repeats = a.sentinel_ids.size() < std::max(of_a.size(), of_b.size());
+  if (has_repeats && of_a.size() != of_b.size()) return false;
   if (!a.sentinel_ids.empty() && !b.sentinel_ids.empty()) return a.sentinel_ids == b.sentinel_ids;
   return std::ranges::is_permutation(of_a, of_b);
 }

@@ -234,13 +234,17 @@ node_report blank_report(endpoint e, const voting_server& server) {
   return n;
 }
 
-// Empty unless each listed Sentinel has told its ID.
+// The Sentinels of which a client needs a majority. Empty unless each has told its ID.
 std::set<std::string> sentinel_ids_of(const survey& s) {
   std::set<std::string> ids;
   for (const witness_report& w : s.witnesses) {
     if (w.sentinel_id.empty()) return {};
     ids.insert(w.sentinel_id);
   }
+  for (const witness_report& w : s.discovered) {
+    if (w.error.empty()) ids.insert(w.sentinel_id);
+  }
+  if (ids.size() < s.table.group_size) return {};
   return ids;
 }
 

@@ -1,4 +1,4 @@
-// Polls the listed addresses, and then the masters that their replies name.
+// Polls the listed addresses, and then the masters or Sentinels that their replies name.
 
 #include "diagnostics/survey.h"
 
@@ -44,6 +44,17 @@ reply poll_witness(detail::node_connection& to, const endpoint& e, witness_repor
   }
 }
 
+void ask_for_peers(detail::node_connection& to, const std::string& group, witness_report& w,
+                   detail::witness_poll& poll) {
+  try {
+    poll.peers = to.ask({words{"SENTINEL", "SENTINELS", group}}).front();
+    poll.hosts = to.look_up();
+    w.denies_peers = poll.peers.is == reply::type::error;
+  } catch (const std::runtime_error& why) {
+    w.error = why.what();
+  }
+}
+
 // Adds a report for each address that has none yet. Returns false if there was no such address.
 bool add_witnesses(survey& s, const std::vector<server_address>& addresses) {
   const std::size_t before = s.witnesses.size();
@@ -58,20 +69,35 @@ survey survey_entry(const options& o, std::size_t entry) {
   const endpoint& e = o.nodes[entry];
   survey s;
   std::vector<detail::witness_poll> polls;  // one for each witness
+  const bool is_cluster = e.topology == topology::cluster;
+  const bool finds_peers = o.restart_guard && detail::may_hide_sentinels(e);
+  std::size_t listed = 0;
   for (int round = 0; round < poll_rounds_max; ++round) {
-    if (!add_witnesses(s, round == 0 ? listed_addresses(e) : s.table.masters)) break;
+    const std::vector<server_address>& named = is_cluster ? s.table.masters : s.table.sentinels;
+    if (!add_witnesses(s, round == 0 ? listed_addresses(e) : named)) break;
+    if (round == 0) listed = s.witnesses.size();
     const std::size_t first = polls.size();
     polls.resize(s.witnesses.size());
     in_parallel(polls.size() - first, [&](std::size_t i) {
       witness_report& w = s.witnesses[first + i];
       detail::node_connection to(o, entry, detail::server_role::witness, w.at);
       const reply said = poll_witness(to, e, w);
-      if (w.error.empty()) polls[first + i] = {w.at, w.sentinel_id, said};
+      if (!w.error.empty()) return;
+      polls[first + i] = {w.at, w.sentinel_id, said};
+      if (finds_peers && round == 0) ask_for_peers(to, e.master_name, w, polls[first + i]);
     });
     s.table = detail::read_polls(e, polls);
   }
   for (const std::size_t i : s.table.malformed) {
     if (s.witnesses[i].error.empty()) s.witnesses[i].error = "its reply is malformed";
+  }
+  for (const std::size_t i : s.table.outsiders) {
+    s.witnesses[i].error = "its ID is unknown to the listed Sentinels";
+  }
+  if (!is_cluster) {
+    s.discovered.assign(s.witnesses.begin() + static_cast<std::ptrdiff_t>(listed),
+                        s.witnesses.end());
+    s.witnesses.resize(listed);
   }
   return s;
 }

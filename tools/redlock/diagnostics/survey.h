@@ -10,19 +10,21 @@
 
 namespace redlock::tool {
 
-// A listed Sentinel, or a seed or master of a cluster.
+// A Sentinel, or a seed or master of a cluster.
 struct witness_report {
   server_address at;
   std::string error = {};                // why its reply does not count
   std::vector<std::string> denied = {};  // what ACL SETUSER has to give: "+cluster|nodes"
   std::string sentinel_id = {};
   std::size_t sentinels_known = 0;  // by this Sentinel, including itself
+  bool denies_peers = false;        // it refuses SENTINEL SENTINELS
 };
 
 // Empty for a standalone node.
 struct survey {
   std::vector<witness_report> witnesses;  // the listed addresses first
   detail::owner_table table;
+  std::vector<witness_report> discovered = {};  // Sentinels at addresses that are not listed
 };
 
 // The first address of the entry, and its `addr` parameters.

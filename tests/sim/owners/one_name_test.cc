@@ -1,0 +1,222 @@
+// A URI that lists only some Sentinels of its group. Rule V10.
+
+#include "sim/owners/scripted_world.h"
+
+namespace redlock::sim {
+namespace {
+
+// Server 0 is the master, and 1 to 3 are its Sentinels. The name leads to Sentinel 1.
+class one_name : public scripted_world {
+ protected:
+  using resp_value = testing::resp_value;
+  static constexpr const char* uri = "redis+sentinel://service.invalid:1?master=g";
+
+  struct sentinel {
+    std::string id;
+    std::string announced;
+    std::vector<std::size_t> peers = {};
+    std::string flags = "sentinel";  // as its peers show them
+    std::string list_error = {};
+    int lists_asked = 0;
+  };
+
+  one_name() {
+    for (std::size_t i = 0; i < 7; ++i) {
+      sentinels_.push_back({"id" + std::to_string(i), std::to_string(i) + ".invalid"});
+      add_server().intercept = [this, i](testing::command_words words) {
+        return words[0] == "SENTINEL" ? std::optional(answer(sentinels_[i], words[1]))
+                                      : std::nullopt;
+      };
+    }
+    form_group({1, 2, 3});
+    resolve_to({"1.invalid"});
+  }
+
+  static resp_value fields(std::initializer_list<std::string> words) {
+    resp_value all = resp_value::array({});
+    for (const std::string& word : words) all.items.push_back(resp_value::bulk(word));
+    return all;
+  }
+
+  resp_value answer(sentinel& s, std::string_view command) {
+    if (command == "MYID") return resp_value::bulk(s.id);
+    if (command == "MASTER") {
+      return fields({"ip", "0.invalid", "port", "1", "runid", std::to_string(servers_[0].run_id()),
+                     "config-epoch", "1", "num-other-sentinels", std::to_string(s.peers.size())});
+    }
+    ++s.lists_asked;
+    if (!s.list_error.empty()) return resp_value::error(s.list_error);
+    resp_value all = resp_value::array({});
+    for (const std::size_t i : s.peers) {
+      const sentinel& p = sentinels_[i];
+      all.items.push_back(
+          fields({"ip", p.announced, "port", "1", "runid", p.id, "flags", p.flags}));
+    }
+    return all;
+  }
+
+  void form_group(const std::vector<std::size_t>& members) {
+    for (const std::size_t i : members) std::erase(sentinels_[i].peers = members, i);
+  }
+  void resolve_to(std::vector<std::string> hosts) {
+    host().names["service.invalid"] = std::move(hosts);
+  }
+  void stop(std::initializer_list<std::size_t> which) {
+    for (const std::size_t i : which) {
+      servers_[i].down = run_.now() + 3'600'000 * ms;
+      host().paths[i].sever_all();
+    }
+  }
+  bool was_contacted(std::size_t i) { return !host().paths[i].links.empty(); }
+  std::string later_try() {
+    settle();
+    return try_lock();
+  }
+
+  std::vector<sentinel> sentinels_;
+};
+
+TEST_F(one_name, needs_a_majority_of_the_group_and_says_what_to_list) {
+  start(uri);
+  stop({3});
+  EXPECT_EQ(later_try(), "granted");
+  EXPECT_EQ(warnings(), "");
+  stop({2});
+  EXPECT_TRUE(mentions(later_try(), "no majority of the group's 3 Sentinels"));
+  EXPECT_TRUE(mentions(try_lock(), "addr=2.invalid:1&addr=3.invalid:1"));
+}
+
+TEST_F(one_name, grants_the_first_try_of_a_new_client) {
+  resolve_to({"1.invalid", "2.invalid", "3.invalid"});
+  start(uri);
+  settle();
+  start(uri);
+  EXPECT_EQ(try_lock(), "granted");
+}
+
+TEST_F(one_name, still_needs_a_listed_sentinel_and_follows_the_name_to_another) {
+  start(uri);
+  EXPECT_EQ(later_try(), "granted");
+  stop({1});
+  EXPECT_TRUE(mentions(later_try(), "listed Sentinels"));
+  resolve_to({"2.invalid"});
+  EXPECT_EQ(later_try(), "granted");
+}
+
+TEST_F(one_name, with_a_second_name_is_no_majority_of_five) {
+  form_group({1, 2, 3, 4, 5});
+  start(std::string(uri) + "&addr=2.invalid:1");
+  stop({4, 5});
+  EXPECT_EQ(later_try(), "granted");
+  stop({3});
+  EXPECT_TRUE(mentions(later_try(), "5 Sentinels"));
+}
+
+TEST_F(one_name, finds_peers_at_its_addresses_if_their_announced_ones_fail) {
+  sentinels_[2].announced = sentinels_[3].announced = "6.invalid";
+  stop({6});
+  start(uri);
+  EXPECT_TRUE(mentions(later_try(), "3 Sentinels"));
+  resolve_to({"1.invalid", "2.invalid"});
+  EXPECT_EQ(later_try(), "granted");
+}
+
+TEST_F(one_name, counts_neither_an_outsider_nor_a_sentinel_twice) {
+  sentinels_[2].announced = "4.invalid";
+  sentinels_[3].announced = "1.invalid";
+  start(uri);
+  EXPECT_TRUE(mentions(later_try(), "4.invalid:1: its ID"));
+}
+
+TEST_F(one_name, remembers_the_peers_that_a_sentinel_forgets) {
+  start(uri);
+  settle();
+  for (sentinel& s : sentinels_) s.peers.clear();
+  stop({3});
+  EXPECT_EQ(later_try(), "granted");
+  stop({2});
+  EXPECT_TRUE(mentions(later_try(), "3 Sentinels"));
+}
+
+TEST_F(one_name, asks_all_its_addresses_before_it_believes_a_lone_sentinel) {
+  start(uri);
+  EXPECT_EQ(later_try(), "granted");
+  sentinels_[1].peers.clear();
+  resolve_to({"1.invalid", "2.invalid"});
+  host().paths[2].latency = 20 * ms;
+  start(uri);
+  EXPECT_NE(try_lock(), "granted");
+  EXPECT_TRUE(mentions(later_try(), "3 Sentinels"));
+}
+
+TEST_F(one_name, of_a_lone_sentinel_works_with_a_dead_address_and_a_new_id) {
+  form_group({1});
+  resolve_to({"1.invalid", "6.invalid"});
+  stop({6});
+  start(uri);
+  EXPECT_EQ(later_try(), "granted");
+  sentinels_[1].id = "new";
+  host().paths[1].sever_all();
+  EXPECT_EQ(later_try(), "granted");
+  EXPECT_EQ(warnings(), "");
+}
+
+TEST_F(one_name, counts_down_peers_until_a_reset_and_does_not_contact_them) {
+  form_group({1, 2, 3, 4, 5, 6});
+  for (const std::size_t i : {4U, 5U, 6U}) sentinels_[i].flags = "s_down,sentinel,disconnected";
+  resolve_to({"1.invalid", "4.invalid"});
+  start(uri);
+  EXPECT_TRUE(mentions(later_try(), "3 flagged down"));
+  EXPECT_FALSE(was_contacted(4) || was_contacted(5) || was_contacted(6));
+  form_group({1, 2, 3});
+  EXPECT_EQ(later_try(), "granted");
+}
+
+TEST_F(one_name, exemptions_keep_their_vote_with_a_warning) {
+  const auto check = [this](const std::string& name, const char* reason) {
+    host().names[name] = {"1.invalid", "2.invalid"};
+    start("redis+sentinel://" + name + ":1?master=g");
+    EXPECT_EQ(later_try(), "granted") << name;
+    EXPECT_TRUE(mentions(warnings(), "unlisted_sentinels: only 1 of the group's 3"));
+    EXPECT_TRUE(mentions(node_ups_.back(), reason));
+  };
+  for (const char* name : {"127.0.0.9", "localhost", "a.LocalHost."}) check(name, "loopback");
+  for (const char* error : {"NOPERM", "ERR unknown subcommand"}) {
+    sentinels_[1].list_error = error;
+    check("service.invalid", "SENTINEL SENTINELS");
+  }
+  options_.restart_guard = false;
+  check("service.invalid", "restart guard");
+  EXPECT_EQ(sentinels_[1].lists_asked, 2);
+  EXPECT_FALSE(was_contacted(2) || was_contacted(3));
+}
+
+TEST_F(one_name, gets_no_exemption_from_an_error_that_passes) {
+  for (const char* error : {"BUSY", "ERR No such master with that name"}) {
+    sentinels_[1].list_error = error;
+    start(uri);
+    EXPECT_NE(later_try(), "granted") << error;
+  }
+}
+
+TEST_F(one_name, among_three_listed_sentinels_asks_no_others) {
+  form_group({1, 2, 3, 4, 5});
+  stop({3});
+  start(std::string(uri) + "&addr=2.invalid:1&addr=3.invalid:1");
+  EXPECT_EQ(later_try(), "granted");
+  EXPECT_EQ(warnings(), "");
+  EXPECT_EQ(sentinels_[1].lists_asked, 0);
+}
+
+TEST(a_discovered_sentinel, gets_the_sentinels_login_and_the_listed_tls_name) {
+  client::settings s;
+  s.nodes.emplace_back(
+      "redis+sentinel://:data@service?addr=127.0.0.2:1&master=g&sentinel_password=p");
+  const platform::route_request peer = s.route_to_witness(0, {"127.0.0.3", 1});
+  EXPECT_EQ(peer.to.password, "p");
+  EXPECT_EQ(peer.tls.server_name, "service");
+  EXPECT_EQ(s.route_to_witness(0, {"127.0.0.2", 1}).tls.server_name, "");
+}
+
+}  // namespace
+}  // namespace redlock::sim
