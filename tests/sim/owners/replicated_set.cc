@@ -55,7 +55,7 @@ endpoint replicated_set::behind_one_name(machine& client) const {
   for (std::size_t i = 2; i < members_.size(); ++i) {
     hosts.push_back(endpoint_of(members_[i].host.id, 0).host);
   }
-  std::ranges::rotate(hosts, hosts.begin() + run_.random.upto(std::ssize(hosts) - 1));
+  std::iter_swap(hosts.begin(), hosts.begin() + run_.random.upto(std::ssize(hosts) - 1));
   if (run_.random.of_1000(500)) hosts.resize(1);
   return e;
 }
