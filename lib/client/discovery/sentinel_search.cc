@@ -49,13 +49,15 @@ std::string sentinel_search::why_no_majority() const {
   if (!needs_peers() || directory_.listed_replies() < listed()) return {};
   std::string text = "no majority of the group's " + std::to_string(directory_.group_size()) +
                      " Sentinels names it";
-  if (const std::size_t down = roster_.peers_down(); down > 0) {
-    text += " (" + std::to_string(down) + " flagged down; SENTINEL RESET forgets retired ones)";
+  const std::size_t down = roster_.peers_down();
+  if (down > 0) text += " (" + std::to_string(down) + " flagged down)";
+  text += "; make them reachable, or " + roster_.advice();
+  if (down > 0 || std::ranges::max(reported_) < directory_.group_size()) {
+    text +=
+        "; retired ones may count until SENTINEL RESET and a restart of this client, which are "
+        "unsafe during a partition";
   }
-  if (std::ranges::max(reported_) < directory_.group_size()) {
-    text += " (a listed one knows fewer; restart this client if the group has shrunk)";
-  }
-  return text + "; make them reachable, or " + roster_.advice();
+  return text;
 }
 
 std::optional<node_warning> sentinel_search::warning() const {

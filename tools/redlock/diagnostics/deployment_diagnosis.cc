@@ -152,7 +152,8 @@ class deployment_diagnosis {
     add(severity::weak, "witnesses", entry_.name(),
         fmt::format("has {} of its {} Sentinels flagged down, and needs {} for its vote",
                     table.sentinels_down, table.group_size, table.group_size / 2 + 1),
-        "restore them; if they are retired, run SENTINEL RESET on one Sentinel at a time");
+        "restore them; only if they are retired, not cut off, run SENTINEL RESET on one Sentinel "
+        "at a time");
   }
 
   void check_master_count() {
