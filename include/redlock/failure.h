@@ -85,7 +85,7 @@ enum class answer : std::uint8_t {
   replica,    ///< The node is not a master.
   denied,     ///< A permanent refusal: password, permissions, certificate or kind of server.
   error,      ///< The server replied with any other error.
-  timed_out,  ///< No reply came within the node timeout.
+  timed_out,  ///< No reply came in time; see options::node_timeout.
   unreachable,  ///< There is no connection, or it broke before the reply.
   unsent,       ///< The round ended before the command was sent.
 

@@ -210,10 +210,13 @@ struct options {
 
   /// The time that a node has to reply in one round, capped at half the TTL.
   ///
-  /// A slower node has no vote in that round. Keep the value far below every TTL. An attempt that
-  /// wins its quorum after more than 5 s is repeated within this time (rule G8). Range: 1 ms to
-  /// 1 h.
-  nanoseconds node_timeout = std::chrono::milliseconds{50};
+  /// A slower node has no vote in that round. An attempt that wins its quorum after more than 5 s
+  /// is repeated within this time (rule G8). Range: 1 ms to 1 h.
+  ///
+  /// At the default value, a silent minority gets less time. Once a quorum has replied, a node is
+  /// awaited until it has been silent for three of its round trips, and at least 50 ms (rule A6).
+  /// Any other value applies to every node in full, so a silent one can delay a contended lock.
+  nanoseconds node_timeout = std::chrono::milliseconds{500};
 
   /// The time allowed for connecting to a node and setting the connection up.
   ///
@@ -281,9 +284,9 @@ struct options {
   /// If true, a waiter is woken through Pub/Sub when its turn comes.
   ///
   /// This uses a second connection to each node, opened when an acquire first waits. A waiter still
-  /// polls every 100 to 260 ms, in case a wake-up is lost. If the option is false, or a node
-  /// refuses that connection, waiters poll every 10 to 20 ms, which is slower and loads the nodes
-  /// more. It has no effect without `fairness`.
+  /// polls every 100 to 260 ms, or less often far back in the queue, in case a wake-up is lost. If
+  /// the option is false, or a node refuses that connection, waiters poll every 10 to 20 ms, which
+  /// is slower and loads the nodes more. It has no effect without `fairness`.
   bool wakeups = true;
 
   /// The prefix of lock keys: a lock's key is `key_prefix + resource`.

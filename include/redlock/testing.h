@@ -47,8 +47,9 @@ class cluster {
 
   /// Returns the default options, with this cluster's nodes and a new client name.
   ///
-  /// The names are "client-1", "client-2" and so on. You may change the options, but lock_manager
-  /// refuses `loop`, TLS, other databases and addresses that are not this cluster's.
+  /// options::node_timeout is 50 ms. The names are "client-1", "client-2" and so on. You may change
+  /// the options, but lock_manager refuses `loop`, TLS, other databases and addresses that are not
+  /// this cluster's.
   [[nodiscard]] redlock::options options() const;
 
   /// Returns the number of nodes.

@@ -22,6 +22,13 @@ struct internal_limits {
   std::size_t slice = 1000;  // of each kind of work in one iteration (A5)
   std::size_t window = 256;  // at first; even a busy master answers so many commands in 10 ms
   std::size_t batch_items = protocol::batch_items_max;
+  // A6: with this node timeout, a node can be suspected after as little as `suspicion_min`.
+  core::nanoseconds adaptive_timeout = core::milliseconds{500};
+  core::nanoseconds suspicion_min = core::milliseconds{50};
+
+  [[nodiscard]] core::nanoseconds suspicion_min_for(core::nanoseconds timeout) const noexcept {
+    return timeout == adaptive_timeout ? suspicion_min : timeout;
+  }
 };
 
 // How many of the N nodes an entry of the node list stands for.
@@ -36,6 +43,7 @@ struct settings {
   std::vector<endpoint> nodes;
   std::size_t quorum = 1;
   core::nanoseconds node_timeout{0};
+  core::nanoseconds suspicion_min{0};  // A6; at most node_timeout
   core::nanoseconds connect_timeout{0};
   core::nanoseconds hung_timeout{0};
   std::size_t max_locks = 0;
@@ -51,6 +59,8 @@ struct settings {
   std::function<redlock::credentials(const endpoint&)> credentials;  // may block; may be none
   bool has_credentials_callback = false;  // `credentials` is the user's, not a password file
   tls_options tls;
+
+  [[nodiscard]] bool suspects_early() const noexcept { return suspicion_min < node_timeout; }
 
   // These take an index into `nodes`. The last two are for its Sentinel group or cluster.
   [[nodiscard]] platform::route_request route_to(std::size_t entry) const {

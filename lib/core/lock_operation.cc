@@ -93,6 +93,7 @@ void lock_operation::use_token(lock_purpose purpose, attempt_id k, time_point no
 
 void lock_operation::queue(time_point now, outbox& out) noexcept {
   run_scheduler(now, out, [&](request_port& port) { scheduler_.queue(port); });
+  advance(now, out);
 }
 
 void lock_operation::attempt_early(early_attempt how, time_point now, outbox& out) noexcept {

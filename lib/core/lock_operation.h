@@ -83,6 +83,7 @@ class lock_operation {
   // Before an input between attempts. An attempt that is not admitted shows in awaits_admission().
   void set_admission(admission_state room) noexcept { scheduler_.set_admission(room); }
   void set_local_slots(slot_set in_use) noexcept { scheduler_.set_local_slots(in_use); }
+  void set_obstacle(obstacle known) noexcept { scheduler_.set_obstacle(known); }
   // Before its first input, if its wait began earlier.
   void set_start(time_point at) noexcept { scheduler_.set_start(at); }
   // Before acquire() and release().

@@ -185,6 +185,7 @@ redlock::options cluster::options() const {
   redlock::options o;
   while (o.nodes.size() < size()) o.nodes.push_back(cluster_network::address_of(o.nodes.size()));
   o.client_name.append("client-").append(std::to_string(++state_->client_names));
+  o.node_timeout = std::chrono::milliseconds{50};  // the timing that users' tests rely on
   o.platform = state_;
   return o;
 }

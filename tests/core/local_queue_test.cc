@@ -185,7 +185,7 @@ TEST(ThoroughLine, DoesWhatAListWouldDo) {
   for (someone& one : all) outside.push_back(&one);
   std::deque<someone*> behind;
   std::vector<someone*> front;
-  const someone* waiter = nullptr;
+  someone* waiter = nullptr;
   std::uint64_t seed = 7;
   const auto pick = [&](std::size_t n) {
     seed = seed * 6364136223846793005U + 1442695040888963407U;

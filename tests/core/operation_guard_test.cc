@@ -85,6 +85,7 @@ TEST(Operation, WritesNoAcquireToANodeThatIsGuardedByThen) {  // D3
   c.connect(2);
   c.guard(2);
   c.write(2);
+  c.answer(1, answer::yes);
   c.answer(0, answer::refused);
   EXPECT_EQ(c.op().votes().said(2), answer::guarded);
   EXPECT_EQ(c.told(), event::gave_up);

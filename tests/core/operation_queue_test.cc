@@ -74,9 +74,9 @@ TEST(ARefusedAcquire, JoinsNoQueueWithoutAQuorum) {  // W5
   conversation c(fair_terms(), r);
   c.acquire();
   c.answer(1, answer::refused, 900ms);
-  EXPECT_EQ(c.where(), state::pausing);
   EXPECT_EQ(c.sent(verb::join), (nodes{}));
   c.pass(50ms);
+  EXPECT_EQ(c.where(), state::pausing);
   EXPECT_TRUE(c.unanswered(1).empty());
 }
 
@@ -137,17 +137,23 @@ TEST(AWaiter, MostlyComesAtOnceThoughNothingIsKeptForIt) {  // E5
   EXPECT_LT(at_once, 100);
 }
 
-TEST(AWaiter, LooksInCaseACallIsLost) {  // W6
+TEST(AWaiter, PollsRarelyFarBackInTheQueue) {  // W6
   conversation c = one_who_waits(100);
+  EXPECT_GE(c.wakes_at() - c.clock(), 1500ms);
+  EXPECT_LE(c.wakes_at() - c.clock(), 3s);
+}
+
+TEST(AWaiter, LooksInCaseACallIsLost) {  // W6
+  conversation c = one_who_waits(8);
   EXPECT_LE(c.wakes_at() - c.clock(), 320ms);
   c.skip(320ms);
   c.wake();
   EXPECT_EQ(c.sent(verb::join), (nodes{1}));
-  c.answer_waiting(1, answer::refused, 99);
+  c.answer_waiting(1, answer::refused, 7);
   EXPECT_EQ(c.sent(verb::acquire), (nodes{})) << "it moves up";
   c.skip(320ms);
   c.wake();
-  c.answer_waiting(1, answer::refused, 99);
+  c.answer_waiting(1, answer::refused, 7);
   EXPECT_EQ(c.sent(verb::acquire), (nodes{0, 1, 2})) << "the key there may be the only one";
 }
 

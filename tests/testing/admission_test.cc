@@ -57,7 +57,7 @@ TEST_F(admission, metrics_show_the_length_and_delay_of_the_queue) {
 TEST_F(admission, without_a_quorum_all_tries_fail_within_two_node_timeouts) {
   silence_quorum();
   const burst all(many, free_locks());
-  nodes.advance(2 * options{}.node_timeout);
+  nodes.advance(2 * nodes.options().node_timeout);
   ASSERT_EQ(all.failures.size(), many);
   for (const failure& why : all.failures) ASSERT_EQ(why.code(), errc::no_quorum);
   const failure& last = all.failures.back();
@@ -72,7 +72,7 @@ TEST_F(admission, without_a_quorum_a_wait_lasts_until_its_end) {
   const burst all(many, free_locks({.wait = 400ms}));
   nodes.advance(399ms);
   EXPECT_EQ(all.order.size(), 0U);
-  nodes.advance(options{}.node_timeout);
+  nodes.advance(nodes.options().node_timeout);
   EXPECT_EQ(all.failures.size(), many);
 }
 
@@ -159,7 +159,7 @@ TEST_F(admission, without_a_quorum_a_burst_of_releases_ends_within_two_node_time
   nodes.advance(10 * round_trip);
   silence_quorum();
   all.leases.clear();
-  nodes.advance(2 * options{}.node_timeout);
+  nodes.advance(2 * nodes.options().node_timeout);
   EXPECT_EQ(locks.metrics().unconfirmed_releases, many);
 }
 

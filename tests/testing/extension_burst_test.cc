@@ -82,7 +82,7 @@ TEST_P(a_burst_of_extensions, fails_within_two_node_timeouts_once_a_quorum_is_si
   nodes.advance(60ms);
   nodes.delay(0, 1h);
   nodes.delay(1, 1h);
-  nodes.advance(20ms + 2 * options{}.node_timeout);  // the last replies arrive after 20 ms
+  nodes.advance(20ms + 2 * nodes.options().node_timeout);  // the last replies arrive after 20 ms
   EXPECT_GT(ended_with(errc::no_quorum), 0U);
   EXPECT_EQ(ended_with(errc::no_quorum) + ended_with(std::nullopt), count);
 }
@@ -106,7 +106,7 @@ TEST_P(a_burst_of_last_extensions, waits_for_a_slow_minority_only_while_the_keys
   nodes.advance(leases.back().remaining() - 100ms);
   nodes.delay(2, 40ms);
   extend_all();
-  nodes.advance(100ms + 2 * options{}.node_timeout);
+  nodes.advance(100ms + 2 * nodes.options().node_timeout);
   EXPECT_EQ(ended_with(std::nullopt), count);
 }
 

@@ -129,5 +129,36 @@ TEST_F(local_waiters, of_one_owner_learn_that_no_quorum_answers) {
   EXPECT_EQ(error_of(brief.outcome()), errc::no_quorum);
 }
 
+TEST_F(local_waiters, report_dead_nodes_as_an_outage) {  // W15
+  stop_all();
+  const started first(locks.acquire_async("job", {.wait = 1min}));
+  for (const nanoseconds wait : {0ms, 10ms, 2000ms}) {
+    EXPECT_EQ(error_of(locks.acquire("job", {.wait = wait})), errc::no_quorum);
+    EXPECT_EQ(error_of(locks.acquire("job", {.wait = wait, .max_attempts = 1})), errc::no_quorum);
+  }
+}
+
+TEST_F(local_waiters, report_silent_nodes_as_an_outage_before_the_first_has_timed_out) {
+  nodes.delay(0, 1h);
+  nodes.delay(1, 1h);
+  const burst all(32, same_lock({.wait = 20ms}));
+  nodes.advance(1s);
+  EXPECT_EQ(std::ranges::count(all.failures, errc::no_quorum, &failure::code), 32);
+}
+
+TEST_F(local_waiters, report_a_local_holder_also_in_an_outage) {
+  const lease held = locks.acquire("job").value();
+  stop_all();
+  EXPECT_EQ(error_of(locks.acquire("job", {.wait = 1s})), errc::held_by_other);
+}
+
+TEST_F(local_waiters, do_not_take_the_refusal_of_a_lone_node_for_contention) {  // G4
+  nodes.stop(0);
+  nodes.delay(1, 1h);
+  const burst all(2, same_lock({}));
+  nodes.advance(1s);
+  EXPECT_EQ(std::ranges::count(all.failures, errc::no_quorum, &failure::code), 2);
+}
+
 }  // namespace
 }  // namespace redlock::testing

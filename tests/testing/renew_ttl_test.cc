@@ -108,5 +108,15 @@ TEST_F(a_renewal_with_a_ttl, is_refused_out_of_range_and_for_other_kinds_of_leas
   EXPECT_EQ(error_of(lease().renew(1s)), errc::not_held);
 }
 
+TEST_F(a_renewal_with_a_ttl, may_be_as_long_as_the_longest_max_ttl) {
+  options o = nodes.options();
+  o.max_ttl = std::chrono::days{365};
+  o.restart_guard = false;
+  lock_manager lasting(o);
+  lease held = lasting.acquire("r", {.renewal = renewal::manual()}).value();
+  EXPECT_TRUE(held.renew(o.max_ttl));
+  EXPECT_GT(held.remaining(), std::chrono::days{360});
+}
+
 }  // namespace
 }  // namespace redlock::testing

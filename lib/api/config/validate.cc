@@ -252,6 +252,7 @@ core::lock_config common_config_of(const options& all, const client::internal_li
   config.nodes = node_count_of(all);
   config.quorum = quorum_of(all);
   config.node_timeout = all.node_timeout;
+  config.resend_pause = limits.suspicion_min_for(all.node_timeout);
   config.connect_timeout = all.connect_timeout;
   config.max_ttl = guarded_ttl_of(all);
   config.drift_factor = all.drift_factor;
@@ -283,6 +284,7 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   s.nodes = o.nodes;
   s.quorum = quorum_of(o);
   s.node_timeout = o.node_timeout;
+  s.suspicion_min = limits.suspicion_min_for(o.node_timeout);
   s.connect_timeout = o.connect_timeout;
   s.hung_timeout = std::max(o.hung_timeout, o.node_timeout);  // D5
   s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;

@@ -415,12 +415,14 @@ void lease_state::on_retired() noexcept {
 }
 
 void lease_state::start_renewal(core::milliseconds ttl) {
+  is_renewing_ = true;
   is_plain() ? session_->renew_for(ttl, runtime_->now()) : session_->renew(runtime_->now());
 }
 
-// The calls with another TTL than the round's get their own round next.
+// The calls with another TTL than the round's get their own round next. A round that has timed out
+// can still succeed before that one starts (N3), which says nothing about their TTL.
 void lease_state::end_round(const result<void>& how) {
-  if (renewing_.empty()) return;
+  if (!std::exchange(is_renewing_, false) || renewing_.empty()) return;
   const core::milliseconds ttl = renewing_.front().ttl;
   std::vector<renewal_call> ended = std::exchange(renewing_, {});
   for (const renewal_call& call : ended) {

@@ -125,7 +125,7 @@ class lease_state final : public client::lock_observer,
   mutable std::atomic<const std::string*> token_{nullptr};
   // A validity from here on is all that max_hold allows. Until the grant, it counts from the epoch.
   clock::time_point capped_from_ = platform::never;
-  std::chrono::duration<std::uint32_t, std::milli> ttl_{0};
+  core::milliseconds ttl_{0};
   core::attempt_id attempt_ = 0;
   bool is_shared_ = false;  // other holders may have the lock, too
   bool is_manual_ = false;  // only renew() renews it
@@ -139,7 +139,8 @@ class lease_state final : public client::lock_observer,
   // Used only on the loop thread.
   [[no_unique_address]] lease_record record_{runtime_->driver().loop(), runtime_->driver().status(),
                                              resources_};
-  bool closing_ = false;  // close() waits for the release
+  bool closing_ = false;      // close() waits for the release
+  bool is_renewing_ = false;  // the session has been asked for the first TTL of renewing_
   client::session* session_ = nullptr;
   std::unique_ptr<failure> renewal_failure_;  // of the last renewal, if it failed
   waiter<lease> acquiring_;

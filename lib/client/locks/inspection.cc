@@ -21,7 +21,7 @@ inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes
       then_(std::move(then)) {}
 
 inspection::~inspection() {
-  core::check(pending_ == 0);
+  core::check(pending_.empty());
   scheduler_.timers().clear(*this);
 }
 
@@ -41,7 +41,7 @@ void inspection::ask(core::time_point now) noexcept {
       // What nobody answers in time has timed out, unless it is heard of otherwise.
       found_.nodes[n].answer = answer::timed_out;
       pool_.send_inspect(lane_, *this, {.node = n}, now);
-      ++pending_;
+      pending_.insert(n);
     } else {
       found_.nodes[n].answer = nodes_.table().absence(n);
       found_.nodes[n].text = nodes_[n].last_error();
@@ -50,9 +50,10 @@ void inspection::ask(core::time_point now) noexcept {
   const auto contact = settings_.connect_timeout * (reach.fresh.empty()        ? 0
                                                     : reach.is_loading_scripts ? 2
                                                                                : 1);
+  asked_at_ = now;
   ends_at_ = now + contact + settings_.node_timeout;
   scheduler_.set_timeout(*this, ends_at_);
-  if (pending_ == 0) end();
+  if (pending_.empty()) end();
 }
 
 // The second round asks where the key is a hash.
@@ -68,18 +69,23 @@ const protocol::call_words& inspection::on_write(const core::command& c,
 
 void inspection::on_settled(const core::command& c, const protocol::node_reply& r,
                             core::time_point now) noexcept {
-  --pending_;
+  pending_.erase(c.node);
   if (!ended_ && c.round == 0 && r.is_other_type && nodes_.view().up.contains(c.node)) {
     pool_.send_inspect(lane_, *this, {.node = c.node, .round = 1}, now);
     ends_at_ = std::max(ends_at_, now + settings_.node_timeout);  // for a round trip of its own
-    scheduler_.set_timeout(*this, ends_at_);
-    ++pending_;
+    pending_.insert(c.node);
   } else if (!ended_) {
     read(c.node, r, now);
     if (r.answer == answer::unsent && !nodes_[c.node].is_up()) {
       found_.nodes[c.node].answer = nodes_.table().absence(c.node);
     }
-    if (pending_ == 0) end();
+    const bool completes_quorum =
+        core::vote_of(r.answer) != core::vote::fault && ++replies_ == settings_.quorum;
+    if (pending_.empty()) {
+      end();
+    } else if (completes_quorum && settings_.suspects_early()) {
+      scheduler_.set_timeout(*this, std::min(ends_at_, now + (now - asked_at_)));
+    }
   }
   if (is_finished()) list_.retire(*this);
 }
@@ -119,7 +125,15 @@ void inspection::read(core::node_id n, const protocol::node_reply& r, core::time
 }
 
 void inspection::on_time(core::time_point now) noexcept {
-  found_.nodes.empty() && !ended_ ? ask(now) : end();
+  if (ended_) return;
+  if (found_.nodes.empty()) return ask(now);
+  core::time_point due = ends_at_;
+  const bool awaits_minority =
+      replies_ >= settings_.quorum && (pending_ & nodes_.view().fresh).empty();
+  if (awaits_minority && settings_.suspects_early()) {  // A6
+    due = std::min(due, pool_.suspected_at(lane_, pending_, asked_at_));
+  }
+  due > scheduler_.timeouts().now() ? scheduler_.set_timeout(*this, due) : end();
 }
 
 void inspection::close() noexcept {

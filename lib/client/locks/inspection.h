@@ -28,7 +28,7 @@ class inspection final : public sender, public timer {
   void start(core::nanoseconds delay, core::time_point now) noexcept;
   void close() noexcept;  // ends it with errc::shut_down
   [[nodiscard]] bool has_ended() const noexcept { return ended_; }
-  [[nodiscard]] bool is_finished() const noexcept { return ended_ && pending_ == 0; }
+  [[nodiscard]] bool is_finished() const noexcept { return ended_ && pending_.empty(); }
 
   // For its list.
   std::uint32_t slot = 0;
@@ -57,7 +57,9 @@ class inspection final : public sender, public timer {
   callback then_;
   lock_status found_;
   std::vector<std::uint64_t> counters_;  // by node; 0: unknown
-  std::size_t pending_ = 0;
+  core::node_set pending_;
+  std::size_t replies_ = 0;  // other than faults
+  core::time_point asked_at_{};
   core::time_point ends_at_{};
   bool ended_ = false;
 };

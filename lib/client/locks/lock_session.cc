@@ -50,9 +50,12 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   out.clear();
   op_.set_nodes(screened(waiter_link::nodes_for(link()), now));
   if (op_.lock().state() == core::lock_state::idle) prepare_attempt();
+  if (op_.lock().is_pending() && (entry_.sessions > 1 || op_.scheduler().presumes_holder())) {
+    op_.set_obstacle(known_obstacle());
+  }
   const core::round_id round = op_.lock().round().id();
   input(out);
-  if (op_.lock().round().id() != round) backlog_ = {};
+  if (op_.lock().round().id() != round) timeout_ = {};
   // A copy, so that `traced` is not built in memory when there is no tracer.
   if (services_.tracer != nullptr)
     services_.tracer->on_input(op_, operation_input(traced), out, now);
@@ -69,11 +72,15 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
     send(c, now);
   }
   if (!out.commands().empty() || op_.attempt() != attempts_) count_attempts(before);
+  if (before == core::lock_operation::state::acquiring && op_.where() != before && !is_held()) {
+    note_failed_attempt();
+  }
   const core::event event = out.told();
   const bool has_lease = is_held() || is_lost();
   services_.loop.timers().set(*this, op_.next_deadline(),
                               has_lease ? timer_kind::deadline : timer_kind::wait);
-  services_.loop.set_timeout(round_timer_, round_timeout());
+  timeout_.on_input(op_.lock(), services_.nodes, now);
+  services_.loop.set_timeout(round_timer_, timeout_.due(op_.lock()));
   if (op_.lock().is_pending() || !admission.is_idle() || local_slot_ != 0) track_attempt(now);
   watch_nodes();
   if (is_held()) {
@@ -98,6 +105,22 @@ void lock_session::prepare_attempt() noexcept {
   priority_ = op_.scheduler().next_priority();
   op_.set_admission(services_.admission.state_for(admission, priority_, lane()));
   op_.set_local_slots(entry_.queues.slots());
+}
+
+// W15
+core::obstacle lock_session::known_obstacle() const noexcept {
+  if (entry_.queues.is_full(config_->permits)) return core::obstacle::holder;
+  const core::node_set able = services_.nodes.answering_nodes(lane()) & nodes().voters();
+  if ((able | nodes().view().fresh).size() < config_->quorum) return core::obstacle::outage;
+  return entry_.is_taken ? core::obstacle::holder : core::obstacle::unknown;
+}
+
+// An owner's early attempt is refused on a free lock too (E6).
+void lock_session::note_failed_attempt() noexcept {
+  const core::acquire_scheduler& scheduler = op_.scheduler();
+  const bool has_result = op_.lock().round().votes().result() != core::verdict::pending;
+  if (!has_result || scheduler.presumes_holder() || scheduler.is_reopening()) return;
+  entry_.is_taken = scheduler.why() == errc::held_by_other;
 }
 
 void lock_session::track_attempt(core::time_point now) noexcept {
@@ -147,6 +170,7 @@ void lock_session::count_attempts(core::lock_operation::state before) noexcept {
 }
 
 void lock_session::acquire(core::time_point now) noexcept {
+  if (op_.scheduler().is_ending()) return;  // a follower whose wait is over
   waiter_.before_acquire(link());
   const auto early = config_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
   const bool has_followed = op_.where() == core::lock_operation::state::queued;
@@ -294,7 +318,7 @@ void lock_session::trace(const operation_input& input) const noexcept {
 bool lock_session::is_quiet(bool connected_nodes_are_idle) const noexcept {
   if (!is_ended()) return false;
   return pending_ == 0 || observer_->is_detached() ||
-         (connected_nodes_are_idle && given_token_.empty());
+         (connected_nodes_are_idle && (given_token_.empty() || nodes().view().fresh.empty()));
 }
 
 bool lock_session::wants(const core::command& c, core::time_point now) noexcept {
@@ -323,6 +347,9 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   notice_detached(now);
   if (--pending_ == 0) services_.encoder.recycle(encoded_);
   report_.note(c, r);
+  if (c.what == core::verb::join && r.answer == answer::refused && op_.attempt() == 0) {
+    entry_.is_taken = true;
+  }
   if (watches_holds() && r.answer == answer::refused) {
     // One node is enough; two may name different holders.
     if (c.node == *nodes().view().up.begin()) watch_hold(r.text, now);
@@ -353,16 +380,20 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
 }
 
 void lock_session::on_round_timer(core::time_point now) noexcept {
-  backlog_.on_timeout(op_.lock(), services_.nodes, lane(), now);
-  const core::time_point due = round_timeout();
-  due > services_.loop.timeouts().now() ? services_.loop.set_timeout(round_timer_, due)
-                                        : on_time(now);
+  timeout_.on_timeout(op_.lock(), services_.nodes, lane(), now);
+  const core::time_point due = timeout_.due(op_.lock());
+  const core::time_point read_until = services_.loop.timeouts().now();
+  if (due > read_until) return services_.loop.set_timeout(round_timer_, due);
+  apply_time(std::max(read_until, op_.next_timeout()), now);  // also before the deadline (A6)
 }
 
 void lock_session::on_time(core::time_point now) noexcept {
+  const core::time_point read_until = services_.loop.timeouts().now();
+  apply_time(read_until < timeout_.due(op_.lock()) ? core::time_point{} : read_until, now);
+}
+
+void lock_session::apply_time(core::time_point read_until, core::time_point now) noexcept {
   notice_detached(now);
-  core::time_point read_until = services_.loop.timeouts().now();
-  if (read_until < backlog_.until()) read_until = {};
   step({input_kind::on_timer, static_cast<std::uint64_t>(read_until.time_since_epoch().count())},
        now, [&](core::outbox& out) { op_.on_timer(read_until, now, out); });
 }
@@ -412,6 +443,9 @@ void lock_session::tell(core::event n, core::time_point now) noexcept {
 }
 
 failure lock_session::why_waiting() const {
+  if (op_.scheduler().presumes_holder() && known_obstacle() != core::obstacle::holder) {
+    return why(errc::no_quorum);
+  }
   // Before the first vote there is no reason yet but the nodes.
   return why(op_.why() == errc::not_held ? errc::no_quorum : op_.why());
 }
@@ -424,7 +458,7 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
                                                    core::time_point now) noexcept {
   if (services_.tracer != nullptr) services_.tracer->on_write(op_, c, now);
   op_.on_written(c, now);
-  backlog_.on_write(op_.lock(), c, services_.nodes, lane(), now);
+  timeout_.on_write(op_.lock(), c, services_.nodes, lane(), now);
   const std::string_view tag = nodes().tag(c.node);
   if (tag.empty() && encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
   const auto median_time = [&] { return services_.nodes.median_time(now); };

@@ -7,11 +7,11 @@
 #include <memory>
 #include <string>
 
-#include "client/locks/backlog_allowance.h"
 #include "client/locks/command_encoder.h"
 #include "client/locks/config_cache.h"
 #include "client/locks/lock_observer.h"
 #include "client/locks/operation_tracer.h"
+#include "client/locks/round_timeout.h"
 #include "client/locks/session.h"
 #include "client/locks/vote_report.h"
 #include "client/locks/watchers.h"
@@ -166,9 +166,7 @@ class lock_session final : public session,
   void tell(core::event n, core::time_point now) noexcept;
   void watch_nodes() noexcept;
   void on_round_timer(core::time_point now) noexcept;
-  [[nodiscard]] core::time_point round_timeout() const noexcept {
-    return std::max(op_.next_timeout(), backlog_.until());
-  }
+  void apply_time(core::time_point read_until, core::time_point now) noexcept;
   [[nodiscard]] const lane_nodes& nodes() const noexcept { return services_.nodes.lane(lane()); }
   [[nodiscard]] core::node_view screened(core::node_view view, core::time_point now) noexcept {
     if (candidacy_ != nullptr && op_.lock().is_pending()) {
@@ -180,6 +178,8 @@ class lock_session final : public session,
     return candidacy_ != nullptr ? candidacy_->label() : std::string_view();
   }
   void prepare_attempt() noexcept;
+  [[nodiscard]] core::obstacle known_obstacle() const noexcept;
+  void note_failed_attempt() noexcept;
   void track_attempt(core::time_point now) noexcept;
   [[nodiscard]] waiter_link::context link() noexcept {
     return {op_, services_.keys, entry_, nodes()};
@@ -204,7 +204,7 @@ class lock_session final : public session,
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
   std::shared_ptr<lock_observer> observer_;
   vote_report report_;
-  [[no_unique_address]] backlog_allowance backlog_;
+  [[no_unique_address]] round_timeout timeout_;
   std::uint32_t pending_ = 0;      // commands not yet settled
   core::attempt_id attempts_ = 0;  // counted
   waiter_link waiter_;

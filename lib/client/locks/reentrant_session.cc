@@ -83,17 +83,14 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   void proceed(core::time_point now) {
     const hold& leader = *list_->front();
     const bool has_own_pace = !config_.fair && config_.retry != leader.config_.retry;
-    if (&leader == this && role_ == role::waiting) {
-      start_followers(now);
-    } else if (role_ < role::trying && (&leader == this || has_own_pace)) {
+    if (role_ < role::trying && (&leader == this || has_own_pace)) {
       // The idle ones must stay at the end of the list.
       if (&leader != this) list_->splice(std::next(list_->begin()), *list_, position_);
       role_ = role::trying;
       tries_for_ = lock_.arrivals_;
       session_->acquire(now);
-    } else if (leader.role_ == role::waiting && role_ == role::idle) {
-      role_ = role::following;
-      session_->follow(now);
+    } else {
+      start_followers(now);  // all of them, so that none stays idle before one that follows
     }
   }
 
@@ -105,7 +102,11 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
     while (next != list_->end()) f(**next++);
   }
   void start_followers(core::time_point now) {
-    for_idle_followers([now](hold& one) { one.proceed(now); });
+    if (list_->front()->role_ != role::waiting) return;
+    for_idle_followers([now](hold& one) {
+      one.role_ = role::following;
+      one.session_->follow(now);
+    });
   }
 
   void on_waiting() noexcept override {
@@ -116,12 +117,15 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
 
   // Its try was also that of the followers that came before it began, and that can make no other.
   void share_failure(const failure& why) {
-    if (why.code() != errc::held_by_other && why.code() != errc::no_quorum) return;
+    if (why.code() == errc::cancelled || why.code() == errc::shut_down) return;
     const core::time_point now = lock_.scheduler_.now();
     for_idle_followers([&](hold& one) {
       const bool is_over =
           now - one.arrived_at_ >= one.config_.wait || one.config_.max_attempts == 1;
-      if (one.number_ > tries_for_ || !is_over) return;
+      const bool may_be_in_time =
+          why.code() == errc::too_slow &&
+          one.config_.ttl - one.config_.least_validity() > config_.ttl - config_.least_validity();
+      if (one.number_ > tries_for_ || !is_over || may_be_in_time) return;
       one.refuse(*one.members_.front(), why);
       one.end_later();
     });
@@ -192,9 +196,9 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
     const bool has_waited = list_ == &lock_.waiting_like(config_);
     if (has_waited && role_ == role::trying) share_failure(why);
     // A follower has asked no node, but its leader has.
-    if (has_waited && role_ == role::following && why.code() == errc::held_by_other) {
-      if (const hold& leader = *list_->front(); leader.role_ == role::waiting)
-        why = leader.session_->why_waiting();
+    if (has_waited && session_->attempts() == 0 && list_->front()->role_ == role::waiting) {
+      failure its = list_->front()->session_->why_waiting();
+      if (its.code() == why.code()) why = std::move(its);
     }
     move_to(lock_.abandoned_);
     for (const auto& e : members_) e->observer_->on_gave_up(why);

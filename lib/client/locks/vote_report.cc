@@ -18,12 +18,14 @@ std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
          std::to_string(t.ttl.count()) + " ms";
 }
 
-// The faults that an attempt would have met, had it been admitted (A3).
+// The faults that an attempt would have met, had it left its queue (A3, W15).
 core::ballot absences(const core::lock_config& config, const lane_nodes& lane,
                       core::time_point now) {
   core::ballot b(config.nodes, config.quorum);
   for (const core::node_id n : b.pending()) {
-    if (!lane[n].is_up()) {
+    if (lane.view().fresh.contains(n)) {
+      b.cast(n, core::vote::fault, answer::unsent);
+    } else if (!lane.view().up.contains(n)) {
       b.cast(n, core::vote::fault, lane.table().absence(n));
     } else if (lane.view().guarded.contains(n)) {
       b.cast(n, core::vote::fault, answer::guarded);
@@ -51,7 +53,8 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
   if (code == errc::held_by_other && op.attempt() == 0) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
-  const bool was_stalled = code == errc::no_quorum && op.scheduler().was_stalled();
+  const bool was_stalled = code == errc::no_quorum && op.valid_until() == core::time_point{} &&
+                           (op.scheduler().was_stalled() || op.scheduler().presumes_holder());
   const core::ballot b = was_stalled ? absences(op.config(), lane, now) : op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),

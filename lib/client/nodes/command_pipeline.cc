@@ -287,8 +287,7 @@ void command_pipeline::end_write(core::time_point now) noexcept {
 void command_pipeline::expect_reply(sent s) noexcept {
   if (pending_.empty()) {
     waiting_since_ = s.at;
-    if (!scheduler_.timers().is_set(*this))
-      scheduler_.set_timeout(*this, s.at + settings_.node_timeout);
+    if (!scheduler_.timers().is_set(*this)) scheduler_.set_timeout(*this, s.at + suspicion_time());
   }
   s.place = window_.on_written(s.rank);
   pending_.push(s);
@@ -548,19 +547,19 @@ void command_pipeline::publish_load() noexcept {
   handler_.on_load_changed();
 }
 
-// One that does not answer for a node time-out leads nobody any more (G3); one that is hung gets a
-// new connection (D5).
+// A node that is late or suspected stops being a lead (A6). A hung one gets a new connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
   if (pending_.empty()) return connection_.trim();
   const core::time_point read_until = scheduler_.timeouts().now();
   const core::time_point hung = quiet_since() + settings_.hung_timeout;
-  const core::time_point late = pending_.front().at + settings_.node_timeout;
+  const core::time_point late =
+      std::min(pending_.front().at + settings_.node_timeout, suspected_at());
   if (read_until >= hung) {
     handler_.fail({"the server has stopped answering"}, now);
     return;
   }
   // Also while it is silent: it may answer, and then fall silent again.
-  const core::time_point next = read_until >= late ? now + settings_.node_timeout : late;
+  const core::time_point next = read_until >= late ? now + suspicion_time() : late;
   scheduler_.set_timeout(*this, std::min(hung, next));
   if (read_until >= late) handler_.on_silence(now);
 }

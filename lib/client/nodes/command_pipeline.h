@@ -54,7 +54,7 @@ class command_pipeline final : private timer {
     // These get the replies to INFO memory and INFO stats (D10).
     virtual void on_memory(const redisReply& info, core::time_point now) noexcept = 0;
     virtual void on_stats(const redisReply& info) noexcept = 0;
-    virtual void on_silence(core::time_point now) noexcept = 0;  // for a node timeout
+    virtual void on_silence(core::time_point now) noexcept = 0;  // it is late or suspected
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
     // Must end the connection.
@@ -114,6 +114,14 @@ class command_pipeline final : private timer {
   // Since when the node has owed a reply and sent nothing; `never` if it owes none.
   [[nodiscard]] core::time_point quiet_since() const noexcept {
     return pending_.empty() ? core::never : std::max(waiting_since_, connection_.heard_at());
+  }
+  // The silence after which the node is suspected to be away (A6).
+  [[nodiscard]] core::nanoseconds suspicion_time() const noexcept {
+    return std::clamp(3 * load_.latency, settings_.suspicion_min, settings_.node_timeout);
+  }
+  // When that is reached, unless the node answers first; `never` if it owes no reply.
+  [[nodiscard]] core::time_point suspected_at() const noexcept {
+    return pending_.empty() ? core::never : quiet_since() + suspicion_time();
   }
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 

@@ -121,7 +121,10 @@ bool node_pool::flush(core::time_point now) noexcept {
   // The lead comes first, since it wakes the next waiter.
   sessions_[std::exchange(write_first_, core::server_id{0})]->commands().flush(now);
   for (const auto& s : sessions_) s->commands().flush(now);
-  scheduler_.timeouts().on_written(queued, scheduler_.now(), settings_.node_timeout);
+  const core::time_point written = scheduler_.now();
+  scheduler_.timeouts().on_written(queued, written, settings_.node_timeout);
+  // A shorter pause of the client times no round out, but would make the nodes look silent (A6).
+  scheduler_.timeouts().on_written(queued, written, settings_.suspicion_min);
   return true;
 }
 
@@ -226,8 +229,33 @@ void node_pool::on_wakeup(std::size_t entry, const protocol::call_message& m,
 // ---- Queries ----
 
 bool node_pool::is_idle() const noexcept {
-  return std::ranges::none_of(sessions_,
-                              [](const auto& s) { return s->is_up() && s->commands().is_busy(); });
+  const auto is_busy = [](const node_session& s) { return s.is_up() && s.commands().is_busy(); };
+  if (std::ranges::none_of(sessions_, [&](const auto& s) { return is_busy(*s); })) return true;
+  return settings_.suspects_early() && std::ranges::all_of(lanes_, [&](const lane_nodes& l) {
+           std::size_t idle = 0;
+           for (const core::node_id n : l.view().up) {
+             if (!is_busy(l[n])) {
+               ++idle;
+             } else if (l[n].commands().suspected_at() > scheduler_.timeouts().now()) {
+               return false;
+             }
+           }
+           return idle >= settings_.quorum;
+         });
+}
+
+core::time_point node_pool::suspected_at(core::lane_id l, core::node_set nodes,
+                                         core::time_point asked) const noexcept {
+  const lane_nodes& lane = lanes_[l];
+  core::time_point at = asked;
+  for (const core::node_id n : nodes) {
+    const command_pipeline& commands = lane[n].commands();
+    // A node that is up and owes no reply is about to be asked.
+    const core::time_point since =
+        lane.view().up.contains(n) ? std::min(commands.quiet_since(), scheduler_.now()) : asked;
+    at = std::max(at, since + commands.suspicion_time());
+  }
+  return at;
 }
 
 std::uint64_t node_pool::median_time(core::time_point now) noexcept {

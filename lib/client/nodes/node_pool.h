@@ -49,8 +49,13 @@ class node_pool final : private timer, private node_session::coordinator, privat
   // Returns false if there was nothing to write.
   bool flush(core::time_point now) noexcept;
 
-  // Whether the connected servers have answered all commands.
+  // Whether the connected servers, but for a suspected minority (A6), have answered all commands.
   [[nodiscard]] bool is_idle() const noexcept;
+  [[nodiscard]] bool suspects_early() const noexcept { return settings_.suspects_early(); }
+  // When all of `nodes` will be suspected, unless one answers first (A6). A node that is still
+  // connecting counts as silent since `asked`.
+  [[nodiscard]] core::time_point suspected_at(core::lane_id l, core::node_set nodes,
+                                              core::time_point asked) const noexcept;
   // The nodes of a lane that are up, and have not owed a reply in silence for a node timeout.
   [[nodiscard]] core::node_set answering_nodes(core::lane_id l) const noexcept {
     return lanes_[l].answering(scheduler_.timeouts().now() - settings_.node_timeout);

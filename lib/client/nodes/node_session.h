@@ -73,7 +73,7 @@ class node_session final : private connector::handler,
 
   // What waiters need to know of the server.
   struct queue_flags {
-    bool is_silent = false;     // it has not replied for a node timeout
+    bool is_silent = false;     // it is late or suspected (A6)
     bool is_forbidden = false;  // it denies the list commands
     bool is_subscribed = false;
     bool is_loading_scripts = false;  // in its first handshake

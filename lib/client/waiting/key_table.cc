@@ -71,6 +71,7 @@ std::optional<core::early_attempt> key_table::enter(entry& e, lock_session& s) {
   const core::lock_mode mode = s.config().mode;
   const bool waits = s.config().wait > core::nanoseconds{0};
   if (!waits && mode != core::lock_mode::exclusive) return {};
+  if (e.queues.is_empty()) e.is_taken = false;  // no waiter has kept it up to date
   if (e.queues.enter(s, mode, waits)) {
     on_competing(s);
     return {};
@@ -119,6 +120,7 @@ core::slot_id key_table::change_slot(entry& e, core::slot_id from, core::slot_id
 
 // A writer or permit stays in front of its queue until it releases.
 void key_table::on_granted(entry& e, lock_session& s, core::time_point now) {
+  e.is_taken = true;
   e.queues.on_served(s, s.config().mode);
   if (s.is_behind() || s.config().mode == core::lock_mode::shared) leave(e, s, true, now);
 }

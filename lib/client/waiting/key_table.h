@@ -29,6 +29,7 @@ class key_table {
     std::uint32_t sessions = 0;
     core::lane_id lane = 0;
     bool changed = false;
+    bool is_taken = false;  // by the last grant, refusal or poll of any of its sessions (W15)
     core::early_attempt invitation = core::early_attempt::none;  // to the queued readers
   };
 

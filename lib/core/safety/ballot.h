@@ -48,6 +48,9 @@ class ballot {
   [[nodiscard]] constexpr node_set pending() const noexcept {
     return node_set::first(nodes_) - (yes_ | no_ | faults_);
   }
+  [[nodiscard]] constexpr bool has_quorum_of_replies() const noexcept {
+    return (yes_ | no_).size() >= quorum_;
+  }
   [[nodiscard]] constexpr std::size_t nodes() const noexcept { return nodes_; }
   [[nodiscard]] constexpr std::size_t quorum() const noexcept { return quorum_; }
 

@@ -84,7 +84,7 @@ class held_lease {
   time_point renew_at_ = never;
   time_point hold_end_ = never;  // N7
   time_point release_lost_at_ = never;
-  std::chrono::duration<std::uint32_t, std::milli> renewal_ttl_{0}, longest_ttl_{0};
+  milliseconds renewal_ttl_{0}, longest_ttl_{0};
   round_id refill_round_ = 0;  // the id of the refills that follow that round
   bool lacks_quorum_ = false;  // too few nodes are up to renew
 };

@@ -19,7 +19,8 @@ struct lease_config {
   std::size_t nodes = 1;
   std::size_t quorum = 1;
   nanoseconds node_timeout{0};
-  milliseconds max_ttl{0};  // that the guards cover (D6)
+  nanoseconds resend_pause = nanoseconds::max();  // the first of a release, up to a timeout (R4)
+  milliseconds max_ttl{0};                        // that the guards cover (D6)
   double drift_factor = 0.01;
   milliseconds attempt_limit = default_attempt_limit;
 

@@ -310,7 +310,8 @@ void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   const node_id n = r.to.node;
   if (r.to.what == verb::release) {
     context_.releases.on_released(r, context_.nodes.reachable().contains(n),
-                                  config().effective_timeout(), now);
+                                  std::min(config().resend_pause, config().effective_timeout()),
+                                  now);
     round_.on_release_reply(r);
   } else if (r.to.what < verb::release) {
     on_key_reply(r, now);

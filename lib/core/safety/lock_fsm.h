@@ -149,8 +149,8 @@ class lock_fsm {
 
   lock_context context_;
   quorum_round round_{context_};
-  held_lease lease_{context_, round_};
   util::rare_text handed_token_{{}};
+  [[no_unique_address]] held_lease lease_{context_, round_};
   lock_purpose purpose_ = lock_purpose::acquire;
   bool was_overdue_ = false;  // the last quorum that it won came too late (G8)
 };

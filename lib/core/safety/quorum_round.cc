@@ -151,8 +151,8 @@ node_set quorum_round::acks() const noexcept {
 
 bool quorum_round::is_settled() const noexcept {
   if (!is_open() || votes_.result() == verdict::pending) return false;
-  // A failed renewal waits for the replies that decide its reason (N3).
-  if (!has_won()) return is_late_ || has_timed_out_ || !may_prove_loss();
+  // A failed round waits for the replies that decide its reason (G4, N3).
+  if (!has_won()) return is_late_ || has_timed_out_ || (!may_prove_loss() && !may_prove_outage());
   if (assigns_fence()) return acks().size() >= context_.config->quorum;
   return (awaited_ & votes_.pending()).empty();
 }
@@ -163,6 +163,12 @@ bool quorum_round::is_disowned() const noexcept { return context_.blocks_quorum(
 bool quorum_round::may_prove_loss() const noexcept {
   return is_open() && kind_ != round_kind::acquire && kind_ != round_kind::release &&
          !is_disowned() && context_.blocks_quorum(disowned_by_ | votes_.pending());
+}
+
+// Whether the missing replies to a failed attempt decide between contention and an outage.
+bool quorum_round::may_prove_outage() const noexcept {
+  return kind_ == round_kind::acquire && !votes_.has_quorum_of_replies() &&
+         !context_.blocks_quorum(votes_.no()) && !context_.blocks_quorum(votes_.faults());
 }
 
 errc quorum_round::why_not_renewed() const noexcept {

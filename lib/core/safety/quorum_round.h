@@ -57,6 +57,10 @@ class quorum_round {
   // Whether the open round's result is final.
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] bool has_won() const noexcept { return votes_.result() == verdict::won; }
+  // The nodes whose replies it still waits for.
+  [[nodiscard]] node_set awaited() const noexcept {
+    return has_won() ? awaited_ & votes_.pending() : votes_.pending();
+  }
   // The nodes that said yes and, if the round assigns a fence, have accepted it.
   [[nodiscard]] node_set acks() const noexcept;
   // The nodes whose last reply to a renewal was that they lack the key, unless refilled since.
@@ -98,6 +102,7 @@ class quorum_round {
   }
   [[nodiscard]] bool assigns_fence() const noexcept;
   [[nodiscard]] bool may_prove_loss() const noexcept;
+  [[nodiscard]] bool may_prove_outage() const noexcept;
   [[nodiscard]] answer absence(node_id n) const noexcept;
 
   lock_context& context_;

@@ -3,7 +3,7 @@
 namespace redlock::core {
 namespace {
 
-// Resending ends when the key expires. The pause stops growing at 2^12 node timeouts.
+// Resending ends when the key expires. The pause stops growing after so many doublings.
 constexpr std::uint8_t resend_doublings_max = 12;
 
 }  // namespace
@@ -25,7 +25,7 @@ void pending_release::owe(attempt_id k, bool up) noexcept {
   stage_ = up ? stage::asked : stage::waiting;
 }
 
-void pending_release::on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,
+void pending_release::on_answer(attempt_id k, answer a, bool up, nanoseconds first_pause,
                                 time_point now) noexcept {
   if (stage_ == stage::silent && k == last_) settle();
   if (!owes(k)) return;
@@ -40,7 +40,7 @@ void pending_release::on_answer(attempt_id k, answer a, bool up, nanoseconds nod
   }
   if (stage_ != stage::asked) return;
   stage_ = stage::waiting;
-  again_ = now + node_timeout * (1 << tries_);
+  again_ = now + first_pause * (1 << tries_);
   tries_ = std::min<std::uint8_t>(static_cast<std::uint8_t>(tries_ + 1), resend_doublings_max);
 }
 
@@ -104,9 +104,9 @@ void release_tracker::owe(node_id n, attempt_id k, bool up) noexcept {
   owing_.insert(n);
 }
 
-void release_tracker::on_released(const reply& r, bool up, nanoseconds node_timeout,
+void release_tracker::on_released(const reply& r, bool up, nanoseconds first_pause,
                                   time_point now) noexcept {
-  at_[r.to.node].owed.on_answer(r.to.attempt, r.answer, up, node_timeout, now);
+  at_[r.to.node].owed.on_answer(r.to.attempt, r.answer, up, first_pause, now);
   update_owing(r.to.node);
 }
 

@@ -20,7 +20,7 @@ namespace redlock::core {
 //
 // Without a connection, owe() leads to waiting. A final answer, or the expiry of the keys, settles
 // it from either state. If the keys expire while the node owes its answer, the state is `silent`.
-// One release covers all attempts up to its own. It is resent after 1, 2, 4, … node timeouts.
+// One release covers all attempts up to its own. It is resent after pauses that double.
 class pending_release {
  public:
   // A command that may set or extend the key was emitted; the key must have expired by `until`.
@@ -42,8 +42,7 @@ class pending_release {
   void owe(attempt_id k, bool up) noexcept;
 
   // What became of the release of attempt k.
-  void on_answer(attempt_id k, answer a, bool up, nanoseconds node_timeout,
-                 time_point now) noexcept;
+  void on_answer(attempt_id k, answer a, bool up, nanoseconds first_pause, time_point now) noexcept;
 
   // Nothing is owed any more: it is confirmed, or the keys expire by themselves.
   void settle() noexcept;
@@ -101,7 +100,7 @@ class release_tracker {
 
   // All attempts up to k must be released on node n. If it is `up`, the caller sends that now.
   void owe(node_id n, attempt_id k, bool up) noexcept;
-  void on_released(const reply& r, bool up, nanoseconds node_timeout, time_point now) noexcept;
+  void on_released(const reply& r, bool up, nanoseconds first_pause, time_point now) noexcept;
   void on_up(node_set nodes) noexcept;
   // Returns the nodes to which the last release is to be resent now.
   [[nodiscard]] node_set take_due(node_set up, time_point now) noexcept;

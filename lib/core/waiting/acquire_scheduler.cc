@@ -65,6 +65,7 @@ void acquire_scheduler::queue(request_port& port) noexcept {
   phase_ = phase::queued;
   started_ = std::min(started_, port.now());
   why_ = errc::held_by_other;
+  presumes_holder_ = true;
   retry_at_ = never;
   is_behind_ = true;
   skip_attempt(port);
@@ -79,7 +80,7 @@ void acquire_scheduler::skip_attempt(request_port& port) noexcept {
 void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noexcept {
   check((phase_ == phase::idle || phase_ == phase::queued) && wait_budget() > nanoseconds{0});
   started_ = std::min(started_, port.now());
-  if (port.now() >= give_up_at()) return give_up(why_, port);
+  if (phase_ == phase::queued && port.now() >= give_up_at()) return end_wait(port);
   is_behind_ = true;
   early_ = how;
   contact(port.now());
@@ -87,9 +88,13 @@ void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noe
 
 // If it was admitted meanwhile, its ordinary attempt follows at once.
 void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
+  if (is_ending()) return give_up(why_, port);
+  // A re-entry is refused on a free lock too, and any refusal may be outdated by the wait's end.
+  presumes_holder_ = why_ == errc::held_by_other &&
+                     (early_ == early_attempt::reentry || port.now() < give_up_at());
   early_ = early_attempt::none;
   if (port.now() >= give_up_at() || (!is_behind_ && !has_attempts_left())) {
-    give_up(why_, port);
+    end_wait(port);
   } else if (!is_behind_) {
     retry_at_ = port.now();
   } else {
@@ -102,10 +107,10 @@ void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
 void acquire_scheduler::admit(time_point not_before, request_port& port) noexcept {
   check(is_behind_);
   is_behind_ = false;
-  if (phase_ == phase::contacting) early_ = early_attempt::none;
+  if (phase_ == phase::contacting && !is_ending()) early_ = early_attempt::none;
   if (phase_ != phase::queued) return;
   is_urgent_ = true;
-  if (attempts() > 0 && port.now() >= give_up_at()) return give_up(why_, port);
+  if (attempts() > 0 && port.now() >= give_up_at()) return end_wait(port);
   retry_at_ = std::min(not_before, last_start());
   phase_ = phase::pausing;
   if (retry_at_ <= port.now()) contact(port.now());
@@ -123,11 +128,13 @@ time_point acquire_scheduler::handshakes_until() const noexcept {
 }
 
 bool acquire_scheduler::pauses_first(request_port& port) noexcept {
+  if (is_ending()) return false;
   const bool joins = config_->first_pause == nanoseconds{0} && !is_early() &&
                      others().knows_others() && may_queue() && port.now() < last_start();  // W5
   if (!joins && config_->first_pause == nanoseconds{0}) return false;
   phase_ = phase::pausing;
   why_ = errc::held_by_other;
+  presumes_holder_ = true;
   retry_at_ = joins ? last_start() : port.now() + config_->first_pause;
   if (joins) advise(port, [&](const auto& c) { return waiter_.join(queueing::none, c); });
   return true;
@@ -139,15 +146,15 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   const time_point now = port.now();
   if (phase_ == phase::contacting && !is_contact_over(now)) awaits_admission_ = false;
   if (awaits_admission_) return attempt_if_admitted(port);
-  if (phase_ == phase::queued && now >= give_up_at()) give_up(why_, port);
+  if (phase_ == phase::queued && now >= give_up_at()) end_wait(port);
   if (phase_ == phase::queued && now >= retry_at_) skip_attempt(port);
-  if (phase_ == phase::contacting && attempts() > 0 && now >= give_up_at()) give_up(why_, port);
+  if (phase_ == phase::contacting && attempts() > 0 && now >= give_up_at()) end_wait(port);
   if (phase_ == phase::contacting && is_contact_over(now) && !pauses_first(port)) {
     return attempt_if_admitted(port);
   }
   if (phase_ == phase::contacting && now >= contact_until()) give_up(errc::no_quorum, port);
   if (tie_ && tie_->is_counting()) settle_tie(port);
-  if (phase_ == phase::pausing && now >= give_up_at()) give_up(why_, port);
+  if (phase_ == phase::pausing && now >= give_up_at()) end_wait(port);
   if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt())
     return attempt_if_admitted(port);
   if (is_between_tries()) advise(port, [&](const auto& c) { return waiter_.join_when_due(c); });
@@ -228,6 +235,7 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   if (is_unsent && (attempts() == reopened_ + 1U || now < give_up_at())) return reopen(port);
   if (!was_cut_short && !is_unsent) {
     why_ = lock_.context().why;
+    presumes_holder_ = false;
     last_votes_ = round.votes();
     last_round_ = round.id();
   }
@@ -272,7 +280,7 @@ void acquire_scheduler::settle_tie(request_port& port) noexcept {
 void acquire_scheduler::wait_or_give_up(request_port& port) noexcept {
   tie_.reset();
   pause(port);
-  if (phase_ != phase::pausing) return;
+  if (phase_ != phase::pausing || is_ending()) return;
   advise(port, [&](const auto& c) { return waiter_.on_attempt_failed(why_, c); });
 }
 
@@ -290,8 +298,20 @@ void acquire_scheduler::pause(request_port& port) noexcept {
                         port.random());
   }
   if (span && !flagged_.empty()) span = std::min(*span, flag_renewal);
-  if (!span || now >= give_up_at()) return give_up(why_, port);
+  if (!span || now >= give_up_at()) return end_wait(port);
   retry_at_ = std::min(now + *span, pause_limit(now));
+}
+
+// W15. Callers skip their work on held_by_other, so that answer needs evidence.
+void acquire_scheduler::end_wait(request_port& port) noexcept {
+  if (!presumes_holder_ || obstacle_ == obstacle::holder) return give_up(why_, port);
+  if (obstacle_ == obstacle::outage) {
+    was_stalled_ = true;
+    return give_up(errc::no_quorum, port);
+  }
+  early_ = early_attempt::last;
+  retry_at_ = port.now();
+  if (phase_ == phase::queued) contact(port.now());
 }
 
 void acquire_scheduler::give_up(errc why, request_port& port) noexcept {
@@ -453,7 +473,7 @@ node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
 
 // A token from another lease gets only one round. A tie-break suspends the wait.
 nanoseconds acquire_scheduler::wait_budget() const noexcept {
-  const bool waits = lock_.purpose() == lock_purpose::acquire && !breaks_tie();
+  const bool waits = lock_.purpose() == lock_purpose::acquire && !breaks_tie() && !is_ending();
   return waits ? config_->wait : nanoseconds{0};
 }
 

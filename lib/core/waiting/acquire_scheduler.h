@@ -32,7 +32,7 @@ class acquire_scheduler {
   // Keeps references to `config` and `lock`.
   acquire_scheduler(const lock_config& config, const lock_fsm& lock, const node_view& nodes);
 
-  // lock_operation.h describes these four. All but queue() are followed by poll().
+  // lock_operation.h describes these four. They are followed by poll().
   void start(request_port& port) noexcept;
   void queue(request_port& port) noexcept;
   void attempt_early(early_attempt how, request_port& port) noexcept;
@@ -80,6 +80,7 @@ class acquire_scheduler {
   void set_local_slots(slot_set in_use) noexcept {
     if (slots_) slots_->set_local(in_use);
   }
+  void set_obstacle(obstacle known) noexcept { obstacle_ = known; }
   void set_start(time_point at) noexcept { started_ = at; }
   [[nodiscard]] contention& others() noexcept { return waiter_.others; }
 
@@ -105,7 +106,10 @@ class acquire_scheduler {
   [[nodiscard]] bool is_waiting() const noexcept {
     return phase_ == phase::queued || is_between_tries() || (awaits_admission_ && is_stalled_);
   }
-  // It gave up in the admission queue, because no quorum answered (A3).
+  // True if why() is held_by_other only because others seemed to be ahead of it (W15).
+  [[nodiscard]] bool presumes_holder() const noexcept { return presumes_holder_; }
+  [[nodiscard]] bool is_ending() const noexcept { return early_ == early_attempt::last; }
+  // It gave up in a queue, because no quorum answered (A3, W15).
   [[nodiscard]] bool was_stalled() const noexcept { return was_stalled_; }
   [[nodiscard]] bool is_reopening() const noexcept { return is_reopening_; }  // A4
   [[nodiscard]] bool accepts_wakeups() const noexcept {
@@ -137,6 +141,7 @@ class acquire_scheduler {
   void settle_tie(request_port& port) noexcept;
   void wait_or_give_up(request_port& port) noexcept;
   void pause(request_port& port) noexcept;
+  void end_wait(request_port& port) noexcept;
   void give_up(errc why, request_port& port) noexcept;
   void on_vote(const reply& r) noexcept;
   template <class Input>
@@ -180,6 +185,7 @@ class acquire_scheduler {
   std::optional<node_id> lead_;
   phase phase_ = phase::idle;
   early_attempt early_ = early_attempt::none;
+  obstacle obstacle_ = obstacle::holder;
   errc why_ = errc::not_held;
   std::uint8_t reopened_ = 0;        // attempts that the client itself left unsent (A4)
   bool is_behind_ : 1 = false;       // in a local queue
@@ -193,6 +199,7 @@ class acquire_scheduler {
   bool is_stalled_ : 1 = false;
   bool was_stalled_ : 1 = false;
   bool is_urgent_ : 1 = false;  // the next attempt is
+  bool presumes_holder_ : 1 = false;
   bool is_reopening_ : 1 = false;
   bool is_loading_scripts_ : 1 = false;
 };

@@ -36,7 +36,7 @@ struct node_view : node_availability {
 // Which of a client's nodes can keep a queue.
 struct queue_nodes {
   std::vector<std::uint64_t> names;  // the hash of each address, for servers without an identity
-  node_set silent = {};              // have not replied for a node timeout
+  node_set silent = {};              // are late or suspected (A6)
   node_set forbidden = {};           // deny the list commands
   node_set subscribed = {};
   node_set loading_scripts = {};  // in their first handshake, or they need time to be found

@@ -32,15 +32,19 @@ void local_queue::enter_in_front(place& p) noexcept {
   ++in_front_;
 }
 
-void local_queue::on_served(const place& p) noexcept {
+void local_queue::on_served(place& p) noexcept {
   if (waiter_ == &p) waiter_ = nullptr;
+  if (p.spot_ != place::spot::in_front) return;
+  p.spot_ = place::spot::holding;
+  ++holding_;
 }
 
 void local_queue::leave(place& p, bool held, time_point now) noexcept {
   if (p.spot_ == place::spot::behind) unlink(p);
-  if (p.spot_ == place::spot::in_front) {
+  if (p.spot_ == place::spot::holding) --holding_;
+  if (p.spot_ >= place::spot::in_front) {
     --in_front_;
-    on_served(p);
+    if (waiter_ == &p) waiter_ = nullptr;
     kept_since_ = held ? std::min(kept_since_, now) : never;
     late_ = held && now - kept_since_ >= keep_max;
     if (late_) kept_since_ = never;
@@ -55,7 +59,9 @@ local_queue::turn local_queue::next() noexcept {
   p.spot_ = place::spot::outside;
   enter_in_front(p);
   waiter_ = &p;
-  return {.of = &p, .late = std::exchange(late_, false)};
+  const turn its{.of = &p, .late = late_};
+  late_ = false;
+  return its;
 }
 
 void local_queue::enter_behind(place& p) noexcept {
@@ -85,7 +91,7 @@ bool local_queues::enter(place& p, lock_mode mode, bool waits) {
   return false;
 }
 
-void local_queues::on_served(const place& p, lock_mode mode) noexcept {
+void local_queues::on_served(place& p, lock_mode mode) noexcept {
   if (is_writer(mode)) {
     alone_.on_served(p);
   } else if (shared_ != nullptr) {

@@ -38,7 +38,7 @@ class local_queue {
 
    private:
     friend class local_queue;
-    enum class spot : std::uint8_t { outside, behind, in_front };
+    enum class spot : std::uint8_t { outside, behind, in_front, holding };
     spot spot_ = spot::outside;
     std::uint8_t width_;
     place* before_ = nullptr;
@@ -52,7 +52,7 @@ class local_queue {
   void enter_behind(place& p) noexcept;    // even if none is in front
 
   // It was granted.
-  void on_served(const place& p) noexcept;
+  void on_served(place& p) noexcept;
   // It no longer wants the resource. `held`: it had the resource until now. No-op if it is outside.
   void leave(place& p, bool held, time_point now) noexcept;
 
@@ -65,6 +65,8 @@ class local_queue {
 
   // Whether an operation in front holds the lock, or makes a single attempt.
   [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
+  // Whether the leases in front leave no room for a place of this width.
+  [[nodiscard]] bool is_full(std::uint8_t width) const noexcept { return holding_ >= width; }
   // The place in front that still waits for the resource, or null. REQUIRES: widths of 1.
   [[nodiscard]] place* waiter() const noexcept { return waiter_; }
 
@@ -86,7 +88,8 @@ class local_queue {
   // Since when the resource has been handed on within this process; `never` if it has not.
   time_point kept_since_ = never;
   std::uint32_t in_front_ = 0;
-  bool late_ = false;
+  std::uint32_t holding_ : 31 = 0;  // of those in front
+  bool late_ : 1 = false;
 };
 
 // One attempt by an operation that keeps its place in a local queue (W12).
@@ -95,7 +98,11 @@ enum class early_attempt : std::uint8_t {
   reentry,       // only if its owner holds the lock
   reader,        // beside the first reader of the queue
   woken_reader,  // the same, when that one was woken
+  last,          // at the end of its wait, to learn why it has failed (W15)
 };
+
+// What a manager knows about a lock, for an operation that has not asked the nodes itself (W15).
+enum class obstacle : std::uint8_t { unknown, holder, outage };
 
 // local_queues: the queues of one process for one resource: writers, readers and permits. No waiter
 // is stuck behind another kind that must wait longer (W12). A place keeps the mode with which it
@@ -109,7 +116,7 @@ class local_queues {
   [[nodiscard]] bool enter(place& p, lock_mode mode, bool waits);
   // For an adoption, which does not queue.
   void enter_in_front(place& p) noexcept { alone_.enter_in_front(p); }
-  void on_served(const place& p, lock_mode mode) noexcept;
+  void on_served(place& p, lock_mode mode) noexcept;
   void leave(place& p, lock_mode mode, bool held, time_point now) noexcept;
 
   // A place whose turn it is. There may be more.
@@ -117,6 +124,11 @@ class local_queues {
   [[nodiscard]] bool is_due() const noexcept;
   [[nodiscard]] bool is_empty() const noexcept;
 
+  // Whether leases of this process keep an operation out. `permits`: 0 but for a semaphore.
+  [[nodiscard]] bool is_full(slot_id permits) const noexcept {
+    return alone_.is_full(1) ||
+           (shared_ != nullptr && shared_->permits.is_full(permits == 0 ? 1 : permits));
+  }
   // The competing writer and reader, or null.
   [[nodiscard]] std::array<place*, 2> waiters() const noexcept;
 

@@ -12,6 +12,9 @@ constexpr std::uint8_t failed_turns_max = 3;
 constexpr std::uint8_t outvoted_turns_max = 16;
 constexpr std::uint8_t quick_polls_max = 3;
 constexpr nanoseconds join_timeout = 2 * reserved_for;
+// Waiters with more than so many ahead poll less often (W6).
+constexpr std::uint32_t front_places = 8;
+constexpr nanoseconds far_poll_max = std::chrono::seconds{5};
 
 // A few milliseconds, doubled so many times.
 nanoseconds short_pause(std::uint8_t doublings, request_port& port) noexcept {
@@ -19,8 +22,26 @@ nanoseconds short_pause(std::uint8_t doublings, request_port& port) noexcept {
   return pause * (1 << std::min<int>(doublings, 6));
 }
 
+std::uint32_t wrapped_ms(time_point t) noexcept {
+  return static_cast<std::uint32_t>(t.time_since_epoch() / milliseconds{1});
+}
+
+std::uint16_t capped_ms(nanoseconds span) noexcept {
+  return static_cast<std::uint16_t>(std::min(span, far_poll_max) / milliseconds{1});
+}
+
 void count(std::uint8_t& counter) noexcept {
   if (counter < 100) ++counter;
+}
+
+// The pause grows with the place and with the lead's reply time, so that the polls of a long queue
+// cannot use up the lead.
+nanoseconds far_poll_after(const reply& r, nanoseconds reply_time, std::uint64_t random) noexcept {
+  const nanoseconds per_place = std::clamp<nanoseconds>(reply_time, milliseconds{30}, far_poll_max);
+  const nanoseconds most = std::min(per_place * std::min(r.waiting, 1000U), far_poll_max);
+  const nanoseconds pause = between(most / 2, most, random);
+  if (r.key_left <= reserved_for) return pause;
+  return std::min(pause, r.key_left + pause / 8);  // the holder and all waiters ahead may be dead
 }
 
 // W8. If it came in time and holders denied it the quorum, the next waiter would do no better.
@@ -51,6 +72,7 @@ void waiter_fsm::on_attempt() noexcept {
 
 void waiter_fsm::on_vote(const reply& r, bool is_lead) noexcept {
   heard_.insert(r.to.node);
+  reply_time_ = std::max(reply_time_, capped_ms(r.slowest_round_trip));
   if (is_lead) others.was_refused_by_lead = r.answer != answer::yes;
   if (r.is_reserved) others.reserved.insert(r.to.node);
 }
@@ -130,7 +152,9 @@ time_point waiter_fsm::join(queueing how, const context& c) noexcept {
   awaited_join_ = last_join_;
   // It awaits the reply, or a waiter whose round trip exceeds its pause would never stop retrying.
   const time_point now = c.port.now();
-  const time_point replied_by = c.has_limit ? now : std::min(now + join_timeout, c.retry_limit);
+  joined_at_ = wrapped_ms(now);
+  const nanoseconds patience = std::max<nanoseconds>(join_timeout, 4 * milliseconds{reply_time_});
+  const time_point replied_by = c.has_limit ? now : std::min(now + patience, c.retry_limit);
   return std::clamp(std::max(c.retry_at, replied_by), now,
                     now + c.port.lock().context().config->effective_timeout());
 }
@@ -166,6 +190,7 @@ time_point waiter_fsm::on_joined(const reply& r, const context& c) noexcept {
   const bool was_awaited = r.to.round == awaited_join_;
   if (was_awaited) {
     awaited_join_ = 0;
+    reply_time_ = capped_ms(milliseconds{wrapped_ms(c.port.now()) - joined_at_});
     if (is_rejoining_ && !r.was_queued) may_have_rejoined_ = true;
     is_rejoining_ = false;
   }
@@ -201,13 +226,15 @@ time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
   // Only an attempt sets or renews a flag (E3).
   const bool must_flag = r.is_shared && (before || (!c.has_flag && !has_tried_flag_));
   if (must_flag) has_tried_flag_ = true;
-  if (!c.last_votes.yes().empty() && quick_retries_ < quick_polls_max) {
+  const bool is_subscribed = c.nodes.subscribed.contains(r.to.node);
+  const bool is_far = r.waiting > front_places && is_subscribed;
+  if (!is_far && !c.last_votes.yes().empty() && quick_retries_ < quick_polls_max) {
     // Perhaps no client has a quorum, and those that split the votes are rolling back.
     poll_at_ = now + short_pause(quick_retries_++, c.port);
   } else if ((!before || r.waiting < *before) && !must_flag) {
     quick_retries_ = 0;
-    const bool is_subscribed = c.nodes.subscribed.contains(r.to.node);
     poll_at_ = now + poll_after(r.waiting, is_subscribed, r.key_left, c.port.random());
+    if (is_far) poll_at_ = now + far_poll_after(r, milliseconds{reply_time_}, c.port.random());
   } else {
     return now;  // the queue does not move, and the lead's key may be the only one
   }

@@ -94,6 +94,9 @@ class waiter_fsm {
   round_id last_join_ = 0;
   round_id awaited_join_ = 0;           // that the lead has not answered
   std::optional<std::uint32_t> ahead_;  // waiters, by the last reply since it joined anew
+  // In milliseconds and narrow, since every lease has them.
+  std::uint32_t joined_at_ = 0;   // when the awaited join was sent; wraps around
+  std::uint16_t reply_time_ = 0;  // of the last join, or of the slowest node at a later refusal
   state state_ = state::attempting;
   turn turn_ = turn::none;
   node_id surveyed_ = 0;                // the last node that join_elsewhere() asked

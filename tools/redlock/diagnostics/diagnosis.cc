@@ -260,11 +260,11 @@ class diagnosis {
   void check_round_trip(const node_report& n) {
     const nanoseconds usual = options().node_timeout;
     const bool is_late = n.round_trip > options_.node_timeout;
-    if (!is_late && n.round_trip <= usual) return;
+    if (!is_late && 2 * n.round_trip <= usual) return;  // a fence can take two round trips (F2)
     add(is_late ? severity::unsafe : severity::weak, "latency", n,
         fmt::format("has a round trip of {} ms, above {} of {} ms",
                     whole_milliseconds(n.round_trip),
-                    is_late ? "the node time-out" : "the library's default node time-out",
+                    is_late ? "the node time-out" : "half the library's default node time-out",
                     whole_milliseconds(is_late ? options_.node_timeout : usual)),
         is_late ? "raise --node-timeout" : "raise options::node_timeout in programs");
   }

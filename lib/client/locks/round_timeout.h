@@ -1,9 +1,9 @@
-// backlog_allowance: puts off the timeout of a release, renewal or last extension while its
-// commands wait behind others of the same client (A2). It changes neither the round's start nor its
-// votes, so no validity depends on it.
+// round_timeout: moves the timeout of an open round. It comes later while the round's commands wait
+// behind others of the same client (A2), and earlier if only suspected nodes owe a reply (A6). The
+// round's start and its yes votes never change, so no validity depends on this.
 
-#ifndef REDLOCK_LIB_CLIENT_LOCKS_BACKLOG_ALLOWANCE_H
-#define REDLOCK_LIB_CLIENT_LOCKS_BACKLOG_ALLOWANCE_H
+#ifndef REDLOCK_LIB_CLIENT_LOCKS_ROUND_TIMEOUT_H
+#define REDLOCK_LIB_CLIENT_LOCKS_ROUND_TIMEOUT_H
 
 #include "client/nodes/node_pool.h"
 #include "core/safety/lock_fsm.h"
@@ -19,10 +19,22 @@ namespace redlock::client {
 }
 
 // For one round: the session starts with a new one whenever a round opens.
-class backlog_allowance {
+class round_timeout {
  public:
-  // The round does not time out before this time.
-  [[nodiscard]] core::time_point until() const noexcept { return until_; }
+  // When to call on_timeout(); `never` without an open round.
+  [[nodiscard]] core::time_point due(const core::lock_fsm& lock) const noexcept {
+    return is_moved() && lock.round().is_open() ? until_ : lock.next_timeout();
+  }
+
+  // After each input. The other nodes get at least as long again as the quorum has taken, since a
+  // stall may have delayed them all.
+  void on_input(const core::lock_fsm& lock, const node_pool& nodes, core::time_point now) noexcept {
+    if (lock.round().is_late()) until_ = {};
+    if (is_moved() || !awaits_minority(lock) || !nodes.suspects_early()) return;
+    const core::nanoseconds grace =
+        std::max<core::nanoseconds>(now - lock.round().start(), core::milliseconds{1});
+    if (now + grace < lock.round().deadline()) until_ = now + grace;
+  }
 
   // A late write that the round may wait for gets a whole timeout.
   void on_write(const core::lock_fsm& lock, const core::command& c, const node_pool& nodes,
@@ -35,9 +47,15 @@ class backlog_allowance {
     }
   }
 
-  // The round's timeout is due. It waits on for an answering node that has not been asked yet.
+  // May put due() off: for a node that is not suspected, or that answers but was not asked yet.
   void on_timeout(const core::lock_fsm& lock, const node_pool& nodes, core::lane_id lane,
                   core::time_point now) noexcept {
+    const core::quorum_round& round = lock.round();
+    if (due(lock) < round.deadline()) {
+      until_ = nodes.suspected_at(lane, round.awaited(), round.start());
+      if (!awaits_minority(lock) || until_ > round.deadline()) until_ = round.deadline();
+      if (until_ < round.deadline() || now < until_) return;
+    }
     if (!applies(lock, now)) return;
     const core::node_set answering = nodes.answering_nodes(lane);
     const core::node_set unwritten = lock.round().votes().pending() - written_;
@@ -45,6 +63,16 @@ class backlog_allowance {
   }
 
  private:
+  [[nodiscard]] bool is_moved() const noexcept { return until_ != core::time_point{}; }
+  // True if a quorum has replied without settling the round. Nothing would retry an adoption, and a
+  // round that raises its fence (F2) waits for the quorum itself.
+  [[nodiscard]] static bool awaits_minority(const core::lock_fsm& lock) noexcept {
+    const core::quorum_round& round = lock.round();
+    if (!round.is_open()) return false;
+    if (round.has_won()) return lock.state() == core::lock_state::releasing;
+    return !round.votes().no().empty() && round.votes().has_quorum_of_replies() &&
+           !round.is_late() && (lock.state() == core::lock_state::acquiring || lock.is_held());
+  }
   // Only if the round can still be won.
   void prolong(const core::lock_fsm& lock, core::node_set answering,
                core::time_point now) noexcept {
@@ -65,10 +93,10 @@ class backlog_allowance {
     return c.what == core::verb::release && c.attempt == lock.context().attempt;
   }
 
-  core::time_point until_{};
+  core::time_point until_{};  // replaces the round's deadline, unless it is the epoch
   core::node_set written_;
 };
 
 }  // namespace redlock::client
 
-#endif  // REDLOCK_LIB_CLIENT_LOCKS_BACKLOG_ALLOWANCE_H
+#endif  // REDLOCK_LIB_CLIENT_LOCKS_ROUND_TIMEOUT_H
