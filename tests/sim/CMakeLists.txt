@@ -9,7 +9,9 @@ add_library(sim_world STATIC
   broken_scripts.cc
   operation_checker.cc
   contention_checker.cc
+  contract_checker.cc
   coverage.cc
+  extreme_options.cc
   fault_injector.cc
   fault_profile.cc
   invariant_checker.cc

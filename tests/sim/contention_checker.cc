@@ -11,6 +11,7 @@ namespace {
 // a share of the joins and polls.
 constexpr knob_value scripts_per_acquire_max = 6;
 constexpr knob_value scripts_at_start_max = 30;
+constexpr knob_value scripts_in_crowd_max = 8;  // for each acquire, on each node
 constexpr ns poll_interval = 300 * ms;
 
 }  // namespace
@@ -18,6 +19,9 @@ constexpr ns poll_interval = 300 * ms;
 void contention_checker::on_script(const server& on, const script_run& script) {
   using enum protocol::script;
   const fault_profile& p = run_.profile;
+  if (p.script_us != 0 && ++scripts_ > p.nodes * scripts_in_crowd_max * p.clients * p.claims) {
+    run_.violated("W6", "the cost of a grant grows with the waiters");
+  }
   if (p.contended == 0 || script.what == renew || script.what == renew_fenced ||
       script.what == renew_entry)
     return;

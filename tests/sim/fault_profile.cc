@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "sim/chance.h"
+#include "sim/extreme_options.h"
 
 namespace redlock::sim {
 namespace {
@@ -132,6 +133,10 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(aimed),
     REDLOCK_SIM_KNOB(snapshots),
     REDLOCK_SIM_KNOB(erase_promotion),
+    REDLOCK_SIM_KNOB(extremes),
+    REDLOCK_SIM_KNOB(short_waits),
+    REDLOCK_SIM_KNOB(suspicion_ms),
+    REDLOCK_SIM_KNOB(script_us),
 };
 
 #undef REDLOCK_SIM_KNOB
@@ -153,7 +158,8 @@ constexpr std::array faults{&fault_profile::hand_over,     &fault_profile::unfai
                             &fault_profile::twins,         &fault_profile::sets,
                             &fault_profile::odd_options,   &fault_profile::rollouts,
                             &fault_profile::zone_us,       &fault_profile::fragment,
-                            &fault_profile::burst,         &fault_profile::window};
+                            &fault_profile::burst,         &fault_profile::window,
+                            &fault_profile::extremes,      &fault_profile::script_us};
 
 void draw_users(fault_profile& w, chance& c) {
   w.nodes = c.of_1000(100) ? c.between(6, 7) : c.between(1, 5);
@@ -426,6 +432,65 @@ void draw_burst(fault_profile& w, chance& c) {
   w.pause_ms = 100;
 }
 
+// Hundreds of waiters for one lock, on servers of limited capacity.
+void draw_crowd(fault_profile& w, chance& c) {
+  w = {.nodes = 3, .clients = c.between(20, 40), .ttl_ms = 30'000, .node_timeout_ms = 1'000};
+  w.users = w.claims = 4;
+  w.wait_ms = -1;
+  w.policy = static_cast<knob_value>(retry_policy::hybrid);
+  w.hold_ms = 2;
+  w.cancels = 0;
+  w.fair = w.wakeups = 1;
+  w.delay_us = 300;
+  w.script_us = c.between(100, 2'000);
+  w.permits = c.between(2, 5);
+  const knob_value kind = c.upto(5);
+  if (kind >= 3) w.permit_claims = 1000;
+  if (kind == 2) w.readers = 500;
+  if (kind == 1) w.owners = 500;
+}
+
+// A loop that is often busy, so that calls, replies and timeouts meet in one iteration.
+void draw_busy_client(fault_profile& w, chance& c) {
+  w = {.nodes = c.between(1, 3), .clients = 2, .claims = 12, .ttl_ms = 1'500, .wait_ms = -1};
+  w.pause = 400;
+  w.pause_ms = 10;
+  w.cancels = 0;
+  if (c.of_1000(500)) {  // renewals whose replies come at about their timeout
+    w.max_ttl_ms = 5'000;
+    w.delay_us = 14'000;
+    w.chaos_ms = 3'000;
+    return;
+  }
+  w.users = w.claims;
+  w.owners = 1000;
+  w.short_waits = 600;
+  w.fair = w.wakeups = c.upto(1);
+  w.hold_ms = 1'000;
+  w.delay_us = 4'000;
+  w.chaos_ms = 100;
+}
+
+// Options from their whole ranges, on exact clocks, since the drift factor may be 0.
+void draw_extreme_world(fault_profile& w, chance& c) {
+  constexpr knob_value year_ms = knob_value{365} * 24 * 3'600'000;
+  w = {.nodes = c.of_1000(50) ? 31 : c.between(1, 5), .clients = 2, .claims = 4, .users = 2};
+  w.extremes = 200;
+  w.ttl_ms = anywhere(c, 7, year_ms);
+  w.max_ttl_ms = anywhere(c, w.ttl_ms, year_ms);
+  w.wait_ms = 200;
+  w.hold_ms = 40;
+  w.policy = c.upto(4);
+  w.permits = anywhere(c, 1, 63) + c.upto(1);
+  w.delay_us = c.of_1000(500) ? 200 : 3'000;
+  for (knob_value* const flag : {&w.renews, &w.fair, &w.wakeups, &w.fenced}) *flag = c.upto(1);
+  for (knob_value* const share : {&w.sets, &w.readers, &w.owners, &w.permit_claims, &w.hand_over}) {
+    if (c.of_1000(300)) *share = 500;
+  }
+  w.fault_gap_ms = w.fault_ms = 150;
+  w.stop_node = w.crash_node = w.out_of_memory = c.upto(1);
+}
+
 // Long node timeouts, faults in the middle of a round, and limits that a small world reaches.
 void draw_limits(fault_profile& w, chance& c) {
   if (c.of_1000(500)) w.watchers = c.between(1, 2);
@@ -500,7 +565,15 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(40)) draw_contention(w, c);
   if (c.of_1000(10)) draw_broken_leads(w, c);
   if (c.of_1000(30)) draw_burst(w, c);
-  return c.of_1000(40) ? drawn_with_owners(seed) : w;
+  if (c.of_1000(40)) return drawn_with_owners(seed);
+  if (w.contended + w.burst == 0 && !w.is_orderly()) {
+    if (c.of_1000(400)) w.suspicion_ms = std::max<knob_value>(w.node_timeout_ms / 10, 5);
+    if (c.of_1000(200)) w.short_waits = 400;
+  }
+  if (c.of_1000(20)) draw_busy_client(w, c);
+  if (c.of_1000(50)) draw_extreme_world(w, c);
+  if (c.of_1000(2)) draw_crowd(w, c);
+  return w;
 }
 
 fault_profile fault_profile::drawn_with_owners(std::uint64_t seed) {

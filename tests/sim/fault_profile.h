@@ -55,6 +55,8 @@ struct fault_profile {
   knob_value cancels = 300;       // of 1000 actions during a wait; a third of that if it has no end
   knob_value spread_us = 50'000;  // of the users' first acquires
   knob_value odd_options = 0;     // of 1000 clients, for each of some rarely used options
+  knob_value extremes = 0;        // of 1000 options, those drawn from their whole range
+  knob_value short_waits = 0;     // of 1000 acquires, those with a wait of up to five node timeouts
   knob_value burst = 0;           // without pauses, nothing may fail for want of a quorum
   knob_value rollouts = 0;        // changes of the node list
 
@@ -62,15 +64,17 @@ struct fault_profile {
   knob_value attempt_limit_ms = 5'000;  // G8
   knob_value watchers = 1'000;          // the slice of each kind of work in one iteration (A5)
   knob_value window = 256;              // A2
+  knob_value suspicion_ms = 0;          // A6; 0: the node timeout counts as an explicit one
   knob_value batch_items = 64;
   knob_value unindexed = 8;  // holders in a hash without an index (E8)
 
   // The queue.
   knob_value fair = 0;
-  knob_value contended = 0;     // no faults, and users that want the lock again at once
-  knob_value wakeups = 0;       // waiters listen for them
-  knob_value unfair = 0;        // of 1000 clients, those that do not queue
-  knob_value disagree = 0;      // of 1000 clients, those that choose other leads
+  knob_value contended = 0;  // no faults, and users that want the lock again at once
+  knob_value script_us = 0;  // not 0: a crowd of waiters, and servers that take so long for a call
+  knob_value wakeups = 0;    // waiters listen for them
+  knob_value unfair = 0;     // of 1000 clients, those that do not queue
+  knob_value disagree = 0;   // of 1000 clients, those that choose other leads
   knob_value lose_wakeups = 0;  // of 1000
   // For some seconds after all other faults have stopped:
   knob_value sick = 0;   // of 1000 clients, those that reach the lead and no quorum
@@ -228,6 +232,14 @@ struct fault_profile {
   }
   // Whether nothing ever hinders those who wait from being served in order.
   [[nodiscard]] bool is_orderly() const noexcept;
+  [[nodiscard]] bool is_overloaded() const noexcept { return window < 256 || script_us != 0; }
+  // Whether the checks of single operations and of waiting apply. They assume usual options.
+  [[nodiscard]] bool checks_operations() const noexcept { return any_scheduler + extremes == 0; }
+  [[nodiscard]] bool has_planted_bug() const noexcept {
+    return strict + blind_release + idle_release + any_own_attempt + any_takeover + shortening +
+               blind_reading + counts_permits >
+           0;
+  }
   // Whether several may hold it.
   [[nodiscard]] bool is_shared() const noexcept { return readers + owners + permit_claims > 0; }
   // R2 remembers a release until the key must have expired. It takes a request to be executed

@@ -65,9 +65,14 @@ std::size_t link::send(std::string_view bytes) {
 }
 
 void link::transmit(std::string commands) {
+  const ns cost = commands.find("EVAL") < 16 ? run_.profile.script_us * us : 0;
   in_transit_.push_back(std::move(commands));
   last_request_ = std::max(last_request_, run_.now() + travel_time());
-  run_.at(last_request_, [this] { deliver_next(); });
+  run_.at(last_request_, [this, cost] {
+    if (run_.profile.script_us == 0) return deliver_next();
+    path_.to.busy = std::max(path_.to.busy, run_.now()) + cost;
+    run_.at(path_.to.busy, [this] { deliver_next(); });
+  });
   if (!run_.strikes(fault::cut, run_.profile.cut)) return;
   is_open_ = false;  // close() decides what becomes of the commands in transit
   port_->broken("the connection is broken");
@@ -94,6 +99,8 @@ std::string link::execute(std::string_view commands) {
     const testing::resp_value r = path_.to.execute(*this, path_.user, words_);
     is_subscribed_ = is_subscribed_ || (words_[0].ends_with("SUBSCRIBE") && !r.items.empty());
     if (is_open_) check_texts(r);
+    const auto is_error = [](const auto& v) { return v.is == testing::resp_value::type::error; };
+    if (is_error(r) || std::ranges::any_of(r.items, is_error)) path_.last_error = run_.now();
     r.append_to(replies);
     commands.remove_prefix(length);
   }

@@ -24,6 +24,7 @@ struct path {
   account user = {};
   // The ends of the faults that last. `deaf`: wake-ups are lost.
   real blocked_out = 0, blocked_back = 0, deaf = 0;
+  real last_error = -1;                           // when the server last replied with one
   std::vector<std::shared_ptr<link>> links = {};  // all that it has had
 
   void sever_all() const;
@@ -43,6 +44,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   void sever();
   // The server drops the subscription, and the client is not told.
   void unsubscribe();
+  [[nodiscard]] bool is_open() const noexcept { return is_open_; }
   [[nodiscard]] bool is_subscribed() const noexcept { return is_subscribed_; }
 
  private:

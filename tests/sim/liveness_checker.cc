@@ -60,6 +60,7 @@ void liveness_checker::check_order(const traced_operation& granted) {
 
 void liveness_checker::check() {
   const fault_profile& p = run_.profile;
+  if (p.script_us != 0) return;  // too slow for a crowd, which contention_checker watches
   for (const traced_operation& c : operations_) check_local_queue(c);
   if (!run_.is_calm || p.fair == 0 || !p.is_quick() || p.clock_back != 0) return;
   for (std::size_t key = 0; key < lock_keys.size(); ++key) {

@@ -40,6 +40,7 @@ class machine {
   [[nodiscard]] bool is_running() const noexcept {
     return is_alive_ && backlog_.empty() && paused_until_ <= run_.now();
   }
+  [[nodiscard]] real resumes_at() const noexcept { return paused_until_; }  // 0: never paused
   [[nodiscard]] core::time_point local_time() const noexcept {
     return core::time_point{nanoseconds{clock.at(run_.now())}};
   }
@@ -50,6 +51,8 @@ class machine {
 
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped
+  // By key: its last refusal, or the end of the longest validity that it was granted.
+  std::array<real, lock_keys.size()> saw_holder_until{};
 
  private:
   class loop;

@@ -20,6 +20,7 @@ ns operation_checker::budget_end() const noexcept {
 
 bool operation_checker::limited() const noexcept {
   if (ties_.is_active()) return true;
+  if (is_ending_) return false;
   return config_.wait > core::nanoseconds{0} && config_.wait != wait_forever && !adopts_ &&
          !takes_back_;
 }
@@ -42,7 +43,7 @@ void operation_checker::on_early_attempt(ns now) noexcept {
 
 void operation_checker::on_admit(ns now) noexcept {
   if (was_ == state::queued) contacted_ = now;
-  is_early_ = false;
+  is_early_ = is_ending_;
 }
 
 void operation_checker::on_adopt(core::attempt_id k, ns now) noexcept {
@@ -88,6 +89,7 @@ void operation_checker::on_release(ns now) noexcept {
 void operation_checker::on_timer(ns read_until) noexcept {
   read_until_ = read_until;
   if (read_until >= deadline()) round_.timed_out = true;
+  if (read_until >= round_.start + timeout()) round_.is_late = true;
 }
 
 // States, news and timers.
@@ -95,9 +97,16 @@ void operation_checker::on_timer(ns read_until) noexcept {
 void operation_checker::judge(const core::lock_operation& c, const core::outbox& out,
                               const core::node_view& nodes, ns now) {
   if (last_extension_) return last_extension_->judge(c, out, read_until_, found_);
+  const std::size_t replies = std::max((round_.yes | round_.no).size(), release_answered_.size());
+  expect(read_until_ <= now || replies >= config_.quorum, "A6",
+         "a round times out early although no quorum has replied");
   const state is = c.where();
   seen_ = nodes;
   started_ = std::min(started_, local(c.scheduler().started()));  // E9
+  if (c.scheduler().is_ending() && !std::exchange(is_ending_, true)) {
+    is_early_ = true;
+    contacted_ = now;
+  }
   // From then on it counts under the other name (D1).
   hold_.confirmed = hold_.confirmed - nodes.duplicate;
   hold_.success_confirmed = hold_.success_confirmed - nodes.duplicate;
@@ -160,6 +169,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
     expect(false, "G7", wrong);
   judge_patience(c, now);
   judge_timer(c, now);
+  read_until_ = std::min(read_until_, now);  // an early timeout concerns only its own round (A6)
   was_ = is;
   goes_on_ = is == state::pausing && c.scheduler().continues_try();
 
@@ -496,6 +506,14 @@ bool operation_checker::may_prove_loss() const noexcept {
   return !is_disowned() && (disowned_by_ | open).size() > config_.nodes - config_.quorum;
 }
 
+// The replies that a failed attempt lacks decide between contention and an outage.
+bool operation_checker::may_prove_outage() const noexcept {
+  const core::node_set replied = round_.yes | round_.no;
+  const core::node_set open = (round_.asked - round_.answered) | round_.to_ask;
+  return round_.no.size() <= config_.nodes - config_.quorum && replied.size() < config_.quorum &&
+         (replied | open).size() >= config_.quorum;
+}
+
 // A node that has not been asked yet does not count once it is disconnected.
 bool operation_checker::is_surely_lost() const noexcept {
   return is_lost(round_.to_ask & (seen_.up | seen_.fresh));
@@ -649,7 +667,7 @@ void operation_checker::judge_refill(const core::command& cmd, state is, ns now)
 
 // Another may begin, whatever the silent would still say; and before it what the nodes missed.
 bool operation_checker::may_begin_anew(ns now) const noexcept {
-  return hold_.renew_failed && (may_be_lost() || now >= round_.start + timeout());
+  return hold_.renew_failed && (may_be_lost() || is_late(now));
 }
 
 void operation_checker::judge_release(const core::command& cmd, state is, ns now) {
@@ -688,7 +706,8 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
   }
   if (c.where() == state::acquiring && !newer) {
     expect(!won, "G4", "a quorum said yes, and it is not granted");
-    expect(!is_surely_lost(), "G4", "waits for what cannot change the outcome");
+    expect(!is_surely_lost() || may_prove_outage(), "G4",
+           "waits for what cannot change the outcome");
     expect(!late, "G4", "an attempt outlives its deadline");
     return;
   }
@@ -778,7 +797,7 @@ void operation_checker::judge_renewed(const core::lock_operation& c, ns now) {
 
 void operation_checker::judge_renew_failed(const core::lock_operation& c, ns now) {
   expect(c.where() == state::held, "N3", "a failed renewal ends the lease");
-  const bool late = now >= round_.start + timeout();
+  const bool late = is_late(now);
   const bool asked = round_.what == core::verb::renew && round_.open;
   expect(!asked || may_be_lost() || late, "N3", "a renewal fails while a quorum is possible");
   expect(!asked || late || !is_disowned(), "N3", "a renewal fails that is a loss");

@@ -115,6 +115,10 @@ class operation_checker {
   [[nodiscard]] bool is_surely_lost() const noexcept;
   [[nodiscard]] bool is_disowned() const noexcept;
   [[nodiscard]] bool may_prove_loss() const noexcept;
+  [[nodiscard]] bool may_prove_outage() const noexcept;
+  [[nodiscard]] bool is_late(ns now) const noexcept {
+    return round_.is_late || now >= round_.start + timeout();
+  }
   [[nodiscard]] bool is_overdue(ns now) const noexcept {
     return now - round_.start > length(config_.attempt_limit);
   }
@@ -172,6 +176,7 @@ class operation_checker {
   bool cancelled_ = false, signalled_ = false, asked_to_renew_ = false, owner_saw_expiry_ = false;
   bool is_early_ = false;                                        // in an attempt from a local queue
   bool adopts_ = false, takes_back_ = false, detached_ = false;  // tokens that change hands
+  bool is_ending_ = false;  // in an attempt after its wait (W15)
   bool held_once_ = false;
   bool stepped_ = false;  // with this input
   bool disowned_before_ = false;

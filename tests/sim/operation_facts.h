@@ -45,6 +45,7 @@ struct round_record {
   core::node_set gone = {};    // of these, those that have been without a connection since
   bool open = false;
   bool timed_out = false;  // the client has read all replies that came before its deadline
+  bool is_late = false;    // a renewal has timed out, perhaps early (A6), and stays open
   // F2: what the counters of those that have the key show, and the greatest ever shown.
   std::array<std::uint64_t, nodes_max> numbers{};
   std::uint64_t greatest = 0;

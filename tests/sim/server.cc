@@ -171,7 +171,7 @@ void server::report(protocol::script what, std::size_t key, testing::command_wor
                     const testing::resp_value& reply) {
   using enum protocol::script;
   const bool is_number = reply.is == testing::resp_value::type::integer;
-  locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
+  read_lock(key);
   if (run_.profile.snapshots != 0 && run_.random.of_1000(40)) snapshot_ = node_.keys();
   run_.log.mix(static_cast<std::uint64_t>(reply.number) + reply.items.size());
   run_.note([&] {
@@ -258,9 +258,18 @@ void server::lose_queues() {
   }
 }
 
+bool server::was_taken_since(std::size_t key, real since) const {
+  return taken_until_.at(key) >= since || !holders(key).empty();
+}
+
+void server::read_lock(std::size_t key) {
+  if (!holders(key).empty()) taken_until_.at(key) = run_.now();
+  locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
+}
+
 void server::read_locks() {
   for (std::size_t key = 0; key < lock_keys.size(); ++key) {
-    locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
+    read_lock(key);
   }
 }
 

@@ -51,6 +51,7 @@ class server {
     return locks_.at(key);
   }
   [[nodiscard]] bool is_free(std::size_t key) const;
+  [[nodiscard]] bool was_taken_since(std::size_t key, real since) const;
   [[nodiscard]] bool has_waiter(std::size_t key, std::string_view base) const;
 
   [[nodiscard]] std::uint64_t run_id() const noexcept { return run_id_; }
@@ -75,6 +76,7 @@ class server {
   real down = 0, stopped = 0, slow = 0, out_of_memory = 0, errors = 0;
   // When it last forgot keys or stepped its clock in a way that guards notice.
   real forgot = no_time, stepped = no_time;
+  real busy = 0;  // when it will have run the commands that have arrived
   real restarted = no_time;
   real lost_counter = no_time;
   real promoted = no_time;  // since when it has been a promoted replica
@@ -88,6 +90,7 @@ class server {
   void report(protocol::script what, std::size_t key, testing::command_words arguments,
               const testing::resp_value& reply);
   void read_locks();
+  void read_lock(std::size_t key);
   void on_promotion_recorded();
 
   run_state& run_;
@@ -98,6 +101,7 @@ class server {
   std::uint64_t run_id_ = 0;
   real replica_until_ = 0;
   std::array<std::vector<stored_holder>, lock_keys.size()> locks_;
+  std::array<real, lock_keys.size()> taken_until_{-1, -1};  // by the holders that locks_ had before
 };
 
 using server_list = std::deque<server>;

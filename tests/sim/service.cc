@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "sim/extreme_options.h"
+
 namespace redlock::sim {
 namespace {
 
@@ -12,7 +14,7 @@ using std::chrono::milliseconds;
 options manager_options(const fault_profile& p, chance& random) {
   options o;
   o.node_timeout = milliseconds{p.node_timeout_ms};
-  o.connect_timeout = nanoseconds{100 * ms + 6 * (p.zone_us + p.far_us) * us};
+  o.connect_timeout = nanoseconds{100 * ms + 6 * (p.zone_us + p.far_us + 500 * p.script_us) * us};
   o.hung_timeout = 2 * o.connect_timeout;
   o.max_ttl = p.longest_ttl();
   o.restart_guard = p.restart_guard != 0;
@@ -27,6 +29,7 @@ options manager_options(const fault_profile& p, chance& random) {
   if (random.of_1000(p.odd_options)) {
     o.credentials = [](const endpoint&) { return credentials{"user", "secret"}; };
   }
+  if (p.extremes != 0) draw_extremes(o, random, p.extremes);
   return o;
 }
 
@@ -54,8 +57,14 @@ service::service(run_state& run, machine& host, const node_list& nodes, checkers
       checkers_(all),
       options_(manager_options(run.profile, run.random)),
       nodes_(nodes),
-      work_{[this]() -> lock_manager& { return managers_.back(); }, [this] { replace_manager(); },
-            acquire_options(run.profile, run.random), run.profile.claims, tokens} {
+      work_{[this]() -> lock_manager& { return managers_.back(); },
+            [this] { replace_manager(); },
+            acquire_options(run.profile, run.random),
+            run.profile.claims,
+            tokens,
+            contract_} {
+  if (run.profile.extremes != 0)
+    draw_extremes(work_.options, options_, run.random, run.profile.extremes);
   start_manager(nodes);
   for (knob_value i = 0; i < run.profile.users; ++i)
     users_.emplace_back(run, host, work_, all.safety);
@@ -73,6 +82,7 @@ void service::start_manager(const node_list& nodes) {
     if (e.resources.empty() && !run_.is_over) on_node_event(e, started);
   };
   o.platform = std::make_shared<traced_platform>(run_, host_, nodes, checkers_);
+  contract_.on_new_manager(nodes, o.quorum);
   managers_.emplace_back(std::move(o));
 }
 
@@ -102,7 +112,11 @@ void service::replace_manager() {
   run_.note(
       [&] { return host_.name + " restarts with " + std::to_string(nodes_.size()) + " nodes"; });
   ++closing_;
-  managers_.back().close().then([this](const result<void>& /*outcome*/) { --closing_; });
+  public_call& call = contract_.begin({.kind = call_kind::close});
+  managers_.back().close().then([this, &call](const result<void>& outcome) {
+    contract_.end(call, outcome);
+    --closing_;
+  });
   start_manager(nodes_);
 }
 

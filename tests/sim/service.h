@@ -35,6 +35,7 @@ class service {
   checkers& checkers_;
   options options_;
   node_list nodes_;
+  contract_checker contract_{run_, host_, options_};
   workload work_;
   std::deque<user> users_;
   std::deque<lock_manager> managers_;  // only the last is open

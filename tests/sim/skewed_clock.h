@@ -30,6 +30,7 @@ struct skewed_clock {
 
   // The first t with at(t) >= local.
   [[nodiscard]] real when(ns local) const noexcept {
+    if (ppm == 0) return local - offset;  // also for times that would overflow below
     real t = (local - offset) * 1'000 / (1'000'000 + ppm) * 1'000;
     while (at(t) >= local) t -= us;
     while (at(t) + us < local) t += us / 2;

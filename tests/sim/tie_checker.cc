@@ -18,7 +18,8 @@ const char* tie_checker::check(const core::lock_operation& c, core::event told, 
   const bool is_acquiring = c.where() == core::lock_operation::state::acquiring;
   if (std::exchange(attempt_, c.attempt()) != c.attempt()) {
     wrong = check_attempt(now);
-  } else if (told == core::event::gave_up && c.why() == errc::held_by_other && attempt_ > 0) {
+  } else if (told == core::event::gave_up && c.why() == errc::held_by_other && attempt_ > 0 &&
+             !c.scheduler().is_ending()) {
     wrong = check_refusal(c.votes().faults(), expects_votes, now);
   } else if (was_acquiring_ && !is_acquiring && c.scheduler().breaks_tie() &&
              config_.permits == 0) {

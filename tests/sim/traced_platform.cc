@@ -61,7 +61,9 @@ client::internal_limits traced_platform::limits() const noexcept {
   return {.attempt = core::milliseconds{p.attempt_limit_ms},
           .slice = static_cast<std::size_t>(p.watchers),
           .window = static_cast<std::size_t>(p.window),
-          .batch_items = static_cast<std::size_t>(p.batch_items)};
+          .batch_items = static_cast<std::size_t>(p.batch_items),
+          .adaptive_timeout = core::milliseconds{p.suspicion_ms != 0 ? p.node_timeout_ms : 0},
+          .suspicion_min = core::milliseconds{std::min(p.suspicion_ms, p.node_timeout_ms)}};
 }
 
 traced_operation& traced_platform::find(const core::lock_operation& c) noexcept {
@@ -115,9 +117,10 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (input.what == on_timer && !out.has_event() && !out.defers_attempt())
     traced.rules.judge_wake(c, local_now);
   report(traced);
+  note_holder(traced, input);
   if (out.told() == core::event::acquired || out.told() == core::event::renewed)
     checkers_.safety.on_success(traced, out.told());
-  if (run_.profile.any_scheduler == 0) {
+  if (run_.profile.checks_operations()) {
     checkers_.liveness.on_input(traced, out.told());
     checkers_.contention.on_input(traced, out);
   }
@@ -126,6 +129,15 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.scheduler().nodes());
+}
+
+void traced_platform::note_holder(const traced_operation& c, const client::operation_input& input) {
+  real& until = host_.saw_holder_until.at(c.key);
+  if (c.is_held()) until = std::max(until, host_.clock.when(local(c.op.valid_until())));
+  const core::reply* const r = input.reply;
+  if (r != nullptr && (r->answer == answer::refused || r->answer == answer::foreign)) {
+    until = std::max(until, run_.now() + 1);
+  }
 }
 
 // A1: the nodes answer at once, so a failure can only be the client's own doing.
@@ -237,7 +249,7 @@ void traced_platform::on_close(const core::lock_operation& c) noexcept {
 }
 
 void traced_platform::report(const traced_operation& c) {
-  if (run_.profile.holders_only != 0 || run_.profile.any_scheduler != 0) return;
+  if (run_.profile.holders_only != 0 || !run_.profile.checks_operations()) return;
   if (const auto& found = c.rules.found()) run_.violated(found->rule, found->what);
 }
 

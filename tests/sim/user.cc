@@ -17,9 +17,12 @@ void user::check() {
 }
 
 template <class T>
-void user::call(operation<T> op) {
+void user::call(public_call asked, operation<T> op) {
   ++calls_;
-  std::move(op).then([this](const result<T>& /*outcome*/) { --calls_; });
+  std::move(op).then([this, &begun = work_.contract.begin(std::move(asked))](const result<T>& r) {
+    work_.contract.end(begun, r);
+    --calls_;
+  });
 }
 
 void user::begin() {
@@ -38,8 +41,7 @@ void user::begin() {
     take_over(detached.back(), o);
     detached.pop_back();
   } else if (stale != released.end() && run_.random.of_1000(300)) {
-    o.fenced = false;
-    await(work_.locks().adopt_async(lock_keys[0], *stale, o), *stale);
+    adopt(*stale, o, true);
     released.erase(stale);
   } else {
     acquire(o);
@@ -47,10 +49,16 @@ void user::begin() {
   host_.at(run_.now() + run_.random.upto(2 * run_.profile.hold_ms * ms), [this] { act(); });
 }
 
-void user::take_over(const std::string& token, lock_options o) {
+// A stale token is tried again after a failure.
+void user::adopt(const std::string& token, lock_options o, bool is_stale) {
   o.fenced = false;
-  if (run_.random.of_1000(600)) return await(work_.locks().adopt_async(lock_keys[0], token, o));
-  call(work_.locks().release_async(lock_keys[0], token));
+  await({.kind = call_kind::adopt, .options = o, .token = token},
+        work_.locks().adopt_async(lock_keys[0], token, o), is_stale);
+}
+
+void user::take_over(const std::string& token, const lock_options& o) {
+  if (run_.random.of_1000(600)) return adopt(token, o, false);
+  call({.kind = call_kind::release_token}, work_.locks().release_async(lock_keys[0], token));
   note_release(token);
   // The tool exits, and never sends the release to a node that was away.
   if (run_.random.of_1000(run_.profile.stale_tokens)) {
@@ -67,12 +75,14 @@ void user::note_release(const std::string& token) {
 void user::acquire(lock_options o) {
   const fault_profile& p = run_.profile;
   chance& random = run_.random;
+  if (random.of_1000(p.short_waits)) o.wait = nanoseconds{random.upto(5 * p.node_timeout_ms * ms)};
   if (random.of_1000(p.sets))
-    return await(work_.locks().acquire_async({lock_keys[1], lock_keys[0]}, o));
+    return await({.is_set = true, .options = o},
+                 work_.locks().acquire_async({lock_keys[1], lock_keys[0]}, o));
   const std::string_view key = lock_keys.at(p.sets != 0 && random.of_1000(400) ? 1 : 0);
   if (random.of_1000(p.permit_claims)) {
     // A few clients disagree on the number.
-    const bool disagrees = random.of_1000(50);
+    const bool disagrees = random.of_1000(50) && p.permits < 64 && p.script_us == 0;
     const knob_value permits = std::max<knob_value>(p.permits, 1) + (disagrees ? 1 : 0);
     kind_ = {core::lock_mode::permit, static_cast<core::slot_id>(permits)};
     o.fenced = false;
@@ -82,18 +92,27 @@ void user::acquire(lock_options o) {
     if (!kind_.owner.empty() && p.contended != 0) kind_.owner += std::to_string(random.upto(30));
     if (random.of_1000(p.readers)) kind_.mode = core::lock_mode::shared;
   }
-  o.owner = kind_.owner;
   o.permits = kind_.permits;
-  await(kind_.mode == core::lock_mode::shared ? work_.locks().acquire_shared_async(key, o)
-                                              : work_.locks().acquire_async(key, o));
+  const public_call asked{
+      .key = index_of_key(key), .has_owner = !kind_.owner.empty(), .options = o};
+  o.owner = kind_.owner;
+  await(asked, kind_.mode == core::lock_mode::shared ? work_.locks().acquire_shared_async(key, o)
+                                                     : work_.locks().acquire_async(key, o));
 }
 
-void user::await(operation<lease> op, std::string stale_token) {
+void user::await(public_call asked, operation<lease> op, bool is_stale) {
   is_waiting_ = true;
-  std::move(op).then([this, stale_token = std::move(stale_token)](result<lease> r) {
-    if (!r && !stale_token.empty()) work_.tokens.released.push_back(stale_token);
-    if (!std::exchange(is_waiting_, false)) run_.violated("H1", "an acquire ends twice");
-    if (!r) return run_.note([&] { return host_.name + " is refused: " + r.error().message(); });
+  // A re-entry shares the expiry of an earlier lease.
+  if (!asked.has_owner)
+    asked.lasts_until = host_.local_time() + work_.contract.validity_of(asked.options.ttl);
+  public_call& begun = work_.contract.begin(std::move(asked));
+  std::move(op).then([this, &begun, is_stale](result<lease> r) {
+    work_.contract.end(begun, r);
+    is_waiting_ = false;
+    if (!r && is_stale) work_.tokens.released.push_back(begun.token);
+    if (!r) return;
+    acquired_by_ = &begun;
+    rounds_since_.clear();
     lease_ = std::move(*r);
     if (lease_->resources().size() > 1) run_.seen.saw(sharing::sets);
     // With a stop token, a lost lease is released only after the signal (N5).
@@ -104,7 +123,8 @@ void user::await(operation<lease> op, std::string stale_token) {
 void user::act() {
   if (run_.is_over) return;
   const fault_profile& p = run_.profile;
-  if (run_.random.of_1000(20)) call(work_.locks().inspect_async(lock_keys[0]));
+  if (run_.random.of_1000(20))
+    call({.kind = call_kind::inspect}, work_.locks().inspect_async(lock_keys[0]));
   // Some worlds can grant nothing, for example because a round trip outlasts the validity.
   const bool is_late = run_.now() > (p.chaos_ms + 20'000) * ms;
   const knob_value cancels = p.wait_ms < 0 ? p.cancels / 3 : p.cancels;
@@ -117,27 +137,66 @@ void user::act() {
   }
 }
 
+public_call user::about_lease(call_kind kind) const {
+  return {.kind = kind,
+          .key = acquired_by_->key,
+          .is_set = acquired_by_->is_set,
+          .has_owner = acquired_by_->has_owner,
+          .options = acquired_by_->options,
+          .token = std::string(lease_->token())};
+}
+
+void user::renew(std::optional<nanoseconds> ttl) {
+  public_call asked = about_lease(call_kind::renew);
+  const lock_options& o = acquired_by_->options;
+  const nanoseconds length = std::chrono::ceil<core::milliseconds>(ttl.value_or(o.ttl));
+  asked.is_invalid = ttl && (asked.is_set || kind_.mode != core::lock_mode::exclusive);
+  // Other leases, and automatic renewals, start rounds that this user does not see.
+  if (o.renewal.is_manual() && !asked.has_owner && !asked.is_set) {
+    const auto local_at = [this](real t) {
+      return clock::time_point{nanoseconds{host_.clock.at(t)}};
+    };
+    clock::time_point end =
+        local_at(rounds_since_.try_emplace(length, run_.now()).first->second) + length;
+    if (o.max_hold.count() != 0) end = std::min(end, local_at(acquired_by_->start) + o.max_hold);
+    asked.lasts_until = end - length + work_.contract.validity_of(length);
+  }
+  ++calls_;
+  public_call& begun = work_.contract.begin(std::move(asked));
+  operation<void> op = ttl ? lease_->renew_async(*ttl) : lease_->renew_async();
+  std::move(op).then([this, &begun, length, of = acquired_by_](const result<void>& r) {
+    const lease* const held = lease_ && of == acquired_by_ ? &*lease_ : nullptr;
+    work_.contract.end(begun, r, held);
+    if (r && held != nullptr) rounds_since_[length] = begun.start;
+    --calls_;
+  });
+}
+
 void user::use_lease() {
   chance& random = run_.random;
   if (lease_->held() && random.of_1000(300)) {
-    if (run_.profile.renews != 0 || random.of_1000(500)) return call(lease_->renew_async());
+    if (run_.profile.renews != 0 || random.of_1000(500)) return renew({});
     const ns longest = nanoseconds{run_.profile.longest_ttl()}.count();
-    call(lease_->renew_async(
-        nanoseconds{random.of_1000(500) ? longest : 1 + random.upto(longest - 1)}));
-    if (random.of_1000(300)) call(lease_->renew_async());
+    if (random.of_1000(300)) renew({});
+    renew(nanoseconds{random.of_1000(500) ? longest : 1 + random.upto(longest - 1)});
+    if (random.of_1000(300)) renew({});
     return;
   }
   if (lease_->held() && random.of_1000(300)) return;
   if (lease_->resource() == lock_keys[0] && random.of_1000(run_.profile.hand_over)) {
     if (random.of_1000(200)) {
       const nanoseconds delay{ms + random.upto(3 * run_.profile.ttl_ms * ms)};
-      call(lease_->release_after_async(delay));
+      public_call asked = about_lease(call_kind::release_after);
+      asked.is_invalid = asked.is_set || kind_.mode != core::lock_mode::exclusive ||
+                         delay > std::chrono::days{365};
+      asked.lasts_until = host_.local_time() + work_.contract.validity_of(delay);
+      call(asked, lease_->release_after_async(delay));
     } else if (auto token = lease_->detach()) {
       work_.tokens.detached.push_back(*token);
     }
   } else if (random.of_1000(700)) {
     if (kind_.mode == core::lock_mode::exclusive) note_release(std::string(lease_->token()));
-    call(lease_->release_async());
+    call(about_lease(call_kind::release), lease_->release_async());
   }
   lease_.reset();
 }

@@ -4,12 +4,14 @@
 #define REDLOCK_TESTS_SIM_USER_H
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
 #include "redlock/lock_manager.h"
+#include "sim/contract_checker.h"
 #include "sim/invariant_checker.h"
 
 namespace redlock::sim {
@@ -27,6 +29,7 @@ struct workload {
   lock_options options;
   knob_value locks_left = 0;
   loose_tokens& tokens;
+  contract_checker& contract;
 };
 
 class user {
@@ -38,14 +41,17 @@ class user {
 
  private:
   void begin();
-  void take_over(const std::string& token, lock_options o);
+  void take_over(const std::string& token, const lock_options& o);
   void note_release(const std::string& token);
   void acquire(lock_options o);
-  void await(operation<lease> op, std::string stale_token = {});  // which is tried again
+  void adopt(const std::string& token, lock_options o, bool is_stale);
+  void await(public_call asked, operation<lease> op, bool is_stale = false);
+  void renew(std::optional<nanoseconds> ttl);
+  [[nodiscard]] public_call about_lease(call_kind kind) const;
   void act();
   void use_lease();
   template <class T>
-  void call(operation<T> op);
+  void call(public_call asked, operation<T> op);
 
   run_state& run_;
   machine& host_;
@@ -54,6 +60,9 @@ class user {
   lock_kind kind_;
   std::stop_source cancel_;
   std::optional<lease> lease_;
+  const public_call* acquired_by_ = nullptr;
+  // By TTL: the earliest start of a renewal round that a call could still join.
+  std::map<nanoseconds, real> rounds_since_;
   bool is_waiting_ = false;
   bool is_done_ = false;
   int calls_ = 0;  // that have not ended

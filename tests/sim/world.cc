@@ -24,7 +24,7 @@ class world {
       servers_.emplace_back(run, i, [this](const server& on, const script_run& script) {
         checkers_.safety.on_script(on, script);
         checkers_.liveness.on_script(on, script);
-        if (run_.profile.any_scheduler == 0) checkers_.contention.on_script(on, script);
+        if (run_.profile.checks_operations()) checkers_.contention.on_script(on, script);
         faults_.on_script(on, script);
       });
     }
@@ -59,7 +59,7 @@ class world {
       run_.step();
       if (run_.events > events_max) run_.violated("H1", "it spins");
       if (run_.timeline.next() == run_.timeline.now()) continue;
-      if (run_.profile.any_scheduler == 0) checkers_.liveness.check();
+      if (run_.profile.checks_operations()) checkers_.liveness.check();
       for (service& s : services_) s.check();
       if (is_at_rest()) break;
       if (run_.timeline.next().count() > run_.profile.chaos_ms * ms + rest_max)
@@ -87,8 +87,10 @@ class world {
 
   [[nodiscard]] bool is_at_rest() const {
     return run_.late_commands == 0 && std::ranges::all_of(services_, &service::is_done) &&
-           std::ranges::none_of(checkers_.operations,
-                                [](const traced_operation& c) { return c.host.is_alive(); });
+           std::ranges::none_of(checkers_.operations, [this](const traced_operation& c) {
+             // With an extreme TTL, a release can be owed for a year.
+             return c.host.is_alive() && (run_.profile.extremes == 0 || !c.op.lock().is_over());
+           });
   }
 
   run_state& run_;

@@ -1,0 +1,243 @@
+// The deadlines and error codes are those of the public headers.
+
+#include "sim/contract_checker.h"
+
+#include <algorithm>
+
+namespace redlock::sim {
+namespace {
+
+constexpr ns callback_delay_max = 25 * ms;  // see machine::loop::defer()
+constexpr ns two_polls = 600 * ms;
+
+bool is_documented(const public_call& call, errc code) {
+  using enum errc;
+  const auto among = [code](std::initializer_list<errc> codes) {
+    return std::ranges::count(codes, code) > 0;
+  };
+  if (code == invalid_argument) return call.is_invalid;
+  if (code == shut_down) return call.kind != call_kind::close;
+  switch (call.kind) {
+    case call_kind::acquire:
+      return among({held_by_other, no_quorum, too_slow, bad_configuration, cancelled,
+                    limit_reached}) ||
+             (call.has_owner && among({lost, would_deadlock}));
+    case call_kind::adopt:
+      return among({lost, no_quorum, too_slow, bad_configuration, cancelled, limit_reached});
+    case call_kind::renew:
+      return among({no_quorum, bad_configuration, too_slow, lost, not_held});
+    case call_kind::release:
+    case call_kind::release_after:
+      return among({no_quorum, lost});
+    case call_kind::release_token:
+      return among({no_quorum, lost, limit_reached});
+    case call_kind::inspect:
+      return code == limit_reached;
+    case call_kind::close:
+      return code == no_quorum;
+  }
+  return false;
+}
+
+std::size_t key_of_failure(const public_call& call, const failure& why) {
+  return call.is_set ? index_of_key(why.resource()) : call.key;
+}
+
+}  // namespace
+
+void contract_checker::on_new_manager(const node_list& nodes, std::size_t quorum) {
+  managers_.push_back({nodes, quorum != 0 ? quorum : nodes.size() / 2 + 1, run_.now()});
+}
+
+public_call& contract_checker::begin(public_call call) {
+  call.start = run_.now();
+  call.manager = managers_.size() - 1;
+  calls_.push_back(std::move(call));
+  watch(calls_.back());
+  return calls_.back();
+}
+
+void contract_checker::expect(bool holds, const public_call& call, const std::string& what) {
+  constexpr std::array names{"acquire",          "adopt",   "renew", "release", "release_after",
+                             "release by token", "inspect", "close"};
+  const fault_profile& p = run_.profile;
+  if (holds || p.any_scheduler != 0 || p.holders_only != 0 || p.has_planted_bug()) return;
+  run_.note([&] { return host_.name + " called at " + std::to_string(call.start / ms) + " ms"; });
+  run_.violated("contract", names.at(static_cast<std::size_t>(call.kind)) + (' ' + what));
+}
+
+// ---- Deadlines ----
+
+void contract_checker::watch(const public_call& call) {
+  if (call.end != no_time || run_.is_over || !host_.is_alive()) return;
+  const real deadline = deadline_of(call);
+  if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
+  if (deadline != no_time) run_.at(deadline, [this, &call] { watch(call); });
+}
+
+real contract_checker::deadline_of(const public_call& call) const {
+  const bool acquires = call.kind == call_kind::acquire;
+  const ns wait = acquires ? call.options.wait.count() : 0;
+  // Under overload, a call waits for as long as the nodes keep answering (A1, A2).
+  if (wait > no_time / 2 || run_.profile.is_overloaded()) return no_time;
+  const ns timeout = options_.node_timeout.count();
+  ns rounds = call.kind == call_kind::inspect ? 2 : 1;
+  if (call.kind == call_kind::renew) {  // it waits for the rounds with other TTLs
+    rounds = std::ranges::count_if(calls_, [&call](const public_call& other) {
+      return other.kind == call.kind && other.token == call.token && other.start <= call.start &&
+             other.end >= call.start;
+    });
+  }
+  if (acquires && wait < 4 * timeout) rounds = 4;                // G7
+  if (acquires && (call.has_owner || call.is_set)) rounds *= 2;  // E9, S2, S4
+  if (host_.resumes_at() + timeout > call.start) rounds += 2;    // A4
+  if (run_.profile.fragment + run_.profile.flush_scripts + run_.profile.fresh > 0) rounds += 3;
+  // The first contact may take a connect_timeout for each script, and delays a call by two at most.
+  const ns connecting = options_.connect_timeout.count();
+  const real ready = std::max(managers_[call.manager].start, host_.resumes_at()) + 16 * connecting;
+  const real end = std::max(call.start + wait, host_.resumes_at()) + rounds * timeout +
+                   (call.start < ready ? 2 * connecting : 0);
+  return end + (end - call.start) / 100 + callback_delay_max;  // the client's clock may be slow
+}
+
+// ---- Successes ----
+
+nanoseconds contract_checker::validity_of(nanoseconds ttl) const noexcept {
+  // The library rounds the TTL up, and a capped one down, to whole milliseconds.
+  return ttl - std::chrono::ceil<nanoseconds>(ttl * options_.drift_factor) - nanoseconds{3 * ms};
+}
+
+void contract_checker::end(public_call& call, const result<lease>& r) {
+  expect(std::exchange(call.end, run_.now()) == no_time, call, "ends twice");
+  if (!r) return check_failure(call, r.error());
+  expect(r->resource() == lock_keys.at(call.key) && r->resources().size() == (call.is_set ? 2 : 1),
+         call, "gives a lease on other resources");
+  expect((r->fence() != 0) == call.options.fenced, call, "disregards `fenced`");
+  expect(call.token.empty() || r->token() == call.token, call, "gives another token");
+  expect(!r->held() || r->expires_at() >= call.lasts_until, call, "gives less than its TTL");
+}
+
+void contract_checker::end(public_call& call, const result<lock_status>& r) {
+  expect(std::exchange(call.end, run_.now()) == no_time, call, "ends twice");
+  if (!r) return check_failure(call, r.error());
+  expect(r->nodes.size() == managers_[call.manager].nodes.size(), call, "leaves nodes out");
+  for (const node_lock_status& one : r->nodes) {
+    const answer said = one.answer == answer::yes ? answer::refused : one.answer;
+    expect(is_true(call, call.key, one.node, said), call,
+           "wrongly shows a node as " + std::string(to_string(one.answer)));
+  }
+}
+
+void contract_checker::end(public_call& call, const result<void>& r, const lease* held) {
+  expect(std::exchange(call.end, run_.now()) == no_time, call, "ends twice");
+  const bool is_held = held != nullptr && held->held();
+  if (!r) {
+    const errc code = r.error().code();
+    expect(!is_held || (code != errc::lost && code != errc::not_held && code != errc::shut_down),
+           call, "reports the end of a held lease");
+    return check_failure(call, r.error());
+  }
+  expect(!call.is_invalid, call, "accepts an invalid argument");
+  expect(!is_held || held->expires_at() >= call.lasts_until, call, "gives less than its TTL");
+  if (call.token.empty() || !run_.profile.cleans_up() || run_.profile.rollouts != 0) return;
+  const manager& m = managers_[call.manager];
+  if (call.kind == call_kind::release_after) {
+    const real until = host_.clock.when(local(call.lasts_until));
+    expect(until <= run_.now() || keys_lasting(call, until) >= m.quorum, call,
+           "leaves too few keys");
+  } else if (call.kind == call_kind::release && !call.has_owner && run_.profile.after_cut == 0) {
+    expect(keys_lasting(call, run_.now()) < m.quorum, call, "leaves a quorum of keys");
+  }
+}
+
+std::size_t contract_checker::keys_lasting(const public_call& call, real until) const {
+  return static_cast<std::size_t>(std::ranges::count_if(host_.paths, [&](const path& p) {
+    return std::ranges::any_of(p.to.holders(call.key), [&](const stored_holder& h) {
+      return h.is_lease() && h.token == call.token && h.until > p.to.clock.at(until);
+    });
+  }));
+}
+
+// ---- Failures ----
+
+void contract_checker::check_failure(const public_call& call, const failure& why) {
+  run_.note([&] { return host_.name + " is told: " + why.message(); });
+  const std::string code(to_string(why.code()));
+  expect(is_documented(call, why.code()), call, "fails with the undocumented " + code);
+  expect(is_true(call, why), call, "wrongly reports " + code);
+  for (const node_answer& one : why.nodes()) {
+    expect(is_true(call, key_of_failure(call, why), one.node, one.answer), call,
+           "wrongly shows a node as " + std::string(to_string(one.answer)));
+  }
+}
+
+// An acquire in a local queue may report what the waiter ahead of it has last seen (W15).
+real contract_checker::oldest_evidence(const public_call& call) const {
+  if (call.kind != call_kind::acquire || host_.resumes_at() > 0) return 0;
+  const nanoseconds pause = std::max(call.options.retry_max, call.options.spin_interval);
+  return std::max<real>(0, call.start - two_polls - 2 * (pause + options_.node_timeout).count());
+}
+
+bool contract_checker::is_true(const public_call& call, const failure& why) const {
+  const votes& v = why.votes();
+  const int spare = v.nodes - v.quorum;
+  const bool acquires = call.kind == call_kind::acquire;
+  switch (why.code()) {
+    case errc::held_by_other:
+      if (v.nodes == 0) {
+        return host_.saw_holder_until.at(key_of_failure(call, why)) > oldest_evidence(call);
+      }
+      return v.refused > spare || (v.refused > 0 && v.yes + v.refused >= v.quorum);
+    case errc::no_quorum:
+      // The wait may end during the first contact, when no node has had a chance to vote.
+      // Missing keys count against a renewal, which a set needs before its grant (S2).
+      return v.yes + v.refused + v.faults == 0 ||
+             v.faults + (acquires && !call.is_set ? 0 : v.refused) > spare;
+    case errc::bad_configuration:
+      return std::ranges::count_if(why.nodes(), [](const node_answer& one) {
+               return one.answer == answer::denied || one.answer == answer::duplicate;
+             }) > spare;
+    case errc::cancelled:
+      return call.options.stop.stop_requested();
+    case errc::shut_down:
+      return managers_.size() > (acquires ? call.manager + 1 : 1);
+    case errc::limit_reached:
+      return options_.max_locks < options{}.max_locks;
+    default:
+      return true;  // operation_checker has the conditions for too_slow and lost
+  }
+}
+
+bool contract_checker::is_true(const public_call& call, std::size_t key, const std::string& node,
+                               answer said) const {
+  const fault_profile& p = run_.profile;
+  const path& over = host_.paths.at(std::stoul(node));
+  const real since = oldest_evidence(call);
+  switch (said) {
+    case answer::refused:
+    case answer::foreign:
+      return over.to.was_taken_since(key, since) || p.clock_back != 0;
+    case answer::absent:
+      return call.kind != call_kind::acquire || call.is_set;
+    case answer::guarded:
+      return options_.restart_guard || options_.clock_guard;
+    case answer::duplicate:
+      return p.twins != 0;
+    case answer::replica:
+      return p.replica != 0;
+    case answer::denied:
+      return over.user.denied_until > 0 || !over.user.may_use_queues;
+    case answer::error:
+      return over.last_error >= since;
+    case answer::unreachable:
+      return std::ranges::any_of(over.links, [](const auto& one) { return !one->is_open(); });
+    case answer::timed_out:
+    case answer::unsent:
+      return !p.is_orderly() || call.options.wait.count() > 0;  // a wait cuts its last attempts
+    case answer::yes:
+      return true;  // invariant_checker compares the votes with the keys
+  }
+  return false;
+}
+
+}  // namespace redlock::sim
