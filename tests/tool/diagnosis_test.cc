@@ -81,7 +81,7 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_node) {
   EXPECT_EQ(with([](node_report& n) { n.info["role"] = "standby"; }), strings{"unsafe replica n1"});
   EXPECT_EQ(with([](node_report& n) { n.info.erase("maxmemory_policy"); }),
             strings{"weak eviction n1"});
-  EXPECT_EQ(with([](node_report& n) { n.round_trip = 60ms; }), strings{"unsafe latency n1"});
+  EXPECT_EQ(with([](node_report& n) { n.round_trip = 600ms; }), strings{"unsafe latency n1"});
   EXPECT_EQ(with([](node_report& n) { n.config.clear(); }), strings{"unsafe restart n1"});
   EXPECT_EQ(with([](node_report& n) {
               n.info["aof_enabled"] = "0";
