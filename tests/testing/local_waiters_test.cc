@@ -129,6 +129,14 @@ TEST_F(local_waiters, of_one_owner_learn_that_no_quorum_answers) {
   EXPECT_EQ(error_of(brief.outcome()), errc::no_quorum);
 }
 
+TEST_F(local_waiters, of_one_owner_may_end_as_soon_as_they_follow) {
+  block("job", 10s);
+  const started first(locks.acquire_async("job", {.wait = 5s, .owner = "me"}));
+  nodes.advance(5 * round_trip);
+  EXPECT_EQ(error_of(locks.acquire("job", {.wait = 1s, .max_attempts = 1, .owner = "me"})),
+            errc::held_by_other);
+}
+
 TEST_F(local_waiters, report_dead_nodes_as_an_outage) {  // W15
   stop_all();
   const started first(locks.acquire_async("job", {.wait = 1min}));

@@ -97,9 +97,10 @@ class hold final : public lock_observer, public std::enable_shared_from_this<hol
   // The idle ones are at the end of the list. A call may take its own hold out.
   template <class F>
   void for_idle_followers(F f) {
-    auto next = list_->end();
+    const auto end = list_->end();  // list_ changes if this hold ends
+    auto next = end;
     while ((*std::prev(next))->role_ == role::idle) --next;
-    while (next != list_->end()) f(**next++);
+    while (next != end) f(**next++);
   }
   void start_followers(core::time_point now) {
     if (list_->front()->role_ != role::waiting) return;
