@@ -452,22 +452,24 @@ void draw_crowd(fault_profile& w, chance& c) {
 
 // A loop that is often busy, so that calls, replies and timeouts meet in one iteration.
 void draw_busy_client(fault_profile& w, chance& c) {
-  w = {.nodes = c.between(1, 3), .clients = 2, .claims = 12, .ttl_ms = 1'500, .wait_ms = -1};
-  w.pause = 400;
-  w.pause_ms = 10;
+  w = {.claims = 30, .ttl_ms = 1'500, .wait_ms = -1};
+  w.pause = 1000;
   w.cancels = 0;
   if (c.of_1000(500)) {  // renewals whose replies come at about their timeout
+    w.pause_ms = 10;
     w.max_ttl_ms = 5'000;
-    w.delay_us = 14'000;
-    w.chaos_ms = 3'000;
+    w.delay_us = 20'000;
+    w.chaos_ms = 6'000;
     return;
   }
-  w.users = w.claims;
+  w.pause_ms = 3;
+  w.clients = 2;
+  w.users = w.claims = 40;
   w.owners = 1000;
   w.short_waits = 600;
-  w.fair = w.wakeups = c.upto(1);
+  w.fair = w.wakeups = 1;
   w.hold_ms = 1'000;
-  w.delay_us = 4'000;
+  w.delay_us = 2'000;
   w.chaos_ms = 100;
 }
 
