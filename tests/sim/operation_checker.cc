@@ -731,6 +731,7 @@ void operation_checker::judge_adoption(state is, ns now) {
   const bool won = round_.yes.size() >= config_.quorum;
   const bool late = round_.timed_out;
   if (won && is_overdue(now)) {  // the next round begins, if it can
+    hold_.has_key = {};
     round_.open = false;
     return;
   }

@@ -208,6 +208,11 @@ TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  //
   EXPECT_FALSE(run_world(world, 7));
 }
 
+TEST(a_queued_attempt, reports_no_outage_that_has_ended_in_the_same_iteration) {  // A3
+  constexpr std::uint64_t seed = 22805632986711079;
+  EXPECT_FALSE(run_world(fault_profile::drawn(seed), seed));
+}
+
 TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  // R2
   const fault_profile world =
       turned({},

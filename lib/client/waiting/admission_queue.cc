@@ -32,8 +32,9 @@ bool admission_queue::is_ready(core::priority in) const noexcept {
 core::admission_state admission_queue::state_for(const ticket& t, core::priority in,
                                                  core::lane_id lane) const noexcept {
   const bool is_next = is_empty(core::priority::urgent) && is_empty(in);
-  return {.has_room = &t == admitted_ || (is_next && has_room(in, lane)),
-          .is_stalled = is_stalled_[lane]};
+  // A node may have answered or come up earlier in this iteration.
+  const bool is_stalled = is_stalled_[lane] && stalls_at(lane) <= scheduler_.now();
+  return {.has_room = &t == admitted_ || (is_next && has_room(in, lane)), .is_stalled = is_stalled};
 }
 
 void admission_queue::on_queued(lock_session& s, ticket& t, core::priority in,
