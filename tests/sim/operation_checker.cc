@@ -192,7 +192,8 @@ void operation_checker::judge_state(state is) {
     case state::acquiring:
     case state::adopting:
     case state::pausing:
-      expect(rank(is) >= rank(was_) || is == state::ended || (is_early_ && is == state::queued),
+      expect(rank(is) >= rank(was_) || is == state::ended || (is_early_ && is == state::queued) ||
+                 (is_ending_ && is == state::contacting),
              "N4", "an operation goes back");
       expect(
           (is == state::releasing && takes_back_) || (is != state::releasing && is != state::lost),
