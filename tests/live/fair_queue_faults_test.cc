@@ -233,8 +233,8 @@ class a_waiter_whose_right_to_subscribe : public testing::Test {
     return o;
   }
 
-  void cut_connections(const std::string& type) {
-    for (redis_server& node : nodes_) node.command({"CLIENT", "KILL", "USER", "app", "TYPE", type});
+  static void cut_connections(const redis_server& node, const std::string& type) {
+    node.command({"CLIENT", "KILL", "USER", "app", "TYPE", type});
   }
 
   // While its connections return, the waiter may also have joined on other nodes.
@@ -260,7 +260,7 @@ TEST_F(a_waiter_whose_right_to_subscribe, is_revoked_keeps_one_entry) {  // W6
   std::stop_source stop;
   ASSERT_TRUE(all_.join(grant("+subscribe"), {.wait = wait_forever, .stop = stop.get_token()}));
   grant("-subscribe");
-  cut_connections("pubsub");
+  for (const redis_server& node : nodes_) cut_connections(node, "pubsub");
   EXPECT_TRUE(has_one_entry(true));
   stop.request_stop();
   EXPECT_TRUE(wait_for_places(nodes_, 0));
@@ -270,7 +270,13 @@ TEST_F(a_waiter_whose_right_to_subscribe, is_restored_keeps_one_entry) {  // W6
   ASSERT_TRUE(all_.start(grant("-subscribe")));
   ASSERT_TRUE(has_one_entry(true));
   grant("+subscribe");
-  cut_connections("normal");
+  // Only the lead is cut off, and awaited: an entry remains where the waiter cannot remove it (W9).
+  const redis_server& lead = nodes_[lead_of(nodes_)];
+  cut_connections(lead, "normal");
+  ASSERT_TRUE(eventually([&] {
+    const std::string last = lead.command({"LINDEX", queue_key, "-1"}).text;
+    return !last.empty() && !last.ends_with(" 0");
+  }));
   EXPECT_TRUE(has_one_entry(false));
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
