@@ -7,7 +7,7 @@
 namespace redlock::fault {
 namespace {
 
-constexpr std::size_t settings = 12;  // words before the URIs
+constexpr std::size_t settings = 11;  // words before the URIs
 
 }  // namespace
 
@@ -20,7 +20,6 @@ std::vector<std::string> client_plan::words() const {
                                std::to_string(readers),
                                std::to_string(permit_seekers),
                                std::to_string(max_ttl_ms),
-                               std::to_string(node_timeout_ms),
                                std::to_string(restart_guard ? 1 : 0),
                                std::to_string(clock_guard ? 1 : 0),
                                std::to_string(host)};
@@ -38,10 +37,9 @@ client_plan client_plan::of(std::span<const std::string> words) {
           .readers = std::stoi(words[5]),
           .permit_seekers = std::stoi(words[6]),
           .max_ttl_ms = std::stol(words[7]),
-          .node_timeout_ms = std::stol(words[8]),
-          .restart_guard = words[9] == "1",
-          .clock_guard = words[10] == "1",
-          .host = static_cast<std::uint8_t>(std::stoul(words[11])),
+          .restart_guard = words[8] == "1",
+          .clock_guard = words[9] == "1",
+          .host = static_cast<std::uint8_t>(std::stoul(words[10])),
           .uris = {words.begin() + settings, words.end()}};
 }
 
@@ -49,7 +47,6 @@ redlock::options client_plan::options() const {
   redlock::options o;
   for (const std::string& uri : uris) o.nodes.emplace_back(uri);
   o.tls.verify = std::ranges::none_of(o.nodes, &endpoint::tls);
-  o.node_timeout = std::chrono::milliseconds(node_timeout_ms);
   o.connect_timeout = std::chrono::milliseconds(500);
   o.hung_timeout = std::chrono::milliseconds(500);
   o.client_name = "client-" + std::to_string(page);

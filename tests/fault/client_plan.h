@@ -26,7 +26,6 @@ struct client_plan {
   int readers = 30;         // per cent of those who want one resource
   int permit_seekers = 20;  // per cent of the others who want a plain lock: they ask for a permit
   std::int64_t max_ttl_ms = 2000;
-  std::int64_t node_timeout_ms = 100;
   bool restart_guard = true;
   bool clock_guard = true;
   std::uint8_t host = 1;  // it connects from 127.0.0.host

@@ -19,7 +19,6 @@ constexpr std::int64_t a_second = 1000;
 
 client_plan holders(live::masters& nodes) {
   client_plan plan = holder(nodes, a_second);
-  plan.node_timeout_ms = 400;
   plan.restart_guard = false;  // they have just been started
   return plan;
 }

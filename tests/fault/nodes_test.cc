@@ -78,10 +78,18 @@ TEST(nodes_that_are_loading, give_no_quorum_until_they_are_done) {
     nodes[i].fill();
     nodes[i].kill();
   }
-  for (std::size_t i = 0; i < 2; ++i) nodes[i].start_loading();
-  // Whether both are still loading when they are asked is up to the machine.
-  const result<lease> early = locks.acquire("r", {.ttl = 60s});
-  EXPECT_TRUE(early || failed_with(errc::no_quorum, early));
+  const auto delay_each_key = [&](std::size_t i, const char* microseconds) {
+    nodes[i].require({"CONFIG", "SET", "key-load-delay", microseconds});
+  };
+  for (std::size_t i = 0; i < 2; ++i) {
+    nodes[i].start_loading();
+    delay_each_key(i, "20000");
+  }
+  EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r", {.ttl = 60s, .wait = 1s})));
+  for (std::size_t i = 0; i < 2; ++i) {
+    EXPECT_EQ(nodes[i].info("persistence", "loading"), "1");
+    delay_each_key(i, "0");
+  }
   EXPECT_TRUE(eventually([&] {
     const result<lease> late = locks.acquire("s", {.ttl = 60s});
     return late.has_value();

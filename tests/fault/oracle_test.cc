@@ -148,7 +148,6 @@ TEST(an_oracle_of_processes, sees_two_holders_where_the_keys_of_the_first_were_d
 TEST(an_oracle_of_processes, sees_nothing_where_they_are_kept_apart_although_one_stands_still) {
   live::masters nodes(3);
   client_plan plan = holder(nodes, 500);
-  plan.node_timeout_ms = 200;
   plan.restart_guard = false;  // they have just been started
   crowd clients;
   for (int i = 0; i < 3; ++i) clients.add(plan);

@@ -57,7 +57,8 @@ TEST_F(a_sentinel_group, stays_exclusive_when_its_master_is_killed_and_returns) 
   first->start();  // empty, and a master until the Sentinels correct it
   ASSERT_TRUE(first.is_master());
   EXPECT_TRUE(load.is_busy(clients));
-  EXPECT_TRUE(keys_on(*first, "redlock:*").empty() || !first.is_master());
+  // A replica gets the effects of scripts, so only a client can have called one there.
+  EXPECT_EQ(first->calls("evalsha") + first->calls("eval"), 0U);
 }
 
 TEST_F(a_sentinel_group, stays_exclusive_when_its_master_restarts_empty) {

@@ -1,5 +1,6 @@
 #include "workload.h"
 
+#include <iostream>
 #include <map>
 #include <random>
 #include <thread>
@@ -39,13 +40,14 @@ team workload::add_team(const std::vector<std::string>& uris, live::loopback_hos
   client_plan plan{.role = "keep",
                    .resources = 8,
                    .max_ttl_ms = workload_ttl.count(),
-                   .node_timeout_ms = 200,
+
                    .host = host,
                    .uris = uris};
   team added{.host = plan.host, .keeper = &clients_.add(plan)};
   plan.role = "wander";
   for (std::size_t i = 0; i < wanderers_per_team; ++i) {
     plan.seed = std::random_device()();
+    std::cout << "client seed: " << plan.seed << '\n' << std::flush;
     added.wanderers.push_back(&clients_.add(plan));
   }
   return added;

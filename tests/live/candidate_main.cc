@@ -65,7 +65,6 @@ int main(int count, char** words) {
   using namespace redlock::live;
   if (count < 4) return 64;
   const shared_memory<term_log> log(words[1]);
-  campaign_until_sigterm(
-      *log, std::chrono::milliseconds(std::stoi(words[2])),
-      {.nodes = {words + 3, words + count}, .node_timeout = 500ms, .restart_guard = false});
+  campaign_until_sigterm(*log, std::chrono::milliseconds(std::stoi(words[2])),
+                         {.nodes = {words + 3, words + count}, .restart_guard = false});
 }
