@@ -56,7 +56,7 @@ std::vector<fractional_ms> sorted_latencies(const deployment& setup, bool fenced
   };
   draw_delays();
   options o = nodes.options();
-  o.node_timeout = 250ms;
+  o.node_timeout = options{}.node_timeout;  // that of a test cluster is shorter
   lock_manager locks(o);
   nodes.advance(o.connect_timeout);
   for (std::size_t i = 0; i < nodes.size(); ++i) {

@@ -15,7 +15,7 @@ const std::string_view usage =
     "Usage: bench_contention [OPTION VALUE]…\n"
     "  --processes 8  --threads 1 (in each, all of which wait)  --nodes 5\n"
     "  --kind plain|fenced|owners|readers|permits|sets\n"
-    "  --hold-ms 5  --pause-ms 0  --ttl-ms 10000 (1000 with a fault)  --node-timeout-ms 50\n"
+    "  --hold-ms 5  --pause-ms 0  --ttl-ms 10000 (1000 with a fault)  --node-timeout-ms 500\n"
     "  --policy hybrid|spin|fixed|exponential|adaptive  --no-fairness  --no-wakeups\n"
     "  --seconds 2 (measured, of each run)  --runs 3\n"
     "  --fault stop-lead|kill-lead|stop-head|kill-head|kill-waiter|kill-holder|stale-key|\n"

@@ -23,7 +23,6 @@ options manager_options(const setting& s, std::vector<endpoint> nodes) {
   options o;
   o.nodes = std::move(nodes);
   o.node_timeout = s.node_timeout;
-  if (s.handicap == handicap::far) o.node_timeout = std::chrono::seconds{1};
   o.fairness = s.fairness;
   o.wakeups = s.wakeups;
   // The servers have just been started, and only such a one is started again.

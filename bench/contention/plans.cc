@@ -59,8 +59,7 @@ std::vector<setting> all_kinds() {
   std::vector<setting> all;
   for (const std::size_t processes : {8U, 80U}) {
     for (const lock_kind kind : every_kind) {
-      // On a few cores, 80 processes that start at once would exceed the default node timeout.
-      setting s{.kind = kind, .processes = processes, .node_timeout = 1s, .runs = 1};
+      setting s{.kind = kind, .processes = processes, .runs = 1};
       if (processes > 8) s.warm_up = 2s;
       all.push_back(s);
     }
