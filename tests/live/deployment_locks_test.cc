@@ -139,6 +139,19 @@ TEST_P(a_deployment, grants_renews_and_releases_a_plain_lock_on_every_vote) {
   EXPECT_TRUE(succeeded(rival->acquire("orders")));
 }
 
+TEST_P(a_deployment, reports_an_outage_to_all_local_waiters) {  // W15
+  settings.node_timeout = options{}.node_timeout;
+  lock_manager& usual = add_manager();
+  for (const redis_server* server : servers) server->require({"CLIENT", "PAUSE", "20000", "WRITE"});
+  std::deque<pending<lease>> all;
+  for (const auto wait : {700ms, 0ms, 10ms, 600ms}) {
+    all.emplace_back(usual.acquire_async("orders", {.wait = wait}));
+  }
+  for (pending<lease>& one : all) EXPECT_TRUE(failed_with(errc::no_quorum, one.take()));
+  for (const redis_server* server : servers) server->require({"CLIENT", "UNPAUSE"});
+  EXPECT_TRUE(succeeded(usual.acquire("orders", patiently)));
+}
+
 TEST_P(a_deployment, gives_increasing_fences) {
   std::uint64_t last = 0;
   for (lock_manager* manager : {locks, rival, locks, rival}) {

@@ -43,6 +43,39 @@ TEST_F(default_timeout, ends_a_split_vote_without_the_silent_node) {
   EXPECT_LE(elapsed(), 200ms);
 }
 
+TEST_F(default_timeout, does_not_suspect_a_node_that_is_always_distant) {
+  split_the_vote(120ms);
+  lock_manager far(with_timeout(options{}.node_timeout));
+  nodes.advance(5s);
+  EXPECT_TRUE(far.acquire("job"));
+}
+
+TEST_F(default_timeout, hands_over_without_a_silent_lead) {
+  lock_manager other(with_timeout(options{}.node_timeout));
+  for (std::size_t node = 0; node < nodes.size(); ++node) {  // one of them is the lead
+    lease held = usual.acquire("job").value();
+    const started waiter(other.acquire_async("job", {.wait = 1min}));
+    nodes.advance(1s);
+    nodes.delay(node, 900ms);
+    const started release(held.release_async());
+    nodes.advance(200ms);
+    ASSERT_TRUE(release.has_ended() && waiter.has_ended()) << node;
+    nodes.delay(node, 0ms);
+    nodes.advance(2s);
+    EXPECT_TRUE(waiter.outcome().value().release());
+    nodes.advance(1min);
+  }
+}
+
+TEST_F(default_timeout, ends_a_split_renewal_without_the_silent_node) {
+  split_the_vote(0ms);
+  lease held = usual.acquire("job").value();
+  nodes.delay(2, 1h);
+  EXPECT_EQ(error_of(held.renew()), errc::no_quorum);
+  EXPECT_LE(elapsed(), 100ms);
+  EXPECT_TRUE(held.held());
+}
+
 TEST_F(default_timeout, inspects_and_closes_without_the_silent_node) {
   lease held = usual.acquire("job").value();
   nodes.delay(2, 1h);
