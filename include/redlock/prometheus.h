@@ -105,7 +105,9 @@ class prometheus_collector final : public prometheus::Collectable {
     label_set labels;
     for (const prometheus::ClientMetric::Label& label : of.labels) {
       if (!is_usable(label.name) || !labels.emplace(label.name, label.value).second) {
-        refuse("the label name '" + label.name + "' is invalid, reserved or repeated");
+        refuse("the label name '" + label.name +
+               "' must be unique, consist of letters, digits and '_', start with neither a digit "
+               "nor __, and differ from result, reason, node, code and le");
       }
     }
     // To Prometheus, an empty label is the same as none.
