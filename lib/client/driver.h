@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "client/locks/inspection.h"
-#include "client/locks/multi_lock_session.h"
-#include "client/locks/reentrant_session.h"
-#include "client/locks/session_table.h"
+#include "client/operations/inspection.h"
+#include "client/operations/multi_lock_session.h"
+#include "client/operations/reentrant_session.h"
+#include "client/operations/session_table.h"
 
 namespace redlock::client {
 

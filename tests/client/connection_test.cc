@@ -1,6 +1,6 @@
 // connection: bytes out, replies in, and one word when it is over; with a peer in the same thread.
 
-#include "client/nodes/connection.h"
+#include "client/transport/connection.h"
 
 #include <gtest/gtest.h>
 #include <hiredis/hiredis.h>
@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/nodes/reconnect_backoff.h"
+#include "client/transport/reconnect_backoff.h"
 #include "live/sockets.h"
 #include "platform/uv/loop.h"
 #include "platform/uv/socket.h"

@@ -1,6 +1,6 @@
 // send_queue: what is written to a node first.
 
-#include "client/nodes/send_queue.h"
+#include "client/transport/send_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // window: how much is written to a node at once.
 
-#include "client/nodes/window.h"
+#include "client/transport/window.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 #define REDLOCK_TESTS_SIM_TRACED_PLATFORM_H
 
 #include "api/runtime/virtual_platform.h"
-#include "client/locks/operation_tracer.h"
+#include "client/operations/operation_tracer.h"
 #include "sim/contention_checker.h"
 #include "sim/invariant_checker.h"
 #include "sim/liveness_checker.h"

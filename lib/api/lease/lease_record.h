@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/locks/session.h"
+#include "client/operations/session.h"
 #include "client/scheduler.h"
 #include "client/status_cache.h"
 

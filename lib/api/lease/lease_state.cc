@@ -3,7 +3,7 @@
 #include "api/config/bounds.h"
 #include "api/config/validate.h"
 #include "api/messages/max_hold.h"
-#include "client/locks/multi_lock_session.h"
+#include "client/operations/multi_lock_session.h"
 #include "protocol/token.h"
 
 namespace redlock::detail {

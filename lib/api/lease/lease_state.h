@@ -16,8 +16,8 @@
 #include "api/lease/lease_record.h"
 #include "api/runtime/runtime.h"
 #include "api/runtime/stop_signal.h"
-#include "client/locks/lock_observer.h"
-#include "client/locks/session.h"
+#include "client/operations/lock_observer.h"
+#include "client/operations/session.h"
 #include "redlock/lease.h"
 
 namespace redlock::detail {

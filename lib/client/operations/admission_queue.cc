@@ -1,0 +1,136 @@
+#include "client/operations/admission_queue.h"
+
+#include <algorithm>
+#include <span>
+
+#include "client/operations/lock_session.h"
+
+namespace redlock::client {
+
+// A2. Without a quorum of voters, an attempt fails at once, and tells the caller why.
+bool admission_queue::has_room(core::priority in, core::lane_id lane) const noexcept {
+  const lane_nodes& nodes = nodes_.lane(lane);
+  const std::size_t retries = in == core::priority::retry ? open_retries_ : 0;
+  std::size_t voters = 0;
+  std::size_t with_room = 0;
+  for (const core::node_id n : nodes.voters()) {
+    ++voters;
+    // A master of a cluster gets the attempts of its own slots only.
+    const std::size_t share = nodes.tag(n).empty() ? core::lane_count : nodes[n].votes().size();
+    const auto part = [share](std::size_t all) { return all * share / core::lane_count; };
+    if (nodes[n].commands().has_room(part(open_), part(retries)) && ++with_room == settings_.quorum)
+      return true;
+  }
+  return voters < settings_.quorum;
+}
+
+bool admission_queue::is_ready(core::priority in) const noexcept {
+  return !is_empty(in) &&
+         has_room(in, waiting_[static_cast<std::size_t>(in)].front().session->lane());
+}
+
+core::admission_state admission_queue::state_for(const ticket& t, core::priority in,
+                                                 core::lane_id lane) const noexcept {
+  const bool is_next = is_empty(core::priority::urgent) && is_empty(in);
+  // A node may have answered or come up earlier in this iteration.
+  const bool is_stalled = is_stalled_[lane] && stalls_at(lane) <= scheduler_.now();
+  return {.has_room = &t == admitted_ || (is_next && has_room(in, lane)), .is_stalled = is_stalled};
+}
+
+void admission_queue::on_queued(lock_session& s, ticket& t, core::priority in,
+                                core::time_point now) {
+  if (t.stage_ != ticket::stage::queued) {
+    on_idle(t, now);
+    t.at_ = waiting(in).insert(waiting(in).end(), {&s, now});
+    t.stage_ = ticket::stage::queued;
+    ++queued_;
+    status_.count([](metrics& m) { ++m.admission_queue; });
+  } else if (in != t.priority_) {
+    waiting(in).splice(waiting(in).end(), waiting(t.priority_), t.at_);
+  }
+  t.priority_ = in;
+}
+
+void admission_queue::on_open(ticket& t, core::priority in, core::time_point now) noexcept {
+  if (t.stage_ == ticket::stage::open) return;
+  on_idle(t, now);
+  t.stage_ = ticket::stage::open;
+  t.priority_ = in;
+  ++open_;
+  if (in == core::priority::retry) ++open_retries_;
+}
+
+void admission_queue::on_idle(ticket& t, core::time_point now) noexcept {
+  if (t.stage_ == ticket::stage::open) {
+    --open_;
+    if (t.priority_ == core::priority::retry) --open_retries_;
+  } else if (t.stage_ == ticket::stage::queued) {
+    status_.count([&](metrics& m) {
+      --m.admission_queue;
+      m.admission_delay.add(now - t.at_->since);
+    });
+    waiting(t.priority_).erase(t.at_);
+    --queued_;
+  }
+  t.stage_ = ticket::stage::idle;
+}
+
+// First attempts and retries take turns, so that neither can starve the other.
+std::optional<core::priority> admission_queue::next_priority() const noexcept {
+  using enum core::priority;
+  if (queued_ == 0) return {};
+  if (!is_empty(urgent)) return is_ready(urgent) ? std::optional(urgent) : std::nullopt;
+  const bool may_start = is_ready(first);
+  if ((is_retry_next_ || !may_start) && is_ready(retry)) return retry;
+  return may_start ? std::optional(first) : std::nullopt;
+}
+
+std::size_t admission_queue::admit(std::size_t most, core::time_point now) noexcept {
+  std::size_t count = 0;
+  for (; count < most; ++count) {
+    const std::optional<core::priority> in = next_priority();
+    if (!in) break;
+    is_retry_next_ = in != core::priority::retry;
+    lock_session& s = *waiting(*in).front().session;
+    admitted_ = &s.admission;
+    s.on_admitted(now);
+    admitted_ = nullptr;
+  }
+  return count;
+}
+
+// A3: when fewer than a quorum of the voters will have answered for one and a half node timeouts.
+core::time_point admission_queue::stalls_at(core::lane_id lane) const noexcept {
+  const lane_nodes& nodes = nodes_.lane(lane);
+  std::array<core::time_point, nodes_max> all{};
+  std::size_t count = 0;
+  for (const core::node_id n : nodes.voters()) all[count++] = nodes[n].commands().quiet_since();
+  if (count < settings_.quorum) return core::never;
+  const std::span quiet_since(all.data(), count);
+  std::ranges::sort(quiet_since, std::ranges::greater{});
+  const core::time_point since = quiet_since[settings_.quorum - 1];
+  return since == core::never ? since : since + settings_.node_timeout * 3 / 2;
+}
+
+bool admission_queue::on_iteration_end(core::time_point now) noexcept {
+  if (queued_ == 0 && is_stalled_.none()) return false;
+  core::time_point next = core::never;
+  for (core::lane_id lane = 0; lane < nodes_.lane_count(); ++lane) {
+    const core::time_point at = stalls_at(lane);
+    if (at > now) is_stalled_[lane] = false;
+    if (!is_stalled_[lane]) next = std::min(next, at);
+  }
+  if (queued_ > 0) scheduler_.set_timeout(*this, next);
+  return next_priority().has_value();
+}
+
+void admission_queue::on_time(core::time_point now) noexcept {
+  if (queued_ == 0) return;
+  const auto before = is_stalled_;
+  for (core::lane_id lane = 0; lane < nodes_.lane_count(); ++lane) {
+    if (stalls_at(lane) <= scheduler_.timeouts().now()) is_stalled_[lane] = true;
+  }
+  if (is_stalled_ != before) handler_.on_stalled(now);
+}
+
+}  // namespace redlock::client

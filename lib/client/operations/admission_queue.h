@@ -1,0 +1,99 @@
+// admission_queue: the attempts of a client that wait for room on the nodes (rules A). An attempt's
+// timeout starts only when it leaves this queue, so a burst cannot time itself out.
+
+#ifndef REDLOCK_LIB_CLIENT_OPERATIONS_ADMISSION_QUEUE_H
+#define REDLOCK_LIB_CLIENT_OPERATIONS_ADMISSION_QUEUE_H
+
+#include <array>
+#include <bitset>
+#include <list>
+#include <optional>
+
+#include "client/topology/node_pool.h"
+#include "core/waiting/admission.h"
+
+namespace redlock::client {
+
+class lock_session;
+
+// Thread safety: the loop thread.
+class admission_queue final : private timer {
+  struct entry {
+    lock_session* session;
+    core::time_point since;
+  };
+
+ public:
+  class handler {
+   public:
+    // The queued sessions must look at state_for() again.
+    virtual void on_stalled(core::time_point now) noexcept = 0;
+
+   protected:
+    ~handler() = default;
+  };
+
+  // What the queue knows of one session. It must be idle when the session is destroyed.
+  class ticket {
+   public:
+    [[nodiscard]] bool is_idle() const noexcept { return stage_ == stage::idle; }
+
+   private:
+    friend class admission_queue;
+    enum class stage : std::uint8_t { idle, queued, open };
+    std::list<entry>::iterator at_;
+    stage stage_ = stage::idle;
+    core::priority priority_ = core::priority::first;
+  };
+
+  admission_queue(scheduler& loop, const settings& config, const node_pool& nodes,
+                  status_cache& status, handler& h) noexcept
+      : scheduler_(loop), settings_(config), nodes_(nodes), status_(status), handler_(h) {}
+  admission_queue(const admission_queue&) = delete;
+  admission_queue& operator=(const admission_queue&) = delete;
+  ~admission_queue() { scheduler_.timers().clear(*this); }
+
+  // For a session whose next attempt has this priority, and whose key is in this lane.
+  [[nodiscard]] core::admission_state state_for(const ticket& t, core::priority in,
+                                                core::lane_id lane) const noexcept;
+
+  // After each input of a session: its attempt waits, is open, or neither.
+  void on_queued(lock_session& s, ticket& t, core::priority in, core::time_point now);
+  void on_open(ticket& t, core::priority in, core::time_point now) noexcept;
+  void on_idle(ticket& t, core::time_point now) noexcept;
+
+  // Opens the attempts that there is room for, up to `most`, and returns their number.
+  std::size_t admit(std::size_t most, core::time_point now) noexcept;
+  // Returns true if admit() has more to do.
+  [[nodiscard]] bool on_iteration_end(core::time_point now) noexcept;
+
+ private:
+  [[nodiscard]] std::list<entry>& waiting(core::priority in) noexcept {
+    return waiting_[static_cast<std::size_t>(in)];
+  }
+  [[nodiscard]] bool is_empty(core::priority in) const noexcept {
+    return waiting_[static_cast<std::size_t>(in)].empty();
+  }
+  [[nodiscard]] bool has_room(core::priority in, core::lane_id lane) const noexcept;
+  [[nodiscard]] bool is_ready(core::priority in) const noexcept;
+  [[nodiscard]] std::optional<core::priority> next_priority() const noexcept;
+  [[nodiscard]] core::time_point stalls_at(core::lane_id lane) const noexcept;
+  void on_time(core::time_point now) noexcept override;
+
+  scheduler& scheduler_;
+  const settings& settings_;
+  const node_pool& nodes_;
+  status_cache& status_;
+  handler& handler_;
+  std::array<std::list<entry>, core::priorities> waiting_;
+  std::size_t queued_ = 0;
+  std::size_t open_ = 0;
+  std::size_t open_retries_ = 0;
+  const ticket* admitted_ = nullptr;  // during admit()
+  bool is_retry_next_ = false;
+  std::bitset<core::lane_count> is_stalled_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_OPERATIONS_ADMISSION_QUEUE_H

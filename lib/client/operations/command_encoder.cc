@@ -1,0 +1,90 @@
+#include "client/operations/command_encoder.h"
+
+#include "protocol/token.h"
+
+namespace redlock::client {
+namespace {
+
+constexpr std::size_t spare_max = 1024;
+
+// The words of all other commands are kept, since most nodes get the same.
+bool is_for_one_node(const core::command& c) noexcept {
+  return c.what == core::verb::join || c.what == core::verb::leave ||
+         c.queue == core::queueing::call || c.queue == core::queueing::free;
+}
+
+}  // namespace
+
+const protocol::call_words& command_encoder::encode(const core::command& c,
+                                                    const command_source& from,
+                                                    std::unique_ptr<encoded_command>& cache) {
+  if (is_for_one_node(c) || !from.tag.empty()) {
+    write(c, from, words_);
+    return words_;
+  }
+  if (cache == nullptr && !spare_.empty()) {
+    cache = std::move(spare_.back());
+    spare_.pop_back();
+  }
+  if (cache == nullptr) cache = std::make_unique<encoded_command>();
+  cache->of = c;
+  write(c, from, cache->words);
+  return cache->words;
+}
+
+void command_encoder::recycle(std::unique_ptr<encoded_command>& cache) noexcept {
+  if (cache != nullptr && spare_.size() < spare_max) spare_.push_back(std::move(cache));
+  cache.reset();
+}
+
+std::string_view command_encoder::token_of(const core::operation_id& id, core::attempt_id attempt,
+                                           std::string_view label) {
+  token_.clear();
+  protocol::append_token(token_, {id, attempt, label.empty() ? client_name_ : label});
+  return token_;
+}
+
+void command_encoder::write(const core::command& c, const command_source& from,
+                            protocol::call_words& words) {
+  if (!from.tag.empty()) protocol::assign_tagged(key_, from.key, prefix_size_, from.tag);
+  const std::string_view key = from.tag.empty() ? from.key : key_;
+  const bool queues = c.what == core::verb::join || c.what == core::verb::leave ||
+                      (c.what == core::verb::release && c.queue != core::queueing::none);
+  if (queues) queue_.assign("redlock-queue:").append(key);
+  field_.clear();
+  if (c.mode != core::lock_mode::exclusive) {
+    mode_ = protocol::word_of(c.mode, from.permits);
+    if (c.mode == core::lock_mode::permit) {
+      field_ = std::to_string(c.slot);
+    } else {
+      protocol::append_hexadecimal(field_, from.id);
+      field_.append(from.owner_name);
+    }
+  }
+  if (queues && c.what != core::verb::release) {
+    waiter_.clear();
+    protocol::append_hexadecimal(waiter_, from.id);
+    waiter_.append(1, ' ');
+    c.options.is_polling ? waiter_.append(1, '0') : waiter_.append(from.tag).append(channel_);
+    if (!core::is_writer(c.mode)) waiter_.append(1, ' ').append(mode_);
+  }
+  if (c.fenced) counter_.assign("redlock-fence:").append(key);
+  words.write({.what = protocol::script_of(c),
+               .key = key,
+               .token = from.given_token.empty() ? token_of(from.id, c.attempt, from.label)
+                                                 : from.given_token,
+               .ttl = c.what == core::verb::release ? from.ttl : c.ttl,
+               .handed = c.queue == core::queueing::handed ? from.handed_token : std::string_view(),
+               .queueing = c.queue,
+               .queue = queue_,
+               .waiter = waiter_,
+               .handed_for = c.ttl,
+               .counter = c.fenced ? counter_ : std::string_view(),
+               .time = from.fence_time,
+               .fence = c.fence,
+               .options = c.options,
+               .field = field_,
+               .mode = mode_});
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,42 @@
+// config_cache: shares equal settings between sessions, and keeps hold times for the retry
+// policies.
+
+#ifndef REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H
+#define REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H
+
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+#include "core/waiting/hold_times.h"
+#include "core/waiting/lock_config.h"
+
+namespace redlock::client {
+
+class config_cache {
+ public:
+  // Fills in the usual hold of `key` if the retry policy needs it. Consecutive calls with equal
+  // settings return the same object.
+  std::shared_ptr<const core::lock_config> shared(core::lock_config t, const std::string& key) {
+    if (t.retry.asks_for_holds()) t.usual_hold = holds_of(key).usual();
+    if (last_ == nullptr || *last_ != t) last_ = std::make_shared<const core::lock_config>(t);
+    return last_;
+  }
+
+  core::hold_times& holds_of(const std::string& key) {
+    const auto found = holds_.find(key);
+    if (found != holds_.end()) return found->second;
+    if (holds_.size() >= holds_max) holds_.erase(holds_.begin());  // only a hint is lost
+    return holds_[key];
+  }
+
+ private:
+  static constexpr std::size_t holds_max = 1024;  // keys, a kilobyte each
+
+  std::shared_ptr<const core::lock_config> last_;
+  std::unordered_map<std::string, core::hold_times> holds_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H

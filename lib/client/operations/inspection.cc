@@ -1,0 +1,200 @@
+#include "client/operations/inspection.h"
+
+#include <algorithm>
+#include <map>
+
+namespace redlock::client {
+namespace {
+
+constexpr core::milliseconds no_expiry{-1};  // as PTTL says it
+constexpr core::milliseconds endless_ttl = std::chrono::days{365};
+
+}  // namespace
+
+inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes,
+                       retiring_list<inspection>& list, std::string_view key, callback then)
+    : scheduler_(loop),
+      settings_(config),
+      pool_(nodes),
+      key_(key),
+      list_(list),
+      then_(std::move(then)) {}
+
+inspection::~inspection() {
+  core::check(pending_.empty());
+  scheduler_.timers().clear(*this);
+}
+
+void inspection::start(core::nanoseconds delay, core::time_point now) noexcept {
+  delay > core::nanoseconds{0} ? scheduler_.timers().set(*this, now + delay, timer_kind::wait)
+                               : ask(now);
+}
+
+void inspection::ask(core::time_point now) noexcept {
+  const core::node_view reach = nodes_.view();
+  const std::size_t count = nodes_.size();
+  found_.quorum = settings_.quorum;
+  found_.nodes.resize(count);
+  counters_.resize(count);
+  for (core::node_id n = 0; n < count; ++n) {
+    if (reach.reachable().contains(n)) {
+      // What nobody answers in time has timed out, unless it is heard of otherwise.
+      found_.nodes[n].answer = answer::timed_out;
+      pool_.send_inspect(lane_, *this, {.node = n}, now);
+      pending_.insert(n);
+    } else {
+      found_.nodes[n].answer = nodes_.table().absence(n);
+      found_.nodes[n].text = nodes_[n].last_error();
+    }
+  }
+  const auto contact = settings_.connect_timeout * (reach.fresh.empty()        ? 0
+                                                    : reach.is_loading_scripts ? 2
+                                                                               : 1);
+  asked_at_ = now;
+  ends_at_ = now + contact + settings_.node_timeout;
+  scheduler_.set_timeout(*this, ends_at_);
+  if (pending_.empty()) end();
+}
+
+// The second round asks where the key is a hash.
+const protocol::call_words& inspection::on_write(const core::command& c,
+                                                 core::time_point /*now*/) noexcept {
+  std::string key;
+  protocol::assign_tagged(key, key_, settings_.key_prefix.size(), nodes_.tag(c.node));
+  question_.bytes.clear();
+  c.round == 0 ? protocol::append_inspect(question_.bytes, key)
+               : protocol::append_inspect_holders(question_.bytes, key);
+  return question_;
+}
+
+void inspection::on_settled(const core::command& c, const protocol::node_reply& r,
+                            core::time_point now) noexcept {
+  pending_.erase(c.node);
+  if (!ended_ && c.round == 0 && r.is_other_type && nodes_.view().up.contains(c.node)) {
+    pool_.send_inspect(lane_, *this, {.node = c.node, .round = 1}, now);
+    ends_at_ = std::max(ends_at_, now + settings_.node_timeout);  // for a round trip of its own
+    pending_.insert(c.node);
+  } else if (!ended_) {
+    read(c.node, r, now);
+    if (r.answer == answer::unsent && !nodes_[c.node].is_up()) {
+      found_.nodes[c.node].answer = nodes_.table().absence(c.node);
+    }
+    const bool completes_quorum =
+        core::vote_of(r.answer) != core::vote::fault && ++replies_ == settings_.quorum;
+    if (pending_.empty()) {
+      end();
+    } else if (completes_quorum && settings_.suspects_early()) {
+      scheduler_.set_timeout(*this, std::min(ends_at_, now + (now - asked_at_)));
+    }
+  }
+  if (is_finished()) list_.retire(*this);
+}
+
+void inspection::read(core::node_id n, const protocol::node_reply& r, core::time_point now) {
+  node_lock_status& h = found_.nodes[n];
+  const bool expires = r.key_left >= core::milliseconds{0};
+  bool is_reserved = r.is_reserved;
+  h.answer = r.answer;
+  counters_[n] = r.fence;
+  if (r.holders != nullptr) {
+    const auto node_time = std::chrono::floor<core::milliseconds>(pool_.time_on(nodes_[n], now));
+    protocol::hash_contents hash = protocol::read_hash(*r.holders, node_time);
+    h.holders = std::move(hash.holders);
+    is_reserved = hash.has_waiters;
+    h.foreign = hash.has_foreign;
+    if (h.holders.empty()) h.answer = h.foreign ? answer::foreign : answer::absent;
+    if (h.foreign) h.text = h.holders.empty() ? "a key of another type" : "with foreign fields";
+  } else if (r.answer == answer::yes) {
+    h.holders = {{.token = std::string(r.text), .ttl = expires ? r.key_left : endless_ttl}};
+    h.foreign = r.text.empty();
+    if (h.foreign) h.text = "an empty value";
+  } else {
+    h.text = r.text;
+    h.foreign = r.answer == answer::foreign;
+  }
+  h.taken = !h.holders.empty() || h.foreign || is_reserved;
+  if (!h.taken) return;
+  if (expires) h.key_ttl = r.key_left;
+  if (h.answer == answer::absent) h.text = "reserved for a waiter";
+  if (h.holders.empty()) return;
+  if (r.key_left == no_expiry && !std::exchange(h.foreign, true)) h.text = "without expiry";
+  // Another program may have shortened the key.
+  for (lock_holder& one : h.holders) one.ttl = std::min(one.ttl, h.key_ttl.value_or(one.ttl));
+  h.token = h.holders.front().token;
+  h.ttl = h.holders.front().ttl;
+}
+
+void inspection::on_time(core::time_point now) noexcept {
+  if (ended_) return;
+  if (found_.nodes.empty()) return ask(now);
+  core::time_point due = ends_at_;
+  const bool awaits_minority =
+      replies_ >= settings_.quorum && (pending_ & nodes_.view().fresh).empty();
+  if (awaits_minority && settings_.suspects_early()) {  // A6
+    due = std::min(due, pool_.suspected_at(lane_, pending_, asked_at_));
+  }
+  due > scheduler_.timeouts().now() ? scheduler_.set_timeout(*this, due) : end();
+}
+
+void inspection::close() noexcept {
+  if (ended_) return;
+  ended_ = true;
+  then_(errc::shut_down);
+  if (is_finished()) list_.retire(*this);
+}
+
+void inspection::end() noexcept {
+  if (ended_) return;
+  ended_ = true;
+  for (core::node_id n = 0; n < found_.nodes.size(); ++n) {
+    found_.nodes[n].node = nodes_[n].name();
+    if (found_.nodes[n].answer != answer::timed_out) continue;
+    found_.nodes[n].text = nodes_[n].why_timed_out(settings_.node_timeout);
+  }
+  count();
+  then_(std::move(found_));
+  if (is_finished()) list_.retire(*this);
+}
+
+void inspection::count() {
+  std::size_t silent = 0;
+  std::size_t taken = 0;
+  std::map<std::string, std::vector<lock_holder>> by_token;
+  for (const node_lock_status& h : found_.nodes) {
+    const bool is_silent =
+        h.answer != answer::yes && h.answer != answer::absent && h.answer != answer::foreign;
+    silent += is_silent ? 1 : 0;
+    taken += h.taken ? 1 : 0;
+    for (const lock_holder& one : h.holders) by_token[one.token].push_back(one);
+  }
+  for (auto& [token, on] : by_token) {
+    found_.votes = std::max(found_.votes, on.size());
+    if (on.size() < found_.quorum) continue;
+    // For as long as a quorum has it.
+    std::ranges::sort(on, std::ranges::greater{}, &lock_holder::ttl);
+    found_.holders.push_back(on[found_.quorum - 1]);
+  }
+  std::ranges::sort(found_.holders, std::ranges::greater{}, &lock_holder::ttl);
+  const bool held = !found_.holders.empty();
+  if (held) found_.token = found_.holders.front().token;
+  found_.known = held || found_.votes + silent < found_.quorum;
+  found_.last_fence = agreed_counter();
+  const std::size_t not_taken = found_.nodes.size() - taken;
+  if (not_taken < found_.quorum) {
+    found_.taken = true;
+  } else if (not_taken - silent >= found_.quorum) {
+    found_.taken = false;
+  }
+}
+
+// Only nodes that show the same holder, or none, can agree.
+std::optional<std::uint64_t> inspection::agreed_counter() const {
+  std::map<std::uint64_t, std::size_t> nodes_with;
+  for (core::node_id n = 0; n < counters_.size(); ++n) {
+    if (counters_[n] == 0 || found_.nodes[n].token != found_.token) continue;
+    if (++nodes_with[counters_[n]] == found_.quorum) return counters_[n];
+  }
+  return {};
+}
+
+}  // namespace redlock::client

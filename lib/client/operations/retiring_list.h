@@ -1,0 +1,58 @@
+// retiring_list: owns objects that end inside their own member functions, and destroys them later.
+
+#ifndef REDLOCK_LIB_CLIENT_OPERATIONS_RETIRING_LIST_H
+#define REDLOCK_LIB_CLIENT_OPERATIONS_RETIRING_LIST_H
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace redlock::client {
+
+// T has two public members for this list: `std::uint32_t slot` and `bool retired`.
+template <class T>
+class retiring_list {
+ public:
+  T& add(std::unique_ptr<T> item) {
+    item->slot = static_cast<std::uint32_t>(items_.size());
+    return *items_.emplace_back(std::move(item));
+  }
+
+  // Marks it for the next sweep(). A second call does nothing.
+  void retire(T& item) noexcept {
+    if (!std::exchange(item.retired, true)) retired_.push_back(&item);
+  }
+
+  void sweep() noexcept {
+    for (const T* const item : retired_) {
+      const std::uint32_t slot = item->slot;
+      std::swap(items_[slot], items_.back());
+      items_[slot]->slot = slot;
+      items_.pop_back();
+    }
+    retired_.clear();
+  }
+
+  void clear() noexcept {
+    retired_.clear();
+    items_.clear();
+  }
+
+  // f may add and retire items.
+  template <class F>
+  void for_each(F f) const {
+    for (std::size_t i = 0; i < items_.size(); ++i) f(*items_[i]);
+  }
+
+  [[nodiscard]] const std::vector<std::unique_ptr<T>>& items() const noexcept { return items_; }
+  [[nodiscard]] std::size_t size() const noexcept { return items_.size(); }
+
+ private:
+  std::vector<std::unique_ptr<T>> items_;
+  std::vector<T*> retired_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_OPERATIONS_RETIRING_LIST_H

@@ -1,0 +1,107 @@
+// Joins the ballot of an operation with what is known about each node.
+
+#include "client/operations/vote_report.h"
+
+#include "client/operations/lock_observer.h"
+
+namespace redlock::client {
+namespace {
+
+std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
+  const core::lock_config& t = op.config();
+  if (op.lock().was_overdue()) {
+    return "no attempt won a quorum within the limit of " +
+           std::to_string(t.attempt_limit.count()) + " ms";
+  }
+  const auto took = std::chrono::ceil<core::milliseconds>(now - op.attempt_start());
+  return "it took " + std::to_string(took.count()) + " ms, of a ttl of " +
+         std::to_string(t.ttl.count()) + " ms";
+}
+
+// The faults that an attempt would have met, had it left its queue (A3, W15).
+core::ballot absences(const core::lock_config& config, const lane_nodes& lane,
+                      core::time_point now) {
+  core::ballot b(config.nodes, config.quorum);
+  for (const core::node_id n : b.pending()) {
+    if (lane.view().fresh.contains(n)) {
+      b.cast(n, core::vote::fault, answer::unsent);
+    } else if (!lane.view().up.contains(n)) {
+      b.cast(n, core::vote::fault, lane.table().absence(n));
+    } else if (lane.view().guarded.contains(n)) {
+      b.cast(n, core::vote::fault, answer::guarded);
+    } else if (lane[n].commands().quiet_since() <= now - config.node_timeout) {
+      b.cast(n, core::vote::fault, answer::timed_out);
+    }
+  }
+  return b;
+}
+
+}  // namespace
+
+void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
+  if (c.what == core::verb::join || c.what == core::verb::leave) return;
+  // A successful rollback must not overwrite the reason why the attempt failed.
+  if (c.what == core::verb::release && r.text.empty()) return;
+  if (said_ == nullptr) said_ = std::make_unique<std::vector<remark>>();
+  if (said_->size() <= c.node) said_->resize(c.node + std::size_t{1});
+  (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer};
+}
+
+failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
+                             core::time_point now) const {
+  const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
+  if (code == errc::held_by_other && op.attempt() == 0) {
+    return {code, "others of this lock_manager wait for it or have it, and come first"};
+  }
+  const bool was_stalled = code == errc::no_quorum && op.valid_until() == core::time_point{} &&
+                           (op.scheduler().was_stalled() || op.scheduler().presumes_holder());
+  const core::ballot b = was_stalled ? absences(op.config(), lane, now) : op.votes();
+  const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
+                             .quorum = static_cast<std::uint8_t>(b.quorum()),
+                             .yes = static_cast<std::uint8_t>(b.yes().size()),
+                             .refused = static_cast<std::uint8_t>(b.no().size()),
+                             .faults = static_cast<std::uint8_t>(b.faults().size())};
+  const bool was_held = op.valid_until() != core::time_point{};
+  const bool adopts = op.lock().purpose() == core::lock_purpose::adopt;
+  std::string detail;
+  std::vector<node_answer> nodes;
+  for (const core::node_id n : b.yes() | b.no() | b.faults()) {
+    const answer a = b.said(n);
+    nodes.push_back({.node = lane[n].name(), .answer = a});
+    node_answer& one = nodes.back();
+    const bool absent = a == answer::unreachable || a == answer::unsent || a == answer::denied ||
+                        a == answer::duplicate || a == answer::replica;
+    if (a == answer::guarded) {
+      const core::guard::standing vote = lane.table().vote(n);
+      one.text =
+          vote.ownership != owner_guard::none ? to_string(vote.ownership) : to_string(vote.why);
+      if (const std::string more = lane.explain_guard(n); !more.empty()) one.text += "; " + more;
+      const core::time_point until = was_held ? vote.renewals.until
+                                     : adopts ? vote.adoptions_until
+                                              : vote.until;
+      if (until != core::never) one.left = std::max(core::nanoseconds{0}, until - now);
+      const bool renews = op.where() == core::lock_operation::state::held;
+      if (code == errc::no_quorum && until != core::never && (renews || (adopts && !was_held))) {
+        detail = vote.ownership == owner_guard::new_owner && renews
+                     ? "a new master has no vote on renewals for its first 8 s"
+                 : renews ? "a guarded node has no vote on renewals for its first 5 s"
+                          : "a guarded node cannot confirm a token that was handed over";
+      }
+    } else if (a == answer::timed_out) {
+      one.text = lane[n].why_timed_out(op.config().effective_timeout());
+    } else if (a == answer::unsent && lane[n].is_up()) {
+      one.text = "its replies to earlier commands took too long";
+    } else if (absent) {
+      one.text = lane[n].last_error();
+    } else if (a != answer::yes && n < said.size() && said[n].answer == a) {  // not later ones
+      one.text = said[n].text;
+      one.left = said[n].key_left;
+    }
+  }
+  if (was_stalled) detail = "it was queued behind other acquires";
+  if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);
+  if (code == errc::lost && was_held && now >= op.valid_until()) detail = ran_out;
+  return {code, votes, std::move(nodes), std::move(detail)};
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,101 @@
+#include "client/operations/waiter_link.h"
+
+#include "protocol/reader.h"
+
+namespace redlock::client {
+
+std::optional<core::node_id> waiter_link::choose_lead(const context& c) const noexcept {
+  if (!c.op.config().fair) return {};
+  return core::queue_to_join(c.nodes.lead_of(*c.entry.key), others_at_, c.nodes.view().queues);
+}
+
+// A lease needs no lead before its release, and finding one for each of many would take long.
+core::node_view waiter_link::changed_nodes_for(const context& c) noexcept {
+  if (c.op.lock().is_pending()) lead_ = choose_lead(c);
+  core::node_view view = nodes_for(c);
+  view.lead = lead_;
+  return view;
+}
+
+void waiter_link::before_acquire(const context& c) noexcept {
+  others_at_ = c.keys.others_at(*c.entry.key);
+  c.op.others().expect_others(others_at_);
+  // Without a wait, it needs the lead only once it is refused or releases.
+  if (c.op.config().wait > core::nanoseconds{0}) find_lead(c);
+}
+
+void waiter_link::before_early_attempt(core::early_attempt how, const context& c) const noexcept {
+  if (how == core::early_attempt::woken_reader && lead_) c.op.others().expect_others({*lead_});
+}
+
+// A distant lead may have answered the previous release only after this acquire began (W13).
+void waiter_link::before_release(const context& c) noexcept {
+  find_lead(c);
+  core::node_set& reserved = c.op.others().reserved;
+  if (!knew_of_others(c)) reserved = reserved | c.keys.others_at(*c.entry.key);
+}
+
+// E6: the local waiters of an owner that holds the lock leave their queue.
+void waiter_link::before_reply(const core::reply& r, std::span<const redisReply* const> owners,
+                               std::string_view owner, const context& c) {
+  for (const redisReply* const one : owners) {
+    c.keys.on_holding_owner(c.entry, protocol::text_of(*one));
+  }
+  const bool is_yes = r.answer == answer::yes;
+  if (r.to.options.reenters_only && is_yes) c.keys.on_holding_owner(c.entry, owner);
+  if (r.to.what == core::verb::acquire && !is_yes && !lead_ &&
+      c.op.config().wait == core::nanoseconds{0}) {
+    find_lead(c);
+  }
+}
+
+void waiter_link::after_reply(const core::reply& r, const context& c) const {
+  const core::command& to = r.to;
+  const bool is_release = to.what == core::verb::release;
+  if (is_release && to.queue != core::queueing::none && !to.options.is_rollback) {
+    return note_others(c);
+  }
+  // These replies come too late for this operation, but not for the manager's next one (W13).
+  const bool is_late_refusal = r.is_reserved && to.what == core::verb::acquire &&
+                               to.node == lead_ && c.op.lock().state() >= core::lock_state::lost;
+  if (is_late_refusal || (is_release && to.options.is_rollback && r.waiting > 0)) {
+    c.keys.note_others(*c.entry.key, c.keys.others_at(*c.entry.key) | core::node_set{to.node});
+  }
+}
+
+// A release that reserved nothing must not erase what an earlier one has learned meanwhile (W13).
+void waiter_link::note_others(const context& c) const {
+  const core::node_set at = c.op.others().waiters_at;
+  if (!at.empty() || knew_of_others(c)) c.keys.note_others(*c.entry.key, at);
+}
+
+void waiter_link::invite_readers(const context& c) noexcept {
+  const core::acquire_scheduler& scheduler = c.op.scheduler();
+  if (scheduler.is_early() || c.op.config().wait == core::nanoseconds{0}) return;
+  if (c.op.lock().is_held()) {
+    c.keys.invite_readers(c.entry, core::early_attempt::reader);
+  } else if (c.op.lock().state() == core::lock_state::acquiring && scheduler.waiter().was_woken()) {
+    c.keys.invite_readers(c.entry, core::early_attempt::woken_reader);
+  }
+}
+
+// A node finds a queue entry by its text, which says whether the waiter can subscribe. If that has
+// changed since the last join, the old entry is removed, without passing a turn on.
+std::optional<core::command> waiter_link::name_entry(core::command& c,
+                                                     const lane_nodes& nodes) noexcept {
+  const core::node_id n = c.node;
+  const bool was_polling = polls_at_.contains(n);
+  const bool had_entry = joined_at_.contains(n);
+  const bool is_join = c.what == core::verb::join;
+  c.options.is_polling = is_join ? !nodes[n].may_subscribe() : was_polling;
+  if (is_join) joined_at_.insert(n);
+  c.options.is_polling ? polls_at_.insert(n) : polls_at_.erase(n);
+  if (c.options.is_polling == was_polling || !had_entry) return {};
+  return core::command{.node = n,
+                       .what = core::verb::leave,
+                       .mode = c.mode,
+                       .attempt = c.attempt,
+                       .options = {.has_turn = true, .is_polling = was_polling}};
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,185 @@
+#include "client/topology/deployment.h"
+
+#include <algorithm>
+
+namespace redlock::client {
+
+deployment::deployment(scheduler& loop, const settings& config, const core::server_table& servers,
+                       host& h, std::size_t entry)
+    : scheduler_(loop), settings_(config), servers_(servers), host_(h), entry_(entry) {
+  for (const core::hash_slot& slot : witnesses_.slots()) names_.emplace_back(slot.tag);
+  if (names_.empty()) names_.emplace_back("");
+  votes_.assign(names_.size(), {core::vote_guard(config.guard)});
+}
+
+void deployment::set_first_session(node_session& s) {
+  sessions_ = {&s};
+  for (vote& v : votes_) v.session = &s;
+}
+
+void deployment::start(core::time_point now) noexcept {
+  is_running_ = true;
+  witnesses_.start(now);
+}
+
+void deployment::stop() noexcept {
+  is_running_ = false;
+  scheduler_.timers().clear(*this);
+  witnesses_.stop();
+  for (vote& v : votes_) v.is_discovering = false;
+}
+
+// An update opens and closes connections, so it must not run inside one of their events.
+void deployment::update_soon(core::time_point now) noexcept {
+  if (is_running_ && !scheduler_.timers().is_set(*this)) {
+    scheduler_.timers().set(*this, now, timer_kind::wait);
+  }
+}
+
+// A4: the client's own pause is not blamed on the witnesses. Commands wait for the next polls.
+void deployment::on_paused(core::time_point now) noexcept {
+  for (vote& v : votes_)
+    v.is_discovering =
+        v.is_discovering || !v.guard.is_confirmed(server_of(v), now + settings_.guard.poll_every());
+  host_.on_votes_changed(now);
+  update_soon(now);
+}
+
+void deployment::on_time(core::time_point now) noexcept {
+  witnesses_.review(now);
+  for (core::vote_id v = 0; v < votes_.size(); ++v) votes_[v].guard.on_owner(witnesses_.owner(v));
+  assign_sessions(now);
+  for (core::vote_id v = 0; v < votes_.size(); ++v) {
+    start_task(v, now);
+    if (votes_[v].is_discovering) votes_[v].is_discovering = !is_discovered(votes_[v], now);
+  }
+  host_.on_votes_changed(now);
+}
+
+// One session serves all votes at one address. Another one stands for the votes without an address.
+void deployment::assign_sessions(core::time_point now) noexcept {
+  struct group {
+    server_address at;
+    std::vector<core::vote_id> votes = {};
+    node_session* session = nullptr;
+  };
+  std::vector<group> groups;
+  for (core::vote_id v = 0; v < votes_.size(); ++v) {
+    server_address at = witnesses_.address_of(witnesses_.owner(v).of.server);
+    if (at.host.empty()) at = votes_[v].session->address();
+    auto found = std::ranges::find(groups, at, &group::at);
+    if (found == groups.end()) found = groups.insert(found, {std::move(at)});
+    found->votes.push_back(v);
+  }
+  std::vector<node_session*> unused = sessions_;
+  const auto take = [&unused](group& g, auto which) {
+    if (g.session != nullptr || which == unused.end()) return;
+    g.session = *which;
+    unused.erase(which);
+  };
+  for (group& g : groups) take(g, std::ranges::find(unused, g.at, &node_session::address));
+  for (group& g : groups) {
+    take(g, unused.begin());
+    if (g.session == nullptr) g.session = sessions_.emplace_back(&host_.add_session(entry_, *this));
+    for (const core::vote_id v : g.votes) votes_[v].session = g.session;
+  }
+  for (node_session* const s : unused) s->stay_down({"it has no votes"}, {}, now);
+  for (group& g : groups) {
+    if (!g.at.host.empty()) {
+      g.session->serve(g.at, std::move(g.votes), now);
+    } else if (!witnesses_.has_fresh()) {
+      const protocol::refusal why = why_no_address(g.votes.front());
+      g.session->stay_down(why, std::move(g.votes), now);
+    }
+  }
+}
+
+void deployment::start_task(core::vote_id id, core::time_point now) noexcept {
+  vote& v = votes_[id];
+  if (!v.session->is_up()) return;
+  const core::vote_guard::task task = v.guard.take_task(server_of(v), now);
+  if (task == core::vote_guard::task::none) return;
+  v.awaits_marker = true;
+  command_pipeline& to = v.session->commands();
+  task == core::vote_guard::task::write_marker
+      ? to.enqueue_marker_write(id, v.guard.owner().of.epoch)
+      : to.enqueue_marker_read(id);
+}
+
+// A search ends when the vote is ready, or when no outstanding reply could make it so.
+bool deployment::is_discovered(const vote& v, core::time_point now) const noexcept {
+  if (v.session->address().host.empty()) return !witnesses_.has_fresh();
+  if (!v.session->is_up()) return !v.session->is_fresh();
+  // D4: its clock is ahead of ours, but another master's may show that ours is behind.
+  if (servers_.is_suspected(v.session->id()) &&
+      std::ranges::any_of(sessions_, &node_session::is_fresh)) {
+    return false;
+  }
+  if (v.guard.is_confirmed(server_of(v), now) && v.guard.is_marked(server_of(v))) return true;
+  return !witnesses_.has_fresh() && !v.awaits_marker;
+}
+
+bool deployment::on_marker(const node_session& from, core::vote_id id,
+                           const std::optional<core::marker>& read,
+                           const core::clock_sample& s) noexcept {
+  vote& v = votes_[id];
+  if (v.session != &from) return false;  // V8
+  const bool was_marked = v.guard.is_marked(server_of(v));
+  const core::vote_guard::reading reading = v.guard.on_marker(server_of(v), read, s);
+  if (std::exchange(v.awaits_marker, false) || reading.is_new) update_soon(s.received);
+  if (!reading.is_new) return reading.counts;
+  v.marker_error.clear();
+  if (was_marked) witnesses_.poll_soon(s.received);
+  // Before any vote under the new marker can arrive.
+  if (was_marked || !v.is_discovering) host_.on_votes_changed(s.received);
+  return reading.counts;
+}
+
+void deployment::on_marker_error(core::vote_id id, std::string_view text,
+                                 core::time_point now) noexcept {
+  votes_[id].marker_error = text;
+  if (std::exchange(votes_[id].awaits_marker, false)) update_soon(now);
+}
+
+protocol::refusal deployment::why_no_address(core::vote_id v) const {
+  protocol::refusal why = witnesses_.failures();
+  if (!why.why.empty()) return why;
+  if (witnesses_.owner(v).of.server != 0 || witnesses_.slots().empty()) {
+    return {"its master announces no usable address"};
+  }
+  return {"no master has hash slot " + std::to_string(witnesses_.slots()[v].number)};
+}
+
+std::string deployment::explain(core::vote_id id, owner_guard why) const {
+  const vote& v = votes_[id];
+  const core::ownership& owner = v.guard.owner();
+  const std::string failures = witnesses_.failures().why;
+  const std::string because = failures.empty() ? "" : ": " + failures;
+  const bool is_cluster = !witnesses_.slots().empty();
+  if (why == owner_guard::unconfirmed) {
+    if (owner.is_disputed) {
+      return "the witnesses name different masters: do the listed addresses lead to two clusters?";
+    }
+    if (const server_address next = witnesses_.address_of(0); !next.host.empty()) {
+      return "a Sentinel names " + next.name() +
+             " without its run ID, which it learns within 10 s of reaching it" + because;
+    }
+    if (owner.of.server != 0 && owner.of.server != server_of(v).id) {
+      return "the server at the announced address " + v.session->address().name() +
+             " is not the one that the witnesses name";
+    }
+    if (const std::string lack = witnesses_.search().why_no_majority(); !lack.empty()) {
+      return failures.empty() ? lack : lack + "; " + failures;
+    }
+    return (is_cluster ? "no majority of the masters agrees on the owner"
+                       : "no majority of the listed Sentinels, each counted once, names it") +
+           because;
+  }
+  if (why != owner_guard::unmarked) return {};
+  if (!v.marker_error.empty()) return "its marker: " + v.marker_error;
+  if (!settings_.guard.writes_markers) return "a client with read_only_setup writes no marker";
+  if (owner.attested_since) return "its marker is being written";
+  return "too few other witnesses name it for a new marker" + because;
+}
+
+}  // namespace redlock::client

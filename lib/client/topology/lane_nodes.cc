@@ -1,0 +1,76 @@
+#include "client/topology/lane_nodes.h"
+
+#include <algorithm>
+
+#include "client/topology/deployment.h"
+
+namespace redlock::client {
+
+core::node_table::effects lane_nodes::review(const core::server_table::effects& e,
+                                             core::time_point now) noexcept {
+  for (core::node_id n = 0; n < routes_.size(); ++n) {
+    route& r = routes_[n];
+    if (r.group == nullptr) continue;
+    const deployment::vote& v = r.group->vote_at(r.vote);
+    r.session = v.session;
+    table_.set_route(n, {v.session->id(), &v.guard, v.is_discovering});
+  }
+  const core::node_table::effects result = table_.review(e, now);
+  review_queues();
+  return result;
+}
+
+bool lane_nodes::review_queues() noexcept {
+  const core::node_view before = view();
+  queues_.silent = queues_.forbidden = queues_.subscribed = queues_.loading_scripts = {};
+  for (core::node_id n = 0; n < routes_.size(); ++n) {
+    const node_session::queue_flags& flags = routes_[n].session->queue_state();
+    if (flags.is_silent) queues_.silent.insert(n);
+    if (flags.is_forbidden) queues_.forbidden.insert(n);
+    if (flags.is_subscribed) queues_.subscribed.insert(n);
+    // Finding an owner takes a connection of its own, before the handshake can begin.
+    const bool is_discovering = routes_[n].group != nullptr && before.fresh.contains(n);
+    if (flags.is_loading_scripts || is_discovering) queues_.loading_scripts.insert(n);
+  }
+  const core::node_view after = view();
+  return before.queues != after.queues || before.subscribed != after.subscribed;
+}
+
+core::node_set lane_nodes::denied_for_now() const noexcept {
+  core::node_set denied;
+  for (const core::node_id n : table_.known().denied) {
+    if ((*this)[n].is_denied_for_now()) denied.insert(n);
+  }
+  return denied;
+}
+
+bool lane_nodes::has_worked() const noexcept {
+  return std::ranges::any_of(routes_, [](const route& r) { return r.session->has_worked(); });
+}
+
+core::nanoseconds lane_nodes::slowest_round_trip() const noexcept {
+  core::nanoseconds slowest{0};
+  for (const core::node_id n : table_.known().up - queues_.silent) {
+    slowest = std::max(slowest, (*this)[n].round_trip());
+  }
+  return slowest;
+}
+
+core::node_set lane_nodes::answering(core::time_point since) const noexcept {
+  core::node_set found;
+  for (const core::node_id n : table_.known().up) {
+    if ((*this)[n].commands().quiet_since() > since) found.insert(n);
+  }
+  return found;
+}
+
+std::string lane_nodes::explain_guard(core::node_id n) const {
+  const route& r = routes_[n];
+  const core::guard::standing& vote = table_.vote(n);
+  if (r.group != nullptr) return r.group->explain(r.vote, vote.ownership);
+  const std::string& lack = r.session->why_not_durable();
+  if (vote.why != no_vote_reason::restarted || lack.empty()) return {};
+  return "durable=1 is disregarded because " + lack;
+}
+
+}  // namespace redlock::client

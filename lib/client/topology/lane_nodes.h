@@ -1,0 +1,72 @@
+// lane_nodes: the N nodes as the operations of one lane see them. The node_pool keeps it up to
+// date.
+
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_LANE_NODES_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_LANE_NODES_H
+
+#include <string>
+#include <vector>
+
+#include "client/transport/node_session.h"
+#include "core/waiting/lead.h"
+
+namespace redlock::client {
+
+class deployment;
+
+// Thread safety: the loop thread.
+class lane_nodes {
+ public:
+  lane_nodes(const core::server_table& servers, std::vector<std::uint64_t> names)
+      : table_(servers, names.size()), routes_(names.size()), queues_{std::move(names)} {}
+
+  [[nodiscard]] std::size_t size() const noexcept { return routes_.size(); }
+  [[nodiscard]] const node_session& operator[](core::node_id n) const noexcept {
+    return *routes_[n].session;
+  }
+  [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
+  [[nodiscard]] core::node_view view() const noexcept { return queues_.view(table_); }
+  // Those that may vote on an acquire.
+  [[nodiscard]] core::node_set voters() const noexcept {
+    return table_.known().up - table_.known().guarded;
+  }
+  [[nodiscard]] std::optional<core::node_id> lead_of(std::string_view key) const noexcept {
+    return queues_.lead_of(core::hash_of(key), table_);
+  }
+  // The hash tag of the node's keys; empty outside of a cluster (V2).
+  [[nodiscard]] std::string_view tag(core::node_id n) const noexcept { return routes_[n].tag; }
+
+  // Those of view().denied that may accept the next credentials. They end no wait (D8).
+  [[nodiscard]] core::node_set denied_for_now() const noexcept;
+  // Whether the client's login and permissions have been right at some time.
+  [[nodiscard]] bool has_worked() const noexcept;
+  [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
+  // Those that are up, and have not owed a reply in silence since this time.
+  [[nodiscard]] core::node_set answering(core::time_point since) const noexcept;
+  // More about a guard than its reason says; may be empty.
+  [[nodiscard]] std::string explain_guard(core::node_id n) const;
+
+ private:
+  friend class node_pool;
+
+  struct route {
+    node_session* session = nullptr;
+    const deployment* group = nullptr;  // null for a standalone node
+    core::vote_id vote = 0;
+    std::string_view tag = {};
+  };
+
+  // Takes over the present routes of the deployments, and reviews the table.
+  core::node_table::effects review(const core::server_table::effects& e,
+                                   core::time_point now) noexcept;
+  // Returns true if waiters would see a difference.
+  bool review_queues() noexcept;
+
+  core::node_table table_;
+  std::vector<route> routes_;
+  core::queue_nodes queues_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_LANE_NODES_H

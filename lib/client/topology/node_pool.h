@@ -1,0 +1,127 @@
+// node_pool: the sessions of all servers. It routes each command by its lane and node, and keeps
+// the tables of servers and lanes up to date.
+
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_POOL_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_POOL_H
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "client/topology/deployment.h"
+#include "client/topology/lane_nodes.h"
+
+namespace redlock::client {
+
+// Thread safety: the loop thread.
+class node_pool final : private timer, private node_session::coordinator, private deployment::host {
+ public:
+  class observer {
+   public:
+    virtual void on_nodes_changed(std::span<const core::node_table::effects> by_lane,
+                                  core::time_point now) noexcept = 0;
+    virtual void on_queues_changed(core::time_point now) noexcept = 0;
+    virtual void on_wakeup(core::node_id from, const protocol::call_message& m,
+                           core::time_point now) noexcept = 0;
+
+   protected:
+    ~observer() = default;
+  };
+
+  node_pool(scheduler& loop, const settings& config, status_cache& status);
+
+  // The observer must live until stop().
+  void start(observer& o, core::time_point now) noexcept;
+  void on_closing() noexcept;
+  void stop(core::time_point now) noexcept;
+
+  // There is one lane, unless the node list has a cluster (V1). `key` includes the prefix.
+  [[nodiscard]] std::size_t lane_count() const noexcept { return lanes_.size(); }
+  [[nodiscard]] core::lane_id lane_of(std::string_view key) const noexcept {
+    return lanes_.size() == 1 ? 0 : core::lane_of(key.substr(settings_.key_prefix.size()));
+  }
+  [[nodiscard]] const lane_nodes& lane(core::lane_id l) const noexcept { return lanes_[l]; }
+
+  // These queue a command until flush(). REQUIRES: its node is up or fresh.
+  void send(core::lane_id l, sender& from, const core::command& c, core::time_point now);
+  void send_inspect(core::lane_id l, sender& from, const core::command& c, core::time_point now);
+  // Returns false if there was nothing to write.
+  bool flush(core::time_point now) noexcept;
+
+  // Whether the connected servers, but for a suspected minority (A6), have answered all commands.
+  [[nodiscard]] bool is_idle() const noexcept;
+  [[nodiscard]] bool suspects_early() const noexcept { return settings_.suspects_early(); }
+  // When all of `nodes` will be suspected, unless one answers first (A6). A node that is still
+  // connecting counts as silent since `asked`.
+  [[nodiscard]] core::time_point suspected_at(core::lane_id l, core::node_set nodes,
+                                              core::time_point asked) const noexcept;
+  // The nodes of a lane that are up, and have not owed a reply in silence for a node timeout.
+  [[nodiscard]] core::node_set answering_nodes(core::lane_id l) const noexcept {
+    return lanes_[l].answering(scheduler_.timeouts().now() - settings_.node_timeout);
+  }
+  // The channel on which this client receives wake-ups.
+  [[nodiscard]] const std::string& channel() const noexcept { return channel_; }
+
+  // The median of the servers' wall clocks, in microseconds since 1970. It is the same for the same
+  // `now`, so that locks that are taken together get the same fence.
+  [[nodiscard]] std::uint64_t median_time(core::time_point now) noexcept;
+  // The wall clock of one server, since 1970.
+  [[nodiscard]] core::nanoseconds time_on(const node_session& s,
+                                          core::time_point now) const noexcept {
+    return now.time_since_epoch() + servers_.wall_ahead(s.id(), scheduler_.wall_ahead_of(now));
+  }
+
+ private:
+  // A command for a node whose owner is still being looked for.
+  struct parked {
+    sender* from;
+    core::command command;
+    core::lane_id lane;
+    bool is_inspection;
+  };
+
+  void add_routes(std::size_t entry, const deployment* group);
+  void enqueue(const parked& p);
+  [[nodiscard]] std::vector<parked> unpark();
+  void review(const core::server_table::effects& e, core::time_point now) noexcept;
+  void on_time(core::time_point now) noexcept override;
+
+  // node_session::coordinator
+  void apply(const core::server_table::effects& e, core::time_point now) noexcept override;
+  void on_queues_changed(core::time_point now) noexcept override;
+  void publish(const node_session& s) override;
+  core::server_table::admission admit(core::server_id s, std::uint32_t tries,
+                                      core::time_point now) noexcept override;
+  const std::string& name_of(core::server_id s) const noexcept override {
+    return sessions_[s]->name();
+  }
+  void on_wakeup(std::size_t entry, const protocol::call_message& m,
+                 core::time_point now) noexcept override;
+
+  // deployment::host
+  node_session& add_session(std::size_t entry, vote_owner& owner) override;
+  void on_votes_changed(core::time_point now) noexcept override { review({}, now); }
+
+  scheduler& scheduler_;
+  const settings& settings_;
+  status_cache& status_;
+  observer* observer_ = nullptr;
+  core::server_table servers_;
+  const node_session::services services_{scheduler_, settings_, status_, servers_, *this};
+  std::vector<std::unique_ptr<deployment>> deployments_;
+  std::vector<std::unique_ptr<node_session>> sessions_;  // by server; never removed
+  std::vector<lane_nodes> lanes_;
+  core::time_point review_at_ = core::never;
+  std::vector<parked> parked_;
+  const std::string channel_;
+  bool has_waited_ = false;  // an acquire has joined a queue
+  core::server_id write_first_ = 0;
+  core::time_point queued_since_ = core::never;  // of the commands since the last flush()
+  core::time_point median_at_{};
+  std::uint64_t median_time_ = 0;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_POOL_H

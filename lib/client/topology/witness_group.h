@@ -1,0 +1,86 @@
+// witness_group: decides whom to poll for one Sentinel group or cluster, and when (V3). It feeds
+// the replies to the directory, and remembers the addresses in them.
+
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_GROUP_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_GROUP_H
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "client/topology/sentinel_search.h"
+#include "client/topology/witness_session.h"
+
+namespace redlock::client {
+
+// Thread safety: the loop thread. It must live until the loop is closed.
+class witness_group final : private timer, private witness_session::listener {
+ public:
+  class listener {
+   public:
+    // Call review() soon, but not within this call.
+    virtual void on_witnesses_changed(core::time_point now) noexcept = 0;
+    // The client has paused for so long that confirmations may end before the next replies.
+    virtual void on_paused(core::time_point now) noexcept = 0;
+
+   protected:
+    ~listener() = default;
+  };
+
+  witness_group(scheduler& loop, const settings& config, std::size_t entry, listener& l);
+
+  void start(core::time_point now) noexcept;
+  void stop() noexcept;
+  // Polls before the next regular time, since an owner may have changed.
+  void poll_soon(core::time_point now) noexcept;
+  // Brings the directory up to date, and connects to the witnesses that it has learned of.
+  void review(core::time_point now) noexcept;
+
+  // Of a cluster's votes; empty for a Sentinel group.
+  [[nodiscard]] const std::vector<core::hash_slot>& slots() const noexcept { return slots_; }
+  [[nodiscard]] const core::ownership& owner(core::vote_id v) const noexcept {
+    return directory_.owner(v);
+  }
+  // The host is empty if no address is known. Server 0 is a master that a Sentinel has no ID for.
+  [[nodiscard]] server_address address_of(std::uint64_t server) const;
+  // Whether a witness has neither replied nor failed yet.
+  [[nodiscard]] bool has_fresh() const noexcept;
+  // Why witnesses do not reply. It is a denial if the others are no majority. `why` may be empty.
+  [[nodiscard]] protocol::refusal failures() const;
+  [[nodiscard]] const sentinel_search& search() const noexcept { return search_; }
+
+ private:
+  struct known_master {
+    server_address address;
+    core::time_point named_at{};
+    core::time_point address_named_at{};
+    bool is_own_word = false;  // only the master itself has named the address
+  };
+
+  [[nodiscard]] bool has_tried(const server_address& at) const noexcept;
+  void note_address(protocol::announced_master m, std::uint64_t from, core::time_point now);
+  [[nodiscard]] std::vector<server_address> addresses_to_poll() const;
+  void on_time(core::time_point now) noexcept override;
+  bool on_report(const witness_session& from, protocol::topology_report report,
+                 core::time_point now) noexcept override;
+  void on_witness_failed(core::time_point now) noexcept override {
+    listener_.on_witnesses_changed(now);
+  }
+
+  scheduler& scheduler_;
+  const settings& settings_;
+  const std::size_t entry_;
+  listener& listener_;
+  const std::vector<core::hash_slot> slots_;
+  core::directory directory_;
+  sentinel_search search_{scheduler_.loop(), settings_, entry_, directory_};
+  std::vector<std::unique_ptr<witness_session>> sessions_;  // unused ones are kept for reuse
+  std::map<std::uint64_t, known_master> masters_;           // by ID
+  std::vector<server_address> replicas_;
+  core::time_point polled_at_{};
+  core::time_point next_poll_ = core::never;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_GROUP_H

@@ -1,0 +1,75 @@
+// The write buffer, and the loop over the replies.
+
+#include "client/transport/connection.h"
+
+#include <utility>
+
+namespace redlock::client {
+
+void connection::close() noexcept {
+  ++number_;
+  stream_->close();
+  reader_.reset();
+  out_.clear();
+  trim();
+  taken_ = 0;
+  is_blocked_ = false;
+}
+
+void connection::trim() noexcept {
+  constexpr std::size_t kept_max = std::size_t{16} * 1024;
+  if (out_.empty() && out_.capacity() > kept_max) std::string().swap(out_);
+}
+
+const char* connection::why_not_connected() const noexcept {
+  return stream_->is_in_tls_handshake()
+             ? "the server did not answer to TLS in time: is this its port for it?"
+             : "the connection was not made in time";
+}
+
+void connection::write(core::time_point now) noexcept {
+  if (is_blocked_) return;
+  const std::uint64_t number = number_;
+  const std::size_t count = stream_->write(std::string_view(out_).substr(taken_), now);
+  if (number != number_) return;
+  taken_ += count;
+  is_blocked_ = taken_ < out_.size();
+  if (is_blocked_) return;
+  out_.clear();
+  taken_ = 0;
+}
+
+void connection::on_connected(core::time_point now) noexcept {
+  reader_ = std::make_shared<protocol::reader>();
+  user_.on_connected(now);
+}
+
+void connection::on_data(std::string_view bytes, core::time_point now) noexcept {
+  constexpr std::size_t replies_per_clock_read = 16;  // about 20 µs
+  heard_at_ = now;
+  const std::shared_ptr<protocol::reader> replies = reader_;  // a reply may end the connection
+  replies->feed(bytes);
+  const std::uint64_t number = number_;
+  for (std::size_t count = 1; number == number_; ++count) {
+    const redisReply* const reply = replies->next();
+    if (!replies->error().empty()) return on_broken({replies->error()}, now);
+    if (reply == nullptr) return user_.on_event_end(now);
+    if (count % replies_per_clock_read == 0) now = time_.now();
+    user_.on_reply(*reply, now);
+  }
+}
+
+void connection::on_writable(core::time_point now) noexcept {
+  const std::uint64_t number = number_;
+  is_blocked_ = false;
+  write(now);
+  if (number == number_) user_.on_event_end(now);
+}
+
+void connection::on_broken(platform::stream_error error, core::time_point now) noexcept {
+  close();
+  user_.on_broken(
+      {std::move(error.why), error.is_misconfigured ? answer::denied : answer::unreachable}, now);
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,218 @@
+// node_session: the voting connection to one Redis master. It reports the master's health to the
+// server table.
+//
+// Every connection begins with a handshake, which ends with a check of who the server is (D1 to
+// D3). A session of a Sentinel group or a cluster has no address at first, and may get another one
+// later.
+
+#ifndef REDLOCK_LIB_CLIENT_TRANSPORT_NODE_SESSION_H
+#define REDLOCK_LIB_CLIENT_TRANSPORT_NODE_SESSION_H
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "client/transport/command_pipeline.h"
+#include "client/transport/connector.h"
+#include "client/transport/wakeup_subscriber.h"
+#include "core/safety/server_table.h"
+
+namespace redlock::client {
+
+class node_session;
+
+// What a Sentinel group or a cluster needs to learn from its sessions.
+class vote_owner {
+ public:
+  [[nodiscard]] virtual std::span<const vote_names> names() const noexcept = 0;
+  // Applies to each of its masters.
+  [[nodiscard]] virtual std::optional<node_warning> warning() const = 0;
+  // Returns true if the votes that preceded this marker count (V4, V5).
+  virtual bool on_marker(const node_session& from, core::vote_id v,
+                         const std::optional<core::marker>& read,
+                         const core::clock_sample& s) noexcept = 0;
+  // The marker could not be read or written.
+  virtual void on_marker_error(core::vote_id v, std::string_view text,
+                               core::time_point now) noexcept = 0;
+  virtual void on_redirected(core::time_point now) noexcept = 0;  // V8
+
+ protected:
+  ~vote_owner() = default;
+};
+
+// Thread safety: the loop thread.
+class node_session final : private connector::handler,
+                           private command_pipeline::handler,
+                           private wakeup_subscriber::handler {
+ public:
+  // Decides what concerns more than one server.
+  class coordinator {
+   public:
+    virtual void apply(const core::server_table::effects& e, core::time_point now) noexcept = 0;
+    virtual void on_queues_changed(core::time_point now) noexcept = 0;  // queue_state() has
+    virtual void publish(const node_session& s) = 0;                    // status() has changed
+    // Decides whether the server counts for this session, and disconnects those it displaces (D1).
+    virtual core::server_table::admission admit(core::server_id s, std::uint32_t tries,
+                                                core::time_point now) noexcept = 0;
+    [[nodiscard]] virtual const std::string& name_of(core::server_id s) const noexcept = 0;
+    virtual void on_wakeup(std::size_t entry, const protocol::call_message& m,
+                           core::time_point now) noexcept = 0;
+
+   protected:
+    ~coordinator() = default;
+  };
+
+  struct services {
+    scheduler& loop;
+    const settings& config;
+    status_cache& status;
+    core::server_table& servers;
+    coordinator& pool;
+  };
+
+  // What waiters need to know of the server.
+  struct queue_flags {
+    bool is_silent = false;     // it is late or suspected (A6)
+    bool is_forbidden = false;  // it denies the list commands
+    bool is_subscribed = false;
+    bool is_loading_scripts = false;  // in its first handshake
+  };
+
+  // `entry`: in the node list. `owner` is null for a standalone node.
+  node_session(const services& with, core::server_id id, std::size_t entry, vote_owner* owner);
+
+  void connect(core::time_point now) noexcept;  // a standalone node, once: it reconnects by itself
+  // Serves these votes at this address from now on. Another address ends the connection.
+  void serve(const server_address& at, std::vector<core::vote_id> votes,
+             core::time_point now) noexcept;
+  // Gives up its address. `why` says why no master is known for these votes, if there are any.
+  void stay_down(const protocol::refusal& why, std::vector<core::vote_id> votes,
+                 core::time_point now) noexcept;
+  // Closes the connection for good, and fails all commands.
+  void stop(core::time_point now) noexcept;
+  // From now on, keeps a second connection for the wake-ups on this channel.
+  void subscribe(const std::string& channel, core::time_point now) noexcept;
+  // An entry before it in the list turns out to be the same server.
+  void become_duplicate_of(core::server_id first, core::time_point now) noexcept;
+
+  [[nodiscard]] command_pipeline& commands() noexcept { return pipeline_; }
+  [[nodiscard]] const command_pipeline& commands() const noexcept { return pipeline_; }
+
+  [[nodiscard]] core::server_id id() const noexcept { return id_; }
+  [[nodiscard]] std::size_t entry() const noexcept { return entry_; }
+  [[nodiscard]] const server_address& address() const noexcept { return address_; }
+  [[nodiscard]] const std::vector<core::vote_id>& votes() const noexcept { return votes_; }
+  [[nodiscard]] bool is_up() const noexcept { return is_up_; }
+  // The first handshake has neither succeeded nor failed yet.
+  [[nodiscard]] bool is_fresh() const noexcept {
+    return servers_.state(id_) == core::server_state::fresh;
+  }
+  // It has voted, or has accepted a login before it began to refuse that.
+  [[nodiscard]] bool has_worked() const noexcept {
+    return has_voted_ || (connects_ > 0 && servers_.absence(id_) == answer::denied && !is_up());
+  }
+  // If it is denied: whether it may accept the next credentials (D8).
+  [[nodiscard]] bool is_denied_for_now() const noexcept { return is_denied_for_now_; }
+  [[nodiscard]] const std::string& name() const noexcept { return name_; }
+  [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
+  [[nodiscard]] const queue_flags& queue_state() const noexcept { return queues_; }
+  [[nodiscard]] core::nanoseconds round_trip() const noexcept {
+    return pipeline_.current_load().latency;
+  }
+  // For a command that it did not answer within `limit`: its round trip beside that limit.
+  [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
+  // Why `durable=1` is disregarded for this server; empty if it is not.
+  [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
+  [[nodiscard]] bool may_subscribe() const noexcept {
+    return settings_.wakeups && !subscriber_.is_denied();
+  }
+  // All but the guard, which depends on the votes.
+  [[nodiscard]] notice status() const;
+
+ private:
+  [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
+  [[nodiscard]] bool is_in_cluster() const noexcept {
+    return listed().topology == topology::cluster;
+  }
+  void move_to(const server_address& at, std::string why, std::optional<answer> absence,
+               core::time_point now) noexcept;
+  void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
+  void extend_setup(core::time_point now) noexcept;
+  [[nodiscard]] bool admit(core::time_point now) noexcept;
+  void come_up(core::time_point now) noexcept;
+  void start_subscriber(core::time_point now) noexcept;
+  [[nodiscard]] bool may_pass(const protocol::refusal& why) const noexcept;
+  void rest(std::string why, std::optional<answer> absence, core::time_point now) noexcept;
+  void disconnect(std::string why, std::optional<answer> absence, core::time_point now) noexcept;
+  [[nodiscard]] std::vector<node_warning> warnings() const;
+  void mark(bool& flag, bool is_set, core::time_point now) noexcept;
+
+  // connector::handler
+  void on_connecting() noexcept override { pool_.publish(*this); }
+  void on_connected(core::time_point now) noexcept override;
+  void on_reply(const redisReply& reply, core::time_point now) noexcept override;
+  void on_event_end() noexcept override { pipeline_.on_event_end(); }
+  void on_failed(protocol::refusal why, core::time_point now) noexcept override;
+
+  // command_pipeline::handler
+  void on_script_error(const core::command& c, const redisReply& error,
+                       core::time_point now) noexcept override;
+  void on_script_reply(const protocol::node_reply& r, core::time_point now) noexcept override;
+  bool on_clock(const std::optional<core::clock_sample>& sample,
+                core::time_point now) noexcept override;
+  bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
+                 const core::clock_sample& s) noexcept override {
+    return owner_->on_marker(*this, v, read, s);
+  }
+  void on_marker_error(core::vote_id v, const redisReply& error,
+                       core::time_point now) noexcept override;
+  void on_redirected(const redisReply& error, core::time_point now) noexcept override;
+  void on_role(const redisReply& reply, core::time_point now) noexcept override;
+  void on_memory(const redisReply& reply, core::time_point now) noexcept override;
+  void on_stats(const redisReply& reply) noexcept override;
+  void on_silence(core::time_point now) noexcept override { mark(queues_.is_silent, true, now); }
+  void on_load_changed() noexcept override { status_.publish(id_, pipeline_.current_load()); }
+  void on_pending_changed(std::size_t commands) noexcept override {
+    status_.publish_pending(id_, commands);
+  }
+  void fail(protocol::refusal why, core::time_point now) noexcept override;
+
+  // wakeup_subscriber::handler
+  void on_subscription(core::time_point now) noexcept override;
+  void on_wakeup(const protocol::call_message& m, core::time_point now) noexcept override {
+    pool_.on_wakeup(entry_, m, now);
+  }
+
+  scheduler& scheduler_;
+  const settings& settings_;
+  status_cache& status_;
+  core::server_table& servers_;
+  coordinator& pool_;
+  vote_owner* const owner_;
+  const core::server_id id_;
+  const std::size_t entry_;
+
+  server_address address_;            // as announced; empty for a standalone node
+  std::vector<core::vote_id> votes_;  // of its owner
+  std::string name_ = listed().name();
+  std::string last_error_;
+  queue_flags queues_;
+  bool is_up_ = false;
+  bool has_voted_ = false;
+  bool is_denied_for_now_ = false;
+  bool was_replica_ = false;  // since it was last up
+  std::uint64_t connects_ = 0;
+
+  connector connector_{scheduler_, settings_, *this};
+  protocol::server_info server_;
+  protocol::handshake handshake_{server_};
+  command_pipeline pipeline_;
+
+  std::string channel_;  // empty until an acquire has waited
+  wakeup_subscriber subscriber_{scheduler_, settings_, *this};
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TRANSPORT_NODE_SESSION_H

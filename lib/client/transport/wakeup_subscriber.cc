@@ -1,0 +1,165 @@
+#include "client/transport/wakeup_subscriber.h"
+
+#include <hiredis/hiredis.h>
+
+#include "protocol/errors.h"
+#include "protocol/handshake.h"
+#include "protocol/reader.h"
+#include "protocol/wire.h"
+
+namespace redlock::client {
+namespace {
+
+// A connection that has died without a sign is found out within two of these.
+constexpr core::nanoseconds ping_every = core::milliseconds{5000};
+
+}  // namespace
+
+wakeup_subscriber::wakeup_subscriber(scheduler& loop, const settings& config, handler& h)
+    : scheduler_(loop), settings_(config), handler_(h), connection_(loop.loop(), *this) {}
+
+wakeup_subscriber::~wakeup_subscriber() { scheduler_.timers().clear(*this); }
+
+void wakeup_subscriber::listen(const platform::route_request& to, const std::any& address,
+                               std::vector<std::string> channels, core::time_point now) noexcept {
+  const bool are_new = std::exchange(channels_, std::move(channels)) != channels_;
+  if (are_new && (state_ == state::greeting || state_ == state::listening)) {
+    append_subscriptions();
+    return connection_.write(now);
+  }
+  if (state_ != state::off) return;
+  target_ = to;
+  target_.needs_addresses = false;
+  address_ = address;
+  backoff_.reset();
+  connect(now);
+}
+
+void wakeup_subscriber::stop() noexcept {
+  connection_.close();
+  state_ = state::off;
+  scheduler_.timers().clear(*this);
+}
+
+void wakeup_subscriber::connect(core::time_point now) noexcept {
+  state_ = state::asking;
+  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
+  if (auto found = scheduler_.loop().resolve_now(target_)) return open(*std::move(found), now);
+  if (std::exchange(asks_, true)) return;
+  scheduler_.loop().resolve(target_, [this](platform::route found) {
+    asks_ = false;
+    if (state_ != state::asking && state_ != state::resting) return;  // a late result counts
+    const core::time_point later = scheduler_.now();
+    scheduler_.set_timeout(*this, later + settings_.connect_timeout);
+    if (!found.error.empty()) return rest(std::move(found.error), false, later);
+    open(std::move(found), later);
+  });
+}
+
+void wakeup_subscriber::open(platform::route found, core::time_point now) noexcept {
+  state_ = state::connecting;
+  who_ = std::move(found.who);
+  std::string why = connection_.open(address_, found.tls);
+  if (!why.empty()) rest(std::move(why), false, now);
+}
+
+void wakeup_subscriber::on_connected(core::time_point now) noexcept {
+  state_ = state::greeting;
+  greeted_ = 0;
+  std::string& out = connection_.out();
+  protocol::append_auth(out, who_);
+  protocol::append_command(out, {"CLIENT", "SETNAME", settings_.connection_name});
+  append_subscriptions();
+  connection_.write(now);
+}
+
+void wakeup_subscriber::append_subscriptions() {
+  lacks_channel_ = false;
+  for (const std::string& channel : channels_) {
+    protocol::append_command(connection_.out(), {is_in_cluster() ? "SSUBSCRIBE" : "SUBSCRIBE",
+                                                 "redlock-wake:" + channel});
+  }
+}
+
+// The slot has moved, or is not served for now. The next ping repeats the subscriptions.
+void wakeup_subscriber::subscribe_again_soon(core::time_point now) noexcept {
+  if (!std::exchange(lacks_channel_, true) && is_listening()) {
+    scheduler_.set_timeout(*this, now + settings_.guard.poll_every());
+  }
+}
+
+void wakeup_subscriber::on_broken(protocol::refusal why, core::time_point now) noexcept {
+  rest(std::move(why.why), false, now);
+}
+
+void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) noexcept {
+  if (reply.type == REDIS_REPLY_ARRAY) {
+    on_message(reply, now);
+    return;
+  }
+  if (is_in_cluster() && protocol::is_redirection(reply)) return subscribe_again_soon(now);
+  if (state_ != state::greeting) return;
+  const bool to_auth = greeted_ == 0;
+  const bool to_name = greeted_ == 1;  // without one, it is as good
+  ++greeted_;
+  if (reply.type != REDIS_REPLY_ERROR || to_name) return;
+  const std::string said(protocol::text_of(reply));
+  const bool has_secrets = to_auth && !who_.password.empty();
+  const bool may_be_stale = settings_.credentials && protocol::rejects_credentials(said);
+  rest(has_secrets ? protocol::explain_auth(said, protocol::password_hint(who_.password)) : said,
+       protocol::classify_error(said) == answer::denied && !may_be_stale, now);
+}
+
+void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now) noexcept {
+  if (reply.elements != 3) return;  // to a PING
+  const std::string_view kind = protocol::text_of(*reply.element[0]);
+  if ((kind == "subscribe" || kind == "ssubscribe") && state_ == state::greeting) {
+    state_ = state::listening;
+    is_denied_ = false;
+    backoff_.reset();
+    pinged_at_ = {};
+    last_error_.clear();
+    scheduler_.set_timeout(*this,
+                           now + (lacks_channel_ ? settings_.guard.poll_every() : ping_every));
+    handler_.on_subscription(now);
+  } else if (kind == "sunsubscribe") {
+    subscribe_again_soon(now);
+  } else if (kind == "message" || kind == "smessage") {
+    if (const auto m = protocol::read_call(protocol::text_of(*reply.element[2])))
+      handler_.on_wakeup(*m, now);
+  }
+}
+
+void wakeup_subscriber::rest(std::string why, bool for_good, core::time_point now) noexcept {
+  connection_.close();
+  state_ = state::resting;
+  is_denied_ = for_good;
+  last_error_ = "wake-ups: " + std::move(why);
+  const core::nanoseconds pause = backoff_.next(scheduler_.jitter());
+  scheduler_.set_timeout(*this, for_good ? core::never : now + pause);
+  handler_.on_subscription(now);
+}
+
+void wakeup_subscriber::on_time(core::time_point now) noexcept {
+  if (state_ == state::resting) {
+    connect(now);
+  } else if (state_ != state::listening) {
+    rest("the server did not answer in time", false, now);
+  } else {
+    ping(now);
+  }
+}
+
+void wakeup_subscriber::ping(core::time_point now) noexcept {
+  if (connection_.heard_at() < pinged_at_) {
+    rest("the server has stopped answering", false, now);
+    return;
+  }
+  pinged_at_ = now;
+  scheduler_.set_timeout(*this, now + ping_every);
+  if (lacks_channel_) append_subscriptions();
+  protocol::append_command(connection_.out(), {"PING"});
+  connection_.write(now);
+}
+
+}  // namespace redlock::client

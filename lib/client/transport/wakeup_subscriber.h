@@ -1,0 +1,96 @@
+// wakeup_subscriber: a second connection to one master, for wake-ups (in RESP2, a connection that
+// subscribes can do nothing else). It is opened when an acquire first waits in a queue, to the
+// address that the node has found. Wake-ups are only hints: without this connection, waiters poll.
+//
+//      listen()   credentials, certificates     connected           subscribed
+//   off ────► asking ────────────────► connecting ───────────► greeting ───────────► listening
+//    ▲          ▲                                                  │ failed, broken, silent    │
+//    │ stop()   └─────────────────────────────── pause over ── resting ◄───────────────────────┘
+//    └── also when it is refused: until the node itself connects again
+
+#ifndef REDLOCK_LIB_CLIENT_TRANSPORT_WAKEUP_SUBSCRIBER_H
+#define REDLOCK_LIB_CLIENT_TRANSPORT_WAKEUP_SUBSCRIBER_H
+
+#include <string>
+#include <vector>
+
+#include "client/scheduler.h"
+#include "client/settings.h"
+#include "client/transport/connection.h"
+#include "client/transport/reconnect_backoff.h"
+#include "protocol/replies.h"
+#include "redlock/options.h"
+
+struct redisReply;
+
+namespace redlock::client {
+
+// Lives on the loop thread, owned by its node.
+class wakeup_subscriber final : public timer, private connection::user {
+ public:
+  class handler {
+   public:
+    // is_listening() or last_error() has changed.
+    virtual void on_subscription(core::time_point now) noexcept = 0;
+    virtual void on_wakeup(const protocol::call_message& m, core::time_point now) noexcept = 0;
+
+   protected:
+    ~handler() = default;
+  };
+
+  wakeup_subscriber(scheduler& loop, const settings& config, handler& h);
+  wakeup_subscriber(const wakeup_subscriber&) = delete;
+  wakeup_subscriber& operator=(const wakeup_subscriber&) = delete;
+  ~wakeup_subscriber();
+
+  // If it is on, only adds the channels. Their names lack the prefix. A cluster node has one for
+  // each of its slots.
+  void listen(const platform::route_request& to, const std::any& address,
+              std::vector<std::string> channels, core::time_point now) noexcept;
+  void stop() noexcept;
+
+  [[nodiscard]] bool is_denied() const noexcept { return is_denied_; }
+  [[nodiscard]] bool is_listening() const noexcept { return state_ == state::listening; }
+  // Why it is not listening; empty if it is, or if nothing has gone wrong yet.
+  [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
+
+ private:
+  enum class state : std::uint8_t { off, asking, connecting, greeting, listening, resting };
+
+  void connect(core::time_point now) noexcept;
+  void on_connected(core::time_point now) noexcept override;
+  void on_reply(const redisReply& reply, core::time_point now) noexcept override;
+  void on_event_end(core::time_point /*now*/) noexcept override {}
+  void open(platform::route found, core::time_point now) noexcept;
+  void on_broken(protocol::refusal why, core::time_point now) noexcept override;
+  void on_message(const redisReply& reply, core::time_point now) noexcept;
+  void append_subscriptions();
+  void subscribe_again_soon(core::time_point now) noexcept;
+  [[nodiscard]] bool is_in_cluster() const noexcept {
+    return target_.to.topology == topology::cluster;
+  }
+  void ping(core::time_point now) noexcept;
+  void rest(std::string why, bool for_good, core::time_point now) noexcept;
+  void on_time(core::time_point now) noexcept override;
+
+  scheduler& scheduler_;
+  const settings& settings_;
+  handler& handler_;
+  state state_ = state::off;
+  platform::route_request target_;
+  std::any address_;
+  std::vector<std::string> channels_;
+  credentials who_;
+  std::string last_error_;
+  reconnect_backoff backoff_;
+  core::time_point pinged_at_{};
+  bool is_denied_ = false;      // by the last attempt to subscribe
+  bool lacks_channel_ = false;  // the server has refused or ended a subscription
+  bool asks_ = false;           // on a thread of its own
+  std::uint8_t greeted_ = 0;    // replies so far to what on_connected() sends
+  connection connection_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TRANSPORT_WAKEUP_SUBSCRIBER_H
