@@ -35,9 +35,6 @@ struct internal_limits {
 [[nodiscard]] inline std::size_t votes_of(const endpoint& e) noexcept {
   return e.topology == topology::cluster ? e.votes : 1;
 }
-[[nodiscard]] inline bool has_cluster(const std::vector<endpoint>& nodes) noexcept {
-  return std::ranges::count(nodes, topology::cluster, &endpoint::topology) > 0;
-}
 
 struct settings {
   std::vector<endpoint> nodes;

@@ -1,86 +1,87 @@
-// deployment: one Sentinel group or cluster of the node list. It points each vote at the session of
-// its owner, and has the markers read and written. core::directory and core::vote_guard decide
-// which votes count (rules V).
+// deployment: one entry of the node list. It knows which server and key each of its votes has.
+// standalone.cc, sentinel.cc and cluster.cc implement it, and no other class asks which it is.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_DEPLOYMENT_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_DEPLOYMENT_H
 
-#include <string>
-#include <vector>
+#include <memory>
 
-#include "client/topology/witness_group.h"
-#include "client/transport/node_session.h"
+#include "client/topology/vote_checker.h"
+#include "core/safety/node_table.h"
 
 namespace redlock::client {
 
+class node_session;
+
 // Thread safety: the loop thread. It must live until the loop is closed.
-class deployment final : public vote_owner, private timer, private witness_group::listener {
+class deployment {
  public:
   class host {
    public:
-    virtual node_session& add_session(std::size_t entry, vote_owner& owner) = 0;
-    virtual void on_votes_changed(core::time_point now) noexcept = 0;
+    virtual node_session& add_session(std::size_t entry) = 0;
+    virtual void on_votes_changed(core::time_point now) noexcept = 0;  // route_of() may differ
 
    protected:
     ~host() = default;
   };
-
-  struct vote {
-    core::vote_guard guard;
-    node_session* session = nullptr;  // without an address, if no owner is known
-    bool is_discovering = true;       // commands wait: at the start, and after a pause
-    bool awaits_marker = false;
-    std::string marker_error = {};  // of the latest task
+  struct services {
+    scheduler& loop;
+    const settings& config;
+    const core::server_table& servers;
+    host& pool;
+    std::size_t entry;  // in the node list
+  };
+  struct route {
+    node_session* session = nullptr;
+    core::vote_id vote = 0;
+    std::string_view tag = {};                // the hash tag of its keys (V2)
+    const core::vote_guard* guard = nullptr;  // null if the vote cannot move to another server
+    bool is_discovering = false;              // commands wait until its server is known
   };
 
-  deployment(scheduler& loop, const settings& config, const core::server_table& servers, host& h,
-             std::size_t entry);
+  virtual ~deployment() = default;
 
-  void set_first_session(node_session& s);  // before any other call but names()
-  void start(core::time_point now) noexcept;
-  void stop() noexcept;
-  void on_servers_changed(core::time_point now) noexcept { update_soon(now); }
+  // These never change. The names are indexed by vote, and empty without markers.
+  [[nodiscard]] virtual std::span<const vote_names> names() const noexcept { return {}; }
+  [[nodiscard]] bool has_markers() const noexcept { return !names().empty(); }
+  [[nodiscard]] bool has_slots() const noexcept { return has_markers() && !names()[0].tag.empty(); }
 
-  [[nodiscard]] std::span<const vote_names> names() const noexcept override { return names_; }
-  [[nodiscard]] const vote& vote_at(core::vote_id v) const noexcept { return votes_[v]; }
+  virtual void set_first_session(node_session& s) = 0;  // before all of the following
+  virtual void start(core::time_point now) noexcept = 0;
+  virtual void stop() noexcept {}
+
+  // `index` counts this entry's nodes in the lane.
+  [[nodiscard]] virtual route route_of(core::lane_id lane, std::size_t index) const noexcept = 0;
+  // The ID by which witnesses name this server; 0 without witnesses.
+  [[nodiscard]] virtual std::uint64_t id_of(const protocol::identity& server) const noexcept = 0;
   // More about a guard than its reason says; may be empty.
-  [[nodiscard]] std::string explain(core::vote_id v, owner_guard why) const;
+  [[nodiscard]] virtual std::string explain(core::vote_id v,
+                                            const core::guard::standing& standing) const = 0;
+  // Applies to each of its masters.
+  [[nodiscard]] virtual std::optional<node_warning> warning() const { return {}; }
 
- private:
-  void update_soon(core::time_point now) noexcept;
-  void on_time(core::time_point now) noexcept override;
-  void assign_sessions(core::time_point now) noexcept;
-  void start_task(core::vote_id v, core::time_point now) noexcept;
-  [[nodiscard]] bool is_discovered(const vote& v, core::time_point now) const noexcept;
-  [[nodiscard]] protocol::refusal why_no_address(core::vote_id v) const;
-  [[nodiscard]] core::server_identity server_of(const vote& v) const noexcept {
-    return servers_.identity(v.session->id());
+  virtual void on_servers_changed(core::time_point /*now*/) noexcept {}
+  virtual void on_redirected(core::time_point /*now*/) noexcept {}  // V8
+  // Returns true if the votes that preceded this marker count (V4, V5).
+  virtual bool on_marker(const node_session& /*from*/, core::vote_id /*v*/,
+                         const std::optional<core::marker>& /*read*/,
+                         const core::clock_sample& /*s*/) noexcept {
+    return false;
   }
-
-  void on_witnesses_changed(core::time_point now) noexcept override { update_soon(now); }
-  void on_paused(core::time_point now) noexcept override;
-
-  // vote_owner
-  [[nodiscard]] std::optional<node_warning> warning() const override {
-    return witnesses_.search().warning();
-  }
-  bool on_marker(const node_session& from, core::vote_id v, const std::optional<core::marker>& read,
-                 const core::clock_sample& s) noexcept override;
-  void on_marker_error(core::vote_id v, std::string_view text,
-                       core::time_point now) noexcept override;
-  void on_redirected(core::time_point now) noexcept override { witnesses_.poll_soon(now); }
-
-  scheduler& scheduler_;
-  const settings& settings_;
-  const core::server_table& servers_;
-  host& host_;
-  const std::size_t entry_;
-  witness_group witnesses_{scheduler_, settings_, entry_, *this};
-  std::vector<vote_names> names_;
-  std::vector<vote> votes_;
-  std::vector<node_session*> sessions_;  // unused ones are kept for reuse
-  bool is_running_ = false;
+  // The marker could not be read or written.
+  virtual void on_marker_error(core::vote_id /*v*/, std::string_view /*text*/,
+                               core::time_point /*now*/) noexcept {}
 };
+
+std::unique_ptr<deployment> make_standalone();
+std::unique_ptr<deployment> make_sentinel(const deployment::services& with);
+std::unique_ptr<deployment> make_cluster(const deployment::services& with);
+
+inline std::unique_ptr<deployment> make_deployment(const deployment::services& with) {
+  const topology kind = with.config.nodes[with.entry].topology;
+  if (kind == topology::standalone) return make_standalone();
+  return kind == topology::sentinel ? make_sentinel(with) : make_cluster(with);
+}
 
 }  // namespace redlock::client
 

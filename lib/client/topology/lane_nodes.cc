@@ -2,18 +2,15 @@
 
 #include <algorithm>
 
-#include "client/topology/deployment.h"
-
 namespace redlock::client {
 
-core::node_table::effects lane_nodes::review(const core::server_table::effects& e,
+core::node_table::effects lane_nodes::review(core::lane_id lane,
+                                             const core::server_table::effects& e,
                                              core::time_point now) noexcept {
   for (core::node_id n = 0; n < routes_.size(); ++n) {
     route& r = routes_[n];
-    if (r.group == nullptr) continue;
-    const deployment::vote& v = r.group->vote_at(r.vote);
-    r.session = v.session;
-    table_.set_route(n, {v.session->id(), &v.guard, v.is_discovering});
+    r = {r.entry->route_of(lane, r.index), r.entry, r.index};
+    table_.set_route(n, {r.session->id(), r.guard, r.is_discovering});
   }
   const core::node_table::effects result = table_.review(e, now);
   review_queues();
@@ -29,7 +26,7 @@ bool lane_nodes::review_queues() noexcept {
     if (flags.is_forbidden) queues_.forbidden.insert(n);
     if (flags.is_subscribed) queues_.subscribed.insert(n);
     // Finding an owner takes a connection of its own, before the handshake can begin.
-    const bool is_discovering = routes_[n].group != nullptr && before.fresh.contains(n);
+    const bool is_discovering = routes_[n].guard != nullptr && before.fresh.contains(n);
     if (flags.is_loading_scripts || is_discovering) queues_.loading_scripts.insert(n);
   }
   const core::node_view after = view();
@@ -65,12 +62,7 @@ core::node_set lane_nodes::answering(core::time_point since) const noexcept {
 }
 
 std::string lane_nodes::explain_guard(core::node_id n) const {
-  const route& r = routes_[n];
-  const core::guard::standing& vote = table_.vote(n);
-  if (r.group != nullptr) return r.group->explain(r.vote, vote.ownership);
-  const std::string& lack = r.session->why_not_durable();
-  if (vote.why != no_vote_reason::restarted || lack.empty()) return {};
-  return "durable=1 is disregarded because " + lack;
+  return routes_[n].entry->explain(routes_[n].vote, table_.vote(n));
 }
 
 }  // namespace redlock::client

@@ -7,12 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "client/transport/node_session.h"
+#include "client/topology/node_session.h"
 #include "core/waiting/lead.h"
 
 namespace redlock::client {
-
-class deployment;
 
 // Thread safety: the loop thread.
 class lane_nodes {
@@ -49,15 +47,13 @@ class lane_nodes {
  private:
   friend class node_pool;
 
-  struct route {
-    node_session* session = nullptr;
-    const deployment* group = nullptr;  // null for a standalone node
-    core::vote_id vote = 0;
-    std::string_view tag = {};
+  struct route : deployment::route {
+    const deployment* entry = nullptr;
+    std::size_t index = 0;  // among the nodes of that entry
   };
 
   // Takes over the present routes of the deployments, and reviews the table.
-  core::node_table::effects review(const core::server_table::effects& e,
+  core::node_table::effects review(core::lane_id lane, const core::server_table::effects& e,
                                    core::time_point now) noexcept;
   // Returns true if waiters would see a difference.
   bool review_queues() noexcept;

@@ -13,51 +13,36 @@ node_pool::node_pool(scheduler& loop, const settings& config, status_cache& stat
       servers_(config.nodes.size(), config.guard),
       channel_(protocol::hexadecimal(loop.draw_base())) {
   std::vector<std::uint64_t> names;
-  for (const endpoint& e : config.nodes) {
-    names.insert(names.end(), votes_of(e), core::hash_of(e.name()));
-  }
-  lanes_.assign(has_cluster(config.nodes) ? core::lane_count : 1, lane_nodes(servers_, names));
+  std::vector<lane_nodes::route> routes;
   for (core::server_id entry = 0; entry < config.nodes.size(); ++entry) {
-    deployment* group = nullptr;
-    if (config.nodes[entry].topology != topology::standalone) {
-      deployment::host& self = *this;
-      deployments_.push_back(std::make_unique<deployment>(loop, config, servers_, self, entry));
-      group = deployments_.back().get();
+    deployment& added =
+        *deployments_.emplace_back(make_deployment({loop, config, servers_, *this, entry}));
+    sessions_.push_back(std::make_unique<node_session>(services_, entry, entry, added));
+    added.set_first_session(*sessions_.back());
+    for (std::size_t i = 0; i < votes_of(config.nodes[entry]); ++i) {
+      names.push_back(core::hash_of(config.nodes[entry].name()));
+      routes.push_back({{}, &added, i});
     }
-    sessions_.push_back(std::make_unique<node_session>(services_, entry, entry, group));
-    if (group != nullptr) group->set_first_session(*sessions_.back());
-    add_routes(entry, group);
   }
-  for (lane_nodes& l : lanes_) l.review({}, {});
+  const bool has_slots = std::ranges::any_of(deployments_, &deployment::has_slots);
+  lanes_.assign(has_slots ? core::lane_count : 1, lane_nodes(servers_, names));
+  for (core::lane_id l = 0; l < lanes_.size(); ++l) {
+    lanes_[l].routes_ = routes;
+    lanes_[l].review(l, {}, {});
+  }
   for (const auto& s : sessions_) publish(*s);
 }
 
-// A cluster with several votes is the only entry, so an entry's first node has its own number.
-void node_pool::add_routes(std::size_t entry, const deployment* group) {
-  const endpoint& e = settings_.nodes[entry];
-  for (std::size_t l = 0; l < lanes_.size(); ++l) {
-    for (std::size_t i = 0; i < votes_of(e); ++i) {
-      const auto v =
-          static_cast<core::vote_id>(e.topology == topology::cluster ? l * e.votes + i : 0);
-      lanes_[l].routes_[entry + i] = {sessions_[entry].get(), group, v,
-                                      group != nullptr ? group->names()[v].tag : ""};
-    }
-  }
-}
-
-node_session& node_pool::add_session(std::size_t entry, vote_owner& owner) {
+node_session& node_pool::add_session(std::size_t entry) {
   status_.add_node();
   sessions_.push_back(
-      std::make_unique<node_session>(services_, servers_.add(entry), entry, &owner));
+      std::make_unique<node_session>(services_, servers_.add(entry), entry, *deployments_[entry]));
   if (has_waited_ && settings_.wakeups) sessions_.back()->subscribe(channel_, scheduler_.now());
   return *sessions_.back();
 }
 
 void node_pool::start(observer& o, core::time_point now) noexcept {
   observer_ = &o;
-  for (const auto& s : sessions_) {
-    if (settings_.nodes[s->entry()].topology == topology::standalone) s->connect(now);
-  }
   for (const auto& group : deployments_) group->start(now);
 }
 
@@ -92,11 +77,10 @@ inline void node_pool::enqueue(const parked& p) {
   const lane_nodes::route& to = nodes.routes_[p.command.node];
   if (!nodes.table().known().up.contains(p.command.node)) {
     core::check(nodes.table().known().fresh.contains(p.command.node));
-    if (to.group != nullptr) return parked_.push_back(p);
+    if (to.guard != nullptr) return parked_.push_back(p);
   }
-  command_pipeline& pipeline = to.session->commands();
-  p.is_inspection ? pipeline.enqueue_inspect(*p.from, p.command, to.vote)
-                  : pipeline.enqueue(*p.from, p.command, to.vote);
+  p.is_inspection ? to.session->inspect(*p.from, p.command, to.vote)
+                  : to.session->send(*p.from, p.command, to.vote);
 }
 
 // Queues the commands whose node has been found, and returns those that cannot be sent.
@@ -136,7 +120,7 @@ void node_pool::on_time(core::time_point now) noexcept {
 }
 
 void node_pool::apply(const core::server_table::effects& e, core::time_point now) noexcept {
-  for (const core::server_id s : e.to_sample) sessions_[s]->commands().enqueue_health_check();
+  for (const core::server_id s : e.to_sample) sessions_[s]->check_health();
   if (!e.has_changed) {
     return scheduler_.timers().set(*this, std::min(servers_.next_timer(), review_at_));
   }
@@ -151,7 +135,7 @@ void node_pool::review(const core::server_table::effects& e, core::time_point no
   bool has_changed = e.has_changed;
   std::size_t voters = nodes_max;
   for (lane_nodes& l : lanes_) {
-    by_lane.push_back(l.review(e, now));
+    by_lane.push_back(l.review(static_cast<core::lane_id>(by_lane.size()), e, now));
     has_changed = has_changed || by_lane.back().has_changed;
     review_at_ = std::min(review_at_, l.table().next_timer());
     voters = std::min(voters, l.voters().size());
@@ -197,8 +181,8 @@ void node_pool::publish(const node_session& s) {
   status_.publish(s.id(), std::move(n));
 }
 
-core::server_table::admission node_pool::admit(core::server_id s, std::uint32_t tries,
-                                               core::time_point now) noexcept {
+core::server_table::admission node_pool::register_server(core::server_id s, std::uint32_t tries,
+                                                         core::time_point now) noexcept {
   core::server_list busy;
   for (const auto& one : sessions_) {
     if (one->commands().is_busy()) busy.push_back(one->id());
@@ -208,12 +192,13 @@ core::server_table::admission node_pool::admit(core::server_id s, std::uint32_t 
   return a;
 }
 
-// In a cluster, the tag in the key tells which of the lane's nodes has sent it.
+// The hash tag in the key tells which of the lane's nodes has sent it. An entry with several votes
+// is the only one, so an entry's first node has the entry's number.
 void node_pool::on_wakeup(std::size_t entry, const protocol::call_message& m,
                           core::time_point now) noexcept {
   const endpoint& from = settings_.nodes[entry];
   const auto first = static_cast<core::node_id>(entry);
-  if (from.topology != topology::cluster) return observer_->on_wakeup(first, m, now);
+  if (!deployments_[entry]->has_slots()) return observer_->on_wakeup(first, m, now);
   const std::string& prefix = settings_.key_prefix;
   const std::size_t tag_end = m.key.find('}');
   if (!m.key.starts_with(prefix) || tag_end == m.key.npos) return;

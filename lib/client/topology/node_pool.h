@@ -81,7 +81,6 @@ class node_pool final : private timer, private node_session::coordinator, privat
     bool is_inspection;
   };
 
-  void add_routes(std::size_t entry, const deployment* group);
   void enqueue(const parked& p);
   [[nodiscard]] std::vector<parked> unpark();
   void review(const core::server_table::effects& e, core::time_point now) noexcept;
@@ -91,8 +90,8 @@ class node_pool final : private timer, private node_session::coordinator, privat
   void apply(const core::server_table::effects& e, core::time_point now) noexcept override;
   void on_queues_changed(core::time_point now) noexcept override;
   void publish(const node_session& s) override;
-  core::server_table::admission admit(core::server_id s, std::uint32_t tries,
-                                      core::time_point now) noexcept override;
+  core::server_table::admission register_server(core::server_id s, std::uint32_t tries,
+                                                core::time_point now) noexcept override;
   const std::string& name_of(core::server_id s) const noexcept override {
     return sessions_[s]->name();
   }
@@ -100,7 +99,7 @@ class node_pool final : private timer, private node_session::coordinator, privat
                  core::time_point now) noexcept override;
 
   // deployment::host
-  node_session& add_session(std::size_t entry, vote_owner& owner) override;
+  node_session& add_session(std::size_t entry) override;
   void on_votes_changed(core::time_point now) noexcept override { review({}, now); }
 
   scheduler& scheduler_;
@@ -109,8 +108,8 @@ class node_pool final : private timer, private node_session::coordinator, privat
   observer* observer_ = nullptr;
   core::server_table servers_;
   const node_session::services services_{scheduler_, settings_, status_, servers_, *this};
-  std::vector<std::unique_ptr<deployment>> deployments_;
-  std::vector<std::unique_ptr<node_session>> sessions_;  // by server; never removed
+  std::vector<std::unique_ptr<deployment>> deployments_;  // by entry
+  std::vector<std::unique_ptr<node_session>> sessions_;   // by server; never removed
   std::vector<lane_nodes> lanes_;
   core::time_point review_at_ = core::never;
   std::vector<parked> parked_;

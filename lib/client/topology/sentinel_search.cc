@@ -4,23 +4,23 @@
 
 namespace redlock::client {
 
-sentinel_search::sender sentinel_search::on_report(const witness_session& from,
-                                                   const protocol::topology_report& report) {
-  if (!protocol::lists_few_sentinels(entry_)) return sender::member;
+membership sentinel_search::on_report(const witness_session& from,
+                                      const protocol::topology_report& report) {
+  if (!protocol::lists_few_sentinels(entry_)) return membership::member;
   const core::witness_reply& reply = report.reply;
   if (!reply.is_listed) {
-    if (roster_.is_listed(reply.from)) return sender::duplicate;
+    if (roster_.is_listed(reply.from)) return membership::duplicate;
     if (is_probing()) directory_.raise_group_size(reply.group_size);
-    return roster_.is_peer(reply.from) ? sender::member : sender::outsider;
+    return roster_.is_peer(reply.from) ? membership::member : membership::outsider;
   }
   reported_[from.address() == server_address{entry_.host, entry_.port} ? 0 : 1] = report.sentinels;
-  if (!report.peers) return sender::member;
+  if (!report.peers) return membership::member;
   if (!roster_.has_heard_from(from.address())) {
     roster_.on_hosts(from.address(), from.hosts());
     is_probing_ = true;
   }
   roster_.on_peers(from.address(), reply.from, *report.peers, directory_.group_size());
-  return sender::member;
+  return membership::member;
 }
 
 void sentinel_search::refresh_names(core::time_point now) {

@@ -14,18 +14,14 @@
 
 namespace redlock::client {
 
-// It does nothing until it gets a Sentinel's report.
 // Thread safety: the loop thread. It must live until the loop is closed.
 class sentinel_search {
  public:
-  enum class sender : std::uint8_t { member, duplicate, outsider };
-
   sentinel_search(platform::event_loop& loop, const settings& config, std::size_t entry,
                   core::directory& owners) noexcept
       : loop_(loop), settings_(config), entry_(config.nodes[entry]), directory_(owners) {}
 
-  // Only a member's reply may be passed to the directory.
-  sender on_report(const witness_session& from, const protocol::topology_report& report);
+  membership on_report(const witness_session& from, const protocol::topology_report& report);
   // Resolves the listed names again, at most once in a witness window.
   void refresh_names(core::time_point now);
 

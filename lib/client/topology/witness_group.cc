@@ -8,22 +8,7 @@ namespace {
 
 constexpr std::size_t failures_named_max = 3;
 
-std::vector<core::hash_slot> slots_of(const endpoint& e) {
-  if (e.topology != topology::cluster) return {};
-  return core::voting_slots(e.votes);
-}
-
 }  // namespace
-
-witness_group::witness_group(scheduler& loop, const settings& config, std::size_t entry,
-                             listener& l)
-    : scheduler_(loop),
-      settings_(config),
-      entry_(entry),
-      listener_(l),
-      slots_(slots_of(config.nodes[entry])),
-      directory_(std::max<std::size_t>(slots_.size(), 1), config.guard.witness_window,
-                 !slots_.empty()) {}
 
 void witness_group::start(core::time_point now) noexcept {
   on_time(now);
@@ -47,7 +32,8 @@ void witness_group::on_time(core::time_point now) noexcept {
   for (const auto& s : sessions_) s->poll(now);
   const bool has_failure =
       std::ranges::any_of(sessions_, [](const auto& s) { return s->failure().has_value(); });
-  if (has_failure || directory_.replies() < directory_.group_size()) search_.refresh_names(now);
+  if (has_failure || directory_.replies() < directory_.group_size())
+    listener_.on_replies_missing(now);
 }
 
 // At most four times as often as usual, so that many clients do not add to the trouble.
@@ -59,9 +45,9 @@ void witness_group::poll_soon(core::time_point now) noexcept {
 
 bool witness_group::on_report(const witness_session& from, protocol::topology_report report,
                               core::time_point now) noexcept {
-  using enum sentinel_search::sender;
+  using enum membership;
   const std::uint64_t id = report.reply.from;
-  const sentinel_search::sender who = search_.on_report(from, report);
+  const membership who = listener_.on_report(from, report);
   if (who == member && directory_.on_reply(std::move(report.reply))) {
     for (protocol::announced_master& m : report.masters) note_address(std::move(m), id, now);
     if (!report.replicas.empty()) replicas_ = std::move(report.replicas);
@@ -97,8 +83,8 @@ bool witness_group::has_tried(const server_address& at) const noexcept {
 
 void witness_group::review(core::time_point now) noexcept {
   const auto was_tried = [this](const server_address& at) { return has_tried(at); };
-  if (!search_.is_probing() || std::ranges::all_of(search_.addresses(), was_tried)) {
-    search_.end_probe();
+  if (!listener_.is_probing() || std::ranges::all_of(listener_.unlisted_witnesses(), was_tried)) {
+    listener_.end_probe();
     directory_.review(now);
   }
   std::vector<server_address> wanted = addresses_to_poll();
@@ -109,16 +95,14 @@ void witness_group::review(core::time_point now) noexcept {
     auto unused =
         std::ranges::find_if(sessions_, [](const auto& s) { return s->address().host.empty(); });
     if (unused == sessions_.end()) {
-      witness_session::listener& self = *this;
-      unused = sessions_.insert(
-          unused, std::make_unique<witness_session>(scheduler_, settings_, entry_, slots_, self));
+      unused =
+          sessions_.insert(unused, listener_.make_witness({scheduler_, settings_, entry_, *this}));
     }
     (*unused)->start(at, now);
   }
 }
 
-// The listed addresses are always polled, so that seeds of different clusters are noticed. The
-// replicas can name new masters when all known ones are gone.
+// The listed addresses are always polled, so that seeds of different clusters are noticed.
 std::vector<server_address> witness_group::addresses_to_poll() const {
   const endpoint& listed = settings_.nodes[entry_];
   std::vector<server_address> all;
@@ -127,10 +111,14 @@ std::vector<server_address> witness_group::addresses_to_poll() const {
   };
   add({listed.host, listed.port});
   std::ranges::for_each(listed.more_addresses, add);
-  std::ranges::for_each(search_.addresses(), add);
-  if (listed.topology == topology::sentinel) return all;
-  for (const auto& [id, master] : masters_) add(master.address);
-  if (!directory_.has_replies()) std::ranges::for_each(replicas_, add);
+  std::ranges::for_each(listener_.unlisted_witnesses(), add);
+  return all;
+}
+
+std::vector<server_address> witness_group::announced_servers() const {
+  std::vector<server_address> all;
+  for (const auto& [id, master] : masters_) all.push_back(master.address);
+  if (!directory_.has_replies()) all.insert(all.end(), replicas_.begin(), replicas_.end());
   return all;
 }
 
@@ -140,7 +128,7 @@ server_address witness_group::address_of(std::uint64_t server) const {
 }
 
 bool witness_group::has_fresh() const noexcept {
-  return search_.is_probing() ||
+  return listener_.is_probing() ||
          std::ranges::any_of(sessions_, [](const auto& s) { return s->is_fresh(); });
 }
 

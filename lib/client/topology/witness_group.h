@@ -8,7 +8,6 @@
 #include <memory>
 #include <vector>
 
-#include "client/topology/sentinel_search.h"
 #include "client/topology/witness_session.h"
 
 namespace redlock::client {
@@ -23,11 +22,29 @@ class witness_group final : private timer, private witness_session::listener {
     // The client has paused for so long that confirmations may end before the next replies.
     virtual void on_paused(core::time_point now) noexcept = 0;
 
+    virtual std::unique_ptr<witness_session> make_witness(
+        const witness_session::services& with) = 0;
+    [[nodiscard]] virtual std::vector<server_address> unlisted_witnesses() const = 0;
+    virtual membership on_report(const witness_session& /*from*/,
+                                 const protocol::topology_report& /*report*/) {
+      return membership::member;
+    }
+    virtual void on_replies_missing(core::time_point /*now*/) {}
+    // During a probe, no term is confirmed. It ends once all unlisted witnesses were tried (V10).
+    [[nodiscard]] virtual bool is_probing() const noexcept { return false; }
+    virtual void end_probe() noexcept {}
+
    protected:
     ~listener() = default;
   };
 
-  witness_group(scheduler& loop, const settings& config, std::size_t entry, listener& l);
+  witness_group(scheduler& loop, const settings& config, std::size_t entry, listener& l,
+                core::directory owners)
+      : scheduler_(loop),
+        settings_(config),
+        entry_(entry),
+        listener_(l),
+        directory_(std::move(owners)) {}
 
   void start(core::time_point now) noexcept;
   void stop() noexcept;
@@ -36,8 +53,7 @@ class witness_group final : private timer, private witness_session::listener {
   // Brings the directory up to date, and connects to the witnesses that it has learned of.
   void review(core::time_point now) noexcept;
 
-  // Of a cluster's votes; empty for a Sentinel group.
-  [[nodiscard]] const std::vector<core::hash_slot>& slots() const noexcept { return slots_; }
+  [[nodiscard]] core::directory& directory() noexcept { return directory_; }
   [[nodiscard]] const core::ownership& owner(core::vote_id v) const noexcept {
     return directory_.owner(v);
   }
@@ -47,7 +63,8 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] bool has_fresh() const noexcept;
   // Why witnesses do not reply. It is a denial if the others are no majority. `why` may be empty.
   [[nodiscard]] protocol::refusal failures() const;
-  [[nodiscard]] const sentinel_search& search() const noexcept { return search_; }
+  // The masters. If no witness replies, also some replicas, which can name new masters.
+  [[nodiscard]] std::vector<server_address> announced_servers() const;
 
  private:
   struct known_master {
@@ -71,9 +88,7 @@ class witness_group final : private timer, private witness_session::listener {
   const settings& settings_;
   const std::size_t entry_;
   listener& listener_;
-  const std::vector<core::hash_slot> slots_;
   core::directory directory_;
-  sentinel_search search_{scheduler_.loop(), settings_, entry_, directory_};
   std::vector<std::unique_ptr<witness_session>> sessions_;  // unused ones are kept for reuse
   std::map<std::uint64_t, known_master> masters_;           // by ID
   std::vector<server_address> replicas_;

@@ -2,10 +2,8 @@
 
 #include <hiredis/hiredis.h>
 
-#include "core/safety/hash.h"
 #include "protocol/errors.h"
 #include "protocol/handshake.h"
-#include "protocol/sentinel_roster.h"
 #include "protocol/wire.h"
 
 namespace redlock::client {
@@ -28,22 +26,13 @@ void witness_session::on_connected(core::time_point now) noexcept {
   std::string& out = connector_.link().out();
   protocol::append_auth(out, connector_.login());
   protocol::append_command(out, {"CLIENT", "SETNAME", settings_.connection_name});
-  // Unlike its run ID, this ID survives a restart, so a Sentinel with two addresses counts once.
-  if (is_sentinel()) protocol::append_command(out, {"SENTINEL", "MYID"});
-  asks_for_peers_ = settings_.guard.restarts && protocol::may_hide_sentinels(listed()) &&
-                    protocol::is_listed(address_, listed());
-  if (asks_for_peers_) connector_.link().allow_rows();
-  append_poll(now);
-  expects_ = step::login;
-  connector_.link().write(now);
+  send_poll(step::login, now);
 }
 
 void witness_session::poll(core::time_point now) noexcept {
   if (expects_ != step::idle) return;
-  append_poll(now);
-  expects_ = first_step_of_poll();
   connector_.set_deadline(now + settings_.hung_timeout);
-  connector_.link().write(now);
+  send_poll(step::poll, now);
 }
 
 void witness_session::refresh(core::time_point now) noexcept {
@@ -52,14 +41,11 @@ void witness_session::refresh(core::time_point now) noexcept {
   refreshed_at_ = now;
 }
 
-void witness_session::append_poll(core::time_point now) {
-  std::string& out = connector_.link().out();
-  peers_.reset();
-  if (asks_for_peers_)
-    protocol::append_command(out, {"SENTINEL", "SENTINELS", listed().master_name});
-  is_sentinel() ? protocol::append_command(out, {"SENTINEL", "MASTER", listed().master_name})
-                : protocol::append_command(out, {"CLUSTER", "NODES"});
+void witness_session::send_poll(step first_reply, core::time_point now) noexcept {
+  append_poll(connector_.link(), first_reply == step::login);
   polled_at_ = now;
+  expects_ = first_reply;
+  connector_.link().write(now);
 }
 
 void witness_session::on_reply(const redisReply& reply, core::time_point now) noexcept {
@@ -70,17 +56,10 @@ void witness_session::on_reply(const redisReply& reply, core::time_point now) no
     case step::login:
       return on_login(reply, now);
     case step::name:  // the connection is as good without one
-      expects_ = is_sentinel() ? step::id : step::report;
+      expects_ = step::poll;
       return;
-    case step::id:
-      if (reply.type != REDIS_REPLY_STRING) return on_failed(explain(reply), now);
-      sentinel_id_ = core::hash_of(protocol::text_of(reply));
-      expects_ = first_step_of_poll();
-      return;
-    case step::peers:
-      return on_peers(reply, now);
-    case step::report:
-      return on_report(reply, now);
+    case step::poll:
+      return on_poll_reply(reply, now);
   }
 }
 
@@ -90,57 +69,27 @@ void witness_session::on_login(const redisReply& reply, core::time_point now) no
       protocol::read_auth(reply, !password.empty(), protocol::password_hint(password));
   expects_ = step::name;
   if (!why) return;
-  if (is_sentinel() && why->absence == answer::denied) {
-    why->why += "; Sentinels take the parameters sentinel_username and sentinel_password";
-    why->is_about_credentials = false;  // no callback or file can change them
-  }
+  if (why->absence == answer::denied) explain_denied_login(*why);
   on_failed(*std::move(why), now);
 }
 
-// Only a lasting refusal exempts the group from V10. Asking again would fill the ACL log.
-void witness_session::on_peers(const redisReply& reply, core::time_point now) noexcept {
-  if (reply.type == REDIS_REPLY_ARRAY) {
-    peers_ = protocol::read_sentinel_peers(reply);
-  } else if (protocol::is_denied(reply) ||
-             protocol::text_of(reply).find("subcommand") != std::string_view::npos) {
-    asks_for_peers_ = false;
-  } else {
-    return on_failed(explain(reply), now);
-  }
-  expects_ = step::report;
-}
-
-void witness_session::on_report(const redisReply& reply, core::time_point now) noexcept {
-  std::optional<protocol::topology_report> report;
-  if (is_sentinel()) {
-    report = protocol::read_sentinel_master(reply);
-  } else if (reply.type == REDIS_REPLY_STRING) {
-    report = protocol::read_cluster_nodes(protocol::text_of(reply), slots_, address_);
-  }
-  if (!report) return on_failed(explain(reply), now);
-  report->reply.sent = polled_at_;
-  report->reply.is_listed = protocol::is_listed(address_, listed());
-  if (is_sentinel()) {
-    report->peers = std::move(peers_);
-    report->set_sentinel(sentinel_id_, address_, listed());
-  }
+void witness_session::on_report(protocol::topology_report report, core::time_point now) noexcept {
+  report.reply.sent = polled_at_;
+  report.reply.is_listed = protocol::is_listed(address_, listed());
   expects_ = step::idle;
   is_fresh_ = polled_at_ < refreshed_at_;
   failure_.reset();
   connector_.set_deadline(core::never);
   connector_.backoff().reset();
-  if (!listener_.on_report(*this, *std::move(report), now)) {
+  if (!listener_.on_report(*this, std::move(report), now)) {
     failure_ = protocol::refusal{"Sentinel " + address_.name() +
                                  ": its ID is unknown to the listed Sentinels"};
   }
   if (is_fresh_) poll(now);
 }
 
-protocol::refusal witness_session::explain(const redisReply& error) const {
-  const std::string command = !is_sentinel()            ? "CLUSTER NODES"
-                              : expects_ == step::id    ? "SENTINEL MYID"
-                              : expects_ == step::peers ? "SENTINEL SENTINELS"
-                                                        : "SENTINEL MASTER";
+protocol::refusal witness_session::explain(const std::string& command,
+                                           const redisReply& error) const {
   if (error.type != REDIS_REPLY_ERROR) return {"its reply to " + command + " is malformed"};
   const auto says = [text = protocol::text_of(error)](std::string_view part) {
     return text.find(part) != text.npos;
@@ -152,8 +101,7 @@ protocol::refusal witness_session::explain(const redisReply& error) const {
     return {"it is too old for " + command + ": Sentinels need Redis 6.2 or later", answer::denied};
   }
   if (says("unknown command") || says("cluster support disabled")) {
-    const std::string kind = is_sentinel() ? "a Sentinel" : "a cluster node";
-    return {"it is not " + kind + ", or hides " + command + ": for a single master, write " +
+    return {"it is not a " + kind_ + ", or hides " + command + ": for a single master, write " +
                 (listed().tls ? "rediss://" : "redis://") + address_.name(),
             answer::denied};
   }
@@ -164,7 +112,7 @@ void witness_session::on_failed(protocol::refusal why, core::time_point now) noe
   connector_.rest(now);
   expects_ = step::none;
   is_fresh_ = false;
-  why.why = (is_sentinel() ? "Sentinel " : "cluster node ") + address_.name() + ": " + why.why;
+  why.why = kind_ + ' ' + address_.name() + ": " + why.why;
   failure_ = std::move(why);
   listener_.on_witness_failed(now);
 }

@@ -5,15 +5,17 @@
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_SESSION_H
 
 #include <optional>
-#include <span>
 
 #include "client/transport/connector.h"
 #include "protocol/witnesses.h"
 
 namespace redlock::client {
 
+// Only the reply of a member reaches the directory (V10).
+enum class membership : std::uint8_t { member, duplicate, outsider };
+
 // Thread safety: the loop thread. It must live until the loop is closed.
-class witness_session final : private connector::handler {
+class witness_session : private connector::handler {
  public:
   class listener {
    public:
@@ -26,14 +28,14 @@ class witness_session final : private connector::handler {
     ~listener() = default;
   };
 
-  // `slots`: those of a cluster's votes. They must outlive the session.
-  witness_session(scheduler& loop, const settings& config, std::size_t entry,
-                  std::span<const core::hash_slot> slots, listener& l)
-      : settings_(config),
-        entry_(entry),
-        slots_(slots),
-        listener_(l),
-        connector_(loop, config, *this) {}
+  struct services {
+    scheduler& loop;
+    const settings& config;
+    std::size_t entry;
+    listener& group;
+  };
+
+  virtual ~witness_session() = default;
 
   // It connects, polls once, and reconnects by itself. REQUIRES: it is unused.
   void start(const server_address& at, core::time_point now) noexcept;
@@ -57,22 +59,35 @@ class witness_session final : private connector::handler {
     return failure_;
   }
 
- private:
-  // The next reply.
-  enum class step : std::uint8_t { none, login, name, id, peers, report, idle };
+ protected:
+  // `kind` names such a server in messages.
+  witness_session(const services& with, std::string kind)
+      : settings_(with.config),
+        entry_(with.entry),
+        kind_(std::move(kind)),
+        listener_(with.group),
+        connector_(with.loop, with.config, *this) {}
 
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
-  [[nodiscard]] bool is_sentinel() const noexcept {
-    return listed().topology == topology::sentinel;
+  // One of these two ends each poll.
+  void on_report(protocol::topology_report report, core::time_point now) noexcept;
+  void on_bad_reply(const std::string& command, const redisReply& reply,
+                    core::time_point now) noexcept {
+    on_failed(explain(command, reply), now);
   }
-  [[nodiscard]] step first_step_of_poll() const noexcept {
-    return asks_for_peers_ ? step::peers : step::report;
-  }
-  void append_poll(core::time_point now);
+
+ private:
+  // The next reply.
+  enum class step : std::uint8_t { none, login, name, poll, idle };
+
+  virtual void append_poll(connection& to, bool is_first) = 0;  // on this connection
+  virtual void on_poll_reply(const redisReply& reply, core::time_point now) noexcept = 0;
+  virtual void explain_denied_login(protocol::refusal& /*why*/) const {}
+
+  void send_poll(step first_reply, core::time_point now) noexcept;
   void on_login(const redisReply& reply, core::time_point now) noexcept;
-  void on_peers(const redisReply& reply, core::time_point now) noexcept;
-  void on_report(const redisReply& reply, core::time_point now) noexcept;
-  [[nodiscard]] protocol::refusal explain(const redisReply& error) const;
+  [[nodiscard]] protocol::refusal explain(const std::string& command,
+                                          const redisReply& error) const;
 
   // connector::handler
   void on_connecting() noexcept override {}
@@ -83,15 +98,12 @@ class witness_session final : private connector::handler {
 
   const settings& settings_;
   const std::size_t entry_;
-  const std::span<const core::hash_slot> slots_;
+  const std::string kind_;
   listener& listener_;
   connector connector_;
   server_address address_;
   step expects_ = step::none;
   bool is_fresh_ = false;
-  bool asks_for_peers_ = false;                                // on this connection
-  std::optional<std::vector<protocol::sentinel_peer>> peers_;  // of the current poll
-  std::uint64_t sentinel_id_ = 0;
   core::time_point polled_at_{};
   core::time_point refreshed_at_{};
   std::optional<protocol::refusal> failure_;

@@ -2,9 +2,7 @@
 //
 // The commands queued in one iteration leave in one write, and neighbours of one kind in one script
 // call where that is safe (rules B). While the socket is full, or too many replies are outstanding,
-// they stay queued and can still be withdrawn. A TIME follows the votes of each write, and the
-// votes are reported only once that TIME has been checked (D4). Behind Sentinel or in a cluster,
-// their markers are read before it (V5).
+// they stay queued and can still be withdrawn.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_COMMAND_PIPELINE_H
@@ -19,7 +17,6 @@
 #include "client/status_cache.h"
 #include "client/transport/call_writer.h"
 #include "client/transport/connection.h"
-#include "client/transport/marker_reads.h"
 #include "client/transport/resend_list.h"
 #include "client/transport/send_queue.h"
 #include "client/transport/sender.h"
@@ -31,29 +28,21 @@
 namespace redlock::client {
 
 // Thread safety: the loop thread.
-class command_pipeline final : private timer {
+class command_pipeline final : private timer, private query {
  public:
-  // Learns what the replies show about the node. Each function may end the connection.
+  // The functions that get a reply may end the connection.
   class handler {
    public:
-    // A script has failed. Called before its sender is told.
-    virtual void on_script_error(const core::command& c, const redisReply& error,
+    virtual void on_script_write(request& r) noexcept = 0;         // may still change it
+    virtual void on_write_end(core::time_point now) noexcept = 0;  // may append plain commands
+    // Returns true if it has changed the request, so that sending it again can succeed.
+    virtual bool on_script_error(request& r, const redisReply& error,
                                  core::time_point now) noexcept = 0;
-    virtual void on_script_reply(const protocol::node_reply& r, core::time_point now) noexcept = 0;
-    // Returns true if the node's clock has stepped forward. No sample: TIME failed.
-    virtual bool on_clock(const std::optional<core::clock_sample>& sample,
-                          core::time_point now) noexcept = 0;
-    // Returns true if the votes that preceded this marker count.
-    virtual bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
-                           const core::clock_sample& s) noexcept = 0;
-    virtual void on_marker_error(core::vote_id v, const redisReply& error,
+    // Must pass the reply on to the sender, now or later.
+    virtual void on_script_reply(const request& to, const protocol::node_reply& r,
                                  core::time_point now) noexcept = 0;
-    // A cluster node does not serve the command's slot at present (V8).
+    // The server does not serve the command's hash slot at present (V8).
     virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
-    virtual void on_role(const redisReply& info, core::time_point now) noexcept = 0;
-    // These get the replies to INFO memory and INFO stats (D10).
-    virtual void on_memory(const redisReply& info, core::time_point now) noexcept = 0;
-    virtual void on_stats(const redisReply& info) noexcept = 0;
     virtual void on_silence(core::time_point now) noexcept = 0;  // it is late or suspected
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
@@ -64,9 +53,9 @@ class command_pipeline final : private timer {
     ~handler() = default;
   };
 
-  // `votes`: those of its Sentinel group or cluster; empty for a standalone node.
+  // `has_slots`: the server takes keys of only one hash slot in a call, and may redirect it.
   command_pipeline(scheduler& loop, const settings& config, connection& to,
-                   protocol::server_info& server, handler& h, std::span<const vote_names> votes);
+                   protocol::server_info& server, handler& h, bool has_slots);
 
   // Commands are written only between these two calls. open() follows a handshake.
   void open() noexcept;
@@ -76,14 +65,22 @@ class command_pipeline final : private timer {
   // The same, and ends those that were written as `unreachable`. REQUIRES: closed.
   void fail_all(std::string_view why, core::time_point now) noexcept;
 
-  void enqueue(sender& from, const core::command& c, core::vote_id v);
-  void enqueue_inspect(sender& from, const core::command& c, core::vote_id v);
-  void enqueue_marker_read(core::vote_id v);
-  void enqueue_marker_write(core::vote_id v, std::uint64_t epoch);  // and a read behind it
-  // Asks for the node's clock (D4) and, if INFO is allowed, for its role (D2, D3) and eviction
-  // policy (D10). Repeats a promotion record that the node has refused for now (D7).
-  void enqueue_health_check() noexcept;
-  void enqueue_promotion_record() noexcept;
+  void enqueue(const request& r) {
+    queue_.push(r.rank, r, r.rank == rank::renewals ? r.from->renewal_due() : core::time_point{});
+    needs_flush_ = true;
+  }
+  // These two are for query::write() and handler::on_write_end().
+  [[nodiscard]] std::string& out() {
+    calls_.finish();
+    return connection_.out();
+  }
+  void expect_reply(const request& r, core::time_point now) noexcept { add_pending(r, false, now); }
+  // Returns true, and tells the handler, if the reply sends the command to another server.
+  [[nodiscard]] bool detect_redirection(const redisReply& reply, core::time_point now) noexcept;
+  // Ends the connection, since its replies no longer match the commands.
+  void on_unexpected_reply(core::time_point now) noexcept {
+    handler_.fail({"the server's reply does not belong to the command"}, now);
+  }
   // The client is closing, so releases and last extensions that it kept back would never be sent.
   void on_closing() noexcept {
     window_.lift_for_closing();
@@ -126,43 +123,24 @@ class command_pipeline final : private timer {
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 
  private:
-  enum class request : std::uint8_t {
-    script,
-    clock,
-    role,
-    memory,
-    stats,
-    record,
-    marker,
-    marker_write,
-    key_left,
-    first_value,
-    counter,
-    inspect,
-    shard_probe
-  };
-  struct queued {
-    sender* from = nullptr;  // of a script or an inspection
-    core::command command;   // of a marker write: `fence` is the epoch
-    request kind = request::script;
-    protocol::script what = protocol::script::acquire;
-    core::vote_id vote = 0;
-  };
   struct sent {
-    queued q;
-    client::rank rank = client::rank::urgent;
+    request q;
     bool joins_previous = false;  // both are items of one batch
     std::uint32_t place = 0;      // in the window
     core::time_point at{};
   };
   // A command that the node did not run, and that can be sent in another form (B3).
   struct rejected {
-    queued q;
+    request q;
     bool was_batched = false;
   };
 
   void on_time(core::time_point now) noexcept override;
-  void enqueue_eviction_check() noexcept;
+  // query: the probe that decides whether batches are safe (B4).
+  void write(const request& r, core::time_point now) noexcept override;
+  void on_reply(const request& r, const redisReply& reply, core::time_point sent_at,
+                core::time_point now) noexcept override;
+
   void publish_load() noexcept;
   void measure(core::nanoseconds took) noexcept;
   [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
@@ -173,19 +151,15 @@ class command_pipeline final : private timer {
   void deliver(const protocol::node_reply& r, core::time_point now) noexcept;
   [[nodiscard]] bool reject_call(std::size_t items, const redisReply& error) noexcept;
   void resend_rejected(core::time_point now) noexcept;
-  void on_look(const sent& asked, const redisReply& reply, core::time_point now) noexcept;
-  void on_inspected(const sent& asked, const redisReply& reply, core::time_point now) noexcept;
-  void on_clock(const redisReply& reply, core::time_point asked, core::time_point now) noexcept;
-  void settle_votes(const protocol::node_reply& as, core::time_point now) noexcept;
-  [[nodiscard]] static bool is_vote(const queued& q) noexcept;
-  static void settle(const queued& q, const protocol::node_reply& r, core::time_point now) noexcept;
-  void expect_reply(sent s) noexcept;
-  void append(const queued& q, rank r, bool is_last, core::time_point now) noexcept;
-  void append_clock(const queued& q, rank r, core::time_point now) noexcept;
-  void stage(const queued& q, rank r);
+  static void settle(const request& q, const protocol::node_reply& r,
+                     core::time_point now) noexcept;
+  void add_pending(const request& r, bool joins_previous, core::time_point now) noexcept;
+  void append(request& q, bool is_last, core::time_point now) noexcept;
+  void stage(const request& q);
   void append_staged(core::time_point now) noexcept;
-  void on_redirected(std::size_t items, const redisReply& error, core::time_point now) noexcept;
-  void on_marker(const queued& asked, const redisReply& reply, core::time_point now) noexcept;
+  void deliver_all(std::size_t items, const protocol::node_reply& r, core::time_point now) noexcept;
+  [[nodiscard]] bool settle_if_redirected(std::size_t items, const redisReply& error,
+                                          core::time_point now) noexcept;
   void time_renewals(bool are_held_back, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
@@ -196,29 +170,18 @@ class command_pipeline final : private timer {
   protocol::server_info& server_;
   handler& handler_;
 
-  marker_reads markers_;
-  const bool is_in_cluster_;
-  // The commands of one write to a cluster node, until they are sorted by slot.
-  std::vector<std::pair<queued, rank>> staged_;
+  const bool has_slots_;
+  std::vector<request> staged_;  // with slots: the requests of one write, until they are sorted
 
   bool is_open_ = false;
   bool needs_flush_ = false;
-  std::uint32_t health_checks_ = 0;
-  send_queue<queued> queue_;
+  send_queue<request> queue_;
   util::ring<sent> pending_;
   call_writer calls_;
   protocol::shard_probe probe_;
   resend_list<rejected> rejected_;  // nothing is written until these have been resent
-  struct vote {
-    queued q;
-    std::uint64_t fence = 0;
-  };
-  util::ring<vote> votes_;     // commands answered with yes, until the TIME behind them is checked
-  bool clock_is_due_ = false;  // a vote was asked for since the last TIME
-  const bool holds_votes_ = settings_.guard.clocks || markers_.is_used();
   window window_;
   core::time_point held_back_at_ = core::never;  // when a flush last left renewals in the queue
-  protocol::inspect_prelude inspected_;          // the replies before the last one of an inspection
   core::time_point waiting_since_{};  // when a command was last written while no answer was due
   load load_;
 };

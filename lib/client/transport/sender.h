@@ -1,8 +1,9 @@
-// sender: sends commands to nodes and gets their answers.
+// A request to one server, and the two parties that can write it and get its reply.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_SENDER_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_SENDER_H
 
+#include "client/transport/send_queue.h"
 #include "core/safety/messages.h"
 #include "protocol/replies.h"
 #include "protocol/wire.h"
@@ -35,6 +36,30 @@ class sender {
 
  protected:
   ~sender() = default;
+};
+
+class query;
+
+struct request {
+  sender* from = nullptr;  // may be null for a query
+  query* plain = nullptr;  // null for a script call
+  core::command command = {};
+  client::rank rank = client::rank::urgent;
+  protocol::script script = protocol::script::acquire;
+  std::uint8_t group = 0;  // on a server with hash slots, only requests of one group share a batch
+  std::uint8_t step = 0;   // tells the requests of one query apart
+};
+
+// Writes plain commands instead of a script call, and reads their replies itself.
+class query {
+ public:
+  // Appends any number of commands, and calls command_pipeline::expect_reply() for each.
+  virtual void write(const request& r, core::time_point now) noexcept = 0;
+  virtual void on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                        core::time_point now) noexcept = 0;
+
+ protected:
+  ~query() = default;
 };
 
 }  // namespace redlock::client

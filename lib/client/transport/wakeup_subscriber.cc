@@ -15,8 +15,13 @@ constexpr core::nanoseconds ping_every = core::milliseconds{5000};
 
 }  // namespace
 
-wakeup_subscriber::wakeup_subscriber(scheduler& loop, const settings& config, handler& h)
-    : scheduler_(loop), settings_(config), handler_(h), connection_(loop.loop(), *this) {}
+wakeup_subscriber::wakeup_subscriber(scheduler& loop, const settings& config, handler& h,
+                                     bool has_slots)
+    : scheduler_(loop),
+      settings_(config),
+      handler_(h),
+      has_slots_(has_slots),
+      connection_(loop.loop(), *this) {}
 
 wakeup_subscriber::~wakeup_subscriber() { scheduler_.timers().clear(*this); }
 
@@ -76,8 +81,8 @@ void wakeup_subscriber::on_connected(core::time_point now) noexcept {
 void wakeup_subscriber::append_subscriptions() {
   lacks_channel_ = false;
   for (const std::string& channel : channels_) {
-    protocol::append_command(connection_.out(), {is_in_cluster() ? "SSUBSCRIBE" : "SUBSCRIBE",
-                                                 "redlock-wake:" + channel});
+    protocol::append_command(connection_.out(),
+                             {has_slots_ ? "SSUBSCRIBE" : "SUBSCRIBE", "redlock-wake:" + channel});
   }
 }
 
@@ -97,7 +102,7 @@ void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) 
     on_message(reply, now);
     return;
   }
-  if (is_in_cluster() && protocol::is_redirection(reply)) return subscribe_again_soon(now);
+  if (has_slots_ && protocol::is_redirection(reply)) return subscribe_again_soon(now);
   if (state_ != state::greeting) return;
   const bool to_auth = greeted_ == 0;
   const bool to_name = greeted_ == 1;  // without one, it is as good

@@ -38,13 +38,13 @@ class wakeup_subscriber final : public timer, private connection::user {
     ~handler() = default;
   };
 
-  wakeup_subscriber(scheduler& loop, const settings& config, handler& h);
+  wakeup_subscriber(scheduler& loop, const settings& config, handler& h, bool has_slots);
   wakeup_subscriber(const wakeup_subscriber&) = delete;
   wakeup_subscriber& operator=(const wakeup_subscriber&) = delete;
   ~wakeup_subscriber();
 
-  // If it is on, only adds the channels. Their names lack the prefix. A cluster node has one for
-  // each of its slots.
+  // If it is on, only adds the channels. Their names lack the prefix. A server with hash slots has
+  // one for each.
   void listen(const platform::route_request& to, const std::any& address,
               std::vector<std::string> channels, core::time_point now) noexcept;
   void stop() noexcept;
@@ -66,9 +66,6 @@ class wakeup_subscriber final : public timer, private connection::user {
   void on_message(const redisReply& reply, core::time_point now) noexcept;
   void append_subscriptions();
   void subscribe_again_soon(core::time_point now) noexcept;
-  [[nodiscard]] bool is_in_cluster() const noexcept {
-    return target_.to.topology == topology::cluster;
-  }
   void ping(core::time_point now) noexcept;
   void rest(std::string why, bool for_good, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
@@ -76,6 +73,7 @@ class wakeup_subscriber final : public timer, private connection::user {
   scheduler& scheduler_;
   const settings& settings_;
   handler& handler_;
+  const bool has_slots_;
   state state_ = state::off;
   platform::route_request target_;
   std::any address_;

@@ -1,28 +1,33 @@
-#include "client/topology/deployment.h"
+#include "client/topology/replicated.h"
 
 #include <algorithm>
 
 namespace redlock::client {
 
-deployment::deployment(scheduler& loop, const settings& config, const core::server_table& servers,
-                       host& h, std::size_t entry)
-    : scheduler_(loop), settings_(config), servers_(servers), host_(h), entry_(entry) {
-  for (const core::hash_slot& slot : witnesses_.slots()) names_.emplace_back(slot.tag);
-  if (names_.empty()) names_.emplace_back("");
-  votes_.assign(names_.size(), {core::vote_guard(config.guard)});
+replicated::replicated(const services& with, std::span<const core::hash_slot> slots,
+                       bool masters_witness)
+    : scheduler_(with.loop),
+      settings_(with.config),
+      servers_(with.servers),
+      host_(with.pool),
+      entry_(with.entry),
+      witnesses_(scheduler_, settings_, entry_, *this,
+                 {slots.size(), settings_.guard.witness_window, masters_witness}),
+      votes_(slots.size(), {core::vote_guard(settings_.guard)}) {
+  for (const core::hash_slot& slot : slots) names_.emplace_back(slot.tag);
 }
 
-void deployment::set_first_session(node_session& s) {
+void replicated::set_first_session(node_session& s) {
   sessions_ = {&s};
   for (vote& v : votes_) v.session = &s;
 }
 
-void deployment::start(core::time_point now) noexcept {
+void replicated::start(core::time_point now) noexcept {
   is_running_ = true;
   witnesses_.start(now);
 }
 
-void deployment::stop() noexcept {
+void replicated::stop() noexcept {
   is_running_ = false;
   scheduler_.timers().clear(*this);
   witnesses_.stop();
@@ -30,14 +35,14 @@ void deployment::stop() noexcept {
 }
 
 // An update opens and closes connections, so it must not run inside one of their events.
-void deployment::update_soon(core::time_point now) noexcept {
+void replicated::update_soon(core::time_point now) noexcept {
   if (is_running_ && !scheduler_.timers().is_set(*this)) {
     scheduler_.timers().set(*this, now, timer_kind::wait);
   }
 }
 
 // A4: the client's own pause is not blamed on the witnesses. Commands wait for the next polls.
-void deployment::on_paused(core::time_point now) noexcept {
+void replicated::on_paused(core::time_point now) noexcept {
   for (vote& v : votes_)
     v.is_discovering =
         v.is_discovering || !v.guard.is_confirmed(server_of(v), now + settings_.guard.poll_every());
@@ -45,7 +50,7 @@ void deployment::on_paused(core::time_point now) noexcept {
   update_soon(now);
 }
 
-void deployment::on_time(core::time_point now) noexcept {
+void replicated::on_time(core::time_point now) noexcept {
   witnesses_.review(now);
   for (core::vote_id v = 0; v < votes_.size(); ++v) votes_[v].guard.on_owner(witnesses_.owner(v));
   assign_sessions(now);
@@ -57,7 +62,7 @@ void deployment::on_time(core::time_point now) noexcept {
 }
 
 // One session serves all votes at one address. Another one stands for the votes without an address.
-void deployment::assign_sessions(core::time_point now) noexcept {
+void replicated::assign_sessions(core::time_point now) noexcept {
   struct group {
     server_address at;
     std::vector<core::vote_id> votes = {};
@@ -80,7 +85,7 @@ void deployment::assign_sessions(core::time_point now) noexcept {
   for (group& g : groups) take(g, std::ranges::find(unused, g.at, &node_session::address));
   for (group& g : groups) {
     take(g, unused.begin());
-    if (g.session == nullptr) g.session = sessions_.emplace_back(&host_.add_session(entry_, *this));
+    if (g.session == nullptr) g.session = sessions_.emplace_back(&host_.add_session(entry_));
     for (const core::vote_id v : g.votes) votes_[v].session = g.session;
   }
   for (node_session* const s : unused) s->stay_down({"it has no votes"}, {}, now);
@@ -94,20 +99,19 @@ void deployment::assign_sessions(core::time_point now) noexcept {
   }
 }
 
-void deployment::start_task(core::vote_id id, core::time_point now) noexcept {
+void replicated::start_task(core::vote_id id, core::time_point now) noexcept {
   vote& v = votes_[id];
   if (!v.session->is_up()) return;
   const core::vote_guard::task task = v.guard.take_task(server_of(v), now);
   if (task == core::vote_guard::task::none) return;
   v.awaits_marker = true;
-  command_pipeline& to = v.session->commands();
-  task == core::vote_guard::task::write_marker
-      ? to.enqueue_marker_write(id, v.guard.owner().of.epoch)
-      : to.enqueue_marker_read(id);
+  vote_checker& to = v.session->checker();
+  task == core::vote_guard::task::write_marker ? to.write_marker(id, v.guard.owner().of.epoch)
+                                               : to.read_marker(id);
 }
 
 // A search ends when the vote is ready, or when no outstanding reply could make it so.
-bool deployment::is_discovered(const vote& v, core::time_point now) const noexcept {
+bool replicated::is_discovered(const vote& v, core::time_point now) const noexcept {
   if (v.session->address().host.empty()) return !witnesses_.has_fresh();
   if (!v.session->is_up()) return !v.session->is_fresh();
   // D4: its clock is ahead of ours, but another master's may show that ours is behind.
@@ -119,7 +123,7 @@ bool deployment::is_discovered(const vote& v, core::time_point now) const noexce
   return !witnesses_.has_fresh() && !v.awaits_marker;
 }
 
-bool deployment::on_marker(const node_session& from, core::vote_id id,
+bool replicated::on_marker(const node_session& from, core::vote_id id,
                            const std::optional<core::marker>& read,
                            const core::clock_sample& s) noexcept {
   vote& v = votes_[id];
@@ -135,27 +139,24 @@ bool deployment::on_marker(const node_session& from, core::vote_id id,
   return reading.counts;
 }
 
-void deployment::on_marker_error(core::vote_id id, std::string_view text,
+void replicated::on_marker_error(core::vote_id id, std::string_view text,
                                  core::time_point now) noexcept {
   votes_[id].marker_error = text;
   if (std::exchange(votes_[id].awaits_marker, false)) update_soon(now);
 }
 
-protocol::refusal deployment::why_no_address(core::vote_id v) const {
+protocol::refusal replicated::why_no_address(core::vote_id v) const {
   protocol::refusal why = witnesses_.failures();
   if (!why.why.empty()) return why;
-  if (witnesses_.owner(v).of.server != 0 || witnesses_.slots().empty()) {
-    return {"its master announces no usable address"};
-  }
-  return {"no master has hash slot " + std::to_string(witnesses_.slots()[v].number)};
+  return {witnesses_.owner(v).of.server != 0 ? no_address : why_no_master(v)};
 }
 
-std::string deployment::explain(core::vote_id id, owner_guard why) const {
+std::string replicated::explain(core::vote_id id, const core::guard::standing& standing) const {
+  const owner_guard why = standing.ownership;
   const vote& v = votes_[id];
   const core::ownership& owner = v.guard.owner();
   const std::string failures = witnesses_.failures().why;
   const std::string because = failures.empty() ? "" : ": " + failures;
-  const bool is_cluster = !witnesses_.slots().empty();
   if (why == owner_guard::unconfirmed) {
     if (owner.is_disputed) {
       return "the witnesses name different masters: do the listed addresses lead to two clusters?";
@@ -168,12 +169,7 @@ std::string deployment::explain(core::vote_id id, owner_guard why) const {
       return "the server at the announced address " + v.session->address().name() +
              " is not the one that the witnesses name";
     }
-    if (const std::string lack = witnesses_.search().why_no_majority(); !lack.empty()) {
-      return failures.empty() ? lack : lack + "; " + failures;
-    }
-    return (is_cluster ? "no majority of the masters agrees on the owner"
-                       : "no majority of the listed Sentinels, each counted once, names it") +
-           because;
+    return why_no_majority(failures);
   }
   if (why != owner_guard::unmarked) return {};
   if (!v.marker_error.empty()) return "its marker: " + v.marker_error;

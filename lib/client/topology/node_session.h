@@ -5,45 +5,28 @@
 // D3). A session of a Sentinel group or a cluster has no address at first, and may get another one
 // later.
 
-#ifndef REDLOCK_LIB_CLIENT_TRANSPORT_NODE_SESSION_H
-#define REDLOCK_LIB_CLIENT_TRANSPORT_NODE_SESSION_H
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_SESSION_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_SESSION_H
 
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "client/transport/command_pipeline.h"
+#include "client/topology/deployment.h"
+#include "client/topology/health_check.h"
+#include "client/topology/inspect_reader.h"
 #include "client/transport/connector.h"
 #include "client/transport/wakeup_subscriber.h"
 #include "core/safety/server_table.h"
 
 namespace redlock::client {
 
-class node_session;
-
-// What a Sentinel group or a cluster needs to learn from its sessions.
-class vote_owner {
- public:
-  [[nodiscard]] virtual std::span<const vote_names> names() const noexcept = 0;
-  // Applies to each of its masters.
-  [[nodiscard]] virtual std::optional<node_warning> warning() const = 0;
-  // Returns true if the votes that preceded this marker count (V4, V5).
-  virtual bool on_marker(const node_session& from, core::vote_id v,
-                         const std::optional<core::marker>& read,
-                         const core::clock_sample& s) noexcept = 0;
-  // The marker could not be read or written.
-  virtual void on_marker_error(core::vote_id v, std::string_view text,
-                               core::time_point now) noexcept = 0;
-  virtual void on_redirected(core::time_point now) noexcept = 0;  // V8
-
- protected:
-  ~vote_owner() = default;
-};
-
 // Thread safety: the loop thread.
 class node_session final : private connector::handler,
                            private command_pipeline::handler,
+                           private vote_checker::handler,
+                           private health_check::handler,
                            private wakeup_subscriber::handler {
  public:
   // Decides what concerns more than one server.
@@ -53,8 +36,8 @@ class node_session final : private connector::handler,
     virtual void on_queues_changed(core::time_point now) noexcept = 0;  // queue_state() has
     virtual void publish(const node_session& s) = 0;                    // status() has changed
     // Decides whether the server counts for this session, and disconnects those it displaces (D1).
-    virtual core::server_table::admission admit(core::server_id s, std::uint32_t tries,
-                                                core::time_point now) noexcept = 0;
+    virtual core::server_table::admission register_server(core::server_id s, std::uint32_t tries,
+                                                          core::time_point now) noexcept = 0;
     [[nodiscard]] virtual const std::string& name_of(core::server_id s) const noexcept = 0;
     virtual void on_wakeup(std::size_t entry, const protocol::call_message& m,
                            core::time_point now) noexcept = 0;
@@ -79,8 +62,8 @@ class node_session final : private connector::handler,
     bool is_loading_scripts = false;  // in its first handshake
   };
 
-  // `entry`: in the node list. `owner` is null for a standalone node.
-  node_session(const services& with, core::server_id id, std::size_t entry, vote_owner* owner);
+  // `entry`: in the node list.
+  node_session(const services& with, core::server_id id, std::size_t entry, deployment& of);
 
   void connect(core::time_point now) noexcept;  // a standalone node, once: it reconnects by itself
   // Serves these votes at this address from now on. Another address ends the connection.
@@ -96,6 +79,16 @@ class node_session final : private connector::handler,
   // An entry before it in the list turns out to be the same server.
   void become_duplicate_of(core::server_id first, core::time_point now) noexcept;
 
+  void send(sender& from, const core::command& c, core::vote_id v);
+  void inspect(sender& from, const core::command& c, core::vote_id v) {
+    inspector_.enqueue(from, c, v);
+  }
+  void check_health() {
+    checker_.read_clock();
+    health_.start();
+  }
+
+  [[nodiscard]] vote_checker& checker() noexcept { return checker_; }
   [[nodiscard]] command_pipeline& commands() noexcept { return pipeline_; }
   [[nodiscard]] const command_pipeline& commands() const noexcept { return pipeline_; }
 
@@ -132,14 +125,11 @@ class node_session final : private connector::handler,
 
  private:
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
-  [[nodiscard]] bool is_in_cluster() const noexcept {
-    return listed().topology == topology::cluster;
-  }
   void move_to(const server_address& at, std::string why, std::optional<answer> absence,
                core::time_point now) noexcept;
   void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
   void extend_setup(core::time_point now) noexcept;
-  [[nodiscard]] bool admit(core::time_point now) noexcept;
+  [[nodiscard]] bool register_server(core::time_point now) noexcept;
   void come_up(core::time_point now) noexcept;
   void start_subscriber(core::time_point now) noexcept;
   [[nodiscard]] bool may_pass(const protocol::refusal& why) const noexcept;
@@ -156,27 +146,32 @@ class node_session final : private connector::handler,
   void on_failed(protocol::refusal why, core::time_point now) noexcept override;
 
   // command_pipeline::handler
-  void on_script_error(const core::command& c, const redisReply& error,
-                       core::time_point now) noexcept override;
-  void on_script_reply(const protocol::node_reply& r, core::time_point now) noexcept override;
-  bool on_clock(const std::optional<core::clock_sample>& sample,
-                core::time_point now) noexcept override;
-  bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
-                 const core::clock_sample& s) noexcept override {
-    return owner_->on_marker(*this, v, read, s);
-  }
-  void on_marker_error(core::vote_id v, const redisReply& error,
+  void on_script_write(request& r) noexcept override;
+  void on_write_end(core::time_point now) noexcept override { checker_.on_write_end(now); }
+  bool on_script_error(request& r, const redisReply& error, core::time_point now) noexcept override;
+  void on_script_reply(const request& to, const protocol::node_reply& r,
                        core::time_point now) noexcept override;
   void on_redirected(const redisReply& error, core::time_point now) noexcept override;
-  void on_role(const redisReply& reply, core::time_point now) noexcept override;
-  void on_memory(const redisReply& reply, core::time_point now) noexcept override;
-  void on_stats(const redisReply& reply) noexcept override;
   void on_silence(core::time_point now) noexcept override { mark(queues_.is_silent, true, now); }
   void on_load_changed() noexcept override { status_.publish(id_, pipeline_.current_load()); }
   void on_pending_changed(std::size_t commands) noexcept override {
     status_.publish_pending(id_, commands);
   }
   void fail(protocol::refusal why, core::time_point now) noexcept override;
+
+  // vote_checker::handler
+  bool on_clock(const std::optional<core::clock_sample>& sample,
+                core::time_point now) noexcept override;
+  bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
+                 const core::clock_sample& s) noexcept override {
+    return deployment_.on_marker(*this, v, read, s);
+  }
+  void on_marker_error(core::vote_id v, const redisReply& error,
+                       core::time_point now) noexcept override;
+
+  // health_check::handler
+  void on_replication(const protocol::identity& seen, core::time_point now) noexcept override;
+  void on_eviction_read() noexcept override { pool_.publish(*this); }
 
   // wakeup_subscriber::handler
   void on_subscription(core::time_point now) noexcept override;
@@ -189,12 +184,12 @@ class node_session final : private connector::handler,
   status_cache& status_;
   core::server_table& servers_;
   coordinator& pool_;
-  vote_owner* const owner_;
+  deployment& deployment_;
   const core::server_id id_;
   const std::size_t entry_;
 
   server_address address_;            // as announced; empty for a standalone node
-  std::vector<core::vote_id> votes_;  // of its owner
+  std::vector<core::vote_id> votes_;  // those with markers
   std::string name_ = listed().name();
   std::string last_error_;
   queue_flags queues_;
@@ -207,12 +202,16 @@ class node_session final : private connector::handler,
   connector connector_{scheduler_, settings_, *this};
   protocol::server_info server_;
   protocol::handshake handshake_{server_};
-  command_pipeline pipeline_;
+  command_pipeline pipeline_{scheduler_, settings_, connector_.link(),
+                             server_,    *this,     deployment_.has_slots()};
+  vote_checker checker_{pipeline_, *this, server_.who, settings_.guard.clocks, deployment_.names()};
+  health_check health_{pipeline_, *this, server_, settings_.require_noeviction};
+  inspect_reader inspector_{pipeline_};
 
   std::string channel_;  // empty until an acquire has waited
-  wakeup_subscriber subscriber_{scheduler_, settings_, *this};
+  wakeup_subscriber subscriber_{scheduler_, settings_, *this, deployment_.has_slots()};
 };
 
 }  // namespace redlock::client
 
-#endif  // REDLOCK_LIB_CLIENT_TRANSPORT_NODE_SESSION_H
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_SESSION_H

@@ -1,26 +1,43 @@
-#include "client/transport/node_session.h"
+#include "client/topology/node_session.h"
 
 #include <hiredis/hiredis.h>
 
 #include "core/safety/ballot.h"
-#include "core/safety/hash.h"
 #include "protocol/errors.h"
 #include "protocol/eviction.h"
 
 namespace redlock::client {
+namespace {
+
+rank rank_of(const core::command& c) noexcept {
+  switch (c.what) {
+    case core::verb::acquire:
+      return rank::acquires;
+    case core::verb::renew:
+    case core::verb::raise:
+      return rank::renewals;
+    case core::verb::refill:
+      return rank::background;
+    case core::verb::release:
+    case core::verb::join:
+    case core::verb::leave:
+      break;
+  }
+  return c.again ? rank::background : rank::urgent;
+}
+
+}  // namespace
 
 node_session::node_session(const services& with, core::server_id id, std::size_t entry,
-                           vote_owner* owner)
+                           deployment& of)
     : scheduler_(with.loop),
       settings_(with.config),
       status_(with.status),
       servers_(with.servers),
       pool_(with.pool),
-      owner_(owner),
+      deployment_(of),
       id_(id),
-      entry_(entry),
-      pipeline_(scheduler_, settings_, connector_.link(), server_, *this,
-                owner != nullptr ? owner->names() : std::span<const vote_names>()) {}
+      entry_(entry) {}
 
 // ---- The address ----
 
@@ -54,7 +71,7 @@ void node_session::move_to(const server_address& at, std::string why, std::optio
                            core::time_point now) noexcept {
   connector_.stop();
   address_ = at;
-  name_ = is_in_cluster() && !at.host.empty() ? at.name() : listed().name();
+  name_ = deployment_.has_slots() && !at.host.empty() ? at.name() : listed().name();
   was_replica_ = false;
   disconnect(std::move(why), absence, now);
   servers_.on_moved(id_, !at.host.empty());
@@ -69,9 +86,9 @@ void node_session::on_connected(core::time_point now) noexcept {
                     .node_timeout = settings_.node_timeout,
                     .read_only = settings_.read_only_setup,
                     .requires_noeviction = settings_.require_noeviction,
-                    .records_promotion = settings_.guard.restarts && owner_ == nullptr,
+                    .records_promotion = settings_.guard.restarts && !deployment_.has_markers(),
                     .was_replica = was_replica_,
-                    .tag = votes_.empty() ? "" : owner_->names()[votes_.front()].tag},
+                    .tag = votes_.empty() ? "" : deployment_.names()[votes_.front()].tag},
                    now);
   connector_.link().write(now);
 }
@@ -98,7 +115,7 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
       on_failed(handshake_.why(), now);
       break;
     case protocol::handshake::step::done:
-      if (admit(now)) come_up(now);
+      if (register_server(now)) come_up(now);
       break;
   }
 }
@@ -109,13 +126,14 @@ void node_session::extend_setup(core::time_point now) noexcept {
   connector_.set_deadline(now + settings_.connect_timeout);
 }
 
-// Takes this server for this entry, and for no other (D1), or fails. Whether it has it.
-bool node_session::admit(core::time_point now) noexcept {
+// D1: a server counts for one entry only. Returns false, and disconnects, if that is another.
+bool node_session::register_server(core::time_point now) noexcept {
   if (servers_.may_have_voted_behind(id_)) {
     // A round that had to wait for this node asks once more.
     while (pipeline_.has_queued()) pipeline_.fail_queued(last_error_, now);
   }
-  const core::server_table::admission a = pool_.admit(id_, connector_.backoff().failures(), now);
+  const core::server_table::admission a =
+      pool_.register_server(id_, connector_.backoff().failures(), now);
   if (a.duplicate_of) {
     become_duplicate_of(*a.duplicate_of, now);
   } else if (a.still) {
@@ -139,7 +157,6 @@ void node_session::come_up(core::time_point now) noexcept {
   if (!server_.complaint.empty()) last_error_ = server_.complaint;
   connector_.set_deadline(core::never);
   queues_ = {.is_forbidden = !server_.allows_queues};
-  const std::string& named_as = is_in_cluster() ? server_.who.node_id : server_.who.run_id;
   const core::server_table::effects e =
       servers_.on_set_up(id_,
                          {.replication = server_.who.replication(),
@@ -147,7 +164,7 @@ void node_session::come_up(core::time_point now) noexcept {
                           .uptime = server_.who.is_verified() ? server_.who.uptime : std::nullopt,
                           .durable = server_.durable,
                           .record_age = server_.record_age,
-                          .id = owner_ != nullptr ? core::hash_of(named_as) : 0},
+                          .id = deployment_.id_of(server_.who)},
                          server_.clock, scheduler_.wall_ahead_of(now), now);
   pipeline_.open();  // first, so that the latency is published before the state
   start_subscriber(now);
@@ -157,7 +174,7 @@ void node_session::come_up(core::time_point now) noexcept {
 // ---- The end of a connection ----
 
 void node_session::on_failed(protocol::refusal why, core::time_point now) noexcept {
-  if (owner_ != nullptr && !is_up_) {
+  if (!address_.host.empty() && !is_up_) {
     why.why = "the master announced as " + address_.name() + ": " + why.why;
   }
   fail(std::move(why), now);
@@ -202,16 +219,32 @@ void node_session::disconnect(std::string why, std::optional<answer> absence,
   pool_.apply(
       absence ? servers_.on_down(id_, *absence) : core::server_table::effects{.has_changed = true},
       now);
+  checker_.on_disconnected(last_error_, now);
   pipeline_.fail_all(last_error_, now);
 }
 
-// ---- Replies ----
+// ---- Commands and replies ----
 
-void node_session::on_script_error(const core::command& c, const redisReply& error,
+void node_session::send(sender& from, const core::command& c, core::vote_id v) {
+  pipeline_.enqueue({.from = &from,
+                     .command = c,
+                     .rank = rank_of(c),
+                     .script = protocol::script_of(c),
+                     .group = v});
+}
+
+void node_session::on_script_write(request& r) noexcept {
+  if (!server_.allows_queues && r.command.what == core::verb::release)
+    r.command.queue = core::queueing::none;
+  checker_.on_script_write(r);
+}
+
+bool node_session::on_script_error(request& r, const redisReply& error,
                                    core::time_point now) noexcept {
+  core::command& c = r.command;
   const std::string_view text = protocol::text_of(error);
   status_.count_error(id_, text);
-  if (!protocol::is_denied(error)) return;
+  if (!protocol::is_denied(error)) return false;
   if (protocol::refusal why = protocol::refused("authentication", error); may_pass(why)) {
     fail(std::move(why), now);  // the credentials expired on an open connection
   } else if (c.what == core::verb::join) {
@@ -219,13 +252,22 @@ void node_session::on_script_error(const core::command& c, const redisReply& err
     server_.allows_queues = false;
     mark(queues_.is_forbidden, true, now);
   }
+  // A right to the queue that was revoked since the handshake must not hold up a release.
+  return c.what == core::verb::release &&
+         std::exchange(c.queue, core::queueing::none) != core::queueing::none;
 }
 
-void node_session::on_script_reply(const protocol::node_reply& r, core::time_point now) noexcept {
+void node_session::on_script_reply(const request& to, const protocol::node_reply& r,
+                                   core::time_point now) noexcept {
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
   connector_.backoff().reset();  // a handshake alone does not prove that the server works
   if (queues_.is_silent) mark(queues_.is_silent, false, now);
+  checker_.on_script_reply(to, r, now);
+  if (r.answer == answer::replica && is_up_) {
+    // It was a master at the handshake, so the name may lead to another server by now.
+    fail({"not a master any more: " + std::string(r.text), answer::replica}, now);
+  }
 }
 
 bool node_session::on_clock(const std::optional<core::clock_sample>& sample,
@@ -241,59 +283,34 @@ bool node_session::on_clock(const std::optional<core::clock_sample>& sample,
 void node_session::on_marker_error(core::vote_id v, const redisReply& error,
                                    core::time_point now) noexcept {
   const std::string_view text = protocol::text_of(error);
-  owner_->on_marker_error(v, text, now);
-  if (is_in_cluster() && protocol::is_redirection(error)) return on_redirected(error, now);
+  deployment_.on_marker_error(v, text, now);
+  if (pipeline_.detect_redirection(error, now)) return;
   status_.count_error(id_, text);
   // A monitoring user can inspect locks without it.
   if (protocol::is_denied(error) && !settings_.read_only_setup) {
-    fail(protocol::refused("the marker " + owner_->names()[v].marker_key, error), now);
+    fail(protocol::refused("the marker " + deployment_.names()[v].marker_key, error), now);
   }
 }
 
 void node_session::on_redirected(const redisReply& error, core::time_point now) noexcept {
   status_.count_error(id_, protocol::text_of(error));
-  owner_->on_redirected(now);
+  deployment_.on_redirected(now);
 }
 
-void node_session::on_role(const redisReply& reply, core::time_point now) noexcept {
-  if (reply.type == REDIS_REPLY_ERROR) {
-    // Without the right to ask any more: connect again, as to one that does not tell who it is.
-    const std::string said(protocol::text_of(reply));
-    if (protocol::classify_error(said) == answer::denied) fail({"INFO: " + said}, now);
-    return;
-  }
-  protocol::identity seen;
-  seen.read(protocol::text_of(reply));
-  if (seen.role.empty()) {
-    fail({"the server's reply does not belong to the command"}, now);
-    return;
-  }
-  const bool outdates_markers = owner_ != nullptr && seen.replid != server_.who.replid;  // V5
+void node_session::on_replication(const protocol::identity& seen, core::time_point now) noexcept {
+  const bool outdates_markers =
+      deployment_.has_markers() && seen.replid != server_.who.replid;  // V5
   const bool promoted = server_.who.update_replication(seen);
   if (const auto objection = server_.who.objection(connector_.target().to)) {
     fail(*objection, now);
   } else if (promoted || outdates_markers) {
     // Later clients may find no trace of it in INFO (D7).
     if (settings_.guard.restarts && !settings_.read_only_setup && server_.who.has_ids() &&
-        owner_ == nullptr) {
-      pipeline_.enqueue_promotion_record();
+        !deployment_.has_markers()) {
+      health_.record_promotion();
     }
     pool_.apply(servers_.on_promoted(id_, server_.who.replication(), now), now);
   }
-}
-
-void node_session::on_memory(const redisReply& reply, core::time_point now) noexcept {
-  if (reply.type == REDIS_REPLY_STRING) server_.who.update_eviction(protocol::text_of(reply));
-  if (protocol::is_denied(reply)) server_.who.eviction.clear();
-  if (settings_.require_noeviction) {
-    if (auto why = protocol::eviction_refusal(server_.who)) return fail(*std::move(why), now);
-  }
-  pool_.publish(*this);
-}
-
-void node_session::on_stats(const redisReply& reply) noexcept {
-  if (reply.type == REDIS_REPLY_STRING) server_.who.update_eviction(protocol::text_of(reply));
-  pool_.publish(*this);
 }
 
 // ---- Waiters ----
@@ -311,9 +328,9 @@ void node_session::start_subscriber(core::time_point now) noexcept {
   if (!is_up() || channel_.empty()) return;
   std::vector<std::string> channels;
   for (const core::vote_id v : votes_) {
-    channels.push_back(std::string(owner_->names()[v].tag) + channel_);
+    channels.push_back(std::string(deployment_.names()[v].tag) + channel_);
   }
-  if (owner_ == nullptr) channels.push_back(channel_);
+  if (!deployment_.has_markers()) channels.push_back(channel_);
   subscriber_.listen(connector_.target(), connector_.address(), std::move(channels), now);
 }
 
@@ -337,9 +354,7 @@ std::string node_session::why_timed_out(core::nanoseconds limit) const {
 std::vector<node_warning> node_session::warnings() const {
   std::vector<node_warning> all;
   if (auto eviction = protocol::eviction_warning(server_.who)) all.push_back(*std::move(eviction));
-  if (auto more = owner_ != nullptr ? owner_->warning() : std::nullopt) {
-    all.push_back(*std::move(more));
-  }
+  if (auto more = deployment_.warning()) all.push_back(*std::move(more));
   return all;
 }
 
@@ -348,7 +363,7 @@ notice node_session::status() const {
   node_status& s = n.status;
   s.node = name_;
   const answer absence = servers_.absence(id_);
-  const bool is_trying = connector_.is_trying() || (is_fresh() && owner_ != nullptr);
+  const bool is_trying = connector_.is_trying() || (is_fresh() && deployment_.has_markers());
   s.state = is_up()                        ? node_state::up
             : absence == answer::denied    ? node_state::denied
             : absence == answer::duplicate ? node_state::duplicate
@@ -364,7 +379,7 @@ notice node_session::status() const {
   s.warnings = warnings();
   if (!address_.host.empty()) s.address = address_.name();
   n.process = server_.who.process();
-  n.is_listed = owner_ == nullptr || !votes_.empty() || (is_fresh() && id_ == entry_);
+  n.is_listed = !deployment_.has_markers() || !votes_.empty() || (is_fresh() && id_ == entry_);
   return n;
 }
 

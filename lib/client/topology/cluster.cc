@@ -1,0 +1,65 @@
+// A Redis Cluster: each vote is a hash slot (V1), and the masters are the witnesses (V3).
+
+#include <hiredis/hiredis.h>
+
+#include "client/topology/replicated.h"
+#include "core/safety/hash.h"
+
+namespace redlock::client {
+namespace {
+
+class cluster_witness final : public witness_session {
+ public:
+  cluster_witness(const services& with, std::span<const core::hash_slot> slots)
+      : witness_session(with, "cluster node"), slots_(slots) {}
+
+ private:
+  void append_poll(connection& to, bool /*is_first*/) override {
+    protocol::append_command(to.out(), {"CLUSTER", "NODES"});
+  }
+  void on_poll_reply(const redisReply& reply, core::time_point now) noexcept override {
+    auto report = reply.type == REDIS_REPLY_STRING
+                      ? protocol::read_cluster_nodes(protocol::text_of(reply), slots_, address())
+                      : std::nullopt;
+    report ? on_report(*std::move(report), now) : on_bad_reply("CLUSTER NODES", reply, now);
+  }
+
+  const std::span<const core::hash_slot> slots_;
+};
+
+class cluster final : public replicated {
+ public:
+  cluster(const services& with, std::vector<core::hash_slot> slots)
+      : replicated(with, slots, /*masters_witness=*/true), slots_(std::move(slots)) {}
+
+ private:
+  route route_of(core::lane_id lane, std::size_t index) const noexcept override {
+    return route_of_vote(
+        static_cast<core::vote_id>(lane * slots_.size() / core::lane_count + index));
+  }
+  std::uint64_t id_of(const protocol::identity& server) const noexcept override {
+    return core::hash_of(server.node_id);
+  }
+  std::unique_ptr<witness_session> make_witness(const witness_session::services& with) override {
+    return std::make_unique<cluster_witness>(with, slots_);
+  }
+  std::vector<server_address> unlisted_witnesses() const override {
+    return witnesses().announced_servers();
+  }
+  std::string why_no_master(core::vote_id v) const override {
+    return "no master has hash slot " + std::to_string(slots_[v].number);
+  }
+  std::string why_no_majority(const std::string& failures) const override {
+    return joined("no majority of the masters agrees on the owner", ": ", failures);
+  }
+
+  const std::vector<core::hash_slot> slots_;
+};
+
+}  // namespace
+
+std::unique_ptr<deployment> make_cluster(const deployment::services& with) {
+  return std::make_unique<cluster>(with, core::voting_slots(with.config.nodes[with.entry].votes));
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,115 @@
+// A Sentinel group: one vote, which belongs to the master that the Sentinels name (V3, V10).
+
+#include <hiredis/hiredis.h>
+
+#include "client/topology/replicated.h"
+#include "client/topology/sentinel_search.h"
+#include "core/safety/hash.h"
+#include "protocol/errors.h"
+
+namespace redlock::client {
+namespace {
+
+class sentinel_witness final : public witness_session {
+ public:
+  explicit sentinel_witness(const services& with)
+      : witness_session(with, "Sentinel"),
+        needs_peers_(with.config.guard.restarts && protocol::may_hide_sentinels(listed())) {}
+
+ private:
+  void append_poll(connection& to, bool is_first) override {
+    if (is_first) {
+      // Unlike its run ID, this ID survives a restart, so a Sentinel with two addresses counts
+      // once.
+      protocol::append_command(to.out(), {"SENTINEL", "MYID"});
+      id_.reset();
+      asks_for_peers_ = needs_peers_ && protocol::is_listed(address(), listed());
+      if (asks_for_peers_) to.allow_rows();
+    }
+    peers_.reset();
+    const std::string& group = listed().master_name;
+    if (asks_for_peers_) protocol::append_command(to.out(), {"SENTINEL", "SENTINELS", group});
+    protocol::append_command(to.out(), {"SENTINEL", "MASTER", group});
+  }
+
+  void on_poll_reply(const redisReply& reply, core::time_point now) noexcept override {
+    if (!id_) {
+      if (reply.type != REDIS_REPLY_STRING) return on_bad_reply("SENTINEL MYID", reply, now);
+      id_ = core::hash_of(protocol::text_of(reply));
+    } else if (asks_for_peers_ && !peers_) {
+      on_peers(reply, now);
+    } else if (auto report = protocol::read_sentinel_master(reply)) {
+      report->peers = std::move(peers_);
+      report->set_sentinel(*id_, address(), listed());
+      on_report(*std::move(report), now);
+    } else {
+      on_bad_reply("SENTINEL MASTER", reply, now);
+    }
+  }
+
+  // Only a lasting refusal exempts the group from V10. Asking again would fill the ACL log.
+  void on_peers(const redisReply& reply, core::time_point now) noexcept {
+    if (reply.type == REDIS_REPLY_ARRAY) {
+      peers_ = protocol::read_sentinel_peers(reply);
+    } else if (protocol::is_denied(reply) ||
+               protocol::text_of(reply).find("subcommand") != std::string_view::npos) {
+      asks_for_peers_ = false;
+    } else {
+      on_bad_reply("SENTINEL SENTINELS", reply, now);
+    }
+  }
+
+  void explain_denied_login(protocol::refusal& why) const override {
+    why.why += "; Sentinels take the parameters sentinel_username and sentinel_password";
+    why.is_about_credentials = false;  // no callback or file can change them
+  }
+
+  const bool needs_peers_;
+  bool asks_for_peers_ = false;                                // on this connection
+  std::optional<std::uint64_t> id_;                            // on this connection
+  std::optional<std::vector<protocol::sentinel_peer>> peers_;  // of the current poll
+};
+
+class sentinel final : public replicated {
+ public:
+  explicit sentinel(const services& with)
+      : replicated(with, std::array{core::hash_slot{}}, /*masters_witness=*/false),
+        search_(with.loop.loop(), with.config, with.entry, witnesses().directory()) {}
+
+ private:
+  route route_of(core::lane_id /*lane*/, std::size_t /*index*/) const noexcept override {
+    return route_of_vote(0);
+  }
+  std::uint64_t id_of(const protocol::identity& server) const noexcept override {
+    return core::hash_of(server.run_id);
+  }
+  std::optional<node_warning> warning() const override { return search_.warning(); }
+  std::unique_ptr<witness_session> make_witness(const witness_session::services& with) override {
+    return std::make_unique<sentinel_witness>(with);
+  }
+  std::vector<server_address> unlisted_witnesses() const override { return search_.addresses(); }
+  membership on_report(const witness_session& from,
+                       const protocol::topology_report& report) override {
+    return search_.on_report(from, report);
+  }
+  void on_replies_missing(core::time_point now) override { search_.refresh_names(now); }
+  bool is_probing() const noexcept override { return search_.is_probing(); }
+  void end_probe() noexcept override { search_.end_probe(); }
+  std::string why_no_master(core::vote_id /*v*/) const override { return no_address; }
+  std::string why_no_majority(const std::string& failures) const override {
+    const std::string lack = search_.why_no_majority();
+    if (!lack.empty()) return joined(lack, "; ", failures);
+    return joined("no majority of the listed Sentinels, each counted once, names it", ": ",
+                  failures);
+  }
+
+  sentinel_search search_;
+};
+
+}  // namespace
+
+std::unique_ptr<deployment> make_sentinel(const deployment::services& with) {
+  return std::make_unique<sentinel>(with);
+}
+
+}  // namespace redlock::client

@@ -1,0 +1,77 @@
+#include "client/topology/vote_checker.h"
+
+#include <hiredis/hiredis.h>
+
+#include "protocol/errors.h"
+
+namespace redlock::client {
+namespace {
+
+// Returns the gate's callback. `fault` explains every answer but yes and guarded.
+auto to_sender(std::string_view fault, core::time_point now) noexcept {
+  return [fault, now, r = protocol::node_reply{}](const auto& vote, answer verdict) mutable {
+    r.answer = verdict;
+    r.fence = vote.fence;
+    r.text = verdict == answer::yes || verdict == answer::guarded ? std::string_view() : fault;
+    vote.from->on_settled(vote.command, r, now);
+  };
+}
+
+}  // namespace
+
+void vote_checker::write_marker(core::vote_id v, std::uint64_t epoch) {
+  epochs_[v] = epoch;
+  pipeline_.enqueue({.plain = this, .group = v, .step = marker_write});
+  read_marker(v);
+}
+
+void vote_checker::write(const request& r, core::time_point now) noexcept {
+  if (r.step == marker_read) return gate_.require_check(r.group);
+  std::string& out = pipeline_.out();
+  if (r.step == marker_write) {
+    protocol::append_write_marker(out, names_[r.group].marker_key, server_, epochs_[r.group]);
+  } else {
+    gate_.begin_check([&](core::vote_id v) {
+      out += names_[v].read_marker;
+      pipeline_.expect_reply({.plain = this, .group = v, .step = marker_read}, now);
+    });
+    out += protocol::time_command;
+  }
+  pipeline_.expect_reply(r, now);
+}
+
+// A marker of another type counts as missing, and is overwritten.
+void vote_checker::on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                            core::time_point now) noexcept {
+  if (r.step == clock_read) return on_clock(reply, sent, now);
+  const std::string_view text = protocol::text_of(reply);
+  if (reply.type == REDIS_REPLY_ERROR && !protocol::is_wrong_type(text)) {
+    handler_.on_marker_error(r.group, reply, now);
+  } else if (r.step == marker_read) {
+    gate_.on_marker(r.group,
+                    reply.type == REDIS_REPLY_STRING ? protocol::read_marker(text) : std::nullopt);
+  }
+}
+
+void vote_checker::on_clock(const redisReply& reply, core::time_point sent,
+                            core::time_point now) noexcept {
+  if (const auto shown = protocol::read_time(reply)) {
+    const core::clock_sample sample{.shown = *shown, .sent = sent, .received = now};
+    const auto is_valid = [&](core::vote_id v, const std::optional<core::marker>& read) {
+      return handler_.on_marker(v, read, sample);
+    };
+    gate_.on_clock(handler_.on_clock(sample, now), is_valid,
+                   to_sender("its marker could not be read", now));
+  } else if (reply.type != REDIS_REPLY_ERROR || protocol::is_denied(reply)) {
+    handler_.fail(protocol::refused("TIME", reply), now);
+  } else {
+    handler_.on_clock({}, now);
+    gate_.on_clock_error(to_sender(protocol::text_of(reply), now));
+  }
+}
+
+void vote_checker::on_disconnected(std::string_view why, core::time_point now) noexcept {
+  gate_.on_disconnected(to_sender(why, now));
+}
+
+}  // namespace redlock::client

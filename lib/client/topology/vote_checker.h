@@ -1,0 +1,99 @@
+// vote_checker: the I/O of one connection's vote_gate. It reads the markers and the clock behind
+// the votes of each write, and reports those votes to their senders (D4, V5). It also writes
+// markers.
+
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "client/transport/command_pipeline.h"
+#include "core/safety/vote_gate.h"
+#include "protocol/markers.h"
+
+namespace redlock::client {
+
+// The names that belong to one vote with a marker.
+struct vote_names {
+  explicit vote_names(std::string_view hash_tag)
+      : tag(hash_tag), marker_key(protocol::marker_key(tag)) {
+    protocol::append_command(read_marker, {"GET", marker_key});
+  }
+
+  std::string_view tag;  // empty on a server without hash slots
+  std::string marker_key;
+  std::string read_marker;  // the command
+};
+
+// Thread safety: the loop thread.
+class vote_checker final : private query {
+ public:
+  // Each function may end the connection.
+  class handler {
+   public:
+    // Returns true if the server's clock has stepped forward. There is no sample if TIME failed.
+    virtual bool on_clock(const std::optional<core::clock_sample>& sample,
+                          core::time_point now) noexcept = 0;
+    // Returns true if the votes that preceded this marker count.
+    virtual bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
+                           const core::clock_sample& s) noexcept = 0;
+    virtual void on_marker_error(core::vote_id v, const redisReply& error,
+                                 core::time_point now) noexcept = 0;
+    virtual void fail(protocol::refusal why, core::time_point now) noexcept = 0;
+
+   protected:
+    ~handler() = default;
+  };
+
+  // `names` is indexed by vote, and empty if there are no markers. A request's group is its vote.
+  vote_checker(command_pipeline& pipeline, handler& h, const protocol::identity& server,
+               bool checks_clock, std::span<const vote_names> names)
+      : pipeline_(pipeline),
+        handler_(h),
+        server_(server),
+        names_(names),
+        epochs_(names.size()),
+        gate_(checks_clock, !names.empty()) {}
+
+  void read_clock() { pipeline_.enqueue({.plain = this, .step = clock_read}); }
+  void read_marker(core::vote_id v) {
+    pipeline_.enqueue({.plain = this, .group = v, .step = marker_read});
+  }
+  void write_marker(core::vote_id v, std::uint64_t epoch);  // and reads it again
+
+  void on_script_write(const request& r) { gate_.on_written(r.command.what, r.group); }
+  void on_write_end(core::time_point now) noexcept {
+    if (gate_.is_check_due()) write({.plain = this, .step = clock_read}, now);
+  }
+  void on_script_reply(const request& to, const protocol::node_reply& r, core::time_point now) {
+    if (!gate_.must_hold(to.command.what, r.answer)) return to.from->on_settled(to.command, r, now);
+    gate_.hold(to.group, {to.from, to.command, r.fence});
+  }
+  void on_disconnected(std::string_view why, core::time_point now) noexcept;
+
+ private:
+  enum step : std::uint8_t { clock_read, marker_read, marker_write };
+  struct vote {
+    sender* from = nullptr;
+    core::command command;
+    std::uint64_t fence = 0;
+  };
+
+  void write(const request& r, core::time_point now) noexcept override;
+  void on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                core::time_point now) noexcept override;
+  void on_clock(const redisReply& reply, core::time_point sent, core::time_point now) noexcept;
+
+  command_pipeline& pipeline_;
+  handler& handler_;
+  const protocol::identity& server_;
+  const std::span<const vote_names> names_;
+  std::vector<std::uint64_t> epochs_;  // by vote, for the next write of its marker
+  core::vote_gate<vote> gate_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
