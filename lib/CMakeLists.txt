@@ -108,7 +108,7 @@ endif()
 
 # Every reply passes through most classes of the core, so the compiler should see them together. The
 # simulator replaces the scheduler.
-set_target_properties(redlock_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+set_target_properties(redlock_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 13)
 set_source_files_properties(core/waiting/acquire_scheduler.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

@@ -28,16 +28,8 @@ void lock_operation::run_scheduler(time_point now, outbox& out, Input input) noe
 }
 
 // Applies the time, and the votes so far.
-void lock_operation::advance(time_point now, outbox& out) noexcept {
-  if (lock_.state() == lock_state::idle) {
-    std::optional<attempt_request> request;
-    run_scheduler(now, out, [&](request_port& port) { request = scheduler_.poll(port); });
-    if (request && lock_.only_releases() && !lock_.is_over()) {
-      open_release(now, out);
-    } else if (request) {
-      run_kernel(out, [&] { lock_.start_attempt(*request, now, out); });
-    }
-  }
+inline void lock_operation::advance(time_point now, outbox& out) noexcept {
+  if (lock_.state() == lock_state::idle) start_when_due(now, out);
   if (lock_.is_over()) return;
   advance_kernel(now, out);
   if (scheduler_.has_new_lead() && lock_.is_pending()) {
@@ -45,7 +37,17 @@ void lock_operation::advance(time_point now, outbox& out) noexcept {
   }
 }
 
-void lock_operation::advance_kernel(time_point now, outbox& out) noexcept {
+void lock_operation::start_when_due(time_point now, outbox& out) noexcept {
+  std::optional<attempt_request> request;
+  run_scheduler(now, out, [&](request_port& port) { request = scheduler_.poll(port); });
+  if (request && lock_.only_releases() && !lock_.is_over()) {
+    open_release(now, out);
+  } else if (request) {
+    run_kernel(out, [&] { lock_.start_attempt(*request, now, out); });
+  }
+}
+
+inline void lock_operation::advance_kernel(time_point now, outbox& out) noexcept {
   using enum lock_fsm::outcome;
   const node_set touched = lock_.context().releases.touched();
   lock_fsm::outcome result = none;
@@ -53,6 +55,11 @@ void lock_operation::advance_kernel(time_point now, outbox& out) noexcept {
     result = lock_.advance(now, out);
     if (result == attempt_failed) scheduler_.on_rollback(touched);
   });
+  if (result != none) on_outcome(result, now, out);
+}
+
+void lock_operation::on_outcome(lock_fsm::outcome result, time_point now, outbox& out) noexcept {
+  using enum lock_fsm::outcome;
   if (result == attempt_failed) {
     run_scheduler(now, out, [&](request_port& port) { scheduler_.on_attempt_failed(port); });
   } else if (result == granted) {
@@ -158,7 +165,7 @@ void lock_operation::catch_up(time_point now, outbox& out) noexcept {
 
 void lock_operation::on_reply(reply r, time_point now, outbox& out) noexcept {
   lock_.screen(r, now);
-  scheduler_.before_reply(r, now);
+  if (lock_.is_pending()) scheduler_.before_reply(r, now);
   advance(now, out);  // C4: deadlines that have passed come first
   run_scheduler(now, out, [&](request_port& port) { scheduler_.on_reply(r, port); });
   run_kernel(out, [&] { lock_.on_reply(r, now, out); });

@@ -106,10 +106,6 @@ class lock_operation {
   [[nodiscard]] const operation_id& id() const noexcept { return lock_.context().id; }
   [[nodiscard]] const lock_config& config() const noexcept { return scheduler_.config(); }
   [[nodiscard]] state where() const noexcept {
-    using enum state;
-    constexpr std::array by_phase{idle, queued, contacting, pausing, pausing, pausing};
-    constexpr std::array by_state{idle, acquiring, adopting, held, held,
-                                  lost, releasing, ended,    ended};
     return lock_.state() == lock_state::idle
                ? by_phase[static_cast<std::size_t>(scheduler_.where())]
                : by_state[static_cast<std::size_t>(lock_.state())];
@@ -138,8 +134,16 @@ class lock_operation {
   [[nodiscard]] ballot votes() const noexcept;
 
  private:
+  static constexpr std::array by_phase{state::idle,    state::queued,  state::contacting,
+                                       state::pausing, state::pausing, state::pausing};
+  static constexpr std::array by_state{state::idle,      state::acquiring, state::adopting,
+                                       state::held,      state::held,      state::lost,
+                                       state::releasing, state::ended,     state::ended};
+
   void advance(time_point now, outbox& out) noexcept;
   void advance_kernel(time_point now, outbox& out) noexcept;
+  void start_when_due(time_point now, outbox& out) noexcept;
+  void on_outcome(lock_fsm::outcome result, time_point now, outbox& out) noexcept;
   void catch_up(time_point now, outbox& out) noexcept;
   void open_release(time_point now, outbox& out) noexcept;
   void abandon(errc why, time_point now, outbox& out) noexcept;

@@ -28,7 +28,9 @@ void batch_writer::add(const call_words& item) {
     second_keys_.append(bytes + item.second_key_at, item.token_at - item.second_key_at);
   tokens_.append(bytes + item.token_at, item.rest_at - item.token_at);
   const std::size_t offset =
-      offset_of_list(std::string_view(item.bytes).substr(item.rest_at), item.rest_count);
+      item.rest_count == 0
+          ? 0
+          : offset_of_list(std::string_view(item.bytes).substr(item.rest_at), item.rest_count);
   layout_[3 * size_] = static_cast<char>('0' + offset / 64);
   layout_[3 * size_ + 1] = static_cast<char>('0' + offset % 64);
   layout_[3 * size_ + 2] = static_cast<char>('0' + 2 * item.rest_count + second_keys);
@@ -38,7 +40,6 @@ void batch_writer::add(const call_words& item) {
 }
 
 std::size_t batch_writer::offset_of_list(std::string_view list, std::size_t words) {
-  if (words == 0) return 0;
   for (const argument_list& known :
        std::span(known_lists_).last(std::min(known_lists_.size(), lists_compared_max))) {
     if (std::string_view(lists_.data() + known.at, known.bytes) == list) return known.offset;
@@ -54,10 +55,9 @@ void batch_writer::finish(std::string& out, std::string_view name) {
   append_length(out, 3 + keys + size_ + list_words_ + (size_ > 1 ? 1 : 0));
   out += name;
   append_word(out, std::to_string(keys));
-  for (std::string* const part : {&keys_, &second_keys_, &tokens_, &lists_}) {
-    out += *part;
-    part->clear();
-  }
+  for (part* const one : {&keys_, &second_keys_, &tokens_}) one->move_to(out);
+  out += lists_;
+  lists_.clear();
   if (size_ > 1) append_word(out, {layout_.data(), 3 * size_});
   known_lists_.clear();
   size_ = bytes_ = second_key_count_ = list_words_ = 0;

@@ -6,8 +6,10 @@
 
 #include <hiredis/hiredis.h>
 
+#include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/wire.h"
@@ -33,6 +35,20 @@ class batch_writer {
   void finish(std::string& out, std::string_view name);
 
  private:
+  // Appending to a std::string costs twice as much.
+  class part {
+   public:
+    void append(const char* bytes, std::size_t count) {
+      if (size_ + count > room_.size()) room_.resize(2 * (size_ + count));
+      std::copy_n(bytes, count, room_.data() + size_);
+      size_ += count;
+    }
+    void move_to(std::string& out) { out.append(room_, 0, std::exchange(size_, 0)); }
+
+   private:
+    std::string room_;
+    std::size_t size_ = 0;
+  };
   struct argument_list {
     std::size_t at = 0, bytes = 0;  // in lists_
     std::size_t offset = 0;         // in words
@@ -40,7 +56,8 @@ class batch_writer {
   [[nodiscard]] std::size_t offset_of_list(std::string_view list, std::size_t words);
 
   std::size_t items_max_;
-  std::string keys_, second_keys_, tokens_, lists_;
+  part keys_, second_keys_, tokens_;
+  std::string lists_;
   std::vector<argument_list> known_lists_;
   std::array<char, 3 * batch_items_max> layout_{};
   std::size_t size_ = 0, bytes_ = 0, second_key_count_ = 0, list_words_ = 0;

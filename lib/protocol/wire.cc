@@ -13,8 +13,6 @@
 namespace redlock::protocol {
 namespace {
 
-constexpr std::size_t arguments_max = 8;  // of any script
-
 // A number as text, without allocation. It is converted on demand, since a call uses few of them.
 class digits {
  public:
@@ -38,32 +36,33 @@ inline char* write_header(char* at, char kind, std::size_t n) noexcept {
     at[1] = static_cast<char>('0' + n % 10);
     at += 2;
   } else {
-    at = std::to_chars(at + 1, at + header_max - 2, n).ptr;
+    at = std::ranges::copy(digits(n).view(), at + 1).out;
   }
   *at++ = '\r';
   *at++ = '\n';
   return at;
 }
 
-void append_words(std::string& out, std::span<const std::string_view> words) {
-  const std::size_t before = out.size();
-  std::size_t most = before;
-  for (const std::string_view word : words) most += header_max + word.size() + 2;
-  out.resize(most);
-  char* at = out.data() + before;
-  for (const std::string_view word : words) {
-    at = write_header(at, '$', word.size());
-    at = std::ranges::copy(word, at).out;
-    *at++ = '\r';
-    *at++ = '\n';
-  }
-  out.resize(static_cast<std::size_t>(at - out.data()));
+inline char* write_word(char* at, std::string_view word) noexcept {
+  at = write_header(at, '$', word.size());
+  at = std::ranges::copy(word, at).out;
+  *at++ = '\r';
+  *at++ = '\n';
+  return at;
 }
 
 std::uint32_t encoded_size(std::string_view word) noexcept {
   std::size_t size = word.size() + std::string_view("$0\r\n\r\n").size();
   for (std::size_t length = word.size(); length >= 10; length /= 10) ++size;
   return static_cast<std::uint32_t>(size);
+}
+
+void append_words(std::string& out, std::span<const std::string_view> words) {
+  std::size_t size = 0;
+  for (const std::string_view word : words) size += encoded_size(word);
+  out.resize(out.size() + size);
+  char* at = out.data() + out.size() - size;
+  for (const std::string_view word : words) at = write_word(at, word);
 }
 
 std::string script_name(std::string_view command, std::string_view script) {
@@ -171,24 +170,20 @@ void call_words::write(const script_call& call) {
 // Arguments that are empty are left out at the end, but for the first.
 void call_words::put(std::string_view key, std::string_view second_key,
                      std::initializer_list<std::string_view> arguments) {
-  core::check(arguments.size() <= arguments_max);
-  std::array<std::string_view, 3 + arguments_max> words{"1", key};
-  std::size_t count = 2;
-  if (!second_key.empty()) {
-    words[0] = "2";
-    words[count++] = second_key;
-  }
-  const std::size_t first = count;
-  for (const std::string_view one : arguments) words[count++] = one;
-  while (count > first + 1 && words[count - 1].empty()) --count;
-  header.clear();
-  append_length(header, 2 + count);
-  bytes.clear();
-  append_words(bytes, std::span(words).first(count));
-  second_key_at = encoded_size(words[0]) + encoded_size(key);
+  std::span words(arguments.begin(), arguments.size());
+  while (words.size() > 1 && words.back().empty()) words = words.first(words.size() - 1);
+  const std::string_view keys = second_key.empty() ? "1" : "2";
+  word_count = static_cast<std::uint32_t>(words.size()) + (second_key.empty() ? 4 : 5);
+  second_key_at = encoded_size(keys) + encoded_size(key);
   token_at = second_key_at + (second_key.empty() ? 0 : encoded_size(second_key));
-  rest_at = token_at + encoded_size(words[first]);
-  rest_count = static_cast<std::uint32_t>(count - std::min(count, first + 1));
+  rest_at = token_at + (words.empty() ? 0 : encoded_size(words.front()));
+  rest_count = words.empty() ? 0 : static_cast<std::uint32_t>(words.size() - 1);
+  std::size_t size = rest_at;
+  for (const std::string_view word : words.last(rest_count)) size += encoded_size(word);
+  bytes.resize(size);
+  char* at = write_word(write_word(bytes.data(), keys), key);
+  if (!second_key.empty()) at = write_word(at, second_key);
+  for (const std::string_view word : words) at = write_word(at, word);
 }
 
 std::string name_by_digest(std::string_view digest) { return script_name("EVALSHA", digest); }
@@ -196,7 +191,8 @@ std::string name_by_digest(std::string_view digest) { return script_name("EVALSH
 std::string name_by_text(std::string_view text) { return script_name("EVAL", text); }
 
 void append_call(std::string& out, std::string_view name, const call_words& words) {
-  out.append(words.header).append(name).append(words.bytes);
+  append_length(out, words.word_count);
+  out.append(name).append(words.bytes);
 }
 
 void append_inspect(std::string& out, std::string_view key) {

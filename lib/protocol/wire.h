@@ -54,11 +54,11 @@ void append_command(std::string& out, std::initializer_list<std::string_view> ar
 // TIME follows every write of votes (D4), so it is encoded once.
 inline constexpr std::string_view time_command = "*1\r\n$4\r\nTIME\r\n";
 
-// What stands before and after a script's name, in RESP: the same for every node that gets the same
+// The words after a script's name, in RESP: the same for every node that gets the same
 // command.
 struct call_words {
-  std::string header;
   std::string bytes;
+  std::uint32_t word_count = 0;  // of the whole call
   // For batches: where these parts of `bytes` start. The lock's key follows the number of keys.
   std::uint32_t second_key_at = 0, token_at = 0, rest_at = 0;
   std::uint32_t rest_count = 0;  // the arguments after the token

@@ -31,9 +31,10 @@ class ring {
     return slots_[at(i)];
   }
 
-  void push(T value) {
+  template <class From = T>
+  void push(From&& value) {
     if (count_ == capacity_) grow();
-    slots_[at(count_)] = std::move(value);
+    slots_[at(count_)] = std::forward<From>(value);
     ++count_;
   }
 

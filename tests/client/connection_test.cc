@@ -128,13 +128,11 @@ TEST_F(a_connection, sends_the_rest_by_itself_once_the_peer_has_read) {
 
 TEST_F(a_connection, says_once_that_it_is_broken_after_all_that_the_peer_has_said) {
   open();
-  const std::uint64_t number = line_->number();
   say("-ERR too many clients\r\n");
   peer_.reset();
   run_until([this] { return !broken_.empty(); });
   EXPECT_EQ(replies_, std::vector<std::string>{"ERR too many clients"});
   EXPECT_EQ(broken_, std::vector<std::string>{"the server closed the connection"});
-  EXPECT_NE(line_->number(), number);
 }
 
 TEST_F(a_connection, ends_with_bytes_that_are_no_reply) {

@@ -48,10 +48,10 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   core::outbox& out = services_.outbox;
   const core::lock_operation::state before = op_.where();
   out.clear();
-  op_.set_nodes(screened(waiter_link::nodes_for(link()), now));
-  if (op_.lock().state() == core::lock_state::idle) prepare_attempt();
-  if (op_.lock().is_pending() && (entry_.sessions > 1 || op_.scheduler().presumes_holder())) {
-    op_.set_obstacle(known_obstacle());
+  if (op_.lock().is_pending() || !nodes().view().denied.empty()) {
+    prepare_input(now);
+  } else {
+    op_.set_nodes(nodes().view());
   }
   const core::round_id round = op_.lock().round().id();
   input(out);
@@ -59,22 +59,16 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   // A copy, so that `traced` is not built in memory when there is no tracer.
   if (services_.tracer != nullptr)
     services_.tracer->on_input(op_, operation_input(traced), out, now);
-  carry_out(before, now);
+  dispatch(before, now);
 }
 
-void lock_session::carry_out(core::lock_operation::state before, core::time_point now) noexcept {
-  core::outbox& out = services_.outbox;
-  const bool was_held = before == core::lock_operation::state::held;
-  for (core::command& c : out.commands()) {
-    if (c.what == core::verb::join || c.what == core::verb::leave) {
-      if (const auto first = waiter_.name_entry(c, nodes())) send(*first, now);
-    }
-    send(c, now);
-  }
-  if (!out.commands().empty() || op_.attempt() != attempts_) count_attempts(before);
-  if (before == core::lock_operation::state::acquiring && op_.where() != before && !is_held()) {
+// Most replies lead to no command, no event and no new state.
+void lock_session::dispatch(core::lock_operation::state before, core::time_point now) noexcept {
+  const core::outbox& out = services_.outbox;
+  const bool has_moved = op_.where() != before;
+  if (!out.commands().empty() || op_.attempt() != attempts_) send_commands(before, now);
+  if (has_moved && before == core::lock_operation::state::acquiring && !is_held())
     note_failed_attempt();
-  }
   const core::event event = out.told();
   const bool has_lease = is_held() || is_lost();
   services_.loop.timers().set(*this, op_.next_deadline(),
@@ -88,7 +82,24 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
     if (std::exchange(nodes_held_, count) != count) observer_->on_nodes_held(count);
   }
   if (event != core::event::none) tell(event, now);
-  if (config_->mode == core::lock_mode::shared && op_.where() != before) {
+  if (has_moved) on_new_state(before, now);
+  if (is_finished()) services_.registry.retire(*this);
+}
+
+void lock_session::send_commands(core::lock_operation::state before,
+                                 core::time_point now) noexcept {
+  for (core::command& c : services_.outbox.commands()) {
+    if (c.what == core::verb::join || c.what == core::verb::leave) {
+      if (const auto first = waiter_.name_entry(c, nodes())) send(*first, now);
+    }
+    send(c, now);
+  }
+  count_attempts(before);
+}
+
+void lock_session::on_new_state(core::lock_operation::state before, core::time_point now) noexcept {
+  const bool was_held = before == core::lock_operation::state::held;
+  if (config_->mode == core::lock_mode::shared) {
     waiter_link::invite_readers(link());
   }
   if (is_over() && !std::exchange(over_, true)) {
@@ -97,11 +108,19 @@ void lock_session::carry_out(core::lock_operation::state before, core::time_poin
     services_.registry.on_over();
   }
   if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
-  if (is_finished()) services_.registry.retire(*this);
 }
 
-// The input may open an attempt.
-void lock_session::prepare_attempt() noexcept {
+// Tells an acquire what it needs to open an attempt, or to give up.
+void lock_session::prepare_input(core::time_point now) noexcept {
+  const bool is_filtered = candidacy_ != nullptr || !nodes().view().denied.empty();
+  is_filtered ? op_.set_nodes(screened(waiter_link::nodes_for(link()), now))
+              : op_.set_nodes(nodes().view());
+  const bool is_idle = op_.lock().state() == core::lock_state::idle;
+  if (op_.scheduler().presumes_holder() ||
+      (entry_.sessions > 1 && (is_idle || op_.scheduler().is_early()))) {
+    op_.set_obstacle(known_obstacle());
+  }
+  if (!is_idle) return;
   priority_ = op_.scheduler().next_priority();
   op_.set_admission(services_.admission.state_for(admission, priority_, lane()));
   op_.set_local_slots(entry_.queues.slots());
@@ -461,6 +480,11 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
   timeout_.on_write(op_.lock(), c, services_.nodes, lane(), now);
   const std::string_view tag = nodes().tag(c.node);
   if (tag.empty() && encoded_ != nullptr && encoded_->is_for(c)) return encoded_->words;
+  return encode(c, tag, now);
+}
+
+const protocol::call_words& lock_session::encode(const core::command& c, std::string_view tag,
+                                                 core::time_point now) noexcept {
   const auto median_time = [&] { return services_.nodes.median_time(now); };
   const command_source self{.key = key(),
                             .tag = tag,

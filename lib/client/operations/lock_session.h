@@ -160,7 +160,11 @@ class lock_session final : public session,
   using input_kind = operation_input::kind;
   template <class Input>
   void step(operation_input traced, core::time_point now, Input input) noexcept;
-  void carry_out(core::lock_operation::state before, core::time_point now) noexcept;
+  void dispatch(core::lock_operation::state before, core::time_point now) noexcept;
+  void send_commands(core::lock_operation::state before, core::time_point now) noexcept;
+  void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
+  const protocol::call_words& encode(const core::command& c, std::string_view tag,
+                                     core::time_point now) noexcept;
   void send(const core::command& c, core::time_point now) noexcept;
   void trace(const operation_input& input) const noexcept;
   void tell(core::event n, core::time_point now) noexcept;
@@ -177,7 +181,7 @@ class lock_session final : public session,
   [[nodiscard]] std::string_view label() const noexcept {
     return candidacy_ != nullptr ? candidacy_->label() : std::string_view();
   }
-  void prepare_attempt() noexcept;
+  void prepare_input(core::time_point now) noexcept;
   [[nodiscard]] core::obstacle known_obstacle() const noexcept;
   void note_failed_attempt() noexcept;
   void track_attempt(core::time_point now) noexcept;

@@ -4,6 +4,7 @@
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_INSPECT_READER_H
 
 #include "client/transport/command_pipeline.h"
+#include "core/safety/lanes.h"
 #include "protocol/reader.h"
 
 namespace redlock::client {

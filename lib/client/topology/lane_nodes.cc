@@ -18,7 +18,7 @@ core::node_table::effects lane_nodes::review(core::lane_id lane,
 }
 
 bool lane_nodes::review_queues() noexcept {
-  const core::node_view before = view();
+  const core::node_view before = queues_.view(table_);
   queues_.silent = queues_.forbidden = queues_.subscribed = queues_.loading_scripts = {};
   for (core::node_id n = 0; n < routes_.size(); ++n) {
     const node_session::queue_flags& flags = routes_[n].session->queue_state();
@@ -29,8 +29,8 @@ bool lane_nodes::review_queues() noexcept {
     const bool is_discovering = routes_[n].guard != nullptr && before.fresh.contains(n);
     if (flags.is_loading_scripts || is_discovering) queues_.loading_scripts.insert(n);
   }
-  const core::node_view after = view();
-  return before.queues != after.queues || before.subscribed != after.subscribed;
+  view_ = queues_.view(table_);
+  return before.queues != view_.queues || before.subscribed != view_.subscribed;
 }
 
 core::node_set lane_nodes::denied_for_now() const noexcept {

@@ -23,7 +23,7 @@ class lane_nodes {
     return *routes_[n].session;
   }
   [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
-  [[nodiscard]] core::node_view view() const noexcept { return queues_.view(table_); }
+  [[nodiscard]] const core::node_view& view() const noexcept { return view_; }
   // Those that may vote on an acquire.
   [[nodiscard]] core::node_set voters() const noexcept {
     return table_.known().up - table_.known().guarded;
@@ -61,6 +61,7 @@ class lane_nodes {
   core::node_table table_;
   std::vector<route> routes_;
   core::queue_nodes queues_;
+  core::node_view view_;
 };
 
 }  // namespace redlock::client

@@ -58,7 +58,9 @@ void node_pool::stop(core::time_point now) noexcept {
 // ---- Commands ----
 
 void node_pool::send(core::lane_id l, sender& from, const core::command& c, core::time_point now) {
-  enqueue({&from, c, l, false});
+  const lane_nodes::route& to = lanes_[l].routes_[c.node];
+  lanes_[l].view().up.contains(c.node) ? to.session->send(from, c, to.vote)
+                                       : enqueue({&from, c, l, false});
   queued_since_ = std::min(queued_since_, now);
   if (c.queue == core::queueing::call) write_first_ = lanes_[l][c.node].id();
   if (c.what == core::verb::join && !std::exchange(has_waited_, true) && settings_.wakeups) {
@@ -72,7 +74,7 @@ void node_pool::send_inspect(core::lane_id l, sender& from, const core::command&
   enqueue({&from, c, l, true});
 }
 
-inline void node_pool::enqueue(const parked& p) {
+void node_pool::enqueue(const parked& p) {
   const lane_nodes& nodes = lanes_[p.lane];
   const lane_nodes::route& to = nodes.routes_[p.command.node];
   if (!nodes.table().known().up.contains(p.command.node)) {

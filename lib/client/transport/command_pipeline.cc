@@ -169,7 +169,7 @@ void command_pipeline::add_pending(const request& r, bool joins_previous,
   pending_.push({r, joins_previous, window_.on_written(r.rank), now});
 }
 
-command_pipeline::sent command_pipeline::take_answered() noexcept {
+inline command_pipeline::sent command_pipeline::take_answered() noexcept {
   sent oldest = pending_.pop();
   window_.on_answered(oldest.q.rank, oldest.place, connection_.heard_at() - oldest.at);
   return oldest;
@@ -271,7 +271,8 @@ void command_pipeline::deliver_all(std::size_t items, const protocol::node_reply
   for (; items > 0 && is_open_; --items) deliver(r, now);
 }
 
-void command_pipeline::deliver(const protocol::node_reply& r, core::time_point now) noexcept {
+inline void command_pipeline::deliver(const protocol::node_reply& r,
+                                      core::time_point now) noexcept {
   const sent answered = take_answered();
   if (!rejected_.empty()) rejected_.on_executed(answered.q.from->changed_key());
   measure(now - answered.at);
@@ -310,7 +311,7 @@ void command_pipeline::resend_rejected(core::time_point now) noexcept {
   }
 }
 
-void command_pipeline::measure(core::nanoseconds took) noexcept {
+inline void command_pipeline::measure(core::nanoseconds took) noexcept {
   core::nanoseconds& smoothed = load_.latency;
   smoothed = smoothed == core::nanoseconds{0} ? took : (smoothed * 7 + took) / 8;
   load_.reply_time.add(took);

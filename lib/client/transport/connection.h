@@ -55,9 +55,6 @@ class connection final : private platform::stream::handler {
   // The socket takes no more for now.
   [[nodiscard]] bool is_blocked() const noexcept { return is_blocked_; }
 
-  // Changes when the connection is closed, since the next one does not answer what this one was
-  // asked.
-  [[nodiscard]] std::uint64_t number() const noexcept { return number_; }
   // When bytes last arrived.
   [[nodiscard]] core::time_point heard_at() const noexcept { return heard_at_; }
 
@@ -70,7 +67,7 @@ class connection final : private platform::stream::handler {
   const platform::clock_source& time_;
   user& user_;
   const std::unique_ptr<platform::stream> stream_;
-  std::uint64_t number_ = 0;
+  std::uint64_t number_ = 0;                  // changes when the connection is closed
   std::shared_ptr<protocol::reader> reader_;  // null while it connects
   std::string out_;                           // the stream has taken the first `taken_` bytes of it
   std::size_t taken_ = 0;

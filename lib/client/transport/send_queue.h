@@ -28,9 +28,8 @@ template <class T>
 class send_queue {
  public:
   // Renewals leave in the order of `due`, the other ranks in arrival order.
-  void push(rank r, T command, core::time_point due = {}) {
-    r == rank::renewals ? renewals_.push(std::move(command), due)
-                        : waiting_[index(r)].push(std::move(command));
+  void push(rank r, const T& command, core::time_point due = {}) {
+    r == rank::renewals ? renewals_.push(command, due) : waiting_[index(r)].push(command);
     ++size_;
   }
 

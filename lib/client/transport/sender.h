@@ -19,7 +19,7 @@ class sender {
   [[nodiscard]] virtual bool wants(const core::command& c, core::time_point now) noexcept = 0;
 
   // Called right before each write of a command: from then on the node may have executed it (R1).
-  // Returns what stands before and after the script's name, or all words of an inspection; valid
+  // Returns the words after the script's name, or all words of an inspection; valid
   // until any sender's next on_write().
   [[nodiscard]] virtual const protocol::call_words& on_write(const core::command& c,
                                                              core::time_point now) noexcept = 0;

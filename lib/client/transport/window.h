@@ -71,6 +71,11 @@ class window {
   // A node that was idle answers one batch faster than it can for long.
   static constexpr core::nanoseconds command_time_min = std::chrono::microseconds{8};
 
+  void set_shortest(core::nanoseconds took) noexcept {
+    shortest_ = took;
+    delay_max_ = std::clamp((node_timeout_ - shortest_) / 3, node_timeout_ / 16, node_timeout_ / 4);
+    in_time_ = shortest_ + std::min(std::max(shortest_, delay_min), delay_max_);
+  }
   [[nodiscard]] std::size_t narrowest() const noexcept { return (least_ + 7) / 8; }
   [[nodiscard]] std::size_t& of(rank r) noexcept { return by_rank_[static_cast<std::size_t>(r)]; }
   [[nodiscard]] std::size_t of(rank r) const noexcept {
@@ -80,6 +85,7 @@ class window {
   const std::size_t least_;
   const core::nanoseconds node_timeout_;
   core::nanoseconds shortest_ = core::nanoseconds::max();  // the shortest round trip
+  core::nanoseconds delay_max_{0}, in_time_{0};            // both follow from it
   std::size_t size_ = least_;
   std::size_t under_way_ = 0;
   std::array<std::size_t, ranks> by_rank_{};
@@ -91,21 +97,18 @@ class window {
 // `place` commands within `took`, which shows how many it can answer in time.
 inline void window::on_answered(rank r, std::uint32_t place, core::nanoseconds took) noexcept {
   on_lost(r);
-  shortest_ = std::min(shortest_, took);
-  const core::nanoseconds delay_max =
-      std::clamp((node_timeout_ - shortest_) / 3, node_timeout_ / 16, node_timeout_ / 4);
-  const core::nanoseconds in_time = shortest_ + std::min(std::max(shortest_, delay_min), delay_max);
+  if (took < shortest_) set_shortest(took);
   const bool excused = excused_ > 0;
   if (excused) --excused_;
   const std::size_t twice = std::min(2 * std::size_t{place}, most);
-  if (took <= in_time ? twice <= size_ : excused) return;
+  if (took <= in_time_ ? twice <= size_ : excused) return;
   const auto supported =
-      static_cast<std::size_t>(in_time * place / std::max(took, place * command_time_min));
-  if (took <= in_time) {
+      static_cast<std::size_t>(in_time_ * place / std::max(took, place * command_time_min));
+  if (took <= in_time_) {
     size_ = std::max(size_, std::min(supported, twice));
   } else {
-    const std::size_t floor = std::min(took - shortest_ > delay_max ? narrowest() : least_, size_);
-    if (size_ == floor && place <= floor) shortest_ = took;  // the path may have become longer
+    const std::size_t floor = std::min(took - shortest_ > delay_max_ ? narrowest() : least_, size_);
+    if (size_ == floor && place <= floor) set_shortest(took);  // the path may have become longer
     size_ = std::max(std::clamp(supported, size_ / 2, size_), floor);
     excused_ = under_way_;
   }

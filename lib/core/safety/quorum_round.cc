@@ -74,7 +74,7 @@ command quorum_round::command_for(node_id n, verb what) const noexcept {
           .fence = what == verb::acquire ? 0 : fence()};
 }
 
-void quorum_round::advance(outbox& out) noexcept {
+void quorum_round::apply_changes(outbox& out) noexcept {
   const node_set reachable = context_.nodes.reachable();
   void_guarded_votes();
   for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, absence(n));

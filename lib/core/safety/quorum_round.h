@@ -29,7 +29,10 @@ class quorum_round {
   [[nodiscard]] round_id close_as_success() noexcept;
 
   // Applies a timeout, and changes of the nodes.
-  void advance(outbox& out) noexcept;
+  void advance(outbox& out) noexcept {
+    if (fence_ || has_timed_out_ || !(context_.nodes.guarded | unasked_).empty())
+      apply_changes(out);
+  }
   // The client has passed on all replies that arrived before `read_until`. Only this call times a
   // round out, so a reply that waits in a socket is no timeout (G4).
   void on_timer(time_point read_until) noexcept {
@@ -93,6 +96,7 @@ class quorum_round {
   }
 
  private:
+  void apply_changes(outbox& out) noexcept;
   void reset(round_kind kind, milliseconds ttl, time_point deadline, time_point now) noexcept;
   void send(const command& c, outbox& out) noexcept;
   void void_guarded_votes() noexcept;
