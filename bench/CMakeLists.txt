@@ -62,6 +62,10 @@ redlock_bench(bench_contention
   contention/wake_queue.cc)
 target_link_libraries(bench_contention PRIVATE short_guards)
 
+# Without the tests' fixture, whose unoptimized templates the linker could choose.
+add_executable(bench_instructions EXCLUDE_FROM_ALL bench_instructions.cc)
+target_link_libraries(bench_instructions PRIVATE redlock::redlock redlock_flags PkgConfig::libuv)
+
 add_executable(bench_sites bench_sites.cc)
 target_link_libraries(bench_sites PRIVATE redlock::testing redlock_flags)
 add_test(NAME bench_sites
