@@ -1,0 +1,165 @@
+// command_pipeline and its queries: vote_checker, health_check and inspect_reader.
+
+#include <gtest/gtest.h>
+
+#include "client/topology/health_check.h"
+#include "client/topology/inspect_reader.h"
+#include "client/topology/vote_checker.h"
+#include "scripted_connection.h"
+
+namespace redlock::client {
+namespace {
+
+struct recording_sender final : sender {
+  bool wants(const core::command& /*c*/, core::time_point /*now*/) noexcept override {
+    return true;
+  }
+  const protocol::call_words& on_write(const core::command& /*c*/,
+                                       core::time_point /*now*/) noexcept override {
+    return words;
+  }
+  void on_settled(const core::command& /*c*/, const protocol::node_reply& r,
+                  core::time_point /*now*/) noexcept override {
+    answers.push_back(r.answer);
+  }
+
+  protocol::call_words words;
+  std::vector<answer> answers;
+};
+
+// A server with two hash slots, of which only the first has a valid marker.
+struct a_pipeline : testing::Test,
+                    connection::user,
+                    command_pipeline::handler,
+                    vote_checker::handler,
+                    health_check::handler {
+  using at = core::time_point;
+  static constexpr const char* time_reply = "*2\r\n$1\r\n9\r\n$1\r\n0\r\n";
+
+  void SetUp() override { server.connect(); }
+  std::string flush() {
+    pipeline.flush({});
+    return server.take_commands();
+  }
+  void acquire(core::vote_id v) {
+    lock.words.write({.key = "k", .token = "t"});
+    pipeline.enqueue({.from = &lock, .rank = rank::acquires, .group = v});
+  }
+  void reply_text(const std::string& text) {
+    server.reply("$" + std::to_string(text.size()) + "\r\n" + text + "\r\n");
+  }
+
+  void on_connected(at /*now*/) noexcept override { pipeline.open(); }
+  void on_reply(const redisReply& r, at now) noexcept override { pipeline.on_reply(r, now); }
+  void on_event_end(at /*now*/) noexcept override {}
+  void on_broken(protocol::refusal why, at now) noexcept override { fail(why, now); }
+  void on_script_write(request& r) noexcept override { checker.on_script_write(r); }
+  void on_write_end(at now) noexcept override { checker.on_write_end(now); }
+  bool on_script_error(request& /*r*/, const redisReply& /*e*/, at /*now*/) noexcept override {
+    return false;
+  }
+  void on_script_reply(const request& to, const protocol::node_reply& r, at now) noexcept override {
+    checker.on_script_reply(to, r, now);
+  }
+  void on_redirected(const redisReply& /*e*/, at /*now*/) noexcept override {
+    events += "redirected;";
+  }
+  void on_silence(at /*now*/) noexcept override {}
+  void on_load_changed() noexcept override {}
+  void on_pending_changed(std::size_t /*commands*/) noexcept override {}
+  bool on_clock(const std::optional<core::clock_sample>& /*s*/, at /*now*/) noexcept override {
+    return false;
+  }
+  bool on_marker(core::vote_id v, const std::optional<core::marker>& /*read*/,
+                 const core::clock_sample& /*s*/) noexcept override {
+    return v == 0;
+  }
+  void on_marker_error(core::vote_id /*v*/, const redisReply& /*e*/, at /*now*/) noexcept override {
+    events += "marker error;";
+  }
+  void on_replication(const protocol::identity& seen, at /*now*/) noexcept override {
+    events += seen.role + ';';
+  }
+  void on_eviction_read() noexcept override {}
+  void fail(protocol::refusal why, at now) noexcept override {
+    events += "failed;";
+    pipeline.close();
+    checker.on_disconnected(why.why, now);
+    pipeline.fail_all(why.why, now);
+  }
+
+  std::string events;
+  recording_sender lock;
+  scripted_connection server{*this};
+  scheduler loop{server};
+  settings config;
+  protocol::server_info info;
+  const std::array<vote_names, 2> names{vote_names("{a}"), vote_names("{b}")};
+  command_pipeline pipeline{loop, config, server.link(), info, *this, true};
+  vote_checker checker{pipeline, *this, info.who, true, names};
+  health_check health{pipeline, *this, info, true};
+  inspect_reader inspector{pipeline};
+};
+
+TEST_F(a_pipeline, reports_votes_only_after_their_markers_and_the_clock) {  // D4, V2, V5
+  acquire(0);
+  acquire(1);
+  acquire(0);
+  EXPECT_EQ(flush(), "EVAL EVAL GET GET TIME ");
+  server.reply(":2\r\n:1\r\n$-1\r\n$-1\r\n");
+  EXPECT_TRUE(lock.answers.empty());
+  server.reply(time_reply);
+  EXPECT_EQ(lock.answers, (std::vector{answer::yes, answer::yes, answer::guarded}));
+}
+
+TEST_F(a_pipeline, counts_no_vote_whose_marker_or_clock_cannot_be_read) {
+  for (const std::string& check : std::initializer_list<std::string>{
+           std::string("-BUSY x\r\n") + time_reply, "$-1\r\n-BUSY x\r\n", "$-1\r\n-NOPERM x\r\n"}) {
+    acquire(0);
+    flush();
+    server.reply(":1\r\n" + check);
+  }
+  EXPECT_EQ(lock.answers, (std::vector{answer::error, answer::error, answer::unreachable}));
+  EXPECT_EQ(events, "marker error;failed;");
+}
+
+TEST_F(a_pipeline, reads_a_marker_after_writing_it) {
+  checker.write_marker(1, 7);
+  EXPECT_EQ(flush(), "EVAL GET TIME ");
+}
+
+TEST_F(a_pipeline, notices_a_new_role_and_eviction_policy) {  // D2, D10
+  health.start();
+  EXPECT_EQ(flush(), "") << "the server has told neither";
+  info.who.role = "master";
+  info.who.eviction = "noeviction";
+  health.start();
+  EXPECT_EQ(flush(), "INFO INFO ");
+  reply_text("role:slave\r\n");
+  reply_text("maxmemory:1\r\nmaxmemory_policy:allkeys-lru\r\n");
+  EXPECT_EQ(events, "slave;failed;");
+}
+
+TEST_F(a_pipeline, repeats_a_promotion_record_until_it_is_written) {  // D7
+  health.record_promotion();
+  for (const char* const reply : {"-BUSY x\r\n", ":1\r\n"}) {
+    EXPECT_EQ(flush(), "EVAL ");
+    server.reply(reply);
+    health.start();
+  }
+  EXPECT_EQ(flush(), "");
+}
+
+TEST_F(a_pipeline, gives_each_inspection_one_answer) {
+  protocol::append_inspect(lock.words.bytes, "k");
+  for (int i = 0; i < 3; ++i) inspector.enqueue(lock, {}, 0);
+  flush();
+  server.reply(":5\r\n$1\r\nt\r\n$0\r\n\r\n$1\r\nt\r\n");
+  for (int i = 0; i < 4; ++i) server.reply("-MOVED 1 127.0.0.1:1\r\n");
+  fail({}, {});
+  EXPECT_EQ(lock.answers, (std::vector{answer::yes, answer::error, answer::unreachable}));
+  EXPECT_EQ(events, "redirected;failed;");
+}
+
+}  // namespace
+}  // namespace redlock::client

@@ -1,0 +1,66 @@
+// scripted_connection: a connection whose server is the test itself. Time stands still.
+
+#ifndef REDLOCK_TESTS_CLIENT_SCRIPTED_CONNECTION_H
+#define REDLOCK_TESTS_CLIENT_SCRIPTED_CONNECTION_H
+
+#include <sstream>
+
+#include "client/transport/connection.h"
+
+namespace redlock::client {
+
+class scripted_connection final : public platform::event_loop {
+ public:
+  explicit scripted_connection(connection::user& user) : link_(*this, user) {}
+
+  connection& link() { return link_; }
+  void connect() { reader_->on_connected({}); }
+  void reply(std::string_view resp) { reader_->on_data(resp, {}); }
+  // The names of the commands that were written since the last call, each followed by a space.
+  std::string take_commands() {
+    std::istringstream lines(std::exchange(written_, {}));
+    std::string names;
+    for (std::string line; std::getline(lines, line);) {
+      if (line.starts_with('*') && lines >> line >> line) names += line + ' ';
+    }
+    return names;
+  }
+
+ private:
+  struct recorder final : platform::stream {
+    explicit recorder(std::string& out) : to(out) {}
+    std::string open(const std::any& /*address*/, const std::any& /*tls*/) noexcept override {
+      return {};
+    }
+    void close() noexcept override {}
+    std::size_t write(std::string_view bytes, core::time_point /*now*/) noexcept override {
+      to += bytes;
+      return bytes.size();
+    }
+    std::string& to;
+  };
+
+  core::time_point now() const noexcept override { return {}; }
+  std::chrono::system_clock::time_point wall_now() const noexcept override { return {}; }
+  void open(platform::loop_handler& /*handler*/) noexcept override {}
+  void close() noexcept override {}
+  bool post(platform::job& /*j*/) override { return false; }
+  void fill_random(std::span<std::uint64_t> /*words*/) noexcept override {}
+  std::optional<platform::route> resolve_now(const platform::route_request& /*r*/) override {
+    return {};
+  }
+  void resolve(platform::route_request /*r*/,
+               std::function<void(platform::route)> /*then*/) override {}
+  std::unique_ptr<platform::stream> make_stream(platform::stream::handler& reader) override {
+    reader_ = &reader;
+    return std::make_unique<recorder>(written_);
+  }
+
+  std::string written_;
+  platform::stream::handler* reader_ = nullptr;
+  connection link_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_TESTS_CLIENT_SCRIPTED_CONNECTION_H
