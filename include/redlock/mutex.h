@@ -36,7 +36,7 @@ namespace redlock {
 ///
 /// Like std::mutex, it is not recursive: a thread that locks it twice waits for itself. Threads
 /// that share one object wait for each other in this process, in no order, and only one at a time
-/// contacts the nodes. Two objects for one resource exclude each other like two processes. With
+/// waits on the nodes. Two objects for one resource exclude each other like two processes. With
 /// lock_options::permits, that many objects can be locked at once.
 ///
 /// Requires: the lock_manager outlives the mutex. A child must not use it after `fork()`.
@@ -132,8 +132,8 @@ class REDLOCK_API mutex {
   [[nodiscard]] lock_options options(nanoseconds wait) const;
   [[nodiscard]] bool try_for(nanoseconds wait);
   [[nodiscard]] result<void> take(nanoseconds wait);
-  [[nodiscard]] result<nanoseconds> take_turn(nanoseconds wait);
-  void end_turn() noexcept;
+  [[nodiscard]] result<bool> take_turn(nanoseconds wait);
+  void clear(bool& flag) noexcept;
 
   lock_manager& locks_;
   const std::string resource_;
@@ -142,7 +142,8 @@ class REDLOCK_API mutex {
 
   mutable std::mutex guard_;  // of all below; never held while a node is asked or user code runs
   std::condition_variable_any turn_ended_;
-  bool taken_ = false;  // a thread has the lock, or asks the nodes for it
+  bool is_acquiring_ = false;  // a thread has the turn to wait for the lock
+  bool is_locked_ = false;
   lease lease_;
   std::optional<failure> last_failure_;
 };

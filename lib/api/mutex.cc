@@ -29,13 +29,13 @@ void mutex::unlock() noexcept {
   lease ended;
   {
     const std::lock_guard lock(guard_);
-    if (!taken_ || lease_.resource().empty())
+    if (!is_locked_ || lease_.resource().empty())
       detail::broken("a mutex was unlocked that is not locked");
     ended = std::move(lease_);
   }
   // Posts the release first, so that it reaches each node before the next thread's acquire.
   ended = lease();
-  end_turn();
+  clear(is_locked_);
 }
 
 bool mutex::held() const noexcept {
@@ -78,42 +78,50 @@ result<void> mutex::take(nanoseconds wait) {
   };
   // Checked before waiting for another thread, whose acquire may need this one to run the loop.
   if (locks_.is_called_on_its_loop()) return fail(errc::would_deadlock);
-  const result<nanoseconds> left = take_turn(wait);
-  if (!left) return fail(left.error());
-  // Ends the turn if acquire() fails, or throws std::bad_alloc.
-  const auto end = [](mutex* m) { m->end_turn(); };
-  std::unique_ptr<mutex, decltype(end)> turn(this, end);
-  result<lease> granted = locks_.acquire(resource_, options(*left));
-  if (!granted) return fail(std::move(granted).error());
-  const std::lock_guard lock(guard_);
-  lease_ = std::move(*granted);
-  static_cast<void>(turn.release());
-  return {};
-}
-
-// Returns what is left of the wait.
-result<nanoseconds> mutex::take_turn(nanoseconds wait) {
-  const auto is_free = [this] { return !taken_; };
   const detail::runtime& rt = *locks_.runtime_;
   const clock::time_point start = rt.now();
-  std::unique_lock lock(guard_);
-  const bool was_cut = rt.wait(turn_ended_, lock, options_.stop, wait, is_free);
-  if (taken_) {
-    if (options_.stop.stop_requested()) return errc::cancelled;
-    std::string text = "by another thread, through the same mutex";
-    if (was_cut) text.append("; ").append(detail::wait_limit_text);
-    return failure(errc::held_by_other, std::move(text));
+  const auto left = [&] {
+    return wait == wait_forever ? wait : std::max(wait - (rt.now() - start), nanoseconds{0});
+  };
+  // A further pass needs another thread to have locked the mutex meanwhile.
+  for (;;) {
+    const result<bool> has_turn = take_turn(left());
+    if (!has_turn) return fail(has_turn.error());
+    // Also ends the turn if acquire() throws std::bad_alloc.
+    const auto end = [](mutex* m) { m->clear(m->is_acquiring_); };
+    const std::unique_ptr<mutex, decltype(end)> turn(*has_turn ? this : nullptr, end);
+    result<lease> granted = locks_.acquire(resource_, options(*has_turn ? left() : nanoseconds{0}));
+    if (!granted) return fail(std::move(granted).error());
+    const std::lock_guard lock(guard_);
+    // With permits or an owner, two threads can be granted. The later lease is released.
+    if (std::exchange(is_locked_, true)) continue;
+    lease_ = std::move(*granted);
+    return {};
   }
-  taken_ = true;
-  if (wait == wait_forever) return wait;
-  return std::max(wait - (rt.now() - start), nanoseconds{0});
 }
 
-void mutex::end_turn() noexcept {
+// Returns false if the wait ends while another thread is still acquiring. The caller must then try
+// once itself, since that thread may be waiting for the nodes and not for a holder (W15).
+result<bool> mutex::take_turn(nanoseconds wait) {
+  const auto is_free = [this] { return !is_locked_ && !is_acquiring_; };
+  std::unique_lock lock(guard_);
+  const bool was_cut = locks_.runtime_->wait(turn_ended_, lock, options_.stop, wait, is_free);
+  if (is_free()) {
+    is_acquiring_ = true;
+    return true;
+  }
+  if (options_.stop.stop_requested()) return errc::cancelled;
+  if (!is_locked_ && !was_cut) return false;
+  std::string text = "by another thread, through the same mutex";
+  if (was_cut) text.append("; ").append(detail::wait_limit_text);
+  return failure(errc::held_by_other, std::move(text));
+}
+
+void mutex::clear(bool& flag) noexcept {
   const std::lock_guard lock(guard_);
-  taken_ = false;
+  flag = false;
   // Notifies under the lock, since the woken thread may lock, unlock and destroy the mutex.
-  turn_ended_.notify_one();
+  if (!is_locked_ && !is_acquiring_) turn_ended_.notify_one();
 }
 
 }  // namespace redlock

@@ -198,6 +198,45 @@ TEST(a_mutex, may_be_asked_by_a_stop_callback_of_its_own_unlock) {
   EXPECT_FALSE(held);
 }
 
+TEST(a_mutex, tells_an_outage_from_a_holder_while_another_thread_waits) {  // W15
+  masters three(3);
+  for (std::size_t i = 0; i < 3; ++i) three.set(i, key_of("r"), "other", 600s);
+  lock_manager manager(three.options());
+  std::stop_source stop;
+  mutex m(manager, "r", {.stop = stop.get_token()});
+  const std::jthread first([&] { EXPECT_FALSE(m.try_lock_for(1h)); });
+  EXPECT_TRUE(eventually([&] { return manager.metrics().attempts > 0; }));
+  const auto fails_with = [&](errc code, nanoseconds wait) {
+    return !m.try_lock_for(wait) && m.last_failure()->code() == code;
+  };
+  EXPECT_TRUE(fails_with(errc::held_by_other, 0ms));
+  for (redis_server& node : three) node.kill();
+  EXPECT_TRUE(eventually([&] { return manager.metrics().voters == 0; }));
+  EXPECT_TRUE(fails_with(errc::no_quorum, 0ms));
+  EXPECT_TRUE(fails_with(errc::no_quorum, 10ms));
+  stop.request_stop();
+}
+
+TEST(a_mutex, admits_one_thread_although_the_nodes_would_grant_several) {
+  masters three(3);
+  lock_manager manager(three.options());
+  for (const lock_options& o : {lock_options{.permits = 4}, lock_options{.owner = "me"}}) {
+    mutex m(manager, "r" + std::to_string(o.permits), o);
+    room r;
+    const auto visit = [&](bool only_tries) {
+      for (int i = 0; i < 100; ++i) {
+        if (!only_tries) m.lock();
+        while (only_tries && !m.try_lock()) std::this_thread::sleep_for(100us);
+        r.visit();
+        m.unlock();
+      }
+    };
+    const std::jthread waits(visit, false);
+    const std::jthread tries(visit, true);
+    visit(true);
+  }
+}
+
 TEST(a_mutex, may_be_unlocked_by_another_thread) {
   masters nodes(3);
   lock_manager locks(nodes.options());
