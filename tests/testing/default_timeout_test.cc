@@ -71,7 +71,9 @@ TEST_F(default_timeout, ends_a_split_renewal_without_the_silent_node) {
   split_the_vote(0ms);
   lease held = usual.acquire("job").value();
   nodes.delay(2, 1h);
-  EXPECT_EQ(error_of(held.renew()), errc::no_quorum);
+  const result<void> renewed = held.renew();
+  ASSERT_EQ(error_of(renewed), errc::no_quorum);
+  EXPECT_NE(renewed.error().message().find("500 ms, or less once a quorum"), std::string::npos);
   EXPECT_LE(elapsed(), 100ms);
   EXPECT_TRUE(held.held());
 }

@@ -36,6 +36,7 @@ it_asks_the_whole_group_behind_one_name() {
   for n in 3 4 5; do order "$n" ACL SETUSER poller '+sentinel|sentinels'; done
   says 0 '"votes":true.*"warnings":\[\]' nodes --json
   says 0 'clients find the others' doctor
+  says 0 '^Check the unlisted Sentinels' doctor
   says 0 'can run side by side' doctor --change-to "$all"
 
   kill_servers 5

@@ -89,6 +89,10 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
       }
     } else if (a == answer::timed_out) {
       one.text = lane[n].why_timed_out(op.config().effective_timeout());
+      if (lane[n].is_up() && b.has_quorum_of_replies() &&
+          lane[n].commands().suspicion_time() < op.config().effective_timeout()) {
+        one.text += ", or less once a quorum has replied";  // A6
+      }
     } else if (a == answer::unsent && lane[n].is_up()) {
       one.text = "its replies to earlier commands took too long";
     } else if (absent) {

@@ -44,7 +44,12 @@ std::string as_text(const std::vector<finding>& all, std::string_view remark, bo
   }
   out += fmt::format("{}\n", remark);
   const auto unsafe = std::ranges::count(all, severity::unsafe, &finding::severity);
-  const std::string verdict = unsafe == 0   ? "Nothing is unsafe."
+  const bool has_unlisted =
+      std::ranges::any_of(all, [](const finding& f) { return f.name == "unlisted_witnesses"; });
+  const char* const all_clear = has_unlisted
+                                    ? "Check the unlisted Sentinels above. Nothing else is unsafe."
+                                    : "Nothing is unsafe.";
+  const std::string verdict = unsafe == 0   ? all_clear
                               : unsafe == 1 ? "One thing is unsafe."
                                             : fmt::format("{} things are unsafe.", unsafe);
   return out + in_colour(unsafe == 0 ? "1;32" : "1;31", verdict) + "\n";
