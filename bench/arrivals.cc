@@ -15,8 +15,8 @@
 
 #include "bench/entrant.h"
 #include "bench/redlock_client.h"
-#include "tests/live/masters.h"
-#include "tests/live/sockets.h"
+#include "tests/support/masters.h"
+#include "tests/support/sockets.h"
 
 namespace redlock::bench {
 namespace {

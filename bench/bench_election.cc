@@ -10,9 +10,9 @@
 
 #include "bench/entrant.h"
 #include "bench/floor.h"
-#include "tests/live/candidates.h"
-#include "tests/live/eventually.h"
-#include "tests/live/masters.h"
+#include "tests/support/candidates.h"
+#include "tests/support/eventually.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "bench/entrant.h"
 #include "bench/redlock_client.h"
-#include "tests/live/cluster.h"
+#include "tests/support/cluster.h"
 
 namespace redlock::bench {
 

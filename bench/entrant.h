@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "bench/contestant.h"
-#include "tests/live/masters.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 

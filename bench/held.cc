@@ -14,8 +14,8 @@
 
 #include "bench/entrant.h"
 #include "bench/floor.h"
-#include "tests/live/eventually.h"
-#include "tests/live/masters.h"
+#include "tests/support/eventually.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "bench/entrant.h"
 #include "bench/redlock_client.h"
-#include "tests/live/masters.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "bench/redlock_client.h"
-#include "tests/live/eventually.h"
-#include "tests/live/masters.h"
+#include "tests/support/eventually.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 namespace {

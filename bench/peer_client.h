@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "bench/contestant.h"
-#include "tests/live/masters.h"
-#include "tests/live/process.h"
-#include "tests/live/sockets.h"
+#include "tests/support/masters.h"
+#include "tests/support/process.h"
+#include "tests/support/sockets.h"
 
 namespace redlock::bench {
 

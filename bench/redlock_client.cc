@@ -12,7 +12,7 @@
 #include <string>
 #include <thread>
 
-#include "tests/live/eventually.h"
+#include "tests/support/eventually.h"
 
 namespace redlock::bench {
 namespace {

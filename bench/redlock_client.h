@@ -8,7 +8,7 @@
 
 #include "bench/contestant.h"
 #include "redlock/redlock.h"
-#include "tests/live/masters.h"
+#include "tests/support/masters.h"
 
 struct uv_loop_s;
 

@@ -90,6 +90,7 @@ function(redlock_tests program)
 endfunction()
 
 add_subdirectory(short_guards)
+add_subdirectory(support)
 foreach(part core platform protocol client api fuzz live fault testing sim tool docs consumer compat
     packages matrix)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)

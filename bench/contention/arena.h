@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tests/live/shared_memory.h"
+#include "tests/support/shared_memory.h"
 
 namespace redlock::bench {
 

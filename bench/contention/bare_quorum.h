@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tests/live/sockets.h"
+#include "tests/support/sockets.h"
 
 namespace redlock::bench {
 

@@ -12,8 +12,8 @@
 #include <exception>
 #include <system_error>
 
-#include "tests/live/process.h"
-#include "tests/live/sockets.h"
+#include "tests/support/process.h"
+#include "tests/support/sockets.h"
 
 namespace redlock::bench {
 

@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "tests/live/eventually.h"
+#include "tests/support/eventually.h"
 
 namespace redlock::bench {
 

@@ -13,7 +13,7 @@
 #include "bench/contention/vantage.h"
 #include "redlock/redlock.h"
 #include "short_guards/short_guards.h"
-#include "tests/live/eventually.h"
+#include "tests/support/eventually.h"
 
 namespace redlock::bench {
 namespace {

@@ -12,7 +12,7 @@
 #include "bench/contention/look.h"
 #include "bench/contention/trouble.h"
 #include "bench/contention/wake_one.h"
-#include "tests/live/eventually.h"
+#include "tests/support/eventually.h"
 
 namespace redlock::bench {
 namespace {

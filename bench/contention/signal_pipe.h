@@ -13,7 +13,7 @@
 #include <chrono>
 #include <cstddef>
 
-#include "tests/live/sockets.h"
+#include "tests/support/sockets.h"
 
 namespace redlock::bench {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "bench/contention/look.h"
-#include "tests/live/eventually.h"
+#include "tests/support/eventually.h"
 
 namespace redlock::bench {
 

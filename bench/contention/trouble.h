@@ -11,7 +11,7 @@
 #include "bench/contention/arena.h"
 #include "bench/contention/crowd.h"
 #include "bench/contention/setting.h"
-#include "tests/live/masters.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 

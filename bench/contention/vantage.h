@@ -9,7 +9,7 @@
 
 #include "bench/contention/setting.h"
 #include "redlock/options.h"
-#include "tests/live/proxy.h"
+#include "tests/support/proxy.h"
 
 namespace redlock::bench {
 

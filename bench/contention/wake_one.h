@@ -10,7 +10,7 @@
 #include "bench/contention/competitor.h"
 #include "bench/contention/setting.h"
 #include "bench/contention/wake_queue.h"
-#include "tests/live/masters.h"
+#include "tests/support/masters.h"
 
 namespace redlock::bench {
 

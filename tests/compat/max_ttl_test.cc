@@ -1,6 +1,6 @@
 // options::max_ttl on real servers.
 
-#include "live/live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

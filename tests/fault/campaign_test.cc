@@ -1,6 +1,6 @@
 // The limit on a campaign's wait for a password from a URI (rule D8). It takes a minute.
 
-#include "live/live.h"
+#include "support/live.h"
 
 namespace redlock::fault {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "crowd.h"
 #include "holders.h"
-#include "live/eventually.h"
-#include "live/masters.h"
+#include "support/eventually.h"
+#include "support/masters.h"
 
 namespace redlock::fault {
 namespace {

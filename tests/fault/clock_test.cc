@@ -5,8 +5,8 @@
 
 #include "crowd.h"
 #include "holders.h"
-#include "live/live.h"
 #include "stepped.h"
+#include "support/live.h"
 
 namespace redlock::fault {
 namespace {

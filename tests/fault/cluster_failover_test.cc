@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "live/deployments.h"
-#include "live/short_ttls.h"
 #include "stepped.h"
+#include "support/deployments.h"
+#include "support/short_ttls.h"
 #include "workload.h"
 
 namespace redlock::fault {

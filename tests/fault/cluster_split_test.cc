@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
-#include "live/deployments.h"
-#include "live/markers.h"
 #include "partition.h"
+#include "support/deployments.h"
+#include "support/markers.h"
 #include "workload.h"
 
 namespace redlock::fault {

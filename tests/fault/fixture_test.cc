@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "live/eventually.h"
-#include "live/proxy.h"
-#include "live/redis_server.h"
 #include "stepped.h"
+#include "support/eventually.h"
+#include "support/proxy.h"
+#include "support/redis_server.h"
 
 namespace redlock::fault {
 namespace {

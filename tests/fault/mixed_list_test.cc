@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "live/deployments.h"
-#include "live/short_ttls.h"
+#include "support/deployments.h"
+#include "support/short_ttls.h"
 #include "workload.h"
 
 namespace redlock::fault {

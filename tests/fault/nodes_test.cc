@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "live/live.h"
+#include "support/live.h"
 
 namespace redlock::fault {
 namespace {

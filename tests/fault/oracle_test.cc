@@ -9,9 +9,9 @@
 
 #include "crowd.h"
 #include "holders.h"
-#include "live/eventually.h"
-#include "live/masters.h"
-#include "live/temp_dir.h"
+#include "support/eventually.h"
+#include "support/masters.h"
+#include "support/temp_dir.h"
 #include "testimony.h"
 
 namespace redlock::fault {

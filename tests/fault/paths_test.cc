@@ -1,10 +1,10 @@
 // Stories of paths that do to bytes what they should not.
 
-#include "live/paths.h"
+#include "support/paths.h"
 
 #include <string>
 
-#include "live/live.h"
+#include "support/live.h"
 
 namespace redlock::fault {
 namespace {

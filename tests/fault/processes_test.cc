@@ -6,8 +6,8 @@
 #include <cstdint>
 
 #include "crowd.h"
-#include "live/eventually.h"
-#include "live/masters.h"
+#include "support/eventually.h"
+#include "support/masters.h"
 
 namespace redlock::fault {
 namespace {

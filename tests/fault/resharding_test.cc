@@ -3,11 +3,11 @@
 #include <string>
 #include <vector>
 
-#include "live/deployments.h"
-#include "live/fair_queue.h"
-#include "live/process.h"
-#include "live/short_ttls.h"
 #include "migration.h"
+#include "support/deployments.h"
+#include "support/fair_queue.h"
+#include "support/process.h"
+#include "support/short_ttls.h"
 #include "workload.h"
 
 namespace redlock::fault {

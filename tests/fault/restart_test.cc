@@ -5,8 +5,8 @@
 
 #include "crowd.h"
 #include "holders.h"
-#include "live/live.h"
-#include "live/short_ttls.h"
+#include "support/live.h"
+#include "support/short_ttls.h"
 
 namespace redlock::fault {
 namespace {

@@ -1,6 +1,6 @@
 // A Sentinel group under load, whose master dies, restarts or is replaced.
 
-#include "live/deployments.h"
+#include "support/deployments.h"
 #include "workload.h"
 
 namespace redlock::fault {

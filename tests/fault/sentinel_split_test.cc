@@ -3,9 +3,9 @@
 #include <deque>
 #include <optional>
 
-#include "live/deployments.h"
-#include "live/short_ttls.h"
 #include "partition.h"
+#include "support/deployments.h"
+#include "support/short_ttls.h"
 #include "workload.h"
 
 namespace redlock::fault {

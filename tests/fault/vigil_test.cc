@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "ground.h"
-#include "live/eventually.h"
-#include "live/sockets.h"
+#include "support/eventually.h"
+#include "support/sockets.h"
 #include "vitals.h"
 
 namespace redlock::fault {

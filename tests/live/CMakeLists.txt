@@ -3,37 +3,6 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
-pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl>=3)
-
-add_library(live_fixture STATIC
-  actor.cc
-  authority.cc
-  candidates.cc
-  cluster.cc
-  fair_queue.cc
-  fake_server.cc
-  markers.cc
-  masters.cc
-  member.cc
-  process.cc
-  proxy.cc
-  proxy_run.cc
-  redis_server.cc
-  sentinel_group.cc
-  sharding_proxy.cc
-  sockets.cc
-  stand_in.cc
-  temp_dir.cc)
-target_compile_definitions(live_fixture PRIVATE REDLOCK_LIVE_ACTOR="$<TARGET_FILE:live_actor>"
-  REDLOCK_LIVE_CANDIDATE="$<TARGET_FILE:live_candidate>")
-target_link_libraries(live_fixture PUBLIC redlock::redlock PRIVATE PkgConfig::hiredis PkgConfig::openssl)
-redlock_test_code(live_fixture)
-
-foreach(program actor candidate)
-  add_executable(live_${program} ${program}_main.cc)
-  target_link_libraries(live_${program} PRIVATE live_fixture)
-  redlock_test_code(live_${program})
-endforeach()
 
 set(subjects access callbacks contention coroutine credentials end environment events executor
   fair_queue fair_queue_faults fence fixture forms grant guard handover hung_node identity

@@ -4,8 +4,8 @@
 #include <thread>
 #include <utility>
 
-#include "live.h"
 #include "matrix/either_asio.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

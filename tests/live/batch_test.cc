@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "documented_rights.h"
-#include "live.h"
-#include "sharding_proxy.h"
-#include "stand_in.h"
+#include "support/documented_rights.h"
+#include "support/live.h"
+#include "support/sharding_proxy.h"
+#include "support/stand_in.h"
 #include "user_loop.h"
 
 namespace redlock::live {

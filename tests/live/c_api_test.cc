@@ -7,10 +7,10 @@
 #include <future>
 #include <map>
 
-#include "live.h"
-#include "process.h"
 #include "redlock/redlock_c.h"
-#include "temp_dir.h"
+#include "support/live.h"
+#include "support/process.h"
+#include "support/temp_dir.h"
 
 namespace redlock::live {
 namespace {

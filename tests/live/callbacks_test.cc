@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -1,7 +1,7 @@
 // Which of the machine's clocks decides about a lease, and what becomes of it when others step.
 
 #include "clocks.h"
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -5,10 +5,10 @@
 #include <thread>
 #include <vector>
 
-#include "actor.h"
 #include "hammer.h"
-#include "live.h"
-#include "temp_dir.h"
+#include "support/actor.h"
+#include "support/live.h"
+#include "support/temp_dir.h"
 
 namespace redlock::live {
 namespace {

@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "live.h"
+#include "support/live.h"
 #include "task.h"
 
 namespace redlock::live {

@@ -9,10 +9,10 @@
 #include <thread>
 #include <vector>
 
-#include "fake_server.h"
-#include "live.h"
-#include "stand_in.h"
-#include "temp_dir.h"
+#include "support/fake_server.h"
+#include "support/live.h"
+#include "support/stand_in.h"
+#include "support/temp_dir.h"
 
 namespace redlock::live {
 namespace {

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster.h"
-#include "documented_rights.h"
 #include "redlock/options.h"
-#include "sentinel_group.h"
+#include "support/cluster.h"
+#include "support/documented_rights.h"
+#include "support/sentinel_group.h"
 
 namespace redlock::live {
 

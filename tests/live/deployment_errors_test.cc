@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "deployment_acl.h"
-#include "deployments.h"
-#include "fake_server.h"
-#include "proxy.h"
+#include "support/deployments.h"
+#include "support/fake_server.h"
+#include "support/proxy.h"
 
 namespace redlock::live {
 namespace {

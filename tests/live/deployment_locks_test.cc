@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "deployment_acl.h"
-#include "deployments.h"
 #include "kinds.h"
+#include "support/deployments.h"
 #include "user_loop.h"
 
 namespace redlock::live {

@@ -2,7 +2,7 @@
 
 #include <thread>
 
-#include "deployments.h"
+#include "support/deployments.h"
 #include "user_loop.h"
 
 namespace redlock::live {

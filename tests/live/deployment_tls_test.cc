@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "authority.h"
-#include "deployments.h"
+#include "support/authority.h"
+#include "support/deployments.h"
 
 namespace redlock::live {
 namespace {

@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "live.h"
+#include "support/live.h"
 #include "user_loop.h"
 
 namespace redlock::live {

@@ -11,7 +11,7 @@
 #include <functional>
 #include <vector>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

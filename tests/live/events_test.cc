@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "live.h"
-#include "sockets.h"
+#include "support/live.h"
+#include "support/sockets.h"
 #include "user_loop.h"
 
 namespace redlock::live {

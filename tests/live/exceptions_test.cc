@@ -12,8 +12,8 @@
 #include <stdexcept>
 
 #include "allocations.h"
-#include "live.h"
-#include "sockets.h"
+#include "support/live.h"
+#include "support/sockets.h"
 
 namespace redlock::live {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "live.h"
+#include "support/live.h"
 #include "user_loop.h"
 
 namespace redlock::live {

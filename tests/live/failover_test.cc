@@ -1,8 +1,8 @@
 // The promotion record, which lets later clients count their guard from the first one's (D7).
 
-#include "live.h"
-#include "proxy.h"
-#include "short_ttls.h"
+#include "support/live.h"
+#include "support/proxy.h"
+#include "support/short_ttls.h"
 
 namespace redlock::live {
 namespace {

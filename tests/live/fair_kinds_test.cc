@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "kinds.h"
-#include "paths.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

@@ -7,9 +7,9 @@
 #include <thread>
 #include <vector>
 
-#include "actor.h"
-#include "fair_queue.h"
-#include "paths.h"
+#include "support/actor.h"
+#include "support/fair_queue.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

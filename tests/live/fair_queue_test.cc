@@ -1,7 +1,7 @@
 // Those who wait for one resource in many processes: in which order they get it, and what is left
 // of their queue. What happens to it when something breaks is in fair_queue_faults_test.cc.
 
-#include "fair_queue.h"
+#include "support/fair_queue.h"
 
 #include <algorithm>
 #include <optional>
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "hammer.h"
-#include "paths.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

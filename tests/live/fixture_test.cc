@@ -9,13 +9,13 @@
 #include <filesystem>
 #include <memory>
 
-#include "eventually.h"
-#include "fake_server.h"
-#include "process.h"
-#include "proxy.h"
-#include "redis_server.h"
-#include "sharding_proxy.h"
-#include "temp_dir.h"
+#include "support/eventually.h"
+#include "support/fake_server.h"
+#include "support/process.h"
+#include "support/proxy.h"
+#include "support/redis_server.h"
+#include "support/sharding_proxy.h"
+#include "support/temp_dir.h"
 
 namespace redlock::live {
 namespace {

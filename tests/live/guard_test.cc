@@ -3,9 +3,9 @@
 
 #include <deque>
 
-#include "live.h"
-#include "proxy.h"
-#include "short_ttls.h"
+#include "support/live.h"
+#include "support/proxy.h"
+#include "support/short_ttls.h"
 
 namespace redlock::live {
 namespace {

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "actor.h"
-#include "live.h"
-#include "paths.h"
+#include "support/actor.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

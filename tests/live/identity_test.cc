@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string>
 
-#include "live.h"
-#include "proxy.h"
+#include "support/live.h"
+#include "support/proxy.h"
 
 namespace redlock::live {
 namespace {

@@ -7,9 +7,9 @@
 #include <sstream>
 #include <string>
 
-#include "authority.h"
-#include "live.h"
 #include "redlock/detail/node_connection.h"
+#include "support/authority.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

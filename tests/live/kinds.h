@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "fair_queue.h"
+#include "support/fair_queue.h"
 
 namespace redlock::live {
 

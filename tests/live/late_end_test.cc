@@ -1,7 +1,7 @@
 // The end of an old connection, which comes when there is a new one already.
 
-#include "live.h"
-#include "paths.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

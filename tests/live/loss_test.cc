@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "live.h"
-#include "paths.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

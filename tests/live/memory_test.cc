@@ -4,9 +4,9 @@
 #include <new>
 
 #include "allocations.h"
-#include "fake_server.h"
-#include "live.h"
-#include "paths.h"
+#include "support/fake_server.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

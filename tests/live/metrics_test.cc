@@ -1,6 +1,6 @@
 // lock_manager::metrics(): what is counted of real nodes and leases.
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

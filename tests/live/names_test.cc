@@ -8,7 +8,7 @@
 #include <mutex>
 #include <string>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "live.h"
-#include "paths.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

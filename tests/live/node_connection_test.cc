@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "authority.h"
-#include "fake_server.h"
-#include "live.h"
+#include "support/authority.h"
+#include "support/fake_server.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

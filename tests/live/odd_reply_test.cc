@@ -2,8 +2,8 @@
 //
 // Two nodes, so that both must say yes: a master that does, and a stand-in.
 
-#include "live.h"
-#include "stand_in.h"
+#include "support/live.h"
+#include "support/stand_in.h"
 
 namespace redlock::live {
 namespace {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "fake_server.h"
-#include "live.h"
+#include "support/fake_server.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -11,7 +11,7 @@
 #include <set>
 #include <sstream>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -7,8 +7,8 @@
 #include <thread>
 #include <vector>
 
-#include "live.h"
-#include "paths.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

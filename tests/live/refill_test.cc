@@ -1,6 +1,6 @@
 // A lease spreads to the nodes that lack its key, without waiting for a renewal (N8).
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -3,7 +3,7 @@
 #include <atomic>
 #include <string>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

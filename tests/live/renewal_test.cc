@@ -5,7 +5,7 @@
 #include <thread>
 #include <vector>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "fair_queue.h"
+#include "support/fair_queue.h"
 
 namespace redlock::live {
 namespace {

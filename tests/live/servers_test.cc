@@ -4,11 +4,11 @@
 #include <string>
 #include <thread>
 
-#include "fake_server.h"
-#include "live.h"
-#include "process.h"
-#include "sockets.h"
-#include "temp_dir.h"
+#include "support/fake_server.h"
+#include "support/live.h"
+#include "support/process.h"
+#include "support/sockets.h"
+#include "support/temp_dir.h"
 
 namespace redlock::live {
 namespace {

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "documented_rights.h"
-#include "live.h"
-#include "paths.h"
+#include "support/documented_rights.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

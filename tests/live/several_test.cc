@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

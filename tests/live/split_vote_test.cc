@@ -4,8 +4,8 @@
 #include <deque>
 #include <thread>
 
-#include "live.h"
-#include "paths.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "fake_server.h"
-#include "live.h"
+#include "support/fake_server.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

@@ -3,9 +3,9 @@
 #include <csignal>
 #include <map>
 
-#include "candidates.h"
-#include "live.h"
-#include "paths.h"
+#include "support/candidates.h"
+#include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {

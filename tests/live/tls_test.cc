@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "authority.h"
-#include "fake_server.h"
-#include "live.h"
+#include "support/authority.h"
+#include "support/fake_server.h"
+#include "support/live.h"
 #include "user_loop.h"
 
 namespace redlock::live {

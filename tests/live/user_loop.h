@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-#include "live.h"
+#include "support/live.h"
 
 namespace redlock::live {
 

@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
-#include "fair_queue.h"
-#include "live.h"
+#include "support/fair_queue.h"
+#include "support/live.h"
 
 namespace redlock::live {
 namespace {

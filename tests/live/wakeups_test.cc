@@ -9,10 +9,10 @@
 #include <tuple>
 #include <vector>
 
-#include "documented_rights.h"
 #include "kinds.h"
-#include "paths.h"
-#include "sockets.h"
+#include "support/documented_rights.h"
+#include "support/paths.h"
+#include "support/sockets.h"
 
 namespace redlock::live {
 namespace {

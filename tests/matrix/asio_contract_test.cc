@@ -8,8 +8,8 @@
 #include <list>
 #include <thread>
 
-#include "live/live.h"
 #include "matrix/either_asio.h"
+#include "support/live.h"
 
 #if ASIO_VERSION >= 102800 && defined(REDLOCK_TEST_BOOST)
 #include <boost/asio/experimental/parallel_group.hpp>

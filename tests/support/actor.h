@@ -1,7 +1,7 @@
 // actor: a client of the library in a process of its own (actor_main.cc).
 
-#ifndef REDLOCK_LIVE_ACTOR_H
-#define REDLOCK_LIVE_ACTOR_H
+#ifndef REDLOCK_SUPPORT_ACTOR_H
+#define REDLOCK_SUPPORT_ACTOR_H
 
 #include <string>
 
@@ -33,4 +33,4 @@ class actor {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_ACTOR_H
+#endif  // REDLOCK_SUPPORT_ACTOR_H

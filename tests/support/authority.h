@@ -1,7 +1,7 @@
 // authority: signs certificates for the servers and clients of a test. All files are PEM.
 
-#ifndef REDLOCK_LIVE_AUTHORITY_H
-#define REDLOCK_LIVE_AUTHORITY_H
+#ifndef REDLOCK_SUPPORT_AUTHORITY_H
+#define REDLOCK_SUPPORT_AUTHORITY_H
 
 #include <chrono>
 #include <memory>
@@ -35,4 +35,4 @@ class authority {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_AUTHORITY_H
+#endif  // REDLOCK_SUPPORT_AUTHORITY_H

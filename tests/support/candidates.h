@@ -1,7 +1,7 @@
 // candidates: processes that campaign in one election (candidate_main.cc), and their history.
 
-#ifndef REDLOCK_LIVE_CANDIDATES_H
-#define REDLOCK_LIVE_CANDIDATES_H
+#ifndef REDLOCK_SUPPORT_CANDIDATES_H
+#define REDLOCK_SUPPORT_CANDIDATES_H
 
 #include <chrono>
 #include <cstddef>
@@ -43,4 +43,4 @@ class candidates {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_CANDIDATES_H
+#endif  // REDLOCK_SUPPORT_CANDIDATES_H

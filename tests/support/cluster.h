@@ -1,7 +1,7 @@
 // cluster: a Redis Cluster of the test's own.
 
-#ifndef REDLOCK_LIVE_CLUSTER_H
-#define REDLOCK_LIVE_CLUSTER_H
+#ifndef REDLOCK_SUPPORT_CLUSTER_H
+#define REDLOCK_SUPPORT_CLUSTER_H
 
 #include <chrono>
 #include <cstddef>
@@ -72,4 +72,4 @@ class cluster {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_CLUSTER_H
+#endif  // REDLOCK_SUPPORT_CLUSTER_H

@@ -1,8 +1,8 @@
 // Deployments that the tests of one process share, since a cluster takes 2 s to start. They grant
 // locks at once. A test must leave their masters and markers as it found them.
 
-#ifndef REDLOCK_LIVE_DEPLOYMENTS_H
-#define REDLOCK_LIVE_DEPLOYMENTS_H
+#ifndef REDLOCK_SUPPORT_DEPLOYMENTS_H
+#define REDLOCK_SUPPORT_DEPLOYMENTS_H
 
 #include <string>
 #include <utility>
@@ -56,4 +56,4 @@ inline sentinel_group& shared_group() {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_DEPLOYMENTS_H
+#endif  // REDLOCK_SUPPORT_DEPLOYMENTS_H

@@ -1,7 +1,7 @@
 // The ACL that the manual gives for clients.
 
-#ifndef REDLOCK_LIVE_DOCUMENTED_RIGHTS_H
-#define REDLOCK_LIVE_DOCUMENTED_RIGHTS_H
+#ifndef REDLOCK_SUPPORT_DOCUMENTED_RIGHTS_H
+#define REDLOCK_SUPPORT_DOCUMENTED_RIGHTS_H
 
 #include <fstream>
 #include <string>
@@ -27,4 +27,4 @@ inline std::vector<std::string> documented_rights() {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_DOCUMENTED_RIGHTS_H
+#endif  // REDLOCK_SUPPORT_DOCUMENTED_RIGHTS_H

@@ -3,8 +3,8 @@
 // The only way in which the live tests let time pass. The limit is far beyond what a loaded machine
 // needs, so that a test never fails for being slow, and never waits longer than it has to.
 
-#ifndef REDLOCK_LIVE_EVENTUALLY_H
-#define REDLOCK_LIVE_EVENTUALLY_H
+#ifndef REDLOCK_SUPPORT_EVENTUALLY_H
+#define REDLOCK_SUPPORT_EVENTUALLY_H
 
 #include <chrono>
 #include <concepts>
@@ -33,4 +33,4 @@ template <std::predicate F>
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_EVENTUALLY_H
+#endif  // REDLOCK_SUPPORT_EVENTUALLY_H

@@ -1,8 +1,8 @@
 // fair_queue: acquires of the resource "r" that wait in the fair queue, each through a lock_manager
 // of its own as those of several processes would, and direct looks at that queue.
 
-#ifndef REDLOCK_LIVE_FAIR_QUEUE_H
-#define REDLOCK_LIVE_FAIR_QUEUE_H
+#ifndef REDLOCK_SUPPORT_FAIR_QUEUE_H
+#define REDLOCK_SUPPORT_FAIR_QUEUE_H
 
 #include <cstddef>
 #include <deque>
@@ -62,4 +62,4 @@ class crowd {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_FAIR_QUEUE_H
+#endif  // REDLOCK_SUPPORT_FAIR_QUEUE_H

@@ -1,7 +1,7 @@
 // fake_server: something that listens where a Redis server is expected, and is none.
 
-#ifndef REDLOCK_LIVE_FAKE_SERVER_H
-#define REDLOCK_LIVE_FAKE_SERVER_H
+#ifndef REDLOCK_SUPPORT_FAKE_SERVER_H
+#define REDLOCK_SUPPORT_FAKE_SERVER_H
 
 #include <atomic>
 #include <cstddef>
@@ -64,4 +64,4 @@ class black_hole {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_FAKE_SERVER_H
+#endif  // REDLOCK_SUPPORT_FAKE_SERVER_H

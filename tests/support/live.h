@@ -1,7 +1,7 @@
 // What the live tests share: how they judge results, and how they watch what happens elsewhere.
 
-#ifndef REDLOCK_LIVE_LIVE_H
-#define REDLOCK_LIVE_LIVE_H
+#ifndef REDLOCK_SUPPORT_LIVE_H
+#define REDLOCK_SUPPORT_LIVE_H
 
 #include <gtest/gtest.h>
 
@@ -119,4 +119,4 @@ class pending {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_LIVE_H
+#endif  // REDLOCK_SUPPORT_LIVE_H

@@ -1,7 +1,7 @@
 // Direct access to markers (rule V5), so that a new deployment can grant locks at once.
 
-#ifndef REDLOCK_LIVE_MARKERS_H
-#define REDLOCK_LIVE_MARKERS_H
+#ifndef REDLOCK_SUPPORT_MARKERS_H
+#define REDLOCK_SUPPORT_MARKERS_H
 
 #include <cstddef>
 #include <string>
@@ -22,4 +22,4 @@ void backdate_markers(const std::string& uri, const tls_options& tls,
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_MARKERS_H
+#endif  // REDLOCK_SUPPORT_MARKERS_H

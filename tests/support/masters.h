@@ -1,8 +1,8 @@
 // masters: the independent servers that a lock_manager under test is given, and direct looks at
 // what they hold.
 
-#ifndef REDLOCK_LIVE_MASTERS_H
-#define REDLOCK_LIVE_MASTERS_H
+#ifndef REDLOCK_SUPPORT_MASTERS_H
+#define REDLOCK_SUPPORT_MASTERS_H
 
 #include <chrono>
 #include <cstddef>
@@ -58,4 +58,4 @@ class masters {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_MASTERS_H
+#endif  // REDLOCK_SUPPORT_MASTERS_H

@@ -1,7 +1,7 @@
 // member: one server of a Sentinel group or a cluster, with the address that it announces.
 
-#ifndef REDLOCK_LIVE_MEMBER_H
-#define REDLOCK_LIVE_MEMBER_H
+#ifndef REDLOCK_SUPPORT_MEMBER_H
+#define REDLOCK_SUPPORT_MEMBER_H
 
 #include <chrono>
 #include <cstdint>
@@ -60,4 +60,4 @@ class member {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_MEMBER_H
+#endif  // REDLOCK_SUPPORT_MEMBER_H

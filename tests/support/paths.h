@@ -1,7 +1,7 @@
 // paths: a proxy in front of each node, or of its port for TLS, if it has one.
 
-#ifndef REDLOCK_LIVE_PATHS_H
-#define REDLOCK_LIVE_PATHS_H
+#ifndef REDLOCK_SUPPORT_PATHS_H
+#define REDLOCK_SUPPORT_PATHS_H
 
 #include <cstddef>
 #include <deque>
@@ -37,4 +37,4 @@ class paths {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_PATHS_H
+#endif  // REDLOCK_SUPPORT_PATHS_H

@@ -1,7 +1,7 @@
 // process: a child process that does not outlive the test, however the test ends.
 
-#ifndef REDLOCK_LIVE_PROCESS_H
-#define REDLOCK_LIVE_PROCESS_H
+#ifndef REDLOCK_SUPPORT_PROCESS_H
+#define REDLOCK_SUPPORT_PROCESS_H
 
 #include <sys/types.h>
 
@@ -48,4 +48,4 @@ class process {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_PROCESS_H
+#endif  // REDLOCK_SUPPORT_PROCESS_H

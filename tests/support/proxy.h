@@ -1,7 +1,7 @@
 // proxy: a TCP path to one server that the test can slow down, hold up, empty, or cut.
 
-#ifndef REDLOCK_LIVE_PROXY_H
-#define REDLOCK_LIVE_PROXY_H
+#ifndef REDLOCK_SUPPORT_PROXY_H
+#define REDLOCK_SUPPORT_PROXY_H
 
 #include <poll.h>
 
@@ -132,4 +132,4 @@ class proxy {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_PROXY_H
+#endif  // REDLOCK_SUPPORT_PROXY_H

@@ -1,7 +1,7 @@
 // redis_server: a real Redis (or Valkey) master of the test's own.
 
-#ifndef REDLOCK_LIVE_REDIS_SERVER_H
-#define REDLOCK_LIVE_REDIS_SERVER_H
+#ifndef REDLOCK_SUPPORT_REDIS_SERVER_H
+#define REDLOCK_SUPPORT_REDIS_SERVER_H
 
 #include <chrono>
 #include <cstdint>
@@ -112,4 +112,4 @@ class redis_server {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_REDIS_SERVER_H
+#endif  // REDLOCK_SUPPORT_REDIS_SERVER_H

@@ -1,7 +1,7 @@
 // sentinel_group: a master, its replicas and their Sentinels, all of the test's own.
 
-#ifndef REDLOCK_LIVE_SENTINEL_GROUP_H
-#define REDLOCK_LIVE_SENTINEL_GROUP_H
+#ifndef REDLOCK_SUPPORT_SENTINEL_GROUP_H
+#define REDLOCK_SUPPORT_SENTINEL_GROUP_H
 
 #include <cstddef>
 #include <deque>
@@ -58,4 +58,4 @@ class sentinel_group {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_SENTINEL_GROUP_H
+#endif  // REDLOCK_SUPPORT_SENTINEL_GROUP_H

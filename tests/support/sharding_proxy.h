@@ -1,8 +1,8 @@
 // sharding_proxy: one loopback address in front of several real servers, each with a part of the
 // keys.
 
-#ifndef REDLOCK_LIVE_SHARDING_PROXY_H
-#define REDLOCK_LIVE_SHARDING_PROXY_H
+#ifndef REDLOCK_SUPPORT_SHARDING_PROXY_H
+#define REDLOCK_SUPPORT_SHARDING_PROXY_H
 
 #include <atomic>
 #include <cstddef>
@@ -77,4 +77,4 @@ class sharding_proxy {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_SHARDING_PROXY_H
+#endif  // REDLOCK_SUPPORT_SHARDING_PROXY_H

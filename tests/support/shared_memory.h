@@ -1,7 +1,7 @@
 // shared_memory: a T that several processes have in common.
 
-#ifndef REDLOCK_LIVE_SHARED_MEMORY_H
-#define REDLOCK_LIVE_SHARED_MEMORY_H
+#ifndef REDLOCK_SUPPORT_SHARED_MEMORY_H
+#define REDLOCK_SUPPORT_SHARED_MEMORY_H
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -49,4 +49,4 @@ class shared_memory {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_SHARED_MEMORY_H
+#endif  // REDLOCK_SUPPORT_SHARED_MEMORY_H

@@ -1,8 +1,8 @@
 // short_ttls: while it lives, no lock of this process may last longer than so (rule D6), and a node
 // that may have forgotten locks votes again the sooner. For lock_managers made and gone meanwhile.
 
-#ifndef REDLOCK_LIVE_SHORT_TTLS_H
-#define REDLOCK_LIVE_SHORT_TTLS_H
+#ifndef REDLOCK_SUPPORT_SHORT_TTLS_H
+#define REDLOCK_SUPPORT_SHORT_TTLS_H
 
 #include <chrono>
 
@@ -23,4 +23,4 @@ class short_ttls {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_SHORT_TTLS_H
+#endif  // REDLOCK_SUPPORT_SHORT_TTLS_H

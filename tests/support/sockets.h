@@ -2,8 +2,8 @@
 //
 // Loopback only. Everything is close-on-exec, so that no server started meanwhile inherits it.
 
-#ifndef REDLOCK_LIVE_SOCKETS_H
-#define REDLOCK_LIVE_SOCKETS_H
+#ifndef REDLOCK_SUPPORT_SOCKETS_H
+#define REDLOCK_SUPPORT_SOCKETS_H
 
 #include <cstdint>
 #include <string>
@@ -76,4 +76,4 @@ class bell {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_SOCKETS_H
+#endif  // REDLOCK_SUPPORT_SOCKETS_H

@@ -1,8 +1,8 @@
 // stand_in: something that lets itself be set up like a master, its clock and queues included, and
 // answers every other script with whatever bytes the test chose.
 
-#ifndef REDLOCK_LIVE_STAND_IN_H
-#define REDLOCK_LIVE_STAND_IN_H
+#ifndef REDLOCK_SUPPORT_STAND_IN_H
+#define REDLOCK_SUPPORT_STAND_IN_H
 
 #include <cstddef>
 #include <mutex>
@@ -43,4 +43,4 @@ class stand_in {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_STAND_IN_H
+#endif  // REDLOCK_SUPPORT_STAND_IN_H

@@ -1,7 +1,7 @@
 // temp_dir: a directory that is gone after the test, however the test ends.
 
-#ifndef REDLOCK_LIVE_TEMP_DIR_H
-#define REDLOCK_LIVE_TEMP_DIR_H
+#ifndef REDLOCK_SUPPORT_TEMP_DIR_H
+#define REDLOCK_SUPPORT_TEMP_DIR_H
 
 #include <filesystem>
 #include <memory>
@@ -30,4 +30,4 @@ class temp_dir {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_TEMP_DIR_H
+#endif  // REDLOCK_SUPPORT_TEMP_DIR_H

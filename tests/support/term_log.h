@@ -1,7 +1,7 @@
 // term_log: the terms of an election, written by the candidate processes into shared memory.
 
-#ifndef REDLOCK_LIVE_TERM_LOG_H
-#define REDLOCK_LIVE_TERM_LOG_H
+#ifndef REDLOCK_SUPPORT_TERM_LOG_H
+#define REDLOCK_SUPPORT_TERM_LOG_H
 
 #include <sys/types.h>
 
@@ -29,4 +29,4 @@ struct term_log {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_TERM_LOG_H
+#endif  // REDLOCK_SUPPORT_TERM_LOG_H

@@ -2,9 +2,9 @@
 
 #include <future>
 
-#include "live/authority.h"
-#include "live/live.h"
-#include "live/paths.h"
+#include "support/authority.h"
+#include "support/live.h"
+#include "support/paths.h"
 #include "tool/run_tool.h"
 
 namespace redlock::live {

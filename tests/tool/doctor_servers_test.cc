@@ -3,9 +3,9 @@
 #include <mutex>
 #include <set>
 
-#include "live/documented_rights.h"
-#include "live/live.h"
-#include "live/sharding_proxy.h"
+#include "support/documented_rights.h"
+#include "support/live.h"
+#include "support/sharding_proxy.h"
 #include "tool/run_tool.h"
 
 namespace redlock::live {

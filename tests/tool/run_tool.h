@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "live/process.h"
-#include "live/temp_dir.h"
+#include "support/process.h"
+#include "support/temp_dir.h"
 
 namespace redlock::live {
 

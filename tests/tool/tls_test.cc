@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "live/authority.h"
-#include "live/eventually.h"
-#include "live/process.h"
-#include "live/redis_server.h"
+#include "support/authority.h"
+#include "support/eventually.h"
+#include "support/process.h"
+#include "support/redis_server.h"
 
 namespace redlock::live {
 namespace {

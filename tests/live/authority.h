@@ -1,0 +1,1 @@
+#include "../support/authority.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/cluster.h"  // forwards the former name

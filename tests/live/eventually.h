@@ -1,0 +1,1 @@
+#include "../support/eventually.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/markers.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/masters.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/member.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/paths.h"  // forwards the former name

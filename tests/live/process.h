@@ -1,0 +1,1 @@
+#include "../support/process.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/redis_server.h"  // forwards the former name

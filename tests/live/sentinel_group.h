@@ -1,0 +1,1 @@
+#include "../support/sentinel_group.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/shared_memory.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/sockets.h"  // forwards the former name

@@ -1,0 +1,1 @@
+#include "../support/temp_dir.h"  // forwards the former name
