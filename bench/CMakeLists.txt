@@ -47,7 +47,6 @@ redlock_bench(bench_contention
   contention/account.cc
   contention/arena.cc
   contention/bare_quorum.cc
-  contention/child.cc
   contention/command_line.cc
   contention/crowd.cc
   contention/library_competitor.cc

@@ -1,30 +1,12 @@
-// System calls, and as much of RESP as the references need.
-
 #include "bench/bare_client.h"
 
 #include <sys/epoll.h>
-#include <sys/socket.h>
 
 #include <array>
-#include <cerrno>
 #include <stdexcept>
 #include <string_view>
 
 namespace redlock::bench {
-
-std::string array_header(std::size_t count) { return "*" + std::to_string(count) + "\r\n"; }
-
-std::string bulk_strings(std::initializer_list<std::string_view> words) {
-  std::string out;
-  for (const std::string_view w : words) {
-    out.append("$").append(std::to_string(w.size())).append("\r\n").append(w).append("\r\n");
-  }
-  return out;
-}
-
-std::string resp_command(std::initializer_list<std::string_view> words) {
-  return array_header(words.size()) + bulk_strings(words);
-}
 
 std::string load_script(live::masters& nodes, const std::string& script) {
   std::string digest;
@@ -39,8 +21,9 @@ bare_client::bare_client(live::masters& nodes)
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.u64 = nodes_.size();
-    const connection& c = nodes_.emplace_back(connection{.socket = live::connect_to(node.port())});
-    live::checked(::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, c.socket.get(), &event), "epoll_ctl");
+    const connection& c =
+        nodes_.emplace_back(connection{.socket = live::bare_connection(node.port())});
+    live::checked(::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, c.socket.fd(), &event), "epoll_ctl");
   }
 }
 
@@ -85,10 +68,7 @@ void bare_client::turn() {
   acquires_.clear();
   releases_.clear();
   for (connection& c : nodes_) {
-    if (c.out.empty()) continue;
-    const ssize_t sent = ::send(c.socket.get(), c.out.data(), c.out.size(), MSG_NOSIGNAL);
-    if (sent < 0 && errno != EAGAIN) throw std::runtime_error("a connection broke");
-    if (sent > 0) c.out.erase(0, static_cast<std::size_t>(sent));
+    if (!c.out.empty()) c.out.erase(0, c.socket.write_some(c.out));
   }
   std::array<epoll_event, 32> events;
   const int count = ::epoll_wait(epoll_.get(), events.data(), events.size(), 1);
@@ -97,9 +77,7 @@ void bare_client::turn() {
 
 // Each vote is a line, `+OK` or `:1`, and in order: its end is all that has to be found.
 void bare_client::read(connection& c) {
-  const ssize_t got = ::recv(c.socket.get(), buffer_.data(), buffer_.size(), 0);
-  if (got <= 0) throw std::runtime_error("a connection broke");
-  for (const char byte : std::string_view(buffer_.data(), static_cast<std::size_t>(got))) {
+  for (const char byte : c.socket.read_some(buffer_)) {
     if (c.lines.empty()) throw std::runtime_error("a server sent an unexpected reply");
     const std::size_t count = c.lines.front();
     if (byte == '-' || (count > 0 && (byte == '0' || byte == '$'))) {

@@ -6,22 +6,16 @@
 
 #include <cstdint>
 #include <deque>
-#include <initializer_list>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "bench/contestant.h"
+#include "tests/support/bare_connection.h"
 #include "tests/support/masters.h"
-#include "tests/support/sockets.h"
 
 namespace redlock::bench {
-
-// RESP encoding.
-[[nodiscard]] std::string array_header(std::size_t count);
-[[nodiscard]] std::string bulk_strings(std::initializer_list<std::string_view> words);
-[[nodiscard]] std::string resp_command(std::initializer_list<std::string_view> words);
 
 // Loads a script on all nodes and returns its digest.
 [[nodiscard]] std::string load_script(live::masters& nodes, const std::string& script);
@@ -52,7 +46,7 @@ class bare_client : public contestant {
     std::uint32_t operation;
   };
   struct connection {
-    live::descriptor socket;
+    live::bare_connection socket;
     std::string out = {};
     std::deque<vote> votes = {};
     std::deque<std::size_t> lines = {};  // the number of votes in each expected reply line

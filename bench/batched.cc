@@ -36,9 +36,9 @@ batched_client::batched_client(live::masters& nodes)
 // Keys and tokens are as long as the library's. Tokens differ, because Lua interns equal strings.
 void batched_client::add_lock(std::size_t index) {
   const std::string number = std::to_string(index);
-  encoded_keys_.push_back(bulk_strings({"redlock:batched/" + number}));
+  encoded_keys_.push_back(live::bulk_strings({"redlock:batched/" + number}));
   const std::string id = number + std::string(32 - number.size(), 'f');
-  encoded_tokens_.push_back(bulk_strings({id + ".1@bench-host:" + number}));
+  encoded_tokens_.push_back(live::bulk_strings({id + ".1@bench-host:" + number}));
 }
 
 void batched_client::queue_turn(lock_indexes acquires, lock_indexes releases) {
@@ -50,8 +50,8 @@ void batched_client::queue_turn(lock_indexes acquires, lock_indexes releases) {
 void batched_client::queue_calls(const std::string& digest, lock_indexes locks) {
   while (!locks.empty()) {
     const lock_indexes batch = locks.first(std::min(locks.size(), batch_max));
-    std::string call = array_header(3 + 2 * batch.size());
-    call += bulk_strings({"EVALSHA", digest, std::to_string(batch.size())});
+    std::string call = live::array_header(3 + 2 * batch.size());
+    call += live::bulk_strings({"EVALSHA", digest, std::to_string(batch.size())});
     for (const std::uint32_t index : batch) call += encoded_keys_[index];
     for (const std::uint32_t index : batch) call += encoded_tokens_[index];
     queue_vote(call, batch);

@@ -16,8 +16,9 @@ floor_client::floor_client(live::masters& nodes)
 
 void floor_client::add_lock(std::size_t index) {
   const std::string key = "floor:" + std::to_string(index);
-  acquire_commands_.push_back(resp_command({"SET", key, floor_token, "NX", "PX", "10000"}));
-  release_commands_.push_back(resp_command({"EVALSHA", release_digest_, "1", key, floor_token}));
+  acquire_commands_.push_back(live::resp_command({"SET", key, floor_token, "NX", "PX", "10000"}));
+  release_commands_.push_back(
+      live::resp_command({"EVALSHA", release_digest_, "1", key, floor_token}));
 }
 
 void floor_client::queue_turn(lock_indexes acquires, lock_indexes releases) {

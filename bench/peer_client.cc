@@ -4,7 +4,6 @@
 
 #include <array>
 #include <cerrno>
-#include <ctime>
 #include <sstream>
 #include <stdexcept>
 
@@ -43,12 +42,7 @@ void peer_client::run(stopwatch::time_point until, std::size_t /*in_flight*/,
 }
 
 double peer_client::child_time() const {
-  clockid_t clock{};
-  timespec used{};
-  if (::clock_getcpuclockid(process_->pid(), &clock) != 0 || ::clock_gettime(clock, &used) != 0) {
-    throw std::runtime_error(driver_ + ": cannot read its CPU time");
-  }
-  return static_cast<double>(used.tv_sec) * 1e6 + static_cast<double>(used.tv_nsec) / 1e3;
+  return std::chrono::duration<double, std::micro>(process_->cpu_time()).count();
 }
 
 std::string peer_client::read_line() const {

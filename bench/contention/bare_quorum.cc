@@ -1,9 +1,4 @@
-// System calls.
-
 #include "bench/contention/bare_quorum.h"
-
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
@@ -11,28 +6,17 @@
 #include <stdexcept>
 
 namespace redlock::bench {
-namespace {
-
-constexpr int patience_ms = 20'000;
-
-}  // namespace
 
 bare_quorum::bare_quorum(const std::vector<std::uint16_t>& ports) {
   for (const std::uint16_t port : ports) {
-    nodes_.push_back({.socket = live::connect_to(port)});
-    pollfd p{.fd = nodes_.back().socket.get(), .events = POLLOUT, .revents = 0};
-    if (::poll(&p, 1, patience_ms) != 1 || p.revents != POLLOUT) {
-      throw std::runtime_error("a node takes no connection");
-    }
-    p.events = POLLIN;
-    polls_.push_back(p);
+    nodes_.push_back({.socket = live::bare_connection(port)});
+    polls_.push_back({.fd = nodes_.back().socket.fd(), .events = POLLIN, .revents = 0});
   }
 }
 
 void bare_quorum::write(std::string_view command) {
   for (connection& c : nodes_) {
-    const ssize_t sent = ::send(c.socket.get(), command.data(), command.size(), MSG_NOSIGNAL);
-    if (sent != static_cast<ssize_t>(command.size())) throw std::runtime_error("not written");
+    c.socket.write(command);
     ++c.pending;
   }
 }
@@ -63,7 +47,7 @@ void bare_quorum::await_all() {
 void bare_quorum::wait_for_replies() {
   int ready = -1;
   do {
-    ready = ::poll(polls_.data(), polls_.size(), patience_ms);
+    ready = ::poll(polls_.data(), polls_.size(), static_cast<int>(live::patience.count()));
   } while (ready < 0 && errno == EINTR);
   if (ready <= 0) throw std::runtime_error("the nodes do not answer");
 }
@@ -71,9 +55,7 @@ void bare_quorum::wait_for_replies() {
 // Of several replies, the last one is that to the last command; those before it come late.
 void bare_quorum::read(connection& c, std::string_view yes, count& votes) {
   std::array<char, 4096> bytes;
-  const ssize_t got = ::recv(c.socket.get(), bytes.data(), bytes.size(), 0);
-  if (got <= 0) throw std::runtime_error("a connection broke");
-  c.in.append(bytes.data(), static_cast<std::size_t>(got));
+  c.in += c.socket.read_some(bytes);
   std::size_t start = 0;
   for (std::size_t end = 0; (end = c.in.find("\r\n", start)) != std::string::npos;) {
     const std::string_view line = std::string_view(c.in).substr(start, end - start);

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tests/support/sockets.h"
+#include "tests/support/bare_connection.h"
 
 namespace redlock::bench {
 
@@ -28,7 +28,7 @@ class bare_quorum {
 
  private:
   struct connection {
-    live::descriptor socket;
+    live::bare_connection socket;
     std::size_t pending = 0;  // commands without a reply
     std::string in = {};
   };

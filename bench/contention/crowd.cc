@@ -15,9 +15,11 @@ using namespace std::chrono_literals;
 
 crowd::crowd(const setting& s, arena& notes, const competitor_maker& make)
     : setting_(s), notes_(notes) {
-  members_.reserve(s.processes);
   for (std::size_t i = 0; i < s.processes; ++i) {
-    members_.emplace_back([&, i] { live_as(i, make); });
+    members_.emplace_back(live::forked{[&, i] {
+      live_as(i, make);
+      return 0;
+    }});
   }
   ready_.close_writer();
   await_ready();
@@ -80,20 +82,20 @@ void crowd::end() {
   end_.close_writer();
   const bool ended = live::eventually([this] {
     bool all = true;
-    for (child& c : members_) all = c.ended() && all;
+    for (live::process& c : members_) all = c.ended() && all;
     return all;
   });
   if (!ended) throw std::runtime_error("not all processes end");
   if (!notes_.complaint().empty()) throw std::runtime_error(notes_.complaint());
-  for (const child& c : members_) {
+  for (const live::process& c : members_) {
     if (c.failed()) throw std::runtime_error("a process ended badly");
   }
 }
 
 std::vector<std::optional<nanoseconds>> crowd::cpu_times() const {
   std::vector<std::optional<nanoseconds>> times;
-  for (const child& c : members_) {
-    times.push_back(c.runs() ? std::optional(c.cpu_time()) : std::nullopt);
+  for (const live::process& c : members_) {
+    times.push_back(c.reaped() ? std::nullopt : std::optional(c.cpu_time()));
   }
   return times;
 }

@@ -5,14 +5,15 @@
 
 #include <chrono>
 #include <cstddef>
+#include <deque>
 #include <optional>
 #include <vector>
 
 #include "bench/contention/arena.h"
-#include "bench/contention/child.h"
 #include "bench/contention/competitor.h"
 #include "bench/contention/setting.h"
 #include "bench/contention/signal_pipe.h"
+#include "tests/support/process.h"
 
 namespace redlock::bench {
 
@@ -30,7 +31,7 @@ class crowd {
   void end();  // lets them end, and waits for it. Throws std::runtime_error if one ended badly
 
   [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
-  child& operator[](std::size_t process) { return members_[process]; }
+  live::process& operator[](std::size_t process) { return members_[process]; }
 
   // None of those that were killed.
   [[nodiscard]] std::vector<std::optional<nanoseconds>> cpu_times() const;
@@ -45,7 +46,7 @@ class crowd {
   signal_pipe ready_;
   signal_pipe start_;
   signal_pipe end_;
-  std::vector<child> members_;
+  std::deque<live::process> members_;
 };
 
 }  // namespace redlock::bench

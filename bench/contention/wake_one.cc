@@ -2,7 +2,6 @@
 
 #include "bench/contention/wake_one.h"
 
-#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,16 +15,6 @@ constexpr std::string_view key = "wake_one";
 constexpr std::string_view compare_and_delete =
     "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
 
-std::string command_of(std::initializer_list<std::string_view> words) {
-  std::string bytes = "*" + std::to_string(words.size()) + "\r\n";
-  for (const std::string_view word : words) {
-    bytes += "$" + std::to_string(word.size()) + "\r\n";
-    bytes += word;
-    bytes += "\r\n";
-  }
-  return bytes;
-}
-
 class waiter {
  public:
   waiter(const std::vector<std::uint16_t>& ports, std::size_t number, nanoseconds ttl,
@@ -33,8 +22,8 @@ class waiter {
       : nodes_(ports) {
     const std::string token = "waiter " + std::to_string(number);
     const auto px = std::chrono::duration_cast<std::chrono::milliseconds>(ttl).count();
-    set_ = command_of({"SET", key, token, "NX", "PX", std::to_string(px)});
-    delete_ = command_of({"EVALSHA", digest, "1", key, token});
+    set_ = live::resp_command({"SET", key, token, "NX", "PX", std::to_string(px)});
+    delete_ = live::resp_command({"EVALSHA", digest, "1", key, token});
   }
 
   [[nodiscard]] bool set() {

@@ -13,7 +13,10 @@ constexpr char go_away = 'a';
 }  // namespace
 
 wake_queue::wake_queue(std::size_t waiters) : wakes_(waiters) {
-  coordinator_.emplace([this] { coordinate(); });
+  coordinator_.emplace(live::forked{[this] {
+    coordinate();
+    return 0;
+  }});
 }
 
 bool wake_queue::wait(std::size_t waiter) const {

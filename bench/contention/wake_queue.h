@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "bench/contention/child.h"
 #include "bench/contention/signal_pipe.h"
+#include "tests/support/process.h"
 
 namespace redlock::bench {
 
@@ -33,7 +33,7 @@ class wake_queue {
 
   signal_pipe requests_;
   std::vector<signal_pipe> wakes_;  // of each waiter
-  std::optional<child> coordinator_;
+  std::optional<live::process> coordinator_;
 };
 
 }  // namespace redlock::bench

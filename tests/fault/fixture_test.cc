@@ -1,13 +1,12 @@
 // What the fault bench adds to the live fixture: each fault is seen to do what it says.
 
 #include <gtest/gtest.h>
-#include <sys/socket.h>
 
 #include <chrono>
 #include <string>
-#include <string_view>
 
 #include "stepped.h"
+#include "support/bare_connection.h"
 #include "support/eventually.h"
 #include "support/proxy.h"
 #include "support/redis_server.h"
@@ -24,40 +23,6 @@ using namespace std::chrono_literals;
 long long seconds(const redis_server& server) {
   return std::stoll(server.command({"TIME"}).items.at(0).text);
 }
-
-// A bare connection to the server behind the path.
-class connection {
- public:
-  explicit connection(proxy& path)
-      : socket_(live::connect_to(static_cast<std::uint16_t>(
-            std::stoi(path.name().substr(path.name().rfind(':') + 1))))) {}
-
-  void send(std::string_view bytes) {
-    EXPECT_TRUE(eventually([&] {
-      return ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
-             static_cast<ssize_t>(bytes.size());
-    }));
-  }
-  // All that came so far, with what comes now.
-  const std::string& received() {
-    char buffer[4096];
-    const ssize_t n = ::recv(socket_.get(), buffer, sizeof buffer, 0);
-    if (n > 0) received_.append(buffer, static_cast<std::size_t>(n));
-    if (n == 0) ended_ = true;
-    return received_;
-  }
-  [[nodiscard]] bool receives(std::string_view bytes) {
-    return eventually([&] { return received() == bytes; });
-  }
-  [[nodiscard]] bool ends() {
-    return eventually([&] { return received(), ended_; });
-  }
-
- private:
-  live::descriptor socket_;
-  std::string received_;
-  bool ended_ = false;
-};
 
 TEST(a_stepped_clock, is_the_one_of_the_server_and_of_its_expiries) {
   redis_server server(stepped());
@@ -104,36 +69,32 @@ TEST(a_proxy, trickles) {
   redis_server server;
   proxy path(server.port());
   path.trickle(direction::replies, 10ms);
-  connection c(path);
+  live::bare_connection c(path.name());
   const auto start = std::chrono::steady_clock::now();
-  c.send("PING\r\n");
-  EXPECT_TRUE(c.receives("+PONG\r\n"));
+  EXPECT_EQ(c.ask({"PING"}), "+PONG");
   EXPECT_GE(std::chrono::steady_clock::now() - start, 60ms);
   path.pass(direction::replies);
-  c.send("PING\r\n");
-  EXPECT_TRUE(c.receives("+PONG\r\n+PONG\r\n"));
+  EXPECT_EQ(c.ask({"PING"}), "+PONG");
 }
 
 TEST(a_proxy, ends_one_direction_of_a_connection) {
   redis_server server;
   proxy path(server.port());
-  connection c(path);
-  c.send("PING\r\n");
-  ASSERT_TRUE(c.receives("+PONG\r\n"));
+  live::bare_connection c(path.name());
+  ASSERT_EQ(c.ask({"PING"}), "+PONG");
   path.half_close(direction::replies);
-  EXPECT_TRUE(c.ends());
-  c.send("SET k v\r\n");
+  EXPECT_EQ(live::errno_of([&] { c.read_until(); }), EPIPE);
+  c.write("SET k v\r\n");
   EXPECT_TRUE(eventually([&] { return server.command({"GET", "k"}).text == "v"; }));
 }
 
 TEST(a_proxy, injects_bytes) {
   redis_server server;
   proxy path(server.port());
-  connection c(path);
-  c.send("PING\r\n");
-  ASSERT_TRUE(c.receives("+PONG\r\n"));
+  live::bare_connection c(path.name());
+  ASSERT_EQ(c.ask({"PING"}), "+PONG");
   path.inject(direction::replies, "+FALSE\r\n");
-  EXPECT_TRUE(c.receives("+PONG\r\n+FALSE\r\n"));
+  EXPECT_EQ(c.read_until(), "+FALSE");
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // The end of a lock_manager, at every moment at which it may come.
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -216,20 +215,16 @@ TEST(a_forked_child, holds_nothing_and_touches_no_connection_of_its_parent) {
   result<lease> held = locks->acquire("r", {.ttl = 20s, .renewal = renewal::every(20ms)});
   ASSERT_TRUE(succeeded(held));
   signal_log signal(*held);
-  const pid_t child = ::fork();
-  ASSERT_GE(child, 0);
-  if (child == 0) {
+  process child(forked{[&] {
     ::alarm(10);
-    if (held->held()) ::_exit(1);
-    if (held->release()) ::_exit(2);
-    if (const auto s = locks->acquire("s")) ::_exit(3);
+    if (held->held()) return 1;
+    if (held->release()) return 2;
+    if (const auto s = locks->acquire("s")) return 3;
     { const lease gone = std::move(*held); }
     locks.reset();
-    ::_exit(0);
-  }
-  int status = 0;
-  EXPECT_EQ(::waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    return 0;
+  }});
+  EXPECT_EQ(child.wait(), 0);
   const auto end = held->expires_at();
   EXPECT_TRUE(eventually([&] { return held->expires_at() > end; }));
   EXPECT_TRUE(held->held());
@@ -243,18 +238,14 @@ TEST(a_forked_child, may_make_a_manager_of_its_own) {
   lock_manager locks(nodes.options());
   const result<lease> held = locks.acquire("r");
   ASSERT_TRUE(succeeded(held));
-  const pid_t child = ::fork();
-  ASSERT_GE(child, 0);
-  if (child == 0) {
+  process child(forked{[&] {
     ::alarm(10);
     lock_manager own(nodes.options());
-    if (const auto r = own.acquire("r")) ::_exit(1);
-    if (const auto s = own.acquire("s"); !s) ::_exit(2);
-    ::_exit(0);
-  }
-  int status = 0;
-  EXPECT_EQ(::waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    if (const auto r = own.acquire("r")) return 1;
+    if (const auto s = own.acquire("s"); !s) return 2;
+    return 0;
+  }});
+  EXPECT_EQ(child.wait(), 0);
   EXPECT_TRUE(held->held());
 }
 

@@ -21,14 +21,12 @@ std::atomic<wipe_advice> wipe_on_fork = wipe_advice::followed;
 
 testing::AssertionResult is_true_in_child(const std::function<bool()>& check,
                                           pid_t (*make_child)() = ::fork) {
-  const pid_t child = checked(make_child(), "fork");
-  if (child == 0) {
+  const auto body = [&] {
     ::alarm(60);
-    ::_exit([&]() noexcept { return check() ? 0 : 1; }());
-  }
-  int status = -1;
-  wait_for(child, &status, 0);
-  return testing::AssertionResult(status == 0) << "wait status " << status;
+    return check() ? 0 : 1;
+  };
+  const int code = process(forked{body, make_child}).wait();
+  return testing::AssertionResult(code == 0) << "exit code " << code;
 }
 
 bool behaves_as_closed(int fd) {

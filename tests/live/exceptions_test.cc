@@ -3,7 +3,6 @@
 //
 // Nothing listens where the node should be: every operation ends by itself.
 
-#include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -13,6 +12,7 @@
 
 #include "allocations.h"
 #include "support/live.h"
+#include "support/process.h"
 #include "support/sockets.h"
 
 namespace redlock::live {
@@ -84,14 +84,11 @@ TEST_F(what_is_thrown, for_want_of_memory_on_the_loop_never_passes_through_the_l
   std::size_t n = 0;
   for (;; ++n) {
     SCOPED_TRACE(n);
-    const pid_t child = ::fork();  // this process has no other thread
-    ASSERT_GE(child, 0);
-    if (child == 0) run_out_of_memory_on_the_loop(port_, n);
-    int status = 0;
-    ASSERT_EQ(::waitpid(child, &status, 0), child);
-    ASSERT_TRUE(WIFEXITED(status)) << status;
-    if (WEXITSTATUS(status) == all_went_well) break;
-    EXPECT_TRUE(WEXITSTATUS(status) == terminated || WEXITSTATUS(status) == survived) << status;
+    // This process has no other thread.
+    const int code =
+        process(forked{[&]() -> int { run_out_of_memory_on_the_loop(port_, n); }}).wait();
+    if (code == all_went_well) break;
+    ASSERT_TRUE(code == terminated || code == survived) << code;
   }
   EXPECT_GT(n, 10U);
 }

@@ -1,14 +1,12 @@
 // The fixture itself: a live test can only be as true as what it stands on.
 
 #include <gtest/gtest.h>
-#include <hiredis/hiredis.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
 #include <filesystem>
-#include <memory>
 
+#include "support/bare_connection.h"
 #include "support/eventually.h"
 #include "support/fake_server.h"
 #include "support/process.h"
@@ -21,27 +19,15 @@ namespace redlock::live {
 namespace {
 
 using namespace std::chrono_literals;
-using context_ptr = std::unique_ptr<redisContext, decltype(&redisFree)>;
 
-context_ptr connect(const std::string& name, std::chrono::milliseconds limit = 10s) {
-  const std::size_t colon = name.rfind(':');
-  const timeval tv{limit.count() / 1000, limit.count() % 1000 * 1000};
-  context_ptr c(redisConnectWithTimeout("127.0.0.1", std::stoi(name.substr(colon + 1)), tv),
-                &redisFree);
-  if (c->err == 0) redisSetTimeout(c.get(), tv);
-  return c;
-}
-
-std::string ping(redisContext* c) {
-  const std::unique_ptr<void, decltype(&freeReplyObject)> r(redisCommand(c, "PING"),
-                                                            &freeReplyObject);
-  return r ? static_cast<redisReply*>(r.get())->str : "";
+int connect_error(const std::string& address, std::chrono::milliseconds limit = patience) {
+  return errno_of([&] { const bare_connection c(address, limit); });
 }
 
 TEST(a_server, answers_as_soon_as_it_is_there) {
   redis_server server;
   EXPECT_EQ(server.command({"PING"}).text, "PONG");
-  EXPECT_EQ(ping(connect(server.name()).get()), "PONG");
+  EXPECT_EQ(bare_connection(server.name()).ask({"PING"}), "+PONG");
 }
 
 TEST(a_server, is_our_child_and_nobody_elses) {
@@ -65,16 +51,16 @@ TEST(a_server, refuses_connections_while_it_is_killed) {
   redis_server server;
   server.kill();
   EXPECT_FALSE(server.answers());
-  EXPECT_NE(connect(server.name())->err, 0);
+  EXPECT_EQ(connect_error(server.name()), ECONNREFUSED);
   server.start();
-  EXPECT_EQ(connect(server.name())->err, 0);
+  EXPECT_EQ(connect_error(server.name()), 0);
 }
 
 TEST(a_server, keeps_its_connections_but_answers_nothing_while_it_is_stopped) {
   redis_server server;
-  const context_ptr c = connect(server.name(), 50ms);
+  bare_connection c(server.name(), 50ms);
   server.stop();
-  EXPECT_EQ(ping(c.get()), "");
+  EXPECT_EQ(errno_of([&] { c.ask({"PING"}); }), ETIMEDOUT);
   server.cont();
   EXPECT_EQ(server.command({"PING"}).text, "PONG");
 }
@@ -82,7 +68,7 @@ TEST(a_server, keeps_its_connections_but_answers_nothing_while_it_is_stopped) {
 TEST(a_server, asks_for_its_password) {
   redis_server server({.arguments = {}, .password = "s3cret"});
   EXPECT_EQ(server.command({"PING"}).text, "PONG");
-  EXPECT_EQ(ping(connect(server.name()).get()).substr(0, 6), "NOAUTH");
+  EXPECT_EQ(bare_connection(server.name()).ask({"PING"}).substr(0, 7), "-NOAUTH");
 }
 
 TEST(a_server, with_an_argument_it_does_not_know_is_reported_with_its_own_words) {
@@ -107,19 +93,17 @@ TEST(a_directory, is_gone_after_its_owner) {
 TEST(a_directory_and_a_server, are_gone_after_a_test_that_was_killed) {
   int ends[2];
   ASSERT_EQ(::pipe(ends), 0);
-  const pid_t child = ::fork();
-  if (child == 0) {
+  process child(forked{[&] {
     redis_server server;
     const std::string path = server.socket_path();
     if (::write(ends[1], path.data(), path.size()) > 0) ::raise(SIGKILL);
-    ::_exit(1);
-  }
+    return 1;
+  }});
   ::close(ends[1]);
   std::string path(256, '\0');
   path.resize(static_cast<std::size_t>(::read(ends[0], path.data(), path.size())));
   ::close(ends[0]);
-  int status = 0;
-  ::waitpid(child, &status, 0);
+  child.wait();
   const std::filesystem::path dir = std::filesystem::path(path).parent_path();
   EXPECT_TRUE(eventually([&] { return !std::filesystem::exists(dir); })) << dir;
 }
@@ -127,8 +111,8 @@ TEST(a_directory_and_a_server, are_gone_after_a_test_that_was_killed) {
 TEST(a_proxy, passes_everything_on) {
   redis_server server;
   proxy path(server.port());
-  const context_ptr c = connect(path.name());
-  for (int i = 0; i < 1000; ++i) ASSERT_EQ(ping(c.get()), "PONG");
+  bare_connection c(path.name());
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(c.ask({"PING"}), "+PONG");
   EXPECT_EQ(path.connections(), 1U);
   EXPECT_GT(path.passed(direction::requests), 1000U);
 }
@@ -136,28 +120,22 @@ TEST(a_proxy, passes_everything_on) {
 TEST(a_proxy, holds_replies_until_told_to_pass_them) {
   redis_server server;
   proxy path(server.port());
-  const context_ptr c = connect(path.name());
+  bare_connection c(path.name());
   path.hold(direction::replies);
-  redisAppendCommand(c.get(), "SET k v");
-  int done = 0;
-  redisBufferWrite(c.get(), &done);
+  c.write("SET k v\r\n");
   EXPECT_TRUE(eventually([&] { return path.held(direction::replies) > 0; }));
   EXPECT_EQ(server.command({"GET", "k"}).text, "v");
   path.pass(direction::replies);
-  void* r = nullptr;
-  ASSERT_EQ(redisGetReply(c.get(), &r), REDIS_OK);
-  freeReplyObject(r);
+  EXPECT_EQ(c.read_until(), "+OK");
 }
 
 TEST(a_proxy, delivers_held_requests_although_the_client_is_gone) {
   redis_server server;
   proxy path(server.port());
   {
-    const context_ptr c = connect(path.name());
+    bare_connection c(path.name());
     path.hold(direction::requests);
-    redisAppendCommand(c.get(), "SET k late");
-    int done = 0;
-    redisBufferWrite(c.get(), &done);
+    c.write("SET k late\r\n");
     EXPECT_TRUE(eventually([&] { return path.held(direction::requests) > 0; }));
   }
   EXPECT_EQ(server.command({"EXISTS", "k"}).number, 0);
@@ -169,38 +147,33 @@ TEST(a_proxy, delivers_held_requests_although_the_client_is_gone) {
 TEST(a_proxy, delays_by_the_time_it_was_told) {
   redis_server server;
   proxy path(server.port());
-  const context_ptr c = connect(path.name());
+  bare_connection c(path.name());
   path.delay(direction::replies, 50ms);
   const auto start = std::chrono::steady_clock::now();
-  EXPECT_EQ(ping(c.get()), "PONG");
+  EXPECT_EQ(c.ask({"PING"}), "+PONG");
   EXPECT_GE(std::chrono::steady_clock::now() - start, 50ms);
 }
 
 TEST(a_proxy, resets_connections_whose_replies_it_swallowed) {
   redis_server server;
   proxy path(server.port());
-  const context_ptr c = connect(path.name());
+  bare_connection c(path.name());
   path.swallow(direction::replies);
-  redisAppendCommand(c.get(), "SET k v");
-  int done = 0;
-  redisBufferWrite(c.get(), &done);
+  c.write("SET k v\r\n");
   EXPECT_TRUE(eventually([&] { return path.swallowed(direction::replies) > 0; }));
   EXPECT_EQ(server.command({"GET", "k"}).text, "v");
   path.pass(direction::replies);
-  void* r = nullptr;
-  EXPECT_EQ(redisGetReply(c.get(), &r), REDIS_ERR);
+  EXPECT_THROW(c.read_until(), std::system_error);
 }
 
 TEST(a_proxy, strands_the_connections_that_are_there_and_no_others) {
   redis_server server;
   proxy path(server.port());
-  const context_ptr old = connect(path.name());
-  ASSERT_EQ(ping(old.get()), "PONG");
+  bare_connection old(path.name());
+  ASSERT_EQ(old.ask({"PING"}), "+PONG");
   path.strand();
-  redisAppendCommand(old.get(), "SET k late");
-  int done = 0;
-  redisBufferWrite(old.get(), &done);
-  EXPECT_EQ(ping(connect(path.name()).get()), "PONG");
+  old.write("SET k late\r\n");
+  EXPECT_EQ(bare_connection(path.name()).ask({"PING"}), "+PONG");
   EXPECT_TRUE(eventually([&] { return path.held(direction::requests) > 0; }));
   EXPECT_EQ(server.command({"EXISTS", "k"}).number, 0);
   path.thaw();
@@ -210,43 +183,32 @@ TEST(a_proxy, strands_the_connections_that_are_there_and_no_others) {
 TEST(a_proxy, cuts_connections_and_takes_new_ones) {
   redis_server server;
   proxy path(server.port());
-  const context_ptr c = connect(path.name());
-  ASSERT_EQ(ping(c.get()), "PONG");
+  bare_connection c(path.name());
+  ASSERT_EQ(c.ask({"PING"}), "+PONG");
   path.cut();
   EXPECT_EQ(path.connections(), 0U);
-  void* r = nullptr;
-  EXPECT_EQ(redisGetReply(c.get(), &r), REDIS_ERR);
-  EXPECT_EQ(ping(connect(path.name()).get()), "PONG");
+  EXPECT_THROW(c.read_until(), std::system_error);
+  EXPECT_EQ(bare_connection(path.name()).ask({"PING"}), "+PONG");
 }
 
 TEST(a_proxy, refuses_connections_until_told_to_accept_them) {
   redis_server server;
   proxy path(server.port());
   path.refuse();
-  EXPECT_NE(connect(path.name())->err, 0);
+  EXPECT_EQ(connect_error(path.name()), ECONNREFUSED);
   path.accept();
-  EXPECT_EQ(ping(connect(path.name()).get()), "PONG");
+  EXPECT_EQ(bare_connection(path.name()).ask({"PING"}), "+PONG");
 }
 
 TEST(a_fake_server, answers_what_it_is_told_to) {
   fake_server fake([](std::string_view) { return "+NOT REALLY\r\n"; });
-  const context_ptr c = connect(fake.uri());
-  EXPECT_EQ(ping(c.get()), "NOT REALLY");
+  bare_connection c(fake.uri());
+  EXPECT_EQ(c.ask({"PING"}), "+NOT REALLY");
 }
 
 TEST(a_black_hole, neither_accepts_nor_refuses) {
   black_hole hole;
-  const context_ptr c = connect(hole.uri(), 50ms);
-  EXPECT_NE(c->err, 0);
-  EXPECT_EQ(std::string(c->errstr).find("refused"), std::string::npos) << c->errstr;
-}
-
-// The text of the reply; empty if it has none.
-std::string text_from(redisContext* c, const char* command) {
-  const std::unique_ptr<void, decltype(&freeReplyObject)> r(redisCommand(c, command),
-                                                            &freeReplyObject);
-  const char* text = r ? static_cast<redisReply*>(r.get())->str : nullptr;
-  return text != nullptr ? text : "";
+  EXPECT_EQ(connect_error(hole.uri(), 50ms), ETIMEDOUT);
 }
 
 TEST(a_sharding_proxy, runs_a_script_on_the_shard_of_its_first_key) {
@@ -255,10 +217,10 @@ TEST(a_sharding_proxy, runs_a_script_on_the_shard_of_its_first_key) {
   redis_server low;
   redis_server high;
   const sharding_proxy front({low.port(), high.port()});
-  const context_ptr c = connect(front.name());
-  EXPECT_EQ(text_from(c.get(), "EVAL return(redis.call('SET',KEYS[2],'v')) 2 foo bar"), "OK");
+  bare_connection c(front.name());
+  EXPECT_EQ(c.ask({"EVAL", "return(redis.call('SET',KEYS[2],'v'))", "2", "foo", "bar"}), "+OK");
   EXPECT_EQ(high.command({"GET", "bar"}).text, "v");
-  EXPECT_EQ(text_from(c.get(), "GET bar"), "");
+  EXPECT_EQ(c.ask({"GET", "bar"}), "$-1");
   EXPECT_EQ(front.calls("eval"), 1U);
   EXPECT_EQ(front.cross_slot_calls(), 1U);
 }
@@ -266,9 +228,10 @@ TEST(a_sharding_proxy, runs_a_script_on_the_shard_of_its_first_key) {
 TEST(a_sharding_proxy, can_reject_scripts_with_keys_of_different_slots) {
   redis_server only;
   const sharding_proxy front({only.port()}, {.cross_slot_error = "ERR no"});
-  const context_ptr c = connect(front.name());
-  EXPECT_EQ(text_from(c.get(), "EVAL return'ran' 2 foo bar"), "ERR no");
-  EXPECT_EQ(text_from(c.get(), "EVAL return'ran' 2 foo {foo}bar"), "ran");
+  bare_connection c(front.name());
+  EXPECT_EQ(c.ask({"EVAL", "return'ran'", "2", "foo", "bar"}), "-ERR no");
+  EXPECT_EQ(c.ask({"EVAL", "return'ran'", "2", "foo", "{foo}bar"}), "$3");
+  EXPECT_EQ(c.read_until(), "ran");
 }
 
 }  // namespace

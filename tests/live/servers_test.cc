@@ -1,14 +1,11 @@
 // Servers that are no masters, are no Redis at all, or forget scripts and run out of memory.
 
-#include <fstream>
 #include <string>
 #include <thread>
 
 #include "support/fake_server.h"
 #include "support/live.h"
-#include "support/process.h"
 #include "support/sockets.h"
-#include "support/temp_dir.h"
 
 namespace redlock::live {
 namespace {
@@ -60,13 +57,9 @@ TEST(shards_of_a_cluster, are_a_bad_configuration) {
 }
 
 TEST(a_sentinel, is_a_bad_configuration_and_named_as_what_it_is) {
-  const temp_dir dir;
-  const reserved_port port;
-  const std::string config = dir.path() / "sentinel.conf";
-  std::ofstream(config) << "port " << port.number() << "\nbind 127.0.0.1\n";
-  const process sentinel({server_program(), config, "--sentinel"});
+  const redis_server sentinel({.is_sentinel = true});
   options o;
-  o.nodes.emplace_back("redis://127.0.0.1:" + std::to_string(port.number()));
+  o.nodes.emplace_back(sentinel.uri());
   o.connect_timeout = 10s;
   lock_manager locks(std::move(o));
   const result<lease> refused = locks.acquire("r", {.wait = 20s});

@@ -1,7 +1,5 @@
 // A release wakes the waiter that can enter, and surplus wake-ups cost little.
 
-#include <sys/socket.h>
-
 #include <array>
 #include <deque>
 #include <string>
@@ -10,9 +8,9 @@
 #include <vector>
 
 #include "kinds.h"
+#include "support/bare_connection.h"
 #include "support/documented_rights.h"
 #include "support/paths.h"
-#include "support/sockets.h"
 
 namespace redlock::live {
 namespace {
@@ -20,7 +18,7 @@ namespace {
 // A client that subscribes to all channels of a node, as a monitoring tool might.
 class pattern_subscriber {
  public:
-  explicit pattern_subscriber(const redis_server& node) : socket_(connect_to(node.port())) {
+  explicit pattern_subscriber(const redis_server& node) : connection_(node.port()) {
     exchange("PSUBSCRIBE *\r\n", "psubscribe");
   }
 
@@ -29,19 +27,11 @@ class pattern_subscriber {
 
  private:
   std::string exchange(std::string_view command, std::string_view expected) {
-    EXPECT_TRUE(eventually(
-        [&] { return ::send(socket_.get(), command.data(), command.size(), MSG_NOSIGNAL) > 0; }));
-    std::string received;
-    EXPECT_TRUE(eventually([&] {
-      std::array<char, 4096> buffer{};
-      const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
-      if (size > 0) received.append(buffer.data(), static_cast<std::size_t>(size));
-      return received.find(expected) != std::string::npos;
-    }));
-    return received;
+    connection_.write(command);
+    return connection_.read_until(expected);
   }
 
-  descriptor socket_;
+  bare_connection connection_;
 };
 
 // The parameter says whether the writer waits in the upgrader's manager.

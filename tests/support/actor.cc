@@ -1,9 +1,5 @@
 #include "actor.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <array>
 #include <vector>
 
 #include "eventually.h"
@@ -20,25 +16,12 @@ std::vector<std::string> command_line(const std::string& role, const std::string
 
 }  // namespace
 
-actor::pipe_ends::pipe_ends() {
-  int ends[2];
-  checked(::pipe2(ends, O_CLOEXEC | O_NONBLOCK), "pipe");
-  reader = descriptor(ends[0]);
-  writer = descriptor(ends[1]);
-}
-
 actor::actor(const std::string& role, const std::string& argument, masters& nodes)
-    : process_(command_line(role, argument, nodes), {.output = output_.writer.get()}) {
-  output_.writer.reset();
-}
+    : process_(command_line(role, argument, nodes), {.captures_output = true}) {}
 
 bool actor::says(const std::string& line) {
-  return eventually([&] {
-    std::array<char, 4096> buffer;
-    const ssize_t n = ::read(output_.reader.get(), buffer.data(), buffer.size());
-    if (n > 0) said_.append(buffer.data(), static_cast<std::size_t>(n));
-    return said_.find("\n" + line + "\n") != std::string::npos;
-  });
+  return eventually(
+      [&] { return ("\n" + process_.output()).find("\n" + line + "\n") != std::string::npos; });
 }
 
 }  // namespace redlock::live

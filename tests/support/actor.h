@@ -7,7 +7,6 @@
 
 #include "masters.h"
 #include "process.h"
-#include "sockets.h"
 
 namespace redlock::live {
 
@@ -20,15 +19,7 @@ class actor {
   [[nodiscard]] bool says(const std::string& line);
 
  private:
-  struct pipe_ends {
-    pipe_ends();
-    descriptor reader;
-    descriptor writer;
-  };
-
-  pipe_ends output_;
   live::process process_;
-  std::string said_ = "\n";
 };
 
 }  // namespace redlock::live

@@ -6,7 +6,6 @@
 
 #include <cstdlib>
 #include <fstream>
-#include <iterator>
 #include <memory>
 #include <stdexcept>
 
@@ -70,11 +69,6 @@ context_ptr connect(const std::string& socket_path, const std::string& password)
   redisSetTimeout(context.get(), answer_limit);
   if (!password.empty() && !ask(*context, {"AUTH", password})) return nullptr;
   return context;
-}
-
-std::string contents(const std::filesystem::path& file) {
-  std::ifstream in(file);
-  return {std::istreambuf_iterator<char>(in), {}};
 }
 
 // One aligned word, which the page cache shares with those who have mapped it.
@@ -182,11 +176,8 @@ std::vector<std::string> redis_server::command_line() const {
 void redis_server::start() { start("PONG", {}); }
 
 void redis_server::start(const std::string& answer, const std::vector<std::string>& also) {
-  const std::filesystem::path log = dir_.path() / "log";
-  const descriptor output(
-      checked(::open(log.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600), "log"));
   std::filesystem::remove(socket_path());
-  process_options o{.output = output.get()};
+  process_options o{.captures_output = true};
   if (!options_.clock_shim.empty()) {
     o.environment = {"LD_PRELOAD=" + options_.clock_shim,
                      "REDLOCK_CLOCK_OFFSET=" + clock_file().string()};
@@ -195,8 +186,9 @@ void redis_server::start(const std::string& answer, const std::vector<std::strin
   words.insert(words.end(), also.begin(), also.end());
   process_.emplace(words, std::move(o));
   if (await(answer) == outcome::ready) return;
+  const std::string log = process_->output();
   process_.reset();
-  throw std::runtime_error(server_program() + " does not run: " + contents(log));
+  throw std::runtime_error(server_program() + " does not run: " + log);
 }
 
 // The unix socket is in a directory of its own, so whoever answers there is our child; it is

@@ -33,9 +33,9 @@ struct reply {
 [[nodiscard]] std::string server_program();
 
 struct server_options {
-  std::vector<std::string> arguments;  // as on redis-server's command line: "--maxmemory", "1mb"
-  std::string password;                // `requirepass`; the fixture itself uses it
-  bool keeps_data = false;             // appendonly, each write on disk before it is answered
+  std::vector<std::string> arguments = {};  // for the command line: "--maxmemory", "1mb"
+  std::string password = {};                // `requirepass`; the fixture itself uses it
+  bool keeps_data = false;                  // appendonly, each write on disk before it is answered
   std::string clock_shim =
       {};  // the library that lets its clock be stepped (tests/fault); "": none
   std::string certificate = {};  // with its key: then it speaks TLS as well, on a port of its own

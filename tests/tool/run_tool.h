@@ -6,13 +6,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 #include <string>
 #include <vector>
 
 #include "support/process.h"
-#include "support/temp_dir.h"
 
 namespace redlock::live {
 
@@ -33,13 +30,9 @@ struct outcome {
 
 // `arguments` are read by a shell, in which $0 is the tool.
 inline outcome tool(const std::string& nodes, const std::string& arguments) {
-  const temp_dir dir;
-  const std::string file = dir.path() / "output";
-  const std::string line = R"(export REDLOCK_NODES="$1"; exec >"$2" 2>&1 "$0" )" + arguments;
-  const int code = process({"sh", "-c", line, tool_program, nodes, file}).wait();
-  std::ostringstream text;
-  text << std::ifstream(file).rdbuf();
-  return {code, text.str()};
+  const std::string line = R"(export REDLOCK_NODES="$1"; exec "$0" )" + arguments;
+  process shell({"sh", "-c", line, tool_program, nodes}, {.captures_output = true});
+  return {shell.wait(), shell.output()};
 }
 
 }  // namespace redlock::live
