@@ -9,8 +9,7 @@ using namespace live;
 
 TEST(a_campaign, fails_after_a_minute_of_refused_logins_and_not_sooner) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   lock_manager rival(nodes.options());
   const lease term = election(rival, "e").campaign().value();
   auto waiting = election(locks, "e").campaign_async().future();

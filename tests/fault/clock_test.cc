@@ -29,33 +29,29 @@ client_plan clock_holders(masters& nodes, bool guard, std::int64_t ttl_ms) {
 
 TEST(one_clock_of_three_that_is_set_ahead, costs_no_lock) {
   masters nodes(3, stepped());
-  lock_manager locks(guarded(nodes));
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(100ms)});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
-  signal_log signal(*held);
+  connected_manager locks(guarded(nodes));
+  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(100ms)}));
+  ASSERT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
+  signal_log signal(held);
   nodes[0].step_clock(1h);
-  EXPECT_TRUE(throughout(3s, [&] { return held->held(); }));
+  EXPECT_TRUE(throughout(3s, [&] { return held.held(); }));
   EXPECT_EQ(signal.count(), 0);
-  EXPECT_TRUE(eventually([&] { return nodes.get(0, key_of("r")) == held->token(); }));
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(eventually([&] { return nodes.get(0, key_of("r")) == held.token(); }));
+  EXPECT_TRUE(succeeded(held.release()));
 }
 
 // The lease has a minute left by its own clock when its keys expire on two of three nodes.
 TEST(two_clocks_of_three_that_are_set_ahead, end_the_lease_with_a_signal) {
   masters nodes(3, stepped());
-  lock_manager locks(guarded(nodes));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
-  signal_log signal(*held);
+  connected_manager locks(guarded(nodes));
+  const lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
+  ASSERT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
+  signal_log signal(held);
   for (std::size_t i = 0; i < 2; ++i) nodes[i].step_clock(1h);
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
-  EXPECT_FALSE(held->held());
-  ASSERT_TRUE(held->why());
-  EXPECT_EQ(held->why()->code(), errc::lost);
+  EXPECT_FALSE(held.held());
+  ASSERT_TRUE(held.why());
+  EXPECT_EQ(held.why()->code(), errc::lost);
 }
 
 // And no other client that has watched the nodes gets in before. One that comes afterwards sees two
@@ -86,16 +82,14 @@ TEST(two_clocks_of_three_that_are_set_ahead, let_a_second_owner_in_without_the_g
 TEST(a_clock_that_is_ahead_at_first_contact, costs_its_node_its_vote) {
   masters nodes(3, stepped());
   nodes[2].step_clock(1h);
-  lock_manager locks(guarded(nodes));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(guarded(nodes));
   EXPECT_TRUE(
       eventually([&] { return locks.nodes()[2].no_vote == no_vote_reason::clock_stepped; }));
   EXPECT_EQ(locks.nodes()[0].no_vote, no_vote_reason::none);
   EXPECT_EQ(locks.nodes()[1].no_vote, no_vote_reason::none);
   options single = guarded(nodes);
   single.nodes = {nodes[2].uri()};
-  lock_manager alone(single);
-  ASSERT_TRUE(all_up(alone));
+  connected_manager alone(single);
   EXPECT_TRUE(failed_with(errc::no_quorum, alone.acquire("r")));
   EXPECT_EQ(alone.nodes()[0].no_vote, no_vote_reason::clock_stepped);
 }
@@ -104,12 +98,11 @@ TEST(a_clock_that_is_ahead_at_first_contact, costs_its_node_its_vote) {
 TEST(a_clock_that_is_set_ahead, costs_its_node_the_vote_on_the_very_reply_that_shows_it) {
   masters nodes(1, stepped());
   for (int i = 0; i < 20; ++i) {
-    lock_manager locks(guarded(nodes));
-    ASSERT_TRUE(all_up(locks));
+    connected_manager locks(guarded(nodes));
     nodes[0].step_clock(10s);
-    const result<lease> r = locks.acquire("r" + std::to_string(i), {.ttl = 5s});
-    ASSERT_TRUE(failed_with(errc::no_quorum, r));
-    EXPECT_EQ(count(r.error(), answer::guarded), 1U) << r.error().message();
+    const failure r =
+        must_fail(errc::no_quorum, locks.acquire("r" + std::to_string(i), {.ttl = 5s}));
+    EXPECT_EQ(count(r, answer::guarded), 1U) << r.message();
     nodes[0].step_clock(-10s);
   }
 }
@@ -120,14 +113,12 @@ TEST(a_clock_that_is_ahead, does_not_take_the_fencing_numbers_along) {
   nodes[2].step_clock(1h);
   options o = nodes.options();
   o.clock_guard = false;  // else that node has no vote for a minute
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r", {.fenced = true});
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(o);
+  const lease held = must(locks.acquire("r", {.fenced = true}));
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  EXPECT_LT(std::chrono::microseconds(held->fence()), now + 30min);
-  EXPECT_GT(std::chrono::microseconds(held->fence()), now - 30min);
-  const std::string number = std::to_string(held->fence());
+  EXPECT_LT(std::chrono::microseconds(held.fence()), now + 30min);
+  EXPECT_GT(std::chrono::microseconds(held.fence()), now - 30min);
+  const std::string number = std::to_string(held.fence());
   for (std::size_t n = 0; n < 3; ++n) {
     EXPECT_TRUE(eventually([&] { return nodes.get(n, "redlock-fence:redlock:r") == number; })) << n;
   }
@@ -135,14 +126,12 @@ TEST(a_clock_that_is_ahead, does_not_take_the_fencing_numbers_along) {
 
 TEST(clocks_that_are_set_back, cost_no_lock) {
   masters nodes(3, stepped());
-  lock_manager locks(guarded(nodes));
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(100ms)});
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(guarded(nodes));
+  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(100ms)}));
   for (redis_server& node : nodes) node.step_clock(-10s);
-  EXPECT_TRUE(throughout(1s, [&] { return held->held(); }));
-  EXPECT_TRUE(succeeded(held->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(throughout(1s, [&] { return held.held(); }));
+  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 }  // namespace

@@ -17,8 +17,7 @@ class a_split_cluster : public testing::Test {
  public:
   void start(std::chrono::milliseconds node_timeout, int votes) {
     // A failover of the other shards would be a second one, which the promise excludes.
-    const server_options each{.arguments = {"--cluster-replica-no-failover", "yes"},
-                              .password = {}};
+    const server_options each{.arguments = {"--cluster-replica-no-failover", "yes"}};
     nodes.emplace(cluster_options{
         .replicas = 1, .node_timeout = node_timeout, .each = each, .is_proxied = true});
     nodes->skip_guard();

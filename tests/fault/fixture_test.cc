@@ -45,7 +45,7 @@ TEST(a_stepped_clock, stays_so_over_a_restart) {
 }
 
 TEST(a_server_that_keeps_data, has_it_after_a_restart_until_it_forgets) {
-  redis_server server({.arguments = {}, .password = {}, .keeps_data = true});
+  redis_server server({.keeps_data = true});
   server.command({"SET", "k", "v"});
   server.restart();
   EXPECT_EQ(server.command({"GET", "k"}).text, "v");
@@ -56,7 +56,7 @@ TEST(a_server_that_keeps_data, has_it_after_a_restart_until_it_forgets) {
 }
 
 TEST(a_server_that_keeps_data, can_be_seen_loading_it) {
-  redis_server server({.arguments = {}, .password = {}, .keeps_data = true});
+  redis_server server({.keeps_data = true});
   server.fill();
   server.command({"SET", "k", "v"});
   server.kill();

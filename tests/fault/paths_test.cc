@@ -30,7 +30,7 @@ class a_held_lock : public testing::TestWithParam<direction> {
     EXPECT_TRUE(held_.held());
     EXPECT_TRUE(eventually([&] { return held_.nodes_held() == 3; }));
     EXPECT_TRUE(succeeded(held_.release()));
-    EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+    EXPECT_TRUE(nodes_.become_empty());
   }
 
   void SetUp() override {
@@ -74,12 +74,11 @@ TEST(a_path_that_trickles_for_longer_than_the_node_time_out, has_no_vote_and_lea
   paths paths(nodes);
   options o = paths.options();
   o.node_timeout = 200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   for (std::size_t i = 0; i < 2; ++i) paths[i].trickle(direction::replies, 1s);
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r", {.ttl = 60s})));
   for (std::size_t i = 0; i < 2; ++i) paths[i].pass(direction::replies);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 }  // namespace

@@ -151,8 +151,7 @@ TEST_F(resharding, takes_a_lease_and_its_waiter_to_the_new_master) {
   lock_manager holding(options_for({nodes.uri()}));
   lock_manager waiting(options_for({nodes.uri()}));
   member& added = nodes.add_node();
-  result<lease> held = holding.acquire("r", {.ttl = workload_ttl, .wait = patience});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(holding.acquire("r", {.ttl = workload_ttl, .wait = patience}));
   lock_options how = asks_when_told;
   how.ttl = workload_ttl;
   pending<lease> waiter(waiting.acquire_async("r", how));
@@ -166,9 +165,9 @@ TEST_F(resharding, takes_a_lease_and_its_waiter_to_the_new_master) {
   migration(nodes, nodes[lead], added, voting_slots_of(nodes[lead])).run();
   ASSERT_TRUE(settles_on(3, added));
   EXPECT_TRUE(eventually([&] { return is_listening_on(added); }));
-  EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
   EXPECT_FALSE(waiter.ended());
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(waiter.take()));
 }
 

@@ -116,8 +116,7 @@ TEST(delayed_witness_replies, do_not_confirm_a_replaced_master) {  // V4
     ASSERT_TRUE(eventually([&] { return &group.master(i) != &old_master; }, recovery_limit));
   }
   lock_manager informed(options_for({group.uri()}));
-  const result<lease> held = informed.acquire("r", {.ttl = workload_ttl, .wait = recovery_limit});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(informed.acquire("r", {.ttl = workload_ttl, .wait = recovery_limit}));
 
   for (proxy& path : paths) {
     path.hold(direction::requests);

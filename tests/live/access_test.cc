@@ -24,7 +24,7 @@ bool is_known_to_this_machine(const char* host) {
 }
 
 TEST(a_wrong_password, on_a_minority_costs_only_that_vote) {
-  masters nodes(5, {.arguments = {}, .password = "s3cret"});
+  masters nodes(5, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes = with_wrong_password(nodes, 1);
   lock_manager locks(std::move(o));
@@ -35,13 +35,12 @@ TEST(a_wrong_password, on_a_minority_costs_only_that_vote) {
     EXPECT_TRUE(eventually([&] { return locks.nodes()[i].state == node_state::up; }));
   }
   for (std::size_t i = 1; i < 4; ++i) nodes.set(i, key_of("s"), "other", 60s);
-  const result<lease> refused = locks.acquire("s");
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_EQ(count(refused.error(), answer::denied), 1U) << refused.error().message();
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("s"));
+  EXPECT_EQ(count(refused, answer::denied), 1U) << refused.message();
 }
 
 TEST(a_wrong_password, on_a_majority_ends_even_an_endless_wait_at_once) {
-  masters nodes(5, {.arguments = {}, .password = "s3cret"});
+  masters nodes(5, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes = with_wrong_password(nodes, 3);
   lock_manager locks(std::move(o));
@@ -50,36 +49,34 @@ TEST(a_wrong_password, on_a_majority_ends_even_an_endless_wait_at_once) {
   EXPECT_LT(clock::now() - start, at_once);
   ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
   EXPECT_GE(count(refused.error(), answer::denied), 3U) << refused.error().message();
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_password, is_in_no_message) {
-  masters nodes(3, {.arguments = {}, .password = "s3cret"});
+  masters nodes(3, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes = with_wrong_password(nodes, 3);
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_EQ(refused.error().message().find("wr0ng-pass"), std::string::npos);
+  const failure refused = must_fail(errc::bad_configuration, locks.acquire("r"));
+  EXPECT_FALSE(has_text(refused.message(), "wr0ng-pass"));
   for (const node_status& n : locks.nodes()) {
-    EXPECT_EQ(n.last_error.find("wr0ng-pass"), std::string::npos) << n.last_error;
-    EXPECT_EQ(n.node.find("wr0ng-pass"), std::string::npos) << n.node;
+    EXPECT_FALSE(has_text(n.last_error, "wr0ng-pass"));
+    EXPECT_FALSE(has_text(n.node, "wr0ng-pass"));
   }
 }
 
 TEST(a_missing_password, is_reported_as_denied) {
-  masters nodes(1, {.arguments = {}, .password = "s3cret"});
+  masters nodes(1, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes = with_wrong_password(nodes, 0);
   o.nodes[0].password.clear();
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_EQ(count(refused.error(), answer::denied), 1U) << refused.error().message();
+  const failure refused = must_fail(errc::bad_configuration, locks.acquire("r"));
+  EXPECT_EQ(count(refused, answer::denied), 1U) << refused.message();
 }
 
 TEST(a_password_put_right, lets_the_node_in_by_itself) {
-  masters nodes(1, {.arguments = {}, .password = "s3cret"});
+  masters nodes(1, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes = with_wrong_password(nodes, 1);
   lock_manager locks(std::move(o));
@@ -98,20 +95,18 @@ TEST(a_password, a_user_and_a_database_are_used_on_every_connection) {
   }
   options o = nodes.options();
   o.nodes = all;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   const auto in_database_3 = [](redis_server& node) {
     const std::string script = "redis.call('SELECT', 3) return redis.call('EXISTS', KEYS[1])";
     return node.command({"EVAL", script, "1", key_of("r")}).number;
   };
   for (int connection = 0; connection < 2; ++connection) {
-    result<lease> held = locks.acquire("r", {.wait = 10s});
-    ASSERT_TRUE(succeeded(held));
+    lease held = must(locks.acquire("r", {.wait = 10s}));
     for (redis_server& node : nodes) {
       EXPECT_TRUE(eventually([&] { return in_database_3(node) == 1; }));
     }
     EXPECT_EQ(nodes.count(key_of("r")), 0U);  // in database 0
-    EXPECT_TRUE(succeeded(held->release()));
+    EXPECT_TRUE(succeeded(held.release()));
     for (redis_server& node : nodes) node.command({"CLIENT", "KILL", "TYPE", "normal"});
     for (std::size_t i = 0; i < 3; ++i) {
       EXPECT_TRUE(eventually([&] { return locks.nodes()[i].connects > 1; }));
@@ -145,9 +140,9 @@ TEST(a_user_without_the_right_to_run_scripts, is_denied) {
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-@scripting"})};
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_EQ(count(refused.error(), answer::denied), 1U) << refused.error().message();
+  const failure refused =
+      must_fail(errc::bad_configuration, locks.acquire("r", {.wait = wait_forever}));
+  EXPECT_EQ(count(refused, answer::denied), 1U) << refused.message();
 }
 
 TEST(a_user_without_the_right_to_the_key, is_denied) {
@@ -155,9 +150,9 @@ TEST(a_user_without_the_right_to_the_key, is_denied) {
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~others:*", "&*", "+@all"})};
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_EQ(count(refused.error(), answer::denied), 1U) << refused.error().message();
+  const failure refused =
+      must_fail(errc::bad_configuration, locks.acquire("r", {.wait = wait_forever}));
+  EXPECT_EQ(count(refused, answer::denied), 1U) << refused.message();
 }
 
 // A script is run, and may not do what it is there for.
@@ -166,9 +161,9 @@ TEST(a_user_without_the_right_to, a_command_that_scripts_need_is_denied) {
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-set"})};
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_EQ(count(refused.error(), answer::denied), 1U) << refused.error().message();
+  const failure refused =
+      must_fail(errc::bad_configuration, locks.acquire("r", {.wait = wait_forever}));
+  EXPECT_EQ(count(refused, answer::denied), 1U) << refused.message();
   EXPECT_EQ(nodes.keys(), 0U);
 }
 
@@ -176,8 +171,7 @@ TEST(a_user_without_the_right_to, a_command_that_scripts_need_is_denied_when_los
   masters nodes(1);
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all"})};
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   nodes[0].command({"ACL", "SETUSER", "app", "-set"});
   const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
   EXPECT_TRUE(failed_with(errc::bad_configuration, refused));
@@ -189,9 +183,8 @@ TEST(a_user_without_the_right_to_read_keys, is_denied_the_release) {
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-get"})};
   lock_manager locks(std::move(o));
-  result<lease> held = locks.acquire("r", {.ttl = 1s});
-  ASSERT_TRUE(succeeded(held));
-  const result<void> kept = held->release();
+  lease held = must(locks.acquire("r", {.ttl = 1s}));
+  const result<void> kept = held.release();
   ASSERT_TRUE(failed_with(errc::no_quorum, kept));
   EXPECT_EQ(count(kept.error(), answer::denied), 1U) << kept.error().message();
 }
@@ -201,8 +194,7 @@ TEST(a_node_that_denies_us_its_time, is_denied_even_while_nobody_locks) {
   masters nodes(1);
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all"})};
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   nodes[0].command({"ACL", "SETUSER", "app", "-time"});
   EXPECT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::denied; }));
   nodes[0].command({"ACL", "SETUSER", "app", "+time"});
@@ -211,23 +203,20 @@ TEST(a_node_that_denies_us_its_time, is_denied_even_while_nobody_locks) {
 
 TEST(a_host_name_that_does_not_exist, costs_only_that_vote) {
   masters nodes(2);
-  options o = nodes.options();
+  options o = nodes.options({.connect_timeout = 2s});
   o.nodes.emplace_back("redis://no-such-host.invalid:6379");
-  o.connect_timeout = 2s;
   lock_manager locks(std::move(o));
   EXPECT_TRUE(succeeded(locks.acquire("r")));
 }
 
 TEST(masters, can_be_reached_by_unix_sockets) {
-  masters nodes(3, {.arguments = {}, .password = "s3cret"});
+  masters nodes(3, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes.clear();
   for (redis_server& node : nodes) o.nodes.emplace_back(node.unix_uri());
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held->token()) == 3; }));
+  connected_manager locks(std::move(o));
+  const lease held = must(locks.acquire("r"));
+  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held.token()) == 3; }));
 }
 
 TEST(masters, can_be_reached_by_ipv6) {
@@ -238,12 +227,10 @@ TEST(masters, can_be_reached_by_ipv6) {
   for (redis_server& node : nodes) {
     o.nodes.emplace_back("redis://[::1]:" + std::to_string(node.port()));
   }
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   EXPECT_EQ(locks.nodes()[0].node, "[::1]:" + std::to_string(nodes[0].port()));
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held->token()) == 3; }));
+  const lease held = must(locks.acquire("r"));
+  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held.token()) == 3; }));
 }
 
 TEST(masters, can_be_reached_by_name) {
@@ -254,11 +241,9 @@ TEST(masters, can_be_reached_by_name) {
   for (redis_server& node : nodes) {
     o.nodes.emplace_back("localhost:" + std::to_string(node.port()));
   }
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held->token()) == 3; }));
+  connected_manager locks(std::move(o));
+  const lease held = must(locks.acquire("r"));
+  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held.token()) == 3; }));
 }
 
 }  // namespace

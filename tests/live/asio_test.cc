@@ -24,9 +24,7 @@ class with_asio : public testing::Test {
   [[nodiscard]] bool is_granted() const {
     return eventually([&] { return locks.metrics().leases == 1; });
   }
-  [[nodiscard]] bool is_free() const {
-    return eventually([&] { return nodes.count(key_of("r")) == 0; });
-  }
+  [[nodiscard]] bool is_free() const { return nodes.reach_count(key_of("r"), 0); }
   void run(asio::awaitable<void> coroutine) {
     bool has_ended = false;
     asio::co_spawn(io, std::move(coroutine), [&](const std::exception_ptr& e) { has_ended = !e; });

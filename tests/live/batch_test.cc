@@ -177,13 +177,11 @@ TEST_F(batches, are_not_sent_to_a_service_that_rejects_keys_of_different_slots) 
     options o = nodes.options();
     o.nodes = {front.uri()};
     o.fairness = false;  // a lock and its queue have different slots too
-    lock_manager plain(o);
-    ASSERT_TRUE(all_up(plain));
+    connected_manager plain(o);
     for (int round = 0; round < 3; ++round) {
-      result<lease> set = plain.acquire({"a", "b", "c", "d"});
-      ASSERT_TRUE(succeeded(set));
-      EXPECT_TRUE(succeeded(set->renew()));
-      EXPECT_TRUE(succeeded(set->release()));
+      lease set = must(plain.acquire({"a", "b", "c", "d"}));
+      EXPECT_TRUE(succeeded(set.renew()));
+      EXPECT_TRUE(succeeded(set.release()));
     }
     EXPECT_EQ(front.cross_slot_calls(), 1U) << "only the probe";
   }
@@ -250,11 +248,10 @@ TEST_F(batches, repeat_a_denied_release_without_harm_to_a_later_holder) {  // B3
   nodes[0].command({"ACL", "SETUSER", user.username, "resetkeys", "~redlock:*"});
   pending overtaken(leases[0].release_async());
   pending<lease> later(locks->acquire_async("0", {.ttl = 60s}));
-  const result<lease> holder = outcome(later);
-  ASSERT_TRUE(succeeded(holder));
+  const lease holder = must(outcome(later));
   EXPECT_TRUE(succeeded(outcome(overtaken)));
   EXPECT_EQ(nodes[0].command({"ACL", "LOG"}).items.size(), 1U) << "the first release was denied";
-  EXPECT_EQ(nodes.get(0, key_of("0")), holder->token());
+  EXPECT_EQ(nodes.get(0, key_of("0")), holder.token());
 }
 
 TEST_F(batches, survive_a_flushed_script_cache) {  // B3

@@ -137,7 +137,7 @@ TEST_F(the_c_api, signals_a_loss_through_a_descriptor_that_stays_readable) {
   int fd = -1;
   ASSERT_EQ(redlock_lease_stop_fd(held.get(), &fd, nullptr), REDLOCK_OK);
   EXPECT_FALSE(is_readable(fd));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   for (redis_server& node : nodes) node.command({"DEL", key_of("r")});
   EXPECT_EQ(redlock_lease_renew(held.get(), 0, nullptr), REDLOCK_LOST);
   ASSERT_TRUE(eventually([&] { return is_readable(fd); }));
@@ -260,7 +260,7 @@ TEST_F(the_c_api, refuses_null_handles_bad_lengths_and_wrong_options) {
 
 TEST(the_c_examples, take_turns_with_cpp_on_one_fenced_lock) {
   if (REDLOCK_IS_SANITIZED) GTEST_SKIP() << "Python cannot load a sanitized library";
-  masters kept(3, {.arguments = {}, .password = {}, .keeps_data = true});
+  masters kept(3, {.keeps_data = true});
   std::string durable;
   for (const redis_server& node : kept) durable += node.uri() + "?durable=1 ";
   const temp_dir dir;

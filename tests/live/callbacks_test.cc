@@ -22,31 +22,29 @@ void flush_until(masters& nodes, const std::function<bool()>& done) {
   }));
 }
 
-TEST(a_stop_callback, may_ask_release_and_renew_the_lease_that_was_lost) {
-  masters nodes(3);
+using a_stop_callback = with_masters<3>;
+
+TEST_F(a_stop_callback, may_ask_release_and_renew_the_lease_that_was_lost) {
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r", watchful());
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r", watchful()));
   std::atomic<bool> done = false;
-  signal_log signal(*held, [&] {
-    EXPECT_FALSE(held->held());
-    EXPECT_EQ(held->remaining(), 0s);
-    EXPECT_TRUE(held->why().has_value());
-    EXPECT_TRUE(failed_with(errc::lost, held->renew()));
-    EXPECT_TRUE(failed_with(errc::lost, held->release()));
+  signal_log signal(held, [&] {
+    EXPECT_FALSE(held.held());
+    EXPECT_EQ(held.remaining(), 0s);
+    EXPECT_TRUE(held.why().has_value());
+    EXPECT_TRUE(failed_with(errc::lost, held.renew()));
+    EXPECT_TRUE(failed_with(errc::lost, held.release()));
     done = true;
   });
   flush_until(nodes, [&] { return done.load(); });
   EXPECT_EQ(signal.count(), 1);
 }
 
-TEST(a_stop_callback, may_acquire_and_inspect) {
-  masters nodes(3);
+TEST_F(a_stop_callback, may_acquire_and_inspect) {
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r", watchful());
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r", watchful()));
   std::atomic<int> done = 0;
-  signal_log signal(*held, [&] {
+  signal_log signal(held, [&] {
     EXPECT_TRUE(succeeded(locks.inspect("r")));
     EXPECT_TRUE(succeeded(locks.acquire("another", {.wait = 10s})));
     EXPECT_EQ(locks.nodes().size(), 3U);
@@ -56,12 +54,10 @@ TEST(a_stop_callback, may_acquire_and_inspect) {
   EXPECT_TRUE(eventually([&] { return done == 1; }));
 }
 
-TEST(a_stop_callback, may_destroy_the_lease) {
-  masters nodes(3);
+TEST_F(a_stop_callback, may_destroy_the_lease) {
   lock_manager locks(nodes.options());
-  result<lease> granted = locks.acquire("r", watchful());
-  ASSERT_TRUE(succeeded(granted));
-  auto owned = std::make_unique<lease>(std::move(*granted));
+  lease granted = must(locks.acquire("r", watchful()));
+  auto owned = std::make_unique<lease>(std::move(granted));
   std::atomic<bool> done = false;
   signal_log signal(*owned, [&] {
     owned.reset();
@@ -71,13 +67,11 @@ TEST(a_stop_callback, may_destroy_the_lease) {
   EXPECT_EQ(owned, nullptr);
 }
 
-TEST(a_stop_callback, may_destroy_the_lease_that_is_detached_or_assigned_to) {
-  masters nodes(3);
+TEST_F(a_stop_callback, may_destroy_the_lease_that_is_detached_or_assigned_to) {
   for (const bool detaches : {true, false}) {
     lock_manager locks(nodes.options());
-    result<lease> granted = locks.acquire("r", {.ttl = 60s, .wait = 10s});
-    ASSERT_TRUE(succeeded(granted));
-    auto owned = std::make_unique<lease>(std::move(*granted));
+    lease granted = must(locks.acquire("r", {.ttl = 60s, .wait = 10s}));
+    auto owned = std::make_unique<lease>(std::move(granted));
     const std::string token(owned->token());
     const signal_log signal(*owned, [&] {
       owned.reset();
@@ -95,45 +89,38 @@ TEST(a_stop_callback, may_destroy_the_lease_that_is_detached_or_assigned_to) {
   }
 }
 
-TEST(a_stop_callback, may_destroy_the_lock_manager) {
-  masters nodes(3);
+TEST_F(a_stop_callback, may_destroy_the_lock_manager) {
   auto locks = std::make_unique<lock_manager>(nodes.options());
-  const result<lease> held = locks->acquire("r", watchful());
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks->acquire("r", watchful()));
   std::atomic<bool> done = false;
-  signal_log signal(*held, [&] {
+  signal_log signal(held, [&] {
     locks.reset();
     done = true;
   });
   flush_until(nodes, [&] { return done.load(); });
-  EXPECT_FALSE(held->held());
+  EXPECT_FALSE(held.held());
 }
 
-TEST(a_stop_callback, at_an_explicit_release_runs_on_the_thread_that_releases) {
-  masters nodes(3);
+TEST_F(a_stop_callback, at_an_explicit_release_runs_on_the_thread_that_releases) {
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   std::atomic<std::thread::id> where;
-  signal_log signal(*held, [&] {
+  signal_log signal(held, [&] {
     where = std::this_thread::get_id();
-    EXPECT_FALSE(held->held());
+    EXPECT_FALSE(held.held());
   });
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_EQ(signal.count(), 1);
   EXPECT_EQ(where.load(), std::this_thread::get_id());
 }
 
-TEST(a_stop_callback, that_takes_its_time_delays_no_renewal_of_others) {
-  masters nodes(3);
+TEST_F(a_stop_callback, that_takes_its_time_delays_no_renewal_of_others) {
   lock_manager locks(nodes.options());
-  const result<lease> doomed =
-      locks.acquire("doomed", {.ttl = 200ms, .renewal = renewal::manual()});
-  const result<lease> other = locks.acquire("other", {.ttl = 600ms});
-  ASSERT_TRUE(succeeded(doomed) && succeeded(other));
+  const lease doomed = must(locks.acquire("doomed", {.ttl = 200ms, .renewal = renewal::manual()}));
+  const lease other = must(locks.acquire("other", {.ttl = 600ms}));
   std::atomic<bool> done = false;
-  signal_log signal(*doomed, [&] {
-    EXPECT_TRUE(throughout(1500ms, [&] { return other->held(); }));
+  signal_log signal(doomed, [&] {
+    EXPECT_TRUE(throughout(1500ms, [&] { return other.held(); }));
     done = true;
   });
   EXPECT_TRUE(eventually([&] { return done.load(); }));
@@ -142,15 +129,13 @@ TEST(a_stop_callback, that_takes_its_time_delays_no_renewal_of_others) {
 TEST(a_completion, that_takes_its_time_delays_no_renewal_and_no_signal) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> doomed =
-      locks.acquire("doomed", {.ttl = 500ms, .renewal = renewal::manual()});
-  const result<lease> other = locks.acquire("other", {.ttl = 600ms});
-  ASSERT_TRUE(succeeded(doomed) && succeeded(other));
-  signal_log signal(*doomed);
+  const lease doomed = must(locks.acquire("doomed", {.ttl = 500ms, .renewal = renewal::manual()}));
+  const lease other = must(locks.acquire("other", {.ttl = 600ms}));
+  signal_log signal(doomed);
   std::atomic<bool> done = false;
   locks.acquire_async("third").then([&](result<lease> r) {
     EXPECT_TRUE(succeeded(r));
-    EXPECT_TRUE(throughout(1500ms, [&] { return other->held(); }));
+    EXPECT_TRUE(throughout(1500ms, [&] { return other.held(); }));
     EXPECT_EQ(signal.count(), 1);
     done = true;
   });
@@ -171,17 +156,16 @@ TEST(a_completion, may_block_in_any_call) {
     done = true;
   });
   EXPECT_TRUE(eventually([&] { return done.load(); }));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_completion, of_a_release_may_block_too_after_somebody_asked_for_the_stop_token) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  const std::stop_token stop = held->stop_token();
+  lease held = must(locks.acquire("r"));
+  const std::stop_token stop = held.stop_token();
   std::atomic<bool> done = false;
-  held->release_async().then([&](const result<void>& r) {
+  held.release_async().then([&](const result<void>& r) {
     EXPECT_TRUE(succeeded(r));
     EXPECT_TRUE(succeeded(locks.acquire("s")));
     done = true;
@@ -194,9 +178,8 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   lock_manager others(nodes.options());
-  const result<lease> mine = locks.acquire("mine", {.ttl = 600ms});
-  const result<lease> theirs = others.acquire("theirs");
-  ASSERT_TRUE(succeeded(mine) && succeeded(theirs));
+  const lease mine = must(locks.acquire("mine", {.ttl = 600ms}));
+  const lease theirs = must(others.acquire("theirs"));
   std::atomic<pid_t> child = 0;
   std::stop_source enough;
   locks.acquire_async("r").then([&](const result<lease>&) {
@@ -207,7 +190,7 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
     if (forked != 0) child = forked;
   });
   ASSERT_TRUE(eventually([&] { return child != 0; }));
-  EXPECT_TRUE(throughout(1500ms, [&] { return mine->held(); }));
+  EXPECT_TRUE(throughout(1500ms, [&] { return mine.held(); }));
   enough.request_stop();
   ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);
@@ -216,8 +199,7 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
 // Each starts the next from its callback, never inside the call that started it (rule H1).
 TEST(a_completion, may_start_the_next_operation_thousands_of_times) {
   masters nodes(1);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   constexpr int rounds = 2000;
   std::atomic<int> done = 0;
   std::atomic<int> depth = 0;
@@ -242,8 +224,7 @@ TEST(a_completion, may_start_the_next_operation_thousands_of_times) {
 
 TEST(an_operation, that_is_dropped_never_starts) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   { const operation<lease> dropped = locks.acquire_async("r"); }
   EXPECT_TRUE(throughout(50ms, [&] { return nodes.keys() == 0; }));
   EXPECT_TRUE(succeeded(locks.acquire("r")));

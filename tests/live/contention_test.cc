@@ -17,8 +17,7 @@ TEST(threads, however_many_lose_no_update_that_the_lock_protects) {
   constexpr int contenders = 64;
   constexpr int rounds = 3;
   masters nodes(5);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   arena shared{};
   {
     std::vector<std::jthread> threads;
@@ -29,7 +28,7 @@ TEST(threads, however_many_lose_no_update_that_the_lock_protects) {
   EXPECT_EQ(shared.overlaps, 0U);
   EXPECT_EQ(shared.failures, 0U);
   EXPECT_EQ(shared.count, static_cast<std::uint64_t>(contenders * rounds));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_process_that_is_killed, holds_its_lock_no_longer_than_its_ttl) {
@@ -41,7 +40,7 @@ TEST(a_process_that_is_killed, holds_its_lock_no_longer_than_its_ttl) {
   const auto start = clock::now();
   EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = 15s})));
   EXPECT_LT(clock::now() - start, 5s);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 // Rules C1 and C4: judged by the clock as soon as the process runs again.
@@ -51,15 +50,14 @@ TEST(a_process_that_was_stopped_for_longer_than_its_ttl, finds_its_lease_lost) {
   ASSERT_TRUE(sleeper.says("held"));
   sleeper.process().stop();
   lock_manager locks(nodes.options());
-  const result<lease> taken = locks.acquire("r", {.ttl = 10s, .wait = 15s});
-  ASSERT_TRUE(succeeded(taken));
+  const lease taken = must(locks.acquire("r", {.ttl = 10s, .wait = 15s}));
   const auto long_enough = clock::now() + 600ms;
   EXPECT_TRUE(eventually([&] { return clock::now() > long_enough; }));
   sleeper.process().cont();
   EXPECT_TRUE(sleeper.says("resumed lost"));
   EXPECT_TRUE(sleeper.says("signal"));
-  EXPECT_TRUE(taken->held());
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), taken->token()) == 3; }));
+  EXPECT_TRUE(taken.held());
+  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), taken.token()) == 3; }));
 }
 
 class leaving_a_process_by : public testing::TestWithParam<const char*> {};

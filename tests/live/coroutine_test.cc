@@ -61,13 +61,14 @@ void spin_for(std::chrono::microseconds time) {
   while (clock::now() < end) std::this_thread::yield();
 }
 
-TEST(a_coroutine, acquires_renews_and_releases) {
-  masters nodes(3);
+using a_coroutine = with_masters<3>;
+
+TEST_F(a_coroutine, acquires_renews_and_releases) {
   lock_manager locks(nodes.options());
   const auto s = std::make_shared<story>();
   use_a_lock(locks, {}, s);
   EXPECT_TRUE(eventually([&] { return s->ended.load(); }));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 task block_everywhere(lock_manager& locks, std::atomic<bool>& done) {
@@ -85,8 +86,7 @@ task block_everywhere(lock_manager& locks, std::atomic<bool>& done) {
   done = true;
 }
 
-TEST(a_coroutine, goes_on_on_the_executor_and_may_block_there) {
-  masters nodes(3);
+TEST_F(a_coroutine, goes_on_on_the_executor_and_may_block_there) {
   lock_manager locks(nodes.options());
   std::atomic<bool> done = false;
   block_everywhere(locks, done);
@@ -101,8 +101,7 @@ task end_the_manager(std::unique_ptr<lock_manager>& locks, std::atomic<bool>& do
   done = true;
 }
 
-TEST(a_coroutine, may_destroy_the_lock_manager) {
-  masters nodes(3);
+TEST_F(a_coroutine, may_destroy_the_lock_manager) {
   auto locks = std::make_unique<lock_manager>(nodes.options());
   std::atomic<bool> done = false;
   end_the_manager(locks, done);
@@ -115,8 +114,7 @@ task expect_failure(lock_manager& locks, std::stop_token stop, errc code, std::a
   done = true;
 }
 
-TEST(a_coroutine, goes_on_with_cancelled_when_its_stop_is_requested) {
-  masters nodes(3);
+TEST_F(a_coroutine, goes_on_with_cancelled_when_its_stop_is_requested) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   lock_manager locks(nodes.options());
   std::stop_source stop;
@@ -127,8 +125,7 @@ TEST(a_coroutine, goes_on_with_cancelled_when_its_stop_is_requested) {
   EXPECT_TRUE(eventually([&] { return done.load(); }));
 }
 
-TEST(a_coroutine, goes_on_with_shut_down_when_the_manager_ends) {
-  masters nodes(3);
+TEST_F(a_coroutine, goes_on_with_shut_down_when_the_manager_ends) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   auto locks = std::make_unique<lock_manager>(nodes.options());
   std::atomic<bool> done = false;
@@ -137,11 +134,11 @@ TEST(a_coroutine, goes_on_with_shut_down_when_the_manager_ends) {
   EXPECT_TRUE(done);
 }
 
+using a_coroutine_destroyed_while_it_awaits = with_masters<3>;
+
 // Whatever is under way then: nothing yet, the acquire, the grant, a renewal, the release.
-TEST(a_coroutine_destroyed_while_it_awaits, leaves_no_key_at_whatever_moment) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_coroutine_destroyed_while_it_awaits, leaves_no_key_at_whatever_moment) {
+  connected_manager locks(nodes.options());
   int destroyed = 0;
   for (int delay = 0; delay < 1500; delay += 10) {
     const auto s = std::make_shared<story>();
@@ -160,22 +157,19 @@ TEST(a_coroutine_destroyed_while_it_awaits, leaves_no_key_at_whatever_moment) {
     EXPECT_TRUE(s->gone);
   }
   EXPECT_GT(destroyed, 0);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << nodes.keys();
+  EXPECT_TRUE(nodes.become_empty()) << nodes.keys();
   EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
 }
 
 // The lock comes free in the moment in which nobody wants it any more.
-TEST(a_coroutine_destroyed_while_it_awaits, gives_back_a_lease_that_is_granted_after_all) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_coroutine_destroyed_while_it_awaits, gives_back_a_lease_that_is_granted_after_all) {
+  connected_manager locks(nodes.options());
   for (int delay = 0; delay < 8000; delay += 100) {
-    result<lease> other = locks.acquire("r", {.ttl = 60s, .wait = patience});
-    ASSERT_TRUE(succeeded(other));
+    lease other = must(locks.acquire("r", {.ttl = 60s, .wait = patience}));
     const auto s = std::make_shared<story>();
     task t = use_a_lock(locks, {.ttl = 60s, .wait = patience}, s);
     std::atomic<bool> done = false;
-    other->release_async().then([&](const result<void>&) {
+    other.release_async().then([&](const result<void>&) {
       // Meanwhile the executor is kept from resuming it, and the grant waits behind this.
       spin_for(std::chrono::microseconds(delay));
       EXPECT_FALSE(s->ended);
@@ -185,18 +179,16 @@ TEST(a_coroutine_destroyed_while_it_awaits, gives_back_a_lease_that_is_granted_a
     ASSERT_TRUE(eventually([&] { return done.load(); }));
     EXPECT_TRUE(s->gone);
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << nodes.keys();
+  EXPECT_TRUE(nodes.become_empty()) << nodes.keys();
   EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
 }
 
 // On another thread than the executor: while the lock is another's, it cannot be resumed.
-TEST(a_coroutine_destroyed_while_it_awaits, stops_waiting_at_once) {
-  masters nodes(3);
+TEST_F(a_coroutine_destroyed_while_it_awaits, stops_waiting_at_once) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   options o = nodes.options();
   o.max_locks = 1;  // so that the next is limit_reached while this one waits
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   for (int delay = 0; delay < 2000; delay += 100) {
     const auto s = std::make_shared<story>();
     task t = use_a_lock(locks, {.wait = wait_forever}, s);
@@ -211,8 +203,7 @@ TEST(a_coroutine_destroyed_while_it_awaits, stops_waiting_at_once) {
   EXPECT_EQ(nodes.count(key_of("r"), "other"), 3U);
 }
 
-TEST(a_coroutine_destroyed_while_it_awaits, does_no_harm_when_its_manager_ends_as_well) {
-  masters nodes(3);
+TEST_F(a_coroutine_destroyed_while_it_awaits, does_no_harm_when_its_manager_ends_as_well) {
   for (int delay = 0; delay < 1000; delay += 50) {
     auto locks = std::make_unique<lock_manager>(nodes.options());
     ASSERT_TRUE(all_up(*locks));
@@ -227,7 +218,7 @@ TEST(a_coroutine_destroyed_while_it_awaits, does_no_harm_when_its_manager_ends_a
     locks.reset();
     EXPECT_TRUE(eventually([&] { return done && s->gone; }));
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << nodes.keys();
+  EXPECT_TRUE(nodes.become_empty()) << nodes.keys();
 }
 
 }  // namespace

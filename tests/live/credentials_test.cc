@@ -64,10 +64,8 @@ TEST(a_password, is_not_repeated_whatever_the_server_says_to_it) {
     lock_manager locks(std::move(o));
     const result<lease> refused = locks.acquire("r");
     ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().message().find("s3cret"), std::string::npos)
-        << refused.error().message();
-    EXPECT_EQ(locks.nodes()[0].last_error.find("s3cret"), std::string::npos)
-        << locks.nodes()[0].last_error;
+    EXPECT_FALSE(has_text(refused.error().message(), "s3cret"));
+    EXPECT_FALSE(has_text(locks.nodes()[0].last_error, "s3cret"));
   }
 }
 
@@ -82,7 +80,7 @@ bool connected_again(const lock_manager& locks) {
 
 void expect_no_secret(const lock_manager& locks) {
   for (const node_status& n : locks.nodes()) {
-    EXPECT_EQ(n.last_error.find("-secret"), std::string::npos) << n.last_error;
+    EXPECT_FALSE(has_text(n.last_error, "-secret"));
   }
 }
 
@@ -90,18 +88,16 @@ TEST(credentials_from_a_callback, follow_a_password_that_changes) {
   masters nodes(3);
   set_password(nodes, "0ld-secret");
   const auto secrets = std::make_shared<vault>();
-  lock_manager locks(asking(nodes, secrets));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r", {.ttl = 30s, .renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(asking(nodes, secrets));
+  const lease held = must(locks.acquire("r", {.ttl = 30s, .renewal = renewal::every(20ms)}));
 
   secrets->set("n3w-secret");
   set_password(nodes, "n3w-secret");
   kill_connections(nodes);
   EXPECT_TRUE(connected_again(locks));
-  const auto end = held->expires_at();
-  EXPECT_TRUE(eventually([&] { return held->expires_at() > end; })) << "renewed all the same";
-  EXPECT_TRUE(held->held());
+  const auto end = held.expires_at();
+  EXPECT_TRUE(eventually([&] { return held.expires_at() > end; })) << "renewed all the same";
+  EXPECT_TRUE(held.held());
   EXPECT_GE(secrets->asked, 6);
   expect_no_secret(locks);
 }
@@ -111,10 +107,9 @@ TEST(credentials_from_a_callback, that_are_wrong_for_a_while_are_asked_for_until
   set_password(nodes, "n3w-secret");
   const auto secrets = std::make_shared<vault>();
   lock_manager locks(asking(nodes, secrets));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_GE(count(refused.error(), answer::denied), 2U) << refused.error().message();
-  EXPECT_EQ(refused.error().message().find("-secret"), std::string::npos);
+  const failure refused = must_fail(errc::bad_configuration, locks.acquire("r"));
+  EXPECT_GE(count(refused, answer::denied), 2U) << refused.message();
+  EXPECT_FALSE(has_text(refused.message(), "-secret"));
   expect_no_secret(locks);
   secrets->set("n3w-secret");
   EXPECT_TRUE(all_up(locks));
@@ -149,12 +144,10 @@ TEST(credentials_from_a_callback, that_throws_are_reported_for_the_node) {
   options o = nodes.options();
   o.credentials = [](const endpoint&) -> credentials { throw std::runtime_error("sealed"); };
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-  EXPECT_NE(
-      refused.error().message().find("unreachable (no credentials: sealed): " + nodes[0].name()),
-      std::string::npos)
-      << refused.error().message();
+  const failure refused = must_fail(errc::no_quorum, locks.acquire("r"));
+  EXPECT_NE(refused.message().find("unreachable (no credentials: sealed): " + nodes[0].name()),
+            std::string::npos)
+      << refused.message();
 }
 
 TEST(credentials_from_a_callback, see_the_endpoint_and_may_give_none) {
@@ -183,8 +176,7 @@ TEST(a_password_file, is_read_again_for_every_connection) {
   options o = nodes.options();
   o.password_file = path;
   for (endpoint& node : o.nodes) node.username = "app";
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   EXPECT_TRUE(succeeded(locks.acquire("r")));
 
   set_password(nodes, "n3w-secret");
@@ -201,10 +193,9 @@ TEST(a_password_file, that_cannot_be_read_is_named) {
   options o = nodes.options();
   o.password_file = "/no/such/file";
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_NE(refused.error().message().find("/no/such/file cannot be read"), std::string::npos)
-      << refused.error().message();
+  const failure refused =
+      must_fail(errc::bad_configuration, locks.acquire("r", {.wait = wait_forever}));
+  EXPECT_TRUE(has_text(refused.message(), "/no/such/file cannot be read"));
 }
 
 // Rule D8.
@@ -212,8 +203,7 @@ TEST(a_stale_token, ends_no_wait) {
   masters nodes(1);
   set_password(nodes, "0ld-secret");
   const auto secrets = std::make_shared<vault>();
-  lock_manager locks(asking(nodes, secrets));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(asking(nodes, secrets));
   set_password(nodes, "n3w-secret");
   kill_connections(nodes);
   ASSERT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::denied; }));
@@ -222,9 +212,9 @@ TEST(a_stale_token, ends_no_wait) {
   EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire(both)));
   pending<lease> one(locks.acquire_async("r", {.wait = wait_forever}));
   pending<lease> set(locks.acquire_async(both, {.wait = wait_forever}));
-  const result<lease> impatient = locks.acquire("s", {.wait = patience, .max_attempts = 2});
-  ASSERT_TRUE(failed_with(errc::no_quorum, impatient));
-  EXPECT_NE(impatient.error().message().find("WRONGPASS"), std::string::npos);
+  const failure impatient =
+      must_fail(errc::no_quorum, locks.acquire("s", {.wait = patience, .max_attempts = 2}));
+  EXPECT_TRUE(has_text(impatient.message(), "WRONGPASS"));
   secrets->set("n3w-secret");
   EXPECT_TRUE(succeeded(one.take()));
   EXPECT_TRUE(succeeded(set.take()));
@@ -258,8 +248,7 @@ TEST(a_stale_token, does_not_turn_wake_ups_off) {
   masters nodes(1);
   set_password(nodes, "0ld-secret");
   const auto secrets = std::make_shared<vault>();
-  lock_manager locks(asking(nodes, secrets));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(asking(nodes, secrets));
   set_password(nodes, "n3w-secret");
   nodes.set(0, key_of("r"), "other", 60s);
   const pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
@@ -295,8 +284,7 @@ TEST(a_password, that_is_fixed_ends_a_wait_even_if_it_has_worked) {
   options o = nodes.options();
   o.nodes[0].username = "app";
   o.nodes[0].password = "0ld-secret";
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   set_password(nodes, "n3w-secret");
   kill_connections(nodes);
   pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));

@@ -39,9 +39,8 @@ TEST(a_sentinel_uri, with_a_wrong_group_name_says_so) {
 }
 
 TEST(a_sentinel_uri, needs_the_passwords_of_both_the_sentinels_and_the_master) {
-  sentinel_group group({.replicas = 0,
-                        .each = {.arguments = {}, .password = "for-data"},
-                        .sentinel_password = "for-sentinels"});
+  sentinel_group group(
+      {.replicas = 0, .each = {.password = "for-data"}, .sentinel_password = "for-sentinels"});
   group.skip_guard();
   const endpoint right(group.uri());
   EXPECT_TRUE(succeeded(lock_manager(options_for({right})).acquire("r")));
@@ -179,13 +178,12 @@ TEST(a_cluster_uri, never_leads_to_another_cluster_at_a_reused_address) {  // V3
   cluster other({.shards = 1});
   without_guard<cluster> nodes;
   lock_manager locks(options_for({nodes.uri(3, {nodes[0].address()})}));
-  const result<lease> held = locks.acquire("orders", {.wait = patience});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("orders", {.wait = patience}));
   other[0]->require({"CONFIG", "RESETSTAT"});
   nodes[2]->configure("cluster-announce-port", std::to_string(other[0].port()));
   ASSERT_TRUE(eventually([&] { return other[0]->calls("cluster|nodes") >= 2; }, 2 * patience));
   EXPECT_TRUE(succeeded(locks.acquire("invoices", {.wait = patience})));
-  EXPECT_TRUE(held->held());
+  EXPECT_TRUE(held.held());
   EXPECT_TRUE(keys_on(*other[0], "*owner").empty());
 }
 

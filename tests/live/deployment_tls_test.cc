@@ -36,15 +36,13 @@ class a_deployment_with_tls : public testing::Test {
   static void expect_bad_certificate(options o) {
     const result<lease> none = lock_manager(std::move(o)).acquire("r");
     ASSERT_TRUE(failed_with(errc::bad_configuration, none));
-    EXPECT_NE(none.error().message().find("certificate"), std::string::npos)
-        << none.error().message();
+    EXPECT_TRUE(has_text(none.error().message(), "certificate"));
   }
 
   const authority ours;
   const authority strangers;
   // The servers announce 127.0.0.1.
-  const server_options each{.arguments = {},
-                            .password = "for-data",
+  const server_options each{.password = "for-data",
                             .certificate = ours.issue("server", "IP:127.0.0.1,DNS:localhost"),
                             .authority = ours.file()};
 };

@@ -75,7 +75,7 @@ TEST_F(an_election, stops_waiting_on_resign_or_stop) {
       stop.request_stop();
     }
     EXPECT_TRUE(succeeded(ended.get()));
-    ASSERT_TRUE(eventually([&] { return nodes.count("redlock-queue:redlock:e") == 0; }));
+    ASSERT_TRUE(nodes.reach_count("redlock-queue:redlock:e", 0));
   }
 }
 
@@ -170,9 +170,8 @@ TEST_F(an_election, reports_a_wrong_password_to_candidates_and_observers) {
   lock_manager denied(without_password);
   election hopeless(denied, "e");
   EXPECT_TRUE(failed_with(errc::bad_configuration, hopeless.run(must_not_lead)));
-  const auto leader = hopeless.leader();
-  ASSERT_TRUE(failed_with(errc::no_quorum, leader));
-  EXPECT_TRUE(leader.error().message().starts_with("denied (")) << leader.error().message();
+  const failure leader = must_fail(errc::no_quorum, hopeless.leader());
+  EXPECT_TRUE(leader.message().starts_with("denied (")) << leader.message();
 }
 
 TEST_F(an_election, outlives_a_user_that_is_deleted_or_loses_its_rights_and_reports_the_cause) {

@@ -20,15 +20,15 @@ std::size_t entries(const char* directory) {
                                                 std::filesystem::directory_iterator()));
 }
 
-TEST(a_lock_manager, may_be_destroyed_right_after_construction) {
-  masters nodes(3);
+using a_lock_manager = with_masters<3>;
+
+TEST_F(a_lock_manager, may_be_destroyed_right_after_construction) {
   nodes[1].stop();
   nodes[2].kill();
   for (int i = 0; i < 50; ++i) const lock_manager locks(nodes.options());
 }
 
-TEST(a_lock_manager, gives_back_all_its_threads_and_descriptors) {
-  masters nodes(3);
+TEST_F(a_lock_manager, gives_back_all_its_threads_and_descriptors) {
   { const lock_manager first(nodes.options()); }
   const std::size_t threads = entries("/proc/self/task");
   const std::size_t descriptors = entries("/proc/self/fd");
@@ -40,26 +40,23 @@ TEST(a_lock_manager, gives_back_all_its_threads_and_descriptors) {
   EXPECT_TRUE(eventually([&] { return entries("/proc/self/fd") == descriptors; }));
 }
 
-TEST(a_lock_manager, ends_its_leases_when_it_is_destroyed) {
-  masters nodes(3);
+TEST_F(a_lock_manager, ends_its_leases_when_it_is_destroyed) {
   auto locks = std::make_unique<lock_manager>(nodes.options());
   ASSERT_TRUE(all_up(*locks));
-  result<lease> held = locks->acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  lease held = must(locks->acquire("r", {.ttl = 60s}));
+  signal_log signal(held);
   locks.reset();
-  EXPECT_FALSE(held->held());
-  EXPECT_EQ(held->remaining(), 0s);
-  EXPECT_TRUE(held->why().has_value());
-  EXPECT_EQ(held->resource(), "r");
-  EXPECT_FALSE(held->renew());
-  EXPECT_FALSE(held->release());
+  EXPECT_FALSE(held.held());
+  EXPECT_EQ(held.remaining(), 0s);
+  EXPECT_TRUE(held.why().has_value());
+  EXPECT_EQ(held.resource(), "r");
+  EXPECT_FALSE(held.renew());
+  EXPECT_FALSE(held.release());
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_lock_manager, ends_its_operations_with_shut_down_each_once_when_it_is_destroyed) {
-  masters nodes(3);
+TEST_F(a_lock_manager, ends_its_operations_with_shut_down_each_once_when_it_is_destroyed) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   auto locks = std::make_unique<lock_manager>(nodes.options());
   std::vector<pending<lease>> waiting;
@@ -71,8 +68,7 @@ TEST(a_lock_manager, ends_its_operations_with_shut_down_each_once_when_it_is_des
   for (const pending<lease>& one : waiting) EXPECT_EQ(one.times(), 1);
 }
 
-TEST(a_lock_manager, may_be_destroyed_at_any_moment) {
-  masters nodes(3);
+TEST_F(a_lock_manager, may_be_destroyed_at_any_moment) {
   std::mt19937 random(3);
   std::vector<pending<lease>> all;
   for (int round = 0; round < 40; ++round) {
@@ -90,11 +86,10 @@ TEST(a_lock_manager, may_be_destroyed_at_any_moment) {
     EXPECT_TRUE(r ? !r->held() : r.error().code() == errc::shut_down);
   }
   for (const pending<lease>& one : all) EXPECT_EQ(one.times(), 1);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << nodes.keys();
+  EXPECT_TRUE(nodes.become_empty()) << nodes.keys();
 }
 
-TEST(a_lock_manager, may_be_destroyed_by_a_completion_of_its_own) {
-  masters nodes(3);
+TEST_F(a_lock_manager, may_be_destroyed_by_a_completion_of_its_own) {
   auto locks = std::make_unique<lock_manager>(nodes.options());
   std::atomic<bool> done = false;
   pending<lease> other(locks->acquire_async("s", {.wait = wait_forever}));
@@ -105,22 +100,19 @@ TEST(a_lock_manager, may_be_destroyed_by_a_completion_of_its_own) {
   });
   EXPECT_TRUE(eventually([&] { return done.load(); }));
   static_cast<void>(other.take());
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_lock_manager, takes_one_node_timeout_at_most_to_be_destroyed) {
-  masters nodes(3);
-  options o = nodes.options();
-  o.node_timeout = 200ms;
+TEST_F(a_lock_manager, takes_one_node_timeout_at_most_to_be_destroyed) {
+  options o = nodes.options({.node_timeout = 200ms});
   auto locks = std::make_unique<lock_manager>(std::move(o));
   ASSERT_TRUE(all_up(*locks));
-  const result<lease> held = locks->acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks->acquire("r", {.ttl = 60s}));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   locks.reset();
   EXPECT_LT(clock::now() - start, 2s);
-  EXPECT_FALSE(held->held());
+  EXPECT_FALSE(held.held());
 }
 
 TEST(an_operation, consumed_after_the_end_of_its_manager_says_shut_down) {
@@ -138,11 +130,10 @@ TEST(an_operation, consumed_after_the_end_of_its_manager_says_shut_down) {
 TEST(a_closed_lock_manager, refuses_everything_with_shut_down) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   EXPECT_TRUE(succeeded(locks.close().get()));
-  EXPECT_FALSE(held->held());
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_FALSE(held.held());
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(failed_with(errc::shut_down, locks.acquire("r")));
   EXPECT_TRUE(failed_with(errc::shut_down, locks.inspect("r")));
   static_cast<void>(locks.close().get());
@@ -180,12 +171,8 @@ TEST(closing, may_be_done_by_a_completion) {
 
 TEST(closing, says_no_quorum_if_a_release_is_not_confirmed) {
   masters nodes(3);
-  options o = nodes.options();
-  o.node_timeout = 200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(nodes.options({.node_timeout = 200ms}));
+  const lease held = must(locks.acquire("r"));
   for (redis_server& node : nodes) node.stop();
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.close().get()));
 }
@@ -195,10 +182,7 @@ TEST(servers_killed_while_managers_come_and_go, crash_nothing) {
   std::atomic<bool> ending = false;
   std::jthread coming_and_going([&] {
     while (!ending) {
-      options o = nodes.options();
-      o.node_timeout = 50ms;
-      o.connect_timeout = 200ms;
-      lock_manager locks(std::move(o));
+      lock_manager locks(nodes.options({.node_timeout = 50ms, .connect_timeout = 200ms}));
       const result<lease> held = locks.acquire("r");
       static_cast<void>(held);
     }
@@ -212,32 +196,30 @@ TEST(a_forked_child, holds_nothing_and_touches_no_connection_of_its_parent) {
   masters nodes(3);
   auto locks = std::make_unique<lock_manager>(nodes.options());
   ASSERT_TRUE(all_up(*locks));
-  result<lease> held = locks->acquire("r", {.ttl = 20s, .renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  lease held = must(locks->acquire("r", {.ttl = 20s, .renewal = renewal::every(20ms)}));
+  signal_log signal(held);
   process child(forked{[&] {
     ::alarm(10);
-    if (held->held()) return 1;
-    if (held->release()) return 2;
+    if (held.held()) return 1;
+    if (held.release()) return 2;
     if (const auto s = locks->acquire("s")) return 3;
-    { const lease gone = std::move(*held); }
+    { const lease gone = std::move(held); }
     locks.reset();
     return 0;
   }});
   EXPECT_EQ(child.wait(), 0);
-  const auto end = held->expires_at();
-  EXPECT_TRUE(eventually([&] { return held->expires_at() > end; }));
-  EXPECT_TRUE(held->held());
+  const auto end = held.expires_at();
+  EXPECT_TRUE(eventually([&] { return held.expires_at() > end; }));
+  EXPECT_TRUE(held.held());
   EXPECT_EQ(signal.count(), 0);
-  EXPECT_EQ(nodes.count(key_of("r"), held->token()), 3U);
+  EXPECT_EQ(nodes.count(key_of("r"), held.token()), 3U);
   for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(locks->nodes()[i].connects, 1U);
 }
 
 TEST(a_forked_child, may_make_a_manager_of_its_own) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   process child(forked{[&] {
     ::alarm(10);
     lock_manager own(nodes.options());
@@ -246,7 +228,7 @@ TEST(a_forked_child, may_make_a_manager_of_its_own) {
     return 0;
   }});
   EXPECT_EQ(child.wait(), 0);
-  EXPECT_TRUE(held->held());
+  EXPECT_TRUE(held.held());
 }
 
 }  // namespace

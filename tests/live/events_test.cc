@@ -46,18 +46,16 @@ const std::vector<std::string> only_r{"r"};
 TEST(events, tell_a_lease_from_its_grant_to_its_release) {
   masters nodes(3);
   event_log log;
-  lock_manager locks(log.of(nodes.options()));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(log.of(nodes.options()));
   EXPECT_TRUE(eventually([&] { return log.count(event_kind::node_up) == 3; }));
   for (const event& up : log.all(event_kind::node_up)) EXPECT_GT(up.node.latency, 0ns);
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   const event granted = log.await(event_kind::granted);
   EXPECT_EQ(granted.resources, only_r);
   EXPECT_GT(granted.lasted, 0s);
   EXPECT_GT(granted.left, 5s);
   EXPECT_LE(granted.left, 10s);
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_FALSE(log.await(event_kind::released).why.has_value());
   ASSERT_TRUE(succeeded(locks.acquire({"b", "a"})));
   EXPECT_TRUE(eventually([&] { return log.count(event_kind::released) == 2; }));
@@ -72,8 +70,7 @@ TEST(events, tell_what_a_waiting_acquire_waits_for_again_and_again) {
   o.long_wait = 50ms;
   lock_manager locks(std::move(o));
   lock_manager other(nodes.options());
-  const result<lease> held = other.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(other.acquire("r"));
   pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
   EXPECT_TRUE(eventually([&] { return log.count(event_kind::waiting) >= 3; }));
   const std::vector<event> told = log.all(event_kind::waiting);
@@ -94,12 +91,12 @@ TEST(events, tell_why_no_node_answers) {
   lock_manager locks(std::move(o));
   const event down = log.await(event_kind::node_down);
   EXPECT_EQ(down.node.state, node_state::down);
-  EXPECT_NE(down.message().find("refused"), std::string::npos) << down.message();
+  EXPECT_TRUE(has_text(down.message(), "refused"));
   pending<lease> waiter(locks.acquire_async("r", {.wait = wait_forever}));
   const event waiting = log.await(event_kind::waiting);
   ASSERT_TRUE(waiting.why.has_value());
   EXPECT_EQ(waiting.why->code(), errc::no_quorum);
-  EXPECT_NE(waiting.message().find("refused"), std::string::npos) << waiting.message();
+  EXPECT_TRUE(has_text(waiting.message(), "refused"));
 }
 
 TEST(events, tell_that_a_node_was_restarted_and_has_no_vote) {
@@ -133,9 +130,8 @@ TEST(events, do_not_hold_up_locks_when_nobody_takes_them) {
     };
     lock_manager locks(std::move(o));
     for (int i = 0; i < 5100; ++i) {
-      result<lease> held = locks.acquire("r", {.wait = 10s});
-      ASSERT_TRUE(succeeded(held));
-      ASSERT_TRUE(succeeded(held->release()));  // by then both events are written down, or missed
+      lease held = must(locks.acquire("r", {.wait = 10s}));
+      ASSERT_TRUE(succeeded(held.release()));  // by then both events are written down, or missed
     }
     EXPECT_TRUE(eventually([&] { return told == 1; }));
     blocks = false;
@@ -150,8 +146,7 @@ TEST(events, are_all_told_when_the_lock_manager_is_gone) {
   masters nodes(3);
   event_log log;
   auto locks = std::make_unique<lock_manager>(log.of(nodes.options()));
-  const result<lease> held = locks->acquire("r", {.wait = 10s});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks->acquire("r", {.wait = 10s}));
   locks.reset();
   const std::vector<event> ends = log.all(event_kind::released);
   ASSERT_EQ(ends.size(), 1U);
@@ -174,8 +169,7 @@ TEST(events, are_all_told_when_close_has_ended_on_a_loop_of_the_users) {
     return std::ranges::all_of(locks.nodes(),
                                [](const node_status& n) { return n.state == node_state::up; });
   }));
-  const result<lease> held = loop.end_of(locks.acquire_async("r", {.wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(loop.end_of(locks.acquire_async("r", {.wait = 10s})));
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
   EXPECT_EQ(told, 5);  // the three nodes, the grant and the release
 }
@@ -187,10 +181,9 @@ TEST(events, tell_the_end_of_a_lease_once_although_it_is_closed_and_released) {
   options o = log.of(nodes.options());
   o.loop = loop.get();
   lock_manager locks(std::move(o));
-  result<lease> held = loop.end_of(locks.acquire_async("r", {.wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(loop.end_of(locks.acquire_async("r", {.wait = 10s})));
   pending<void> closed(locks.close());
-  pending<void> released(held->release_async());  // before the loop has begun to close
+  pending<void> released(held.release_async());  // before the loop has begun to close
   ASSERT_TRUE(loop.run_until([&] { return closed.ended() && released.ended(); }));
   EXPECT_EQ(log.count(event_kind::released), 1U);
   EXPECT_EQ(locks.metrics().leases, 0U);
@@ -209,12 +202,11 @@ TEST(events, may_destroy_the_lock_manager) {
     is_gone = true;
   };
   locks = std::make_unique<lock_manager>(std::move(o));
-  const result<lease> held = locks->acquire("r", {.wait = 10s});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks->acquire("r", {.wait = 10s}));
   is_ready = true;
   is_ready.notify_one();
   EXPECT_TRUE(eventually([&] { return is_gone.load(); }));
-  EXPECT_FALSE(held->held());
+  EXPECT_FALSE(held.held());
 }
 
 }  // namespace

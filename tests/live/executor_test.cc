@@ -47,8 +47,9 @@ class other_thread {
   std::jthread thread_;
 };
 
-TEST(an_executor_of_the_users, runs_the_completions_and_not_the_stop_callbacks) {
-  masters nodes(3);
+using an_executor_of_the_users = with_masters<3>;
+
+TEST_F(an_executor_of_the_users, runs_the_completions_and_not_the_stop_callbacks) {
   other_thread executor;
   options o = nodes.options();
   o.executor = [&](std::function<void()> f) { executor.post(std::move(f)); };
@@ -56,9 +57,8 @@ TEST(an_executor_of_the_users, runs_the_completions_and_not_the_stop_callbacks) 
   std::atomic<std::thread::id> ran_on;
   pending<lease> acquiring(
       locks.acquire_async("r", {.ttl = 300ms, .wait = 10s, .renewal = renewal::manual()}));
-  const result<lease> held = acquiring.take();
-  ASSERT_TRUE(succeeded(held));
-  const std::stop_callback signal(held->stop_token(), [&] { ran_on = std::this_thread::get_id(); });
+  const lease held = must(acquiring.take());
+  const std::stop_callback signal(held.stop_token(), [&] { ran_on = std::this_thread::get_id(); });
   EXPECT_TRUE(eventually([&] { return ran_on.load() != std::thread::id(); }));
   EXPECT_NE(ran_on.load(), executor.id());
   EXPECT_EQ(executor.ran(), 1);
@@ -67,8 +67,7 @@ TEST(an_executor_of_the_users, runs_the_completions_and_not_the_stop_callbacks) 
   EXPECT_TRUE(eventually([&] { return executor.ran() == 2; }));
 }
 
-TEST(an_executor_of_the_users, may_keep_completions_until_after_the_end) {
-  masters nodes(3);
+TEST_F(an_executor_of_the_users, may_keep_completions_until_after_the_end) {
   std::mutex mutex;
   std::vector<std::function<void()>> kept;
   std::optional<result<lease>> outcome;
@@ -93,8 +92,7 @@ TEST(an_executor_of_the_users, may_keep_completions_until_after_the_end) {
   EXPECT_FALSE(*outcome && (*outcome)->held());
 }
 
-TEST(an_executor_of_the_users, serves_a_loop_of_the_users_too) {
-  masters nodes(3);
+TEST_F(an_executor_of_the_users, serves_a_loop_of_the_users_too) {
   other_thread executor;
   user_loop loop;
   options o = nodes.options();

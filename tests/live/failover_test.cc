@@ -31,9 +31,8 @@ class a_promoted_node : public testing::Test {
 
   // A server that gets its first replica no longer shows a promotion.
   void erase_promotion_from_info() {
-    replica_.emplace(
-        server_options{.arguments = {"--replicaof", "127.0.0.1", std::to_string(nodes_[0].port())},
-                       .password = {}});
+    replica_.emplace(server_options{
+        .arguments = {"--replicaof", "127.0.0.1", std::to_string(nodes_[0].port())}});
     ASSERT_TRUE(eventually([&] {
       const std::string info = nodes_[0].command({"INFO", "replication"}).text;
       return info.find("second_repl_offset:-1") != std::string::npos;
@@ -48,7 +47,7 @@ class a_promoted_node : public testing::Test {
   }
 
   reserved_port old_master_;
-  masters nodes_{1, {.arguments = {}, .password = {}, .keeps_data = true}};
+  masters nodes_{1, {.keeps_data = true}};
   std::optional<redis_server> replica_;
   options options_ = nodes_.options();
 };
@@ -81,8 +80,7 @@ TEST_F(a_promoted_node, stays_guarded_by_its_record_when_info_forgets_the_promot
 }
 
 TEST_F(a_promoted_node, gets_its_record_from_a_client_that_stayed_connected) {
-  const lock_manager witness(options_);
-  ASSERT_TRUE(all_up(witness));
+  const connected_manager witness(options_);
   const std::string record = nodes_.get(0, record_key);
   promote();
   EXPECT_TRUE(eventually([&] { return nodes_.get(0, record_key) != record; }));
@@ -90,8 +88,7 @@ TEST_F(a_promoted_node, gets_its_record_from_a_client_that_stayed_connected) {
 
 TEST_F(a_promoted_node, gets_its_record_once_it_accepts_writes_again) {
   nodes_[0].command({"CONFIG", "SET", "maxmemory", "1"});
-  const lock_manager witness(options_);
-  ASSERT_TRUE(all_up(witness));
+  const connected_manager witness(options_);
   ASSERT_EQ(nodes_.get(0, record_key), "");
   nodes_[0].command({"CONFIG", "SET", "maxmemory", "0"});
   EXPECT_TRUE(eventually([&] { return !nodes_.get(0, record_key).empty(); }));

@@ -186,8 +186,7 @@ class a_holding_owner : public testing::TestWithParam<bool> {
 
 TEST_P(a_holding_owner, passes_the_local_queue_of_another_manager) {
   {
-    const result<lease> outer = mine.try_in(elsewhere).get();
-    ASSERT_TRUE(succeeded(outer));
+    const lease outer = must(mine.try_in(elsewhere).get());
     fill_local_queue();
     ASSERT_TRUE(succeeded(pending(mine.wait_in(here)).take()));
     EXPECT_EQ(others.count(), 0U);
@@ -196,10 +195,8 @@ TEST_P(a_holding_owner, passes_the_local_queue_of_another_manager) {
 }
 
 TEST_P(a_holding_owner, leaves_a_local_queue_that_it_joined_before_it_held_the_lock) {
-  lock_manager third(nodes.options());
-  ASSERT_TRUE(all_up(third));
-  result<lease> blocker = plain_request.try_in(third).get();
-  ASSERT_TRUE(succeeded(blocker));
+  connected_manager third(nodes.options());
+  lease blocker = must(plain_request.try_in(third).get());
   pending<lease> first = enqueue(nodes, mine.wait_in(elsewhere));
   ASSERT_TRUE(wait_for_subscribers(nodes, 1));
   fill_local_queue();
@@ -207,10 +204,9 @@ TEST_P(a_holding_owner, leaves_a_local_queue_that_it_joined_before_it_held_the_l
   // Replies arrive in order, so the owner's first attempt has been refused after this.
   ASSERT_TRUE(succeeded(here.acquire("other")));
 
-  ASSERT_TRUE(succeeded(blocker->release()));
+  ASSERT_TRUE(succeeded(blocker.release()));
   {
-    const result<lease> outer = first.take();
-    ASSERT_TRUE(succeeded(outer));
+    const lease outer = must(first.take());
     ASSERT_TRUE(succeeded(last.take()));
     EXPECT_LT(others.count(), backlog);
   }

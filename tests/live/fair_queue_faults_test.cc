@@ -42,7 +42,7 @@ class a_new_manager : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(find_lead());
-    ASSERT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+    ASSERT_TRUE(nodes_.become_empty());
     ASSERT_TRUE(all_up(locks_));
   }
 
@@ -85,11 +85,10 @@ TEST_F(a_new_manager, learns_of_a_waiter_from_a_refusal_after_its_release) {  //
   nodes_.set(lead_, key_of("r"), "~" + waiter_ + ".1@other", 60s);
   route_[lead_].hold(direction::replies);
   const std::size_t sets = nodes_[lead_].calls("set");
-  result<lease> held = locks_.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks_.acquire("r"));
   ASSERT_TRUE(eventually([&] { return nodes_[lead_].calls("set") > sets; }));
   nodes_.del(lead_, key_of("r"));  // so that the reply to the release reports no waiter
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   route_[lead_].pass(direction::replies);
   expect_it_to_queue();
 }
@@ -98,7 +97,7 @@ TEST_F(two_who_wait, are_served_although_their_queue_is_deleted) {
   nodes_.del(lead_, queue_key);
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(two_who_wait, take_their_places_again_when_their_queue_is_deleted) {
@@ -110,7 +109,7 @@ TEST_F(two_who_wait, are_served_although_their_queue_is_something_else) {
   nodes_.set(lead_, queue_key, "a string", 600s);
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.count(key_of("r")) == 0; }));
+  EXPECT_TRUE(nodes_.reach_count(key_of("r"), 0));
 }
 
 TEST_F(two_who_wait, listen_again_when_the_connections_are_cut) {
@@ -124,14 +123,14 @@ TEST_F(two_who_wait, listen_again_when_the_connections_are_cut) {
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
   EXPECT_GE(lead().calls("publish"), before + 2);
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(two_who_wait, are_served_although_the_release_finds_nobody_listening) {
   for (redis_server& node : nodes_) node.command({"CLIENT", "KILL", "TYPE", "pubsub"});
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(two_who_wait, are_served_although_the_lead_hangs) {
@@ -139,7 +138,7 @@ TEST_F(two_who_wait, are_served_although_the_lead_hangs) {
   static_cast<void>(held_->release());
   EXPECT_TRUE(all_.is_served());
   lead().cont();
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(two_who_wait, are_served_although_the_lead_dies) {
@@ -147,7 +146,7 @@ TEST_F(two_who_wait, are_served_although_the_lead_dies) {
   static_cast<void>(held_->release());
   EXPECT_TRUE(all_.is_served());
   lead().start();
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(two_who_wait, are_told_again_when_the_lead_has_died_and_is_back) {
@@ -156,7 +155,7 @@ TEST_F(two_who_wait, are_told_again_when_the_lead_has_died_and_is_back) {
   EXPECT_TRUE(eventually([&] { return wakeup_connections(nodes_) == 6; }));
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(two_who_wait, are_served_although_the_holder_says_nothing) {
@@ -164,18 +163,17 @@ TEST_F(two_who_wait, are_served_although_the_holder_says_nothing) {
   ASSERT_TRUE(succeeded(token));
   for (std::size_t i = 0; i < 3; ++i) nodes_.del(i, key_of("r"));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST(a_release, sends_the_ttl_by_which_the_lead_recognizes_a_new_key) {  // W3
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r", {.ttl = 54321ms});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r", {.ttl = 54321ms}));
   std::this_thread::sleep_for(250ms);  // from now on, another key on the lead could be stale
   nodes[0].command({"SLOWLOG", "RESET"});
   nodes[0].command({"CONFIG", "SET", "slowlog-log-slower-than", "0"});
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   const reply log = nodes[0].command({"SLOWLOG", "GET", "100"});
   EXPECT_TRUE(std::ranges::any_of(
       log.items, [](const reply& call) { return call.items.at(3).items.back().text == "54321"; }));
@@ -205,14 +203,14 @@ TEST_F(whoever_comes_after_a_process_that_was, killed_gets_its_turn) {
   first_->process().kill();
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_F(whoever_comes_after_a_process_that_was, stopped_gets_its_turn) {
   first_->process().stop();
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 // A queue entry says whether its waiter can subscribe, and that can change while it waits.
@@ -280,7 +278,7 @@ TEST_F(a_waiter_whose_right_to_subscribe, is_restored_keeps_one_entry) {  // W6
   EXPECT_TRUE(has_one_entry(false));
   ASSERT_TRUE(succeeded(held_->release()));
   EXPECT_TRUE(all_.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 // What a user may do on all nodes, but for what the queue and its wake-ups need.
@@ -306,10 +304,8 @@ class a_user_without : public testing::TestWithParam<rights> {
 
 TEST_P(a_user_without, some_rights_locks_and_waits_all_the_same) {
   const options o = options_as_user();
-  lock_manager holder(o);
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(o);
+  lease held = must(holder.acquire("r"));
   crowd all(nodes_);
   const lock_options by_policy{.wait = wait_forever};
   for (std::size_t i = 1; i <= 2; ++i) {
@@ -320,9 +316,9 @@ TEST_P(a_user_without, some_rights_locks_and_waits_all_the_same) {
   if (GetParam().says != nullptr) {
     EXPECT_TRUE(all.hears_of(GetParam().says));
   }
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(all.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
   if (!GetParam().queues) {
     for (redis_server& node : nodes_) EXPECT_EQ(node.calls("publish"), 0U);
   }
@@ -330,35 +326,31 @@ TEST_P(a_user_without, some_rights_locks_and_waits_all_the_same) {
 
 // The waiter may all, and so may hear; who releases may not.
 TEST_P(a_user_without, some_rights_releases_to_whoever_has_them) {
-  lock_manager holder(options_as_user());
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(options_as_user());
+  lease held = must(holder.acquire("r"));
   crowd all(nodes_);
   ASSERT_TRUE(all.join());
   ASSERT_TRUE(all.join());
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(all.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 TEST_P(a_user_without, some_rights_that_it_had_before_releases_all_the_same) {
   options o = nodes_.options();
   o.nodes.clear();
   for (redis_server& node : nodes_) o.nodes.push_back(as_user(node, {"~*", "&*", "+@all"}));
-  lock_manager holder(o);
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(o);
+  lease held = must(holder.acquire("r"));
   crowd all(nodes_);
   ASSERT_TRUE(all.join(o, {.wait = wait_forever}));
   for (redis_server& node : nodes_) {
     node.command({"ACL", "SETUSER", "app", "resetkeys"});
     static_cast<void>(as_user(node, GetParam().words));
   }
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(all.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes_.count(key_of("r")) == 0; }));
+  EXPECT_TRUE(nodes_.reach_count(key_of("r"), 0));
   EXPECT_TRUE(succeeded(holder.acquire("r", {.wait = patience})));
 }
 

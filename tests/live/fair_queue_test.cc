@@ -19,39 +19,34 @@ class waiters_on : public testing::TestWithParam<std::size_t> {};
 
 TEST_P(waiters_on, n_nodes_are_served_in_the_order_in_which_they_came) {
   masters nodes(GetParam());
-  lock_manager holder(nodes.options());
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(nodes.options());
+  lease held = must(holder.acquire("r"));
   crowd all(nodes);
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(all.join());
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(all.is_served_in_order());
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST_P(waiters_on, n_nodes_that_have_to_look_are_served) {
   masters nodes(GetParam());
-  lock_manager holder(nodes.options());
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(nodes.options());
+  lease held = must(holder.acquire("r"));
   options o = nodes.options();
   o.wakeups = false;
   crowd all(nodes);
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(all.join(o, {.wait = wait_forever}));
   EXPECT_EQ(wakeup_connections(nodes), 0U);
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(all.is_served());
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_EQ(wakeup_connections(nodes), 0U);
 }
 
 TEST(a_waiter, listens_to_servers_that_have_no_client_command) {
-  masters nodes(1, {.arguments = {"--rename-command", "CLIENT", ""}, .password = {}});
+  masters nodes(1, {.arguments = {"--rename-command", "CLIENT", ""}});
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r", {.wait = patience});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r", {.wait = patience}));
   lock_manager other(nodes.options());
   const pending<lease> waiter(other.acquire_async("r", {.wait = wait_forever}));
   EXPECT_TRUE(eventually([&] {
@@ -123,9 +118,8 @@ TEST(a_waiter, tries_all_nodes_when_it_is_called) {
 // The answer to its release has said that others wait.
 TEST_F(two_clients, of_whom_one_releases_to_the_other_and_stands_behind_it_next) {
   ASSERT_TRUE(succeeded(release()));
-  const result<lease> next = all_[0].take();
-  ASSERT_TRUE(succeeded(next));
-  ASSERT_TRUE(eventually([&] { return nodes_.count(key_of("r"), next->token()) == 3; }));
+  const lease next = must(all_[0].take());
+  ASSERT_TRUE(eventually([&] { return nodes_.count(key_of("r"), next.token()) == 3; }));
   const std::size_t before = other().calls("set");
   pending<lease> again(holder_.acquire_async("r", asks_when_told));
   ASSERT_TRUE(wait_for_places(nodes_, 1));
@@ -136,30 +130,26 @@ TEST_F(two_clients, of_whom_one_releases_to_the_other_and_stands_behind_it_next)
 TEST(a_waiter, that_is_told_need_not_wait_for_the_release_on_nodes_other_than_the_lead) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager holder(ways.options());
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r", {.ttl = 60s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(ways.options());
+  lease held = must(holder.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
   crowd all(nodes);
   ASSERT_TRUE(all.join());
   const std::size_t lead = lead_of(nodes);
   for (std::size_t i = 0; i < 3; ++i) {
     if (i != lead) ways[i].hold(direction::requests);
   }
-  const pending<void> releasing(held->release_async());
-  const result<lease> granted = all[0].take();
-  ASSERT_TRUE(succeeded(granted));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), granted->token()) == 3; }));
+  const pending<void> releasing(held.release_async());
+  const lease granted = must(all[0].take());
+  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), granted.token()) == 3; }));
   for (proxy& way : ways) way.pass(direction::requests);
   EXPECT_TRUE(eventually([&] { return releasing.ended(); }));
-  EXPECT_EQ(nodes.count(key_of("r"), granted->token()), 3U);
+  EXPECT_EQ(nodes.count(key_of("r"), granted.token()), 3U);
 }
 
 // A queue is advice: nothing in it keeps a free lock from anybody.
 TEST(an_acquire, gets_a_free_lock_whoever_waits_for_it) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   for (redis_server& node : nodes) {
     node.command({"RPUSH", queue_key, "00112233445566778899aabbccddeeff 00"});
   }
@@ -169,11 +159,9 @@ TEST(an_acquire, gets_a_free_lock_whoever_waits_for_it) {
 
 TEST(a_try, takes_no_place) {
   masters nodes(3);
-  lock_manager holder(nodes.options());
-  lock_manager other(nodes.options());
-  ASSERT_TRUE(all_up(holder) && all_up(other));
-  const result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(nodes.options());
+  connected_manager other(nodes.options());
+  const lease held = must(holder.acquire("r"));
   EXPECT_TRUE(failed_with(errc::held_by_other, other.acquire("r")));
   EXPECT_EQ(places(nodes), std::vector<std::string>{});
   EXPECT_EQ(wakeup_connections(nodes), 0U);
@@ -183,20 +171,18 @@ TEST(without_fairness, there_is_no_queue_and_nobody_listens) {
   masters nodes(3);
   options o = nodes.options();
   o.fairness = false;
-  lock_manager holder(o);
-  lock_manager other(o);
-  ASSERT_TRUE(all_up(holder) && all_up(other));
+  connected_manager holder(o);
+  connected_manager other(o);
   const auto written = [&] {
     std::size_t sum = 0;
     for (redis_server& node : nodes) sum += node.calls("rpush");
     return sum;
   };
   const std::size_t before = written();
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(holder.acquire("r"));
   EXPECT_TRUE(failed_with(errc::held_by_other, other.acquire("r", {.wait = 300ms})));
   pending<lease> waiting(other.acquire_async("r", {.wait = wait_forever}));
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(waiting.take()));
   EXPECT_EQ(written(), before);
   EXPECT_EQ(places(nodes), std::vector<std::string>{});
@@ -213,10 +199,8 @@ class a_waiter_that_is_cancelled : public testing::TestWithParam<bool> {
 };
 
 TEST_P(a_waiter_that_is_cancelled, leaves_no_place_behind) {
-  lock_manager holder(options_);
-  ASSERT_TRUE(all_up(holder));
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager holder(options_);
+  lease held = must(holder.acquire("r"));
   crowd all(nodes_);
   ASSERT_TRUE(all.join(options_, cancelled_));
   ASSERT_TRUE(all.join(options_));
@@ -226,18 +210,16 @@ TEST_P(a_waiter_that_is_cancelled, leaves_no_place_behind) {
   EXPECT_TRUE(failed_with(errc::cancelled, all[0].take()));
   EXPECT_TRUE(eventually([&] { return places(nodes_).size() == 1; }));
   EXPECT_EQ(places(nodes_), std::vector<std::string>{both[1]});
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(all[1].take()));
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 // Its turn, which it may have been told of already, goes on to whoever comes next.
 TEST_P(a_waiter_that_is_cancelled, when_its_turn_comes_keeps_nobody_waiting) {
-  lock_manager holder(options_);
-  ASSERT_TRUE(all_up(holder));
+  connected_manager holder(options_);
   for (const bool release_first : {true, false, true, false, true, false}) {
-    result<lease> held = holder.acquire("r", {.wait = patience});
-    ASSERT_TRUE(succeeded(held));
+    lease held = must(holder.acquire("r", {.wait = patience}));
     stop_ = {};
     lock_options how = cancelled_;
     how.stop = stop_.get_token();
@@ -245,14 +227,14 @@ TEST_P(a_waiter_that_is_cancelled, when_its_turn_comes_keeps_nobody_waiting) {
     ASSERT_TRUE(all.join(options_, how));
     ASSERT_TRUE(all.join(options_));
     if (!release_first) stop_.request_stop();
-    pending<void> released(held->release_async());
+    pending<void> released(held.release_async());
     if (release_first) stop_.request_stop();
     const result<lease> first = all[0].take();
     EXPECT_TRUE(first || failed_with(errc::cancelled, first));
     if (first) continue;  // it was faster
     EXPECT_TRUE(succeeded(all[1].take()));
   }
-  EXPECT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+  EXPECT_TRUE(nodes_.become_empty());
 }
 
 INSTANTIATE_TEST_SUITE_P(told, a_waiter_that_is_cancelled, testing::Bool());
@@ -300,7 +282,7 @@ TEST(lock_managers_that_compete, leave_nothing_on_any_node) {
   EXPECT_EQ(shared.overlaps, 0U);
   EXPECT_EQ(shared.failures, 0U);
   EXPECT_EQ(shared.count, static_cast<std::uint64_t>(contenders * rounds));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 }  // namespace

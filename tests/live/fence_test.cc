@@ -27,36 +27,32 @@ TEST(a_fence, grows_with_every_grant_whoever_gets_it) {
   lock_manager two(nodes.options());
   std::uint64_t last = 0;
   for (int i = 0; i < 100; ++i) {
-    result<lease> held = (i % 3 == 0 ? one : two).acquire("r", {.wait = 10s, .fenced = true});
-    ASSERT_TRUE(succeeded(held));
-    ASSERT_GT(held->fence(), last);
-    last = held->fence();
-    ASSERT_TRUE(succeeded(held->release()));
-    EXPECT_EQ(held->fence(), last) << "also after the release";
+    lease held = must((i % 3 == 0 ? one : two).acquire("r", {.wait = 10s, .fenced = true}));
+    ASSERT_GT(held.fence(), last);
+    last = held.fence();
+    ASSERT_TRUE(succeeded(held.release()));
+    EXPECT_EQ(held.fence(), last) << "also after the release";
   }
 }
 
 TEST(a_fence, stays_the_same_while_the_lease_is_renewed) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r", {.renewal = renewal::every(20ms), .fenced = true});
-  ASSERT_TRUE(succeeded(held));
-  const std::uint64_t fence = held->fence();
+  lease held = must(locks.acquire("r", {.renewal = renewal::every(20ms), .fenced = true}));
+  const std::uint64_t fence = held.fence();
   nodes.del(0, counter);
   EXPECT_TRUE(eventually([&] { return shown_by(nodes, 0) == fence; })) << "with a renewal (F3)";
-  EXPECT_EQ(held->fence(), fence);
+  EXPECT_EQ(held.fence(), fence);
 }
 
 TEST(a_fence, is_above_a_counter_that_is_ahead_on_one_node_of_the_quorum) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const std::uint64_t ahead = a_month_from_now();
   for (std::size_t n : {0, 1}) nodes.set(n, counter, std::to_string(ahead), 1h);
-  const result<lease> held = locks.acquire("r", {.fenced = true});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_EQ(held->fence(), ahead + 1);
-  EXPECT_TRUE(eventually([&] { return shown_by(nodes, 2) == held->fence(); })) << "F2";
+  const lease held = must(locks.acquire("r", {.fenced = true}));
+  EXPECT_EQ(held.fence(), ahead + 1);
+  EXPECT_TRUE(eventually([&] { return shown_by(nodes, 2) == held.fence(); })) << "F2";
   EXPECT_GT(nodes.pttl(2, counter), std::chrono::hours(24 * 30)) << "F4: longer than it is ahead";
 }
 
@@ -67,10 +63,9 @@ TEST(a_fence, grows_though_counters_are_lost_on_a_minority) {
   std::uint64_t last = a_month_from_now();
   for (std::size_t n = 0; n < 5; ++n) nodes.set(n, counter, std::to_string(last), 1h);
   for (std::size_t i = 0; i < 30; ++i) {
-    const result<lease> held = locks.acquire("r", {.wait = 10s, .fenced = true});
-    ASSERT_TRUE(succeeded(held));
-    ASSERT_GT(held->fence(), last);
-    last = held->fence();
+    const lease held = must(locks.acquire("r", {.wait = 10s, .fenced = true}));
+    ASSERT_GT(held.fence(), last);
+    last = held.fence();
     // At the grant only three nodes need to have it, and the next quorum could miss the third.
     ASSERT_TRUE(eventually([&] { return nodes.count(counter, std::to_string(last)) == 5; }));
     for (std::size_t n : {i % 5, (i + 2) % 5}) nodes.del(n, counter);
@@ -92,12 +87,11 @@ TEST(a_counter, that_is_none_stops_fenced_grants_and_no_others) {
   nodes[1].command({"RPUSH", counter, "1"});
   nodes[2].command({"HSET", counter, "1", "1"});
   for (const char* owner : {"", "me"}) {
-    const result<lease> refused = locks.acquire("r", {.fenced = true, .owner = owner});
-    ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-    EXPECT_EQ(count(refused.error(), answer::foreign), 0U);
-    EXPECT_NE(refused.error().message().find(std::string(counter) + " is no counter"),
-              std::string::npos)
-        << refused.error().message();
+    const failure refused =
+        must_fail(errc::no_quorum, locks.acquire("r", {.fenced = true, .owner = owner}));
+    EXPECT_EQ(count(refused, answer::foreign), 0U);
+    EXPECT_NE(refused.message().find(std::string(counter) + " is no counter"), std::string::npos)
+        << refused.message();
   }
   EXPECT_EQ(nodes.count("redlock:r"), 0U) << "nothing was written";
   EXPECT_TRUE(succeeded(locks.acquire("r")));
@@ -106,18 +100,16 @@ TEST(a_counter, that_is_none_stops_fenced_grants_and_no_others) {
 TEST(a_plain_lease, has_no_fence_and_writes_no_counter) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_EQ(held->fence(), 0U);
+  const lease held = must(locks.acquire("r"));
+  EXPECT_EQ(held.fence(), 0U);
   EXPECT_EQ(nodes.count(counter), 0U);
 }
 
 TEST(an_adopted_lease, can_have_no_fence) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r", {.fenced = true});
-  ASSERT_TRUE(succeeded(held));
-  const result<std::string> token = held->detach();
+  lease held = must(locks.acquire("r", {.fenced = true}));
+  const result<std::string> token = held.detach();
   ASSERT_TRUE(succeeded(token));
   EXPECT_TRUE(failed_with(errc::invalid_argument, locks.adopt("r", *token, {.fenced = true})));
   EXPECT_TRUE(succeeded(locks.adopt("r", *token)));

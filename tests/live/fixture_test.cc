@@ -66,14 +66,14 @@ TEST(a_server, keeps_its_connections_but_answers_nothing_while_it_is_stopped) {
 }
 
 TEST(a_server, asks_for_its_password) {
-  redis_server server({.arguments = {}, .password = "s3cret"});
+  redis_server server({.password = "s3cret"});
   EXPECT_EQ(server.command({"PING"}).text, "PONG");
   EXPECT_EQ(bare_connection(server.name()).ask({"PING"}).substr(0, 7), "-NOAUTH");
 }
 
 TEST(a_server, with_an_argument_it_does_not_know_is_reported_with_its_own_words) {
   try {
-    redis_server server({.arguments = {"--no-such-thing", "1"}, .password = {}});
+    redis_server server({.arguments = {"--no-such-thing", "1"}});
     FAIL();
   } catch (const std::runtime_error& e) {
     EXPECT_NE(std::string(e.what()).find("no-such-thing"), std::string::npos) << e.what();

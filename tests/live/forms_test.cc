@@ -19,44 +19,39 @@ namespace {
   });
 }
 
-TEST(a_future, gets_the_lease) {
-  masters nodes(3);
+using a_future = with_masters<3>;
+
+TEST_F(a_future, gets_the_lease) {
   lock_manager locks(nodes.options());
   std::future<result<lease>> later = locks.acquire_async("r").future();
   ASSERT_EQ(later.wait_for(patience), std::future_status::ready);
-  result<lease> held = later.get();
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(held->held());
-  EXPECT_TRUE(succeeded(held->release_async().future().get()));
+  lease held = must(later.get());
+  EXPECT_TRUE(held.held());
+  EXPECT_TRUE(succeeded(held.release_async().future().get()));
 }
 
 // The second one asks in the same order on the same connections: it is granted only if the first
 // one's lease was released.
-TEST(a_future, that_is_dropped_unread_releases_the_lease) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_future, that_is_dropped_unread_releases_the_lease) {
+  connected_manager locks(nodes.options());
   for (int i = 0; i < 50; ++i) {
     static_cast<void>(locks.acquire_async("r", {.ttl = 60s}).future());
-    const result<lease> next = locks.acquire("r", {.ttl = 60s, .wait = patience});
-    ASSERT_TRUE(succeeded(next));
+    const lease next = must(locks.acquire("r", {.ttl = 60s, .wait = patience}));
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_future, that_is_dropped_when_it_is_ready_releases_the_lease) {
-  masters nodes(3);
+TEST_F(a_future, that_is_dropped_when_it_is_ready_releases_the_lease) {
   lock_manager locks(nodes.options());
   {
     const auto later = locks.acquire_async("r", {.ttl = 60s}).future();
     ASSERT_EQ(later.wait_for(patience), std::future_status::ready);
-    EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+    EXPECT_TRUE(nodes.reach_count(key_of("r"), 3));
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_future, outlives_its_manager) {
-  masters nodes(3);
+TEST_F(a_future, outlives_its_manager) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   auto locks = std::make_unique<lock_manager>(nodes.options());
   auto later = locks->acquire_async("r", {.wait = wait_forever}).future();
@@ -66,8 +61,7 @@ TEST(a_future, outlives_its_manager) {
 
 TEST(with, holds_the_lock_while_the_function_runs_and_no_longer) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const auto r = locks.with("r", {.ttl = 60s}, [&](std::stop_token stop) {
     EXPECT_GE(nodes.count(key_of("r")), 2U);
     EXPECT_FALSE(stop.stop_requested());
@@ -77,7 +71,7 @@ TEST(with, holds_the_lock_while_the_function_runs_and_no_longer) {
   ASSERT_TRUE(succeeded(r));
   EXPECT_EQ(**r, 7);
   EXPECT_TRUE(succeeded(locks.with("r", {}, [](const lease& l) { EXPECT_TRUE(l.held()); })));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(with, runs_the_function_on_the_thread_that_calls) {
@@ -105,7 +99,7 @@ TEST(with, releases_and_lets_through_what_the_function_throws) {
     EXPECT_THROW(static_cast<void>(locks.with("r", {.ttl = 60s, .wait = patience}, f)),
                  std::runtime_error);
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(with, passes_a_failure_of_the_function_on) {
@@ -119,8 +113,7 @@ TEST(with, passes_a_failure_of_the_function_on) {
 
 TEST(with, says_lost_if_the_lock_was_lost_although_the_function_returned) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const auto value = std::make_shared<int>(7);
   const auto r = locks.with("r", watchful(), [&](std::stop_token stop) {
     EXPECT_TRUE(lose(nodes, stop));
@@ -128,7 +121,7 @@ TEST(with, says_lost_if_the_lock_was_lost_although_the_function_returned) {
   });
   EXPECT_TRUE(failed_with(errc::lost, r));
   EXPECT_EQ(value.use_count(), 1) << "nobody takes it for the value of protected work";
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 // By the clock alone: no node says anything.

@@ -19,7 +19,7 @@ options guarding(const masters& nodes) {
 node_status status_of(const lock_manager& locks, std::size_t n) { return locks.nodes()[n]; }
 
 server_options durable_server() {
-  return {.arguments = {"--appendonly", "yes", "--appendfsync", "always"}, .password = {}};
+  return {.arguments = {"--appendonly", "yes", "--appendfsync", "always"}};
 }
 
 std::vector<endpoint> declared_durable(const masters& nodes) {
@@ -36,28 +36,24 @@ long long uptime(const redis_server& server) {
 
 TEST(servers_that_have_just_started, have_no_vote_and_say_so) {
   masters nodes(3);
-  lock_manager locks(guarding(nodes));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> r = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::no_quorum, r));
-  EXPECT_EQ(count(r.error(), answer::guarded), 3U);
-  EXPECT_NE(r.error().message().find("3 of 3 nodes have just started"), std::string::npos)
-      << r.error().message();
+  connected_manager locks(guarding(nodes));
+  const failure r = must_fail(errc::no_quorum, locks.acquire("r"));
+  EXPECT_EQ(count(r, answer::guarded), 3U);
+  EXPECT_TRUE(has_text(r.message(), "3 of 3 nodes have just started"));
   EXPECT_EQ(nodes.count(key_of("r")), 0U);
   const node_status s = status_of(locks, 0);
   EXPECT_EQ(s.state, node_state::up);
   EXPECT_EQ(s.no_vote, no_vote_reason::restarted);
   EXPECT_GT(s.no_vote_for, 0s);
   EXPECT_LE(s.no_vote_for, 62s);
-  EXPECT_NE(s.no_vote_text().find(" s: restarted"), std::string::npos) << s.no_vote_text();
+  EXPECT_TRUE(has_text(s.no_vote_text(), " s: restarted"));
 }
 
 TEST(servers_that_have_just_started, are_waited_for_until_they_have_run_for_the_longest_ttl) {
   const short_ttls limit(1s);
   masters nodes(3);
   lock_manager locks(guarding(nodes));
-  const result<lease> r = locks.acquire("r", {.ttl = 1s, .wait = 60s});
-  ASSERT_TRUE(succeeded(r));
+  const lease r = must(locks.acquire("r", {.ttl = 1s, .wait = 60s}));
   std::size_t old_enough = 0;
   for (const redis_server& node : nodes) old_enough += uptime(node) >= 3 ? 1 : 0;
   EXPECT_GE(old_enough, 2U);
@@ -70,12 +66,10 @@ TEST(a_server_that_restarts, has_no_vote_although_its_neighbours_have) {
   options o = guarding(nodes);
   o.nodes = declared_durable(nodes);
   o.nodes[2].durable = false;
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> r = locks.acquire("r");
-  ASSERT_TRUE(succeeded(r));
+  connected_manager locks(o);
+  const lease r = must(locks.acquire("r"));
   // It is given the key all the same, and counts from then on.
-  EXPECT_TRUE(eventually([&] { return r->nodes_held() == 3 && nodes.count(key_of("r")) == 3; }));
+  EXPECT_TRUE(eventually([&] { return r.nodes_held() == 3 && nodes.count(key_of("r")) == 3; }));
   EXPECT_EQ(status_of(locks, 0).no_vote, no_vote_reason::none);
   EXPECT_EQ(status_of(locks, 2).no_vote, no_vote_reason::restarted);
   nodes[1].kill();
@@ -111,14 +105,14 @@ TEST(a_server_that_is_only_declared_durable, is_guarded_and_says_what_is_missing
         std::vector<std::string>{"--appendonly", "yes", "--appendfsync", "everysec"},
         std::vector<std::string>{"--appendonly", "yes", "--appendfsync", "always",
                                  "--no-appendfsync-on-rewrite", "yes"}}) {
-    masters nodes(1, {.arguments = arguments, .password = {}});
+    masters nodes(1, {.arguments = arguments});
     options o = guarding(nodes);
     o.nodes = declared_durable(nodes);
     lock_manager locks(o);
     ASSERT_TRUE(all_up(locks));
     const node_status s = status_of(locks, 0);
     EXPECT_EQ(s.no_vote, no_vote_reason::restarted);
-    EXPECT_NE(s.last_error.find("not durable, as declared"), std::string::npos) << s.last_error;
+    EXPECT_TRUE(has_text(s.last_error, "not durable, as declared"));
     EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r")));
   }
 }
@@ -138,10 +132,9 @@ TEST(a_server_that_is_only_declared_durable, is_found_out_by_info_where_config_i
   o.nodes = {as_user(nodes[0], {"~*", "+@all", "-config"})};
   o.nodes[0].durable = true;
   lock_manager locks(o);
-  const result<lease> r = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::no_quorum, r));
+  const failure r = must_fail(errc::no_quorum, locks.acquire("r"));
   for (const char* part : {"have just started", "durable=1 is disregarded", "aof_enabled is 0"}) {
-    EXPECT_NE(r.error().message().find(part), std::string::npos) << r.error().message();
+    EXPECT_TRUE(has_text(r.message(), part));
   }
 }
 
@@ -152,11 +145,9 @@ TEST(a_promoted_replica, has_no_vote_although_it_is_durable) {
   o.nodes.pop_back();  // the master that fails
   nodes[0].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[3].port())});
   nodes[0].command({"REPLICAOF", "NO", "ONE"});
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(o);
   EXPECT_EQ(status_of(locks, 0).no_vote, no_vote_reason::promoted);
-  const result<lease> r = locks.acquire("r");
-  ASSERT_TRUE(succeeded(r));
+  const lease r = must(locks.acquire("r"));
   nodes[1].kill();
   ASSERT_TRUE(eventually([&] { return status_of(locks, 1).state != node_state::up; }));
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("s")));
@@ -180,8 +171,7 @@ TEST(a_promoted_replica, has_no_vote_although_the_server_has_forgotten_its_promo
   options o = guarding(nodes);
   o.nodes = declared_durable(nodes);
   o.nodes.pop_back();
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(o);
   nodes[0].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[1].port())});
   nodes[0].command({"REPLICAOF", "NO", "ONE"});
   ASSERT_TRUE(eventually([&] { return status_of(locks, 0).no_vote == no_vote_reason::promoted; }));
@@ -195,8 +185,7 @@ TEST(a_server_that_tells_no_longer_who_it_is, is_one_that_does_not) {
   masters nodes(1);
   options o = guarding(nodes);
   o.nodes = {as_user(nodes[0], {"~*", "+@all"})};
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(o);
   nodes[0].command({"ACL", "SETUSER", "app", "-info"});
   ASSERT_TRUE(eventually([&] { return !status_of(locks, 0).verified; }));
   ASSERT_TRUE(all_up(locks));
@@ -207,8 +196,7 @@ TEST(a_server_that_does_not_tell_who_it_is, has_no_vote_at_first) {
   masters nodes(2);
   options o = guarding(nodes);
   o.nodes = {as_user(nodes[0], {"~*", "+@all", "-info"})};
-  const lock_manager patient(o);
-  ASSERT_TRUE(all_up(patient));
+  const connected_manager patient(o);
   EXPECT_EQ(status_of(patient, 0).no_vote, no_vote_reason::unverified);
   o.nodes = {as_user(nodes[1], {"~*", "+@all", "-info"})};
   const short_ttls limit(1s);
@@ -223,13 +211,12 @@ TEST(a_server_that_restarts, has_no_vote_on_renewals_for_five_seconds) {  // N9
   options o = guarding(nodes);
   o.nodes[0].durable = o.nodes[2].durable = true;
   lock_manager locks(o);
-  result<lease> r = locks.acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(r));
+  lease r = must(locks.acquire("r", {.ttl = 60s}));
   const clock::time_point restarted = clock::now();
   nodes[1].restart();
-  ASSERT_TRUE(eventually([&] { return r->renew() && nodes.count(key_of("r")) == 3; }));
+  ASSERT_TRUE(eventually([&] { return r.renew() && nodes.count(key_of("r")) == 3; }));
   nodes[2].kill();
-  EXPECT_TRUE(eventually([&] { return r->renew().has_value(); }));
+  EXPECT_TRUE(eventually([&] { return r.renew().has_value(); }));
   EXPECT_GE(clock::now() - restarted, 5s);
 }
 
@@ -243,10 +230,9 @@ TEST(a_server_that_restarts, is_sent_no_adoption_of_the_token_that_it_brings_bac
   nodes.set(0, key_of("r"), "rival", 60s);
   nodes.set(1, key_of("r"), token, 30s);
   nodes.set(2, key_of("r"), token, 30s);
-  const result<lease> r = locks.adopt("r", token, {.ttl = 60s});
-  ASSERT_TRUE(failed_with(errc::no_quorum, r));
+  const failure r = must_fail(errc::no_quorum, locks.adopt("r", token, {.ttl = 60s}));
   for (const char* part : {"guarded node", "restarted"}) {
-    EXPECT_NE(r.error().message().find(part), std::string::npos) << r.error().message();
+    EXPECT_TRUE(has_text(r.message(), part));
   }
   EXPECT_LE(nodes.pttl(1, key_of("r")), 30s);
 }
@@ -262,13 +248,12 @@ TEST(a_server_that_does_not_tell_who_it_is, lets_a_new_client_adopt_and_survive_
     nodes.set(i, key_of("r"), token, 60s);
   }
   lock_manager locks(o);
-  result<lease> r = locks.adopt("r", token, {.ttl = 60s});
-  ASSERT_TRUE(succeeded(r));
+  lease r = must(locks.adopt("r", token, {.ttl = 60s}));
   for (std::uint64_t connects = 2; connects <= 3; ++connects) {
     paths[0].cut();
     ASSERT_TRUE(eventually([&] { return status_of(locks, 0).connects >= connects; }));
     ASSERT_TRUE(all_up(locks));
-    EXPECT_TRUE(succeeded(r->renew()));
+    EXPECT_TRUE(succeeded(r.renew()));
   }
 }
 
@@ -280,8 +265,7 @@ TEST(slow_connections, make_no_clock_look_ahead_of_the_others) {  // D4
     o.nodes[i] = paths.emplace_back(nodes[i].port()).uri();
     paths[i].delay(direction::replies, 1500ms);
   }
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(o);
   for (const node_status& s : locks.nodes())
     EXPECT_EQ(s.no_vote, no_vote_reason::none) << s.no_vote_text();
 }

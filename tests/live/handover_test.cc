@@ -14,23 +14,21 @@ const std::string strange = "0123456789abcdef0123456789abcdef.1@nobody";
 
 TEST(a_detached_lease, is_not_held_while_its_keys_stay_until_their_ttl) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 30s, .renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
-  const result<std::string> token = held->detach();
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r", {.ttl = 30s, .renewal = renewal::every(20ms)}));
+  signal_log signal(held);
+  const result<std::string> token = held.detach();
   ASSERT_TRUE(succeeded(token));
-  EXPECT_EQ(*token, held->token());
-  EXPECT_FALSE(held->held());
-  EXPECT_EQ(held->remaining(), 0s);
+  EXPECT_EQ(*token, held.token());
+  EXPECT_FALSE(held.held());
+  EXPECT_EQ(held.remaining(), 0s);
   EXPECT_EQ(signal.count(), 1);
-  ASSERT_TRUE(held->why());
-  EXPECT_EQ(held->why()->code(), errc::not_held);
-  EXPECT_TRUE(failed_with(errc::not_held, held->renew()));
-  EXPECT_TRUE(failed_with(errc::not_held, held->release()));
-  EXPECT_TRUE(failed_with(errc::not_held, held->detach()));
-  *held = {};
+  ASSERT_TRUE(held.why());
+  EXPECT_EQ(held.why()->code(), errc::not_held);
+  EXPECT_TRUE(failed_with(errc::not_held, held.renew()));
+  EXPECT_TRUE(failed_with(errc::not_held, held.release()));
+  EXPECT_TRUE(failed_with(errc::not_held, held.detach()));
+  held = {};
   EXPECT_GE(nodes.count(key_of("r"), *token), 2U);
   // No renewal: the time that is left only shrinks.
   const auto left = nodes.pttl(0, key_of("r"));
@@ -43,9 +41,8 @@ TEST(a_detached_lease, outlives_its_manager) {
   std::string token;
   {
     lock_manager locks(nodes.options());
-    result<lease> held = locks.acquire("r", {.wait = 10s});
-    ASSERT_TRUE(succeeded(held));
-    token = held->detach().value();
+    lease held = must(locks.acquire("r", {.wait = 10s}));
+    token = held.detach().value();
     EXPECT_TRUE(succeeded(locks.close().get()));
   }
   EXPECT_GE(nodes.count(key_of("r"), token), 2U);
@@ -55,47 +52,40 @@ TEST(a_lease_that_is_not_held, cannot_be_detached) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   EXPECT_TRUE(failed_with(errc::not_held, lease().detach()));
-  result<lease> held =
-      locks.acquire("r", {.ttl = 100ms, .wait = 10s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return !held->held(); }));
-  EXPECT_TRUE(failed_with(errc::lost, held->detach()));
+  lease held = must(locks.acquire("r", {.ttl = 100ms, .wait = 10s, .renewal = renewal::manual()}));
+  EXPECT_TRUE(eventually([&] { return !held.held(); }));
+  EXPECT_TRUE(failed_with(errc::lost, held.detach()));
 }
 
 TEST(an_adopted_lease, is_held_renewed_and_released_under_the_token_of_the_former_handle) {
   masters nodes(3);
   options former = nodes.options();
   former.client_name = "former";
-  lock_manager first(std::move(former));
-  lock_manager second(nodes.options());
-  ASSERT_TRUE(all_up(first) && all_up(second));
+  connected_manager first(std::move(former));
+  connected_manager second(nodes.options());
   const std::string token = first.acquire("r", {.wait = 10s}).value().detach().value();
   const auto before = clock::now();
-  result<lease> held = second.adopt("r", token, {.ttl = 20s, .renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(held->held());
-  EXPECT_EQ(held->token(), token);
-  EXPECT_EQ(held->resource(), "r");
+  lease held = must(second.adopt("r", token, {.ttl = 20s, .renewal = renewal::every(20ms)}));
+  EXPECT_TRUE(held.held());
+  EXPECT_EQ(held.token(), token);
+  EXPECT_EQ(held.resource(), "r");
   EXPECT_TRUE(token.ends_with("@former"));
-  EXPECT_GE(held->expires_at(), before + 19s);
+  EXPECT_GE(held.expires_at(), before + 19s);
   EXPECT_TRUE(failed_with(errc::held_by_other, first.acquire("r")));
-  const auto end = held->expires_at();
-  EXPECT_TRUE(eventually([&] { return held->expires_at() > end; }));
-  EXPECT_TRUE(succeeded(held->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  const auto end = held.expires_at();
+  EXPECT_TRUE(eventually([&] { return held.expires_at() > end; }));
+  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(an_adopted_lease, is_refilled_on_the_nodes_that_lost_the_key) {  // N2
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> former = locks.acquire("r", {.ttl = 30s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(former));
-  ASSERT_TRUE(eventually([&] { return former->nodes_held() == 3; }));
-  const std::string token = former->detach().value();
+  connected_manager locks(nodes.options());
+  lease former = must(locks.acquire("r", {.ttl = 30s, .renewal = renewal::manual()}));
+  ASSERT_TRUE(eventually([&] { return former.nodes_held() == 3; }));
+  const std::string token = former.detach().value();
   nodes.del(1, key_of("r"));
-  const result<lease> held = locks.adopt("r", token, {.ttl = 30s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.adopt("r", token, {.ttl = 30s, .renewal = renewal::manual()}));
   EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), token) == 3; }));
 }
 
@@ -103,12 +93,11 @@ TEST(an_adopted_lease, is_lost_like_any_other) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   const std::string token = locks.acquire("r", {.wait = 10s}).value().detach().value();
-  const result<lease> held = locks.adopt("r", token, {.ttl = 20s, .renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  const lease held = must(locks.adopt("r", token, {.ttl = 20s, .renewal = renewal::every(20ms)}));
+  signal_log signal(held);
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), strange, 60s);
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
-  EXPECT_FALSE(held->held());
+  EXPECT_FALSE(held.held());
   EXPECT_EQ(nodes.count(key_of("r"), strange), 3U);
 }
 
@@ -122,30 +111,25 @@ TEST(a_lock, goes_from_one_process_to_another) {
   }
   for (std::size_t i = 0; token.empty() && i < 3; ++i) token = nodes.get(i, key_of("r"));
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.adopt("r", token);
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(held->held());
+  const lease held = must(locks.adopt("r", token));
+  EXPECT_TRUE(held.held());
 }
 
 TEST(adopting, a_token_that_no_quorum_has_any_more_says_lost_and_changes_nothing) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   EXPECT_TRUE(failed_with(errc::lost, locks.adopt("r", strange)));  // it ran out
   EXPECT_EQ(nodes.keys(), 0U);
-  const result<lease> other = locks.acquire("r");
-  ASSERT_TRUE(succeeded(other));
-  const result<lease> adopted = locks.adopt("r", strange);
-  ASSERT_TRUE(failed_with(errc::lost, adopted));
-  EXPECT_GE(count(adopted.error(), answer::foreign), 2U);
-  EXPECT_TRUE(other->held());
-  EXPECT_GE(nodes.count(key_of("r"), other->token()), 2U);
+  const lease other = must(locks.acquire("r"));
+  const failure adopted = must_fail(errc::lost, locks.adopt("r", strange));
+  EXPECT_GE(count(adopted, answer::foreign), 2U);
+  EXPECT_TRUE(other.held());
+  EXPECT_GE(nodes.count(key_of("r"), other.token()), 2U);
 }
 
 TEST(adopting, that_fails_leaves_the_keys_of_a_holder_alone) {  // N3
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes.set(0, key_of("r"), strange, 600s);
   EXPECT_TRUE(failed_with(errc::lost, locks.adopt("r", strange, {.wait = 10s})));
   EXPECT_TRUE(throughout(100ms, [&] { return nodes.get(0, key_of("r")) == strange; }));
@@ -153,8 +137,7 @@ TEST(adopting, that_fails_leaves_the_keys_of_a_holder_alone) {  // N3
 
 TEST(adopting, without_a_majority_says_no_quorum) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const std::string token = locks.acquire("r").value().detach().value();
   nodes[0].kill();
   nodes[1].kill();
@@ -186,20 +169,18 @@ TEST(adopting, ends_with_its_stop_token_and_with_its_manager) {
   EXPECT_TRUE(failed_with(errc::shut_down, closed.take()));
 }
 
-TEST(a_token, is_released_by_whoever_has_it_on_every_node) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+using a_token = with_masters<3>;
+
+TEST_F(a_token, is_released_by_whoever_has_it_on_every_node) {
+  connected_manager locks(nodes.options());
   const std::string token = locks.acquire("r").value().detach().value();
   EXPECT_TRUE(succeeded(locks.release("r", token)));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(failed_with(errc::lost, locks.release("r", token)));
 }
 
-TEST(a_token, that_only_a_minority_has_is_taken_away_too_and_no_other) {  // R4
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_token, that_only_a_minority_has_is_taken_away_too_and_no_other) {  // R4
+  connected_manager locks(nodes.options());
   nodes.set(0, key_of("r"), strange, 600s);
   nodes.set(1, key_of("r"), "another", 600s);
   static_cast<void>(locks.release("r", strange));
@@ -208,24 +189,20 @@ TEST(a_token, that_only_a_minority_has_is_taken_away_too_and_no_other) {  // R4
 }
 
 // Whoever takes a token back stands in no line, and must not look for its place there.
-TEST(a_token, is_released_while_others_give_up_waiting_for_the_same_resource) {
-  masters nodes(3);
+TEST_F(a_token, is_released_while_others_give_up_waiting_for_the_same_resource) {
   nodes[0].stop();
   nodes[1].stop();
-  options o = nodes.options();
-  o.connect_timeout = 300ms;
-  lock_manager locks(std::move(o));
+  lock_manager locks(nodes.options({.connect_timeout = 300ms}));
   pending<void> released(locks.release_async("r", strange));
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r", {.wait = 50ms})));
   EXPECT_TRUE(failed_with(errc::no_quorum, released.take()));
 }
 
-TEST(a_token, of_another_library_is_released_too) {
-  masters nodes(3);
+TEST_F(a_token, of_another_library_is_released_too) {
   lock_manager locks(nodes.options());
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "anything at all", 600s);
   EXPECT_TRUE(succeeded(locks.release("r", "anything at all")));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(failed_with(errc::invalid_argument, locks.release("r", "")));
   EXPECT_TRUE(failed_with(errc::invalid_argument, locks.release("r", std::string(513, 'x'))));
 }
@@ -234,10 +211,7 @@ TEST(a_token, of_another_library_is_released_too) {
 TEST(a_value_that_is_no_token, is_not_released_again_behind) {  // R2
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options({.node_timeout = 200ms}));
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "1", 600s);
   for (proxy& way : ways) way.swallow(direction::requests);
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.release("r", "1")));
@@ -247,19 +221,15 @@ TEST(a_value_that_is_no_token, is_not_released_again_behind) {  // R2
   EXPECT_TRUE(throughout(300ms, [&] { return nodes.count(key_of("r"), "1") == 3; }));
 }
 
-TEST(a_token, whose_release_no_quorum_confirms_says_no_quorum_and_goes_on_behind) {  // R2
-  masters nodes(3);
-  options o = nodes.options();
-  o.node_timeout = 200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_token, whose_release_no_quorum_confirms_says_no_quorum_and_goes_on_behind) {  // R2
+  connected_manager locks(nodes.options({.node_timeout = 200ms}));
   const std::string token = locks.acquire("r", {.wait = 10s}).value().detach().value();
   nodes[0].stop();
   nodes[1].stop();
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.release("r", token)));
   nodes[0].cont();
   nodes[1].cont();
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 }  // namespace

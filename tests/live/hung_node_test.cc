@@ -17,8 +17,7 @@ TEST(a_hundred_leases, are_renewed_again_and_again_while_a_node_hangs) {
   o.node_timeout = 10min;  // a renewal that waits for the hung node waits for half of its ttl
   o.hung_timeout = 10min;  // and its connection stands
   o.fairness = false;      // it may lead some
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   nodes[0].stop();
   std::vector<pending<lease>> acquiring;
   for (int i = 0; i < 100; ++i) {
@@ -27,9 +26,8 @@ TEST(a_hundred_leases, are_renewed_again_and_again_while_a_node_hangs) {
   }
   std::vector<lease> leases;
   for (pending<lease>& one : acquiring) {
-    result<lease> r = one.take();
-    ASSERT_TRUE(succeeded(r));
-    leases.push_back(std::move(*r));
+    lease r = must(one.take());
+    leases.push_back(std::move(r));
   }
   std::deque<signal_log> signals;
   for (const lease& l : leases) signals.emplace_back(l);
@@ -89,9 +87,8 @@ TEST_F(steady_traffic, to_hung_nodes_does_not_put_off_the_end_of_any_operation) 
   const std::size_t others = operations_.size();
   EXPECT_GT(others, 1U);
   EXPECT_TRUE(ask_until([&] { return operations_[others - 1].ended(); }));
-  const result<lease> first = operations_.front().take();
-  ASSERT_TRUE(failed_with(errc::no_quorum, first));
-  EXPECT_EQ(count(first.error(), answer::timed_out), 2U) << first.error().message();
+  const failure first = must_fail(errc::no_quorum, operations_.front().take());
+  EXPECT_EQ(count(first, answer::timed_out), 2U) << first.message();
   for (std::size_t i = 1; i < operations_.size(); ++i) {
     const result<lease> r = operations_[i].take();
     EXPECT_TRUE(failed_with(errc::no_quorum, r));
@@ -113,28 +110,23 @@ TEST_F(steady_traffic, to_hung_nodes_does_not_put_off_the_end_of_their_connectio
 TEST(an_operation_that_times_out, ends_neither_its_connection_nor_what_else_waits_there) {
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 10min;
-  o.hung_timeout = 10min;
+  options o = ways.options({.node_timeout = 10min, .hung_timeout = 10min});
   o.fairness = false;  // the one that does not answer may lead
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   nodes.set(1, key_of("short"), "other", 60s);
   nodes.set(1, key_of("long"), "other", 60s);
   ways[0].hold(direction::replies);
   pending<lease> later(locks.acquire_async("long", {.ttl = 60s}));
-  const result<lease> refused = locks.acquire("short", {.ttl = 500ms});
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_EQ(count(refused.error(), answer::timed_out), 1U) << refused.error().message();
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("short", {.ttl = 500ms}));
+  EXPECT_EQ(count(refused, answer::timed_out), 1U) << refused.message();
   EXPECT_FALSE(later.ended());
 
   ways[0].pass(direction::replies);  // that of the operation that has ended, too
   const result<lease> held = later.take();
   EXPECT_TRUE(succeeded(held));
-  const result<lease> next = locks.acquire("next", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(next));
-  EXPECT_TRUE(eventually([&] { return next->nodes_held() == 3; }));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("short")) == 1; }));
+  const lease next = must(locks.acquire("next", {.ttl = 60s}));
+  EXPECT_TRUE(eventually([&] { return next.nodes_held() == 3; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("short"), 1));
   EXPECT_EQ(locks.nodes()[0].connects, 1U);
 }
 

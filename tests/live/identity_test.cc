@@ -19,22 +19,20 @@ options one_server_twice(masters& nodes) {
   return o;
 }
 
-TEST(a_server_with_two_addresses, has_one_vote) {
-  masters nodes(2);
+using a_server_with_two_addresses = with_masters<2>;
+
+TEST_F(a_server_with_two_addresses, has_one_vote) {
   lock_manager locks(one_server_twice(nodes));
   ASSERT_TRUE(eventually([&] {
     return state_of(locks, 0) == node_state::up && state_of(locks, 1) == node_state::duplicate &&
            state_of(locks, 2) == node_state::up;
   }));
-  EXPECT_NE(locks.nodes()[1].last_error.find(nodes[0].name()), std::string::npos)
-      << locks.nodes()[1].last_error;
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_EQ(held->nodes_held(), 2U);
+  EXPECT_TRUE(has_text(locks.nodes()[1].last_error, nodes[0].name()));
+  const lease held = must(locks.acquire("r"));
+  EXPECT_EQ(held.nodes_held(), 2U);
 }
 
-TEST(a_server_with_two_addresses, does_not_make_a_quorum_with_itself) {
-  masters nodes(2);
+TEST_F(a_server_with_two_addresses, does_not_make_a_quorum_with_itself) {
   lock_manager locks(one_server_twice(nodes));
   ASSERT_TRUE(eventually([&] {
     return state_of(locks, 0) == node_state::up && state_of(locks, 1) == node_state::duplicate;
@@ -45,8 +43,7 @@ TEST(a_server_with_two_addresses, does_not_make_a_quorum_with_itself) {
   EXPECT_EQ(count(refused.error(), answer::duplicate), 1U) << refused.error().message();
 }
 
-TEST(a_server_with_two_addresses, does_not_make_a_quorum_with_itself_in_its_first_moments) {
-  masters nodes(2);
+TEST_F(a_server_with_two_addresses, does_not_make_a_quorum_with_itself_in_its_first_moments) {
   for (int i = 0; i < 30; ++i) {
     const std::string resource = "r" + std::to_string(i);
     nodes.set(1, key_of(resource), "other", 60s);
@@ -55,8 +52,7 @@ TEST(a_server_with_two_addresses, does_not_make_a_quorum_with_itself_in_its_firs
   }
 }
 
-TEST(a_server_with_two_addresses, does_not_keep_others_from_a_quorum_in_its_first_moments) {
-  masters nodes(2);
+TEST_F(a_server_with_two_addresses, does_not_keep_others_from_a_quorum_in_its_first_moments) {
   for (int i = 0; i < 40; ++i) {
     options o = one_server_twice(nodes);
     std::rotate(o.nodes.begin(), o.nodes.begin() + i % 3, o.nodes.end());
@@ -74,12 +70,11 @@ TEST(so_many_addresses_of_one_server_that_no_quorum_is_left, are_a_bad_configura
   if (nodes[0].has_ipv6()) o.nodes[2] = "[::1]:" + port;
   lock_manager locks(std::move(o));
   const auto began = std::chrono::steady_clock::now();
-  const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
+  const failure refused =
+      must_fail(errc::bad_configuration, locks.acquire("r", {.wait = wait_forever}));
   EXPECT_LT(std::chrono::steady_clock::now() - began, at_once);
-  EXPECT_NE(refused.error().message().find("the same server as " + nodes[0].name()),
-            std::string::npos)
-      << refused.error().message();
+  EXPECT_NE(refused.message().find("the same server as " + nodes[0].name()), std::string::npos)
+      << refused.message();
 }
 
 TEST(the_first_address_of_a_server, takes_over_when_it_comes_up_after_the_second) {
@@ -92,15 +87,14 @@ TEST(the_first_address_of_a_server, takes_over_when_it_comes_up_after_the_second
   ASSERT_TRUE(eventually([&] {
     return state_of(locks, 1) == node_state::up && state_of(locks, 2) == node_state::up;
   }));
-  result<lease> held = locks.acquire("r", {.ttl = 30s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r", {.ttl = 30s, .renewal = renewal::manual()}));
   first.accept();
   ASSERT_TRUE(eventually([&] {
     return state_of(locks, 0) == node_state::up && state_of(locks, 1) == node_state::duplicate;
   }));
-  EXPECT_TRUE(succeeded(held->renew()));
-  EXPECT_TRUE(held->held());
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.renew()));
+  EXPECT_TRUE(held.held());
+  EXPECT_TRUE(succeeded(held.release()));
 }
 
 TEST(a_replica, is_told_what_to_do_before_it_is_asked_for_anything) {
@@ -117,8 +111,7 @@ TEST(a_replica, is_told_what_to_do_before_it_is_asked_for_anything) {
 
 TEST(a_master_that_becomes_a_replica, is_found_out_and_left_alone) {  // B83
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[2].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[0].port())});
   EXPECT_TRUE(eventually([&] {
     static_cast<void>(locks.acquire("r", {.ttl = 5s}).has_value());
@@ -128,12 +121,10 @@ TEST(a_master_that_becomes_a_replica, is_found_out_and_left_alone) {  // B83
 
 TEST(a_master_that_becomes_a_replica, has_no_vote_for_a_renewal_that_would_change_nothing) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
-  const result<std::string> token = held->detach();
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
+  const result<std::string> token = held.detach();
   ASSERT_TRUE(token.has_value());
   nodes[2].kill();
   nodes[1].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[0].port())});
@@ -146,8 +137,7 @@ TEST(a_master_that_becomes_a_replica, is_found_out_although_it_takes_writes_and_
   masters nodes(2);
   options o = nodes.options();
   o.nodes.pop_back();
-  const lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  const connected_manager locks(std::move(o));
   nodes[0].command({"CONFIG", "SET", "replica-read-only", "no"});
   nodes[0].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[1].port())});
   EXPECT_TRUE(eventually([&] { return state_of(locks, 0) == node_state::replica; }));
@@ -158,16 +148,14 @@ TEST(a_server_that_may_not_be_asked_who_it_is, votes_unverified) {
   options o = nodes.options();
   o.nodes.clear();
   for (redis_server& node : nodes) o.nodes.push_back(as_user(node, {"~*", "+@all", "-info"}));
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   EXPECT_FALSE(locks.nodes()[0].verified);
   EXPECT_TRUE(succeeded(locks.acquire("r")));
 }
 
 TEST(a_server_that_tells_who_it_is, is_verified) {
   masters nodes(1);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   EXPECT_TRUE(locks.nodes()[0].verified);
 }
 

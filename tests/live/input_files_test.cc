@@ -33,7 +33,7 @@ class input_files : public testing::Test {
   }
 
   server_options serving(const std::string& certificate) const {
-    return {.arguments = {}, .password = {}, .certificate = certificate, .authority = ca_.file()};
+    return {.certificate = certificate, .authority = ca_.file()};
   }
 
   // "PONG", or why the first node does not answer.
@@ -72,8 +72,7 @@ TEST_F(input_files, a_piped_password_serves_every_connection_of_the_process) {
   const options o = with_password_file(nodes, piped("s3cret\n"));
   lock_manager holder(o);
   lock_manager waiter(o);
-  result<lease> held = holder.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(holder.acquire("r"));
   ASSERT_TRUE(all_up(holder));
   EXPECT_EQ(ping(o), "PONG");
 
@@ -82,7 +81,7 @@ TEST_F(input_files, a_piped_password_serves_every_connection_of_the_process) {
   EXPECT_TRUE(eventually([&] {
     return !admin.ask({detail::words{"PUBSUB", "CHANNELS"}})[0].items.empty();
   }));
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(waits.take()));
 
   nodes[0].command({"CLIENT", "KILL", "USER", "app"});

@@ -17,8 +17,7 @@ options quick_to_reconnect(const paths& ways) {
 TEST(a_late_end_of_the_old_connection, does_not_end_the_new_one) {
   masters nodes(1);
   paths ways(nodes);
-  lock_manager locks(quick_to_reconnect(ways));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(quick_to_reconnect(ways));
   for (std::uint64_t connects = 1; connects <= 5; ++connects) {
     ASSERT_EQ(locks.nodes()[0].connects, connects);
     ways[0].strand();
@@ -26,14 +25,13 @@ TEST(a_late_end_of_the_old_connection, does_not_end_the_new_one) {
     ASSERT_TRUE(eventually([&] { return locks.nodes()[0].connects == connects + 1; }));
     ASSERT_TRUE(all_up(locks));
 
-    result<lease> held = locks.acquire("s", {.ttl = 60s});
-    ASSERT_TRUE(succeeded(held));
+    lease held = must(locks.acquire("s", {.ttl = 60s}));
     ways[0].thaw();
     ASSERT_TRUE(eventually([&] { return ways[0].connections() == 1; }));
     EXPECT_TRUE(throughout(100ms, [&] { return locks.nodes()[0].connects == connects + 1; }));
-    EXPECT_TRUE(succeeded(held->renew()));
-    EXPECT_TRUE(succeeded(held->release()));
-    EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+    EXPECT_TRUE(succeeded(held.renew()));
+    EXPECT_TRUE(succeeded(held.release()));
+    EXPECT_TRUE(nodes.become_empty());
   }
 }
 
@@ -41,8 +39,7 @@ TEST(a_late_end_of_the_old_connection, does_not_end_the_new_one) {
 TEST(a_connection_with_many_operations_under_way, is_made_anew_once_when_it_ends) {
   masters nodes(1);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   const std::size_t before = ways[0].accepted();
   ways[0].hold(direction::replies);
   std::vector<pending<lease>> under_way;
@@ -57,7 +54,7 @@ TEST(a_connection_with_many_operations_under_way, is_made_anew_once_when_it_ends
     EXPECT_TRUE(failed_with(errc::no_quorum, r));
   }
   ASSERT_TRUE(eventually([&] { return locks.nodes()[0].connects == 2; }));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(throughout(200ms, [&] { return locks.nodes()[0].connects == 2; }));
   EXPECT_EQ(ways[0].accepted(), before + 1);
 }

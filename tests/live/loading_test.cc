@@ -28,40 +28,34 @@ class loading {
 };
 
 const server_options can_reload{.arguments = {"--enable-debug-command", "yes",
-                                              "--loading-process-events-interval-bytes", "1024"},
-                                .password = {}};
+                                              "--loading-process-events-interval-bytes", "1024"}};
 
 TEST(a_server_that_loads, has_no_vote_and_is_used_again_when_it_has_loaded) {
   masters nodes(3, can_reload);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes.set(1, key_of("r"), "other", 60s);
   std::optional<loading> load(nodes[0]);
-  const result<lease> refused = locks.acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_EQ(count(refused.error(), answer::error), 1U) << refused.error().message();
-  EXPECT_NE(refused.error().message().find("LOADING"), std::string::npos);
-  result<lease> held = locks.acquire("s", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(held));
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("r", {.ttl = 60s}));
+  EXPECT_EQ(count(refused, answer::error), 1U) << refused.message();
+  EXPECT_TRUE(has_text(refused.message(), "LOADING"));
+  lease held = must(locks.acquire("s", {.ttl = 60s}));
   EXPECT_EQ(locks.nodes()[0].connects, 1U);
 
   load.reset();
-  EXPECT_TRUE(succeeded(held->renew()));
-  EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+  EXPECT_TRUE(succeeded(held.renew()));
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
 }
 
 // As after a restart: it takes connections, and lets none be set up.
 TEST(a_server_that_loads, is_not_stormed_by_those_who_want_to_connect) {
   masters nodes(3, can_reload);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   std::optional<loading> load(nodes[0]);
   const std::size_t before = ways[0].accepted();
   ways[0].cut();
   EXPECT_TRUE(eventually([&] { return ways[0].accepted() >= before + 6; }));
-  EXPECT_NE(locks.nodes()[0].last_error.find("LOADING"), std::string::npos)
-      << locks.nodes()[0].last_error;
+  EXPECT_TRUE(has_text(locks.nodes()[0].last_error, "LOADING"));
   EXPECT_TRUE(succeeded(locks.acquire("r")));
   const std::size_t then = ways[0].accepted();
   EXPECT_TRUE(throughout(1s, [&] { return ways[0].accepted() < then + 6; }));
@@ -69,14 +63,13 @@ TEST(a_server_that_loads, is_not_stormed_by_those_who_want_to_connect) {
 
   load.reset();
   EXPECT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("s", {.ttl = 60s, .wait = 10s});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+  const lease held = must(locks.acquire("s", {.ttl = 60s, .wait = 10s}));
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
 }
 
 // Unlike PING, AUTH is accepted meanwhile, and INFO shows no append-only file yet.
 TEST(a_server_that_loads, is_set_up_only_when_it_has_loaded_even_if_it_has_a_password) {  // D3
-  masters nodes(1, {.arguments = {}, .password = "secret", .keeps_data = true});
+  masters nodes(1, {.password = "secret", .keeps_data = true});
   nodes[0].fill();
   nodes[0].kill();
   nodes[0].start_loading();
@@ -86,8 +79,7 @@ TEST(a_server_that_loads, is_set_up_only_when_it_has_loaded_even_if_it_has_a_pas
   ASSERT_TRUE(eventually([&] { return !locks.nodes()[0].last_error.empty(); }));
   nodes[0].command({"CONFIG", "SET", "key-load-delay", "0"});
   ASSERT_TRUE(all_up(locks));
-  EXPECT_NE(locks.nodes()[0].last_error.find("LOADING"), std::string::npos)
-      << locks.nodes()[0].last_error;
+  EXPECT_TRUE(has_text(locks.nodes()[0].last_error, "LOADING"));
 }
 
 }  // namespace

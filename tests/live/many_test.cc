@@ -12,11 +12,7 @@ namespace {
 TEST(ten_thousand_locks, are_held_renewed_and_released_at_once) {
   constexpr std::size_t many = 10'000;
   masters nodes(3);
-  options o = nodes.options();
-  o.node_timeout = 30s;
-  o.hung_timeout = 60s;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options({.node_timeout = 30s, .hung_timeout = 60s}));
   std::vector<pending<lease>> acquiring;
   for (std::size_t i = 0; i < many; ++i) {
     acquiring.emplace_back(
@@ -25,10 +21,9 @@ TEST(ten_thousand_locks, are_held_renewed_and_released_at_once) {
   std::vector<lease> leases;
   std::vector<clock::time_point> first_ends;
   for (pending<lease>& one : acquiring) {
-    result<lease> r = one.take();
-    ASSERT_TRUE(succeeded(r));
-    first_ends.push_back(r->expires_at());
-    leases.push_back(std::move(*r));
+    lease r = must(one.take());
+    first_ends.push_back(r.expires_at());
+    leases.push_back(std::move(r));
   }
   EXPECT_TRUE(eventually([&] { return nodes.keys() == 3 * many; }));
   std::vector<pending<void>> renewing;
@@ -41,7 +36,7 @@ TEST(ten_thousand_locks, are_held_renewed_and_released_at_once) {
   std::vector<pending<void>> releasing;
   for (lease& l : leases) releasing.emplace_back(l.release_async());
   for (pending<void>& one : releasing) ASSERT_TRUE(succeeded(one.take()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 constexpr std::chrono::milliseconds short_node_timeout{200};
@@ -108,8 +103,7 @@ TEST(ten_leases, do_not_repeat_their_renewals_during_an_outage) {
 TEST(a_thousand_waiting_acquires, get_their_locks_when_the_nodes_are_back) {
   constexpr std::size_t many = 1'000;
   masters nodes(3);
-  lock_manager locks(with_short_timeout(nodes));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(with_short_timeout(nodes));
   std::vector<pending<lease>> acquiring;
   for (redis_server& n : nodes) n.stop();
   for (std::size_t i = 0; i < many; ++i) {

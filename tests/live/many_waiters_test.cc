@@ -28,8 +28,7 @@ class many_owners : public testing::TestWithParam<std::size_t> {};
 TEST_P(many_owners, in_one_manager_are_all_granted_with_a_few_scripts_each) {
   const std::size_t owners = GetParam();
   masters nodes(3);
-  lock_manager locks(without_timeouts(nodes.options()));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(without_timeouts(nodes.options()));
   // Three times the two scripts of a plain lock.
   const std::size_t budget = scripts_per_node(nodes) + 6 * owners;
 
@@ -41,7 +40,7 @@ TEST_P(many_owners, in_one_manager_are_all_granted_with_a_few_scripts_each) {
     ASSERT_TRUE(eventually([&] { return grants.count() >= due; })) << grants.count() << " grants";
     ASSERT_LE(scripts_per_node(nodes), budget) << "after " << grants.count() << " grants";
   }
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 0; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("r"), 0));
 }
 
 INSTANTIATE_TEST_SUITE_P(count, many_owners, testing::Values(300U, 3000U),
@@ -79,13 +78,11 @@ TEST_F(a_thousand_waiting_readers, enter_a_free_lock_together) {
 }
 
 TEST_F(a_thousand_waiting_readers, enter_together_after_a_writer) {
-  lock_manager writing(nodes.options());
-  ASSERT_TRUE(all_up(writing));
-  result<lease> held = plain_request.try_in(writing).get();
-  ASSERT_TRUE(succeeded(held));
+  connected_manager writing(nodes.options());
+  lease held = must(plain_request.try_in(writing).get());
   start_readers();
   ASSERT_TRUE(eventually([&] { return !places(nodes).empty(); }));
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   expect_all_inside(4);
 }
 

@@ -48,8 +48,7 @@ TEST(memory_that_runs_out, while_a_lock_manager_is_made_is_thrown_and_leaves_not
 
 TEST(memory_that_runs_out, while_an_operation_is_made_is_thrown_and_starts_nothing) {
   masters nodes(1);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const std::string resource(100, 'r');
   const lock_options o = {.ttl = 60s};
   const std::int64_t allocated = allocations();
@@ -69,8 +68,7 @@ TEST(connections_that_fail, leave_neither_memory_nor_descriptors_behind) {
   fake_server mute(&fake_server::nothing);
   masters nodes(1);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 100ms;
+  options o = ways.options({.node_timeout = 100ms});
   lock_manager locks{options(o)};
   o.nodes = {endpoint("redis://127.0.0.1:" + std::to_string(refusing.number())),
              endpoint(stranger.uri()), endpoint(mute.uri())};

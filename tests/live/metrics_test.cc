@@ -7,24 +7,22 @@ namespace {
 
 TEST(metrics, count_what_became_of_acquires_and_leases) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
+  connected_manager locks(nodes.options());
   lock_manager other(nodes.options());
-  ASSERT_TRUE(all_up(locks));
   const metrics before = locks.metrics();
   EXPECT_EQ(before.quorum, 2U);
   EXPECT_EQ(before.grants + before.attempts + before.leases, 0U);
 
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   EXPECT_EQ(locks.metrics().leases, 1U);
   EXPECT_EQ(locks.metrics().acquiring, 0U);
   EXPECT_EQ(locks.metrics().grants, 1U);
   EXPECT_TRUE(failed_with(errc::held_by_other, other.acquire("r")));
   EXPECT_EQ(other.metrics().failures[errc::held_by_other], 1U);
   EXPECT_EQ(other.metrics().attempts, 1U);
-  const std::chrono::nanoseconds left = held->remaining();
-  EXPECT_TRUE(succeeded(held->renew()));
-  EXPECT_TRUE(succeeded(held->release()));
+  const std::chrono::nanoseconds left = held.remaining();
+  EXPECT_TRUE(succeeded(held.renew()));
+  EXPECT_TRUE(succeeded(held.release()));
 
   const metrics after = locks.metrics();
   EXPECT_EQ(after.attempts, 1U);
@@ -66,8 +64,7 @@ TEST(metrics, count_acquires_that_no_node_is_asked_for) {
 TEST(metrics, show_who_waits) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   pending<lease> one(locks.acquire_async("r", {.wait = 60s}));
   std::stop_source stop;
   pending<lease> other(locks.acquire_async("r", {.wait = 60s, .stop = stop.get_token()}));
@@ -75,7 +72,7 @@ TEST(metrics, show_who_waits) {
   stop.request_stop();
   EXPECT_TRUE(failed_with(errc::cancelled, other.take()));
   EXPECT_EQ(locks.metrics().acquiring, 1U);
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(one.take()));
   EXPECT_EQ(locks.metrics().acquiring, 0U);
 }
@@ -83,44 +80,38 @@ TEST(metrics, show_who_waits) {
 TEST(metrics, count_attempts_that_are_taken_back) {
   masters nodes(3);
   for (const std::size_t i : {1, 2}) nodes.set(i, key_of("r"), "another", 60s);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r")));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 2; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("r"), 2));
   EXPECT_EQ(locks.metrics().rollbacks, 1U);
 }
 
 TEST(metrics, count_releases_that_no_quorum_has_confirmed) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r"));
   for (redis_server& node : nodes) node.kill();
-  EXPECT_TRUE(failed_with(errc::no_quorum, held->release()));
+  EXPECT_TRUE(failed_with(errc::no_quorum, held.release()));
   EXPECT_EQ(locks.metrics().unconfirmed_releases, 1U);
 }
 
 TEST(metrics, tell_a_lease_that_its_nodes_disown_from_one_that_ran_out) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.renewal = renewal::every(50ms)});
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r", {.renewal = renewal::every(50ms)}));
   EXPECT_TRUE(eventually([&] {
     for (redis_server& node : nodes) node.command({"FLUSHALL"});
-    return !held->held();
+    return !held.held();
   }));
   EXPECT_TRUE(eventually([&] { return locks.metrics().disowned == 1; }));
   EXPECT_EQ(locks.metrics().ran_out, 0U);
 
-  result<lease> short_one = locks.acquire("s", {.ttl = 100ms, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(short_one));
+  lease short_one = must(locks.acquire("s", {.ttl = 100ms, .renewal = renewal::manual()}));
   EXPECT_TRUE(eventually([&] { return locks.metrics().ran_out == 1; }));
 
   // An end counts once, however often it is noticed.
-  EXPECT_TRUE(failed_with(errc::lost, held->release()));
-  EXPECT_TRUE(failed_with(errc::lost, short_one->release()));
+  EXPECT_TRUE(failed_with(errc::lost, held.release()));
+  EXPECT_TRUE(failed_with(errc::lost, short_one.release()));
   const metrics after = locks.metrics();
   EXPECT_EQ(after.leases, 0U);
   EXPECT_EQ(after.hold_time.total(), 2U);
@@ -128,11 +119,9 @@ TEST(metrics, tell_a_lease_that_its_nodes_disown_from_one_that_ran_out) {
 
 TEST(metrics, count_what_a_node_answers_late_or_refuses) {
   masters nodes(3);
-  options o = nodes.options();
+  options o = nodes.options({.hung_timeout = 1200ms});
   o.node_timeout = 1s;  // which the healthy nodes meet on a busy machine too
-  o.hung_timeout = 1200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   nodes[1].stop();
   const result<lease> held = locks.acquire("r");
   EXPECT_TRUE(succeeded(held));

@@ -42,9 +42,8 @@ constexpr int enough = 5;  // turns
 
 TEST(plain_clients, and_those_that_queue_exclude_each_other_and_all_get_their_turns) {
   masters nodes(3);
-  lock_manager one(nodes.options());
-  lock_manager two(nodes.options());
-  ASSERT_TRUE(all_up(one) && all_up(two));
+  connected_manager one(nodes.options());
+  connected_manager two(nodes.options());
   std::atomic<int> inside = 0;
   std::atomic<int> overlaps = 0;
   std::array<std::atomic<int>, 3> turns{};
@@ -81,7 +80,7 @@ TEST(plain_clients, and_those_that_queue_exclude_each_other_and_all_get_their_tu
     for (std::jthread& user : users) user.request_stop();
   }
   EXPECT_EQ(overlaps, 0);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 }  // namespace

@@ -36,8 +36,9 @@ lock_options brief() {
   return o;
 }
 
-TEST(a_mutex, lets_one_of_two_managers_in_at_a_time) {
-  masters nodes(3);
+using a_mutex = with_masters<3>;
+
+TEST_F(a_mutex, lets_one_of_two_managers_in_at_a_time) {
   lock_manager one(nodes.options());
   lock_manager two(nodes.options());
   room r;
@@ -53,11 +54,10 @@ TEST(a_mutex, lets_one_of_two_managers_in_at_a_time) {
   }
   threads.clear();
   EXPECT_EQ(r.visits(), 100);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_mutex, may_be_contended_from_several_threads) {
-  masters nodes(3);
+TEST_F(a_mutex, may_be_contended_from_several_threads) {
   lock_manager locks(nodes.options());
   mutex m(locks, "r", brief());
   room r;
@@ -77,7 +77,7 @@ TEST(a_mutex, may_be_contended_from_several_threads) {
   }
   threads.clear();
   EXPECT_EQ(r.visits(), 200);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(two_mutexes, are_locked_together_in_any_order_without_a_deadlock) {
@@ -103,11 +103,10 @@ TEST(two_mutexes, are_locked_together_in_any_order_without_a_deadlock) {
     });
   }
   EXPECT_EQ(r.visits(), 100);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_mutex, has_the_number_of_its_lease_while_it_is_locked) {
-  masters nodes(3);
+TEST_F(a_mutex, has_the_number_of_its_lease_while_it_is_locked) {
   lock_manager locks(nodes.options());
   mutex m(locks, "r", {.fenced = true});
   EXPECT_EQ(m.fence(), 0U);
@@ -120,8 +119,7 @@ TEST(a_mutex, has_the_number_of_its_lease_while_it_is_locked) {
   EXPECT_GT(m.fence(), first);
 }
 
-TEST(a_mutex, is_tried_exactly_once_and_says_why_in_vain) {
-  masters nodes(3);
+TEST_F(a_mutex, is_tried_exactly_once_and_says_why_in_vain) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   lock_manager locks(nodes.options());
   mutex m(locks, "r", {.wait = wait_forever});
@@ -134,11 +132,9 @@ TEST(a_mutex, is_tried_exactly_once_and_says_why_in_vain) {
   EXPECT_FALSE(m.try_lock_until(std::chrono::steady_clock::now() + 10ms));
 }
 
-TEST(a_mutex, is_got_within_the_time_as_soon_as_another_lets_go) {
-  masters nodes(3);
+TEST_F(a_mutex, is_got_within_the_time_as_soon_as_another_lets_go) {
   lock_manager locks(nodes.options());
-  auto other = locks.acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(other));
+  auto other = must(locks.acquire("r", {.ttl = 60s}));
   mutex m(locks, "r", brief());
   std::atomic<bool> got = false;
   std::jthread waiting([&] {
@@ -146,12 +142,11 @@ TEST(a_mutex, is_got_within_the_time_as_soon_as_another_lets_go) {
     got = lock.owns_lock() && m.held();
   });
   EXPECT_TRUE(throughout(50ms, [&] { return !got; }));
-  EXPECT_TRUE(succeeded(other->release()));
+  EXPECT_TRUE(succeeded(other.release()));
   EXPECT_TRUE(eventually([&] { return got.load(); }));
 }
 
-TEST(a_mutex, that_is_locked_refuses_other_threads_without_asking_the_nodes) {
-  masters nodes(3);
+TEST_F(a_mutex, that_is_locked_refuses_other_threads_without_asking_the_nodes) {
   lock_manager locks(nodes.options());
   mutex m(locks, "r");
   const std::lock_guard lock(m);
@@ -165,10 +160,8 @@ TEST(a_mutex, that_is_locked_refuses_other_threads_without_asking_the_nodes) {
   for (redis_server& node : nodes) node.cont();
 }
 
-TEST(a_mutex, that_was_lost_says_so_and_can_be_unlocked_and_locked_again) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_mutex, that_was_lost_says_so_and_can_be_unlocked_and_locked_again) {
+  connected_manager locks(nodes.options());
   mutex m(locks, "r", {.ttl = 10s, .renewal = renewal::every(50ms)});
   m.lock();
   const std::stop_token stop = m.stop_token();
@@ -184,11 +177,10 @@ TEST(a_mutex, that_was_lost_says_so_and_can_be_unlocked_and_locked_again) {
   EXPECT_TRUE(m.try_lock_for(patience));
   EXPECT_TRUE(m.held());
   m.unlock();
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_mutex, may_be_asked_by_a_stop_callback_of_its_own_unlock) {
-  masters nodes(3);
+TEST_F(a_mutex, may_be_asked_by_a_stop_callback_of_its_own_unlock) {
   lock_manager locks(nodes.options());
   mutex m(locks, "r");
   m.lock();
@@ -198,10 +190,9 @@ TEST(a_mutex, may_be_asked_by_a_stop_callback_of_its_own_unlock) {
   EXPECT_FALSE(held);
 }
 
-TEST(a_mutex, tells_an_outage_from_a_holder_while_another_thread_waits) {  // W15
-  masters three(3);
-  for (std::size_t i = 0; i < 3; ++i) three.set(i, key_of("r"), "other", 600s);
-  lock_manager manager(three.options());
+TEST_F(a_mutex, tells_an_outage_from_a_holder_while_another_thread_waits) {  // W15
+  for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
+  lock_manager manager(nodes.options());
   std::stop_source stop;
   mutex m(manager, "r", {.stop = stop.get_token()});
   const std::jthread first([&] { EXPECT_FALSE(m.try_lock_for(1h)); });
@@ -210,16 +201,15 @@ TEST(a_mutex, tells_an_outage_from_a_holder_while_another_thread_waits) {  // W1
     return !m.try_lock_for(wait) && m.last_failure()->code() == code;
   };
   EXPECT_TRUE(fails_with(errc::held_by_other, 0ms));
-  for (redis_server& node : three) node.kill();
+  for (redis_server& node : nodes) node.kill();
   EXPECT_TRUE(eventually([&] { return manager.metrics().voters == 0; }));
   EXPECT_TRUE(fails_with(errc::no_quorum, 0ms));
   EXPECT_TRUE(fails_with(errc::no_quorum, 10ms));
   stop.request_stop();
 }
 
-TEST(a_mutex, admits_one_thread_although_the_nodes_would_grant_several) {
-  masters three(3);
-  lock_manager manager(three.options());
+TEST_F(a_mutex, admits_one_thread_although_the_nodes_would_grant_several) {
+  lock_manager manager(nodes.options());
   for (const lock_options& o : {lock_options{.permits = 4}, lock_options{.owner = "me"}}) {
     mutex m(manager, "r" + std::to_string(o.permits), o);
     room r;
@@ -237,8 +227,7 @@ TEST(a_mutex, admits_one_thread_although_the_nodes_would_grant_several) {
   }
 }
 
-TEST(a_mutex, may_be_unlocked_by_another_thread) {
-  masters nodes(3);
+TEST_F(a_mutex, may_be_unlocked_by_another_thread) {
   lock_manager locks(nodes.options());
   mutex m(locks, "r");
   m.lock();
@@ -247,20 +236,18 @@ TEST(a_mutex, may_be_unlocked_by_another_thread) {
   m.unlock();
 }
 
-TEST(a_mutex, releases_when_it_is_destroyed) {
-  masters nodes(3);
+TEST_F(a_mutex, releases_when_it_is_destroyed) {
   lock_manager locks(nodes.options());
   {
     mutex m(locks, "r", {.ttl = 60s});
     m.lock();
     EXPECT_GE(nodes.count(key_of("r")), 2U);
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 // Both waits: for the other thread, and for the other holder.
-TEST(a_mutex, stops_waiting_when_its_stop_is_requested) {
-  masters nodes(3);
+TEST_F(a_mutex, stops_waiting_when_its_stop_is_requested) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   lock_manager locks(nodes.options());
   std::stop_source stop;

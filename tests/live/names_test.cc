@@ -66,18 +66,18 @@ options by_name(masters& nodes) {
   return o;
 }
 
-TEST(a_name_server_that_hangs, holds_up_nothing_but_its_own_node) {
-  masters nodes(3);
+using a_name_server_that_hangs = with_masters<3>;
+
+TEST_F(a_name_server_that_hangs, holds_up_nothing_but_its_own_node) {
   options o = by_name(nodes);
   o.connect_timeout = 1h;
   std::optional<names_hang> hang(std::in_place);
   lock_manager locks(std::move(o));
   ASSERT_TRUE(eventually([] { return fake_dns().waiting() == 1; }));
-  const result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(50ms)});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::every(50ms)}));
   for (int i = 0; i < 10; ++i) {
-    const auto before = held->expires_at();
-    ASSERT_TRUE(eventually([&] { return held->expires_at() > before; }));
+    const auto before = held.expires_at();
+    ASSERT_TRUE(eventually([&] { return held.expires_at() > before; }));
     ASSERT_TRUE(succeeded(locks.acquire("s" + std::to_string(i))));
   }
   EXPECT_EQ(locks.nodes()[2].state, node_state::connecting);
@@ -85,11 +85,10 @@ TEST(a_name_server_that_hangs, holds_up_nothing_but_its_own_node) {
 
   hang.reset();
   EXPECT_TRUE(all_up(locks));
-  EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
 }
 
-TEST(a_name_server_that_hangs, is_given_up_in_time_and_not_asked_again_while_it_hangs) {
-  masters nodes(3);
+TEST_F(a_name_server_that_hangs, is_given_up_in_time_and_not_asked_again_while_it_hangs) {
   options o = by_name(nodes);
   o.connect_timeout = 50ms;
   std::optional<names_hang> hang(std::in_place);
@@ -103,8 +102,7 @@ TEST(a_name_server_that_hangs, is_given_up_in_time_and_not_asked_again_while_it_
   EXPECT_TRUE(eventually([&] { return locks.nodes()[2].connects > 0; }));
 }
 
-TEST(a_name_server_that_hangs, does_not_hold_up_the_end_of_a_lock_manager) {
-  masters nodes(3);
+TEST_F(a_name_server_that_hangs, does_not_hold_up_the_end_of_a_lock_manager) {
   const names_hang hang;
   {
     lock_manager locks(by_name(nodes));

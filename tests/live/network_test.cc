@@ -14,27 +14,23 @@ namespace {
 TEST(a_wait_shorter_than_a_round_trip, takes_a_free_lock) {  // G4
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   for (proxy& way : ways) way.delay(direction::replies, 5ms);
   for (const nanoseconds wait : {1ns, nanoseconds{1ms}, nanoseconds{3ms}}) {
     EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = wait}))) << wait.count();
-    EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+    EXPECT_TRUE(nodes.become_empty());
   }
 }
 
 TEST(replies_that_come_too_late, grant_nothing_and_leave_no_key) {
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 100ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options({.node_timeout = 100ms}));
   for (proxy& way : ways) way.hold(direction::replies);
   const result<lease> refused = locks.acquire("r", {.ttl = 60s});
   EXPECT_TRUE(failed_with(errc::no_quorum, refused));
   for (proxy& way : ways) way.pass(direction::replies);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = 10s})));
 }
 
@@ -42,14 +38,13 @@ TEST(replies_that_come_too_late, grant_nothing_and_leave_no_key) {
 TEST(a_node_whose_reply_was_lost, is_rolled_back_too) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   nodes.set(0, key_of("r"), "other", 60s);
   nodes.set(1, key_of("r"), "other", 60s);
   ways[2].swallow(direction::replies);
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.ttl = 60s})));
   ways[2].pass(direction::replies);  // which resets the connection
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 2; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("r"), 2));
   EXPECT_TRUE(throughout(100ms, [&] { return nodes.count(key_of("r")) == 2; }));
 }
 
@@ -57,56 +52,46 @@ TEST(a_node_whose_reply_was_lost, is_rolled_back_too) {
 TEST(an_acquire_that_arrives_after_its_release, leaves_no_key_until_its_ttl) {
   masters nodes(1);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 300ms;
-  o.hung_timeout = 100ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options({.node_timeout = 300ms, .hung_timeout = 100ms}));
   ways[0].strand();
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r", {.ttl = 60s})));
   ASSERT_TRUE(eventually([&] { return ways[0].accepted() >= 2; }));
   ASSERT_TRUE(all_up(locks));
   ways[0].thaw();
   EXPECT_TRUE(eventually([&] { return ways[0].held(direction::requests) == 0; }));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(throughout(300ms, [&] { return nodes.keys() == 0; }));
 }
 
 TEST(an_acquire_still_on_its_way, is_undone_by_a_release_right_after_the_grant) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   ways[2].hold(direction::requests);
-  result<lease> held = locks.acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r", {.ttl = 60s}));
   ASSERT_TRUE(eventually([&] { return ways[2].held(direction::requests) > 0; }));
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   ways[2].pass(direction::requests);
   EXPECT_TRUE(eventually(
       [&] { return locks.nodes()[2].pending == 0 && ways[2].held(direction::requests) == 0; }));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 // Rule R5.
 TEST(a_release, does_not_wait_for_a_renewal_under_way_and_ends_after_it_on_each_node) {
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 500ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+  connected_manager locks(ways.options({.node_timeout = 500ms}));
+  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   for (proxy& way : ways) way.hold(direction::replies);
-  pending<void> renewing(held->renew_async());
+  pending<void> renewing(held.renew_async());
   const auto start = clock::now();
-  EXPECT_FALSE(held->release());  // unconfirmed
+  EXPECT_FALSE(held.release());  // unconfirmed
   EXPECT_LT(clock::now() - start, 5s);
   EXPECT_FALSE(renewing.take());
   for (proxy& way : ways) way.pass(direction::replies);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_TRUE(throughout(200ms, [&] { return nodes.keys() == 0; }));
 }
 
@@ -115,72 +100,60 @@ TEST(a_release, does_not_wait_for_a_renewal_under_way_and_ends_after_it_on_each_
 TEST(a_release, succeeds_although_a_renewal_does_too_at_the_same_moment) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+  connected_manager locks(ways.options());
+  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
+  ASSERT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
   for (proxy& way : ways) way.hold(direction::replies);
-  pending<void> renewing(held->renew_async());
+  pending<void> renewing(held.renew_async());
   for (proxy& way : ways) {
     ASSERT_TRUE(eventually([&] { return way.held(direction::replies) > 0; }));
   }
-  signal_log signal(*held, [&] {
+  signal_log signal(held, [&] {
     for (proxy& way : ways) way.pass(direction::replies);
     EXPECT_TRUE(eventually([&] { return renewing.ended(); }));
   });
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_EQ(signal.count(), 1);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 // Rule N3.
 TEST(renewals_that_fail_for_a_part_of_the_ttl, harm_nothing) {
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 200ms;
-  o.hung_timeout = 400ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r", {.ttl = 4s, .renewal = renewal::every(100ms)});
-  ASSERT_TRUE(succeeded(held));
-  const std::string token(held->token());
-  signal_log signal(*held);
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+  connected_manager locks(ways.options({.node_timeout = 200ms, .hung_timeout = 400ms}));
+  const lease held = must(locks.acquire("r", {.ttl = 4s, .renewal = renewal::every(100ms)}));
+  const std::string token(held.token());
+  signal_log signal(held);
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   for (std::size_t i = 0; i < 2; ++i) ways[i].swallow(direction::requests);
   EXPECT_TRUE(throughout(1s, [&] { return nodes.count(key_of("r"), token) == 3; }));
   for (std::size_t i = 0; i < 2; ++i) ways[i].pass(direction::requests);
-  const auto healed = held->expires_at();
-  EXPECT_TRUE(eventually([&] { return held->expires_at() > healed; }));
-  EXPECT_TRUE(held->held());
+  const auto healed = held.expires_at();
+  EXPECT_TRUE(eventually([&] { return held.expires_at() > healed; }));
+  EXPECT_TRUE(held.held());
   EXPECT_EQ(signal.count(), 0);
 }
 
 TEST(connections_cut_again_and_again, do_not_end_a_lease) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r", {.ttl = 20s, .renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  connected_manager locks(ways.options());
+  const lease held = must(locks.acquire("r", {.ttl = 20s, .renewal = renewal::every(20ms)}));
+  signal_log signal(held);
   for (int i = 0; i < 10; ++i) {
     for (proxy& way : ways) way.cut();
     ASSERT_TRUE(all_up(locks));
   }
-  const auto healed = held->expires_at();
-  EXPECT_TRUE(eventually([&] { return held->expires_at() > healed; }));
+  const auto healed = held.expires_at();
+  EXPECT_TRUE(eventually([&] { return held.expires_at() > healed; }));
   EXPECT_EQ(signal.count(), 0);
 }
 
 TEST(connections_cut_at_any_moment, leave_no_key_and_no_call_without_an_end) {
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options({.node_timeout = 200ms}));
   std::mt19937 random(7);
   int granted = 0;
   for (int i = 0; i < 60; ++i) {
@@ -192,7 +165,7 @@ TEST(connections_cut_at_any_moment, leave_no_key_and_no_call_without_an_end) {
     granted += op.take().has_value() ? 1 : 0;
   }
   EXPECT_TRUE(all_up(locks));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << nodes.keys();
+  EXPECT_TRUE(nodes.become_empty()) << nodes.keys();
   EXPECT_TRUE(succeeded(locks.acquire("last", {.wait = 10s})));
 }
 
@@ -200,8 +173,7 @@ TEST(connections_cut_at_any_moment, leave_no_key_and_no_call_without_an_end) {
 TEST(an_acquire, takes_one_round_trip_and_not_one_per_node) {
   masters nodes(5);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   for (proxy& way : ways) way.delay(direction::replies, 300ms);
   const auto start = clock::now();
   const result<lease> held = locks.acquire("r");
@@ -214,8 +186,7 @@ TEST(an_acquire, takes_one_round_trip_and_not_one_per_node) {
 TEST(a_node_that_refuses_connections, is_not_stormed) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   const std::size_t before = ways[0].accepted();
   nodes[0].kill();  // the proxy accepts, and resets
   for (int i = 0; i < 50; ++i) {

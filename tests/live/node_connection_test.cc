@@ -52,7 +52,7 @@ TEST(a_node_connection, uses_the_database_of_the_node) {
   redis_server server;
   node_connection v(to(server.uri() + "/3"), 0);
   const std::vector<reply> said = v.ask({words{"SET", "key", "x"}, words{"INFO", "keyspace"}});
-  EXPECT_NE(said[1].text.find("db3:keys=1"), std::string::npos) << said[1].text;
+  EXPECT_TRUE(has_text(said[1].text, "db3:keys=1"));
 }
 
 TEST(a_node_connection, gets_nothing_that_was_not_asked_for) {
@@ -64,8 +64,7 @@ TEST(a_node_connection, gets_nothing_that_was_not_asked_for) {
 // More than the sockets take, both ways.
 TEST(a_node_connection, asks_much_at_once_over_tls_too) {
   const authority a;
-  redis_server server({.arguments = {},
-                       .password = "secret",
+  redis_server server({.password = "secret",
                        .certificate = a.issue("server", "IP:127.0.0.1"),
                        .authority = a.file()});
   const std::string long_text(1000, 'x');
@@ -81,7 +80,7 @@ TEST(a_node_connection, asks_much_at_once_over_tls_too) {
   }
   const authority stranger;
   o.tls.ca_file = stranger.file();
-  EXPECT_NE(trouble(o).find("certificate"), std::string::npos) << trouble(o);
+  EXPECT_TRUE(has_text(trouble(o), "certificate"));
 }
 
 TEST(a_node_connection, says_what_is_in_its_way) {
@@ -96,7 +95,7 @@ TEST(a_node_connection, says_what_is_in_its_way) {
   EXPECT_EQ(trouble(to(other.uri())), "this is not a Redis server");
   EXPECT_EQ(trouble(to(endpoint("127.0.0.1:1"))), "cannot connect: Connection refused");
 
-  redis_server closed({.arguments = {}, .password = "secret", .certificate = {}, .authority = {}});
+  redis_server closed({.password = "secret", .certificate = {}, .authority = {}});
   endpoint node(closed.uri());
   node.password = "wrong";
   EXPECT_EQ(trouble(to(node)).substr(0, 14), "authentication");

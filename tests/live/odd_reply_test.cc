@@ -84,8 +84,8 @@ TEST_F(an_odd, error_is_no_vote_for_an_acquire_and_ends_no_connection) {
     odd_.answer_with("-" + std::string(error) + "\r\n");
     const result<lease> refused = locks_.acquire("r", {.ttl = 5s});
     expect_no_vote(refused, answer::error);
-    EXPECT_NE(refused.error().message().find(error), std::string::npos);
-    ASSERT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+    EXPECT_TRUE(has_text(refused.error().message(), error));
+    ASSERT_TRUE(nodes_.become_empty());
   }
   EXPECT_EQ(locks_.nodes()[1].connects, 1U);
 }
@@ -107,7 +107,7 @@ TEST_F(an_odd, error_confirms_no_release_and_ends_no_connection) {
     SCOPED_TRACE(error);
     odd_.answer_with("-" + std::string(error) + "\r\n");
     expect_no_vote(locks_.release("r", token_on_the_master("r")), answer::error);
-    ASSERT_TRUE(eventually([&] { return nodes_.keys() == 0; }));
+    ASSERT_TRUE(nodes_.become_empty());
   }
   EXPECT_EQ(locks_.nodes()[1].connects, 1U);
 }

@@ -197,7 +197,7 @@ TEST(uris, that_are_none_are_refused_with_a_reason_but_without_their_password) {
       ADD_FAILURE() << "accepted: " << uri << " as " << e.name();
     } catch (const lock_error& e) {
       EXPECT_EQ(e.why().code(), errc::invalid_argument) << uri;
-      EXPECT_EQ(e.why().message().find("s3cret"), std::string::npos) << e.why().message();
+      EXPECT_FALSE(has_text(e.why().message(), "s3cret"));
       EXPECT_GT(e.why().message().size(), 20U) << e.why().message();
     }
   }
@@ -231,11 +231,10 @@ TEST(max_locks, is_a_limit_that_says_overloaded) {
   options o = nodes.options();
   o.max_locks = 2;
   lock_manager locks(std::move(o));
-  result<lease> a = locks.acquire("a");
-  const result<lease> b = locks.acquire("b");
-  ASSERT_TRUE(succeeded(a) && succeeded(b));
+  lease a = must(locks.acquire("a"));
+  const lease b = must(locks.acquire("b"));
   EXPECT_TRUE(failed_with(errc::limit_reached, locks.acquire("c")));
-  ASSERT_TRUE(succeeded(a->release()));
+  ASSERT_TRUE(succeeded(a.release()));
   EXPECT_TRUE(eventually([&] { return locks.acquire("c").has_value(); }));
 }
 
@@ -253,8 +252,7 @@ TEST(max_locks, does_not_count_what_was_released_although_a_node_has_not_confirm
   masters nodes(3);
   options o = nodes.options();
   o.max_locks = 2;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(std::move(o));
   nodes[0].stop();
   for (int i = 0; i < 10; ++i) {
     result<lease> held = locks.acquire("r" + std::to_string(i), {.ttl = 60s});

@@ -20,10 +20,8 @@ TEST(a_prometheus_collector, gives_what_metrics_counts) {
   masters nodes(3);
   nodes[0].require({"CONFIG", "SET", "maxmemory-policy", "volatile-lru"});
   nodes[0].require({"CONFIG", "SET", "maxmemory", "1gb"});
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  connected_manager locks(nodes.options());
+  const lease held = must(locks.acquire("r"));
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r")));
   const prometheus_collector collector(locks, {{"service", "billing"}});
   const std::string text = "\n" + prometheus::TextSerializer().Serialize(collector.Collect());

@@ -73,20 +73,19 @@ TEST(acquires_that_wait, are_served_first_in_first_out) {
     EXPECT_EQ(all.who(i), i);
     EXPECT_TRUE(succeeded(all.of(i)->release()));
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(acquires_that_wait, ask_nobody_while_a_lease_of_theirs_holds_it) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   acquires all(locks);
   all.start(20);
   // Whoever asks is refused: it has asked by the time that a later operation has ended.
   ASSERT_TRUE(succeeded(locks.acquire("s")));
   EXPECT_EQ(refusals(nodes[0]), 0U);
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(eventually([&] { return all.ended() == 1; }));
   EXPECT_EQ(refusals(nodes[0]), 0U);
 }
@@ -117,22 +116,18 @@ TEST(acquires_that_wait, all_ask_without_fairness) {
 TEST(acquires_that_wait, end_with_their_wait_wherever_they_are) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   acquires all(locks);
   all.start(1);
-  const result<lease> refused = locks.acquire("r", {.wait = 50ms});
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_NE(refused.error().message().find("this lock_manager"), std::string::npos)
-      << refused.error().message();
-  EXPECT_TRUE(refused.error().nodes().empty());
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("r", {.wait = 50ms}));
+  EXPECT_TRUE(has_text(refused.message(), "this lock_manager"));
+  EXPECT_TRUE(refused.nodes().empty());
 }
 
 TEST(acquires_that_wait, can_be_cancelled_wherever_they_are) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   std::stop_source stop;
   lock_options cancellable = waits_forever;
   cancellable.stop = stop.get_token();
@@ -146,7 +141,7 @@ TEST(acquires_that_wait, can_be_cancelled_wherever_they_are) {
     EXPECT_TRUE(failed_with(errc::cancelled, all.of(i)));
     EXPECT_TRUE(all.who(i) == 2 || all.who(i) == 3);  // a stop calls back in any order
   }
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   for (std::size_t i : {2U, 3U, 4U}) {
     ASSERT_TRUE(eventually([&] { return all.ended() == i + 1; }));
     ASSERT_TRUE(succeeded(all.of(i)));
@@ -158,20 +153,19 @@ TEST(acquires_that_wait, can_be_cancelled_wherever_they_are) {
 TEST(acquires_that_wait, all_end_when_the_manager_is_closed) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   acquires all(locks);
   all.start(100);
   EXPECT_TRUE(succeeded(locks.close().get()));
   ASSERT_TRUE(eventually([&] { return all.ended() == 100; }));
   for (std::size_t i = 0; i < 100; ++i) EXPECT_TRUE(failed_with(errc::shut_down, all.of(i)));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 // Each lets in the next one, at once: no stack is deep enough for that.
 TEST(acquires_that_wait, may_all_fail_at_once) {
   constexpr std::size_t n = 20'000;
-  masters nodes(1, {.arguments = {}, .password = "s3cret"});
+  masters nodes(1, {.password = "s3cret"});
   options o = nodes.options();
   o.nodes[0].password = "wr0ng-pass";
   lock_manager locks(std::move(o));
@@ -185,10 +179,8 @@ TEST(acquires_that_wait, may_all_fail_at_once) {
 // come in between.
 TEST(other_processes, get_their_chance_while_a_process_always_has_somebody_who_waits) {
   masters nodes(3);
-  lock_manager busy(nodes.options());
-  lock_manager other(nodes.options());
-  ASSERT_TRUE(all_up(busy));
-  ASSERT_TRUE(all_up(other));
+  connected_manager busy(nodes.options());
+  connected_manager other(nodes.options());
   std::atomic<bool> over = false;
   std::vector<std::jthread> users;
   for (int i = 0; i < 4; ++i) {
@@ -205,8 +197,7 @@ TEST(other_processes, get_their_chance_while_a_process_always_has_somebody_who_w
 TEST(a_try, is_refused_while_others_wait_even_if_the_lock_is_free) {
   masters nodes(3);
   paths ways(nodes);
-  lock_manager locks(ways.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options());
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 60s);
   std::stop_source stop;
   lock_options once = asks_once;
@@ -218,10 +209,8 @@ TEST(a_try, is_refused_while_others_wait_even_if_the_lock_is_free) {
   }
   for (proxy& way : ways) way.hold(direction::requests);  // whoever waits does not get it meanwhile
   for (std::size_t i = 0; i < 3; ++i) nodes.del(i, key_of("r"));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_NE(refused.error().message().find("this lock_manager"), std::string::npos)
-      << refused.error().message();
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("r"));
+  EXPECT_TRUE(has_text(refused.message(), "this lock_manager"));
   stop.request_stop();
   ASSERT_TRUE(eventually([&] { return all.ended() == 1; }));
   for (proxy& way : ways) way.pass(direction::requests);
@@ -231,28 +220,24 @@ TEST(a_try, is_refused_while_others_wait_even_if_the_lock_is_free) {
 TEST(a_try, asks_the_nodes_once_those_who_waited_are_served) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r", waits_forever);
-  ASSERT_TRUE(succeeded(held));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_EQ(count(refused.error(), answer::refused), 1U) << refused.error().message();
+  const lease held = must(locks.acquire("r", waits_forever));
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("r"));
+  EXPECT_EQ(count(refused, answer::refused), 1U) << refused.message();
 }
 
 TEST(an_adopted_lease, is_waited_for_as_well) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> first = locks.acquire("r");
-  ASSERT_TRUE(succeeded(first));
-  const result<std::string> token = first->detach();
+  lease first = must(locks.acquire("r"));
+  const result<std::string> token = first.detach();
   ASSERT_TRUE(succeeded(token));
-  result<lease> held = locks.adopt("r", *token);
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.adopt("r", *token));
   const std::size_t before = refusals(nodes[0]);
   acquires all(locks);
   all.start(1);
   ASSERT_TRUE(succeeded(locks.acquire("s")));
   EXPECT_EQ(refusals(nodes[0]), before);
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   ASSERT_TRUE(eventually([&] { return all.ended() == 1; }));
   EXPECT_TRUE(succeeded(all.of(0)));
 }

@@ -30,8 +30,7 @@ TEST(a_lease_won_three_to_two, spreads_once_the_rival_has_gone_and_survives_a_mi
 
 TEST(a_node_that_comes_back_empty, gets_the_keys_of_all_leases_before_their_renewal) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   std::vector<lease> held;
   while (held.size() < 1500) {  // more than the driver tells in one turn
     const lock_options o{.ttl = 60s, .renewal = renewal::manual()};

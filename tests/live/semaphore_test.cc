@@ -26,10 +26,8 @@ TEST(a_semaphore, is_held_by_as_many_as_it_has_permits) {
     ASSERT_TRUE(succeeded(next)) << "permit " << i;
     held.push_back(*std::move(next));
   }
-  const result<lease> refused = one.acquire("r", one_of(5));
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_NE(refused.error().message().find("all 5 permits"), std::string::npos)
-      << refused.error().message();
+  const failure refused = must_fail(errc::held_by_other, one.acquire("r", one_of(5)));
+  EXPECT_TRUE(has_text(refused.message(), "all 5 permits"));
   EXPECT_TRUE(failed_with(errc::held_by_other, two.acquire("r", one_of(5))));
   EXPECT_TRUE(succeeded(held[2].renew()));
   EXPECT_TRUE(succeeded(held[3].release()));
@@ -48,38 +46,32 @@ TEST(a_semaphore, leaves_nothing_when_nobody_holds_it) {
     held.push_back(*std::move(next));
   }
   held.clear();
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_permit, excludes_locks_and_readers_and_is_excluded_by_them) {
   masters nodes(3);
   lock_manager one(nodes.options()), two(nodes.options());
-  result<lease> permit = one.acquire("r", one_of(3));
-  ASSERT_TRUE(succeeded(permit));
+  lease permit = must(one.acquire("r", one_of(3)));
   EXPECT_TRUE(failed_with(errc::held_by_other, two.acquire("r")));
   EXPECT_TRUE(failed_with(errc::held_by_other, two.acquire("r", {.owner = "somebody"})));
   EXPECT_TRUE(failed_with(errc::held_by_other, two.acquire_shared("r")));
-  ASSERT_TRUE(succeeded(permit->release()));
+  ASSERT_TRUE(succeeded(permit.release()));
   {
-    const result<lease> reader = two.acquire_shared("r", {.wait = 10s});
-    ASSERT_TRUE(succeeded(reader));
+    const lease reader = must(two.acquire_shared("r", {.wait = 10s}));
     EXPECT_TRUE(failed_with(errc::held_by_other, one.acquire("r", one_of(3))));
   }
-  const result<lease> alone = two.acquire("r", {.wait = 10s});
-  ASSERT_TRUE(succeeded(alone));
+  const lease alone = must(two.acquire("r", {.wait = 10s}));
   EXPECT_TRUE(failed_with(errc::held_by_other, one.acquire("r", one_of(3))));
 }
 
 TEST(a_semaphore, has_one_number_of_permits_for_all) {
   masters nodes(3);
   lock_manager one(nodes.options()), two(nodes.options());
-  result<lease> permit = one.acquire("r", one_of(10));
-  ASSERT_TRUE(succeeded(permit));
-  const result<lease> other = two.acquire("r", one_of(3));
-  ASSERT_TRUE(failed_with(errc::held_by_other, other));
-  EXPECT_NE(other.error().message().find("semaphore of 10 permits"), std::string::npos)
-      << other.error().message();
-  ASSERT_TRUE(succeeded(permit->release()));
+  lease permit = must(one.acquire("r", one_of(10)));
+  const failure other = must_fail(errc::held_by_other, two.acquire("r", one_of(3)));
+  EXPECT_TRUE(has_text(other.message(), "semaphore of 10 permits"));
+  ASSERT_TRUE(succeeded(permit.release()));
   EXPECT_TRUE(succeeded(two.acquire("r", one_of(3, 10s)))) << "the number goes with the last";
 }
 
@@ -112,8 +104,7 @@ TEST(a_semaphore, never_has_more_holders_than_permits_whoever_comes_at_once) {
 
 TEST(a_semaphore, has_all_its_permits_while_a_node_is_down) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[1].stop();
   std::vector<lease> held;
   for (int i = 0; i < 4; ++i) {
@@ -127,13 +118,11 @@ TEST(a_semaphore, has_all_its_permits_while_a_node_is_down) {
 TEST(a_holder_that_never_comes_back, keeps_its_permit_for_its_ttl_at_most) {  // E2
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  const result<lease> gone =
-      other.acquire("r", {.ttl = 300ms, .renewal = renewal::manual(), .permits = 2});
-  const result<lease> stays = locks.acquire("r", one_of(2));
-  ASSERT_TRUE(succeeded(gone));
-  ASSERT_TRUE(succeeded(stays));
+  const lease gone =
+      must(other.acquire("r", {.ttl = 300ms, .renewal = renewal::manual(), .permits = 2}));
+  const lease stays = must(locks.acquire("r", one_of(2)));
   EXPECT_TRUE(succeeded(locks.acquire("r", one_of(2, 10s))));
-  EXPECT_TRUE(stays->held());
+  EXPECT_TRUE(stays.held());
 }
 
 TEST(whoever_wants_the_lock_alone, is_served_though_permits_are_asked_for_all_the_time) {  // E3
@@ -162,11 +151,9 @@ TEST(whoever_wants_the_lock_alone, is_served_though_permits_are_asked_for_all_th
 TEST(a_semaphore, names_who_holds_its_permits_and_takes_them_back_by_their_tokens) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> a = locks.acquire("r", one_of(3));
-  const result<lease> b = locks.acquire("r", one_of(3));
-  ASSERT_TRUE(succeeded(a));
-  ASSERT_TRUE(succeeded(b));
-  EXPECT_TRUE(eventually([&] { return a->nodes_held() + b->nodes_held() == 6; }));
+  const lease a = must(locks.acquire("r", one_of(3)));
+  const lease b = must(locks.acquire("r", one_of(3)));
+  EXPECT_TRUE(eventually([&] { return a.nodes_held() + b.nodes_held() == 6; }));
   result<lock_status> seen = locks.inspect("r");
   ASSERT_TRUE(succeeded(seen));
   ASSERT_EQ(seen->holders.size(), 2U);
@@ -174,7 +161,7 @@ TEST(a_semaphore, names_who_holds_its_permits_and_takes_them_back_by_their_token
     EXPECT_EQ(one.permits, 3U);
     EXPECT_FALSE(one.shared);
     EXPECT_EQ(one.owner, "");
-    EXPECT_TRUE(one.token == a->token() || one.token == b->token());
+    EXPECT_TRUE(one.token == a.token() || one.token == b.token());
     EXPECT_TRUE(succeeded(locks.release("r", one.token)));
   }
   seen = locks.inspect("r");
@@ -188,21 +175,18 @@ TEST(a_permit, is_not_taken_for_that_of_a_token_in_the_name_of_its_holder) {  //
   options named = nodes.options();
   named.client_name = "billing 1.4@x";
   lock_manager locks(named);
-  const result<lease> held = locks.acquire("r", one_of(2));
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r", one_of(2)));
   static_cast<void>(locks.release("r", "1.9@x"));
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_EQ(seen->votes, 3U);
+  const lock_status seen = must(locks.inspect("r"));
+  EXPECT_EQ(seen.votes, 3U);
 }
 
 TEST(whoever_does_not_wait, gets_a_free_permit_though_others_of_its_manager_wait) {
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  const result<lease> a = other.acquire("r", one_of(4));
-  ASSERT_TRUE(succeeded(a));
+  const lease a = must(other.acquire("r", one_of(4)));
   // The writer sets its flag only where the permit refuses it.
-  ASSERT_TRUE(all_up(locks) && eventually([&] { return a->nodes_held() == 3; }));
+  ASSERT_TRUE(all_up(locks) && eventually([&] { return a.nodes_held() == 3; }));
   pending alone(locks.acquire_async("r", {.wait = 20s}));
   ASSERT_TRUE(eventually([&] { return !places(nodes).empty(); })) << "a quorum has refused it";
   const result<lease> refused = locks.acquire("r", one_of(4));
@@ -213,12 +197,11 @@ TEST(whoever_does_not_wait, gets_a_free_permit_though_others_of_its_manager_wait
 TEST(those_who_would_share_a_lock, ask_no_node_while_their_manager_has_it_alone) {  // W12
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> alone = locks.acquire("r");
-  ASSERT_TRUE(succeeded(alone));
+  lease alone = must(locks.acquire("r"));
   pending reader(locks.acquire_shared_async("r", {.wait = 20s}));
   pending permit(locks.acquire_async("r", one_of(2, 20s)));
   EXPECT_TRUE(throughout(50ms, [&] { return places(nodes).empty(); }));
-  EXPECT_TRUE(succeeded(alone->release()));
+  EXPECT_TRUE(succeeded(alone.release()));
   const bool is_reader_first =
       eventually([&] { return reader.ended() || permit.ended(); }) && reader.ended();
   EXPECT_TRUE(succeeded(is_reader_first ? reader.take() : permit.take()));
@@ -282,12 +265,11 @@ TEST(a_permit, is_refused_where_it_has_no_meaning) {
   EXPECT_TRUE(is_wrong(locks.acquire("r", {.owner = "a", .permits = 2})));
   EXPECT_TRUE(is_wrong(locks.acquire("r", {.fenced = true, .permits = 2})));
   EXPECT_TRUE(is_wrong(locks.acquire({"r", "s"}, one_of(2))));
-  result<lease> held = locks.acquire("r", one_of(64));
-  ASSERT_TRUE(succeeded(held));
-  const std::string token(held->token());
+  lease held = must(locks.acquire("r", one_of(64)));
+  const std::string token(held.token());
   EXPECT_TRUE(is_wrong(locks.adopt("r", token, one_of(64))));
-  EXPECT_TRUE(failed_with(errc::invalid_argument, held->detach()));
-  EXPECT_TRUE(held->held());
+  EXPECT_TRUE(failed_with(errc::invalid_argument, held.detach()));
+  EXPECT_TRUE(held.held());
 }
 
 }  // namespace

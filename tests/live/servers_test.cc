@@ -13,20 +13,17 @@ namespace {
 // Rule D2.
 TEST(a_replica, has_no_vote_until_it_is_a_master_again) {
   masters nodes(5);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[0].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[4].port())});
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_LE(held->nodes_held(), 4U);
-  ASSERT_TRUE(succeeded(held->release()));
+  lease held = must(locks.acquire("r"));
+  EXPECT_LE(held.nodes_held(), 4U);
+  ASSERT_TRUE(succeeded(held.release()));
   for (std::size_t i = 1; i < 4; ++i) nodes.set(i, key_of("s"), "other", 60s);
-  const result<lease> refused = locks.acquire("s");
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("s"));
   EXPECT_TRUE(eventually([&] {
     const result<lease> again = locks.acquire("s");
     return !again && count(again.error(), answer::replica) == 1;
-  })) << refused.error().message();
+  })) << refused.message();
   nodes[0].command({"REPLICAOF", "NO", "ONE"});
   EXPECT_TRUE(eventually([&] {
     const result<lease> all = locks.acquire("t", {.wait = 10s});
@@ -42,18 +39,17 @@ TEST(replicas_from_the_beginning, give_no_lock) {
   options o = nodes.options();
   o.nodes.pop_back();
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-  EXPECT_EQ(count(refused.error(), answer::replica), 2U) << refused.error().message();
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  const failure refused = must_fail(errc::no_quorum, locks.acquire("r"));
+  EXPECT_EQ(count(refused, answer::replica), 2U) << refused.message();
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(shards_of_a_cluster, are_a_bad_configuration) {
-  masters nodes(1, {.arguments = {"--cluster-enabled", "yes"}, .password = {}});
+  masters nodes(1, {.arguments = {"--cluster-enabled", "yes"}});
   lock_manager locks(nodes.options());
-  const result<lease> refused = locks.acquire("r", {.wait = wait_forever});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_EQ(count(refused.error(), answer::denied), 1U) << refused.error().message();
+  const failure refused =
+      must_fail(errc::bad_configuration, locks.acquire("r", {.wait = wait_forever}));
+  EXPECT_EQ(count(refused, answer::denied), 1U) << refused.message();
 }
 
 TEST(a_sentinel, is_a_bad_configuration_and_named_as_what_it_is) {
@@ -62,19 +58,16 @@ TEST(a_sentinel, is_a_bad_configuration_and_named_as_what_it_is) {
   o.nodes.emplace_back(sentinel.uri());
   o.connect_timeout = 10s;
   lock_manager locks(std::move(o));
-  const result<lease> refused = locks.acquire("r", {.wait = 20s});
-  ASSERT_TRUE(failed_with(errc::bad_configuration, refused));
-  EXPECT_NE(refused.error().message().find("it is a Sentinel"), std::string::npos)
-      << refused.error().message();
+  const failure refused = must_fail(errc::bad_configuration, locks.acquire("r", {.wait = 20s}));
+  EXPECT_TRUE(has_text(refused.message(), "it is a Sentinel"));
 }
 
 TEST(a_server_without_evalsha, is_sent_the_text_of_each_script) {
-  masters nodes(1, {.arguments = {"--rename-command", "EVALSHA", ""}, .password = {}});
+  masters nodes(1, {.arguments = {"--rename-command", "EVALSHA", ""}});
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(succeeded(held->renew()));
-  EXPECT_TRUE(succeeded(held->release()));
+  lease held = must(locks.acquire("r"));
+  EXPECT_TRUE(succeeded(held.renew()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_EQ(nodes.keys(), 0U);
 }
 
@@ -85,10 +78,8 @@ TEST(a_server_with_too_many_clients, says_so_every_time) {
   nodes[0].command({"CONFIG", "SET", "maxclients", "1"});
   for (int i = 0; i < 30; ++i) {
     lock_manager locks(nodes.options());
-    const result<lease> refused = locks.acquire("r");
-    ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-    EXPECT_NE(refused.error().message().find("number of clients"), std::string::npos)
-        << refused.error().message();
+    const failure refused = must_fail(errc::no_quorum, locks.acquire("r"));
+    EXPECT_TRUE(has_text(refused.message(), "number of clients"));
   }
 }
 
@@ -98,9 +89,8 @@ class beside : public testing::TestWithParam<const char*> {};
 TEST_P(beside, something_that_is_no_redis_a_lock_is_granted_by_the_others) {
   fake_server fake([](std::string_view) { return GetParam(); });
   masters nodes(2);
-  options o = nodes.options();
+  options o = nodes.options({.connect_timeout = 1s});
   o.nodes.emplace_back(fake.uri());
-  o.connect_timeout = 1s;
   lock_manager locks(std::move(o));
   const auto start = clock::now();
   EXPECT_TRUE(succeeded(locks.acquire("r")));
@@ -118,9 +108,8 @@ INSTANTIATE_TEST_SUITE_P(answer, beside,
 TEST(a_server, that_speaks_before_it_is_asked_has_no_vote) {
   fake_server fake(&fake_server::nothing, "+OK\r\n+OK\r\n+OK\r\n:1\r\n:1\r\n");
   masters nodes(2);
-  options o = nodes.options();
+  options o = nodes.options({.connect_timeout = 1s});
   o.nodes.emplace_back(fake.uri());
-  o.connect_timeout = 1s;
   lock_manager locks(std::move(o));
   EXPECT_TRUE(succeeded(locks.acquire("r")));
   nodes[0].kill();
@@ -133,9 +122,8 @@ TEST(a_server, that_speaks_before_it_is_asked_has_no_vote) {
 TEST(a_host_that_drops_every_packet, delays_first_contact_only_and_no_longer_than_connect_timeout) {
   const black_hole hole;
   masters nodes(2);
-  options o = nodes.options();
+  options o = nodes.options({.connect_timeout = 500ms});
   o.nodes.emplace_back(hole.uri());
-  o.connect_timeout = 500ms;
   lock_manager locks(std::move(o));
   const auto start = clock::now();
   EXPECT_TRUE(succeeded(locks.acquire("r")));
@@ -151,28 +139,26 @@ class after_a_script_flush_on : public testing::TestWithParam<std::size_t> {};
 
 TEST_P(after_a_script_flush_on, n_of_three_nodes_every_operation_still_works) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const auto flush = [&] {
     for (std::size_t i = 0; i < GetParam(); ++i) nodes[i].command({"SCRIPT", "FLUSH"});
   };
   for (int i = 0; i < 3; ++i) {
     flush();
-    result<lease> held = locks.acquire("r", {.ttl = 20s, .wait = 10s});
-    ASSERT_TRUE(succeeded(held));
-    EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held->token()) == 3; }));
+    lease held = must(locks.acquire("r", {.ttl = 20s, .wait = 10s}));
+    EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held.token()) == 3; }));
     flush();
-    EXPECT_TRUE(succeeded(held->renew()));
-    EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+    EXPECT_TRUE(succeeded(held.renew()));
+    EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
     flush();
     nodes.del(0, key_of("r"));
-    EXPECT_TRUE(succeeded(held->renew()));
-    EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held->token()) == 3; }));
+    EXPECT_TRUE(succeeded(held.renew()));
+    EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), held.token()) == 3; }));
     flush();
     EXPECT_TRUE(succeeded(locks.inspect("r")));
     flush();
-    EXPECT_TRUE(succeeded(held->release()));
-    EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+    EXPECT_TRUE(succeeded(held.release()));
+    EXPECT_TRUE(nodes.become_empty());
   }
 }
 
@@ -180,27 +166,23 @@ INSTANTIATE_TEST_SUITE_P(count, after_a_script_flush_on, testing::Values(1U, 3U)
 
 TEST(servers_out_of_memory, grant_nothing_but_renew_and_release_what_there_is) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 20s});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r", {.ttl = 20s}));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   for (redis_server& node : nodes) node.command({"CONFIG", "SET", "maxmemory", "1"});
-  const result<lease> refused = locks.acquire("s");
-  ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-  EXPECT_GE(count(refused.error(), answer::error), 2U) << refused.error().message();
-  EXPECT_NE(refused.error().message().find("OOM"), std::string::npos) << refused.error().message();
-  const auto before = held->expires_at();
-  EXPECT_TRUE(succeeded(held->renew()));
-  EXPECT_GT(held->expires_at(), before);
-  EXPECT_TRUE(succeeded(held->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  const failure refused = must_fail(errc::no_quorum, locks.acquire("s"));
+  EXPECT_GE(count(refused, answer::error), 2U) << refused.message();
+  EXPECT_TRUE(has_text(refused.message(), "OOM"));
+  const auto before = held.expires_at();
+  EXPECT_TRUE(succeeded(held.renew()));
+  EXPECT_GT(held.expires_at(), before);
+  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_server_busy_with_a_script, has_no_vote_until_it_has_time_again) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[0].command({"CONFIG", "SET", "lua-time-limit", "1"});
   std::jthread endless([&] { nodes[0].command({"EVAL", "while true do end", "0"}); });
   EXPECT_TRUE(eventually([&] { return nodes[0].command({"PING"}).text.starts_with("BUSY"); }));
@@ -208,7 +190,7 @@ TEST(a_server_busy_with_a_script, has_no_vote_until_it_has_time_again) {
   const result<lease> refused = locks.acquire("r", {.ttl = 60s});
   EXPECT_TRUE(failed_with(errc::held_by_other, refused));
   EXPECT_EQ(count(refused.error(), answer::error), 1U) << refused.error().message();
-  EXPECT_NE(refused.error().message().find("BUSY"), std::string::npos);
+  EXPECT_TRUE(has_text(refused.error().message(), "BUSY"));
   result<lease> held = locks.acquire("s", {.ttl = 60s});
   EXPECT_TRUE(succeeded(held));
   nodes[0].command({"SCRIPT", "KILL"});
@@ -222,30 +204,23 @@ TEST(a_server_busy_with_a_script, has_no_vote_until_it_has_time_again) {
 // Rule R2: an error is no final answer to a release.
 TEST(a_release_that_a_server_rejects, is_sent_again_until_it_is_confirmed) {
   masters nodes(3);
-  options o = nodes.options();
-  o.node_timeout = 100ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+  connected_manager locks(nodes.options({.node_timeout = 100ms}));
+  lease held = must(locks.acquire("r", {.ttl = 60s}));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   nodes[0].command({"CONFIG", "SET", "min-replicas-to-write", "1"});
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(eventually([&] { return nodes.keys() == 1; }));
   EXPECT_TRUE(throughout(100ms, [&] { return nodes.keys() == 1; }));
   nodes[0].command({"CONFIG", "SET", "min-replicas-to-write", "0"});
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_server_that_lacks_replicas_to_write, is_told_as_an_error_in_its_own_words) {
   masters nodes(1);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[0].command({"CONFIG", "SET", "min-replicas-to-write", "1"});
-  const result<lease> refused = locks.acquire("r");
-  ASSERT_TRUE(failed_with(errc::no_quorum, refused));
-  EXPECT_NE(refused.error().message().find("NOREPLICAS"), std::string::npos)
-      << refused.error().message();
+  const failure refused = must_fail(errc::no_quorum, locks.acquire("r"));
+  EXPECT_TRUE(has_text(refused.message(), "NOREPLICAS"));
 }
 
 }  // namespace

@@ -68,11 +68,10 @@ TEST_F(a_new_client, without_the_right_to_evalsha_sends_the_text_with_each_call)
 TEST_F(a_new_client, that_loses_the_right_to_evalsha_keeps_its_lock) {
   log_in_with({"~*", "&*", "+@all"});
   lock_manager locks(o);
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   nodes[0].command({"ACL", "SETUSER", o.nodes[0].username, "-evalsha"});
-  EXPECT_TRUE(succeeded(held->renew()));
-  EXPECT_TRUE(succeeded(held->release()));
+  EXPECT_TRUE(succeeded(held.renew()));
+  EXPECT_TRUE(succeeded(held.release()));
 }
 
 TEST_F(a_new_client, sends_nothing_large_before_it_is_authenticated) {
@@ -87,8 +86,7 @@ TEST_F(a_new_client, sends_nothing_large_before_it_is_authenticated) {
 // B3: a release that met NOSCRIPT would run behind the next acquire.
 TEST_F(a_new_client, far_from_an_empty_node_sends_only_the_texts_that_it_uses_and_in_order) {
   path.delay(direction::replies, 60ms);
-  lock_manager locks(o);
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(o);
   nodes[0].command({"CONFIG", "RESETSTAT"});
   for (int i = 0; i < 3; ++i) EXPECT_TRUE(succeeded(locks.acquire("r")));
   EXPECT_TRUE(succeeded(locks.close().get()));
@@ -108,7 +106,7 @@ TEST(a_node_that_has_lost_its_scripts, gets_each_text_once) {
   nodes[0].command({"SCRIPT", "FLUSH"});
   nodes[0].command({"CONFIG", "RESETSTAT"});
   readers.clear();
-  ASSERT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  ASSERT_TRUE(nodes.become_empty());
   EXPECT_EQ(nodes[0].calls("eval"), 1U);
   lock_once(locks);
   lock_once(locks);

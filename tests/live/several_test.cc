@@ -19,37 +19,32 @@ names resources_of(const lease& l) { return {l.resources().begin(), l.resources(
 
 TEST(a_set, has_each_resource_once_and_in_order) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  result<lease> held = locks.acquire({"c", "a", "b", "a"});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_EQ(resources_of(*held), (names{"a", "b", "c"}));
-  EXPECT_EQ(held->resource(), "a");
-  EXPECT_TRUE(eventually([&] { return held->nodes_held() == 3; }));
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire({"c", "a", "b", "a"}));
+  EXPECT_EQ(resources_of(held), (names{"a", "b", "c"}));
+  EXPECT_EQ(held.resource(), "a");
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
   EXPECT_EQ(nodes.keys(), 9U);
-  EXPECT_EQ(nodes.get(0, key_of("a")), held->token());
-  EXPECT_TRUE(succeeded(held->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_EQ(nodes.get(0, key_of("a")), held.token());
+  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(a_set, of_one_resource_is_a_lease_like_any_other) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire({"a", "a"});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_EQ(resources_of(*held), names{"a"});
-  EXPECT_TRUE(succeeded(held->detach()));
+  lease held = must(locks.acquire({"a", "a"}));
+  EXPECT_EQ(resources_of(held), names{"a"});
+  EXPECT_TRUE(succeeded(held.detach()));
 }
 
 TEST(a_set, is_refused_as_a_whole_and_says_what_was_in_the_way) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> others = locks.acquire("b");
-  ASSERT_TRUE(succeeded(others));
-  const result<lease> none = locks.acquire(names{"a", "b", "c"});
-  ASSERT_TRUE(failed_with(errc::held_by_other, none));
-  EXPECT_EQ(none.error().resource(), "b");
-  EXPECT_EQ(none.error().message().rfind("b: held by ", 0), 0U) << none.error().message();
+  const lease others = must(locks.acquire("b"));
+  const failure none = must_fail(errc::held_by_other, locks.acquire(names{"a", "b", "c"}));
+  EXPECT_EQ(none.resource(), "b");
+  EXPECT_EQ(none.message().rfind("b: held by ", 0), 0U) << none.message();
   EXPECT_TRUE(succeeded(locks.acquire("a", {.wait = 10s}))) << "it was let go";
   EXPECT_TRUE(succeeded(locks.acquire("c", {.wait = 10s})));
 }
@@ -57,8 +52,7 @@ TEST(a_set, is_refused_as_a_whole_and_says_what_was_in_the_way) {
 TEST(a_set, that_failed_leaves_nothing_to_do) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> others = locks.acquire("b");
-  ASSERT_TRUE(succeeded(others));
+  const lease others = must(locks.acquire("b"));
   for (int i = 0; i < 4; ++i)
     EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire({"a", "b"})));
   const std::clock_t before = std::clock();  // of the processor, and not of the day
@@ -81,44 +75,40 @@ TEST(a_set, of_nothing_or_too_much_or_with_a_bad_name_is_refused_at_once) {
 TEST(a_set, waits_for_what_it_lacks_and_keeps_what_comes_before) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> others = locks.acquire("b");
-  ASSERT_TRUE(succeeded(others));
+  lease others = must(locks.acquire("b"));
   pending<lease> waits(locks.acquire_async({"a", "b", "c"}, {.wait = 30s}));
   const auto is_free = [&](const char* r) { return nodes.count(key_of(r)) == 0; };
   EXPECT_TRUE(eventually([&] { return !is_free("a") && is_free("c"); }));
   EXPECT_FALSE(waits.ended());
-  ASSERT_TRUE(succeeded(others->release()));
-  const result<lease> held = waits.take();
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(held->held());
+  ASSERT_TRUE(succeeded(others.release()));
+  const lease held = must(waits.take());
+  EXPECT_TRUE(held.held());
 }
 
 TEST(a_set, that_is_cancelled_lets_go_of_what_it_has) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> others = locks.acquire("b");
-  ASSERT_TRUE(succeeded(others));
+  const lease others = must(locks.acquire("b"));
   std::stop_source stop;
   pending<lease> waits(
       locks.acquire_async({"a", "b"}, {.wait = wait_forever, .stop = stop.get_token()}));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("a")) == 3; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("a"), 3));
   stop.request_stop();
   EXPECT_TRUE(failed_with(errc::cancelled, waits.take()));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("a")) == 0; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("a"), 0));
 }
 
 TEST(a_set, ends_with_the_first_that_is_lost) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire({"a", "b", "c"}, {.renewal = renewal::every(20ms)});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  const lease held = must(locks.acquire({"a", "b", "c"}, {.renewal = renewal::every(20ms)}));
+  signal_log signal(held);
   for (std::size_t n : {0, 1}) nodes.set(n, key_of("b"), "another", 1h);
   ASSERT_TRUE(eventually([&] { return signal.count() == 1; }));
-  EXPECT_FALSE(held->held());
-  ASSERT_TRUE(held->why().has_value());
-  EXPECT_EQ(held->why()->code(), errc::lost);
-  EXPECT_EQ(held->why()->resource(), "b");
+  EXPECT_FALSE(held.held());
+  ASSERT_TRUE(held.why().has_value());
+  EXPECT_EQ(held.why()->code(), errc::lost);
+  EXPECT_EQ(held.why()->resource(), "b");
   const auto is_free = [&](const char* r) { return nodes.count(key_of(r)) == 0; };
   EXPECT_TRUE(eventually([&] { return is_free("a") && is_free("c"); }));
   EXPECT_EQ(signal.count(), 1);
@@ -127,36 +117,33 @@ TEST(a_set, ends_with_the_first_that_is_lost) {
 TEST(a_set, says_which_was_not_renewed_though_others_were) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held =
-      locks.acquire({"a", "b"}, {.ttl = 1s, .renewal = renewal::every(20ms), .stop_margin = 100ms});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  const lease held = must(locks.acquire(
+      {"a", "b"}, {.ttl = 1s, .renewal = renewal::every(20ms), .stop_margin = 100ms}));
+  signal_log signal(held);
   for (redis_server& node : nodes) node.command({"ACL", "SETUSER", "default", "resetkeys", "~*:b"});
   ASSERT_TRUE(eventually([&] { return signal.count() == 1; }));
-  ASSERT_TRUE(held->why().has_value());
-  EXPECT_EQ(held->why()->resource(), "a") << held->why()->message();
+  ASSERT_TRUE(held.why().has_value());
+  EXPECT_EQ(held.why()->resource(), "a") << held.why()->message();
 }
 
 TEST(a_set, is_renewed_by_hand_as_a_whole) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire({"a", "b"}, {.ttl = 30s, .renewal = renewal::manual()});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire({"a", "b"}, {.ttl = 30s, .renewal = renewal::manual()}));
   for (int i = 0; i < 20; ++i) {
-    const auto before = held->expires_at();
+    const auto before = held.expires_at();
     std::this_thread::sleep_for(1ms);
-    ASSERT_TRUE(succeeded(held->renew()));
-    EXPECT_GT(held->expires_at(), before);
+    ASSERT_TRUE(succeeded(held.renew()));
+    EXPECT_GT(held.expires_at(), before);
   }
   // Not deleted: a refill that is still on its way would restore the key (N2).
   for (std::size_t n : {0, 1}) nodes.set(n, key_of("b"), "another", 1h);
-  EXPECT_TRUE(failed_with(errc::lost, held->renew()));
+  EXPECT_TRUE(failed_with(errc::lost, held.renew()));
 }
 
 TEST(a_set, has_one_number_above_those_that_each_resource_had_before) {  // S3
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const auto ahead = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::system_clock::now().time_since_epoch() + std::chrono::hours(24 * 30));
   for (std::size_t n : {0, 1}) {
@@ -227,18 +214,14 @@ TEST(a_set, keeps_its_places_while_it_waits) {
   masters nodes(1);
   options o = nodes.options();
   lock_manager others(o);
-  result<lease> a = others.acquire("a");
-  ASSERT_TRUE(succeeded(a));
+  lease a = must(others.acquire("a"));
   o.max_locks = 3;
   lock_manager locks(o);
   pending<lease> waits(locks.acquire_async({"a", "b", "c"}, {.wait = 60s}));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("b")) == 0; }));
+  ASSERT_TRUE(nodes.reach_count(key_of("b"), 0));
   EXPECT_TRUE(failed_with(errc::limit_reached, locks.acquire("x")));
-  ASSERT_TRUE(succeeded(a->release()));
-  {
-    const result<lease> held = waits.take();
-    ASSERT_TRUE(succeeded(held));
-  }
+  ASSERT_TRUE(succeeded(a.release()));
+  { const lease held = must(waits.take()); }
   EXPECT_TRUE(failed_with(errc::held_by_other, [&] {
     const result<lease> b = others.acquire("b", {.wait = 10s});
     return locks.acquire({"a", "b", "c"});
@@ -258,25 +241,23 @@ TEST(a_set, leaves_nothing_where_there_are_too_many_leases) {
 TEST(a_set, cannot_be_detached) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire({"a", "b"});
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(failed_with(errc::invalid_argument, held->detach()));
-  EXPECT_TRUE(held->held());
+  lease held = must(locks.acquire({"a", "b"}));
+  EXPECT_TRUE(failed_with(errc::invalid_argument, held.detach()));
+  EXPECT_TRUE(held.held());
 }
 
 TEST(a_close, ends_sets_that_are_held_and_sets_that_wait) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire({"a", "b"});
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
+  const lease held = must(locks.acquire({"a", "b"}));
+  signal_log signal(held);
   pending<lease> waits(locks.acquire_async({"0", "b"}, {.wait = wait_forever}));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("0")) == 3; }));
+  ASSERT_TRUE(nodes.reach_count(key_of("0"), 3));
   EXPECT_TRUE(succeeded(locks.close().get()));
-  EXPECT_TRUE(held->stop_token().stop_requested());
+  EXPECT_TRUE(held.stop_token().stop_requested());
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; })) << "its callback may come later";
   EXPECT_TRUE(failed_with(errc::shut_down, waits.take()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 }  // namespace

@@ -11,50 +11,40 @@
 namespace redlock::live {
 namespace {
 
-TEST(a_shared_lock, is_held_by_several_readers_at_once) {
-  masters nodes(3);
+using a_shared_lock = with_masters<3>;
+
+TEST_F(a_shared_lock, is_held_by_several_readers_at_once) {
   lock_manager one(nodes.options()), two(nodes.options());
-  result<lease> a = one.acquire_shared("r");
-  result<lease> b = one.acquire_shared("r");
-  result<lease> c = two.acquire_shared("r");
-  ASSERT_TRUE(succeeded(a));
-  ASSERT_TRUE(succeeded(b));
-  ASSERT_TRUE(succeeded(c));
-  EXPECT_NE(a->token(), b->token());
-  EXPECT_TRUE(succeeded(a->release()));
-  EXPECT_TRUE(b->held() && c->held());
-  EXPECT_TRUE(succeeded(b->renew())) << "its place is its own (E4)";
-  EXPECT_TRUE(succeeded(b->release()));
-  EXPECT_TRUE(succeeded(c->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  lease a = must(one.acquire_shared("r"));
+  lease b = must(one.acquire_shared("r"));
+  lease c = must(two.acquire_shared("r"));
+  EXPECT_NE(a.token(), b.token());
+  EXPECT_TRUE(succeeded(a.release()));
+  EXPECT_TRUE(b.held() && c.held());
+  EXPECT_TRUE(succeeded(b.renew())) << "its place is its own (E4)";
+  EXPECT_TRUE(succeeded(b.release()));
+  EXPECT_TRUE(succeeded(c.release()));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(a_shared_lock, excludes_writers_and_is_excluded_by_them) {  // E3
-  masters nodes(3);
+TEST_F(a_shared_lock, excludes_writers_and_is_excluded_by_them) {  // E3
   lock_manager one(nodes.options()), two(nodes.options());
-  result<lease> reader = one.acquire_shared("r");
-  ASSERT_TRUE(succeeded(reader));
-  const result<lease> refused = two.acquire("r");
-  ASSERT_TRUE(failed_with(errc::held_by_other, refused));
-  EXPECT_NE(refused.error().message().find("held by "), std::string::npos)
-      << refused.error().message();
+  lease reader = must(one.acquire_shared("r"));
+  const failure refused = must_fail(errc::held_by_other, two.acquire("r"));
+  EXPECT_TRUE(has_text(refused.message(), "held by "));
   EXPECT_TRUE(failed_with(errc::held_by_other, two.acquire("r", {.owner = "somebody"})));
-  ASSERT_TRUE(succeeded(reader->release()));
+  ASSERT_TRUE(succeeded(reader.release()));
 
-  const result<lease> writer = two.acquire("r", {.wait = 10s});
-  ASSERT_TRUE(succeeded(writer));
+  const lease writer = must(two.acquire("r", {.wait = 10s}));
   EXPECT_TRUE(failed_with(errc::held_by_other, one.acquire_shared("r")));
 }
 
 TEST(a_reader_that_never_comes_back, keeps_writers_out_for_its_ttl_at_most) {  // E2
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  const result<lease> gone =
-      other.acquire_shared("r", {.ttl = 300ms, .renewal = renewal::manual()});
-  result<lease> reader = locks.acquire_shared("r", {.ttl = 30s});
-  ASSERT_TRUE(succeeded(gone));
-  ASSERT_TRUE(succeeded(reader));
-  ASSERT_TRUE(succeeded(reader->release()));
+  const lease gone = must(other.acquire_shared("r", {.ttl = 300ms, .renewal = renewal::manual()}));
+  lease reader = must(locks.acquire_shared("r", {.ttl = 30s}));
+  ASSERT_TRUE(succeeded(reader.release()));
   EXPECT_TRUE(succeeded(locks.acquire("r", {.ttl = 1s, .wait = 10s})));
 }
 
@@ -115,8 +105,7 @@ TEST(a_reader_that_waits, is_served_though_writers_keep_coming) {
 TEST(a_writer_that_gives_up, lets_readers_in_again_at_once) {  // E3
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  const result<lease> reader = locks.acquire_shared("r");
-  ASSERT_TRUE(succeeded(reader));
+  const lease reader = must(locks.acquire_shared("r"));
   ASSERT_TRUE(all_up(other));
   std::stop_source stop;
   pending writer(other.acquire_async("r", {.wait = 20s, .stop = stop.get_token()}));
@@ -151,57 +140,46 @@ TEST(of_two_readers_that_want_to_write, one_is_told_that_they_would_deadlock) { 
 TEST(a_reader_that_wants_to_write, gets_the_lock_alone_when_no_others_read) {
   masters nodes(3);
   lock_manager one(nodes.options()), two(nodes.options());
-  const result<lease> a = one.acquire_shared("r", {.owner = "a"});
-  result<lease> b = two.acquire_shared("r");
-  ASSERT_TRUE(succeeded(a));
-  ASSERT_TRUE(succeeded(b));
+  const lease a = must(one.acquire_shared("r", {.owner = "a"}));
+  lease b = must(two.acquire_shared("r"));
   pending upgrade(one.acquire_async("r", {.wait = 20s, .owner = "a"}));
   EXPECT_TRUE(throughout(50ms, [&] { return !upgrade.ended(); }));
-  ASSERT_TRUE(succeeded(b->release()));
-  const result<lease> alone = upgrade.take();
-  ASSERT_TRUE(succeeded(alone));
-  EXPECT_TRUE(a->held() && alone->held());
+  ASSERT_TRUE(succeeded(b.release()));
+  const lease alone = must(upgrade.take());
+  EXPECT_TRUE(a.held() && alone.held());
   EXPECT_TRUE(failed_with(errc::held_by_other, two.acquire_shared("r")));
 }
 
 TEST(readers_of_a_fenced_lock, have_one_number_and_writers_a_greater_one_each) {  // E4
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  result<lease> first = locks.acquire("r", {.fenced = true});
-  ASSERT_TRUE(succeeded(first));
-  const std::uint64_t written = first->fence();
-  ASSERT_TRUE(succeeded(first->release()));
-  result<lease> a = locks.acquire_shared("r", {.wait = 10s, .fenced = true});
-  ASSERT_TRUE(succeeded(a));
-  EXPECT_TRUE(eventually([&] { return a->nodes_held() == 3; }));
-  result<lease> b = other.acquire_shared("r", {.wait = 10s, .fenced = true});
-  ASSERT_TRUE(succeeded(b));
-  EXPECT_GT(a->fence(), written);
-  EXPECT_EQ(a->fence(), b->fence());
-  const std::uint64_t read = a->fence();
-  ASSERT_TRUE(succeeded(a->release()));
-  ASSERT_TRUE(succeeded(b->release()));
-  const result<lease> next = locks.acquire("r", {.wait = 10s, .fenced = true});
-  ASSERT_TRUE(succeeded(next));
-  EXPECT_GT(next->fence(), read);
+  lease first = must(locks.acquire("r", {.fenced = true}));
+  const std::uint64_t written = first.fence();
+  ASSERT_TRUE(succeeded(first.release()));
+  lease a = must(locks.acquire_shared("r", {.wait = 10s, .fenced = true}));
+  EXPECT_TRUE(eventually([&] { return a.nodes_held() == 3; }));
+  lease b = must(other.acquire_shared("r", {.wait = 10s, .fenced = true}));
+  EXPECT_GT(a.fence(), written);
+  EXPECT_EQ(a.fence(), b.fence());
+  const std::uint64_t read = a.fence();
+  ASSERT_TRUE(succeeded(a.release()));
+  ASSERT_TRUE(succeeded(b.release()));
+  const lease next = must(locks.acquire("r", {.wait = 10s, .fenced = true}));
+  EXPECT_GT(next.fence(), read);
 }
 
-TEST(a_shared_lock, names_all_its_holders_and_can_be_taken_back_by_their_tokens) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  const result<lease> a = locks.acquire_shared("r", {.ttl = 40s});
-  const result<lease> b = locks.acquire_shared("r", {.ttl = 20s, .owner = "somebody"});
-  ASSERT_TRUE(succeeded(a));
-  ASSERT_TRUE(succeeded(b));
-  EXPECT_TRUE(eventually([&] { return a->nodes_held() + b->nodes_held() == 6; }));
+TEST_F(a_shared_lock, names_all_its_holders_and_can_be_taken_back_by_their_tokens) {
+  connected_manager locks(nodes.options());
+  const lease a = must(locks.acquire_shared("r", {.ttl = 40s}));
+  const lease b = must(locks.acquire_shared("r", {.ttl = 20s, .owner = "somebody"}));
+  EXPECT_TRUE(eventually([&] { return a.nodes_held() + b.nodes_held() == 6; }));
   result<lock_status> seen = locks.inspect("r");
   ASSERT_TRUE(succeeded(seen));
   EXPECT_TRUE(seen->held() && seen->known);
   EXPECT_EQ(seen->votes, 3U);
-  EXPECT_EQ(seen->token, a->token());
+  EXPECT_EQ(seen->token, a.token());
   ASSERT_EQ(seen->holders.size(), 2U);
-  EXPECT_EQ(seen->holders[1].token, b->token());
+  EXPECT_EQ(seen->holders[1].token, b.token());
   EXPECT_EQ(seen->holders[1].owner, "somebody");
   EXPECT_TRUE(seen->holders[1].shared);
   EXPECT_LE(seen->holders[1].ttl, 20s);
@@ -225,10 +203,9 @@ TEST(a_lock_that_many_share, names_them_all_and_does_the_nodes_no_harm) {
     ASSERT_TRUE(succeeded(next));
     held.push_back(*std::move(next));
   }
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_TRUE(seen->known);
-  EXPECT_EQ(seen->holders.size(), held.size());
+  const lock_status seen = must(locks.inspect("r"));
+  EXPECT_TRUE(seen.known);
+  EXPECT_EQ(seen.holders.size(), held.size());
   EXPECT_TRUE(succeeded(locks.acquire("another")));
 }
 
@@ -236,15 +213,13 @@ TEST(a_lock_that_many_share, names_them_all_and_does_the_nodes_no_harm) {
 TEST(a_token_that_is_taken_back, takes_no_other_reader_along) {  // E4, R4
   masters nodes(1);
   lock_manager locks(nodes.options());
-  const result<lease> other = locks.acquire_shared("r", {.ttl = 20s});
-  ASSERT_TRUE(succeeded(other));
+  const lease other = must(locks.acquire_shared("r", {.ttl = 20s}));
   const std::string base(32, 'a');
   nodes[0].command({"HSET", key_of("r"), base, "9999999999999 r " + base + ".1@gone"});
   EXPECT_TRUE(succeeded(locks.release("r", base + ".2@gone")));
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  ASSERT_EQ(seen->holders.size(), 1U);
-  EXPECT_EQ(seen->token, other->token());
+  const lock_status seen = must(locks.inspect("r"));
+  ASSERT_EQ(seen.holders.size(), 1U);
+  EXPECT_EQ(seen.token, other.token());
 }
 
 TEST(a_shared_mutex, fits_the_locks_of_the_standard_library) {
@@ -274,26 +249,20 @@ TEST(a_shared_mutex, fits_the_locks_of_the_standard_library) {
 TEST(readers_without_a_number, do_not_give_others_that_of_a_writer) {  // E4
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> writer = locks.acquire("r", {.fenced = true});
-  ASSERT_TRUE(succeeded(writer));
-  const std::uint64_t written = writer->fence();
-  ASSERT_TRUE(succeeded(writer->release()));
-  const result<lease> plain = locks.acquire_shared("r", {.wait = 10s});
-  const result<lease> fenced = locks.acquire_shared("r", {.wait = 10s, .fenced = true});
-  ASSERT_TRUE(succeeded(plain));
-  ASSERT_TRUE(succeeded(fenced));
-  EXPECT_GT(fenced->fence(), written);
+  lease writer = must(locks.acquire("r", {.fenced = true}));
+  const std::uint64_t written = writer.fence();
+  ASSERT_TRUE(succeeded(writer.release()));
+  const lease plain = must(locks.acquire_shared("r", {.wait = 10s}));
+  const lease fenced = must(locks.acquire_shared("r", {.wait = 10s, .fenced = true}));
+  EXPECT_GT(fenced.fence(), written);
 }
 
-TEST(a_shared_lock, leaves_nothing_behind_after_writers_who_waited_in_vain) {  // E4
-  masters nodes(3);
+TEST_F(a_shared_lock, leaves_nothing_behind_after_writers_who_waited_in_vain) {  // E4
   lock_manager locks(nodes.options());
-  result<lease> reader = locks.acquire_shared("r", {.ttl = 60s, .fenced = true});
-  ASSERT_TRUE(succeeded(reader));
+  lease reader = must(locks.acquire_shared("r", {.ttl = 60s, .fenced = true}));
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.wait = 100ms})));
-  ASSERT_TRUE(succeeded(reader->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 0; }))
-      << "other programs would take it for a lock";
+  ASSERT_TRUE(succeeded(reader.release()));
+  EXPECT_TRUE(nodes.reach_count(key_of("r"), 0)) << "other programs would take it for a lock";
 }
 
 TEST(two_readers_that_want_to_write, are_told_so_without_a_queue_too) {  // E3
@@ -301,10 +270,8 @@ TEST(two_readers_that_want_to_write, are_told_so_without_a_queue_too) {  // E3
   options o = nodes.options();
   o.fairness = false;
   lock_manager one(o), two(o);
-  const result<lease> a = one.acquire_shared("r", {.owner = "a"});
-  const result<lease> b = two.acquire_shared("r", {.owner = "b"});
-  ASSERT_TRUE(succeeded(a));
-  ASSERT_TRUE(succeeded(b));
+  const lease a = must(one.acquire_shared("r", {.owner = "a"}));
+  const lease b = must(two.acquire_shared("r", {.owner = "b"}));
   lock_options slow{
       .wait = 100s, .policy = retry_policy::fixed, .retry_delay = 100s, .retry_max = 100s};
   slow.owner = "a";
@@ -325,10 +292,9 @@ TEST(a_shared_mutex, keeps_readers_and_writers_apart_whoever_owns_it) {
 TEST(a_shared_lease, cannot_be_detached) {
   masters nodes(1);
   lock_manager locks(nodes.options());
-  result<lease> reader = locks.acquire_shared("r");
-  ASSERT_TRUE(succeeded(reader));
-  EXPECT_TRUE(failed_with(errc::invalid_argument, reader->detach()));
-  EXPECT_TRUE(reader->held());
+  lease reader = must(locks.acquire_shared("r"));
+  EXPECT_TRUE(failed_with(errc::invalid_argument, reader.detach()));
+  EXPECT_TRUE(reader.held());
 }
 
 }  // namespace

@@ -94,8 +94,7 @@ TEST(a_split_vote, that_lasts_takes_five_attempts_or_max_attempts) {
   to[0].delay(direction::replies, 20ms);
   nodes.set(0, key_of("r"), "one", 60s);
   nodes.set(1, key_of("r"), "another", 60s);
-  lock_manager locks(to.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(to.options());
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.max_attempts = 1})));
   EXPECT_EQ(locks.metrics().attempts, 1U);
   EXPECT_FALSE(mutex(locks, "r").try_lock());
@@ -109,13 +108,11 @@ TEST(a_holder_on_a_quorum, refuses_in_one_attempt_although_a_node_is_free) {
   paths to(nodes);
   to[2].refuse();
   lock_manager holder(to.options());
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   std::uint64_t attempts = 0;
   for (const lock_options& o : {lock_options{}, lock_options{.permits = 1}}) {
     const std::string name = std::to_string(++attempts);
-    const result<lease> held = holder.acquire(name, o);
-    ASSERT_TRUE(succeeded(held));
+    const lease held = must(holder.acquire(name, o));
     EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire(name, o)));
     EXPECT_EQ(locks.metrics().attempts, attempts);
   }

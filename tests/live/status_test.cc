@@ -10,8 +10,7 @@ namespace {
 
 TEST(the_nodes, are_reported_in_their_order_with_state_and_latency) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   for (const node_status& n : locks.nodes()) EXPECT_GT(n.latency, 0ns);  // before any command
   { const result<lease> held = locks.acquire("r"); }
   for (std::size_t i = 0; i < 3; ++i) {
@@ -26,8 +25,7 @@ TEST(the_nodes, are_reported_in_their_order_with_state_and_latency) {
 
 TEST(a_node, is_reported_down_when_it_is_and_up_when_it_is_back) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[1].kill();
   EXPECT_TRUE(eventually([&] { return locks.nodes()[1].state != node_state::up; }));
   EXPECT_TRUE(eventually([&] { return !locks.nodes()[1].last_error.empty(); }));
@@ -40,9 +38,8 @@ TEST(a_node, is_reported_down_when_it_is_and_up_when_it_is_back) {
 TEST(a_node, is_reported_connecting_while_it_is_and_down_when_that_failed) {
   const black_hole hole;
   masters nodes(2);
-  options o = nodes.options();
+  options o = nodes.options({.connect_timeout = 200ms});
   o.nodes.emplace_back(hole.uri());
-  o.connect_timeout = 200ms;
   lock_manager locks(std::move(o));
   EXPECT_TRUE(eventually([&] { return locks.nodes()[2].state == node_state::connecting; }));
   EXPECT_TRUE(eventually([&] { return locks.nodes()[2].state == node_state::down; }));
@@ -52,10 +49,7 @@ TEST(a_node, is_reported_connecting_while_it_is_and_down_when_that_failed) {
 
 TEST(a_hung_node, shows_what_it_has_not_answered) {
   masters nodes(3);
-  options o = nodes.options();
-  o.hung_timeout = 60s;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options({.hung_timeout = 60s}));
   nodes[0].stop();
   const result<lease> held = locks.acquire("r");
   EXPECT_TRUE(eventually([&] { return locks.nodes()[0].pending > 0; }));
@@ -65,8 +59,7 @@ TEST(a_hung_node, shows_what_it_has_not_answered) {
 
 TEST(the_state_of_the_nodes, is_told_at_once_even_if_none_answers) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   for (int i = 0; i < 100; ++i) EXPECT_EQ(locks.nodes().size(), 3U);
@@ -77,26 +70,23 @@ TEST(an_inspection, tells_who_holds_a_resource_where_and_for_how_long) {
   masters nodes(5);
   options named = nodes.options();
   named.client_name = "holder-1";
-  lock_manager holder(std::move(named));
-  lock_manager other(nodes.options());
-  ASSERT_TRUE(all_up(holder) && all_up(other));
-  const result<lease> held = holder.acquire("r", {.ttl = 10s});
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 5; }));
-  const result<lock_status> seen = other.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_TRUE(seen->held());
-  EXPECT_TRUE(seen->known);
-  EXPECT_EQ(seen->token, held->token());
-  EXPECT_EQ(seen->holder(), "holder-1");
-  EXPECT_GE(seen->votes, 3U);
-  EXPECT_EQ(seen->quorum, 3U);
-  ASSERT_EQ(seen->nodes.size(), 5U);
+  connected_manager holder(std::move(named));
+  connected_manager other(nodes.options());
+  const lease held = must(holder.acquire("r", {.ttl = 10s}));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 5));
+  const lock_status seen = must(other.inspect("r"));
+  EXPECT_TRUE(seen.held());
+  EXPECT_TRUE(seen.known);
+  EXPECT_EQ(seen.token, held.token());
+  EXPECT_EQ(seen.holder(), "holder-1");
+  EXPECT_GE(seen.votes, 3U);
+  EXPECT_EQ(seen.quorum, 3U);
+  ASSERT_EQ(seen.nodes.size(), 5U);
   for (std::size_t i = 0; i < 5; ++i) {
-    const node_lock_status& n = seen->nodes[i];
+    const node_lock_status& n = seen.nodes[i];
     EXPECT_EQ(n.node, nodes[i].name());
     EXPECT_EQ(n.answer, answer::yes);
-    EXPECT_EQ(n.token, held->token());
+    EXPECT_EQ(n.token, held.token());
     EXPECT_GT(n.ttl, 0ms);
     EXPECT_LE(n.ttl, 10s);
   }
@@ -104,40 +94,35 @@ TEST(an_inspection, tells_who_holds_a_resource_where_and_for_how_long) {
 
 TEST(an_inspection, of_a_free_resource_says_that_it_is_free) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_FALSE(seen->held());
-  EXPECT_TRUE(seen->known);
-  EXPECT_EQ(seen->holder(), "");
-  for (const node_lock_status& n : seen->nodes) EXPECT_EQ(n.answer, answer::absent);
+  connected_manager locks(nodes.options());
+  const lock_status seen = must(locks.inspect("r"));
+  EXPECT_FALSE(seen.held());
+  EXPECT_TRUE(seen.known);
+  EXPECT_EQ(seen.holder(), "");
+  for (const node_lock_status& n : seen.nodes) EXPECT_EQ(n.answer, answer::absent);
   EXPECT_EQ(nodes.keys(), 0U);
 }
 
 TEST(an_inspection, tells_foreign_keys_from_locks) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   nodes[0].command({"RPUSH", key_of("r"), "x"});
   nodes[1].command({"SET", key_of("r"), "without expiry"});
   nodes.set(2, key_of("r"), "a token", 60s);
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_FALSE(seen->held());
-  EXPECT_EQ(seen->nodes[0].answer, answer::foreign);
-  EXPECT_EQ(seen->nodes[1].answer, answer::foreign);
-  EXPECT_EQ(seen->nodes[2].answer, answer::yes);
-  EXPECT_EQ(seen->nodes[2].token, "a token");
-  EXPECT_EQ(seen->votes, 1U);
-  EXPECT_EQ(seen->taken, true);
-  EXPECT_TRUE(seen->nodes[0].foreign && seen->nodes[1].foreign && !seen->nodes[2].foreign);
+  const lock_status seen = must(locks.inspect("r"));
+  EXPECT_FALSE(seen.held());
+  EXPECT_EQ(seen.nodes[0].answer, answer::foreign);
+  EXPECT_EQ(seen.nodes[1].answer, answer::foreign);
+  EXPECT_EQ(seen.nodes[2].answer, answer::yes);
+  EXPECT_EQ(seen.nodes[2].token, "a token");
+  EXPECT_EQ(seen.votes, 1U);
+  EXPECT_EQ(seen.taken, true);
+  EXPECT_TRUE(seen.nodes[0].foreign && seen.nodes[1].foreign && !seen.nodes[2].foreign);
 }
 
 TEST(an_inspection, says_taken_exactly_if_an_acquire_is_refused) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const std::vector<std::vector<std::string>> plants{{"SET", "x"},
                                                      {"SET", ""},
                                                      {"SET", "~x"},
@@ -168,8 +153,7 @@ TEST(an_inspection, says_taken_exactly_if_an_acquire_is_refused) {
 
 TEST(an_inspection, agrees_with_the_lease_and_its_release_after_another_program_wrote_to_the_key) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const auto everywhere = [&](const std::vector<std::string>& command) {
     for (std::size_t n = 0; n < 3; ++n) nodes[n].command(command);
   };
@@ -202,37 +186,28 @@ TEST(an_inspection, agrees_with_the_lease_and_its_release_after_another_program_
 
 TEST(an_inspection, with_a_minority_dead_still_knows) {
   masters nodes(5);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 5; }));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 5));
   nodes[0].kill();
   nodes[1].kill();
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_TRUE(seen->held());
-  EXPECT_TRUE(seen->known);
+  const lock_status seen = must(locks.inspect("r"));
+  EXPECT_TRUE(seen.held());
+  EXPECT_TRUE(seen.known);
 }
 
 TEST(an_inspection, with_a_majority_dead_admits_that_it_does_not_know) {
   masters nodes(5);
-  options o = nodes.options();
-  o.node_timeout = 300ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options({.node_timeout = 300ms}));
   for (std::size_t i = 0; i < 3; ++i) nodes[i].kill();
-  const result<lock_status> seen = locks.inspect("r");
-  ASSERT_TRUE(succeeded(seen));
-  EXPECT_FALSE(seen->held());
-  EXPECT_FALSE(seen->known);
+  const lock_status seen = must(locks.inspect("r"));
+  EXPECT_FALSE(seen.held());
+  EXPECT_FALSE(seen.known);
 }
 
 TEST(an_inspection, takes_no_longer_than_one_node_timeout) {
   masters nodes(3);
-  options o = nodes.options();
-  o.node_timeout = 200ms;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options({.node_timeout = 200ms}));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   const result<lock_status> seen = locks.inspect("r");
@@ -244,13 +219,12 @@ TEST(an_inspection, takes_no_longer_than_one_node_timeout) {
 TEST(queries, of_a_lease_never_wait_for_a_node) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r", {.ttl = 30s});
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r", {.ttl = 30s}));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   for (int i = 0; i < 100'000; ++i) {
-    ASSERT_TRUE(held->held());
-    ASSERT_GT(held->remaining(), 0s);
+    ASSERT_TRUE(held.held());
+    ASSERT_GT(held.remaining(), 0s);
   }
   EXPECT_LT(clock::now() - start, 3s);
   for (redis_server& node : nodes) node.cont();

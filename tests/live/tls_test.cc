@@ -22,7 +22,7 @@ namespace {
 constexpr const char* here = "IP:127.0.0.1,DNS:localhost";
 
 server_options with(const authority& a, const std::string& certificate) {
-  return {.arguments = {}, .password = {}, .certificate = certificate, .authority = a.file()};
+  return {.certificate = certificate, .authority = a.file()};
 }
 
 // Which wants to see a certificate of each client.
@@ -57,11 +57,10 @@ TEST(nodes_with_tls, give_locks_and_call_those_who_wait) {
   lock_manager one(to(uris, {.ca_file = a.file()}));
   lock_manager other(to(uris, {.ca_file = a.file()}));
   for (int i = 0; i < 20; ++i) {
-    result<lease> first = one.acquire("r", {.wait = 30s});
-    ASSERT_TRUE(succeeded(first));
+    lease first = must(one.acquire("r", {.wait = 30s}));
     pending<lease> waits(other.acquire_async("r", {.wait = 30s}));
-    EXPECT_TRUE(succeeded(first->renew()));
-    EXPECT_TRUE(succeeded(first->release()));
+    EXPECT_TRUE(succeeded(first.renew()));
+    EXPECT_TRUE(succeeded(first.release()));
     EXPECT_TRUE(succeeded(waits.take()));
   }
   for (const node_status& n : other.nodes()) EXPECT_EQ(n.last_error, "") << n.node;

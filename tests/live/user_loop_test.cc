@@ -31,33 +31,30 @@ options on(user_loop& loop, const masters& nodes) {
   return o;
 }
 
-TEST(on_a_loop_of_the_users, a_lock_has_its_whole_life_without_a_thread_of_ours) {
-  masters nodes(3);
+using on_a_loop_of_the_users = with_masters<3>;
+
+TEST_F(on_a_loop_of_the_users, a_lock_has_its_whole_life_without_a_thread_of_ours) {
   const std::size_t before = threads();
   user_loop loop;
   {
     lock_manager locks(on(loop, nodes));
-    result<lease> held = loop.end_of(locks.acquire_async("r", {.ttl = 20s, .wait = 10s}));
-    ASSERT_TRUE(succeeded(held));
-    EXPECT_TRUE(held->held());
-    EXPECT_TRUE(succeeded(loop.end_of(held->renew_async())));
-    const result<lock_status> seen = loop.end_of(locks.inspect_async("r"));
-    ASSERT_TRUE(succeeded(seen));
-    EXPECT_EQ(seen->token, held->token());
-    EXPECT_TRUE(succeeded(loop.end_of(held->release_async())));
+    lease held = must(loop.end_of(locks.acquire_async("r", {.ttl = 20s, .wait = 10s})));
+    EXPECT_TRUE(held.held());
+    EXPECT_TRUE(succeeded(loop.end_of(held.renew_async())));
+    const lock_status seen = must(loop.end_of(locks.inspect_async("r")));
+    EXPECT_EQ(seen.token, held.token());
+    EXPECT_TRUE(succeeded(loop.end_of(held.release_async())));
     EXPECT_EQ(threads(), before);
     EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
   }
   EXPECT_EQ(uv_loop_alive(loop.get()), 0);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(on_a_loop_of_the_users, close_ends_when_nothing_of_ours_is_left_there) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, close_ends_when_nothing_of_ours_is_left_there) {
   user_loop loop;
   auto locks = std::make_unique<lock_manager>(on(loop, nodes));
-  const result<lease> held = loop.end_of(locks->acquire_async("r", {.wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(loop.end_of(locks->acquire_async("r", {.wait = 10s})));
   int handles = -1;
   locks->close().then([&](result<void> r) noexcept {
     EXPECT_TRUE(succeeded(r));
@@ -71,13 +68,12 @@ TEST(on_a_loop_of_the_users, close_ends_when_nothing_of_ours_is_left_there) {
   });
   EXPECT_EQ(uv_run(loop.get(), UV_RUN_DEFAULT), 0);
   EXPECT_EQ(handles, 0);
-  EXPECT_FALSE(held->held());
+  EXPECT_FALSE(held.held());
   locks.reset();
 }
 
 // libuv runs a prepare handle that was started before ours after it, just before the loop sleeps.
-TEST(on_a_loop_of_the_users, what_is_asked_for_just_before_the_loop_sleeps_keeps_it_awake) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, what_is_asked_for_just_before_the_loop_sleeps_keeps_it_awake) {
   user_loop loop;
   struct latecomer {
     lock_manager* locks = nullptr;
@@ -103,47 +99,42 @@ TEST(on_a_loop_of_the_users, what_is_asked_for_just_before_the_loop_sleeps_keeps
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
 }
 
-TEST(on_a_loop_of_the_users, code_of_the_user_runs_on_its_thread) {  // H1
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, code_of_the_user_runs_on_its_thread) {  // H1
   user_loop loop;
   lock_manager locks(on(loop, nodes));
-  result<lease> held = loop.end_of(
-      locks.acquire_async("r", {.ttl = 400ms, .wait = 10s, .renewal = renewal::manual()}));
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(loop.end_of(
+      locks.acquire_async("r", {.ttl = 400ms, .wait = 10s, .renewal = renewal::manual()})));
   std::thread::id signalled_on;
   std::thread::id completed_on;
   std::thread::id failed_on;
-  const std::stop_callback signal(held->stop_token(),
+  const std::stop_callback signal(held.stop_token(),
                                   [&] { signalled_on = std::this_thread::get_id(); });
   locks.inspect_async("r").then([&](const auto&) { completed_on = std::this_thread::get_id(); });
   locks.acquire_async("").then([&](const auto&) { failed_on = std::this_thread::get_id(); });
   EXPECT_EQ(failed_on, std::thread::id());
-  EXPECT_TRUE(loop.run_until([&] { return !held->held() && signalled_on != std::thread::id(); }));
+  EXPECT_TRUE(loop.run_until([&] { return !held.held() && signalled_on != std::thread::id(); }));
   EXPECT_EQ(signalled_on, std::this_thread::get_id());
   EXPECT_EQ(completed_on, std::this_thread::get_id());
   EXPECT_EQ(failed_on, std::this_thread::get_id());
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
 }
 
-TEST(on_a_loop_of_the_users, a_blocking_call_on_its_thread_would_deadlock_and_changes_nothing) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_blocking_call_on_its_thread_would_deadlock_and_changes_nothing) {
   user_loop loop;
   lock_manager locks(on(loop, nodes));
   EXPECT_TRUE(failed_with(errc::would_deadlock, locks.acquire("r")));
   EXPECT_TRUE(failed_with(errc::would_deadlock, locks.inspect("r")));
   EXPECT_TRUE(failed_with(errc::would_deadlock, locks.close().get()));
-  result<lease> held = loop.end_of(locks.acquire_async("r", {.wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(failed_with(errc::would_deadlock, held->renew()));
-  EXPECT_TRUE(failed_with(errc::would_deadlock, held->release()));
-  EXPECT_TRUE(held->held());
-  EXPECT_TRUE(succeeded(loop.end_of(held->release_async())));
+  lease held = must(loop.end_of(locks.acquire_async("r", {.wait = 10s})));
+  EXPECT_TRUE(failed_with(errc::would_deadlock, held.renew()));
+  EXPECT_TRUE(failed_with(errc::would_deadlock, held.release()));
+  EXPECT_TRUE(held.held());
+  EXPECT_TRUE(succeeded(loop.end_of(held.release_async())));
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
 }
 
 // Not even for its turn: whoever has it may need this thread.
-TEST(on_a_loop_of_the_users, a_mutex_that_another_thread_has_would_deadlock_at_once) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_mutex_that_another_thread_has_would_deadlock_at_once) {
   user_loop loop;
   lock_manager locks(on(loop, nodes));
   redlock::mutex m(locks, "r");
@@ -159,8 +150,7 @@ TEST(on_a_loop_of_the_users, a_mutex_that_another_thread_has_would_deadlock_at_o
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
 }
 
-TEST(on_a_loop_of_the_users, other_threads_may_block_and_release_and_destroy_leases) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, other_threads_may_block_and_release_and_destroy_leases) {
   user_loop loop;
   lock_manager locks(on(loop, nodes));
   std::atomic<int> done = 0;
@@ -180,76 +170,65 @@ TEST(on_a_loop_of_the_users, other_threads_may_block_and_release_and_destroy_lea
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
 }
 
-TEST(on_a_loop_of_the_users, a_lease_is_renewed_and_its_loss_is_signalled) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_lease_is_renewed_and_its_loss_is_signalled) {
   user_loop loop;
   lock_manager locks(on(loop, nodes));
-  const result<lease> held = loop.end_of(
-      locks.acquire_async("r", {.ttl = 20s, .wait = 10s, .renewal = renewal::every(20ms)}));
-  ASSERT_TRUE(succeeded(held));
-  signal_log signal(*held);
-  const auto end = held->expires_at();
-  EXPECT_TRUE(loop.run_until([&] { return held->expires_at() > end; }));
+  const lease held = must(loop.end_of(
+      locks.acquire_async("r", {.ttl = 20s, .wait = 10s, .renewal = renewal::every(20ms)})));
+  signal_log signal(held);
+  const auto end = held.expires_at();
+  EXPECT_TRUE(loop.run_until([&] { return held.expires_at() > end; }));
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "another", 60s);
   EXPECT_TRUE(loop.run_until([&] { return signal.count() == 1; }));
-  EXPECT_FALSE(held->held());
+  EXPECT_FALSE(held.held());
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
 }
 
-TEST(on_a_loop_of_the_users, that_is_not_run_leases_end_by_the_clock) {  // C4
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, that_is_not_run_leases_end_by_the_clock) {  // C4
   user_loop loop;
   auto locks = std::make_unique<lock_manager>(on(loop, nodes));
-  result<lease> held = loop.end_of(locks->acquire_async("r", {.ttl = 300ms, .wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_TRUE(eventually([&] { return !held->held(); }));
-  EXPECT_TRUE(failed_with(errc::lost, held->detach()));
+  lease held = must(loop.end_of(locks->acquire_async("r", {.ttl = 300ms, .wait = 10s})));
+  EXPECT_TRUE(eventually([&] { return !held.held(); }));
+  EXPECT_TRUE(failed_with(errc::lost, held.detach()));
   // Run again, it finds what has run out, and goes on.
   EXPECT_TRUE(succeeded(loop.end_of(locks->acquire_async("r", {.wait = 10s}))));
-  *held = {};
+  held = {};
   locks.reset();
   EXPECT_TRUE(loop.run_out());
 }
 
-TEST(on_a_loop_of_the_users, the_destructor_never_waits_and_its_releases_have_left_by_then) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, the_destructor_never_waits_and_its_releases_have_left_by_then) {
   user_loop loop;
   options o = on(loop, nodes);
   auto locks = std::make_unique<lock_manager>(std::move(o));
-  result<lease> held = loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
-  ASSERT_TRUE(loop.run_until([&] { return held->nodes_held() == 3; }));
+  lease held = must(loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s})));
+  ASSERT_TRUE(loop.run_until([&] { return held.nodes_held() == 3; }));
   locks.reset();
-  EXPECT_FALSE(held->held());
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << "without the loop being run";
+  EXPECT_FALSE(held.held());
+  EXPECT_TRUE(nodes.become_empty()) << "without the loop being run";
   EXPECT_TRUE(loop.run_out());
 }
 
-TEST(on_a_loop_of_the_users, the_destructor_writes_the_releases_of_leases_that_went_before_it) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, the_destructor_writes_the_releases_of_leases_that_went_before_it) {
   user_loop loop;
   auto locks = std::make_unique<lock_manager>(on(loop, nodes));
-  result<lease> held = loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s}));
-  result<lease> watched = loop.end_of(locks->acquire_async("s", {.ttl = 60s, .wait = 10s}));
-  ASSERT_TRUE(succeeded(held) && succeeded(watched));
-  const std::stop_token token = watched->stop_token();
-  ASSERT_TRUE(
-      loop.run_until([&] { return held->nodes_held() == 3 && watched->nodes_held() == 3; }));
-  *held = {};
-  *watched = {};
+  lease held = must(loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s})));
+  lease watched = must(loop.end_of(locks->acquire_async("s", {.ttl = 60s, .wait = 10s})));
+  const std::stop_token token = watched.stop_token();
+  ASSERT_TRUE(loop.run_until([&] { return held.nodes_held() == 3 && watched.nodes_held() == 3; }));
+  held = {};
+  watched = {};
   locks.reset();
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << "without the loop being run";
+  EXPECT_TRUE(nodes.become_empty()) << "without the loop being run";
   EXPECT_TRUE(loop.run_out());
 }
 
-TEST(on_a_loop_of_the_users, a_manager_leaves_within_a_node_timeout_though_nobody_answers) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_manager_leaves_within_a_node_timeout_though_nobody_answers) {
   user_loop loop;
   options o = on(loop, nodes);
   o.node_timeout = 200ms;
   auto locks = std::make_unique<lock_manager>(std::move(o));
-  const result<lease> held = loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s})));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   locks.reset();
@@ -258,11 +237,9 @@ TEST(on_a_loop_of_the_users, a_manager_leaves_within_a_node_timeout_though_nobod
   EXPECT_LT(clock::now() - start, 2s);
 }
 
-TEST(on_a_loop_of_the_users, a_manager_that_waits_for_its_turn_leaves_nothing_behind) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_manager_that_waits_for_its_turn_leaves_nothing_behind) {
   lock_manager holder(nodes.options());
-  result<lease> held = holder.acquire("r", {.wait = patience});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(holder.acquire("r", {.wait = patience}));
   user_loop loop;
   auto locks = std::make_unique<lock_manager>(on(loop, nodes));
   std::optional<result<lease>> waited;
@@ -276,12 +253,11 @@ TEST(on_a_loop_of_the_users, a_manager_that_waits_for_its_turn_leaves_nothing_be
   ASSERT_TRUE(waited.has_value());
   EXPECT_TRUE(failed_with(errc::shut_down, *waited));
   EXPECT_TRUE(eventually([&] { return wakeup_connections(nodes) == 0; }));
-  EXPECT_TRUE(succeeded(held->release()));
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; })) << "a place, too";
+  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(nodes.become_empty()) << "a place, too";
 }
 
-TEST(on_a_loop_of_the_users, a_manager_may_be_destroyed_by_a_completion_of_its_own) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_manager_may_be_destroyed_by_a_completion_of_its_own) {
   user_loop loop;
   auto locks = std::make_unique<lock_manager>(on(loop, nodes));
   std::optional<result<lease>> other;
@@ -297,11 +273,10 @@ TEST(on_a_loop_of_the_users, a_manager_may_be_destroyed_by_a_completion_of_its_o
   EXPECT_TRUE(loop.run_until([&] { return done && other.has_value(); }));
   other.reset();
   EXPECT_TRUE(loop.run_out());
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(on_a_loop_of_the_users, a_manager_may_be_destroyed_at_any_moment_of_its_life) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_manager_may_be_destroyed_at_any_moment_of_its_life) {
   user_loop loop;
   int ended = 0;
   for (int turns = 0; turns < 30; ++turns) {
@@ -311,11 +286,10 @@ TEST(on_a_loop_of_the_users, a_manager_may_be_destroyed_at_any_moment_of_its_lif
   }
   EXPECT_TRUE(loop.run_out());
   EXPECT_EQ(ended, 30);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
 }
 
-TEST(on_a_loop_of_the_users, a_closed_manager_answers_shut_down_on_a_thread_of_its_own) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, a_closed_manager_answers_shut_down_on_a_thread_of_its_own) {
   user_loop loop;
   lock_manager locks(on(loop, nodes));
   EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
@@ -325,16 +299,14 @@ TEST(on_a_loop_of_the_users, a_closed_manager_answers_shut_down_on_a_thread_of_i
   EXPECT_TRUE(succeeded(again.take()));
 }
 
-TEST(on_a_loop_of_the_users, several_managers_live_side_by_side) {
-  masters nodes(3);
+TEST_F(on_a_loop_of_the_users, several_managers_live_side_by_side) {
   user_loop loop;
   lock_manager one(on(loop, nodes));
   lock_manager two(on(loop, nodes));
-  const result<lease> held = loop.end_of(one.acquire_async("r", {.wait = 10s}));
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(loop.end_of(one.acquire_async("r", {.wait = 10s})));
   EXPECT_FALSE(loop.end_of(two.acquire_async("r")).has_value());
   EXPECT_TRUE(succeeded(loop.end_of(two.close())));
-  EXPECT_TRUE(held->held());
+  EXPECT_TRUE(held.held());
   EXPECT_TRUE(succeeded(loop.end_of(one.close())));
 }
 

@@ -23,8 +23,7 @@ std::size_t scripts_run(const redis_server& node) {
 
 TEST(an_acquire_that_does_not_wait, tries_exactly_once) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 60s);
   const std::size_t before = scripts_run(nodes[0]);
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r")));
@@ -34,8 +33,7 @@ TEST(an_acquire_that_does_not_wait, tries_exactly_once) {
 TEST(max_attempts, end_even_an_endless_wait) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   const lock_options o{.wait = wait_forever, .max_attempts = 3};
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", o)));
 }
@@ -43,8 +41,7 @@ TEST(max_attempts, end_even_an_endless_wait) {
 TEST(a_wait, ends_when_its_time_is_over) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   const auto start = clock::now();
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.wait = 200ms})));
   EXPECT_GE(clock::now() - start, 185ms);  // with less left, there is no use in another try
@@ -54,11 +51,10 @@ TEST(a_wait, ends_when_its_time_is_over) {
 TEST(a_wait_forever, ends_with_the_grant) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   pending<lease> waiting(locks.acquire_async("r", {.wait = wait_forever}));
   EXPECT_TRUE(throughout(200ms, [&] { return !waiting.ended(); }));
-  held->release().value();
+  held.release().value();
   EXPECT_TRUE(succeeded(waiting.take()));
 }
 
@@ -69,9 +65,8 @@ TEST(a_wait, that_a_signal_interrupts_for_long_delays_no_renewal_of_others) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   lock_manager others(nodes.options());
-  const result<lease> mine = locks.acquire("mine", {.ttl = 600ms});
-  const result<lease> theirs = others.acquire("theirs");
-  ASSERT_TRUE(succeeded(mine) && succeeded(theirs));
+  const lease mine = must(locks.acquire("mine", {.ttl = 600ms}));
+  const lease theirs = must(others.acquire("theirs"));
   struct sigaction before {};
   struct sigaction handler {};
   handler.sa_handler = [](int) {
@@ -85,7 +80,7 @@ TEST(a_wait, that_a_signal_interrupts_for_long_delays_no_renewal_of_others) {
   });
   std::this_thread::sleep_for(300ms);  // it may run the loop for the first 50
   ::pthread_kill(waiter.native_handle(), SIGUSR1);
-  EXPECT_TRUE(throughout(1500ms, [&] { return mine->held(); }));
+  EXPECT_TRUE(throughout(1500ms, [&] { return mine.held(); }));
   handler_may_return = true;
   enough.request_stop();
   waiter.join();
@@ -104,11 +99,10 @@ class waiting_with : public testing::TestWithParam<retry_policy> {};
 TEST_P(waiting_with, any_policy_ends_in_the_grant) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(locks.acquire("r"));
   pending<lease> waiting(locks.acquire_async("r", {.wait = 15s, .policy = GetParam()}));
   EXPECT_TRUE(throughout(100ms, [&] { return !waiting.ended(); }));
-  held->release().value();
+  held.release().value();
   EXPECT_TRUE(succeeded(waiting.take()));
 }
 
@@ -119,8 +113,7 @@ INSTANTIATE_TEST_SUITE_P(policy, waiting_with,
 TEST(spinning, gives_up_at_the_end_of_its_budget_although_the_wait_goes_on) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const result<lease> held = locks.acquire("r");
-  ASSERT_TRUE(succeeded(held));
+  const lease held = must(locks.acquire("r"));
   const lock_options o{.wait = wait_forever, .policy = retry_policy::spin, .spin_budget = 100ms};
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", o)));
   lock_options few = o;
@@ -133,8 +126,7 @@ TEST(a_policy_of_the_users_own, is_asked_after_every_attempt_with_what_was_seen)
   masters nodes(3);
   lock_manager others(nodes.options());
   lock_manager locks(nodes.options());
-  result<lease> held = others.acquire("r", {.ttl = 60s});
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(others.acquire("r", {.ttl = 60s}));
   struct log {
     std::atomic<std::uint32_t> attempts = 0;
     std::atomic<bool> saw_the_key = false;
@@ -150,7 +142,7 @@ TEST(a_policy_of_the_users_own, is_asked_after_every_attempt_with_what_was_seen)
   pending<lease> waiting(locks.acquire_async("r", o));
   ASSERT_TRUE(eventually([&] { return seen.attempts >= 5; }));
   EXPECT_TRUE(seen.saw_the_key);
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(waiting.take()));
 }
 
@@ -164,22 +156,20 @@ TEST(an_adaptive_wait, knows_the_holds_that_it_has_seen) {
     return 2ms;
   };
   const clock::time_point before = clock::now();
-  result<lease> first = locks.acquire("r", {.policy = retry_policy::adaptive});
-  ASSERT_TRUE(succeeded(first));
-  ASSERT_TRUE(succeeded(first->release()));
+  lease first = must(locks.acquire("r", {.policy = retry_policy::adaptive}));
+  ASSERT_TRUE(succeeded(first.release()));
   const nanoseconds longest = clock::now() - before;
   lock_manager others(nodes.options());
-  const result<lease> second = others.acquire("r");
-  ASSERT_TRUE(succeeded(second));
+  const lease second = must(others.acquire("r"));
   pending<lease> waiting(locks.acquire_async("r", asking));
   ASSERT_TRUE(eventually([&] { return usual != 0; }));
   EXPECT_LE(usual, longest.count());
 }
 
-TEST(a_cancelled_acquire, that_had_not_begun_sends_nothing) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+using a_cancelled_acquire = with_masters<3>;
+
+TEST_F(a_cancelled_acquire, that_had_not_begun_sends_nothing) {
+  connected_manager locks(nodes.options());
   std::stop_source stop;
   stop.request_stop();
   const std::size_t before = scripts_run(nodes[0]);
@@ -187,10 +177,8 @@ TEST(a_cancelled_acquire, that_had_not_begun_sends_nothing) {
   EXPECT_EQ(scripts_run(nodes[0]), before);
 }
 
-TEST(a_cancelled_acquire, ends_at_once_however_long_its_pause) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_cancelled_acquire, ends_at_once_however_long_its_pause) {
+  connected_manager locks(nodes.options());
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   std::stop_source stop;
   pending<lease> waiting(locks.acquire_async("r", {.wait = wait_forever,
@@ -204,12 +192,9 @@ TEST(a_cancelled_acquire, ends_at_once_however_long_its_pause) {
   EXPECT_EQ(nodes.count(key_of("r"), "other"), 3U);
 }
 
-TEST(a_cancelled_acquire, ends_at_once_during_first_contact) {
-  masters nodes(3);
+TEST_F(a_cancelled_acquire, ends_at_once_during_first_contact) {
   for (redis_server& node : nodes) node.stop();
-  options o = nodes.options();
-  o.connect_timeout = 60s;
-  lock_manager locks(std::move(o));
+  lock_manager locks(nodes.options({.connect_timeout = 60s}));
   std::stop_source stop;
   pending<lease> waiting(locks.acquire_async("r", {.stop = stop.get_token()}));
   EXPECT_TRUE(throughout(50ms, [&] { return !waiting.ended(); }));
@@ -226,29 +211,23 @@ class cancelled_after : public testing::TestWithParam<std::size_t> {};
 TEST_P(cancelled_after, n_of_three_replies_leaves_no_key_behind) {
   masters nodes(3);
   paths ways(nodes);
-  options o = ways.options();
-  o.node_timeout = 30s;
-  o.hung_timeout = 60s;
-  lock_manager locks(std::move(o));
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(ways.options({.node_timeout = 30s, .hung_timeout = 60s}));
   for (std::size_t i = GetParam(); i < 3; ++i) ways[i].hold(direction::replies);
   std::stop_source stop;
   pending<lease> waiting(locks.acquire_async("r", {.ttl = 60s, .stop = stop.get_token()}));
-  ASSERT_TRUE(eventually([&] { return nodes.count(key_of("r")) == 3; }));
+  ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   EXPECT_FALSE(waiting.ended());
   stop.request_stop();
   EXPECT_TRUE(failed_with(errc::cancelled, waiting.take()));
   for (proxy& way : ways) way.pass(direction::replies);
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   EXPECT_EQ(waiting.times(), 1);
 }
 
 INSTANTIATE_TEST_SUITE_P(count, cancelled_after, testing::Values(0U, 1U));
 
-TEST(a_cancelled_acquire, ends_once_and_leaves_no_key_whenever_it_is_cancelled) {
-  masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+TEST_F(a_cancelled_acquire, ends_once_and_leaves_no_key_whenever_it_is_cancelled) {
+  connected_manager locks(nodes.options());
   std::mt19937 random(1);
   std::vector<pending<lease>> all;
   for (int i = 0; i < 200; ++i) {
@@ -261,14 +240,13 @@ TEST(a_cancelled_acquire, ends_once_and_leaves_no_key_whenever_it_is_cancelled) 
     const result<lease> r = all.back().take();
     EXPECT_TRUE(r || failed_with(errc::cancelled, r));
   }
-  EXPECT_TRUE(eventually([&] { return nodes.keys() == 0; }));
+  EXPECT_TRUE(nodes.become_empty());
   for (const pending<lease>& one : all) EXPECT_EQ(one.times(), 1);
 }
 
 TEST(five_hundred_waiters, are_all_cancelled_by_one_stop_request) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   std::stop_source stop;
   std::vector<pending<lease>> waiting;

@@ -88,8 +88,7 @@ TEST_P(dead_waiters, are_skipped_by_one_release_despite_a_pattern_subscriber) {
   options restricted = nodes.options();
   restricted.nodes = {as_user(nodes[0], acl == "all_rights" ? all_rights : documented_rights())};
   lock_manager holder(restricted);
-  result<lease> held = exclusive_request(kind, 0).try_in(holder).get();
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(exclusive_request(kind, 0).try_in(holder).get());
 
   paths route(nodes);
   std::deque<lock_manager> doomed;
@@ -104,7 +103,7 @@ TEST_P(dead_waiters, are_skipped_by_one_release_despite_a_pattern_subscriber) {
   route[0].refuse();
   ASSERT_TRUE(wait_for_subscribers(nodes, 1));
 
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   for (const std::string& entry : places(nodes)) {
     EXPECT_EQ(std::ranges::count(dead_entries, entry), 0) << "a dead waiter is still queued";
   }
@@ -125,8 +124,7 @@ TEST_P(a_flood_of_wakeups, causes_few_attempts) {
   masters nodes(1);
   lock_manager holder(nodes.options());
   lock_manager waiting(nodes.options());
-  result<lease> held = exclusive_request(GetParam(), 0).try_in(holder).get();
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(exclusive_request(GetParam(), 0).try_in(holder).get());
   pending<lease> waiter = enqueue(nodes, exclusive_request(GetParam(), 1).wait_in(waiting));
   ASSERT_TRUE(wait_for_subscribers(nodes, 1));
   const std::string channel = nodes[0].command({"PUBSUB", "CHANNELS"}).items.at(0).text;
@@ -143,7 +141,7 @@ TEST_P(a_flood_of_wakeups, causes_few_attempts) {
   EXPECT_LE(attempts, 40 + static_cast<std::uint64_t>(spins));
 
   EXPECT_FALSE(waiter.ended());
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(waiter.take()));
 }
 

@@ -510,8 +510,7 @@ TEST(the_adapter, drops_an_operation_that_starts_while_its_context_is_destroyed)
 
 TEST(the_adapter, says_when_it_has_no_descriptor_for_a_context_without_locks) {
   masters nodes(1);
-  lock_manager locks(nodes.options());
-  ASSERT_TRUE(all_up(locks));
+  connected_manager locks(nodes.options());
   asio::io_context io(ASIO_CONCURRENCY_HINT_UNSAFE);
   std::optional<result<lease>> outcome;
   const auto acquire = [&] {

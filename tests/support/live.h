@@ -15,12 +15,14 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "eventually.h"
 #include "masters.h"
 #include "redlock/redlock.h"
+#include "setup.h"
 
 namespace redlock::live {
 
@@ -47,6 +49,11 @@ template <class T>
   if (!r && r.error().code() == code) return testing::AssertionSuccess();
   if (r) return testing::AssertionFailure() << "succeeded";
   return testing::AssertionFailure() << to_string(r.error().code()) << ": " << r.error().message();
+}
+
+[[nodiscard]] inline testing::AssertionResult has_text(std::string_view text,
+                                                       std::string_view part) {
+  return testing::AssertionResult(text.find(part) != text.npos) << "the text is: " << text;
 }
 
 // On how many nodes the answer was `a`.

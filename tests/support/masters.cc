@@ -24,14 +24,15 @@ std::vector<endpoint> masters::endpoints() const {
   return nodes;
 }
 
-redlock::options masters::options() const {
-  redlock::options o;
-  o.nodes = endpoints();
-  o.node_timeout = std::chrono::seconds{2};
-  o.connect_timeout = std::chrono::seconds{10};
-  o.hung_timeout = std::chrono::seconds{10};
-  o.restart_guard = false;  // they have just been started
+redlock::options timeouts::applied_to(redlock::options o) const {
+  o.node_timeout = node_timeout;
+  o.connect_timeout = connect_timeout;
+  o.hung_timeout = hung_timeout;
   return o;
+}
+
+redlock::options masters::options(const timeouts& limits) const {
+  return limits.applied_to({.nodes = endpoints(), .restart_guard = false});  // they just started
 }
 
 std::string masters::get(std::size_t i, const std::string& key) const {
@@ -70,6 +71,14 @@ std::size_t masters::keys() const {
     sum += static_cast<std::size_t>(server.command({"DBSIZE"}).number);
   }
   return sum;
+}
+
+bool masters::become_empty() const {
+  return eventually([&] { return keys() == 0; });
+}
+
+bool masters::reach_count(const std::string& key, std::size_t n) const {
+  return eventually([&] { return count(key) == n; });
 }
 
 endpoint as_user(redis_server& node, const std::vector<std::string>& rights) {

@@ -20,6 +20,15 @@ namespace redlock::live {
 // The key of a resource under the default prefix.
 [[nodiscard]] std::string key_of(std::string_view resource);
 
+// By default, timeouts that no loaded machine exceeds by chance.
+struct timeouts {
+  nanoseconds node_timeout = std::chrono::seconds{2};
+  nanoseconds connect_timeout = std::chrono::seconds{10};
+  nanoseconds hung_timeout = std::chrono::seconds{10};
+
+  [[nodiscard]] redlock::options applied_to(redlock::options o) const;
+};
+
 // Looks ask only servers that answer: not those killed or stopped by the test.
 class masters {
  public:
@@ -33,8 +42,7 @@ class masters {
   auto end() { return servers_.end(); }
 
   [[nodiscard]] std::vector<endpoint> endpoints() const;
-  // These nodes, with time-outs that no loaded machine exceeds by chance.
-  [[nodiscard]] redlock::options options() const;
+  [[nodiscard]] redlock::options options(const timeouts& limits = {}) const;
 
   [[nodiscard]] std::string get(std::size_t i, const std::string& key) const;  // "" if none
   [[nodiscard]] std::chrono::milliseconds pttl(std::size_t i, const std::string& key) const;
@@ -45,6 +53,10 @@ class masters {
   [[nodiscard]] std::size_t count(const std::string& key) const;  // nodes where there is one
   [[nodiscard]] std::size_t count(const std::string& key, std::string_view value) const;
   [[nodiscard]] std::size_t keys() const;  // on all nodes together
+
+  // These wait for a value of keys() or count(), and return false after `patience`.
+  [[nodiscard]] bool become_empty() const;
+  [[nodiscard]] bool reach_count(const std::string& key, std::size_t n) const;
 
  private:
   std::deque<redis_server> servers_;

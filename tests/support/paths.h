@@ -24,7 +24,9 @@ class paths {
   }
 
   // As masters::options(), but through the proxies.
-  [[nodiscard]] redlock::options options() const { return options_; }
+  [[nodiscard]] redlock::options options(const timeouts& limits = {}) const {
+    return limits.applied_to(options_);
+  }
 
   proxy& operator[](std::size_t i) { return proxies_[i]; }
   auto begin() { return proxies_.begin(); }

@@ -12,7 +12,7 @@ namespace redlock::live {
 namespace {
 
 server_options durable(strings arguments = {}) {
-  return {.arguments = std::move(arguments), .password = {}, .keeps_data = true};
+  return {.arguments = std::move(arguments), .keeps_data = true};
 }
 
 // "ABD": the first, second and fourth.
@@ -26,7 +26,6 @@ std::string list_of(masters& nodes, std::string_view letters) {
 TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
   const authority signer;
   masters nodes(3, {.arguments = {"--tls-auth-clients", "no"},
-                    .password = {},
                     .certificate = signer.issue("node", "IP:127.0.0.1"),
                     .authority = signer.file()});
   paths to(nodes);
@@ -48,7 +47,7 @@ TEST(acquire, leaves_its_key_on_a_distant_node_too) {
   proxy path(nodes[2].port());
   path.delay(direction::requests, 700ms);
   ASSERT_TRUE(tool(list_of(nodes, "AB") + "," + path.uri(), "acquire job").is(0));
-  EXPECT_TRUE(eventually([&] { return nodes.count(key_of("job")) == 3; }));
+  EXPECT_TRUE(nodes.reach_count(key_of("job"), 3));
 }
 
 TEST(acquire, ends_while_its_lock_is_valid_although_a_node_hangs) {

@@ -19,7 +19,6 @@ constexpr int misconfigured = 78;
 TEST(the_tool, needs_each_of_its_options_for_tls) {
   const authority a;
   redis_server server({.arguments = {"--tls-auth-clients", "yes"},
-                       .password = {},
                        .certificate = a.issue("server", "DNS:db.example"),
                        .authority = a.file()});
   const std::string own = a.issue("client", "DNS:client");
