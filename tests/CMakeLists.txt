@@ -73,8 +73,12 @@ endfunction()
 
 # redlock_tests(PROGRAM SUBJECTS … LINK … LABEL …): the same of many SUBJECT_test.cc, each a test
 # called LABEL_SUBJECT. They are one program, since most of what each would compile is the same.
+# An optional PREFIX replaces the label in the names.
 function(redlock_tests program)
-  cmake_parse_arguments(ARG "" "LABEL" "SUBJECTS;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "" "LABEL;PREFIX" "SUBJECTS;LINK" ${ARGN})
+  if(NOT ARG_PREFIX)
+    set(ARG_PREFIX ${ARG_LABEL})
+  endif()
   list(TRANSFORM ARG_SUBJECTS APPEND _test.cc OUTPUT_VARIABLE files)
   add_executable(${program} ${PROJECT_SOURCE_DIR}/tests/main.cc ${files})
   target_include_directories(${program}
@@ -83,7 +87,7 @@ function(redlock_tests program)
   redlock_test_code(${program})
   add_dependencies(${ARG_LABEL} ${program})
   foreach(subject ${ARG_SUBJECTS})
-    set(name ${ARG_LABEL}_${subject})
+    set(name ${ARG_PREFIX}_${subject})
     add_test(NAME ${name} COMMAND ${program} ${subject}_test.cc)
     set_tests_properties(${name} PROPERTIES LABELS ${ARG_LABEL} TIMEOUT 600)
   endforeach()
@@ -97,3 +101,12 @@ foreach(part core platform protocol client api fuzz live fault testing sim tool 
     add_subdirectory(${part})
   endif()
 endforeach()
+
+# The programs that tools/check runs by default.
+add_custom_target(quick_tests)
+add_dependencies(quick_tests unit live)
+if(TARGET redlock-sim)
+  add_dependencies(quick_tests redlock-sim)
+  add_test(NAME short_sim COMMAND redlock-sim --seeds 1..200 --jobs 1)
+  set_tests_properties(short_sim PROPERTIES LABELS short_sim TIMEOUT 600)
+endif()

@@ -40,7 +40,7 @@ if(NOT REDLOCK_SANITIZE)
   add_test(NAME api_compile_test COMMAND ${compile_test} ${CMAKE_CXX_COMPILER})
   add_test(NAME api_compile_test_clang COMMAND ${compile_test} clang++)
   set_tests_properties(api_compile_test api_compile_test_clang
-    PROPERTIES LABELS unit TIMEOUT 300 SKIP_RETURN_CODE 77)
+    PROPERTIES LABELS consumer TIMEOUT 300 SKIP_RETURN_CODE 77)
 endif()
 
 # The parts of api. A shared library hides them.

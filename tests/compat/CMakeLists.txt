@@ -13,14 +13,13 @@ if(REDLOCK_SANITIZE OR NOT TARGET redlock_tool)
   return()
 endif()
 
-compat_test(tool live bash ${here}/tool_test.sh $<TARGET_FILE:redlock_tool>)
+compat_test(tool released bash ${here}/tool_test.sh $<TARGET_FILE:redlock_tool>)
 find_program(REDLOCK_CLANG NAMES clang++ clang++-19 clang++-14)
 foreach(release bd41aff 20a68ef afa8315 3927951)
   add_executable(compat_${release} ${release}.cc)
   target_compile_options(compat_${release} PRIVATE -O0)
   target_link_libraries(compat_${release} PRIVATE redlock::prometheus redlock_flags)
-  add_dependencies(live compat_${release})
-  compat_test(${release} live
+  compat_test(${release} released
     $<TARGET_FILE:redlock_tool> sandbox -n 3 -- $<TARGET_FILE:compat_${release}>)
   if(REDLOCK_CLANG)
     compat_test(${release}_clang consumer ${REDLOCK_CLANG} -fsyntax-only -std=c++20

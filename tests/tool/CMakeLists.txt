@@ -13,15 +13,12 @@ redlock_test(diagnosis_test
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 
+set(subjects doctor_servers)
 if(REDLOCK_TLS)
-  redlock_test(tool_tls SOURCES tls_test.cc LINK live_fixture LABEL live)
-  redlock_test(tool_deployment SOURCES deployment_test.cc LINK live_fixture LABEL live)
-  target_compile_definitions(tool_deployment PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
-  target_compile_definitions(tool_tls PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
+  list(APPEND subjects deployment tls)
 endif()
-
-redlock_test(tool_doctor_servers SOURCES doctor_servers_test.cc LINK live_fixture LABEL live)
-target_compile_definitions(tool_doctor_servers PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>"
+redlock_tests(tool_tests SUBJECTS ${subjects} PREFIX tool LINK live_fixture LABEL live)
+target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>"
   REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md")
 
 add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)
