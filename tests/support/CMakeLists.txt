@@ -24,7 +24,8 @@ add_library(live_fixture STATIC
   stand_in.cc
   temp_dir.cc)
 target_compile_definitions(live_fixture PRIVATE REDLOCK_LIVE_ACTOR="$<TARGET_FILE:live_actor>"
-  REDLOCK_LIVE_CANDIDATE="$<TARGET_FILE:live_candidate>")
+  REDLOCK_LIVE_CANDIDATE="$<TARGET_FILE:live_candidate>"
+  PUBLIC REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md")
 target_link_libraries(live_fixture PUBLIC redlock::redlock PRIVATE PkgConfig::hiredis PkgConfig::openssl)
 redlock_test_code(live_fixture)
 

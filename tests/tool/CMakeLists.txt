@@ -18,8 +18,7 @@ if(REDLOCK_TLS)
   list(APPEND subjects deployment tls)
 endif()
 redlock_tests(tool_tests SUBJECTS ${subjects} PREFIX tool LINK live_fixture LABEL live)
-target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>"
-  REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md")
+target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
 
 add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)
 set_tests_properties(tool_harness PROPERTIES LABELS unit TIMEOUT 60)
