@@ -1,7 +1,5 @@
 // A release wakes the waiter that can enter, and surplus wake-ups cost little.
 
-#include <sys/socket.h>
-
 #include <array>
 #include <deque>
 #include <string>
@@ -9,10 +7,10 @@
 #include <tuple>
 #include <vector>
 
-#include "documented_rights.h"
 #include "kinds.h"
-#include "paths.h"
-#include "sockets.h"
+#include "support/bare_connection.h"
+#include "support/documented_rights.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {
@@ -20,7 +18,7 @@ namespace {
 // A client that subscribes to all channels of a node, as a monitoring tool might.
 class pattern_subscriber {
  public:
-  explicit pattern_subscriber(const redis_server& node) : socket_(connect_to(node.port())) {
+  explicit pattern_subscriber(const redis_server& node) : connection_(node.port()) {
     exchange("PSUBSCRIBE *\r\n", "psubscribe");
   }
 
@@ -29,19 +27,11 @@ class pattern_subscriber {
 
  private:
   std::string exchange(std::string_view command, std::string_view expected) {
-    EXPECT_TRUE(eventually(
-        [&] { return ::send(socket_.get(), command.data(), command.size(), MSG_NOSIGNAL) > 0; }));
-    std::string received;
-    EXPECT_TRUE(eventually([&] {
-      std::array<char, 4096> buffer{};
-      const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
-      if (size > 0) received.append(buffer.data(), static_cast<std::size_t>(size));
-      return received.find(expected) != std::string::npos;
-    }));
-    return received;
+    connection_.write(command);
+    return connection_.read_until(expected);
   }
 
-  descriptor socket_;
+  bare_connection connection_;
 };
 
 // The parameter says whether the writer waits in the upgrader's manager.
@@ -98,8 +88,7 @@ TEST_P(dead_waiters, are_skipped_by_one_release_despite_a_pattern_subscriber) {
   options restricted = nodes.options();
   restricted.nodes = {as_user(nodes[0], acl == "all_rights" ? all_rights : documented_rights())};
   lock_manager holder(restricted);
-  result<lease> held = exclusive_request(kind, 0).try_in(holder).get();
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(exclusive_request(kind, 0).try_in(holder).get());
 
   paths route(nodes);
   std::deque<lock_manager> doomed;
@@ -114,7 +103,7 @@ TEST_P(dead_waiters, are_skipped_by_one_release_despite_a_pattern_subscriber) {
   route[0].refuse();
   ASSERT_TRUE(wait_for_subscribers(nodes, 1));
 
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   for (const std::string& entry : places(nodes)) {
     EXPECT_EQ(std::ranges::count(dead_entries, entry), 0) << "a dead waiter is still queued";
   }
@@ -135,8 +124,7 @@ TEST_P(a_flood_of_wakeups, causes_few_attempts) {
   masters nodes(1);
   lock_manager holder(nodes.options());
   lock_manager waiting(nodes.options());
-  result<lease> held = exclusive_request(GetParam(), 0).try_in(holder).get();
-  ASSERT_TRUE(succeeded(held));
+  lease held = must(exclusive_request(GetParam(), 0).try_in(holder).get());
   pending<lease> waiter = enqueue(nodes, exclusive_request(GetParam(), 1).wait_in(waiting));
   ASSERT_TRUE(wait_for_subscribers(nodes, 1));
   const std::string channel = nodes[0].command({"PUBSUB", "CHANNELS"}).items.at(0).text;
@@ -153,7 +141,7 @@ TEST_P(a_flood_of_wakeups, causes_few_attempts) {
   EXPECT_LE(attempts, 40 + static_cast<std::uint64_t>(spins));
 
   EXPECT_FALSE(waiter.ended());
-  ASSERT_TRUE(succeeded(held->release()));
+  ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(waiter.take()));
 }
 

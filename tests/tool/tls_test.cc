@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "live/authority.h"
-#include "live/eventually.h"
-#include "live/process.h"
-#include "live/redis_server.h"
+#include "support/authority.h"
+#include "support/eventually.h"
+#include "support/process.h"
+#include "support/redis_server.h"
 
 namespace redlock::live {
 namespace {
@@ -19,7 +19,6 @@ constexpr int misconfigured = 78;
 TEST(the_tool, needs_each_of_its_options_for_tls) {
   const authority a;
   redis_server server({.arguments = {"--tls-auth-clients", "yes"},
-                       .password = {},
                        .certificate = a.issue("server", "DNS:db.example"),
                        .authority = a.file()});
   const std::string own = a.issue("client", "DNS:client");

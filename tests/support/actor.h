@@ -1,13 +1,12 @@
 // actor: a client of the library in a process of its own (actor_main.cc).
 
-#ifndef REDLOCK_LIVE_ACTOR_H
-#define REDLOCK_LIVE_ACTOR_H
+#ifndef REDLOCK_SUPPORT_ACTOR_H
+#define REDLOCK_SUPPORT_ACTOR_H
 
 #include <string>
 
 #include "masters.h"
 #include "process.h"
-#include "sockets.h"
 
 namespace redlock::live {
 
@@ -20,17 +19,9 @@ class actor {
   [[nodiscard]] bool says(const std::string& line);
 
  private:
-  struct pipe_ends {
-    pipe_ends();
-    descriptor reader;
-    descriptor writer;
-  };
-
-  pipe_ends output_;
   live::process process_;
-  std::string said_ = "\n";
 };
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_ACTOR_H
+#endif  // REDLOCK_SUPPORT_ACTOR_H

@@ -1,7 +1,7 @@
 // What the live tests share: how they judge results, and how they watch what happens elsewhere.
 
-#ifndef REDLOCK_LIVE_LIVE_H
-#define REDLOCK_LIVE_LIVE_H
+#ifndef REDLOCK_SUPPORT_LIVE_H
+#define REDLOCK_SUPPORT_LIVE_H
 
 #include <gtest/gtest.h>
 
@@ -15,12 +15,14 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "eventually.h"
 #include "masters.h"
 #include "redlock/redlock.h"
+#include "setup.h"
 
 namespace redlock::live {
 
@@ -47,6 +49,11 @@ template <class T>
   if (!r && r.error().code() == code) return testing::AssertionSuccess();
   if (r) return testing::AssertionFailure() << "succeeded";
   return testing::AssertionFailure() << to_string(r.error().code()) << ": " << r.error().message();
+}
+
+[[nodiscard]] inline testing::AssertionResult has_text(std::string_view text,
+                                                       std::string_view part) {
+  return testing::AssertionResult(text.find(part) != text.npos) << "the text is: " << text;
 }
 
 // On how many nodes the answer was `a`.
@@ -119,4 +126,4 @@ class pending {
 
 }  // namespace redlock::live
 
-#endif  // REDLOCK_LIVE_LIVE_H
+#endif  // REDLOCK_SUPPORT_LIVE_H
