@@ -205,6 +205,13 @@ TEST(AWaiter, JoinsTheQueueOfTheNextLeadAndLeavesTheOld) {
   EXPECT_EQ(c.sent(verb::leave), (nodes{1}));
 }
 
+TEST(AWaiter, LeavesTheQueueOfANodeWhoseMasterIsBeingLookedUp) {  // W9
+  conversation c = one_who_waits();
+  c.set_reach({.up = {}, .fresh = node_set::first(3)});
+  c.cancel();
+  EXPECT_EQ(c.sent(verb::leave), (nodes{1}));
+}
+
 TEST(AWaiter, LeavesTheQueueOfALeadThatWasCutOffOnceItIsBack) {
   conversation c = one_who_waits();
   node_view cut_off = led_by(2);

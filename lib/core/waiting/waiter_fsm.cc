@@ -293,7 +293,7 @@ void waiter_fsm::pass_turn(request_port& port) noexcept {
 }
 
 void waiter_fsm::leave_queues(request_port& port, bool was_granted) noexcept {
-  for (const node_id n : listed_& port.lock().context().nodes.up) {
+  for (const node_id n : listed_& port.lock().context().nodes.reachable()) {
     listed_.erase(n);
     port.leave(n, queueing::none, was_granted);
   }
