@@ -92,6 +92,17 @@ TEST(Operation, AsksNodesThatNeverHadTheKeyToo) {  // R4: q answers, whoever giv
   EXPECT_TRUE(c.op().finished());
 }
 
+TEST(Operation, ResendsAtOnceAReleaseThatWasLostWhileItsMasterWasLookedUp) {  // R2
+  conversation c = held(plain_config());
+  c.release();
+  c.answer(0, answer::yes);
+  c.answer(1, answer::yes);
+  c.set_reach({.up = {0, 1}, .fresh = {2}});
+  c.answer(2, answer::unreachable);
+  c.connect(2);
+  EXPECT_EQ(c.sent(verb::release), (std::vector<node_id>{2}));
+}
+
 TEST(Operation, EndsItsReleaseAfterOneNodeTimeoutAndGoesOnInTheBackground) {  // R4, B50, B62
   lock_config t = plain_config();
   t.renew_every = 333ms;

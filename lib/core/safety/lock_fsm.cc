@@ -309,7 +309,10 @@ void lock_fsm::screen(reply& r, time_point now) noexcept {
 void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   const node_id n = r.to.node;
   if (r.to.what == verb::release) {
-    context_.releases.on_released(r, context_.nodes.reachable().contains(n),
+    // R2: a vote whose master is being looked up stays fresh when its connection breaks.
+    const node_set connected =
+        r.answer == answer::unreachable ? context_.nodes.up : context_.nodes.reachable();
+    context_.releases.on_released(r, connected.contains(n),
                                   std::min(config().resend_pause, config().effective_timeout()),
                                   now);
     round_.on_release_reply(r);
