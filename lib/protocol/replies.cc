@@ -220,7 +220,7 @@ std::optional<node_reply> read_inspect(std::int64_t left, const redisReply& valu
 }
 
 void inspect_prelude::on_key_left(const redisReply& reply) noexcept {
-  key_left_ = reply.type == REDIS_REPLY_INTEGER ? reply.integer : 0;
+  key_left_ = reply.type == REDIS_REPLY_INTEGER ? std::optional(reply.integer) : std::nullopt;
   value_.reset();
 }
 
@@ -235,7 +235,11 @@ void inspect_prelude::on_counter(const redisReply& reply) noexcept {
 }
 
 std::optional<node_reply> inspect_prelude::read(const redisReply& last) const noexcept {
-  std::optional<node_reply> found = read_inspect(key_left_, last);
+  // Only PTTL tells a missing key from an empty value.
+  if (!key_left_ && last.type == REDIS_REPLY_STRING && text_of(last).empty()) {
+    return node_reply{.answer = answer::error, .text = "PTTL failed"};
+  }
+  std::optional<node_reply> found = read_inspect(key_left_.value_or(0), last);
   if (found && last.type == REDIS_REPLY_STRING && value_ == text_of(last)) found->fence = counter_;
   return found;
 }

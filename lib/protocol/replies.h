@@ -54,7 +54,7 @@ class inspect_prelude {
   [[nodiscard]] std::optional<node_reply> read(const redisReply& last) const noexcept;
 
  private:
-  std::int64_t key_left_ = 0;
+  std::optional<std::int64_t> key_left_;  // empty if PTTL failed
   std::optional<std::string> value_;
   std::uint64_t counter_ = 0;
 };

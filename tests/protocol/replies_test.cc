@@ -260,6 +260,12 @@ TEST(AnInspection, ShowsTheCounterOnlyIfItIsValidAndTheHolderStayed) {
   }
 }
 
+TEST(AnInspection, ShowsNoHolderOfAMissingKeyIfOnlyPttlFailed) {
+  inspect_prelude replies;
+  replies.on_key_left(*parsed("-MOVED 1 other:1\r\n"));
+  EXPECT_EQ(replies.read(*parsed("$0\r\n\r\n")).value().answer, answer::error);
+}
+
 TEST(AnInspection, TellsALockFromWhatIsNone) {
   const parsed token("$5\r\ntoken\r\n");
   const parsed none("$0\r\n\r\n");
