@@ -15,11 +15,11 @@ add_library(sim_world STATIC
   fault_injector.cc
   fault_profile.cc
   invariant_checker.cc
+  layout.cc
   link.cc
   liveness_checker.cc
   machine.cc
   owners/owner_faults.cc
-  owners/owner_world.cc
   owners/replicated_set.cc
   owners/replicated_set_replies.cc
   place_checker.cc

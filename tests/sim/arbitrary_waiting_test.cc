@@ -43,7 +43,7 @@ TEST(arbitrary_waiting, has_two_holders_without_the_restart_guard) {
   coverage seen;
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
     fault_profile p = world_of(seed);
-    if (p.deployments != 0) continue;
+    if (!p.is_standalone()) continue;
     p.amnesia = 10;
     p.strict = p.holders_only = 1;
     p.restart_guard = 0;

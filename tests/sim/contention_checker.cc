@@ -26,7 +26,7 @@ void contention_checker::on_script(const server& on, const script_run& script) {
       script.what == renew_entry)
     return;
   if (script.what == acquire_entry && script.has_set_key) note_reader(on, script);
-  note_places(on, script.key);
+  note_places(on, script);
   if (++scripts_ > p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_)) {
     run_.violated("W13", "too many commands for each grant");
   }
@@ -49,11 +49,11 @@ void contention_checker::on_input(const traced_operation& c, const core::outbox&
 }
 
 // The lead forgets a waiter when it wakes it. If that waiter loses, it starts with a new place.
-void contention_checker::note_places(const server& on, std::size_t key) {
+void contention_checker::note_places(const server& on, const script_run& script) {
   for (traced_operation& c : operations_) {
     const std::optional<core::node_id> lead = c.op.scheduler().nodes().lead;
-    if (c.key != key || !lead || c.nodes[*lead] != on.id) continue;
-    if (on.has_waiter(key, c.base)) {
+    if (c.key != script.key || !lead || c.nodes[*lead] != script.vote) continue;
+    if (on.has_waiter(script.key, script.vote, c.base)) {
       c.placed_since = std::min(c.placed_since, run_.now());
     } else {
       c.placed_since = no_time;
@@ -64,8 +64,9 @@ void contention_checker::note_places(const server& on, std::size_t key) {
 
 // Readers can overlap on a node but not in their clients, while a release is on its way.
 void contention_checker::note_reader(const server& on, const script_run& script) {
-  const auto readers =
-      std::ranges::count(on.holders(script.key), stored_holder::role::reader, &stored_holder::as);
+  const auto readers = std::ranges::count_if(on.holders(script.key), [&](const stored_holder& h) {
+    return h.vote == script.vote && h.as == stored_holder::role::reader;
+  });
   if (readers < 2) return;
   for (traced_operation& c : operations_) {
     if (script.token.starts_with(c.base)) c.joined_readers = run_.now();

@@ -23,7 +23,7 @@ class contention_checker {
   void check_idle_time(const traced_operation& granted);
   [[nodiscard]] bool has_other_holder(const traced_operation& granted) const;
   [[nodiscard]] bool has_room(const traced_operation& waiter) const;
-  void note_places(const server& on, std::size_t key);
+  void note_places(const server& on, const script_run& script);
   void note_reader(const server& on, const script_run& script);
   void note_holding_owner(const traced_operation& c);
 

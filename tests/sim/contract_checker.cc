@@ -70,7 +70,8 @@ void contract_checker::expect(bool holds, const public_call& call, const std::st
 
 void contract_checker::watch(const public_call& call) {
   if (call.end != no_time || run_.is_over || !host_.is_alive()) return;
-  const real deadline = deadline_of(call);
+  real deadline = deadline_of(call);
+  if (deadline <= run_.now()) deadline += late_start_of(call);
   if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
   if (deadline != no_time) run_.at(deadline, [this, &call] { watch(call); });
 }
@@ -98,6 +99,17 @@ real contract_checker::deadline_of(const public_call& call) const {
   const real end = std::max(call.start + wait, host_.resumes_at()) + rounds * timeout +
                    (call.start < ready ? 2 * connecting : 0);
   return end + (end - call.start) / 100 + callback_delay_max;  // the client's clock may be slow
+}
+
+// How long after the call its wait or its timeout may have begun.
+ns contract_checker::late_start_of(const public_call& call) const {
+  // A5: a wait counts from when the loop takes the call.
+  if (call.kind == call_kind::acquire) return host_.first_runs_from(call.start) - call.start;
+  // A2: a timeout counts from the write, which waits for a node's reply to the previous command.
+  const bool renews = call.kind == call_kind::renew || call.kind == call_kind::release_after;
+  return renews ? std::clamp<ns>(host_.wrote_late_at - call.start, 0,
+                                 2 * options_.node_timeout.count())
+                : 0;
 }
 
 // ---- Successes ----
@@ -151,11 +163,14 @@ void contract_checker::end(public_call& call, const result<void>& r, const lease
 }
 
 std::size_t contract_checker::keys_lasting(const public_call& call, real until) const {
-  return static_cast<std::size_t>(std::ranges::count_if(host_.paths, [&](const path& p) {
-    return std::ranges::any_of(p.to.holders(call.key), [&](const stored_holder& h) {
-      return h.is_lease() && h.token == call.token && h.until > p.to.clock.at(until);
-    });
-  }));
+  core::node_set votes;
+  for (const path& p : host_.paths) {
+    for (const stored_holder& h : p.to.holders(call.key)) {
+      if (h.is_lease() && h.token == call.token && h.until > p.to.clock.at(until))
+        votes.insert(h.vote);
+    }
+  }
+  return votes.size();
 }
 
 // ---- Failures ----
@@ -210,8 +225,17 @@ bool contract_checker::is_true(const public_call& call, const failure& why) cons
 
 bool contract_checker::is_true(const public_call& call, std::size_t key, const std::string& node,
                                answer said) const {
+  // A name can stand for a whole Sentinel group or cluster, and its witnesses' faults count too.
+  const server& named =
+      host_.paths.at(std::stoul(node.substr(node.find_first_of("0123456789")))).to;
+  return std::ranges::any_of(host_.paths, [&](const path& over) {
+    return over.to.first_vote() == named.first_vote() && is_true(call, key, over, said);
+  });
+}
+
+bool contract_checker::is_true(const public_call& call, std::size_t key, const path& over,
+                               answer said) const {
   const fault_profile& p = run_.profile;
-  const path& over = host_.paths.at(std::stoul(node));
   const real since = oldest_evidence(call);
   switch (said) {
     case answer::refused:
@@ -220,11 +244,11 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
     case answer::absent:
       return call.kind != call_kind::acquire || call.is_set;
     case answer::guarded:
-      return options_.restart_guard || options_.clock_guard;
+      return options_.restart_guard || options_.clock_guard || !p.is_standalone();  // V4, V5
     case answer::duplicate:
-      return p.twins != 0;
+      return p.has_duplicate_node();
     case answer::replica:
-      return p.replica != 0;
+      return p.replica != 0 || p.changes_masters();
     case answer::denied:
       return over.user.denied_until > 0 || !over.user.may_use_queues;
     case answer::error:

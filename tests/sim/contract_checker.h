@@ -66,9 +66,12 @@ class contract_checker {
 
   void watch(const public_call& call);
   [[nodiscard]] real deadline_of(const public_call& call) const;
+  [[nodiscard]] ns late_start_of(const public_call& call) const;
   void check_failure(const public_call& call, const failure& why);
   [[nodiscard]] bool is_true(const public_call& call, const failure& why) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const std::string& node,
+                             answer said) const;
+  [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const path& over,
                              answer said) const;
   [[nodiscard]] real oldest_evidence(const public_call& call) const;
   [[nodiscard]] std::size_t keys_lasting(const public_call& call, real until) const;

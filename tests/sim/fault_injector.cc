@@ -40,6 +40,8 @@ constexpr std::array weights{
     weight{fault::lose_key, &fault_profile::lose_key},
     weight{fault::overwrite, &fault_profile::overwrite},
     weight{fault::clock_forward, &fault_profile::clock_forward},
+    weight{fault::split_brain, &fault_profile::split},
+    weight{fault::migration, &fault_profile::migration},
 };
 
 void put_stranger(server& s, ns ttl) {
@@ -48,9 +50,9 @@ void put_stranger(server& s, ns ttl) {
 
 }  // namespace
 
-fault_injector::fault_injector(run_state& run, server_list& servers, std::deque<machine>& machines,
+fault_injector::fault_injector(run_state& run, layout& nodes, std::deque<machine>& machines,
                                std::deque<service>& services, checkers& all)
-    : run_(run), servers_(servers), machines_(machines), services_(services), checkers_(all) {
+    : run_(run), layout_(nodes), machines_(machines), services_(services), checkers_(all) {
   if (run.profile.fault_gap_ms > 0) schedule_next();
   run.at(run.profile.chaos_ms * ms, [this] { calm_down(); });
 }
@@ -58,7 +60,7 @@ fault_injector::fault_injector(run_state& run, server_list& servers, std::deque<
 void fault_injector::schedule_next() {
   run_.at(run_.now() + 1 + run_.random.upto(2 * run_.profile.fault_gap_ms * ms), [this] {
     if (run_.is_calm) return;
-    server& s = servers_[static_cast<std::size_t>(run_.random.upto(std::ssize(servers_) - 1))];
+    server& s = layout_.draw_server();
     const auto client = static_cast<std::size_t>(run_.random.upto(run_.profile.clients - 1));
     strike(s, client, run_.profile.fault_ms * ms);
     schedule_next();
@@ -122,7 +124,8 @@ void fault_injector::strike(server& s, std::size_t client, ns longest) {
            std::to_string(end / ms) + " ms";
   });
   afflict_client(f, client, s, end);
-  afflict_server(f, s, end);
+  replicated_set* const set = layout_.set_of(s);
+  set != nullptr ? afflict_member(f, *set, s, end) : afflict_server(f, s, end);
 }
 
 void fault_injector::afflict_client(fault f, std::size_t client, const server& s, real end) {
@@ -189,7 +192,7 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
       s.clock.offset -= some_ttl;
       return;
     case fault::clock_forward:
-      return step_clock_forward();
+      return step_clock_forward(draw_stepping_server());
     case fault::lose_queue:
       return s.lose_queues();
     case fault::amnesia:
@@ -197,8 +200,7 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
       forget(s);
       [[fallthrough]];
     case fault::crash_node:
-      disconnect_all(s);
-      return s.restart(end);
+      return restart(s, end);
     case fault::failover:
       forget(s);
       disconnect_all(s);
@@ -216,6 +218,44 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
   }
 }
 
+// The faults that differ in a Sentinel group or a cluster.
+void fault_injector::afflict_member(fault f, replicated_set& set, server& s, real end) {
+  const fault_profile& p = run_.profile;
+  const std::size_t shard = set.shard_near(s);
+  if (run_.random.of_1000(300)) set.replicate(shard);
+  switch (f) {
+    case fault::failover:
+      restart(set.master_of(shard), end);
+      owners_.fail_over(set, shard);
+      return;
+    case fault::split_brain: {
+      server* const heir = owners_.split(set, shard, std::max(end, fault_end(p.fault_ms * ms)));
+      if (heir == nullptr || p.clock_forward == 0 || stepping_ != nullptr) return;
+      stepping_ = heir;  // the step makes its new marker look old (V7)
+      return run_.at(fault_end(p.witness_window_ms * ms / 2),
+                     [this] { step_clock_forward(*stepping_); });
+    }
+    case fault::migration:
+      return set.migrate();
+    case fault::flush_all:  // it takes the markers too (V5)
+      lose_keys(s, p.notices_restarts());
+      s.keys().clear();
+      if (run_.random.of_1000(300)) set.hide_markers(end);
+      return;
+    case fault::replica:
+      if (!set.is_replica(s)) s.demote(end);
+      return;
+    default:
+      return afflict_server(f, s, end);
+  }
+}
+
+void fault_injector::restart(server& s, real end) {
+  disconnect_all(s);
+  s.restart(end);
+  if (replicated_set* const set = layout_.set_of(s)) set->on_restarted(s);
+}
+
 // The client notices only at the end; the server may notice at once.
 void fault_injector::cut_wakeups(path& p, real end) {
   p.deaf = end;
@@ -230,14 +270,24 @@ void fault_injector::disconnect_all(const server& s) {
   for (const machine& m : machines_) m.paths[s.id].sever_all();
 }
 
+// Steps that a guard must notice hit fewer than half of any quorum, so that the median is right.
+server& fault_injector::draw_stepping_server() {
+  const fault_profile& p = run_.profile;
+  if (!p.is_standalone()) {
+    if (stepping_ == nullptr) stepping_ = &layout_.draw_server();
+    return *stepping_;
+  }
+  const knob_value quorum = p.unanimous != 0 ? p.nodes : p.nodes / 2 + 1;
+  const knob_value candidates = p.clock_guard != 0 ? quorum / 2 : p.nodes;
+  return servers_[static_cast<std::size_t>(run_.random.upto(candidates - 1))];
+}
+
 // A step that a guard must notice is larger than a round trip, the drift and max_clock_offset can
-// explain, and hits fewer than half of any quorum.
-void fault_injector::step_clock_forward() {
+// explain.
+void fault_injector::step_clock_forward(server& s) {
   const fault_profile& p = run_.profile;
   const bool is_noticed = p.clock_guard != 0;
-  const knob_value quorum = p.unanimous != 0 ? p.nodes : p.nodes / 2 + 1;
-  server& s =
-      servers_[static_cast<std::size_t>(run_.random.upto((is_noticed ? quorum / 2 : p.nodes) - 1))];
+  run_.note([&] { return "the clock of server " + std::to_string(s.id) + " steps forward"; });
   s.clock.offset += (is_noticed ? 2'500 * ms : 0) + run_.random.upto(2 * p.ttl_ms * ms);
   s.stepped = run_.now();
 }
@@ -249,7 +299,7 @@ void fault_injector::forget(server& s) {
 
 void fault_injector::lose_keys(server& s, bool is_noticed) {
   if (is_noticed) s.forgot = run_.now();
-  if (!is_noticed && !(s.is_free(0) && s.is_free(1))) checkers_.safety.on_unnoticed_loss();
+  if (!is_noticed) checkers_.safety.on_unnoticed_loss((s.taken_votes(0) | s.taken_votes(1)).size());
   s.lose_locks();
 }
 
@@ -259,7 +309,7 @@ void fault_injector::calm_down() {
   for (server& s : servers_) s.remove_stuck_key();  // as an operator would
   core::node_id lead = 0;
   for (const traced_operation& c : checkers_.operations) {
-    if (const auto n = c.op.scheduler().nodes().lead) lead = c.nodes[*n];
+    if (const auto n = c.op.scheduler().nodes().lead) lead = layout_.master_of(c.key, c.nodes[*n]);
   }
   if (run_.profile.stale != 0 && servers_[lead].is_free(0)) put_stranger(servers_[lead], aftermath);
   for (machine& m : machines_) {

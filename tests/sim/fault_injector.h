@@ -5,13 +5,14 @@
 
 #include <deque>
 
+#include "sim/owners/owner_faults.h"
 #include "sim/service.h"
 
 namespace redlock::sim {
 
 class fault_injector {
  public:
-  fault_injector(run_state& run, server_list& servers, std::deque<machine>& machines,
+  fault_injector(run_state& run, layout& nodes, std::deque<machine>& machines,
                  std::deque<service>& services, checkers& all);
 
   // Aims faults between the votes of a round.
@@ -25,18 +26,24 @@ class fault_injector {
   void strike(server& s, std::size_t client, ns longest);
   void afflict_client(fault f, std::size_t client, const server& s, real end);
   void afflict_server(fault f, server& s, real end);
+  void afflict_member(fault f, replicated_set& set, server& s, real end);
+  void restart(server& s, real end);
   void cut_wakeups(path& p, real end);
   void disconnect_all(const server& s);
-  void step_clock_forward();
+  [[nodiscard]] server& draw_stepping_server();
+  void step_clock_forward(server& s);
   void forget(server& s);
   void lose_keys(server& s, bool is_noticed);
   void calm_down();
 
   run_state& run_;
-  server_list& servers_;
+  layout& layout_;
+  server_list& servers_ = layout_.servers();
   std::deque<machine>& machines_;
   std::deque<service>& services_;
   checkers& checkers_;
+  owner_faults owners_{run_, servers_, machines_};
+  server* stepping_ = nullptr;  // the only member of a deployment whose clock steps forward
 };
 
 }  // namespace redlock::sim

@@ -92,6 +92,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(cancels),
     REDLOCK_SIM_KNOB(spread_us),
     REDLOCK_SIM_KNOB(odd_options),
+    REDLOCK_SIM_KNOB(persistent),
     REDLOCK_SIM_KNOB(rollouts),
     REDLOCK_SIM_KNOB(zone_us),
     REDLOCK_SIM_KNOB(far_us),
@@ -530,9 +531,77 @@ void draw_deployment(fault_profile& w, chance& c) {
   }
 }
 
+// Long leases and steady demand on both sides of partitions that outlast the guards (V4 to V7).
+void draw_split_brains(fault_profile& w, chance& c) {
+  w = {.clients = c.between(2, 3), .users = c.between(1, 2), .ttl_ms = c.between(220, 400)};
+  w.persistent = w.fenced = w.restart_guard = w.clock_guard = 1;
+  w.fair = w.wakeups = c.of_1000(700) ? 1 : 0;
+  w.renews = c.of_1000(800) ? 1 : 0;
+  w.policy = static_cast<knob_value>(retry_policy::hybrid);
+  w.witness_window_ms = c.between(250, 500);
+  w.attempt_limit_ms = c.between(50, 150);
+  w.node_timeout_ms = c.of_1000(500) ? 40 : 100;
+  w.wait_ms = 1'000;
+  w.hold_ms = w.renews != 0 && c.of_1000(500) ? 1'000 : 200;
+  w.cancels = 60;
+  w.permits = 2;
+  if (c.of_1000(200)) w.window = 4;
+  for (knob_value* const share : {&w.sets, &w.readers, &w.owners, &w.permit_claims, &w.hand_over}) {
+    if (c.of_1000(250)) *share = 500;
+  }
+  w.delay_us = c.of_1000(500) ? 1'000 : 8'000;
+  w.clock_ppm = c.upto(4'000);
+  if (c.of_1000(300)) w.slow = c.between(1, 10), w.slow_ms = c.between(50, 1'000);
+  if (c.of_1000(200)) w.cut = 2, w.after_cut = 500, w.late_ms = 1'000;
+  if (c.of_1000(300)) w.pause = 2, w.pause_ms = c.between(50, 1'200);
+  w.chaos_ms = w.fault_ms = 2'500;
+  w.fault_gap_ms = c.of_1000(500) ? 800 : 300;
+  w.split = 10;
+  for (knob_value* const weight : {&w.failover, &w.migration, &w.amnesia, &w.flush_all}) {
+    if (c.of_1000(400)) *weight = c.between(2, 20);
+  }
+  if (c.of_1000(200)) w.clock_forward = 1;
+}
+
+// Adds changes of the master to the faults of a standalone world.
+void draw_master_changes(fault_profile& w, chance& c) {
+  if (w.fault_gap_ms + w.aimed == 0 || w.extremes != 0) return;
+  if (c.of_1000(400)) {
+    for (knob_value* const weight : {&w.split, &w.failover, &w.migration, &w.flush_all}) {
+      if (c.of_1000(500)) *weight = c.between(1, 10);
+    }
+  }
+  if (w.split + w.failover + w.migration > 0) {
+    // Without the guard, or with further losses, nothing would be promised.
+    w.restart_guard = 1;
+    w.lose_key = w.overwrite = 0;
+  }
+  if (w.restart_guard == 0 && c.of_1000(700)) return;
+  w.witness_window_ms = c.between(250, 600) + w.chaos_ms / 8 + 8 * w.delay_max() / ms;
+}
+
+// A cluster takes the longest to simulate, because each client follows all its lanes.
+void draw_topology(fault_profile& w, chance& c) {
+  using enum deployment_kind;
+  constexpr std::array kinds{one_group,       one_group,     one_group,     three_groups,
+                             three_groups,    whole_cluster, whole_cluster, whole_cluster,
+                             cluster_as_node, mixed};
+  w.deployments =
+      static_cast<knob_value>(kinds.at(static_cast<std::size_t>(c.upto(kinds.size() - 1))));
+  w.shards = c.of_1000(700) ? c.between(2, 3) : c.between(4, 5);
+  w.sentinels = c.of_1000(600) ? 3 : c.between(1, 5);
+  w.twins = !w.is_orderly() && w.sentinels > 1 && c.of_1000(200) ? 1 : 0;
+  w.one_name = c.of_1000(300) ? 1 : 0;
+  w.gossip_ms = c.of_1000(500) ? 20 : 400;
+}
+
 }  // namespace
 
 fault_profile fault_profile::drawn(std::uint64_t seed) {
+  return seed % 3 == 0 ? drawn_with_owners(seed) : drawn_standalone(seed);
+}
+
+fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {
   chance c(seed);
   fault_profile w;
   draw_users(w, c);
@@ -567,7 +636,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   if (c.of_1000(40)) draw_contention(w, c);
   if (c.of_1000(10)) draw_broken_leads(w, c);
   if (c.of_1000(30)) draw_burst(w, c);
-  if (c.of_1000(40)) return drawn_with_owners(seed);
+  c.next();  // unused, but tests and mutants depend on the draws that follow
   if (w.contended + w.burst == 0 && !w.is_orderly()) {
     if (c.of_1000(400)) w.suspicion_ms = std::max<knob_value>(w.node_timeout_ms / 10, 5);
     if (c.of_1000(200)) w.short_waits = 400;
@@ -580,42 +649,22 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
 
 fault_profile fault_profile::drawn_with_owners(std::uint64_t seed) {
   chance c(~seed);
-  fault_profile w;
-  w.deployments = c.between(1, 4);
-  w.shards = c.between(2, 5);
-  w.sentinels = c.of_1000(600) ? 3 : c.between(1, 5);
-  w.twins = w.sentinels > 1 && c.of_1000(200) ? 1 : 0;
-  w.clients = c.between(2, 3);
-  w.users = c.between(1, 2);
-  w.restart_guard = 1;
-  w.fair = c.of_1000(700) ? 1 : 0;
-  // Longer than the servers' clocks are apart, as fences need when a counter is lost.
-  w.ttl_ms = c.between(220, 400);
-  w.witness_window_ms = c.between(250, 500);
-  w.attempt_limit_ms = c.between(50, 150);
-  w.node_timeout_ms = c.of_1000(500) ? 40 : 100;
-  w.wait_ms = 1'000;
-  w.hold_ms = c.of_1000(700) ? 4'000 : 200;
-  if (c.of_1000(200)) w.window = 4;
-  if (c.of_1000(300)) w.sets = 500;
-  if (c.of_1000(300)) w.readers = 500;
-  if (c.of_1000(200)) w.owners = 500;
-  if (c.of_1000(200)) w.permit_claims = 800, w.permits = 2;
-  w.delay_us = c.of_1000(500) ? 1'000 : 8'000;
-  w.clock_ppm = c.upto(4'000);
-  if (c.of_1000(300)) w.slow = c.between(1, 10), w.slow_ms = c.between(50, 1'000);
-  if (c.of_1000(200)) w.cut = 2, w.after_cut = 500, w.late_ms = 1'000;
-  if (c.of_1000(300)) w.pause = 2, w.pause_ms = c.between(50, 1'200);
-  w.chaos_ms = 3'000;
-  w.fault_gap_ms = c.of_1000(500) ? 1'500 : 400;
-  w.fault_ms = 2'500;
-  w.gossip_ms = c.of_1000(500) ? 20 : 400;
-  w.split = 10;
-  for (knob_value* const weight : {&w.failover, &w.migration, &w.amnesia, &w.flush_all}) {
-    if (c.of_1000(400)) *weight = c.between(2, 20);
-  }
-  if (c.of_1000(200)) w.clock_forward = 1;
-  if (c.of_1000(300)) w.one_name = 1;
+  fault_profile w = drawn_standalone(seed);
+  c.of_1000(200) ? draw_split_brains(w, c) : draw_master_changes(w, c);
+  draw_topology(w, c);
+  return w.fitted_to_topology();
+}
+
+fault_profile fault_profile::fitted_to_topology() const noexcept {
+  using enum deployment_kind;
+  fault_profile w = *this;
+  if (is_standalone()) return w;
+  w.nodes = deployment() == one_group || deployment() == cluster_as_node ? 1 : 3;
+  if (deployment() == whole_cluster) w.rollouts = 0;  // it must be the only entry
+  w.durable = 0;                                      // the library refuses it
+  w.no_info = w.deny_queues = 0;                      // these permissions are mandatory
+  w.disagree = 0;         // markers need all clients to see the same run IDs
+  w.erase_promotion = 0;  // markers replace D7
   return w;
 }
 

@@ -24,11 +24,12 @@ struct knob;
 
 // The values of the knob `deployments`. `mixed` is a cluster with one vote and two Sentinel groups.
 enum class deployment_kind : std::uint8_t {
-  none,
+  standalone,
   one_group,
   cluster_as_node,
   whole_cluster,
-  mixed
+  mixed,
+  three_groups
 };
 
 struct fault_profile {
@@ -58,6 +59,7 @@ struct fault_profile {
   knob_value extremes = 0;        // of 1000 options, those drawn from their whole range
   knob_value short_waits = 0;     // of 1000 acquires, those with a wait of up to five node timeouts
   knob_value burst = 0;           // without pauses, nothing may fail for want of a quorum
+  knob_value persistent = 0;      // users go on until the faults stop, and then need one more grant
   knob_value rollouts = 0;        // changes of the node list
 
   // The library's internal limits, which small worlds reach only if they are small too.
@@ -80,7 +82,7 @@ struct fault_profile {
   knob_value sick = 0;   // of 1000 clients, those that reach the lead and no quorum
   knob_value stale = 0;  // the lead has a key that nobody holds
 
-  // Sentinel and Cluster. Such a world (owners/owner_world.h) uses only some of the other knobs.
+  // Sentinel and Cluster. See fitted_to_topology() for the knobs that they override.
   knob_value deployments = 0;
   knob_value shards = 2;
   knob_value sentinels = 1;
@@ -141,8 +143,8 @@ struct fault_profile {
   knob_value clock_guard = 0;
   knob_value durable = 0;    // the nodes are declared so
   knob_value no_info = 0;    // of 1000 clients, those that nodes do not tell who they are
-  knob_value young = 0;      // of 1000 nodes, those that have only just been started
-  knob_value twins = 0;      // two nodes are one server (D1)
+  knob_value young = 0;      // of 1000 nodes, those that have just started, or have no markers
+  knob_value twins = 0;      // two nodes (D1), or two witnesses (V3), are one server
   knob_value snapshots = 0;  // of 1000 amnesias and failovers, those that bring older keys back
   knob_value erase_promotion = 0;  // of 1000 recorded promotions, those that vanish from INFO
 
@@ -181,10 +183,31 @@ struct fault_profile {
   knob_value blind_reading = 0;    // a reader is let in, whoever has it (E3)
   knob_value counts_permits = 0;   // each counts permits for itself (E7)
 
+  // Every third seed has Sentinel groups or a cluster.
   static fault_profile drawn(std::uint64_t seed);
-  static fault_profile drawn_with_owners(std::uint64_t seed);  // as drawn() does for a few seeds
+  static fault_profile drawn_standalone(std::uint64_t seed);
+  static fault_profile drawn_with_owners(std::uint64_t seed);
+  // Returns a copy with the topology's number of nodes, and without the knobs that it rules out.
+  [[nodiscard]] fault_profile fitted_to_topology() const noexcept;
   [[nodiscard]] static bool is_fault(
       const knob& k) noexcept;  // of those that is_orderly() excludes
+
+  [[nodiscard]] deployment_kind deployment() const noexcept {
+    return static_cast<deployment_kind>(deployments);
+  }
+  [[nodiscard]] bool is_standalone() const noexcept { return deployments == 0; }
+  [[nodiscard]] bool has_duplicate_node() const noexcept { return twins != 0 && is_standalone(); }
+  // Whether a vote can move to another server.
+  [[nodiscard]] bool changes_masters() const noexcept {
+    return !is_standalone() && split + failover + migration > 0;
+  }
+  // What V7 adds to every guard.
+  [[nodiscard]] core::milliseconds succession_wait() const noexcept {
+    return core::milliseconds{is_standalone() ? 0 : witness_window_ms};
+  }
+  [[nodiscard]] bool checks_recovery() const noexcept {
+    return persistent != 0 && checks_operations();
+  }
 
   // One way, without faults.
   [[nodiscard]] ns delay_max() const noexcept { return (delay_us + zone_us + far_us) * us; }
@@ -204,13 +227,15 @@ struct fault_profile {
     return restart_guard != 0 && (durable == 0 || rightly_durable);
   }
   [[nodiscard]] bool notices_steps() const noexcept {
-    // The clock of a single node is compared with the client's own.
-    const bool has_measure = nodes > 1 || wrong_walls == 0;
+    // With a single entry in the node list, a server's clock is compared with the client's own.
+    const bool has_measure =
+        (nodes > 1 && deployment() != deployment_kind::whole_cluster) || wrong_walls == 0;
     return clock_guard != 0 && clock_back == 0 && has_measure;
   }
   [[nodiscard]] bool loses_unnoticed() const noexcept {
     const bool forgets = amnesia + failover > 0 && !notices_restarts();
-    return forgets || flush_all + lose_key + overwrite > 0;
+    const bool notices_flushes = !is_standalone() && notices_restarts();  // V5
+    return forgets || (flush_all > 0 && !notices_flushes) || lose_key + overwrite > 0;
   }
   [[nodiscard]] bool clocks_go_wrong() const noexcept {
     return (clock_forward > 0 && !notices_steps()) || fast_nodes_ppm > 0;
@@ -222,7 +247,8 @@ struct fault_profile {
   // Whether a key stands for as long as it should, so that a holder always has a quorum of them.
   [[nodiscard]] bool keys_stand() const noexcept {
     const bool guarded = restart_guard + clock_guard > 0;
-    const bool calm = amnesia + failover + clock_forward == 0;
+    const bool calm = amnesia + failover + clock_forward == 0 &&
+                      (is_standalone() || split + migration + flush_all == 0);
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
   // Whether without faults an attempt ends well in time, also one that asks the lead first.

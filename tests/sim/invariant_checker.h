@@ -4,8 +4,10 @@
 #ifndef REDLOCK_TESTS_SIM_INVARIANT_CHECKER_H
 #define REDLOCK_TESTS_SIM_INVARIANT_CHECKER_H
 
+#include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "redlock/lease.h"
@@ -29,7 +31,7 @@ class invariant_checker {
     allow_leftovers(c);
     extended_.insert(c.base);
   }
-  void on_unnoticed_loss() { losses_.push_back(run_.now()); }
+  void on_unnoticed_loss(std::size_t votes) { losses_.insert(losses_.end(), votes, run_.now()); }
 
   // Whether a server still has the token, while no client uses it and no command can be in flight.
   [[nodiscard]] bool may_come_back(std::string_view token) const;
@@ -46,15 +48,20 @@ class invariant_checker {
     std::size_t key = 0;
     lock_kind kind;
     std::uint64_t number = 0;
-    std::array<real, nodes_max> accepted{};  // by server; 0: it was not counted
+    std::array<real, nodes_max> accepted{};  // by vote; 0: it was not counted
+    std::array<const server*, nodes_max> accepted_by{};
   };
+  // A key, a vote, and a server whose yes has counted for them.
+  using counted_master = std::tuple<std::size_t, core::node_id, core::node_id>;
 
   void check_exclusion(traced_operation& c);
   [[nodiscard]] bool withstands_losses(const traced_operation& c) const;
   void check_backing(const traced_operation& c);
   void check_guards(const traced_operation& c);
   void check_renewal_votes(const traced_operation& c);
+  void check_succession(const traced_operation& c, core::event what);
   void check_fence(traced_operation& c);
+  void check_fence_order(const traced_operation& c);
   [[nodiscard]] bool repeats_a_fence(const traced_operation& c, core::node_id n,
                                      std::uint64_t number) const;
 
@@ -62,7 +69,8 @@ class invariant_checker {
   const server_list& servers_;
   operation_list& operations_;
   std::vector<granted_fence> fences_;
-  std::vector<real> losses_;  // of keys, that no guard notices
+  std::map<counted_master, real> last_counted_;  // the start of that round
+  std::vector<real> losses_;                     // of keys, that no guard notices
   std::set<std::string, std::less<>> finished_, may_leave_keys_, extended_;  // bases
 };
 

@@ -5,11 +5,32 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/safety/lanes.h"
 #include "protocol/script_cache.h"
 #include "protocol/scripts.h"
 #include "protocol/shard_probe.h"
 
 namespace redlock::sim {
+
+namespace {
+
+// A cluster has markers in 30 lanes without locks. Their commands travel with the next other one,
+// or they would draw most of the faults.
+bool is_for_idle_marker(testing::command_words words) {
+  static const std::vector<core::hash_slot> slots = core::voting_slots(core::slots_per_lane);
+  if (words[0] != "GET" &&
+      (words[0] != "EVAL" || words[1] != protocol::script_text::record_identity))
+    return false;
+  const std::string_view key = words[words[0] == "GET" ? 1 : 3];
+  const auto is_in_lane_of = [key](std::string_view lock) {
+    const auto lane =
+        std::span(slots).subspan(core::lane_of(lock) * core::slots_per_lane, core::slots_per_lane);
+    return std::ranges::any_of(lane, [key](const auto& s) { return key.find(s.tag) != key.npos; });
+  };
+  return key.find('{') != key.npos && std::ranges::none_of(lock_keys, is_in_lane_of);
+}
+
+}  // namespace
 
 void path::sever_all() const {
   for (const auto& one : links) one->sever();
@@ -56,9 +77,10 @@ std::size_t link::send(std::string_view bytes) {
     // The shard probe travels as one piece, or its many commands would draw most of the cuts.
     const bool is_probe = words_.size() > 1 && words_[1] == protocol::script_text::probe_shards;
     probe_parts_ = is_probe ? probe_parts_ + 1 : 0;
+    const bool is_idle = is_for_idle_marker(words_);
     piece_.append(unsent_, 0, length);
     unsent_.erase(0, length);
-    if (probe_parts_ % protocol::shard_probe::commands != 0) continue;
+    if (is_idle || probe_parts_ % protocol::shard_probe::commands != 0) continue;
     if (is_open_) transmit(std::exchange(piece_, {}));
   }
   return bytes.size();

@@ -62,7 +62,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   path& path_;
   const std::shared_ptr<testing::stream_port> port_;
   std::string unsent_;  // an incomplete command
-  std::string piece_;   // commands that wait for the rest of the shard probe
+  std::string piece_;   // commands that travel with the next one
   std::size_t probe_parts_ = 0;
   const real opened_ = run_.now();
   std::deque<std::string> in_transit_;  // whole commands

@@ -109,10 +109,11 @@ bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
   const core::node_view& known = c.op.scheduler().nodes();
   std::size_t free = 0;
   for (const core::node_id n : known.up - known.guarded) {
-    const server& s = servers_[c.nodes[n]];
+    if (!layout_.is_settled(c.nodes[n])) continue;
+    const server& s = servers_[layout_.master_of(c.key, c.nodes[n])];
     const auto blocks = [&](const stored_holder& h) {
       using enum stored_holder::role;
-      if (h.until <= s.local_time()) return false;
+      if (h.vote != c.nodes[n] || h.until <= s.local_time()) return false;
       return slot == 0 ? h.as != kept && h.as != flag : h.as != permit || h.slot == slot;
     };
     if (std::ranges::none_of(s.holders(c.key), blocks)) ++free;

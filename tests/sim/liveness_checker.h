@@ -3,14 +3,15 @@
 #ifndef REDLOCK_TESTS_SIM_LIVENESS_CHECKER_H
 #define REDLOCK_TESTS_SIM_LIVENESS_CHECKER_H
 
+#include "sim/layout.h"
 #include "sim/traced_operation.h"
 
 namespace redlock::sim {
 
 class liveness_checker {
  public:
-  liveness_checker(run_state& run, const server_list& servers, operation_list& operations) noexcept
-      : run_(run), servers_(servers), operations_(operations) {}
+  liveness_checker(run_state& run, layout& nodes, operation_list& operations) noexcept
+      : run_(run), layout_(nodes), servers_(nodes.servers()), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
   // After each input, while `was` is the state before it.
@@ -25,6 +26,7 @@ class liveness_checker {
   [[nodiscard]] bool is_free_for(const traced_operation& c, int slot) const;
 
   run_state& run_;
+  const layout& layout_;
   const server_list& servers_;
   operation_list& operations_;
   std::array<real, lock_keys.size()> free_since_{no_time, no_time};

@@ -110,7 +110,15 @@ void machine::run_backlog() {
   if (!backlog_.empty()) run_.at(paused_until_, [this] { run_backlog(); });
 }
 
+real machine::first_runs_from(real t) const noexcept {
+  for (const auto& [start, end] : pauses_) {
+    if (start <= t) t = std::max(t, end);
+  }
+  return t;
+}
+
 void machine::pause_until(real end) {
+  pauses_.emplace_back(run_.now(), end);
   paused_until_ = std::max(paused_until_, end);
   run_.note([&] { return name + " pauses until " + std::to_string(paused_until_ / ms) + " ms"; });
 }

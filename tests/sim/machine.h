@@ -41,6 +41,8 @@ class machine {
     return is_alive_ && backlog_.empty() && paused_until_ <= run_.now();
   }
   [[nodiscard]] real resumes_at() const noexcept { return paused_until_; }  // 0: never paused
+  // The first instant from `t` on that is not in a pause, as far as is known.
+  [[nodiscard]] real first_runs_from(real t) const noexcept;
   [[nodiscard]] core::time_point local_time() const noexcept {
     return core::time_point{nanoseconds{clock.at(run_.now())}};
   }
@@ -51,6 +53,7 @@ class machine {
 
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped
+  real wrote_late_at = 0;  // when it last wrote a renewal after the start of its round
   // By key: its last refusal, or the end of the longest validity that it was granted.
   std::array<real, lock_keys.size()> saw_holder_until{};
 
@@ -65,7 +68,8 @@ class machine {
   ns wall_error_ = 0;
   bool is_alive_ = true;
   real paused_until_ = 0;
-  std::deque<platform::job> backlog_;  // events that fell into a pause
+  std::vector<std::pair<real, real>> pauses_;  // their starts and ends
+  std::deque<platform::job> backlog_;          // events that fell into a pause
 };
 
 }  // namespace redlock::sim

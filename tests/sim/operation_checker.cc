@@ -428,8 +428,10 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
   const bool no_vote = r.to.what == core::verb::acquire && guarded.contains(n);  // D3, D4
   const bool since_success = held_once_ && r.to.round >= hold_.success.id;
   if (r.answer == answer::yes && !no_vote && (since_success || r.to.round == round_.id)) {
-    // A node with a lower number has missed the grant (F2).
-    if (!held_once_ || r.fence >= number_) hold_.has_key.insert(n);
+    // A node with a lower number has missed the grant (F2). A guard voids a vote for its whole
+    // attempt, even if it ends before the reply, as it does when a marker arrives (V5).
+    const bool was_voided = !held_once_ && r.to.what == round_.what && round_.answered.contains(n);
+    if (held_once_ ? r.fence >= number_ : !was_voided) hold_.has_key.insert(n);
     hold_.confirmed.insert(n);
   }
   if (since_success) refills_.on_reply(r, !no_vote, now);
@@ -714,7 +716,10 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
   }
   round_.open = false;
   const bool is_overdue_win = won && is_overdue(now);
-  repeats_until_ = is_overdue_win && c.scheduler().continues_try() ? deadline() : 0;
+  // G8: a repetition that is cut short may be repeated too, within the same deadline.
+  const bool repeats_again = repeats_until_ != 0 && c.lock().was_overdue();
+  repeats_until_ =
+      (is_overdue_win || repeats_again) && c.scheduler().continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
   expect(!is_overdue_win || now >= deadline() || cancelled_ || is_early_ ||
              c.scheduler().continues_try() || c.where() == state::pausing,

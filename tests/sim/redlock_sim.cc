@@ -6,6 +6,7 @@
 //   redlock-sim --shrink 4711               the smallest world that still fails as that one does
 //   redlock-sim … --with 'amnesia=10 strict=1'   with these knobs turned
 //   redlock-sim … --owners                 only worlds with Sentinel groups or a cluster
+//   redlock-sim … --standalone             only worlds with standalone masters
 //   redlock-sim --world 'nodes=3 …' --seed 1     with these knobs and no others
 //
 // The last line is the number of violations. Exit: 0 if there are none, 1 if there are, 64 usage.
@@ -37,6 +38,7 @@ struct arguments {
   bool fail_fast = false;
   bool hashes = false;
   bool owners = false;
+  bool standalone = false;
 };
 
 void turn_knobs(fault_profile& c, const std::string& assignments) {
@@ -47,7 +49,9 @@ void turn_knobs(fault_profile& c, const std::string& assignments) {
 }
 
 fault_profile profile_of(const arguments& a, std::uint64_t seed) {
-  fault_profile c = a.owners ? fault_profile::drawn_with_owners(seed) : fault_profile::drawn(seed);
+  fault_profile c = a.owners       ? fault_profile::drawn_with_owners(seed)
+                    : a.standalone ? fault_profile::drawn_standalone(seed)
+                                   : fault_profile::drawn(seed);
   if (!a.world.empty()) c = {};
   turn_knobs(c, a.world);
   turn_knobs(c, a.with);
@@ -156,6 +160,8 @@ int run(int argc, char** argv) {
   app.add_flag("--fail-fast", a.fail_fast, "Stop after the first violation")->needs(seeds);
   app.add_flag("--hashes", a.hashes, "Print a hash of each history")->needs(seeds);
   app.add_flag("--owners", a.owners, "Only worlds with Sentinel groups or a cluster");
+  app.add_flag("--standalone", a.standalone, "Only worlds with standalone masters")
+      ->excludes("--owners");
   app.add_option("--jobs", a.jobs, "Threads")->check(CLI::Range(1U, 1024U));
   app.add_option("--with", a.with, "Knobs to turn: 'name=value …'");
   app.add_option("--world", a.world, "A world with these knobs turned and no others");

@@ -12,9 +12,9 @@ namespace redlock::sim {
 
 class rollout {
  public:
-  // `servers`: how many there are, in the list or not.
-  rollout(run_state& run, std::deque<service>& services, std::size_t servers)
-      : run_(run), services_(services), servers_(servers), steps_left_(run.profile.rollouts) {
+  // `votes`: how many there are, in the list or not.
+  rollout(run_state& run, std::deque<service>& services, std::size_t votes)
+      : run_(run), services_(services), votes_(votes), steps_left_(run.profile.rollouts) {
     run.at(run.random.upto(100 * ms), [this] { begin_step(); });
   }
 
@@ -25,7 +25,7 @@ class rollout {
     next_ = services_.front().nodes();
     const bool swaps = run_.profile.swap_nodes != 0;
     const bool grows =
-        next_.size() < servers_ && (swaps || next_.size() == 1 || run_.random.of_1000(500));
+        next_.size() < votes_ && (swaps || next_.size() == 1 || run_.random.of_1000(500));
     if (grows) {
       core::node_id unused = 0;
       while (std::ranges::count(next_, unused) != 0) ++unused;
@@ -52,7 +52,7 @@ class rollout {
 
   run_state& run_;
   std::deque<service>& services_;
-  const std::size_t servers_;
+  const std::size_t votes_;
   knob_value steps_left_;
   node_list next_;
 };

@@ -63,6 +63,11 @@ server::server(run_state& run, std::size_t number, script_observer on_script)
   restart(run.random.of_1000(p.young) ? -run.random.upto(3'000 * ms) : -long_ago);
 }
 
+void server::join_deployment(core::node_id first, key_names names) {
+  first_vote_ = first;
+  names_ = std::move(names);
+}
+
 testing::resp_value server::execute(testing::memory_node::peer& from, const account& as,
                                     testing::command_words words) {
   if (const char* const error = refusal_of(as, words)) return testing::resp_value::error(error);
@@ -133,7 +138,7 @@ void server::after_script(testing::command_words words, const testing::resp_valu
     on_promotion_recorded();
   }
   if (!what || what == protocol::script::probe) return;
-  report(*what, index_of_key(words[3]), words.subspan(words[2] == "1" ? 4 : 5), reply);
+  report(*what, words[3], words.subspan(words[2] == "1" ? 4 : 5), reply);
 }
 
 // As when another server starts to replicate from it. Without a record, no client could know (D7).
@@ -163,36 +168,47 @@ void server::after_batch(protocol::batch_kind kind, testing::command_words words
     at += 1 + static_cast<std::size_t>(std::max<std::int64_t>(-own.number, 0));
     if (own.is == testing::resp_value::type::error) run_.seen.saw(batching::item_failed);
     if (own.text.find("user_script") != std::string::npos) run_.violated("script", own.text);
-    report(what, index_of_key(words[3 + item]), words.subspan(3 + keys + item, 1), own);
+    report(what, words[3 + item], words.subspan(3 + keys + item, 1), own);
   }
 }
 
-void server::report(protocol::script what, std::size_t key, testing::command_words arguments,
+void server::report(protocol::script what, std::string_view name, testing::command_words arguments,
                     const testing::resp_value& reply) {
   using enum protocol::script;
   const bool is_number = reply.is == testing::resp_value::type::integer;
+  const std::size_t key = index_of_key(name);
+  const std::vector<std::string>& names = names_.at(key);
+  const auto found =
+      std::ranges::find_if(names, [name](const std::string& one) { return name.ends_with(one); });
+  if (found == names.end()) return run_.violated("V1", "a key outside the slots of its lane");
+  const auto vote = static_cast<core::node_id>(first_vote_ + (found - names.begin()));
   read_lock(key);
   if (run_.profile.snapshots != 0 && run_.random.of_1000(40)) snapshot_ = node_.keys();
   run_.log.mix(static_cast<std::uint64_t>(reply.number) + reply.items.size());
   run_.note([&] {
     std::string line = std::string("server ") + std::to_string(id) + " runs " +
-                       script_names.at(static_cast<std::size_t>(what)) + ' ' +
-                       std::string(lock_keys.at(key));
+                       script_names.at(static_cast<std::size_t>(what)) + ' ' + *found;
     for (const std::string_view word : arguments) line.append(" ").append(word);
     return line + ": " + text_of_reply(reply);
   });
   const bool may_set = what != release && what != release_entry && what != leave;
   const bool is_look = what == join && arguments.size() > 1 && arguments[1] == "0";
-  on_script_(*this, {what, key, arguments[0], may_set && is_number && reply.number > 0, is_look});
+  on_script_(*this,
+             {what, key, vote, arguments[0], may_set && is_number && reply.number > 0, is_look});
 }
 
-bool server::is_free(std::size_t key) const {
-  return std::ranges::none_of(holders(key),
-                              [this](const stored_holder& h) { return h.until > local_time(); });
+bool server::is_free(std::size_t key) const { return taken_votes(key).empty(); }
+
+core::node_set server::taken_votes(std::size_t key) const {
+  core::node_set taken;
+  for (const stored_holder& h : holders(key)) {
+    if (h.until > local_time()) taken.insert(h.vote);
+  }
+  return taken;
 }
 
-bool server::has_waiter(std::size_t key, std::string_view base) const {
-  const std::string name = std::string("redlock-queue:").append(lock_keys.at(key));
+bool server::has_waiter(std::size_t key, core::node_id vote, std::string_view base) const {
+  const std::string name = "redlock-queue:" + names_.at(key).at(vote - first_vote_);
   const testing::keyspace::entry* const queue = node_.keys().find(name, local_time() / ms);
   return queue != nullptr &&
          std::ranges::any_of(std::get<testing::keyspace::list>(queue->value),
@@ -227,22 +243,36 @@ void server::demote(real until) {
   recorded = no_time;
 }
 
-void server::put_foreign_key(testing::keyspace::entry e) {
-  node_.keys().put(lock_keys[0], std::move(e));
+void server::on_keys_moved() {
+  lost_counter = run_.now();
+  read_locks();
+  for (const auto& of_lock : locks_) {
+    for (const stored_holder& h : of_lock) {
+      if (h.is_lease()) inherited_until = std::max(inherited_until, h.until);
+    }
+  }
+}
+
+void server::put_foreign_key(const testing::keyspace::entry& e) {
+  for (const std::string& name : names_[0]) node_.keys().put(name, e);
   read_locks();
 }
 
 void server::remove_stuck_key() {
-  if (holders(0).empty() || holders(0).front().until != no_time) return;
-  node_.keys().erase(lock_keys[0]);
+  if (std::ranges::count(holders(0), no_time, &stored_holder::until) == 0) return;
+  for (const stored_holder& h : holders(0)) {
+    if (h.until == no_time) node_.keys().erase(names_[0].at(h.vote - first_vote_));
+  }
   read_locks();
 }
 
 void server::lose_locks() {
   lost_counter = run_.now();
-  for (const std::string_view key : lock_keys) {
-    node_.keys().erase(key);
-    node_.keys().erase(std::string("redlock-fence:").append(key));
+  for (const auto& of_lock : names_) {
+    for (const std::string& name : of_lock) {
+      node_.keys().erase(name);
+      node_.keys().erase("redlock-fence:" + name);
+    }
   }
   read_locks();
 }
@@ -253,8 +283,10 @@ void server::restore_snapshot() {
 }
 
 void server::lose_queues() {
-  for (const std::string_view key : lock_keys) {
-    node_.keys().erase(std::string("redlock-queue:").append(key));
+  for (const auto& of_lock : names_) {
+    for (const std::string& name : of_lock) {
+      node_.keys().erase("redlock-queue:" + name);
+    }
   }
 }
 
@@ -264,7 +296,15 @@ bool server::was_taken_since(std::size_t key, real since) const {
 
 void server::read_lock(std::size_t key) {
   if (!holders(key).empty()) taken_until_.at(key) = run_.now();
-  locks_.at(key) = read_stored_lock(node_.keys(), lock_keys.at(key));
+  locks_.at(key).clear();
+  core::node_id vote = first_vote_;
+  for (const std::string& name : names_.at(key)) {
+    for (stored_holder& h : read_stored_lock(node_.keys(), name)) {
+      h.vote = vote;
+      locks_.at(key).push_back(std::move(h));
+    }
+    ++vote;
+  }
 }
 
 void server::read_locks() {

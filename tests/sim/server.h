@@ -18,6 +18,12 @@ namespace redlock::sim {
 
 inline constexpr std::size_t zones = 3;
 
+// The vote (layout.h) behind each node of a client.
+using node_list = std::vector<core::node_id>;
+
+// By lock: its key for each vote of a deployment.
+using key_names = std::array<std::vector<std::string>, lock_keys.size()>;
+
 // How a server treats one client.
 struct account {
   bool may_use_info = true;
@@ -32,6 +38,7 @@ struct account {
 struct script_run {
   protocol::script what;
   std::size_t key = 0;
+  core::node_id vote = 0;
   std::string_view token;  // join and leave: the waiter, which also starts with the base
   bool has_set_key = false;
   bool is_look = false;  // a join that only looks for waiters on another lead (W10)
@@ -46,23 +53,32 @@ class server {
                                             testing::command_words words);
   void disconnect(const testing::memory_node::peer& who) { node_.disconnect(who); }
 
+  // Makes it a member of a Sentinel group or a cluster, whose votes are numbered from `first`.
+  void join_deployment(core::node_id first, key_names names);
+  [[nodiscard]] core::node_id first_vote() const noexcept { return first_vote_; }
+
   [[nodiscard]] ns local_time() const noexcept { return clock.at(run_.now()); }
+  // Of all its votes.
   [[nodiscard]] const std::vector<stored_holder>& holders(std::size_t key) const {
     return locks_.at(key);
   }
   [[nodiscard]] bool is_free(std::size_t key) const;
+  [[nodiscard]] core::node_set taken_votes(std::size_t key) const;
   [[nodiscard]] bool was_taken_since(std::size_t key, real since) const;
-  [[nodiscard]] bool has_waiter(std::size_t key, std::string_view base) const;
+  [[nodiscard]] bool has_waiter(std::size_t key, core::node_id vote, std::string_view base) const;
 
   [[nodiscard]] std::uint64_t run_id() const noexcept { return run_id_; }
+  [[nodiscard]] std::uint64_t replication_id() noexcept { return node_.state().replication_id; }
   [[nodiscard]] testing::keyspace& keys() noexcept { return node_.keys(); }
+  // Follows a replication or migration through keys().
+  void on_keys_moved();
 
   // Faults. A restart keeps the keys.
   void restart(real up_at);
   void replace_by_replica(real up_at);
   void demote(real until);
   void flush_scripts() noexcept { node_.flush_scripts(); }
-  void put_foreign_key(testing::keyspace::entry e);
+  void put_foreign_key(const testing::keyspace::entry& e);
   void remove_stuck_key();
   void lose_locks();  // and their counters
   void lose_queues();
@@ -79,6 +95,7 @@ class server {
   real busy = 0;  // when it will have run the commands that have arrived
   real restarted = no_time;
   real lost_counter = no_time;
+  ns inherited_until = 0;   // the last expiry among the locks that it got from other servers
   real promoted = no_time;  // since when it has been a promoted replica
   real recorded = no_time;  // when a client first recorded that (D7)
 
@@ -87,7 +104,7 @@ class server {
   void after_script(testing::command_words words, const testing::resp_value& reply);
   void after_batch(protocol::batch_kind kind, testing::command_words words,
                    const testing::resp_value& reply);
-  void report(protocol::script what, std::size_t key, testing::command_words arguments,
+  void report(protocol::script what, std::string_view name, testing::command_words arguments,
               const testing::resp_value& reply);
   void read_locks();
   void read_lock(std::size_t key);
@@ -95,6 +112,8 @@ class server {
 
   run_state& run_;
   const script_observer on_script_;
+  core::node_id first_vote_ = id;
+  key_names names_{{{std::string(lock_keys[0])}, {std::string(lock_keys[1])}}};
   testing::memory_node node_;
   testing::keyspace snapshot_;
   std::map<std::string_view, std::string_view> variants_;  // digests, which the engine owns

@@ -11,11 +11,15 @@ namespace {
 
 using std::chrono::milliseconds;
 
+constexpr ns recovery_max = 15'000 * ms;  // before users give up
+
 options manager_options(const fault_profile& p, chance& random) {
   options o;
   o.node_timeout = milliseconds{p.node_timeout_ms};
   o.connect_timeout = nanoseconds{100 * ms + 6 * (p.zone_us + p.far_us + 500 * p.script_us) * us};
   o.hung_timeout = 2 * o.connect_timeout;
+  // A late reply of a witness must be able to arrive (V4).
+  if (p.persistent != 0) o.hung_timeout = milliseconds{2 * p.witness_window_ms};
   o.max_ttl = p.longest_ttl();
   o.restart_guard = p.restart_guard != 0;
   o.clock_guard = p.clock_guard != 0;
@@ -50,10 +54,11 @@ lock_options acquire_options(const fault_profile& p, chance& random) {
 
 }  // namespace
 
-service::service(run_state& run, machine& host, const node_list& nodes, checkers& all,
-                 loose_tokens& tokens)
+service::service(run_state& run, machine& host, const layout& servers, const node_list& nodes,
+                 checkers& all, loose_tokens& tokens)
     : run_(run),
       host_(host),
+      layout_(servers),
       checkers_(all),
       options_(manager_options(run.profile, run.random)),
       nodes_(nodes),
@@ -72,10 +77,7 @@ service::service(run_state& run, machine& host, const node_list& nodes, checkers
 
 void service::start_manager(const node_list& nodes) {
   options o = options_;
-  for (const core::node_id s : nodes) {
-    o.nodes.push_back(endpoint_of(s, o.nodes.size()));
-    o.nodes.back().durable = run_.profile.durable != 0;
-  }
+  o.nodes = layout_.endpoints(nodes, host_);
   if (run_.profile.unanimous != 0) o.quorum = nodes.size();
   o.client_name = host_.name;
   o.on_event = [this, started = run_.now()](const event& e) {
@@ -93,6 +95,7 @@ void service::on_node_event(const event& e, real started) {
   if (node.no_vote == no_vote_reason::promoted) run_.seen.saw(watched::promoted);
   if (node.no_vote == no_vote_reason::unverified) run_.seen.saw(watched::unverified);
   if (node.last_error == "the server has stopped answering") run_.seen.saw(fault::hung);
+  if (!run_.profile.is_standalone()) return;  // markers replace D7
   if (e.kind == event_kind::node_replaced) checkers_.safety.check_guard_after_failover(node);
   if (e.kind != event_kind::node_guarded || node.connects != 1) return;
   const real at = nanoseconds{e.at.time_since_epoch()}.count() - wall_clock;
@@ -120,12 +123,21 @@ void service::replace_manager() {
   start_manager(nodes_);
 }
 
+bool service::has_recovered() const {
+  return !run_.profile.checks_recovery() || managers_.back().metrics().voters == nodes_.size();
+}
+
 bool service::is_done() const {
-  return !host_.is_alive() || (closing_ == 0 && std::ranges::all_of(users_, &user::is_done));
+  return !host_.is_alive() ||
+         (closing_ == 0 && std::ranges::all_of(users_, &user::is_done) && has_recovered());
 }
 
 void service::check() {
   for (user& u : users_) u.check();
+  const fault_profile& p = run_.profile;
+  if (p.checks_recovery() && run_.now() > p.chaos_ms * ms + recovery_max && !is_done()) {
+    run_.violated("V3", "a vote or the lock does not return after the faults");
+  }
 }
 
 void service::check_at_rest() const {

@@ -12,8 +12,8 @@ namespace redlock::sim {
 
 class service {
  public:
-  service(run_state& run, machine& host, const node_list& nodes, checkers& all,
-          loose_tokens& tokens);
+  service(run_state& run, machine& host, const layout& servers, const node_list& nodes,
+          checkers& all, loose_tokens& tokens);
 
   // Closes its lock_manager, as at the end of a process, and starts another with this list.
   void restart(const node_list& nodes);
@@ -26,12 +26,14 @@ class service {
   void shut_down() { managers_.clear(); }  // runs the world until that is done
 
  private:
+  [[nodiscard]] bool has_recovered() const;
   void replace_manager();
   void start_manager(const node_list& nodes);
   void on_node_event(const event& e, real started);
 
   run_state& run_;
   machine& host_;
+  const layout& layout_;
   checkers& checkers_;
   options options_;
   node_list nodes_;

@@ -26,8 +26,7 @@ fault_profile turned(fault_profile c, const std::string& knobs_to_turn) {
 std::optional<specimen> first_to_break(const std::string& rule, const std::string& knobs_to_turn,
                                        std::uint64_t most = seeds) {
   for (std::uint64_t seed = 1; seed <= most; ++seed) {
-    const fault_profile c = turned(fault_profile::drawn(seed), knobs_to_turn);
-    if (c.deployments != 0) continue;
+    const fault_profile c = turned(fault_profile::drawn_standalone(seed), knobs_to_turn);
     auto found = run_world(c, seed);
     if (found && found->broken.rule == rule) return specimen{c, seed, *found};
   }
@@ -85,11 +84,13 @@ TEST(a_world_that_must_fail, is_one_whose_nodes_forget_and_nobody_guards_it) {  
 }
 
 TEST(a_world_that_must_fail, is_one_whose_new_masters_vote_at_once) {  // V7
-  for (const char* const kind : {"1", "2", "3", "4"}) {
-    const std::string knobs_to_turn = std::string("restart_guard=0 deployments=") + kind;
+  for (const char* const kind : {"1", "2", "3", "4", "5"}) {
+    const std::string knobs_to_turn =
+        std::string("restart_guard=0 strict=1 holders_only=1 deployments=") + kind;
     const auto has_two_holders = [&](std::uint64_t seed) {
-      const auto found =
-          run_world(turned(fault_profile::drawn_with_owners(seed), knobs_to_turn), seed);
+      const fault_profile drawn = fault_profile::drawn_with_owners(seed);
+      if (drawn.persistent == 0) return false;
+      const auto found = run_world(turned(drawn, knobs_to_turn), seed);
       return found && found->broken.what == "two holders";
     };
     std::uint64_t seed = 1;
@@ -210,7 +211,7 @@ TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  //
 
 TEST(a_queued_attempt, reports_no_outage_that_has_ended_in_the_same_iteration) {  // A3
   constexpr std::uint64_t seed = 22805632986711079;
-  EXPECT_FALSE(run_world(fault_profile::drawn(seed), seed));
+  EXPECT_FALSE(run_world(fault_profile::drawn_standalone(seed), seed));
 }
 
 TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  // R2

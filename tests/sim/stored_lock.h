@@ -16,7 +16,10 @@ namespace redlock::sim {
 
 // The locks of a world. The second is used only in worlds with sets.
 inline constexpr std::array<std::string_view, 2> lock_keys{"a", "b"};
-inline std::size_t index_of_key(std::string_view key) { return key == lock_keys[0] ? 0 : 1; }
+// Takes the key with or without a hash tag.
+inline std::size_t index_of_key(std::string_view key) {
+  return key.ends_with(lock_keys[0]) ? 0 : 1;
+}
 
 struct stored_holder {
   // `kept`: for a waiter that was woken. `flag`: of a writer that waits.
@@ -25,6 +28,7 @@ struct stored_holder {
   std::string token = {};
   ns until = no_time;  // the first instant without it, by the node's clock
   int slot = 0;
+  std::uint8_t vote = 0;  // set by the server
 
   [[nodiscard]] bool is_lease() const noexcept { return as <= role::permit; }
 };

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <list>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,9 +13,6 @@
 #include "sim/operation_checker.h"
 
 namespace redlock::sim {
-
-// The server behind each node of a client.
-using node_list = std::vector<core::node_id>;
 
 // Whether two holders may have a lock at the same time.
 struct lock_kind {
@@ -41,15 +39,21 @@ struct traced_operation {
   operation_checker rules{op.config()};
   state was = state::idle;
 
-  std::array<real, nodes_max> key_set{};      // by server: when it last set or extended the key
+  std::array<real, nodes_max> key_set{};      // by vote: when it last set or extended the key
   std::array<real, nodes_max> key_written{};  // the same, by an acquire or refill that may set it
   std::array<real, nodes_max> voted{};        // by node: the same, for the last yes received
   real confirmed_since = 0;                   // the start of its last successful round
-  std::size_t confirmed_on = 0;               // servers
+  std::size_t confirmed_on = 0;               // votes
   bool is_excused = false;  // it lost more keys than it can withstand, and has a rival holder
   bool is_passed_on =
       false;  // detached, although a paused client may not have told the operation yet
   std::uint64_t fence = 0;  // as last checked
+
+  // By vote: the servers that have set or extended the key since its last command was written.
+  std::array<std::set<core::node_id>, nodes_max> set_by{};
+  // By node: the server of the last yes received. Null if a late command on another master makes
+  // that ambiguous.
+  std::array<const server*, nodes_max> voter{};
 
   real written = no_time;       // its last command, if it has had no input since
   real joined = no_time;        // a queue, for the first time

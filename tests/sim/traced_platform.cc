@@ -59,6 +59,7 @@ void record(history& log, const core::lock_operation& c, const core::outbox& out
 client::internal_limits traced_platform::limits() const noexcept {
   const fault_profile& p = run_.profile;
   return {.attempt = core::milliseconds{p.attempt_limit_ms},
+          .witness_window = core::milliseconds{p.witness_window_ms},
           .slice = static_cast<std::size_t>(p.watchers),
           .window = static_cast<std::size_t>(p.window),
           .batch_items = static_cast<std::size_t>(p.batch_items),
@@ -239,6 +240,9 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
                                core::time_point now) noexcept {
   traced_operation& traced = find(c);
   traced.written = run_.now();
+  if (command.what == core::verb::renew && now > c.attempt_start())
+    host_.wrote_late_at = run_.now();
+  if (command.what < core::verb::release) traced.set_by.at(nodes_[command.node]).clear();
   traced.rules.judge_write(command, now.time_since_epoch().count());
   report(traced);
 }

@@ -12,10 +12,10 @@
 namespace redlock::sim {
 
 struct checkers {
-  checkers(run_state& run, const server_list& servers)
-      : safety(run, servers, operations),
-        liveness(run, servers, operations),
-        contention(run, servers, operations) {}
+  checkers(run_state& run, layout& nodes)
+      : safety(run, nodes.servers(), operations),
+        liveness(run, nodes, operations),
+        contention(run, nodes.servers(), operations) {}
   operation_list operations;
   invariant_checker safety;
   liveness_checker liveness;

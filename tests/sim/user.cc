@@ -26,9 +26,11 @@ void user::call(public_call asked, operation<T> op) {
 }
 
 void user::begin() {
-  is_done_ = work_.locks_left == 0 || run_.is_over;
+  const bool is_persistent = run_.profile.persistent != 0;
+  is_done_ = (is_persistent ? is_last_ : work_.locks_left == 0) || run_.is_over;
   if (is_done_) return;
   --work_.locks_left;
+  is_last_ = is_persistent && run_.is_calm;
   kind_ = {};
   cancel_ = {};
   lock_options o = work_.options;
@@ -36,7 +38,10 @@ void user::begin() {
   auto& [detached, released] = work_.tokens;
   const auto stale = std::ranges::find_if(
       released, [this](const std::string& token) { return checker_.may_come_back(token); });
-  if (!detached.empty() && run_.random.of_1000(600)) {
+  if (is_last_) {
+    o.wait = wait_forever;
+    acquire(o);
+  } else if (!detached.empty() && run_.random.of_1000(600)) {
     if (run_.random.of_1000(300)) work_.restart();  // as the tool does for each command
     take_over(detached.back(), o);
     detached.pop_back();
@@ -46,7 +51,14 @@ void user::begin() {
   } else {
     acquire(o);
   }
-  host_.at(run_.now() + run_.random.upto(2 * run_.profile.hold_ms * ms), [this] { act(); });
+  host_.at(run_.now() + draw_pause(2 * run_.profile.hold_ms * ms), [this] { act(); });
+}
+
+// Persistent users hold locks for long only while the faults last.
+ns user::draw_pause(ns longest) {
+  const ns pause = run_.random.upto(longest);
+  if (run_.profile.persistent == 0) return pause;
+  return std::min(pause, std::max(run_.profile.chaos_ms * ms - run_.now(), 10 * ms));
 }
 
 // A stale token is tried again after a failure.
@@ -110,6 +122,7 @@ void user::await(public_call asked, operation<lease> op, bool is_stale) {
     work_.contract.end(begun, r);
     is_waiting_ = false;
     if (!r && is_stale) work_.tokens.released.push_back(begun.token);
+    if (!r && run_.profile.checks_recovery()) is_last_ = false;
     if (!r) return;
     acquired_by_ = &begun;
     rounds_since_.clear();
@@ -128,10 +141,11 @@ void user::act() {
   // Some worlds can grant nothing, for example because a round trip outlasts the validity.
   const bool is_late = run_.now() > (p.chaos_ms + 20'000) * ms;
   const knob_value cancels = p.wait_ms < 0 ? p.cancels / 3 : p.cancels;
-  if (is_waiting_ && (is_late || run_.random.of_1000(cancels))) cancel_.request_stop();
+  if (is_waiting_ && (is_late || (!is_last_ && run_.random.of_1000(cancels))))
+    cancel_.request_stop();
   if (lease_) use_lease();
   if (is_waiting_ || lease_) {
-    host_.at(run_.now() + ms + run_.random.upto(p.hold_ms * ms), [this] { act(); });
+    host_.at(run_.now() + ms + draw_pause(p.hold_ms * ms), [this] { act(); });
   } else {
     host_.at(run_.now() + run_.random.upto(p.contended != 0 ? us : 30 * ms), [this] { begin(); });
   }

@@ -48,6 +48,7 @@ class user {
   void await(public_call asked, operation<lease> op, bool is_stale = false);
   void renew(std::optional<nanoseconds> ttl);
   [[nodiscard]] public_call about_lease(call_kind kind) const;
+  [[nodiscard]] ns draw_pause(ns longest);
   void act();
   void use_lease();
   template <class T>
@@ -64,6 +65,7 @@ class user {
   // By TTL: the earliest start of a renewal round that a call could still join.
   std::map<nanoseconds, real> rounds_since_;
   bool is_waiting_ = false;
+  bool is_last_ = false;  // the acquire with which a persistent user ends
   bool is_done_ = false;
   int calls_ = 0;  // that have not ended
 };

@@ -3,11 +3,9 @@
 #include "sim/world.h"
 
 #include <algorithm>
-#include <numeric>
 
 #include "short_guards/short_guards.h"
 #include "sim/fault_injector.h"
-#include "sim/owners/owner_world.h"
 #include "sim/rollout.h"
 
 namespace redlock::sim {
@@ -20,14 +18,7 @@ class world {
  public:
   explicit world(run_state& run) : run_(run) {
     const fault_profile& p = run.profile;
-    for (std::size_t i = 0; i < server_count(); ++i) {
-      servers_.emplace_back(run, i, [this](const server& on, const script_run& script) {
-        checkers_.safety.on_script(on, script);
-        checkers_.liveness.on_script(on, script);
-        if (run_.profile.checks_operations()) checkers_.contention.on_script(on, script);
-        faults_.on_script(on, script);
-      });
-    }
+    layout_.add_servers([this](const server& on, const script_run& r) { on_script(on, r); });
     std::array<std::array<ns, zones>, zones> latencies{};
     for (std::size_t a = 0; a < zones; ++a) {
       for (std::size_t b = 0; b < a; ++b) {
@@ -35,12 +26,12 @@ class world {
             run.random.between(p.zone_us / 4, p.zone_us) * us;
       }
     }
-    const node_list nodes = first_node_list();
+    const node_list nodes = layout_.draw_node_list();
     for (std::size_t i = 0; i < static_cast<std::size_t>(p.clients); ++i) {
       std::array<ns, zones> distances = latencies.at(i % zones);
       for (ns& one : distances) one += i == 0 ? p.far_us * us : 0;
-      machine& host = machines_.emplace_back(run, i, servers_, distances);
-      services_.emplace_back(run, host, nodes, checkers_, tokens_);
+      machine& host = machines_.emplace_back(run, i, layout_.servers(), distances);
+      services_.emplace_back(run, host, layout_, nodes, checkers_, tokens_);
     }
   }
   world(const world&) = delete;
@@ -70,19 +61,11 @@ class world {
   }
 
  private:
-  [[nodiscard]] std::size_t server_count() const noexcept {
-    return static_cast<std::size_t>(run_.profile.nodes + (run_.profile.rollouts != 0 ? 2 : 0));
-  }
-
-  [[nodiscard]] node_list first_node_list() {
-    const knob_value count = run_.profile.nodes;
-    node_list nodes(static_cast<std::size_t>(count));
-    std::iota(nodes.begin(), nodes.end(), core::node_id{0});
-    if (run_.profile.twins == 0) return nodes;
-    const knob_value twin = run_.random.upto(count - 1);
-    nodes[static_cast<std::size_t>(twin)] =
-        static_cast<core::node_id>((twin + 1 + run_.random.upto(count - 2)) % count);
-    return nodes;
+  void on_script(const server& on, const script_run& script) {
+    checkers_.safety.on_script(on, script);
+    checkers_.liveness.on_script(on, script);
+    if (run_.profile.checks_operations()) checkers_.contention.on_script(on, script);
+    faults_.on_script(on, script);
   }
 
   [[nodiscard]] bool is_at_rest() const {
@@ -94,13 +77,13 @@ class world {
   }
 
   run_state& run_;
-  server_list servers_;
-  checkers checkers_{run_, servers_};
+  layout layout_{run_};
+  checkers checkers_{run_, layout_};
   loose_tokens tokens_;
   std::deque<machine> machines_;
   std::deque<service> services_;
-  fault_injector faults_{run_, servers_, machines_, services_, checkers_};
-  rollout rollout_{run_, services_, server_count()};
+  fault_injector faults_{run_, layout_, machines_, services_, checkers_};
+  rollout rollout_{run_, services_, layout_.votes()};
 };
 
 }  // namespace
@@ -109,8 +92,9 @@ run_outcome simulate(const fault_profile& p, std::uint64_t seed, coverage& seen,
                      history::printer print) {
   // The guards then last for max_ttl, and not for a minute.
   detail::shorten_ttl_limit(std::chrono::milliseconds{1});
-  run_state run{p, seed, chance(seed ^ 0xfeedU), seen, history(std::move(print))};
-  p.deployments != 0 ? run_owner_world(run) : world(run).run();
+  run_state run{p.fitted_to_topology(), seed, chance(seed ^ 0xfeedU), seen,
+                history(std::move(print))};
+  world(run).run();
   return {run.verdict, run.log.hash()};
 }
 

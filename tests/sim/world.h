@@ -3,6 +3,7 @@
 //
 //     user ── service (lock_manager) ── machine ══ link ══ server (memory_node)
 //
+// The profile chooses the topology (layout.h): standalone masters, Sentinel groups or a cluster.
 // Faults happen first. Then they stop, and every operation must end.
 
 #ifndef REDLOCK_TESTS_SIM_WORLD_H

@@ -1,4 +1,4 @@
-// owner_faults: the faults of a world with Sentinel groups or a cluster.
+// owner_faults: the faults that give a vote of a Sentinel group or a cluster another master.
 
 #ifndef REDLOCK_TESTS_SIM_OWNERS_OWNER_FAULTS_H
 #define REDLOCK_TESTS_SIM_OWNERS_OWNER_FAULTS_H
@@ -12,24 +12,17 @@ namespace redlock::sim {
 
 class owner_faults {
  public:
-  // The first fault comes once the first markers are old enough.
-  owner_faults(run_state& run, server_list& servers, std::deque<replicated_set>& sets,
-               std::deque<machine>& machines);
+  owner_faults(run_state& run, server_list& servers, std::deque<machine>& machines) noexcept
+      : run_(run), servers_(servers), machines_(machines) {}
 
-  // Fences need not grow once a clock that jumped has raised them, and their counter is lost.
-  [[nodiscard]] bool has_stepped() const noexcept { return has_stepped_; }
+  // Both return the new master, or null if the promise allows none now.
+  server* fail_over(replicated_set& set, std::size_t shard);
+  server* split(replicated_set& set, std::size_t shard, real until);
 
  private:
-  void strike();
-  void split(replicated_set& set, std::size_t shard, real until);
-  void crash(replicated_set& set, server& s, real until);
-  void step_soon(server& s);
-
   run_state& run_;
   server_list& servers_;
-  std::deque<replicated_set>& sets_;
   std::deque<machine>& machines_;
-  bool has_stepped_ = false;
 };
 
 }  // namespace redlock::sim

@@ -9,14 +9,16 @@
 
 namespace redlock::sim {
 
-replicated_set::replicated_set(run_state& run, server_list& servers, std::size_t votes)
+replicated_set::replicated_set(run_state& run, server_list& servers, std::size_t votes,
+                               core::node_id first_vote, const server::script_observer& on_script)
     : run_(run), votes_(votes) {
   // A cluster starts with one empty shard.
   const auto used = static_cast<std::size_t>(is_cluster() ? run.profile.shards : 1);
   const std::size_t shards = used + (is_cluster() ? 1 : 0);
   const auto sentinels = static_cast<std::size_t>(is_cluster() ? 0 : run.profile.sentinels);
   for (std::size_t i = 0; i < 2 * shards + sentinels; ++i) {
-    server& s = servers.emplace_back(run, servers.size(), [](const server&, const script_run&) {});
+    server& s = servers.emplace_back(run, servers.size(), on_script);
+    s.join_deployment(first_vote, names_of_keys());
     s.intercept = [this, i](testing::command_words words) { return answer(i, words); };
     members_.push_back({s});
   }
@@ -52,6 +54,7 @@ endpoint replicated_set::behind_one_name(machine& client) const {
   e.host = "service." + e.host;
   e.more_addresses.clear();
   std::vector<std::string>& hosts = client.names[e.host];
+  hosts.clear();
   for (std::size_t i = 2; i < members_.size(); ++i) {
     hosts.push_back(endpoint_of(members_[i].host.id, 0).host);
   }
@@ -60,13 +63,51 @@ endpoint replicated_set::behind_one_name(machine& client) const {
   return e;
 }
 
-std::size_t replicated_set::draw_slot() {
-  const std::size_t lane = core::lane_of(lock_keys[0]);
-  const auto any = static_cast<std::size_t>(run_.random.upto(core::slots_per_lane - 1));
-  return lane * core::slots_per_lane + (votes_ == 1 ? lane % core::slots_per_lane : any);
+std::size_t replicated_set::slot_of(std::size_t key, std::size_t position) const {
+  const std::size_t lane = core::lane_of(lock_keys.at(key));
+  return lane * core::slots_per_lane + (votes_ == 1 ? lane % core::slots_per_lane : position);
 }
 
-std::size_t replicated_set::draw_shard() { return history_.back().shard_of.at(draw_slot()); }
+key_names replicated_set::names_of_keys() const {
+  key_names names;
+  for (std::size_t key = 0; key < lock_keys.size(); ++key) {
+    if (!is_cluster()) names.at(key).emplace_back(lock_keys.at(key));
+    for (std::size_t position = 0; position < votes_; ++position) {
+      names.at(key).emplace_back(slots_[slot_of(key, position)].tag).append(lock_keys.at(key));
+    }
+  }
+  return names;
+}
+
+std::size_t replicated_set::draw_slot() {
+  return slot_of(0, static_cast<std::size_t>(run_.random.upto(core::slots_per_lane - 1)));
+}
+
+std::size_t replicated_set::shard_of(std::size_t key, core::node_id vote) const {
+  return history_.back().shard_of.at(slot_of(key, vote - members_.front().host.first_vote()));
+}
+
+std::size_t replicated_set::shard_near(const server& s) {
+  const bool is_master = std::ranges::count(masters_with_slots(history_.back()), index_of(s)) > 0;
+  return is_master ? index_of(s) / 2 : history_.back().shard_of.at(draw_slot());
+}
+
+bool replicated_set::is_settled() const {
+  return run_.now() >= settles_at_ && std::ranges::all_of(members_, [this](const member& m) {
+           return m.view + 1 == history_.size();
+         });
+}
+
+void replicated_set::write_old_markers() {
+  const configuration& c = history_.back();
+  for (std::size_t slot = 0; slot < (is_cluster() ? slots_.size() : 1); ++slot) {
+    const std::size_t shard = c.shard_of.at(slot);
+    server& s = master_of(shard);
+    s.keys().put(protocol::marker_key(is_cluster() ? slots_[slot].tag : ""),
+                 {std::to_string(s.run_id()) + ' ' + std::to_string(s.replication_id()) + ' ' +
+                  std::to_string(c.masters[shard].epoch) + " 1"});
+  }
+}
 
 server& replicated_set::master_of(std::size_t shard) const {
   return members_[index_of(shard, history_.back())].host;
@@ -108,6 +149,8 @@ server* replicated_set::fail_over(std::size_t shard) {
   if (!keeps_lists_close(next)) return nullptr;
   if (heir.is_replica) {
     heir.host.keys() = run_.random.of_1000(500) ? lagging_.at(shard) : master_of(shard).keys();
+    heir.host.on_keys_moved();
+    heir.host.forgot = run_.now();
   } else {
     run_.seen.saw(fault::returning_owner);
   }
@@ -142,9 +185,11 @@ void replicated_set::move_slots(std::size_t slot) {
   }
   if (next.masters[to].epoch < highest_epoch()) next.masters[to].epoch = highest_epoch() + 1;
   if (from == to || run_.is_calm || !keeps_lists_close(next)) return;
+  // The promise does not cover a master that takes over again before clients know that it lost.
+  if (members_[index_of(to, next)].imports_from > run_.now()) return;
+  members_[index_of(from, next)].imports_from = run_.now() + window();
   run_.note(
       [&] { return "shard " + std::to_string(from) + " gives slots to " + std::to_string(to); });
-  run_.seen.saw(fault::migration);
   if (masters_with_slots(next) != masters_with_slots(before)) run_.seen.saw(fault::other_shards);
   for (std::size_t one = 0; one < slots_.size(); ++one) {
     if (next.shard_of.at(one) == before.shard_of.at(one)) continue;
@@ -164,6 +209,7 @@ void replicated_set::move_slots(std::size_t slot) {
   }
   publish(std::move(next));
   for (const std::size_t shard : {from, to}) {
+    master_of(shard).on_keys_moved();
     learn(index_of(shard, history_.back()), history_.size() - 1);
   }
 }
@@ -186,6 +232,7 @@ void replicated_set::publish(configuration next) {
 
 void replicated_set::learn(std::size_t i, std::size_t version) {
   member& m = members_[i];
+  if (version > m.view) settles_at_ = run_.now() + window();
   m.view = std::max(m.view, version);
   const configuration& c = history_[m.view];
   if (i / 2 >= c.masters.size()) return;  // a Sentinel

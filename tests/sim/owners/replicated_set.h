@@ -16,7 +16,9 @@ namespace redlock::sim {
 class replicated_set {
  public:
   // Appends its servers to the list. `votes`: 0 for a Sentinel group.
-  replicated_set(run_state& run, server_list& servers, std::size_t votes);
+  replicated_set(
+      run_state& run, server_list& servers, std::size_t votes, core::node_id first_vote = 0,
+      const server::script_observer& on_script = [](const server&, const script_run&) {});
   replicated_set(const replicated_set&) = delete;
   replicated_set& operator=(const replicated_set&) = delete;
 
@@ -24,9 +26,16 @@ class replicated_set {
   // Gives the client a name for the Sentinels, which resolves to one of them or to all (V10).
   [[nodiscard]] endpoint behind_one_name(machine& client) const;
   [[nodiscard]] bool is_cluster() const noexcept { return votes_ != 0; }
-  // A shard that has a vote on the first lock, and its master.
-  [[nodiscard]] std::size_t draw_shard();
+  [[nodiscard]] std::size_t shard_of(std::size_t key, core::node_id vote) const;
+  // The shard of a master. For any other server, it draws one with a vote on the first lock.
+  [[nodiscard]] std::size_t shard_near(const server& s);
   [[nodiscard]] server& master_of(std::size_t shard) const;
+  [[nodiscard]] bool is_replica(const server& s) const { return members_[index_of(s)].is_replica; }
+  // True if all servers have known the latest configuration for a witness window.
+  [[nodiscard]] bool is_settled() const;
+
+  // Starts as a deployment that has long been in use, so that no client waits for V7.
+  void write_old_markers();
 
   // The shard's other server becomes its master, and is returned. Returns null if that would change
   // the list of masters again before all servers know of the last change.
@@ -55,11 +64,21 @@ class replicated_set {
     server& host;
     std::size_t view = 0;  // in the history
     real frozen_until = 0;
+    real imports_from = 0;  // it takes no slot before then
     bool is_replica = false;
   };
 
   [[nodiscard]] std::size_t index_of(std::size_t shard, const configuration& c) const noexcept {
     return 2 * shard + c.masters.at(shard).side;
+  }
+  [[nodiscard]] std::size_t index_of(const server& s) const noexcept {
+    return s.id - members_.front().host.id;
+  }
+  // `position`: among the votes of this set.
+  [[nodiscard]] std::size_t slot_of(std::size_t key, std::size_t position) const;
+  [[nodiscard]] key_names names_of_keys() const;
+  [[nodiscard]] ns window() const noexcept {
+    return run_.profile.witness_window_ms * ms * 101 / 100;
   }
   [[nodiscard]] std::size_t draw_slot();
   [[nodiscard]] std::vector<std::size_t> masters_with_slots(const configuration& c) const;
@@ -85,6 +104,7 @@ class replicated_set {
   std::vector<testing::keyspace> lagging_;  // by shard
   std::optional<std::size_t> migrating_;    // a slot
   real hides_markers_until_ = 0;
+  real settles_at_ = 0;
 };
 
 }  // namespace redlock::sim

@@ -6,6 +6,15 @@
 
 namespace redlock::sim {
 
+namespace {
+
+std::string_view hash_tag_of(std::string_view key) {
+  const std::size_t start = key.find('{');
+  return start == key.npos ? "" : key.substr(start, key.find('}') + 1 - start);
+}
+
+}  // namespace
+
 using testing::resp_value;
 
 std::optional<resp_value> replicated_set::answer(std::size_t i, testing::command_words words) {
@@ -34,11 +43,9 @@ std::optional<resp_value> replicated_set::route(std::size_t i, testing::command_
     keys = words.subspan(1, 1);
   }
   if (keys.empty()) return {};
-  const auto is_in = [](std::string_view key, const core::hash_slot& slot) {
-    return key.find(slot.tag) != key.npos;
-  };
-  const auto slot = std::ranges::find_if(slots_, [&](const auto& s) { return is_in(keys[0], s); });
-  if (slot == slots_.end() || !std::ranges::all_of(keys, [&](auto k) { return is_in(k, *slot); })) {
+  const std::string_view tag = hash_tag_of(keys[0]);
+  const auto slot = std::ranges::find(slots_, tag, &core::hash_slot::tag);
+  if (slot == slots_.end() || std::ranges::count(keys, tag, hash_tag_of) != std::ssize(keys)) {
     run_.violated("V2", "the keys of a call are not in one voting slot");
     return resp_value::error("CROSSSLOT");
   }
