@@ -214,6 +214,19 @@ TEST(a_queued_attempt, reports_no_outage_that_has_ended_in_the_same_iteration) {
   EXPECT_FALSE(run_world(fault_profile::drawn_standalone(seed), seed));
 }
 
+TEST(a_presumed_holder, is_not_reported_with_the_votes_of_an_attempt_that_was_too_slow) {  // W15
+  const fault_profile world =
+      turned({},
+             "nodes=3 deployments=3 shards=5 sentinels=3 witness_window_ms=785 gossip_ms=400 "
+             "clients=3 claims=9 users=2 ttl_ms=130 node_timeout_ms=40 wait_ms=356 policy=4 "
+             "renews=1 min_validity_ms=117 max_ttl_ms=195 hold_ms=300 fair=1 wakeups=1 "
+             "unfair=400 stale=1 delay_us=15000 slow=76 slow_ms=150 cut=35 cut_reply=27 "
+             "after_cut=500 late_ms=260 chaos_ms=739 fault_gap_ms=118 fault_ms=46 deny=5 "
+             "clock_back=6 restart_guard=1 clock_guard=1 odd_options=400 readers=604 owners=223 "
+             "clock_ppm=4000 window=2 batch_items=2 aimed=29 snapshots=700 suspicion_ms=5 ");
+  EXPECT_FALSE(run_world(world, 7341));
+}
+
 TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  // R2
   const fault_profile world =
       turned({},

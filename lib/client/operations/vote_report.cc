@@ -18,6 +18,15 @@ std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
          std::to_string(t.ttl.count()) + " ms";
 }
 
+// W15: a holder can be presumed after an early attempt that failed for another reason.
+bool lacks_refusal(const core::lock_operation& op) {
+  if (op.attempt() == 0) return true;
+  const core::ballot b = op.votes();
+  const bool was_refused =
+      op.lock().context().blocks_quorum(b.no()) || (!b.no().empty() && b.has_quorum_of_replies());
+  return op.scheduler().presumes_holder() && !was_refused;
+}
+
 // The faults that an attempt would have met, had it left its queue (A3, W15).
 core::ballot absences(const core::lock_config& config, const lane_nodes& lane,
                       core::time_point now) {
@@ -50,7 +59,7 @@ void vote_report::remember(const core::command& c, const protocol::node_reply& r
 failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                              core::time_point now) const {
   const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
-  if (code == errc::held_by_other && op.attempt() == 0) {
+  if (code == errc::held_by_other && lacks_refusal(op)) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
   const bool was_stalled = code == errc::no_quorum && op.valid_until() == core::time_point{} &&
