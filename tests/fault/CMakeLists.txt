@@ -24,6 +24,8 @@ add_library(storm_parts STATIC
   client_faults.cc
   clock_faults.cc
   ground.cc
+  member_faults.cc
+  migration.cc
   node_faults.cc
   path_faults.cc
   storm.cc
@@ -42,7 +44,7 @@ add_dependencies(redlock-storm clock_shim fault_client)
 redlock_tests(fault_tests SUBJECTS fixture campaign clients clock nodes operations oracle paths restart vigil
   cluster_failover cluster_split mixed_list resharding sentinel_failover sentinel_split
   LINK short_guards storm_parts LABEL fault)
-target_sources(fault_tests PRIVATE migration.cc partition.cc workload.cc)
+target_sources(fault_tests PRIVATE partition.cc workload.cc)
 redlock_test(live_processes SOURCES processes_test.cc LINK fault_fixture LABEL live)
 foreach(program fault_tests live_processes)
   add_dependencies(${program} clock_shim fault_client)

@@ -25,7 +25,7 @@ std::vector<fault_kind> clock_faults(ground& where, const client_plan& plan, ran
   std::vector<fault_kind> all;
   all.push_back({"clock set back", node, 1, 0, [&where, &chance, healed](std::size_t i) {
                    const auto by = chance.milliseconds(1, slip_ms);
-                   where.nodes[i].step_clock(-by);
+                   where.node(i).step_clock(-by);
                    where.past[i].set_back += by;
                    return healed();
                  }});
@@ -33,7 +33,7 @@ std::vector<fault_kind> clock_faults(ground& where, const client_plan& plan, ran
   const auto quiet = std::chrono::milliseconds(plan.max_ttl_ms) * 2 + 2s;
   all.push_back({"clock set ahead", node, 2, 0,
                  [&where, healed](std::size_t i) {
-                   where.nodes[i].step_clock(leap);
+                   where.node(i).step_clock(leap);
                    return healed();
                  },
                  [&where, first, quiet](std::size_t i) {

@@ -26,10 +26,13 @@ struct fault_kind {
   std::function<std::function<void()>(std::size_t place)> strike;
   // Whether it may strike there now. Empty: anywhere, at any time.
   std::function<bool(std::size_t place)> possible = {};
+  bool needs_calm = false;  // all other faults are healed first
 };
 
 // The kinds refer to `where` and `chance`, which must outlive them.
 [[nodiscard]] std::vector<fault_kind> node_faults(ground& where);
+[[nodiscard]] std::vector<fault_kind> standalone_faults(ground& where);
+[[nodiscard]] std::vector<fault_kind> member_faults(ground& where, random& chance);
 [[nodiscard]] std::vector<fault_kind> clock_faults(ground& where, const client_plan& plan,
                                                    random& chance);
 [[nodiscard]] std::vector<fault_kind> path_faults(ground& where, random& chance);

@@ -8,18 +8,22 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "client_plan.h"
 #include "crowd.h"
 #include "live/authority.h"
+#include "live/cluster.h"
 #include "live/masters.h"
 #include "live/paths.h"
+#include "live/sentinel_group.h"
 #include "redlock/clock.h"
 #include "stepped.h"
 
 namespace redlock::fault {
 
+// These describe the standalone topology.
 inline constexpr std::size_t nodes_count = 5;
 inline constexpr std::size_t durable_from = 3;  // nodes from this one on keep their data
 inline constexpr std::array<std::size_t, 2> secure = {0, durable_from};  // these speak TLS
@@ -28,13 +32,24 @@ inline constexpr std::size_t groups_count = 2;  // of clients; each has paths of
 // Clients go to the nodes through proxies, so that one group may be cut off from a node that the
 // other one sees. Thread safety: one thread, which must outlive it.
 struct ground {
-  ground(client_plan plan, std::size_t clients_count);
+  // The other topologies are three Sentinel groups, or a cluster of three shards. Each master has
+  // one replica.
+  ground(client_plan plan, std::size_t clients_count, topology of = topology::standalone);
 
-  live::proxy& path(std::size_t place) { return paths[place / nodes_count][place % nodes_count]; }
+  live::redis_server& node(std::size_t place) { return *nodes[place]; }
+  live::proxy& path(std::size_t place) { return *paths[place]; }
 
+  const topology kind;
   live::authority signs;
-  live::masters nodes;
-  std::deque<live::paths> paths;
+  std::optional<live::masters> masters;
+  std::deque<live::paths> proxies;  // of the standalone masters, by group of clients
+  std::deque<live::sentinel_group> sentinel_groups;
+  std::optional<live::cluster> cluster;
+
+  std::vector<live::redis_server*> nodes;  // includes replicas and Sentinels
+  std::vector<live::member*> members;      // the same servers, unless they are standalone
+  std::vector<live::proxy*> paths;
+  std::array<live::loopback_host, groups_count> client_hosts{1, 1};
   crowd clients;
 
   // What the bench itself did to a node, for those who judge what they see there.
@@ -42,7 +57,7 @@ struct ground {
     std::chrono::milliseconds set_back{0};  // its clock, in all: keys live longer by that
     clock::time_point emptied{};            // when last
   };
-  std::array<history, nodes_count> past;
+  std::vector<history> past;
 };
 
 }  // namespace redlock::fault

@@ -16,9 +16,9 @@ using live::redis_server;
 fault_kind setting(ground& where, std::string_view name, const std::string& which,
                    const std::string& bad, const std::string& good) {
   return {name, target::node, 2, 1000, [&where, which, bad, good](std::size_t i) {
-            where.nodes[i].command({"CONFIG", "SET", which, bad});
+            where.node(i).command({"CONFIG", "SET", which, bad});
             return [&where, which, good, i] {
-              where.nodes[i].command({"CONFIG", "SET", which, good});
+              where.node(i).command({"CONFIG", "SET", which, good});
             };
           }};
 }
@@ -26,7 +26,7 @@ fault_kind setting(ground& where, std::string_view name, const std::string& whic
 // A command that does its harm at once.
 fault_kind blow(ground& where, std::string_view name, const std::vector<std::string>& words) {
   return {name, target::node, 2, 0, [&where, words](std::size_t i) {
-            where.nodes[i].command(words);
+            where.node(i).command(words);
             return [] {};
           }};
 }
@@ -34,9 +34,9 @@ fault_kind blow(ground& where, std::string_view name, const std::vector<std::str
 bool keeps_data(std::size_t i) { return i >= durable_from; }
 
 std::function<void()> kill_and_start_later(ground& where, std::size_t i) {
-  where.nodes[i].kill();
+  where.node(i).kill();
   return [&where, i] {
-    where.nodes[i].start();
+    where.node(i).start();
     if (!keeps_data(i)) where.past[i].emptied = clock::now();
   };
 }
@@ -80,24 +80,29 @@ std::function<void()> make_replica(redis_server& node) {
 
 }  // namespace
 
-std::vector<fault_kind> node_faults(ground& where) {
+std::vector<fault_kind> standalone_faults(ground& where) {
   const auto node = target::node;
   const auto later = [&where](std::size_t i) { return kill_and_start_later(where, i); };
   return {
       {"killed, restarted empty", node, 4, 300, later,
        [](std::size_t i) { return !keeps_data(i); }},
       {"killed, restarted with data", node, 2, 1000, later, keeps_data},
-      {"loading", node, 1, 500, [&where](std::size_t i) { return load(where.nodes[i]); },
+      {"loading", node, 1, 500, [&where](std::size_t i) { return load(where.node(i)); },
        keeps_data},
-      {"stopped", node, 4, 1500,
-       [&where](std::size_t i) {
-         where.nodes[i].stop();
-         return [&where, i] { where.nodes[i].cont(); };
-       }},
-      {"busy", node, 2, 1000, [&where](std::size_t i) { return make_busy(where.nodes[i]); }},
+      {"busy", node, 2, 1000, [&where](std::size_t i) { return make_busy(where.node(i)); }},
       {"password changed", node, 2, 1000,
-       [&where](std::size_t i) { return change_password(where.nodes[i]); }},
-      {"replica", node, 1, 1000, [&where](std::size_t i) { return make_replica(where.nodes[i]); }},
+       [&where](std::size_t i) { return change_password(where.node(i)); }},
+      {"replica", node, 1, 1000, [&where](std::size_t i) { return make_replica(where.node(i)); }},
+  };
+}
+
+std::vector<fault_kind> node_faults(ground& where) {
+  return {
+      {"stopped", target::node, 4, 1500,
+       [&where](std::size_t i) {
+         where.node(i).stop();
+         return [&where, i] { where.node(i).cont(); };
+       }},
       setting(where, "read-only", "min-replicas-to-write", "1", "0"),
       setting(where, "out of memory", "maxmemory", "1", "0"),
       blow(where, "scripts flushed", {"SCRIPT", "FLUSH"}),

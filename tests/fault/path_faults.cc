@@ -53,11 +53,14 @@ std::vector<fault_kind> path_faults(ground& where, random& chance) {
       [&chance](proxy& p, direction d) { p.trickle(d, chance.milliseconds(1, 10)); });
   add(all, where, "requests half-closed", "replies half-closed", 0,
       [](proxy& p, direction d) { p.half_close(d); });
-  add(all, where, "nonsense among requests", "nonsense among replies", 0,
-      [&chance](proxy& p, direction d) {
-        const auto size = static_cast<std::size_t>(chance.number(0, nonsense_bytes_max));
-        p.inject(d, std::string(nonsense) + chance.bytes(size));
-      });
+  // The path to a member also carries replication, which nonsense would corrupt.
+  if (where.kind == topology::standalone) {
+    add(all, where, "nonsense among requests", "nonsense among replies", 0,
+        [&chance](proxy& p, direction d) {
+          const auto size = static_cast<std::size_t>(chance.number(0, nonsense_bytes_max));
+          p.inject(d, std::string(nonsense) + chance.bytes(size));
+        });
+  }
   add(
       all, where, "connections stranded, delivered late", 3000, [](proxy& p) { p.strand(); },
       [](proxy& p) { p.thaw(); });

@@ -1,4 +1,4 @@
-// redlock-storm: random faults on five masters while client processes take, renew, lose and
+// redlock-storm: random faults on real servers while client processes take, renew, lose and
 // give back locks. The last line is "violations: N". Exit: 0 if N is 0, 1 if not; any other code if
 // it could not be run.
 
@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <exception>
 #include <iostream>
+#include <map>
+#include <string>
 
 #include "client_plan.h"
 #include "ground.h"
@@ -23,6 +25,12 @@ int run(int count, char** words) {
   std::size_t clients = 8;
   bool without_restart_guard = false;
   bool without_clock_guard = false;
+  const std::map<std::string, topology> topologies{{"standalone", topology::standalone},
+                                                   {"sentinel", topology::sentinel},
+                                                   {"cluster", topology::cluster}};
+  std::string kind = "standalone";
+  app.add_option("--topology", kind, "five masters, three Sentinel groups, or one cluster")
+      ->check(CLI::IsMember(topologies));
   app.add_option("--seconds", seconds, "how long it rages")->check(CLI::Range(1, 86'400));
   app.add_option("--seed", plan.seed, "from which all faults are drawn");
   app.add_option("--clients", clients, "how many processes want the locks")
@@ -42,7 +50,7 @@ int run(int count, char** words) {
   plan.clock_guard = !without_clock_guard;
 
   std::cout << "seed: " << plan.seed << ", seconds: " << seconds << std::endl;
-  ground where(plan, clients);
+  ground where(plan, clients, topologies.at(kind));
   storm over(plan, where);
   over.rage(std::chrono::seconds(seconds));
   over.calm_down();

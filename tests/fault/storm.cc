@@ -33,7 +33,12 @@ storm::storm(const client_plan& plan, ground& where)
       random_(plan.seed),
       vigil_(where, std::chrono::milliseconds(plan.max_ttl_ms)),
       kinds_(node_faults(where)) {
-  append(kinds_, clock_faults(where, plan, random_));
+  if (where.kind == topology::standalone) {
+    append(kinds_, standalone_faults(where));
+    append(kinds_, clock_faults(where, plan, random_));
+  } else {
+    append(kinds_, member_faults(where, random_));
+  }
   append(kinds_, path_faults(where, random_));
   append(kinds_, client_faults(where));
 }
@@ -73,6 +78,7 @@ void storm::strike() {
 
 void storm::strike(const fault_kind& kind, std::size_t place, std::chrono::milliseconds duration) {
   if (is_struck(kind.target, place) || (kind.possible && !kind.possible(place))) return;
+  if (kind.needs_calm) heal(clock::time_point::max());
   ++struck_[kind.name];
   faults_.push_back({&kind, place, {}, kind.strike(place)});
   faults_.back().end = clock::now() + duration;
@@ -97,9 +103,9 @@ void storm::heal(clock::time_point until) {
 std::size_t storm::places(target t) const {
   switch (t) {
     case target::node:
-      return nodes_count;
+      return ground_.nodes.size();
     case target::path:
-      return nodes_count * groups_count;
+      return ground_.paths.size();
     case target::client:
       break;
   }

@@ -27,7 +27,7 @@ void vigil::look(const std::function<bool(std::size_t)>& node_is_struck,
   for (std::size_t i = 0; i < ground_.clients.size(); ++i) {
     if (!client_is_struck(i)) look_at(ground_.clients[i]);
   }
-  for (std::size_t i = 0; i < nodes_count; ++i) {
+  for (std::size_t i = 0; i < ground_.nodes.size(); ++i) {
     if (!node_is_struck(i)) look_at_keys(i);
   }
 }
@@ -65,7 +65,7 @@ void vigil::judge(client& one, const vitals& now) {
 }
 
 void vigil::look_at_keys(std::size_t node) {
-  const live::redis_server& server = ground_.nodes[node];
+  const live::redis_server& server = ground_.node(node);
   for (const live::reply& key : server.command({"KEYS", live::key_of("*")}).items) {
     const milliseconds left{server.command({"PTTL", key.text}).number};
     const std::string name = "node " + std::to_string(node) + " has a key ";
@@ -77,10 +77,10 @@ void vigil::look_at_keys(std::size_t node) {
 }
 
 void vigil::see_keys_go() {
-  for (std::size_t i = 0; i < nodes_count; ++i) {
+  for (std::size_t i = 0; i < ground_.nodes.size(); ++i) {
     const bool gone = live::eventually(
         [&] {
-          return ground_.nodes[i].command({"KEYS", live::key_of("*")}).items.empty();
+          return ground_.node(i).command({"KEYS", live::key_of("*")}).items.empty();
         },
         max_ttl_ + ground_.past[i].set_back + live::patience);
     if (!gone) tell("node " + std::to_string(i) + " has keys that nobody holds");

@@ -78,9 +78,9 @@ TEST_F(a_vigil, sees_what_a_client_uses) {
 }
 
 TEST_F(a_vigil, sees_a_key_without_a_time_to_live_and_one_with_too_much) {
-  ground_.nodes[2].command({"SET", live::key_of("k"), "x"});
+  ground_.node(2).command({"SET", live::key_of("k"), "x"});
   EXPECT_TRUE(sees_something({}));
-  ground_.nodes[2].command({"SET", live::key_of("k"), "x", "EX", "3600"});
+  ground_.node(2).command({"SET", live::key_of("k"), "x", "EX", "3600"});
   EXPECT_TRUE(sees_something({}));
   ground_.past[2].set_back = 1h;  // it would be right then
   EXPECT_TRUE(sees_nothing());

@@ -1,0 +1,129 @@
+// The faults of Sentinel groups and clusters: changes of a vote's master, and partitions.
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <stdexcept>
+#include <utility>
+
+#include "faults.h"
+#include "live/eventually.h"
+#include "migration.h"
+
+namespace redlock::fault {
+namespace {
+
+// The promise needs masters to change one at a time. This also lets the wait of V7 end.
+constexpr std::chrono::seconds between_changes{6};
+
+fault_kind master_restart(ground& where) {
+  return {"master restarted empty",
+          target::node,
+          4,
+          300,
+          [&where](std::size_t i) {
+            where.node(i).kill();
+            return [&where, i] { where.node(i).start(); };
+          },
+          [&where](std::size_t i) { return where.members[i]->is_master(); }};
+}
+
+fault_kind master_flush(ground& where) {
+  return {"master flushed",
+          target::node,
+          4,
+          0,
+          [&where](std::size_t i) {
+            where.node(i).command({"FLUSHALL"});
+            return [] {};
+          },
+          [&where](std::size_t i) { return where.members[i]->is_master(); }};
+}
+
+// In both kinds of failover, the old master accepts writes until it learns of the new one.
+fault_kind sentinel_failover(ground& where) {
+  return {"failover requested",
+          target::node,
+          4,
+          0,
+          [&where](std::size_t i) {
+            where.node(i).command({"SENTINEL", "FAILOVER", live::sentinel_group::name});
+            return [] {};
+          },
+          [&where](std::size_t i) {
+            return !where.node(i).command({"SENTINEL", "MYID"}).failed();
+          }};
+}
+
+fault_kind cluster_failover(ground& where) {
+  return {"failover requested",
+          target::node,
+          8,
+          0,
+          [&where](std::size_t i) {
+            where.node(i).command({"CLUSTER", "FAILOVER", "FORCE"});
+            return [] {};
+          },
+          [&where](std::size_t i) { return where.members[i]->is_synced_replica(); }};
+}
+
+// The source keeps some slots, so the list of masters stays the same.
+void move_some_slots(live::cluster& nodes, random& chance) {
+  if (!live::eventually([&] { return std::ranges::all_of(nodes, live::is_cluster_ok); })) {
+    throw std::runtime_error("the cluster does not recover");
+  }
+  const std::vector<live::member*> masters = nodes.masters();
+  const std::size_t from = chance.index(masters.size());
+  std::vector<long long> slots = voting_slots_of(*masters[from]);
+  slots.resize(slots.size() / 4);
+  if (slots.empty()) return;
+  migration(nodes, *masters[from], *masters[(from + 1) % masters.size()], std::move(slots)).run();
+}
+
+fault_kind slot_migration(live::cluster& nodes, random& chance) {
+  return {.name = "slots moved",
+          .target = target::node,
+          .weight = 3,
+          .longest_ms = 0,
+          .strike =
+              [&nodes, &chance](std::size_t /*place*/) {
+                move_some_slots(nodes, chance);
+                return [] {};
+              },
+          .needs_calm = true};
+}
+
+void space_out(std::vector<fault_kind>& changes) {
+  const auto next = std::make_shared<clock::time_point>();
+  for (fault_kind& kind : changes) {
+    kind.possible = [next, possible = std::move(kind.possible)](std::size_t i) {
+      return clock::now() >= *next && (!possible || possible(i));
+    };
+    kind.strike = [next, strike = std::move(kind.strike)](std::size_t i) {
+      std::function<void()> heal = strike(i);
+      *next = clock::now() + between_changes;
+      return heal;
+    };
+  }
+}
+
+}  // namespace
+
+std::vector<fault_kind> member_faults(ground& where, random& chance) {
+  std::vector<fault_kind> all{master_restart(where), master_flush(where)};
+  if (where.cluster) {
+    all.push_back(slot_migration(*where.cluster, chance));
+    all.push_back(cluster_failover(where));
+  } else {
+    all.push_back(sentinel_failover(where));
+  }
+  space_out(all);
+  all.push_back(
+      {"cut off from half the clients", target::path, 4, 5000, [&where, &chance](std::size_t i) {
+         where.path(i).block({where.client_hosts.at(chance.index(groups_count))});
+         return [&where, i] { where.path(i).block({}); };
+       }});
+  return all;
+}
+
+}  // namespace redlock::fault
