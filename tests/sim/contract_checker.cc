@@ -254,6 +254,7 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
+      if (p.changes_masters()) return true;  // V8: a new master may not be connected yet
       return std::ranges::any_of(over.links, [](const auto& one) { return !one->is_open(); });
     case answer::timed_out:
     case answer::unsent:

@@ -114,6 +114,9 @@ bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
     const auto blocks = [&](const stored_holder& h) {
       using enum stored_holder::role;
       if (h.vote != c.nodes[n] || h.until <= s.local_time()) return false;
+      // A reservation or flag from a master whose clock was ahead lasts longer, as after a backward
+      // step (D4).
+      if (h.until <= s.inherited_until) return true;
       return slot == 0 ? h.as != kept && h.as != flag : h.as != permit || h.slot == slot;
     };
     if (std::ranges::none_of(s.holders(c.key), blocks)) ++free;

@@ -143,7 +143,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   if (was_ == state::adopting && round_.open) judge_adoption(is, now);
   // An operation that sees a node back before it is told leaves the release to its timer.
-  if (local(c.next_deadline()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
+  if (local(c.next_deadline()) > now) releases_.judge_owed(out, load_, nodes_, nodes, now, found_);
   judge_commands(c, out, nodes, now);
   judge_asked(nodes);
   places_.judge(is, out, nodes, found_);
@@ -452,7 +452,7 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
   round_.answered.insert(n);
   if (r.answer == answer::yes) round_.yes.insert(n);
   if (r.answer == answer::yes) note_number(n, r.fence);
-  if (is_no(r.answer)) round_.no.insert(n);
+  if (is_no(r.answer) && !no_vote) round_.no.insert(n);
 }
 
 void operation_checker::note_number(core::node_id n, std::uint64_t number) noexcept {

@@ -45,15 +45,18 @@ void release_checker::judge_rollback(const core::outbox& out, core::attempt_id a
 
 // R2: a release that was lost with its connection goes out with the next one. Only where no answer
 // can have settled it, and the key that it was about may still be there.
-void release_checker::judge_owed(const core::outbox& out, const core::node_view& before,
-                                 const core::node_view& nodes, ns now, findings& found) const {
+void release_checker::judge_owed(const core::outbox& out, const load_checker& load,
+                                 const core::node_view& before, const core::node_view& nodes,
+                                 ns now, findings& found) const {
   core::node_set released;
   for (const core::command& cmd : out.commands()) {
     if (cmd.what == core::verb::release) released.insert(cmd.node);
   }
   for (const core::node_id n : release_lost_ - maybe_free_) {
     if (!nodes.up.contains(n) || before.up.contains(n) || now >= owed_until_[n]) continue;
-    found.expect(released.contains(n), "R2", "an owed release is not sent on the next connection");
+    // A vote can come up again while the resent release is still on its way (A4, V8).
+    found.expect(released.contains(n) || load.owes_release(n), "R2",
+                 "an owed release is not sent on the next connection");
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "sim/load_checker.h"
 #include "sim/operation_facts.h"
 
 namespace redlock::sim {
@@ -29,7 +30,7 @@ class release_checker {
   void judge_rollback(const core::outbox& out, core::attempt_id attempt,
                       const core::node_view& before, const core::node_view& nodes,
                       findings& found) const;
-  void judge_owed(const core::outbox& out, const core::node_view& before,
+  void judge_owed(const core::outbox& out, const load_checker& load, const core::node_view& before,
                   const core::node_view& nodes, ns now, findings& found) const;
 
  private:

@@ -248,7 +248,7 @@ void server::on_keys_moved() {
   read_locks();
   for (const auto& of_lock : locks_) {
     for (const stored_holder& h : of_lock) {
-      if (h.is_lease()) inherited_until = std::max(inherited_until, h.until);
+      if (h.until != no_time) inherited_until = std::max(inherited_until, h.until);
     }
   }
 }

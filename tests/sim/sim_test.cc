@@ -5,6 +5,7 @@
 
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include "sim/shrink.h"
 #include "sim/world.h"
@@ -38,10 +39,16 @@ TEST(worlds, keep_every_rule_while_they_meet_every_fault_and_take_every_path) {
   const auto is_due = [&seen](std::uint64_t seed) {
     return seed <= few_seeds || (!is_sanitized && seed <= 10 * seeds && !seen.missing().empty());
   };
+  // The rarest cases come sooner in standalone worlds.
   for (std::uint64_t seed = 1; is_due(seed); ++seed) {
-    const auto found = simulate(fault_profile::drawn(seed), seed, seen).found;
-    ASSERT_FALSE(found) << "seed " << seed << ": " << found->broken.rule << ": "
-                        << found->broken.what;
+    std::vector profiles{fault_profile::drawn_standalone(seed)};
+    if (seed <= few_seeds / 2 || seed % 25 == 0)
+      profiles.push_back(fault_profile::drawn_with_owners(seed));
+    for (const fault_profile& p : profiles) {
+      const auto found = simulate(p, seed, seen).found;
+      ASSERT_FALSE(found) << "seed " << seed << ", " << describe(p) << ": " << found->broken.rule
+                          << ": " << found->broken.what;
+    }
   }
   if (is_sanitized) return;  // too few worlds for that
   std::string missing;
@@ -97,6 +104,24 @@ TEST(a_world_that_must_fail, is_one_whose_new_masters_vote_at_once) {  // V7
     while (seed <= seeds && !has_two_holders(seed)) ++seed;
     EXPECT_LE(seed, seeds) << kind;
   }
+}
+
+TEST(a_world_that_must_fail, is_one_whose_new_masters_lack_the_counter_and_do_not_wait) {  // F1
+  const fault_profile world =
+      turned({},
+             "deployments=1 witness_window_ms=100 claims=30 hold_ms=5 fenced=1 failover=1 "
+             "fault_gap_ms=100 strict=1 clock_guard=1");
+  std::optional<violation> found;
+  for (std::uint64_t seed = 1; seed <= seeds && !found; ++seed) found = run_world(world, seed);
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->broken.what, "a fence falls");
+}
+
+TEST(a_world_that_must_fail, is_one_whose_clients_write_no_markers) {  // V5
+  const auto found =
+      run_world(turned({}, "deployments=1 persistent=1 young=1000 odd_options=1000"), 1);
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->broken.what, "a vote or the lock does not return after the faults");
 }
 
 TEST(a_world_that_must_fail, is_one_whose_clocks_run_apart_faster_than_the_drift_factor) {  // B19

@@ -221,6 +221,11 @@ void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now
   run_.seen.saw(r.to.what, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
+  // R2's limit: an aimed fault can hold a command back for a TTL, and its reply can be lost.
+  if (run_.profile.aimed != 0 && r.answer == answer::unreachable &&
+      r.to.what < core::verb::release && nanoseconds{run_.now() - c.asked} > c.config().ttl) {
+    checkers_.safety.allow_leftovers(c);
+  }
   if (r.answer != answer::yes) return;
   checkers_.safety.on_vote(c, r);
   if (r.to.options.extends_only) run_.seen.saw(watched::extended);
