@@ -258,7 +258,8 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
       return std::ranges::any_of(over.links, [](const auto& one) { return !one->is_open(); });
     case answer::timed_out:
     case answer::unsent:
-      return !p.is_orderly() || call.options.wait.count() > 0;  // a wait cuts its last attempts
+      // A wait cuts its last attempts, and the attempts for a permit share one timeout (E7).
+      return !p.is_orderly() || call.options.wait.count() > 0 || call.options.permits > 1;
     case answer::yes:
       return true;  // invariant_checker compares the votes with the keys
   }
