@@ -143,7 +143,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   if (was_ == state::adopting && round_.open) judge_adoption(is, now);
   // An operation that sees a node back before it is told leaves the release to its timer.
-  if (local(c.next_deadline()) > now) releases_.judge_owed(out, nodes_, nodes, now, found_);
+  if (local(c.next_deadline()) > now) releases_.judge_owed(out, load_, nodes_, nodes, now, found_);
   judge_commands(c, out, nodes, now);
   judge_asked(nodes);
   places_.judge(is, out, nodes, found_);
@@ -428,8 +428,10 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
   const bool no_vote = r.to.what == core::verb::acquire && guarded.contains(n);  // D3, D4
   const bool since_success = held_once_ && r.to.round >= hold_.success.id;
   if (r.answer == answer::yes && !no_vote && (since_success || r.to.round == round_.id)) {
-    // A node with a lower number has missed the grant (F2).
-    if (!held_once_ || r.fence >= number_) hold_.has_key.insert(n);
+    // A node with a lower number has missed the grant (F2). A guard voids a vote for its whole
+    // attempt, even if it ends before the reply, as it does when a marker arrives (V5).
+    const bool was_voided = !held_once_ && r.to.what == round_.what && round_.answered.contains(n);
+    if (held_once_ ? r.fence >= number_ : !was_voided) hold_.has_key.insert(n);
     hold_.confirmed.insert(n);
   }
   if (since_success) refills_.on_reply(r, !no_vote, now);
@@ -450,7 +452,7 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
   round_.answered.insert(n);
   if (r.answer == answer::yes) round_.yes.insert(n);
   if (r.answer == answer::yes) note_number(n, r.fence);
-  if (is_no(r.answer)) round_.no.insert(n);
+  if (is_no(r.answer) && !no_vote) round_.no.insert(n);
 }
 
 void operation_checker::note_number(core::node_id n, std::uint64_t number) noexcept {
@@ -714,7 +716,10 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
   }
   round_.open = false;
   const bool is_overdue_win = won && is_overdue(now);
-  repeats_until_ = is_overdue_win && c.scheduler().continues_try() ? deadline() : 0;
+  // G8: a repetition that is cut short may be repeated too, within the same deadline.
+  const bool repeats_again = repeats_until_ != 0 && c.lock().was_overdue();
+  repeats_until_ =
+      (is_overdue_win || repeats_again) && c.scheduler().continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
   expect(!is_overdue_win || now >= deadline() || cancelled_ || is_early_ ||
              c.scheduler().continues_try() || c.where() == state::pausing,

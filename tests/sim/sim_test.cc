@@ -5,6 +5,7 @@
 
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include "sim/shrink.h"
 #include "sim/world.h"
@@ -26,8 +27,7 @@ fault_profile turned(fault_profile c, const std::string& knobs_to_turn) {
 std::optional<specimen> first_to_break(const std::string& rule, const std::string& knobs_to_turn,
                                        std::uint64_t most = seeds) {
   for (std::uint64_t seed = 1; seed <= most; ++seed) {
-    const fault_profile c = turned(fault_profile::drawn(seed), knobs_to_turn);
-    if (c.deployments != 0) continue;
+    const fault_profile c = turned(fault_profile::drawn_standalone(seed), knobs_to_turn);
     auto found = run_world(c, seed);
     if (found && found->broken.rule == rule) return specimen{c, seed, *found};
   }
@@ -39,10 +39,16 @@ TEST(worlds, keep_every_rule_while_they_meet_every_fault_and_take_every_path) {
   const auto is_due = [&seen](std::uint64_t seed) {
     return seed <= few_seeds || (!is_sanitized && seed <= 10 * seeds && !seen.missing().empty());
   };
+  // The rarest cases come sooner in standalone worlds.
   for (std::uint64_t seed = 1; is_due(seed); ++seed) {
-    const auto found = simulate(fault_profile::drawn(seed), seed, seen).found;
-    ASSERT_FALSE(found) << "seed " << seed << ": " << found->broken.rule << ": "
-                        << found->broken.what;
+    std::vector profiles{fault_profile::drawn_standalone(seed)};
+    if (seed <= few_seeds / 2 || seed % 25 == 0)
+      profiles.push_back(fault_profile::drawn_with_owners(seed));
+    for (const fault_profile& p : profiles) {
+      const auto found = simulate(p, seed, seen).found;
+      ASSERT_FALSE(found) << "seed " << seed << ", " << describe(p) << ": " << found->broken.rule
+                          << ": " << found->broken.what;
+    }
   }
   if (is_sanitized) return;  // too few worlds for that
   std::string missing;
@@ -85,17 +91,37 @@ TEST(a_world_that_must_fail, is_one_whose_nodes_forget_and_nobody_guards_it) {  
 }
 
 TEST(a_world_that_must_fail, is_one_whose_new_masters_vote_at_once) {  // V7
-  for (const char* const kind : {"1", "2", "3", "4"}) {
-    const std::string knobs_to_turn = std::string("restart_guard=0 deployments=") + kind;
+  for (const char* const kind : {"1", "2", "3", "4", "5"}) {
+    const std::string knobs_to_turn =
+        std::string("restart_guard=0 strict=1 holders_only=1 deployments=") + kind;
     const auto has_two_holders = [&](std::uint64_t seed) {
-      const auto found =
-          run_world(turned(fault_profile::drawn_with_owners(seed), knobs_to_turn), seed);
+      const fault_profile drawn = fault_profile::drawn_with_owners(seed);
+      if (drawn.persistent == 0) return false;
+      const auto found = run_world(turned(drawn, knobs_to_turn), seed);
       return found && found->broken.what == "two holders";
     };
     std::uint64_t seed = 1;
     while (seed <= seeds && !has_two_holders(seed)) ++seed;
     EXPECT_LE(seed, seeds) << kind;
   }
+}
+
+TEST(a_world_that_must_fail, is_one_whose_new_masters_lack_the_counter_and_do_not_wait) {  // F1
+  const fault_profile world =
+      turned({},
+             "deployments=1 witness_window_ms=100 claims=30 hold_ms=5 fenced=1 failover=1 "
+             "fault_gap_ms=100 strict=1 clock_guard=1");
+  std::optional<violation> found;
+  for (std::uint64_t seed = 1; seed <= seeds && !found; ++seed) found = run_world(world, seed);
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->broken.what, "a fence falls");
+}
+
+TEST(a_world_that_must_fail, is_one_whose_clients_write_no_markers) {  // V5
+  const auto found =
+      run_world(turned({}, "deployments=1 persistent=1 young=1000 odd_options=1000"), 1);
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->broken.what, "a vote or the lock does not return after the faults");
 }
 
 TEST(a_world_that_must_fail, is_one_whose_clocks_run_apart_faster_than_the_drift_factor) {  // B19
@@ -210,7 +236,20 @@ TEST(a_waiter, is_not_overtaken_by_readers_that_overlap_only_on_the_nodes) {  //
 
 TEST(a_queued_attempt, reports_no_outage_that_has_ended_in_the_same_iteration) {  // A3
   constexpr std::uint64_t seed = 22805632986711079;
-  EXPECT_FALSE(run_world(fault_profile::drawn(seed), seed));
+  EXPECT_FALSE(run_world(fault_profile::drawn_standalone(seed), seed));
+}
+
+TEST(a_presumed_holder, is_not_reported_with_the_votes_of_an_attempt_that_was_too_slow) {  // W15
+  const fault_profile world =
+      turned({},
+             "nodes=3 deployments=3 shards=5 sentinels=3 witness_window_ms=785 gossip_ms=400 "
+             "clients=3 claims=9 users=2 ttl_ms=130 node_timeout_ms=40 wait_ms=356 policy=4 "
+             "renews=1 min_validity_ms=117 max_ttl_ms=195 hold_ms=300 fair=1 wakeups=1 "
+             "unfair=400 stale=1 delay_us=15000 slow=76 slow_ms=150 cut=35 cut_reply=27 "
+             "after_cut=500 late_ms=260 chaos_ms=739 fault_gap_ms=118 fault_ms=46 deny=5 "
+             "clock_back=6 restart_guard=1 clock_guard=1 odd_options=400 readers=604 owners=223 "
+             "clock_ppm=4000 window=2 batch_items=2 aimed=29 snapshots=700 suspicion_ms=5 ");
+  EXPECT_FALSE(run_world(world, 7341));
 }
 
 TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  // R2

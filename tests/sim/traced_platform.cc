@@ -59,6 +59,7 @@ void record(history& log, const core::lock_operation& c, const core::outbox& out
 client::internal_limits traced_platform::limits() const noexcept {
   const fault_profile& p = run_.profile;
   return {.attempt = core::milliseconds{p.attempt_limit_ms},
+          .witness_window = core::milliseconds{p.witness_window_ms},
           .slice = static_cast<std::size_t>(p.watchers),
           .window = static_cast<std::size_t>(p.window),
           .batch_items = static_cast<std::size_t>(p.batch_items),
@@ -220,6 +221,11 @@ void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now
   run_.seen.saw(r.to.what, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
+  // R2's limit: an aimed fault can hold a command back for a TTL, and its reply can be lost.
+  if (run_.profile.aimed != 0 && r.answer == answer::unreachable &&
+      r.to.what < core::verb::release && nanoseconds{run_.now() - c.asked} > c.config().ttl) {
+    checkers_.safety.allow_leftovers(c);
+  }
   if (r.answer != answer::yes) return;
   checkers_.safety.on_vote(c, r);
   if (r.to.options.extends_only) run_.seen.saw(watched::extended);
@@ -239,6 +245,9 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
                                core::time_point now) noexcept {
   traced_operation& traced = find(c);
   traced.written = run_.now();
+  if (command.what == core::verb::renew && now > c.attempt_start())
+    host_.wrote_late_at = run_.now();
+  if (command.what < core::verb::release) traced.set_by.at(nodes_[command.node]).clear();
   traced.rules.judge_write(command, now.time_since_epoch().count());
   report(traced);
 }
