@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "client/transport/reconnect_backoff.h"
-#include "live/sockets.h"
 #include "platform/uv/loop.h"
 #include "platform/uv/socket.h"
 #include "protocol/reader.h"
+#include "support/sockets.h"
 
 namespace redlock::client {
 namespace {

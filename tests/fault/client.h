@@ -8,7 +8,7 @@
 
 #include "client_plan.h"
 #include "ledger.h"
-#include "live/process.h"
+#include "support/process.h"
 
 namespace redlock::fault {
 

@@ -11,8 +11,8 @@
 #include "client.h"
 #include "client_plan.h"
 #include "ledger.h"
-#include "live/temp_dir.h"
 #include "oracle.h"
+#include "support/temp_dir.h"
 
 namespace redlock::fault {
 

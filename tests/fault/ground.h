@@ -13,13 +13,13 @@
 
 #include "client_plan.h"
 #include "crowd.h"
-#include "live/authority.h"
-#include "live/cluster.h"
-#include "live/masters.h"
-#include "live/paths.h"
-#include "live/sentinel_group.h"
 #include "redlock/clock.h"
 #include "stepped.h"
+#include "support/authority.h"
+#include "support/cluster.h"
+#include "support/masters.h"
+#include "support/paths.h"
+#include "support/sentinel_group.h"
 
 namespace redlock::fault {
 

@@ -7,8 +7,8 @@
 
 #include "client.h"
 #include "client_plan.h"
-#include "live/eventually.h"
-#include "live/masters.h"
+#include "support/eventually.h"
+#include "support/masters.h"
 
 namespace redlock::fault {
 

@@ -13,8 +13,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "live/shared_memory.h"
 #include "redlock/clock.h"
+#include "support/shared_memory.h"
 
 namespace redlock::fault {
 

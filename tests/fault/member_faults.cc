@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "faults.h"
-#include "live/eventually.h"
 #include "migration.h"
+#include "support/eventually.h"
 
 namespace redlock::fault {
 namespace {

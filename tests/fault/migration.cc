@@ -4,8 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
-#include "live/eventually.h"
-#include "live/markers.h"
+#include "support/eventually.h"
+#include "support/markers.h"
 
 namespace redlock::fault {
 namespace {

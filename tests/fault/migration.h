@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "live/cluster.h"
+#include "support/cluster.h"
 
 namespace redlock::fault {
 

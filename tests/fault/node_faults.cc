@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "faults.h"
-#include "live/eventually.h"
+#include "support/eventually.h"
 
 namespace redlock::fault {
 namespace {

@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "live/member.h"
+#include "support/member.h"
 
 namespace redlock::fault {
 

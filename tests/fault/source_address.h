@@ -4,7 +4,7 @@
 #ifndef REDLOCK_FAULT_SOURCE_ADDRESS_H
 #define REDLOCK_FAULT_SOURCE_ADDRESS_H
 
-#include "live/sockets.h"
+#include "support/sockets.h"
 
 namespace redlock::fault {
 

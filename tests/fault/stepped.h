@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "live/redis_server.h"
+#include "support/redis_server.h"
 
 namespace redlock::fault {
 

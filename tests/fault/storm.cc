@@ -5,8 +5,8 @@
 #include <numeric>
 #include <thread>
 
-#include "live/eventually.h"
 #include "oracle.h"
+#include "support/eventually.h"
 
 namespace redlock::fault {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
-#include "live/eventually.h"
+#include "support/eventually.h"
 
 namespace redlock::fault {
 namespace {

@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "live/eventually.h"
+#include "support/eventually.h"
 #include "testimony.h"
 
 namespace redlock::fault {

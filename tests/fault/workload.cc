@@ -5,7 +5,7 @@
 #include <random>
 #include <thread>
 
-#include "live/eventually.h"
+#include "support/eventually.h"
 
 namespace redlock::fault {
 namespace {

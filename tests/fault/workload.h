@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "crowd.h"
-#include "live/sockets.h"
+#include "support/sockets.h"
 
 namespace redlock::fault {
 

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "live/eventually.h"
 #include "protocol/reader.h"
+#include "support/eventually.h"
 
 namespace redlock::testing {
 namespace {

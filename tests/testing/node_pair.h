@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 
-#include "live/redis_server.h"
+#include "support/redis_server.h"
 #include "testing/memory_node.h"
 #include "testing/script_command.h"
 

@@ -1,1 +1,0 @@
-#include "../support/authority.h"  // forwards the former name

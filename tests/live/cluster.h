@@ -1,1 +1,0 @@
-#include "../support/cluster.h"  // forwards the former name

@@ -1,1 +1,0 @@
-#include "../support/eventually.h"  // forwards the former name

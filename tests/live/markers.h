@@ -1,1 +1,0 @@
-#include "../support/markers.h"  // forwards the former name

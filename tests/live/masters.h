@@ -1,1 +1,0 @@
-#include "../support/masters.h"  // forwards the former name

@@ -1,1 +1,0 @@
-#include "../support/member.h"  // forwards the former name

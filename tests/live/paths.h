@@ -1,1 +1,0 @@
-#include "../support/paths.h"  // forwards the former name

@@ -1,1 +1,0 @@
-#include "../support/process.h"  // forwards the former name

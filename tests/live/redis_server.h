@@ -1,1 +1,0 @@
-#include "../support/redis_server.h"  // forwards the former name

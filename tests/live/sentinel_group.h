@@ -1,1 +1,0 @@
-#include "../support/sentinel_group.h"  // forwards the former name

@@ -1,1 +1,0 @@
-#include "../support/shared_memory.h"  // forwards the former name

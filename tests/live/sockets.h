@@ -1,1 +1,0 @@
-#include "../support/sockets.h"  // forwards the former name
