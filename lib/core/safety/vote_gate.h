@@ -51,7 +51,7 @@ class vote_gate {
   }
   void hold(vote_id v, const Vote& vote) { held_.push({vote, v}); }
   // `value` is empty if the marker is missing or malformed. A failed read is not reported.
-  void on_marker(vote_id v, const std::optional<marker>& value) { markers_.push_back({v, value}); }
+  void on_marker(vote_id v, const std::optional<marker>& value) { markers_.emplace_back(v, value); }
 
   // is_valid(vote_id, marker) says whether the votes before that marker count.
   template <class Validate, class Deliver>
