@@ -37,6 +37,17 @@ class timer {
   timer_kind kind_ = timer_kind::deadline;
 };
 
+// A timer that calls a member function, for a class that needs more than one.
+template <class Owner, void (Owner::*Wake)(core::time_point) noexcept>
+class member_timer final : public timer {
+ public:
+  explicit member_timer(Owner& owner) noexcept : owner_(owner) {}
+  void on_time(core::time_point now) noexcept override { (owner_.*Wake)(now); }
+
+ private:
+  Owner& owner_;
+};
+
 class timer_queue {
  public:
   // Wakes t once, at `at`, instead of at the time set before. `never` is the same as clear().

@@ -32,7 +32,7 @@ inline void lock_operation::advance(time_point now, outbox& out) noexcept {
   if (lock_.state() == lock_state::idle) start_when_due(now, out);
   if (lock_.is_over()) return;
   advance_kernel(now, out);
-  if (scheduler_.has_new_lead() && lock_.is_pending()) {
+  if (lock_.is_pending() && scheduler_.queues().take_lead_change()) {
     run_scheduler(now, out, [&](request_port& port) { scheduler_.follow_lead(port); });
   }
 }
@@ -108,8 +108,8 @@ void lock_operation::attempt_early(early_attempt how, time_point now, outbox& ou
   advance(now, out);
 }
 
-void lock_operation::admit(time_point not_before, time_point now, outbox& out) noexcept {
-  run_scheduler(now, out, [&](request_port& port) { scheduler_.admit(not_before, port); });
+void lock_operation::reach_head(time_point not_before, time_point now, outbox& out) noexcept {
+  run_scheduler(now, out, [&](request_port& port) { scheduler_.reach_head(not_before, port); });
   advance(now, out);
 }
 
@@ -187,7 +187,7 @@ void lock_operation::on_prompt(time_point now, outbox& out) noexcept {
 
 void lock_operation::on_nodes_changed(const node_view& nodes, time_point now,
                                       outbox& out) noexcept {
-  scheduler_.change_lead(nodes.lead);
+  scheduler_.queues().change_lead(nodes.lead);
   set_nodes(nodes);
   lock_.on_nodes_changed(now);
   run_scheduler(now, out, [&](request_port& port) { scheduler_.on_nodes_changed(port); });
@@ -212,7 +212,8 @@ time_point lock_operation::next_deadline() const noexcept {
 }
 
 ballot lock_operation::votes() const noexcept {
-  if (valid_until() == time_point{}) return scheduler_.votes();  // it was never granted
+  const bool was_granted = valid_until() != time_point{};
+  if (!was_granted) return scheduler_.log().votes(lock_.round());
   // Nodes that are late for a renewal are reported as timed out, though they may still reply.
   ballot b = lock_.round().votes();
   if (lock_.round().is_late()) {

@@ -37,12 +37,12 @@ class lock_operation {
   void acquire(time_point now, outbox& out) noexcept;
   // Adopts or releases attempt k of another operation's token.
   void use_token(lock_purpose purpose, attempt_id k, time_point now, outbox& out) noexcept;
-  // Like acquire(), but only after admit(). Ends at once if it does not wait.
+  // Like acquire(), but only after reach_head(). Ends at once if it does not wait.
   void queue(time_point now, outbox& out) noexcept;
   // One attempt, after which it is queued unless granted. REQUIRES: idle or queued; a wait.
   void attempt_early(early_attempt how, time_point now, outbox& out) noexcept;
   // REQUIRES: queued, or in an early attempt.
-  void admit(time_point not_before, time_point now, outbox& out) noexcept;
+  void reach_head(time_point not_before, time_point now, outbox& out) noexcept;
   void cancel(time_point now, outbox& out) noexcept;  // does nothing after a grant
 
   // lock_fsm.h describes these.
@@ -78,16 +78,16 @@ class lock_operation {
   void on_nodes_changed(const node_view& nodes, time_point now, outbox& out) noexcept;
   void set_nodes(const node_view& nodes) noexcept {
     lock_.set_nodes(nodes);
-    scheduler_.set_nodes(nodes);
+    scheduler_.queues().set_nodes(nodes);
   }
   // Before an input between attempts. An attempt that is not admitted shows in awaits_admission().
   void set_admission(admission_state room) noexcept { scheduler_.set_admission(room); }
   void set_local_slots(slot_set in_use) noexcept { scheduler_.set_local_slots(in_use); }
-  void set_obstacle(obstacle known) noexcept { scheduler_.set_obstacle(known); }
+  void set_obstacle(obstacle known) noexcept { scheduler_.log().set_obstacle(known); }
   // Before its first input, if its wait began earlier.
   void set_start(time_point at) noexcept { scheduler_.set_start(at); }
   // Before acquire() and release().
-  void set_lead(std::optional<node_id> n) noexcept { scheduler_.set_lead(n); }
+  void set_lead(std::optional<node_id> n) noexcept { scheduler_.queues().set_lead(n); }
   void on_clock_step(node_id n, time_point now, outbox& out) noexcept;
   void on_reconnected(node_id n) noexcept { lock_.on_reconnected(n); }  // changes listens_for()
   [[nodiscard]] contention& others() noexcept { return scheduler_.others(); }
@@ -116,6 +116,9 @@ class lock_operation {
   [[nodiscard]] time_point next_timer() const noexcept {
     return std::min(next_timeout(), next_deadline());
   }
+  [[nodiscard]] bool has_open_attempt() const noexcept {
+    return lock_.is_pending() && lock_.round().is_open();
+  }
   [[nodiscard]] bool finished() const noexcept {
     return lock_.is_over() && lock_.context().releases.owing().empty();
   }
@@ -129,7 +132,7 @@ class lock_operation {
   }
   // Why it gave up, was lost or was not renewed, and the votes that decided it.
   [[nodiscard]] errc why() const noexcept {
-    return lock_.is_pending() ? scheduler_.why() : lock_.context().why;
+    return lock_.is_pending() ? scheduler_.log().why() : lock_.context().why;
   }
   [[nodiscard]] ballot votes() const noexcept;
 

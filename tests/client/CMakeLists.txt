@@ -10,5 +10,5 @@ pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
 
 redlock_test(client_test
   SOURCES connection_test.cc node_changes_test.cc ring_test.cc scheduler_test.cc send_queue_test.cc timeout_clock_test.cc window_test.cc
-          queries_test.cc timer_queue_test.cc
+          queries_test.cc timer_queue_test.cc lease_notifier_test.cc
   LINK redlock::redlock live_fixture PkgConfig::hiredis PkgConfig::libuv LABEL unit)

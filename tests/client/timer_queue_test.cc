@@ -236,5 +236,17 @@ TEST(Schedule, AgreesWithASortedListOnEveryStepOfLongRandomRuns) {
   }
 }
 
+TEST(a_member_timer, calls_its_owner) {
+  struct owner {
+    void wake(core::time_point now) noexcept { woken = now; }
+    core::time_point woken{};
+  } o;
+  member_timer<owner, &owner::wake> t(o);
+  timer_queue s;
+  s.set(t, at(5ns));
+  EXPECT_TRUE(wake_one(s, at(7ns)));
+  EXPECT_EQ(o.woken, at(7ns));
+}
+
 }  // namespace
 }  // namespace redlock::client

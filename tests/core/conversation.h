@@ -74,8 +74,8 @@ class conversation {
   void attempt_early() {
     say([&] { op_.attempt_early(early_attempt::reader, now_, out_); });
   }
-  void admit(nanoseconds pause = 0ns) {
-    say([&] { op_.admit(now_ + pause, now_, out_); });
+  void reach_head(nanoseconds pause = 0ns) {
+    say([&] { op_.reach_head(now_ + pause, now_, out_); });
   }
   void cancel() {
     say([&] { op_.cancel(now_, out_); });

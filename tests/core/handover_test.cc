@@ -1,4 +1,4 @@
-// plan_handover() by itself. In the operation as a whole: operation_queue_test.cc.
+// Hand-overs by themselves. In the operation as a whole: operation_queue_test.cc.
 
 #include "core/waiting/handover.h"
 
@@ -58,6 +58,25 @@ TEST(AHandover, SuspectsAStaleKeyOnlyWithAReason) {  // W3, W13
   EXPECT_TRUE(plan_for({.was_refused_by_lead = true}).suspects_stale_key);
   EXPECT_TRUE(plan_for({}, {.now = time_point{200ms}}).suspects_stale_key);
   EXPECT_TRUE(plan_for({.has_met_others = true}).suspects_stale_key);
+}
+
+TEST(a_handover, wakes_one_waiter_however_often_the_release_is_sent) {  // W3
+  contention seen{.has_met_others = true};
+  handover release;
+  EXPECT_EQ(release.begin(plan_for(seen), seen), node_set{1});
+  EXPECT_EQ(release.hints_for({.node = 1}, false).queue, queueing::call);
+  EXPECT_EQ(release.hints_for({.node = 2}, false).queue, queueing::keep);
+  EXPECT_EQ(release.hints_for({.node = 1, .again = true}, false).queue, queueing::none);
+}
+
+TEST(a_handover, learns_from_the_replies_where_others_wait) {  // W10
+  contention seen{.has_met_others = true};
+  handover release;
+  static_cast<void>(release.begin(plan_for(seen), seen));
+  EXPECT_EQ(seen.waiters_at, node_set{1});
+  release.on_reply({.to = {.node = 1, .queue = queueing::call}}, seen);
+  release.on_reply({.to = {.node = 2, .queue = queueing::keep}, .waiting = 3}, seen);
+  EXPECT_EQ(seen.waiters_at, node_set{2});
 }
 
 }  // namespace

@@ -65,5 +65,19 @@ TEST(LookAfter, IsNotLongAfterTheKeyExpires) {
   }
 }
 
+TEST(a_queue_view, drops_a_lead_that_is_down_and_takes_a_new_one_only_when_told) {
+  queue_view view({{.up = {0, 1}}, {}, {}, 1});
+  view.set_nodes({{.up = {0, 1}}, {}, {}, 0});
+  EXPECT_EQ(view.lead(), 1);
+  EXPECT_FALSE(view.take_lead_change());
+  view.set_nodes({{.up = {0}}, {}, {}, 0});
+  EXPECT_EQ(view.lead(), std::nullopt);
+  EXPECT_TRUE(view.take_lead_change());
+  view.change_lead(0);
+  EXPECT_TRUE(view.take_lead_change());
+  view.change_lead(0);
+  EXPECT_FALSE(view.take_lead_change());
+}
+
 }  // namespace
 }  // namespace redlock::core

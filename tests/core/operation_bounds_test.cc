@@ -199,7 +199,7 @@ class anything {
         pick(8) == 0 ? c.cancel() : c.acquire();
         break;
       case state::queued:
-        pick(4) == 0 ? c.cancel() : c.admit(pick(2) * 3ms);
+        pick(4) == 0 ? c.cancel() : c.reach_head(pick(2) * 3ms);
         break;
       case state::contacting:
       case state::acquiring:

@@ -324,7 +324,7 @@ TEST(Operation, AsksNobodyWhileItQueues) {
   c.pass(24h);
   EXPECT_EQ(c.where(), state::queued);
   EXPECT_EQ(c.op().attempt(), 0U);
-  c.admit();
+  c.reach_head();
   EXPECT_EQ(c.sent(verb::acquire).size(), 3U);
   c.answer_all(answer::yes);
   EXPECT_TRUE(c.held());
@@ -349,7 +349,7 @@ TEST(Operation, CountsItsTimeInTheQueueAsWaiting) {
   conversation c(t);
   c.queue();
   c.pass(290ms);
-  c.admit();
+  c.reach_head();
   c.pass(50ms);  // nobody answers
   EXPECT_EQ(c.times(event::gave_up), 1);
 }
@@ -362,7 +362,7 @@ TEST(Operation, OpensNoSecondAttemptWhenContactOutlastsItsWait) {  // G4
   c.answer_all(answer::refused);
   ASSERT_EQ(c.where(), state::queued);
   c.set_reach({.up = {}, .fresh = node_set::first(3), .denied = {}});
-  c.admit();
+  c.reach_head();
   ASSERT_EQ(c.where(), state::contacting);
   EXPECT_EQ(c.wakes_at() - c.clock(), 10ms);
   c.skip(10ms);
@@ -423,7 +423,7 @@ TEST(Operation, HasAnAttemptLeftWheneverItIsLetIn) {
   conversation c(t);
   c.queue();
   c.pass(9ms);
-  c.admit();
+  c.reach_head();
   EXPECT_EQ(c.sent(verb::acquire).size(), 3U);
   c.answer_all(answer::refused);
   EXPECT_EQ(c.times(event::gave_up), 1);
@@ -434,7 +434,7 @@ TEST(Operation, LetInLatePausesFirst) {
   t.wait = wait_forever;
   conversation c(t);
   c.queue();
-  c.admit(7ms);
+  c.reach_head(7ms);
   c.pass(6ms);
   EXPECT_TRUE(c.unanswered(0).empty());
   c.pass(1ms);
@@ -447,7 +447,7 @@ TEST(Operation, LetInLateTriesBeforeItsWaitEnds) {
   conversation c(t);
   c.queue();
   c.pass(10ms);
-  c.admit(15ms);
+  c.reach_head(15ms);
   c.pass(9ms);
   EXPECT_EQ(c.where(), state::acquiring);
 }
@@ -458,7 +458,7 @@ TEST(Operation, HasAllTheTimeForFirstContactThatOthersHaveWhenItIsLetIn) {
   conversation c(t, {.up = {}, .fresh = node_set::first(3), .denied = {}});
   c.queue();
   c.pass(10s);
-  c.admit();
+  c.reach_head();
   c.pass(999ms);
   EXPECT_EQ(c.where(), state::contacting);
   c.pass(1ms);

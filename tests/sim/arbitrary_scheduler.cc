@@ -36,12 +36,12 @@ void meddle(request_port& port) noexcept {
 }  // namespace
 
 acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& lock,
-                                     const node_view& /*nodes*/)
-    : config_(&config), lock_(lock), last_votes_(config.nodes, config.quorum) {}
+                                     const node_view& nodes)
+    : config_(&config), lock_(lock), log_(config.nodes, config.quorum), queues_(nodes) {}
 
 void acquire_scheduler::start(request_port& port) noexcept {
   phase_ = phase::pausing;
-  why_ = errc::held_by_other;
+  log_.presume_holder();
   retry_at_ = port.now();
 }
 
@@ -51,7 +51,7 @@ void acquire_scheduler::attempt_early(early_attempt /*how*/, request_port& port)
   if (phase_ == phase::idle) start(port);
 }
 
-void acquire_scheduler::admit(time_point /*not_before*/, request_port& port) noexcept {
+void acquire_scheduler::reach_head(time_point /*not_before*/, request_port& port) noexcept {
   meddle(port);
 }
 
@@ -95,7 +95,6 @@ node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
   return any_nodes(lock_, port.random());
 }
 
-void acquire_scheduler::set_nodes(const node_view& /*nodes*/) noexcept {}
 void acquire_scheduler::before_reply(const reply& /*r*/, time_point /*now*/) noexcept {}
 void acquire_scheduler::on_reply(const reply& /*r*/, request_port& port) noexcept { meddle(port); }
 void acquire_scheduler::on_wakeup(const wakeup& /*w*/, request_port& port) noexcept {
@@ -104,9 +103,6 @@ void acquire_scheduler::on_wakeup(const wakeup& /*w*/, request_port& port) noexc
 void acquire_scheduler::on_attempt_failed(request_port& port) noexcept { meddle(port); }
 void acquire_scheduler::on_finished(request_port& port) noexcept { meddle(port); }
 void acquire_scheduler::on_nodes_changed(request_port& port) noexcept { meddle(port); }
-void acquire_scheduler::follow_lead(request_port& port) noexcept {
-  has_new_lead_ = false;
-  meddle(port);
-}
+void acquire_scheduler::follow_lead(request_port& port) noexcept { meddle(port); }
 
 }  // namespace redlock::core

@@ -144,7 +144,8 @@ void traced_platform::note_holder(const traced_operation& c, const client::opera
 // A1: the nodes answer at once, so a failure can only be the client's own doing.
 void traced_platform::check_burst(const core::lock_operation& c, core::event told) {
   // A short wait may end before the first connection (G4).
-  const bool was_connected = c.attempt() > 0 || c.scheduler().was_stalled();
+  const bool was_connected =
+      c.attempt() > 0 || c.scheduler().log().basis() == core::attempt_log::evidence::outage;
   const bool has_failed =
       (told == core::event::gave_up && c.why() == errc::no_quorum && was_connected) ||
       told == core::event::renew_failed || told == core::event::unconfirmed;
@@ -165,7 +166,7 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
       return c.rules.on_queue(now);
     case kind::attempt_early:
       return c.rules.on_early_attempt(now);
-    case kind::admit:
+    case kind::reach_head:
       return c.rules.on_admit(now);
     case kind::adopt:
       return c.rules.on_adopt(attempt, now);

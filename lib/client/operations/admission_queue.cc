@@ -29,18 +29,30 @@ bool admission_queue::is_ready(core::priority in) const noexcept {
          has_room(in, waiting_[static_cast<std::size_t>(in)].front().session->lane());
 }
 
-core::admission_state admission_queue::state_for(const ticket& t, core::priority in,
-                                                 core::lane_id lane) const noexcept {
+void admission_queue::prepare(ticket& t, core::lock_operation& op,
+                              core::lane_id lane) const noexcept {
+  const core::priority in = t.next_ = op.scheduler().next_priority();
   const bool is_next = is_empty(core::priority::urgent) && is_empty(in);
   // A node may have answered or come up earlier in this iteration.
   const bool is_stalled = is_stalled_[lane] && stalls_at(lane) <= scheduler_.now();
-  return {.has_room = &t == admitted_ || (is_next && has_room(in, lane)), .is_stalled = is_stalled};
+  op.set_admission({&t == admitted_ || (is_next && has_room(in, lane)), is_stalled});
 }
 
-void admission_queue::on_queued(lock_session& s, ticket& t, core::priority in,
-                                core::time_point now) {
+void admission_queue::update(ticket& t, const core::lock_operation& op, lock_session& s,
+                             core::time_point now) {
+  if (op.scheduler().awaits_admission()) return enqueue(s, t, op.scheduler().next_priority(), now);
+  if (!op.has_open_attempt()) return leave(t, now);
+  if (t.stage_ == ticket::stage::open) return;
+  leave(t, now);
+  t.stage_ = ticket::stage::open;
+  t.priority_ = t.next_;
+  ++open_;
+  if (t.priority_ == core::priority::retry) ++open_retries_;
+}
+
+void admission_queue::enqueue(lock_session& s, ticket& t, core::priority in, core::time_point now) {
   if (t.stage_ != ticket::stage::queued) {
-    on_idle(t, now);
+    leave(t, now);
     t.at_ = waiting(in).insert(waiting(in).end(), {&s, now});
     t.stage_ = ticket::stage::queued;
     ++queued_;
@@ -51,16 +63,7 @@ void admission_queue::on_queued(lock_session& s, ticket& t, core::priority in,
   t.priority_ = in;
 }
 
-void admission_queue::on_open(ticket& t, core::priority in, core::time_point now) noexcept {
-  if (t.stage_ == ticket::stage::open) return;
-  on_idle(t, now);
-  t.stage_ = ticket::stage::open;
-  t.priority_ = in;
-  ++open_;
-  if (in == core::priority::retry) ++open_retries_;
-}
-
-void admission_queue::on_idle(ticket& t, core::time_point now) noexcept {
+void admission_queue::leave(ticket& t, core::time_point now) noexcept {
   if (t.stage_ == ticket::stage::open) {
     --open_;
     if (t.priority_ == core::priority::retry) --open_retries_;

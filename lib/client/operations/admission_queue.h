@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "client/topology/node_pool.h"
-#include "core/waiting/admission.h"
+#include "core/lock_operation.h"
 
 namespace redlock::client {
 
@@ -26,7 +26,7 @@ class admission_queue final : private timer {
  public:
   class handler {
    public:
-    // The queued sessions must look at state_for() again.
+    // The queued sessions must get another input.
     virtual void on_stalled(core::time_point now) noexcept = 0;
 
    protected:
@@ -44,6 +44,7 @@ class admission_queue final : private timer {
     std::list<entry>::iterator at_;
     stage stage_ = stage::idle;
     core::priority priority_ = core::priority::first;
+    core::priority next_ = core::priority::first;  // of its next attempt, before the last input
   };
 
   admission_queue(scheduler& loop, const settings& config, const node_pool& nodes,
@@ -53,14 +54,11 @@ class admission_queue final : private timer {
   admission_queue& operator=(const admission_queue&) = delete;
   ~admission_queue() { scheduler_.timers().clear(*this); }
 
-  // For a session whose next attempt has this priority, and whose key is in this lane.
-  [[nodiscard]] core::admission_state state_for(const ticket& t, core::priority in,
-                                                core::lane_id lane) const noexcept;
-
-  // After each input of a session: its attempt waits, is open, or neither.
-  void on_queued(lock_session& s, ticket& t, core::priority in, core::time_point now);
-  void on_open(ticket& t, core::priority in, core::time_point now) noexcept;
-  void on_idle(ticket& t, core::time_point now) noexcept;
+  // Before an input between attempts: tells the operation whether its next one may open.
+  void prepare(ticket& t, core::lock_operation& op, core::lane_id lane) const noexcept;
+  // After each input: records whether the operation's attempt waits, is open, or neither.
+  void update(ticket& t, const core::lock_operation& op, lock_session& s, core::time_point now);
+  void leave(ticket& t, core::time_point now) noexcept;
 
   // Opens the attempts that there is room for, up to `most`, and returns their number.
   std::size_t admit(std::size_t most, core::time_point now) noexcept;
@@ -68,6 +66,7 @@ class admission_queue final : private timer {
   [[nodiscard]] bool on_iteration_end(core::time_point now) noexcept;
 
  private:
+  void enqueue(lock_session& s, ticket& t, core::priority in, core::time_point now);
   [[nodiscard]] std::list<entry>& waiting(core::priority in) noexcept {
     return waiting_[static_cast<std::size_t>(in)];
   }

@@ -13,8 +13,8 @@ bool candidacy::tolerates(const lane_nodes& nodes, core::time_point now) const n
   return nodes.has_worked() && now - refusals_max < refused_since_;
 }
 
-void candidacy::screen(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
-                       core::time_point now) noexcept {
+void candidacy::mask_refusals(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
+                              core::time_point now) noexcept {
   denied_login_ = view.denied;
   denied_attempt_ = denied_attempt_ & view.up;
   if (nodes.size() - (denied_login_ | denied_attempt_).size() >= quorum) {
@@ -26,7 +26,8 @@ void candidacy::screen(core::node_view& view, const lane_nodes& nodes, std::size
   if (tolerates(nodes, now)) view.denied = {};
 }
 
-void candidacy::screen(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept {
+void candidacy::mask_refusals(core::reply& r, const lane_nodes& nodes,
+                              core::time_point now) noexcept {
   if (r.to.what != core::verb::acquire) return;
   if (core::vote_of(r.answer) != core::vote::fault) denied_attempt_.erase(r.to.node);
   if (r.answer != answer::denied) return;

@@ -20,9 +20,9 @@ class candidacy {
   [[nodiscard]] std::string_view label() const noexcept { return label_; }  // empty: the client's
 
   // While refusals are tolerated, these two turn them into faults that end no wait.
-  void screen(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
-              core::time_point now) noexcept;
-  void screen(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept;
+  void mask_refusals(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
+                     core::time_point now) noexcept;
+  void mask_refusals(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept;
 
   // Returns the cause, once each time that refusals begin to prevent a quorum.
   [[nodiscard]] std::optional<failure> take_news(const lane_nodes& nodes);

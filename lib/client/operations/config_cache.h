@@ -23,6 +23,16 @@ class config_cache {
     return last_;
   }
 
+  // Permits are held side by side, so their hold times say nothing.
+  [[nodiscard]] static bool times_holds(const core::lock_config& t) noexcept {
+    return t.retry.asks_for_holds() && t.mode != core::lock_mode::permit;
+  }
+  // `holder` is empty if the lock is free.
+  void on_holder(const std::string& key, std::string_view holder, core::time_point now) {
+    holds_of(key).saw(holder.empty() ? 0 : std::hash<std::string_view>{}(holder) | 1, now);
+  }
+
+ private:
   core::hold_times& holds_of(const std::string& key) {
     const auto found = holds_.find(key);
     if (found != holds_.end()) return found->second;
@@ -30,7 +40,6 @@ class config_cache {
     return holds_[key];
   }
 
- private:
   static constexpr std::size_t holds_max = 1024;  // keys, a kilobyte each
 
   std::shared_ptr<const core::lock_config> last_;

@@ -31,7 +31,7 @@ class inspection final : public sender, public timer {
   [[nodiscard]] bool is_finished() const noexcept { return ended_ && pending_.empty(); }
 
   // For its list.
-  std::uint32_t slot = 0;
+  std::uint32_t index = 0;
   bool retired = false;
 
  private:

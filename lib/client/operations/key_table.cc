@@ -141,18 +141,18 @@ void key_table::on_changed(entry& e) {
   if (!std::exchange(e.changed, true)) changed_.push_back(&e);
 }
 
-void key_table::admit_holding_owners(core::time_point now) noexcept {
+void key_table::start_holding_owners(core::time_point now) noexcept {
   for (const auto& [e, owner] : std::exchange(holding_owners_, {})) {
     while (lock_session* const s = queued_session_of(*e, owner)) {
       leave(*e, *s, false, now);
       apart_[protocol::hexadecimal(s->base())] = s;
-      s->admit(now, now);
+      s->reach_head(now, now);
     }
   }
 }
 
-void key_table::admit(scheduler& loop, core::time_point now) noexcept {
-  if (!holding_owners_.empty()) admit_holding_owners(now);
+void key_table::start_due(scheduler& loop, core::time_point now) noexcept {
+  if (!holding_owners_.empty()) start_holding_owners(now);
   while (!changed_.empty()) {
     entry& e = *changed_.back();
     changed_.pop_back();
@@ -164,7 +164,7 @@ void key_table::admit(scheduler& loop, core::time_point now) noexcept {
       auto& s = static_cast<lock_session&>(*turn.of);
       forget_waiter(e, s);
       on_competing(s);
-      s.admit(now + pause, now);
+      s.reach_head(now + pause, now);
     } else if (e.queues.is_empty()) {
       e.queues = {};
       forget_if_unused(e);

@@ -38,7 +38,7 @@ class key_table {
   void close(entry& e) noexcept;
 
   // Puts a fair session in its local queue, if it belongs in one (W12). Returns nullopt if it may
-  // compete now, and otherwise the attempt that it makes before it waits for admit().
+  // compete now, and otherwise the attempt that it makes before it waits in that queue.
   [[nodiscard]] std::optional<core::early_attempt> enter(entry& e, lock_session& s);
   // A node says that this owner holds the lock. Its waiters leave the local queue (E6).
   void on_holding_owner(entry& e, std::string_view owner);
@@ -59,16 +59,16 @@ class key_table {
   // The session waits no longer, or has given the lock back: it may be another's turn.
   void leave(entry& e, lock_session& s, bool held, core::time_point now);
 
-  // Admits the sessions whose turn has come. Do not call it within a session's input: the admitted
+  // Starts the sessions whose turn has come. Do not call it within a session's input: a started
   // session may leave at once, and so may thousands behind it.
-  void admit(scheduler& loop, core::time_point now) noexcept;
+  void start_due(scheduler& loop, core::time_point now) noexcept;
 
  private:
   void forget_if_unused(const entry& e) noexcept;
   void on_changed(entry& e);
   void forget_waiter(const entry& e, const lock_session& s);
   void on_competing(lock_session& s);
-  void admit_holding_owners(core::time_point now) noexcept;
+  void start_holding_owners(core::time_point now) noexcept;
   [[nodiscard]] lock_session* queued_session_of(const entry& e, std::string_view owner) const;
 
   std::unordered_map<std::string, entry> all_;

@@ -26,7 +26,7 @@ lock_session::lock_session(session_services& services,
       op_(*config_, id, services.nodes.lane(entry_.lane).view()),
       given_token_(std::move(token)),
       owner_name_(std::move(name)),
-      observer_(std::move(observer)) {
+      notifier_(std::move(observer)) {
   if (services.tracer == nullptr) return;
   services.tracer->on_open(op_, *entry_.key, owner_name_.view(), given_token_.view());
 }
@@ -34,12 +34,12 @@ lock_session::lock_session(session_services& services,
 lock_session::~lock_session() {
   core::check(pending_ == 0);
   if (services_.tracer != nullptr) services_.tracer->on_close(op_);
-  services_.loop.timers().clear(*this);
+  services_.loop.timers().clear(deadline_timer_);
   services_.loop.timers().clear(round_timer_);
-  if (!admission.is_idle()) services_.admission.on_idle(admission, services_.loop.now());
+  if (!admission.is_idle()) services_.admission.leave(admission, services_.loop.now());
   watchers::leave(*this);
   services_.keys.close(entry_);
-  observer_->on_retired();
+  notifier_.observer().on_retired();
 }
 
 // One input to the operation, and all that it leads to.
@@ -67,34 +67,46 @@ void lock_session::dispatch(core::lock_operation::state before, core::time_point
   const core::outbox& out = services_.outbox;
   const bool has_moved = op_.where() != before;
   if (!out.commands().empty() || op_.attempt() != attempts_) send_commands(before, now);
-  if (has_moved && before == core::lock_operation::state::acquiring && !is_held())
-    note_failed_attempt();
+  if (has_moved && before == core::lock_operation::state::acquiring && !is_held()) {
+    waiter_link::after_failed_attempt(link());
+  }
   const core::event event = out.told();
   const bool has_lease = is_held() || is_lost();
-  services_.loop.timers().set(*this, op_.next_deadline(),
+  services_.loop.timers().set(deadline_timer_, op_.next_deadline(),
                               has_lease ? timer_kind::deadline : timer_kind::wait);
   timeout_.on_input(op_.lock(), services_.nodes, now);
   services_.loop.set_timeout(round_timer_, timeout_.due(op_.lock()));
-  if (op_.lock().is_pending() || !admission.is_idle() || local_slot_ != 0) track_attempt(now);
+  if (op_.lock().is_pending() || !admission.is_idle()) track_attempt(now);
+  if (config_->mode == core::lock_mode::permit) waiter_.publish_slot(link());
   watch_nodes();
-  if (is_held()) {
-    const auto count = static_cast<std::uint8_t>(op_.nodes_held());
-    if (std::exchange(nodes_held_, count) != count) observer_->on_nodes_held(count);
-  }
-  if (event != core::event::none) tell(event, now);
+  if (event != core::event::none || is_held()) notify(event, now);
   if (has_moved) on_new_state(before, now);
   if (is_finished()) services_.registry.retire(*this);
 }
 
+// A rollback is counted when its attempt ends, since earlier releases may be resent at any time.
 void lock_session::send_commands(core::lock_operation::state before,
                                  core::time_point now) noexcept {
+  constexpr auto acquiring = core::lock_operation::state::acquiring;
+  const auto send = [&](const core::command& c) {
+    services_.nodes.send(lane(), *this, c, now);
+    ++pending_;
+  };
+  bool rolls_back = false;
   for (core::command& c : services_.outbox.commands()) {
     if (c.what == core::verb::join || c.what == core::verb::leave) {
-      if (const auto first = waiter_.name_entry(c, nodes())) send(*first, now);
+      if (const auto first = waiter_.name_entry(c, nodes())) send(*first);
     }
-    send(c, now);
+    send(c);
+    rolls_back |= before == acquiring && c.what == core::verb::release && c.attempt == attempts();
   }
-  count_attempts(before);
+  const bool begins =
+      op_.where() == acquiring && std::exchange(attempts_, attempts()) != attempts();
+  if (!begins && !rolls_back) return;
+  services_.status.count([&](metrics& m) {
+    m.attempts += begins ? 1 : 0;
+    m.rollbacks += rolls_back ? 1 : 0;
+  });
 }
 
 void lock_session::on_new_state(core::lock_operation::state before, core::time_point now) noexcept {
@@ -102,90 +114,51 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   if (config_->mode == core::lock_mode::shared) {
     waiter_link::invite_readers(link());
   }
-  if (is_over() && !std::exchange(over_, true)) {
-    if (watches_holds() && was_held) watch_hold({}, now);
+  if (is_over() && stage_ == stage::active) {
+    stage_ = stage::over;
+    if (was_held && config_cache::times_holds(*config_)) services_.config.on_holder(key(), {}, now);
     services_.keys.leave(entry_, *this, was_held, now);
     services_.registry.on_over();
   }
-  if (is_ended() && !std::exchange(ended_, true)) services_.registry.on_ended(*this);
+  if (is_ended() && stage_ == stage::over) {
+    stage_ = stage::ended;
+    services_.registry.on_ended(*this);
+  }
 }
 
 // Tells an acquire what it needs to open an attempt, or to give up.
 void lock_session::prepare_input(core::time_point now) noexcept {
   const bool is_filtered = candidacy_ != nullptr || !nodes().view().denied.empty();
-  is_filtered ? op_.set_nodes(screened(waiter_link::nodes_for(link()), now))
+  is_filtered ? op_.set_nodes(for_campaign(waiter_link::nodes_for(link()), now))
               : op_.set_nodes(nodes().view());
   const bool is_idle = op_.lock().state() == core::lock_state::idle;
-  if (op_.scheduler().presumes_holder() ||
+  if (op_.scheduler().log().presumes_holder() ||
       (entry_.sessions > 1 && (is_idle || op_.scheduler().is_early()))) {
-    op_.set_obstacle(known_obstacle());
+    op_.set_obstacle(waiter_link::obstacle(entry_, *config_, services_.nodes));
   }
   if (!is_idle) return;
-  priority_ = op_.scheduler().next_priority();
-  op_.set_admission(services_.admission.state_for(admission, priority_, lane()));
+  services_.admission.prepare(admission, op_, lane());
   op_.set_local_slots(entry_.queues.slots());
 }
 
-// W15
-core::obstacle lock_session::known_obstacle() const noexcept {
-  if (entry_.queues.is_full(config_->permits)) return core::obstacle::holder;
-  const core::node_set able = services_.nodes.answering_nodes(lane()) & nodes().voters();
-  if ((able | nodes().view().fresh).size() < config_->quorum) return core::obstacle::outage;
-  return entry_.is_taken ? core::obstacle::holder : core::obstacle::unknown;
-}
-
-// An owner's early attempt is refused on a free lock too (E6).
-void lock_session::note_failed_attempt() noexcept {
-  const core::acquire_scheduler& scheduler = op_.scheduler();
-  const bool has_result = op_.lock().round().votes().result() != core::verdict::pending;
-  if (!has_result || scheduler.presumes_holder() || scheduler.is_reopening()) return;
-  entry_.is_taken = scheduler.why() == errc::held_by_other;
+core::node_view lock_session::for_campaign(core::node_view view, core::time_point now) noexcept {
+  if (candidacy_ != nullptr && op_.lock().is_pending()) {
+    candidacy_->mask_refusals(view, nodes(), config_->quorum, now);
+  }
+  return view;
 }
 
 void lock_session::track_attempt(core::time_point now) noexcept {
-  const core::acquire_scheduler& scheduler = op_.scheduler();
-  const bool is_open = op_.lock().is_pending() && op_.lock().round().is_open();
-  if (scheduler.awaits_admission()) {
-    services_.admission.on_queued(*this, admission, scheduler.next_priority(), now);
-  } else if (is_open) {
-    services_.admission.on_open(admission, priority_, now);
-  } else {
-    services_.admission.on_idle(admission, now);
-  }
-  if (config_->mode == core::lock_mode::permit) {
-    const core::slot_id in_use = is_open || is_held() ? op_.lock().context().slot : 0;
-    local_slot_ = key_table::change_slot(entry_, local_slot_, in_use);
-  }
-  if (scheduler.is_waiting()) observer_->on_waiting();
-  if (candidacy_ == nullptr) return;
-  if (const auto refusal = candidacy_->take_news(nodes())) observer_->on_refused(*refusal);
-}
-
-void lock_session::send(const core::command& c, core::time_point now) noexcept {
-  services_.nodes.send(lane(), *this, c, now);
-  ++pending_;
+  services_.admission.update(admission, op_, *this, now);
+  if (op_.scheduler().is_waiting()) notifier_.observer().on_waiting();
+  if (candidacy_ == nullptr || !op_.lock().is_pending()) return;
+  if (const auto refusal = candidacy_->take_news(nodes()))
+    notifier_.observer().on_refused(*refusal);
 }
 
 void lock_session::watch_nodes() noexcept {
   const core::lock_operation::interest in = op_.listens_for();
   if (std::exchange(interest_, in) != in) services_.registry.watch_nodes(*this, in);
-}
-
-// A rollback is counted when its attempt ends, since earlier releases may be resent at any time.
-void lock_session::count_attempts(core::lock_operation::state before) noexcept {
-  constexpr auto acquiring = core::lock_operation::state::acquiring;
-  const bool begins =
-      op_.where() == acquiring && std::exchange(attempts_, op_.attempt()) != op_.attempt();
-  const bool rolls_back =
-      before == acquiring &&
-      std::ranges::any_of(services_.outbox.commands(), [&](const core::command& c) {
-        return c.what == core::verb::release && c.attempt == op_.attempt();
-      });
-  if (!begins && !rolls_back) return;
-  services_.status.count([&](metrics& m) {
-    m.attempts += begins ? 1 : 0;
-    m.rollbacks += rolls_back ? 1 : 0;
-  });
 }
 
 void lock_session::acquire(core::time_point now) noexcept {
@@ -194,11 +167,11 @@ void lock_session::acquire(core::time_point now) noexcept {
   const auto early = config_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
   const bool has_followed = op_.where() == core::lock_operation::state::queued;
   if (early == core::early_attempt::none) {
-    has_followed ? observer_->on_waiting() : follow(now);
+    has_followed ? notifier_.observer().on_waiting() : follow(now);
   } else if (early) {
     attempt_early(*early, now);
   } else if (has_followed) {
-    admit(now, now);
+    reach_head(now, now);
   } else {
     step({input_kind::acquire}, now, [&](core::outbox& out) { op_.acquire(now, out); });
   }
@@ -219,9 +192,10 @@ void lock_session::attempt_early(core::early_attempt how, core::time_point now) 
        [&](core::outbox& out) { op_.attempt_early(how, now, out); });
 }
 
-void lock_session::admit(core::time_point not_before, core::time_point now) noexcept {
+void lock_session::reach_head(core::time_point not_before, core::time_point now) noexcept {
   if (!op_.scheduler().is_early()) waiter_.before_acquire(link());
-  step({input_kind::admit}, now, [&](core::outbox& out) { op_.admit(not_before, now, out); });
+  step({input_kind::reach_head}, now,
+       [&](core::outbox& out) { op_.reach_head(not_before, now, out); });
 }
 
 void lock_session::adopt(core::attempt_id k, core::time_point now) noexcept {
@@ -242,7 +216,7 @@ void lock_session::release_by_token(core::time_point now) noexcept {
 
 // Before any input that could lead to a release: the keys may be somebody else's lease by now.
 void lock_session::notice_detached(core::time_point now) noexcept {
-  if ((is_held() || is_lost()) && observer_->is_detached()) {
+  if ((is_held() || is_lost()) && notifier_.observer().is_detached()) {
     step({input_kind::detach}, now, [&](core::outbox&) { op_.detach(); });
   }
 }
@@ -277,23 +251,18 @@ void lock_session::release_after(core::milliseconds ttl, core::time_point now) n
        [&](core::outbox& out) { op_.release_after(ttl, now, out); });
 }
 
-void lock_session::holder_saw_expiry(core::time_point now) noexcept {
-  step({input_kind::holder_saw_expiry}, now,
-       [&](core::outbox& out) { op_.holder_saw_expiry(now, out); });
-}
-
 void lock_session::stop_signalled(core::time_point now) noexcept {
   notice_detached(now);
   if (is_lost()) {
     step({input_kind::stop_signalled}, now, [&](core::outbox& out) { op_.stop_signalled(out); });
-  } else if (closing_ && is_held()) {
+  } else if (notifier_.is_closing() && is_held()) {
     release(now);
   }
 }
 
 void lock_session::on_nodes_changed(core::time_point now) noexcept {
   notice_detached(now);
-  const core::node_view view = screened(waiter_.changed_nodes_for(link()), now);
+  const core::node_view view = for_campaign(waiter_.changed_nodes_for(link()), now);
   step({input_kind::on_nodes_changed}, now,
        [&](core::outbox& out) { op_.on_nodes_changed(view, now, out); });
 }
@@ -312,11 +281,11 @@ void lock_session::on_reconnected(core::node_id n) noexcept {
 }
 
 void lock_session::close(core::time_point now) noexcept {
-  if (closing_) return;
+  if (notifier_.is_closing()) return;
   notice_detached(now);
-  closing_ = true;
+  notifier_.on_closing();
   if (is_held()) {
-    if (observer_->on_closing()) release(now);
+    if (notifier_.observer().on_closing()) release(now);
   } else {
     cancel(now);
   }
@@ -336,13 +305,13 @@ void lock_session::trace(const operation_input& input) const noexcept {
 // A node that has never been connected has nothing of a token that this session drew itself.
 bool lock_session::is_quiet(bool connected_nodes_are_idle) const noexcept {
   if (!is_ended()) return false;
-  return pending_ == 0 || observer_->is_detached() ||
+  return pending_ == 0 || notifier_.observer().is_detached() ||
          (connected_nodes_are_idle && (given_token_.empty() || nodes().view().fresh.empty()));
 }
 
 bool lock_session::wants(const core::command& c, core::time_point now) noexcept {
   const bool for_holder = c.what == core::verb::renew || c.what == core::verb::refill;
-  return op_.wants(c, now) && (!for_holder || !is_held() || observer_->is_held());
+  return op_.wants(c, now) && (!for_holder || !is_held() || notifier_.observer().is_held());
 }
 
 void lock_session::on_wakeup(core::node_id from, const protocol::call_message& m,
@@ -369,9 +338,9 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   if (c.what == core::verb::join && r.answer == answer::refused && op_.attempt() == 0) {
     entry_.is_taken = true;
   }
-  if (watches_holds() && r.answer == answer::refused) {
+  if (r.answer == answer::refused && config_cache::times_holds(*config_)) {
     // One node is enough; two may name different holders.
-    if (c.node == *nodes().view().up.begin()) watch_hold(r.text, now);
+    if (c.node == *nodes().view().up.begin()) services_.config.on_holder(key(), r.text, now);
   }
   core::reply reply{.to = c,
                     .answer = r.answer,
@@ -384,7 +353,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
                     .would_deadlock = r.would_deadlock,
                     .free_slots = r.free_slots,
                     .guard = nodes().table().vote(c.node).renewals};
-  if (candidacy_ != nullptr) candidacy_->screen(reply, nodes(), now);
+  if (candidacy_ != nullptr) candidacy_->mask_refusals(reply, nodes(), now);
   if (c.what == core::verb::acquire && r.answer != answer::yes) {
     reply.holder = holder_of(r);
     reply.slowest_round_trip = nodes().slowest_round_trip();
@@ -398,7 +367,7 @@ void lock_session::on_settled(const core::command& c, const protocol::node_reply
   waiter_.after_reply(reply, link());
 }
 
-void lock_session::on_round_timer(core::time_point now) noexcept {
+void lock_session::on_round_timeout(core::time_point now) noexcept {
   timeout_.on_timeout(op_.lock(), services_.nodes, lane(), now);
   const core::time_point due = timeout_.due(op_.lock());
   const core::time_point read_until = services_.loop.timeouts().now();
@@ -406,7 +375,7 @@ void lock_session::on_round_timer(core::time_point now) noexcept {
   apply_time(std::max(read_until, op_.next_timeout()), now);  // also before the deadline (A6)
 }
 
-void lock_session::on_time(core::time_point now) noexcept {
+void lock_session::on_deadline(core::time_point now) noexcept {
   const core::time_point read_until = services_.loop.timeouts().now();
   apply_time(read_until < timeout_.due(op_.lock()) ? core::time_point{} : read_until, now);
 }
@@ -417,52 +386,25 @@ void lock_session::apply_time(core::time_point read_until, core::time_point now)
        now, [&](core::outbox& out) { op_.on_timer(read_until, now, out); });
 }
 
-// Empty: nobody.
-void lock_session::watch_hold(std::string_view holder, core::time_point now) {
-  const std::uint64_t who = holder.empty() ? 0 : std::hash<std::string_view>{}(holder) | 1;
-  services_.config.holds_of(key()).saw(who, now);
-}
-
-void lock_session::tell(core::event n, core::time_point now) noexcept {
-  switch (n) {
-    case core::event::none:
-      break;
-    case core::event::acquired:
-      if (watches_holds()) {
-        watch_hold(given_token_.empty()
-                       ? services_.encoder.token_of(op_.id(), op_.attempt(), label())
-                       : given_token_.view(),
-                   now);
-      }
-      services_.keys.on_granted(entry_, *this, now);
-      observer_->on_acquired({op_.id(), op_.attempt(), op_.fence(), op_.valid_until(), label()});
-      break;
-    case core::event::gave_up:
-      observer_->on_gave_up(why(closing_ ? errc::shut_down : op_.why()));
-      break;
-    case core::event::renewed:
-      if (!observer_->on_renewed(op_.valid_until(), lock_observer::renewed::as_a_whole))
-        holder_saw_expiry(now);
-      break;
-    case core::event::renew_failed:
-      observer_->on_renew_failed(why(op_.why()));
-      break;
-    case core::event::expiring:
-      observer_->on_expiring();
-      break;
-    case core::event::lost:
-      if (observer_->on_lost(why(errc::lost))) stop_signalled(now);
-      break;
-    case core::event::released:
-    case core::event::unconfirmed:
-      waiter_.note_others(link());
-      observer_->on_released(n == core::event::released, [this] { return why(op_.why()); });
-      break;
+void lock_session::notify(core::event e, core::time_point now) noexcept {
+  if (e == core::event::acquired) {
+    if (config_cache::times_holds(*config_)) {
+      const std::string_view own = services_.encoder.token_of(base(), attempts(), label());
+      services_.config.on_holder(key(), given_token_.empty() ? own : given_token_.view(), now);
+    }
+    services_.keys.on_granted(entry_, *this, now);
   }
+  if (e == core::event::released || e == core::event::unconfirmed) waiter_.note_others(link());
+  const auto next = notifier_.notify(e, op_, label(), [this](errc code) { return why(code); });
+  if (next == lease_notifier::follow_up::stop_signalled) stop_signalled(now);
+  if (next != lease_notifier::follow_up::holder_saw_expiry) return;
+  step({input_kind::holder_saw_expiry}, now,
+       [&](core::outbox& out) { op_.holder_saw_expiry(now, out); });
 }
 
 failure lock_session::why_waiting() const {
-  if (op_.scheduler().presumes_holder() && known_obstacle() != core::obstacle::holder) {
+  if (op_.scheduler().log().presumes_holder() &&
+      waiter_link::obstacle(entry_, *config_, services_.nodes) != core::obstacle::holder) {
     return why(errc::no_quorum);
   }
   // Before the first vote there is no reason yet but the nodes.

@@ -11,7 +11,7 @@
 #include "client/operations/candidacy.h"
 #include "client/operations/command_encoder.h"
 #include "client/operations/config_cache.h"
-#include "client/operations/lock_observer.h"
+#include "client/operations/lease_notifier.h"
 #include "client/operations/operation_tracer.h"
 #include "client/operations/round_timeout.h"
 #include "client/operations/session.h"
@@ -56,7 +56,7 @@ struct session_services {
 // command it sent is settled.
 class lock_session final : public session,
                            public sender,
-                           public timer,
+
                            public core::local_queue::place {
  public:
   // `token`: one that came from elsewhere, for adopt() and release_by_token(); else empty.
@@ -83,8 +83,9 @@ class lock_session final : public session,
   void set_start(core::time_point since) noexcept { op_.set_start(since); }
   void follow(core::time_point now) noexcept;
 
-  void on_admitted(core::time_point now) noexcept;                         // by the admission queue
-  void admit(core::time_point not_before, core::time_point now) noexcept;  // REQUIRES: it queues
+  void on_admitted(core::time_point now) noexcept;  // by the admission queue
+  void reach_head(core::time_point not_before,
+                  core::time_point now) noexcept;  // REQUIRES: it queues
   // Does nothing during another early attempt. REQUIRES: it queues.
   void attempt_early(core::early_attempt how, core::time_point now) noexcept;
   void cancel(core::time_point now) noexcept override;
@@ -136,17 +137,13 @@ class lock_session final : public session,
 
   // For the registry: its places in the registry's lists, and whether to remove it.
   watchers::position watches;
-  admission_queue::ticket admission;
-  std::uint32_t slot = 0;
+  [[no_unique_address]] admission_queue::ticket admission;
+  std::uint32_t index = 0;
   bool retired = false;
 
  private:
-  // The timeout of the open round. The session's own timer has all other deadlines.
-  struct round_timer final : timer {
-    explicit round_timer(lock_session& s) noexcept : session(s) {}
-    void on_time(core::time_point now) noexcept override { session.on_round_timer(now); }
-    lock_session& session;
-  };
+  // What the registry has been told.
+  enum class stage : std::uint8_t { active, over, ended };
 
   bool wants(const core::command& c, core::time_point now) noexcept override;
   const protocol::call_words& on_write(const core::command& c,
@@ -155,47 +152,33 @@ class lock_session final : public session,
                   core::time_point now) noexcept override;
   core::time_point renewal_due() const noexcept override { return last_useful_time(op_.lock()); }
   std::string_view changed_key() const noexcept override { return key(); }
-  void on_time(core::time_point now) noexcept override;
 
   using input_kind = operation_input::kind;
   template <class Input>
   void step(operation_input traced, core::time_point now, Input input) noexcept;
+  void prepare_input(core::time_point now) noexcept;
   void dispatch(core::lock_operation::state before, core::time_point now) noexcept;
   void send_commands(core::lock_operation::state before, core::time_point now) noexcept;
+  void track_attempt(core::time_point now) noexcept;
+  void notify(core::event e, core::time_point now) noexcept;
   void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
+  void watch_nodes() noexcept;
+  void trace(const operation_input& input) const noexcept;
+  void on_deadline(core::time_point now) noexcept;
+  void on_round_timeout(core::time_point now) noexcept;
+  void apply_time(core::time_point read_until, core::time_point now) noexcept;
   const protocol::call_words& encode(const core::command& c, std::string_view tag,
                                      core::time_point now) noexcept;
-  void send(const core::command& c, core::time_point now) noexcept;
-  void trace(const operation_input& input) const noexcept;
-  void tell(core::event n, core::time_point now) noexcept;
-  void watch_nodes() noexcept;
-  void on_round_timer(core::time_point now) noexcept;
-  void apply_time(core::time_point read_until, core::time_point now) noexcept;
+  [[nodiscard]] core::node_view for_campaign(core::node_view view, core::time_point now) noexcept;
+  [[nodiscard]] failure why(errc code) const;
+
   [[nodiscard]] const lane_nodes& nodes() const noexcept { return services_.nodes.lane(lane()); }
-  [[nodiscard]] core::node_view screened(core::node_view view, core::time_point now) noexcept {
-    if (candidacy_ != nullptr && op_.lock().is_pending()) {
-      candidacy_->screen(view, nodes(), config_->quorum, now);
-    }
-    return view;
-  }
   [[nodiscard]] std::string_view label() const noexcept {
     return candidacy_ != nullptr ? candidacy_->label() : std::string_view();
   }
-  void prepare_input(core::time_point now) noexcept;
-  [[nodiscard]] core::obstacle known_obstacle() const noexcept;
-  void note_failed_attempt() noexcept;
-  void track_attempt(core::time_point now) noexcept;
   [[nodiscard]] waiter_link::context link() noexcept {
     return {op_, services_.keys, entry_, nodes()};
   }
-  void count_attempts(core::lock_operation::state before) noexcept;
-  [[nodiscard]] failure why(errc code) const;
-  // Whether its policy depends on how long the resource is held. Permits are held side by side.
-  [[nodiscard]] bool watches_holds() const noexcept {
-    return config_->retry.asks_for_holds() && config_->mode != core::lock_mode::permit;
-  }
-  void holder_saw_expiry(core::time_point now) noexcept;
-  void watch_hold(std::string_view holder, core::time_point now);
 
   session_services& services_;
   std::shared_ptr<const core::lock_config> config_;
@@ -204,22 +187,17 @@ class lock_session final : public session,
   const util::rare_text given_token_;  // of adopt() or release_by_token()
   const util::rare_text owner_name_;
   std::unique_ptr<candidacy> candidacy_;  // null but for an election
-  round_timer round_timer_{*this};
+  member_timer<lock_session, &lock_session::on_deadline> deadline_timer_{*this};
+  member_timer<lock_session, &lock_session::on_round_timeout> round_timer_{*this};
   std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
-  std::shared_ptr<lock_observer> observer_;
   vote_report report_;
+  [[no_unique_address]] lease_notifier notifier_;
+  stage stage_ = stage::active;
+  core::lock_operation::interest interest_{};  // as told to the registry
+  std::uint32_t pending_ = 0;                  // commands not yet settled
   [[no_unique_address]] round_timeout timeout_;
-  std::uint32_t pending_ = 0;      // commands not yet settled
-  core::attempt_id attempts_ = 0;  // counted
+  core::attempt_id attempts_ = 0;  // counted in the metrics
   waiter_link waiter_;
-  std::uint8_t nodes_held_ = 0;
-  core::slot_id local_slot_ = 0;                     // that it has entered in the key's local slots
-  core::priority priority_ = core::priority::first;  // of its next attempt, as of the last input
-  core::lock_operation::interest interest_ =
-      core::lock_operation::interest::none;  // as told to the registry
-  bool closing_ = false;
-  bool over_ = false;  // the registry knows that it is over, and that the operation has ended
-  bool ended_ = false;
 };
 
 }  // namespace redlock::client

@@ -17,7 +17,7 @@ struct operation_input {
     acquire,
     queue,
     attempt_early,
-    admit,
+    reach_head,
     adopt,
     release_by_token,
     detach,

@@ -10,12 +10,12 @@
 
 namespace redlock::client {
 
-// T has two public members for this list: `std::uint32_t slot` and `bool retired`.
+// T has two public members for this list: `std::uint32_t index` and `bool retired`.
 template <class T>
 class retiring_list {
  public:
   T& add(std::unique_ptr<T> item) {
-    item->slot = static_cast<std::uint32_t>(items_.size());
+    item->index = static_cast<std::uint32_t>(items_.size());
     return *items_.emplace_back(std::move(item));
   }
 
@@ -26,9 +26,9 @@ class retiring_list {
 
   void sweep() noexcept {
     for (const T* const item : retired_) {
-      const std::uint32_t slot = item->slot;
-      std::swap(items_[slot], items_.back());
-      items_[slot]->slot = slot;
+      const std::uint32_t index = item->index;
+      std::swap(items_[index], items_.back());
+      items_[index]->index = index;
       items_.pop_back();
     }
     retired_.clear();

@@ -85,7 +85,7 @@ void session_table::notify_watchers(core::time_point now) noexcept {
 void session_table::admit(core::time_point now) noexcept {
   std::size_t count = 0;
   do {  // an admitted attempt may end at once, which moves its local queue
-    services_.keys.admit(services_.loop, now);
+    services_.keys.start_due(services_.loop, now);
     count = services_.admission.admit(slice_ - admitted_, now);
     admitted_ += count;
   } while (count > 0);

@@ -24,7 +24,7 @@ bool lacks_refusal(const core::lock_operation& op) {
   const core::ballot b = op.votes();
   const bool was_refused =
       op.lock().context().blocks_quorum(b.no()) || (!b.no().empty() && b.has_quorum_of_replies());
-  return op.scheduler().presumes_holder() && !was_refused;
+  return op.scheduler().log().presumes_holder() && !was_refused;
 }
 
 // The faults that an attempt would have met, had it left its queue (A3, W15).
@@ -63,7 +63,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
   const bool was_stalled = code == errc::no_quorum && op.valid_until() == core::time_point{} &&
-                           (op.scheduler().was_stalled() || op.scheduler().presumes_holder());
+                           op.scheduler().log().basis() != core::attempt_log::evidence::votes;
   const core::ballot b = was_stalled ? absences(op.config(), lane, now) : op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),

@@ -63,6 +63,29 @@ void waiter_link::after_reply(const core::reply& r, const context& c) const {
   }
 }
 
+// An owner's early attempt is refused on a free lock too (E6).
+void waiter_link::after_failed_attempt(const context& c) noexcept {
+  const core::attempt_log& log = c.op.scheduler().log();
+  const bool has_result = c.op.lock().round().votes().result() != core::verdict::pending;
+  const bool is_proven = log.basis() == core::attempt_log::evidence::votes;
+  if (!has_result || !is_proven || c.op.scheduler().is_reopening()) return;
+  c.entry.is_taken = log.why() == errc::held_by_other;
+}
+
+void waiter_link::publish_slot(const context& c) {
+  const bool is_in_use = c.op.has_open_attempt() || c.op.lock().is_held();
+  slot_ = key_table::change_slot(c.entry, slot_, is_in_use ? c.op.lock().context().slot : 0);
+}
+
+core::obstacle waiter_link::obstacle(const key_table::entry& e, const core::lock_config& config,
+                                     const node_pool& pool) noexcept {
+  if (e.queues.is_full(config.permits)) return core::obstacle::holder;
+  const lane_nodes& nodes = pool.lane(e.lane);
+  const core::node_set able = pool.answering_nodes(e.lane) & nodes.voters();
+  if ((able | nodes.view().fresh).size() < config.quorum) return core::obstacle::outage;
+  return e.is_taken ? core::obstacle::holder : core::obstacle::unknown;
+}
+
 // A release that reserved nothing must not erase what an earlier one has learned meanwhile (W13).
 void waiter_link::note_others(const context& c) const {
   const core::node_set at = c.op.others().waiters_at;

@@ -1,11 +1,11 @@
 // waiter_link: connects one operation with the other waiters of its manager, and with what the
-// manager knows about the queues on the nodes (D8, E6, W6, W10, W12, W13).
+// manager knows about the queues on the nodes (D8, E6, W6, W10, W12, W13, W15).
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_WAITER_LINK_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_WAITER_LINK_H
 
 #include "client/operations/key_table.h"
-#include "client/topology/lane_nodes.h"
+#include "client/topology/node_pool.h"
 #include "core/lock_operation.h"
 
 namespace redlock::client {
@@ -33,7 +33,7 @@ class waiter_link {
   [[nodiscard]] core::node_view changed_nodes_for(const context& c) noexcept;
 
   // Each of these comes before the operation's input of that name.
-  void before_acquire(const context& c) noexcept;  // also before admit()
+  void before_acquire(const context& c) noexcept;  // also before reach_head()
   void before_early_attempt(core::early_attempt how, const context& c) const noexcept;
   void before_release(const context& c) noexcept;
   void before_reply(const core::reply& r, std::span<const redisReply* const> owners,
@@ -41,6 +41,13 @@ class waiter_link {
   void find_lead(const context& c) noexcept { c.op.set_lead(lead_ = choose_lead(c)); }
 
   void after_reply(const core::reply& r, const context& c) const;
+  static void after_failed_attempt(const context& c) noexcept;
+  // Shows the manager's other permits which slot this one holds or asks for (E7).
+  void publish_slot(const context& c);
+  // What keeps the operation out, as far as the manager knows (W15).
+  [[nodiscard]] static core::obstacle obstacle(const key_table::entry& e,
+                                               const core::lock_config& config,
+                                               const node_pool& pool) noexcept;
   // The readers behind the first share its wake-up, or follow its grant (W12).
   static void invite_readers(const context& c) noexcept;
   // Tells the manager's next operation where others wait.
@@ -60,6 +67,7 @@ class waiter_link {
   core::node_set joined_at_;  // it has sent a join there
   core::node_set polls_at_;   // the last of them had `is_polling`
   std::optional<core::node_id> lead_;
+  core::slot_id slot_ = 0;  // as published
 };
 
 }  // namespace redlock::client

@@ -6,16 +6,29 @@ namespace redlock::core {
 
 namespace {
 
-// How much of a wait its last ordinary attempt gets, at most.
-constexpr nanoseconds last_attempt_max = milliseconds{10};
-// Further attempts start this long before the end of a wait, for a lock that is freed late.
-constexpr std::array closing_attempts{milliseconds{3}, milliseconds{1}};
 // A flag lasts twice as long (E3).
 constexpr nanoseconds flag_renewal = milliseconds{250};
 // One in so many releases looks for waiters on all nodes (W2).
 constexpr std::uint64_t releases_per_survey = 8;
 // A client that is paused in every attempt must still come to an end (A4).
 constexpr std::uint8_t reopened_max = 3;
+
+node_set voters_of(const lock_fsm& lock) noexcept {
+  const node_set up = lock.context().nodes.up;
+  if (lock.only_releases()) return up;
+  const bool adopts = lock.purpose() == lock_purpose::adopt;
+  return up - lock.round().voteless(adopts ? round_kind::adopt : round_kind::acquire);
+}
+
+// Whether the attempt could have won, had the client written it in time to the nodes that are up.
+bool was_left_unsent(const lock_fsm& lock) noexcept {
+  const ballot& votes = lock.round().votes();
+  node_set unsent;
+  for (const node_id n : votes.faults() & voters_of(lock)) {
+    if (votes.said(n) == answer::unsent) unsent.insert(n);
+  }
+  return !unsent.empty() && (unsent | votes.yes() | votes.pending()).size() >= votes.quorum();
+}
 
 }  // namespace
 
@@ -26,11 +39,8 @@ acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& 
       slots_(config.mode == lock_mode::permit
                  ? std::make_unique<slots>(config.nodes, config.permits)
                  : nullptr),
-      subscribed_(nodes.subscribed),
-      queues_(nodes.queues),
-      last_votes_(config.nodes, config.quorum),
-      lead_(nodes.lead),
-      is_loading_scripts_(nodes.is_loading_scripts) {}
+      log_(config.nodes, config.quorum),
+      queues_(nodes) {}
 
 // Runs an input of the waiter, which returns when to retry.
 template <class Input>
@@ -38,9 +48,9 @@ void acquire_scheduler::advise(request_port& port, Input input) noexcept {
   const node_view view = nodes();
   retry_at_ = input(waiter_fsm::context{.port = port,
                                         .nodes = view,
-                                        .last_votes = last_votes_,
+                                        .last_votes = log_.last_votes(),
                                         .retry_at = retry_at_,
-                                        .retry_limit = pause_limit(port.now()),
+                                        .retry_limit = limits().pause_until(port.now()),
                                         .is_pausing = is_between_tries(),
                                         .may_queue = may_queue(),
                                         .has_limit = is_limited(),
@@ -64,8 +74,7 @@ void acquire_scheduler::queue(request_port& port) noexcept {
   check(phase_ == phase::idle);
   phase_ = phase::queued;
   started_ = std::min(started_, port.now());
-  why_ = errc::held_by_other;
-  presumes_holder_ = true;
+  log_.presume_holder();
   retry_at_ = never;
   is_behind_ = true;
   skip_attempt(port);
@@ -88,10 +97,9 @@ void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noe
 
 // If it was admitted meanwhile, its ordinary attempt follows at once.
 void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
-  if (is_ending()) return give_up(why_, port);
+  if (is_ending()) return give_up(log_.why(), port);
   // A re-entry is refused on a free lock too, and any refusal may be outdated by the wait's end.
-  presumes_holder_ = why_ == errc::held_by_other &&
-                     (early_ == early_attempt::reentry || port.now() < give_up_at());
+  log_.on_early_attempt_failed(early_ == early_attempt::reentry || port.now() < give_up_at());
   early_ = early_attempt::none;
   if (port.now() >= give_up_at() || (!is_behind_ && !has_attempts_left())) {
     end_wait(port);
@@ -104,38 +112,38 @@ void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
   }
 }
 
-void acquire_scheduler::admit(time_point not_before, request_port& port) noexcept {
+void acquire_scheduler::reach_head(time_point not_before, request_port& port) noexcept {
   check(is_behind_);
   is_behind_ = false;
   if (phase_ == phase::contacting && !is_ending()) early_ = early_attempt::none;
   if (phase_ != phase::queued) return;
-  is_urgent_ = true;
+  cause_ = cause::reached_head;
   if (attempts() > 0 && port.now() >= give_up_at()) return end_wait(port);
-  retry_at_ = std::min(not_before, last_start());
+  retry_at_ = std::min(not_before, limits().last_start());
   phase_ = phase::pausing;
   if (retry_at_ <= port.now()) contact(port.now());
 }
 
 // No node is asked before a quorum can be, or the first handshakes are over.
 bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
-  return voters().size() >= config_->quorum || lock_.context().nodes.fresh.empty() ||
+  return voters_of(lock_).size() >= config_->quorum || lock_.context().nodes.fresh.empty() ||
          now >= handshakes_until();
 }
 
 // B5: a distant node needs several round trips to load the scripts.
 time_point acquire_scheduler::handshakes_until() const noexcept {
-  return connected_by_ + (is_loading_scripts_ ? config_->connect_timeout : nanoseconds{0});
+  return connected_by_ + (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
 }
 
 bool acquire_scheduler::pauses_first(request_port& port) noexcept {
   if (is_ending()) return false;
   const bool joins = config_->first_pause == nanoseconds{0} && !is_early() &&
-                     others().knows_others() && may_queue() && port.now() < last_start();  // W5
+                     others().knows_others() && may_queue() &&
+                     port.now() < limits().last_start();  // W5
   if (!joins && config_->first_pause == nanoseconds{0}) return false;
   phase_ = phase::pausing;
-  why_ = errc::held_by_other;
-  presumes_holder_ = true;
-  retry_at_ = joins ? last_start() : port.now() + config_->first_pause;
+  log_.presume_holder();
+  retry_at_ = joins ? limits().last_start() : port.now() + config_->first_pause;
   if (joins) advise(port, [&](const auto& c) { return waiter_.join(queueing::none, c); });
   return true;
 }
@@ -152,7 +160,8 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   if (phase_ == phase::contacting && is_contact_over(now) && !pauses_first(port)) {
     return attempt_if_admitted(port);
   }
-  if (phase_ == phase::contacting && now >= contact_until()) give_up(errc::no_quorum, port);
+  if (phase_ == phase::contacting && now >= limits().contact_until(attempts() == 0))
+    give_up(errc::no_quorum, port);
   if (tie_ && tie_->is_counting()) settle_tie(port);
   if (phase_ == phase::pausing && now >= give_up_at()) end_wait(port);
   if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt())
@@ -162,9 +171,10 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
 }
 
 time_point acquire_scheduler::next_timer() const noexcept {
-  if (awaits_admission_) return has_room_ ? retry_at_ : admission_until();
+  if (awaits_admission_) return admission_.has_room ? retry_at_ : admission_until();
   if (phase_ == phase::queued) return std::min(give_up_at(), retry_at_);
-  if (phase_ == phase::contacting) return std::min(handshakes_until(), contact_until());
+  if (phase_ == phase::contacting)
+    return std::min(handshakes_until(), limits().contact_until(attempts() == 0));
   if (phase_ != phase::pausing) return never;
   if (!is_between_tries()) return attempt_at();
   return std::min(attempt_at(), waiter_.next_timer(may_queue(), lock_.round().deadline()));
@@ -172,12 +182,12 @@ time_point acquire_scheduler::next_timer() const noexcept {
 
 // A1. An attempt that continues a try takes the room of the one before.
 std::optional<attempt_request> acquire_scheduler::attempt_if_admitted(request_port& port) noexcept {
-  const bool is_admitted = has_room_ || lock_.only_releases() || continues_try() || breaks_tie();
-  if (is_admitted) is_stalled_ = false;
+  const bool is_admitted =
+      admission_.has_room || lock_.only_releases() || continues_try() || breaks_tie();
+  if (is_admitted) admission_.is_stalled = false;
   awaits_admission_ = true;
   if (port.now() >= admission_until()) {
-    was_stalled_ = is_stalled_;
-    give_up(is_stalled_ ? errc::no_quorum : why_, port);
+    give_up(admission_.is_stalled ? log_.end_by_outage() : log_.why(), port);
   } else if (is_admitted && port.may_attempt()) {
     return begin_attempt(slots_ ? port.random() : 0, port.now());
   }
@@ -189,34 +199,24 @@ attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_poin
   // One try has one timeout (E7, G8), unless the process stood still beyond it.
   const time_point try_ends = lock_.round().deadline();
   if (continues_try() && now < try_ends) deadline = std::min(deadline, try_ends);
-  if (!continues_try() && !is_reopening_) ++tries_;
-  awaits_admission_ = is_urgent_ = is_reopening_ = false;
+  if (!continues_try() && !is_reopening()) ++tries_;
+  if (!repeats()) cause_ = cause::none;
+  awaits_admission_ = false;
   if (tie_) tie_->on_attempt(tries_another_slot(), now);
   if (slots_) slots_->begin(random);
   waiter_.on_attempt();
   phase_ = phase::attempting;
-  key_left_ = nanoseconds{0};
-  would_deadlock_ = false;
+  log_.on_attempt();
   return {.deadline = deadline, .slot = slots_ ? slots_->chosen() : slot_id{0}};
-}
-
-// Whether the attempt could have won, had the client written it in time to the nodes that are up.
-bool acquire_scheduler::was_left_unsent() const noexcept {
-  const ballot& votes = lock_.round().votes();
-  node_set unsent;
-  for (const node_id n : votes.faults() & voters()) {
-    if (votes.said(n) == answer::unsent) unsent.insert(n);
-  }
-  return !unsent.empty() && (unsent | votes.yes() | votes.pending()).size() >= config_->quorum;
 }
 
 // A4
 void acquire_scheduler::reopen(request_port& port) noexcept {
   ++reopened_;
   phase_ = phase::pausing;
-  repeats_ = false;
+  cause_ = cause::unsent;
   if (!breaks_tie()) tie_.reset();  // its time has not begun
-  awaits_admission_ = is_urgent_ = is_reopening_ = true;
+  awaits_admission_ = true;
   advise(port, [&](const auto& c) {
     waiter_.keep_turn(c);
     return port.now();
@@ -231,23 +231,19 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const bool was_cut_short = lock_.context().why == errc::no_quorum && attempts() > 1 &&
                              round.deadline() < round.start() + config_->effective_timeout() &&
                              now >= round.last_quarter();
-  const bool is_unsent = !was_cut_short && reopened_ < reopened_max && was_left_unsent();
+  const bool is_unsent = !was_cut_short && reopened_ < reopened_max && was_left_unsent(lock_);
   if (is_unsent && (attempts() == reopened_ + 1U || now < give_up_at())) return reopen(port);
-  if (!was_cut_short && !is_unsent) {
-    why_ = lock_.context().why;
-    presumes_holder_ = false;
-    last_votes_ = round.votes();
-    last_round_ = round.id();
-  }
-  if (would_deadlock_ && why_ == errc::held_by_other) why_ = errc::would_deadlock;
-  if (why_ == errc::bad_configuration || why_ == errc::would_deadlock) return give_up(why_, port);
+  log_.on_failed(lock_.context().why, round, !was_cut_short && !is_unsent);
+  const errc why = log_.why();
+  if (why == errc::bad_configuration || why == errc::would_deadlock) return give_up(why, port);
   phase_ = phase::pausing;
   rolled_back_by_ = now + config_->effective_timeout();
   if (is_early()) return end_early_attempt(port);
-  repeats_ = why_ == errc::too_slow && lock_.was_overdue() && now < round.deadline();
-  const bool is_refused = why_ == errc::held_by_other;
-  if (repeats_ || (slots_ && is_refused && now < std::min(round.deadline(), give_up_at()) &&
-                   slots_->choose_another(last_votes_))) {
+  const bool is_overdue = why == errc::too_slow && lock_.was_overdue() && now < round.deadline();
+  cause_ = is_overdue ? cause::overdue : cause::none;
+  const bool is_refused = why == errc::held_by_other;
+  if (is_overdue || (slots_ && is_refused && now < std::min(round.deadline(), give_up_at()) &&
+                     slots_->choose_another(log_.last_votes()))) {
     advise(port, [&](const auto& c) {
       waiter_.keep_turn(c);
       return now;
@@ -281,34 +277,29 @@ void acquire_scheduler::wait_or_give_up(request_port& port) noexcept {
   tie_.reset();
   pause(port);
   if (phase_ != phase::pausing || is_ending()) return;
-  advise(port, [&](const auto& c) { return waiter_.on_attempt_failed(why_, c); });
+  advise(port, [&](const auto& c) { return waiter_.on_attempt_failed(log_.why(), c); });
 }
 
 // Lets the retry policy time the next attempt, if there is to be one.
 void acquire_scheduler::pause(request_port& port) noexcept {
   const time_point now = port.now();
-  lacks_quorum_ = voters().size() < config_->quorum;
+  lacks_quorum_ = voters_of(lock_).size() < config_->quorum;
   std::optional<nanoseconds> span;
   if (has_attempts_left() && wait_budget() > nanoseconds{0}) {
     span = pacing_.next(config_->retry,
                         {.attempts = tries_,
                          .waited = now - started_,
-                         .key_left = key_left_,
+                         .key_left = log_.key_left(),
                          .usual_hold = config_->usual_hold},
                         port.random());
   }
   if (span && !flagged_.empty()) span = std::min(*span, flag_renewal);
   if (!span || now >= give_up_at()) return end_wait(port);
-  retry_at_ = std::min(now + *span, pause_limit(now));
+  retry_at_ = std::min(now + *span, limits().pause_until(now));
 }
 
-// W15. Callers skip their work on held_by_other, so that answer needs evidence.
 void acquire_scheduler::end_wait(request_port& port) noexcept {
-  if (!presumes_holder_ || obstacle_ == obstacle::holder) return give_up(why_, port);
-  if (obstacle_ == obstacle::outage) {
-    was_stalled_ = true;
-    return give_up(errc::no_quorum, port);
-  }
+  if (const std::optional<errc> why = log_.end_wait()) return give_up(*why, port);
   early_ = early_attempt::last;
   retry_at_ = port.now();
   if (phase_ == phase::queued) contact(port.now());
@@ -338,7 +329,7 @@ void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
     const bool is_late_yes = r.answer == answer::yes && r.to.attempt != attempts();
     if (!is_late_yes && vote_of(r.answer) != vote::no) return;
     const bool is_first =
-        attempts() == reopened_ + 1U || ((repeats_ || reopened_ > 0) && tries_ == 1);
+        attempts() == reopened_ + 1U || ((repeats() || reopened_ > 0) && tries_ == 1);
     const nanoseconds timeout = config_->effective_timeout();
     if (phase_ != phase::attempting || !is_first || is_early() || !may_break_tie(timeout)) return;
     tie_ = std::make_unique<tie_break>(holder_id_of(lock_.context().id, attempts()),
@@ -350,16 +341,13 @@ void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
 }
 
 void acquire_scheduler::on_reply(const reply& r, request_port& port) noexcept {
-  const node_id n = r.to.node;
   if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
     on_vote(r);
   } else if (r.to.what == verb::join && phase_ != phase::done) {
     if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots);
     advise(port, [&](const auto& c) { return waiter_.on_joined(r, c); });
   } else if (r.to.what == verb::release && !r.to.options.is_rollback) {
-    if (r.waiting > 0 && n == handover_.waker) has_woken_next_ = true;
-    if (r.waiting > 0) others().waiters_at.insert(n);
-    if (r.waiting == 0 && r.to.queue != queueing::none) others().waiters_at.erase(n);
+    handover_.on_reply(r, others());
   }
 }
 
@@ -367,13 +355,10 @@ void acquire_scheduler::on_vote(const reply& r) noexcept {
   const node_id n = r.to.node;
   if (r.to.options.sets_flag) r.is_shared ? flagged_.insert(n) : flagged_.erase(n);
   if (r.to.attempt != attempts()) return;
-  waiter_.on_vote(r, n == lead_);
+  waiter_.on_vote(r, n == queues_.lead());
   if (r.answer != answer::refused || !lock_.round().includes(r.to)) return;
-  if (r.would_deadlock) would_deadlock_ = true;
+  log_.on_refusal(r);
   if (slots_) slots_->on_refused(n, r.free_slots);
-  if (r.key_left > milliseconds{0} && (key_left_ == nanoseconds{0} || r.key_left < key_left_)) {
-    key_left_ = r.key_left;
-  }
 }
 
 void acquire_scheduler::on_wakeup(const wakeup& w, request_port& port) noexcept {
@@ -381,26 +366,18 @@ void acquire_scheduler::on_wakeup(const wakeup& w, request_port& port) noexcept 
   advise(port, [&](const auto& c) { return waiter_.on_wakeup(w, c); });
 }
 
-void acquire_scheduler::set_nodes(const node_view& nodes) noexcept {
-  subscribed_ = nodes.subscribed;
-  queues_ = nodes.queues;
-  is_loading_scripts_ = nodes.is_loading_scripts;
-  if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
-}
-
 bool acquire_scheduler::wants_join(node_id n) const noexcept {
   return phase_ == phase::pausing && waiter_.is_listed(n);
 }
 
 void acquire_scheduler::follow_lead(request_port& port) noexcept {
-  has_new_lead_ = false;
   advise(port, [&](const auto& c) { return waiter_.on_lead_changed(c); });
 }
 
 // When a quorum is back, waiters retry soon, but not all at the same moment.
 void acquire_scheduler::on_nodes_changed(request_port& port) noexcept {
   const bool lacked = lacks_quorum_;
-  lacks_quorum_ = voters().size() < config_->quorum;
+  lacks_quorum_ = voters_of(lock_).size() < config_->quorum;
   if (lacked && !lacks_quorum_ && phase_ == phase::pausing) {
     retry_at_ = std::min(retry_at_, port.now() + soon(port.random()));
   }
@@ -409,64 +386,47 @@ void acquire_scheduler::on_nodes_changed(request_port& port) noexcept {
 // ---- Hints and hand-over ----
 
 queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
-  const bool waits = !is_early() && wait_budget() > nanoseconds{0};
-  if (c.what != verb::release) {
-    // E3: an operation that has its turn, or holds the lock, ignores flags.
-    const bool is_acquire = c.what == verb::acquire;
-    const bool passes_flags = waiter_.has_turn() || early_ == early_attempt::woken_reader;
-    return {.queue = waiter_.was_woken() ? queueing::handed : queueing::none,
-            .options = {.sets_flag = is_acquire && waits,
-                        .ignores_flags = !is_writer(c.mode) && (!is_acquire || passes_flags),
-                        .has_turn = waiter_.has_turn(),
-                        .flags_for_next = is_acquire && waiter_.is_other_mode_next(),
-                        .reenters_only = is_acquire && early_ == early_attempt::reentry,
-                        .is_unqueued = is_acquire && waits && !may_queue()}};
+  if (c.what == verb::release) {
+    const bool is_rollback = phase_ == phase::attempting && !lock_.only_releases();
+    return is_rollback ? hints_for_rollback(c) : handover_.hints_for(c, waiter_.has_turn());
   }
-  const bool is_waiting = phase_ == phase::attempting && !lock_.only_releases();
-  queue_hints hints{.options = {.keeps_flag = is_waiting && flagged_.contains(c.node)}};
-  if (c.again) return hints;  // it must not wake a second waiter (W3)
-  // W9: a waiter may have mistaken this key on the lead for a holder's. If no join or leave of this
-  // operation follows, the rollback prompts that waiter.
-  const bool prompts = lock_.is_over() ? !waiter_.was_woken() : !waits;
-  if (is_waiting && prompts && c.node == lead_) hints.queue = queueing::free;
-  if (!is_waiting)
-    hints.queue = c.node == handover_.waker ? handover_.on_waker : handover_.on_others;
-  if (hints.queue != queueing::call && hints.queue != queueing::free) return hints;
-  hints.options.ignores_stale_key = is_writer(c.mode) && handover_.suspects_stale_key;
-  hints.options.overtook = handover_.overtook;
-  hints.options.has_turn = waiter_.has_turn();
-  hints.options.is_rollback = is_waiting;
-  if (hints.queue == queueing::call) hints.handed_for_ms = handover_.handed_for_ms;
-  return hints;
+  // E3: an operation that has its turn, or holds the lock, ignores flags.
+  const bool is_acquire = c.what == verb::acquire;
+  const bool waits = !is_early() && wait_budget() > nanoseconds{0};
+  const bool passes_flags = waiter_.has_turn() || early_ == early_attempt::woken_reader;
+  return {.queue = waiter_.was_woken() ? queueing::handed : queueing::none,
+          .options = {.sets_flag = is_acquire && waits,
+                      .ignores_flags = !is_writer(c.mode) && (!is_acquire || passes_flags),
+                      .has_turn = waiter_.has_turn(),
+                      .flags_for_next = is_acquire && waiter_.is_other_mode_next(),
+                      .reenters_only = is_acquire && early_ == early_attempt::reentry,
+                      .is_unqueued = is_acquire && waits && !may_queue()}};
+}
+
+// W9: a waiter may have mistaken this key on the lead for a holder's. If no join or leave of this
+// operation follows, the rollback prompts that waiter.
+queue_hints acquire_scheduler::hints_for_rollback(const command& c) const noexcept {
+  const bool is_last =
+      lock_.is_over() ? !waiter_.was_woken() : is_early() || wait_budget() == nanoseconds{0};
+  const bool prompts = is_last && c.node == queues_.lead() && !c.again;
+  return {.queue = prompts ? queueing::free : queueing::none,
+          .options = {.has_turn = prompts && waiter_.has_turn(),
+                      .keeps_flag = flagged_.contains(c.node),
+                      .is_rollback = prompts}};
 }
 
 node_set acquire_scheduler::on_release(time_point now) noexcept {
-  handover_ = plan_handover(others(), nodes(),
-                            {.is_fair = config_->fair,
-                             .was_held = lock_.is_held(),
-                             .has_unused_wakeup = waiter_.where() == waiter_fsm::state::woken,
-                             .surveys = lock_.context().id[1] % releases_per_survey == 0,
-                             .confirmed_at = lock_.lease().confirmed_at(),
-                             .now = now});
-  if (handover_.expects_waiter) {
-    others().has_met_others = true;
-    others().waiters_at.insert(*handover_.waker);  // until its reply says otherwise
-  }
-  return handover_.awaits_waker ? node_set{*handover_.waker} : node_set{};
+  const release_facts facts{.is_fair = config_->fair,
+                            .was_held = lock_.is_held(),
+                            .has_unused_wakeup = waiter_.where() == waiter_fsm::state::woken,
+                            .surveys = lock_.context().id[1] % releases_per_survey == 0,
+                            .confirmed_at = lock_.lease().confirmed_at(),
+                            .now = now};
+  return handover_.begin(plan_handover(others(), nodes(), facts), others());
 }
 
-// W3, W10: if no waiter was woken, one in another queue gets the reservations, or they are dropped.
 node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
-  if (!others().knows_others() || !config_->fair || has_woken_next_) return {};
-  const node_set waker = handover_.waker ? node_set{*handover_.waker} : node_set{};
-  others().waiters_at = others().waiters_at - waker;
-  if (const node_set elsewhere = others().waiters_at & queues_; !elsewhere.empty()) {
-    port.leave(*elsewhere.begin(), queueing::none, false);
-    return {};
-  }
-  if (handover_.on_others != queueing::keep) return {};
-  const ballot& votes = lock_.round().votes();
-  return (votes.yes() | votes.pending()) - waker;
+  return config_->fair ? handover_.end(others(), nodes().queues, port) : node_set{};
 }
 
 // ---- Limits ----
@@ -482,37 +442,13 @@ time_point acquire_scheduler::give_up_at() const noexcept {
   const nanoseconds budget = wait_budget();
   if (budget == nanoseconds{0} || budget >= never - started_) return never;
   // A first attempt may overrun the wait (G4), and so may its repetition (G8).
-  return std::max(started_ + budget, repeats_ ? lock_.round().deadline() : started_);
+  return std::max(started_ + budget, repeats() ? lock_.round().deadline() : started_);
 }
 
 // While the nodes answer, a first attempt waits for admission whatever the wait is (A1, A3).
 time_point acquire_scheduler::admission_until() const noexcept {
-  if (is_stalled_) return wait_budget() == nanoseconds{0} ? started_ : give_up_at();
+  if (admission_.is_stalled) return wait_budget() == nanoseconds{0} ? started_ : give_up_at();
   return attempts() == reopened_ ? never : give_up_at();
-}
-
-// Before the first attempt, even a shorter wait lasts for a node timeout (G4).
-time_point acquire_scheduler::contact_until() const noexcept {
-  const time_point end = give_up_at();
-  return attempts() > 0 ? end : std::max(end, started_ + config_->effective_timeout());
-}
-
-// The last ordinary attempt needs enough time that a busy machine does not make a held lock look
-// like nodes that do not reply.
-time_point acquire_scheduler::last_start() const noexcept {
-  const time_point end = give_up_at();
-  if (end == never) return never;
-  return end - std::min({config_->effective_timeout(), last_attempt_max, wait_budget() / 10});
-}
-
-// A pause that includes `now` ends for one of the last attempts, or with the wait.
-time_point acquire_scheduler::pause_limit(time_point now) const noexcept {
-  if (const time_point last = last_start(); now < last) return last;
-  const time_point end = give_up_at();
-  for (const milliseconds before : closing_attempts) {
-    if (now < end - before) return end - before;
-  }
-  return end;
 }
 
 // An attempt waits until a quorum has confirmed the last rollback (R4). Otherwise, where a round
@@ -521,17 +457,10 @@ time_point acquire_scheduler::attempt_at() const noexcept {
   if (continues_try()) return retry_at_;
   if (tie_ && tie_->is_counting()) return tie_->counts_until();
   std::size_t free = 0;
-  for (const node_id n : voters())
+  for (const node_id n : voters_of(lock_))
     free += lock_.context().releases.is_busy(n, verb::acquire) ? 0 : 1;
-  if (free >= config_->quorum || voters().size() < config_->quorum) return retry_at_;
-  return std::max(retry_at_, std::min(rolled_back_by_, last_start()));
-}
-
-node_set acquire_scheduler::voters() const noexcept {
-  const node_set up = lock_.context().nodes.up;
-  if (lock_.only_releases()) return up;
-  const bool adopts = lock_.purpose() == lock_purpose::adopt;
-  return up - lock_.round().voteless(adopts ? round_kind::adopt : round_kind::acquire);
+  if (free >= config_->quorum || voters_of(lock_).size() < config_->quorum) return retry_at_;
+  return std::max(retry_at_, std::min(rolled_back_by_, limits().last_start()));
 }
 
 bool acquire_scheduler::is_limited() const noexcept {
@@ -544,7 +473,7 @@ bool acquire_scheduler::has_attempts_left() const noexcept {
 }
 
 bool acquire_scheduler::may_queue() const noexcept {
-  return config_->fair && wait_budget() > nanoseconds{0} && lead_.has_value();
+  return config_->fair && wait_budget() > nanoseconds{0} && queues_.lead().has_value();
 }
 
 }  // namespace redlock::core

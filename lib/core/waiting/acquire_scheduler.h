@@ -5,7 +5,7 @@
 //             start()                 a quorum is set up               granted, or given up
 //     idle ─────────────► contacting ────────────────────► attempting ─────────────────────► done
 //       │                     ▲                          failed │ ▲ the pause is over,
-//       │ queue()             │ admit(), attempt_early()        ▼ │ or waiter_fsm ends it
+//       │ queue()             │ reach_head(), attempt_early()   ▼ │ or waiter_fsm ends it
 //       └───────► queued ─────┘                               pausing
 //
 // `queued` is behind other operations of this process (local_queue.h). A failed early attempt leads
@@ -17,10 +17,11 @@
 #include <memory>
 
 #include "core/waiting/admission.h"
-#include "core/waiting/local_queue.h"
+#include "core/waiting/attempt_log.h"
 #include "core/waiting/lock_config.h"
 #include "core/waiting/slots.h"
 #include "core/waiting/tie_break.h"
+#include "core/waiting/wait_limits.h"
 #include "core/waiting/waiter_fsm.h"
 
 namespace redlock::core {
@@ -36,7 +37,7 @@ class acquire_scheduler {
   void start(request_port& port) noexcept;
   void queue(request_port& port) noexcept;
   void attempt_early(early_attempt how, request_port& port) noexcept;
-  void admit(time_point not_before, request_port& port) noexcept;
+  void reach_head(time_point not_before, request_port& port) noexcept;
 
   // Applies the time, and returns the attempt that is due now. REQUIRES: the kernel is idle.
   [[nodiscard]] std::optional<attempt_request> poll(request_port& port) noexcept;
@@ -63,77 +64,64 @@ class acquire_scheduler {
     if (phase_ == phase::pausing) waiter_.on_prompt();
   }
   void on_nodes_changed(request_port& port) noexcept;
-  void follow_lead(request_port& port) noexcept;  // REQUIRES: has_new_lead()
+  void follow_lead(request_port& port) noexcept;  // after queue_view::take_lead_change()
 
   void set_config(const lock_config& config) noexcept { config_ = &config; }
-  // Takes no new lead, but drops one that is down: with many waiters, this one may get a reply or a
-  // timer before it is told of the next lead.
-  void set_nodes(const node_view& nodes) noexcept;
-  void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }  // while it is in no queue
-  void change_lead(std::optional<node_id> lead) noexcept {
-    if (std::exchange(lead_, lead) != lead) has_new_lead_ = true;
-  }
-  void set_admission(admission_state state) noexcept {
-    has_room_ = state.has_room;
-    is_stalled_ = state.is_stalled;
-  }
+  void set_admission(admission_state state) noexcept { admission_ = state; }
   void set_local_slots(slot_set in_use) noexcept {
     if (slots_) slots_->set_local(in_use);
   }
-  void set_obstacle(obstacle known) noexcept { obstacle_ = known; }
   void set_start(time_point at) noexcept { started_ = at; }
   [[nodiscard]] contention& others() noexcept { return waiter_.others; }
+  [[nodiscard]] queue_view& queues() noexcept { return queues_; }
+  [[nodiscard]] attempt_log& log() noexcept { return log_; }
 
   [[nodiscard]] phase where() const noexcept { return phase_; }
   [[nodiscard]] const lock_config& config() const noexcept { return *config_; }
-  [[nodiscard]] node_view nodes() const noexcept {
-    return {lock_.context().nodes, subscribed_, queues_, lead_, is_loading_scripts_};
-  }
+  [[nodiscard]] node_view nodes() const noexcept { return queues_.with(lock_.context().nodes); }
+  [[nodiscard]] const attempt_log& log() const noexcept { return log_; }
   [[nodiscard]] const waiter_fsm& waiter() const noexcept { return waiter_; }
   [[nodiscard]] node_set flagged() const noexcept { return flagged_; }
-  [[nodiscard]] bool has_new_lead() const noexcept { return has_new_lead_; }
   [[nodiscard]] bool is_early() const noexcept { return early_ != early_attempt::none; }
   [[nodiscard]] time_point started() const noexcept { return started_; }
   [[nodiscard]] bool awaits_admission() const noexcept { return awaits_admission_; }
   // The priority of the next attempt.
   [[nodiscard]] priority next_priority() const noexcept {
-    if (is_urgent_ || waiter_.where() == waiter_fsm::state::woken) return priority::urgent;
+    const bool is_due = cause_ == cause::reached_head || is_reopening();
+    if (is_due || waiter_.where() == waiter_fsm::state::woken) return priority::urgent;
     const bool waits = config_->wait > nanoseconds{0} && lock_.purpose() == lock_purpose::acquire;
     const bool is_retry = is_early() ? early_ == early_attempt::reentry : waits && attempts() > 0;
     return is_retry ? priority::retry : priority::first;
   }
   // It is waiting for the lock or for the nodes, and not merely for the result of a try.
   [[nodiscard]] bool is_waiting() const noexcept {
-    return phase_ == phase::queued || is_between_tries() || (awaits_admission_ && is_stalled_);
+    return phase_ == phase::queued || is_between_tries() ||
+           (awaits_admission_ && admission_.is_stalled);
   }
-  // True if why() is held_by_other only because others seemed to be ahead of it (W15).
-  [[nodiscard]] bool presumes_holder() const noexcept { return presumes_holder_; }
   [[nodiscard]] bool is_ending() const noexcept { return early_ == early_attempt::last; }
-  // It gave up in a queue, because no quorum answered (A3, W15).
-  [[nodiscard]] bool was_stalled() const noexcept { return was_stalled_; }
-  [[nodiscard]] bool is_reopening() const noexcept { return is_reopening_; }  // A4
+  [[nodiscard]] bool is_reopening() const noexcept { return cause_ == cause::unsent; }
   [[nodiscard]] bool accepts_wakeups() const noexcept {
     return !is_early() && (phase_ == phase::attempting || phase_ == phase::pausing);
   }
   // The next attempt belongs to the same try, for another slot (E7) or after a late quorum (G8).
   [[nodiscard]] bool tries_another_slot() const noexcept { return slots_ && slots_->has_another(); }
-  [[nodiscard]] bool continues_try() const noexcept { return repeats_ || tries_another_slot(); }
+  [[nodiscard]] bool continues_try() const noexcept { return repeats() || tries_another_slot(); }
   // It is resolving what may be a split vote, also beyond its wait (G7).
   [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
-  // The reason and the votes to report if it gave up now.
-  [[nodiscard]] errc why() const noexcept { return why_; }
-  [[nodiscard]] const ballot& votes() const noexcept {
-    // An attempt that is under way, or was cut short, says less than the one before.
-    const bool is_latest = last_round_ == 0 || last_round_ == lock_.round().id();
-    return is_latest ? lock_.round().votes() : last_votes_;
-  }
 
  private:
+  // Why the next attempt is made, if not by the retry policy.
+  enum class cause : std::uint8_t {
+    none,
+    reached_head,  // of its local queue
+    unsent,        // the client's own pause kept the last one from the nodes (A4)
+    overdue,       // the last one won too late (G8); this lasts through the repetition
+  };
+
   void contact(time_point now) noexcept;
   [[nodiscard]] bool is_contact_over(time_point now) const noexcept;
   [[nodiscard]] bool pauses_first(request_port& port) noexcept;
   [[nodiscard]] std::optional<attempt_request> attempt_if_admitted(request_port& port) noexcept;
-  [[nodiscard]] bool was_left_unsent() const noexcept;
   void reopen(request_port& port) noexcept;
   [[nodiscard]] attempt_request begin_attempt(std::uint64_t random, time_point now) noexcept;
   void skip_attempt(request_port& port) noexcept;
@@ -144,6 +132,7 @@ class acquire_scheduler {
   void end_wait(request_port& port) noexcept;
   void give_up(errc why, request_port& port) noexcept;
   void on_vote(const reply& r) noexcept;
+  [[nodiscard]] queue_hints hints_for_rollback(const command& c) const noexcept;
   template <class Input>
   void advise(request_port& port, Input input) noexcept;
 
@@ -151,11 +140,10 @@ class acquire_scheduler {
   [[nodiscard]] time_point give_up_at() const noexcept;
   [[nodiscard]] time_point admission_until() const noexcept;
   [[nodiscard]] time_point handshakes_until() const noexcept;
-  [[nodiscard]] time_point contact_until() const noexcept;
-  [[nodiscard]] time_point last_start() const noexcept;
-  [[nodiscard]] time_point pause_limit(time_point now) const noexcept;
+  [[nodiscard]] wait_limits limits() const noexcept {
+    return {started_, wait_budget(), give_up_at(), config_->effective_timeout()};
+  }
   [[nodiscard]] time_point attempt_at() const noexcept;
-  [[nodiscard]] node_set voters() const noexcept;
   [[nodiscard]] bool is_limited() const noexcept;
   [[nodiscard]] bool has_attempts_left() const noexcept;
   [[nodiscard]] bool may_queue() const noexcept;
@@ -163,6 +151,7 @@ class acquire_scheduler {
   [[nodiscard]] bool is_between_tries() const noexcept {
     return phase_ == phase::pausing && !awaits_admission_ && !continues_try() && !breaks_tie();
   }
+  [[nodiscard]] bool repeats() const noexcept { return cause_ == cause::overdue; }
   [[nodiscard]] attempt_id attempts() const noexcept { return lock_.context().attempt; }
 
   const lock_config* config_;
@@ -170,38 +159,24 @@ class acquire_scheduler {
   std::unique_ptr<slots> slots_;    // null but for a semaphore
   std::unique_ptr<tie_break> tie_;  // null before the first refusal, and after the tie-break
   waiter_fsm waiter_;
-  handover_plan handover_;
-  pacing pacing_;
-  node_set subscribed_, queues_;
   time_point started_ = never;
   time_point retry_at_{};
   time_point connected_by_{};    // when it stops waiting for first handshakes
   time_point rolled_back_by_{};  // when nodes that have not confirmed a rollback count as silent
-  nanoseconds key_left_{0};      // the least that this attempt has seen; 0: none
-  node_set flagged_;             // where its flag may keep other kinds out (E3)
-  std::uint32_t tries_ = 0;      // including those skipped in a local queue
-  round_id last_round_ = 0;      // of last_votes_
-  [[no_unique_address]] ballot last_votes_;
-  std::optional<node_id> lead_;
+  [[no_unique_address]] attempt_log log_;
+  admission_state admission_;
   phase phase_ = phase::idle;
+  cause cause_ = cause::none;
   early_attempt early_ = early_attempt::none;
-  obstacle obstacle_ = obstacle::holder;
-  errc why_ = errc::not_held;
-  std::uint8_t reopened_ = 0;        // attempts that the client itself left unsent (A4)
-  bool is_behind_ : 1 = false;       // in a local queue
-  bool would_deadlock_ : 1 = false;  // E3
-  bool repeats_ : 1 = false;         // G8
-  bool lacks_quorum_ : 1 = false;    // too few nodes can vote
-  bool has_new_lead_ : 1 = false;    // and waiter_ has not been told
-  bool has_woken_next_ : 1 = false;  // its release has
-  bool awaits_admission_ : 1 = false;
-  bool has_room_ : 1 = true;
-  bool is_stalled_ : 1 = false;
-  bool was_stalled_ : 1 = false;
-  bool is_urgent_ : 1 = false;  // the next attempt is
-  bool presumes_holder_ : 1 = false;
-  bool is_reopening_ : 1 = false;
-  bool is_loading_scripts_ : 1 = false;
+  std::uint8_t reopened_ = 0;  // attempts that the client itself left unsent (A4)
+  queue_view queues_;
+  pacing pacing_;
+  node_set flagged_;         // where its flag may keep other kinds out (E3)
+  std::uint32_t tries_ = 0;  // including those skipped in a local queue
+  [[no_unique_address]] handover handover_;
+  bool is_behind_ : 1 = false;         // others are ahead of it in its local queue
+  bool lacks_quorum_ : 1 = false;      // too few nodes could vote when it last looked
+  bool awaits_admission_ : 1 = false;  // its attempt is due, but not open yet (A1)
 };
 
 }  // namespace redlock::core

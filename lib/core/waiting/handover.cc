@@ -40,4 +40,46 @@ handover_plan plan_handover(const contention& seen, const node_view& nodes,
   return plan;
 }
 
+node_set handover::begin(const handover_plan& plan, contention& seen) noexcept {
+  plan_ = plan;
+  if (plan.expects_waiter) {
+    seen.has_met_others = true;
+    seen.waiters_at.insert(*plan.waker);  // until its reply says otherwise
+  }
+  return plan.awaits_waker ? node_set{*plan.waker} : node_set{};
+}
+
+queue_hints handover::hints_for(const command& release, bool had_turn) const noexcept {
+  if (release.again) return {};  // it must not wake a second waiter (W3)
+  if (release.node != plan_.waker) return {.queue = plan_.on_others};
+  return {.queue = plan_.on_waker,
+          .options = {.has_turn = had_turn,
+                      .ignores_stale_key = is_writer(release.mode) && plan_.suspects_stale_key,
+                      .overtook = plan_.overtook},
+          .handed_for_ms = plan_.on_waker == queueing::call ? plan_.handed_for_ms : 0};
+}
+
+void handover::on_reply(const reply& r, contention& seen) noexcept {
+  if (r.waiting > 0) {
+    seen.waiters_at.insert(r.to.node);
+    if (r.to.node == plan_.waker) has_woken_next_ = true;
+  } else if (r.to.queue != queueing::none) {
+    seen.waiters_at.erase(r.to.node);
+  }
+}
+
+// W3, W10: if no waiter was woken, one in another queue gets the reservations, or they are dropped.
+node_set handover::end(contention& seen, node_set queues, request_port& port) const noexcept {
+  if (!seen.knows_others() || has_woken_next_) return {};
+  const node_set waker = plan_.waker ? node_set{*plan_.waker} : node_set{};
+  seen.waiters_at = seen.waiters_at - waker;
+  if (const node_set elsewhere = seen.waiters_at & queues; !elsewhere.empty()) {
+    port.leave(*elsewhere.begin(), queueing::none, false);
+    return {};
+  }
+  if (plan_.on_others != queueing::keep) return {};
+  const ballot& votes = port.lock().round().votes();
+  return (votes.yes() | votes.pending()) - waker;
+}
+
 }  // namespace redlock::core

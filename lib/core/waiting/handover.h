@@ -3,7 +3,7 @@
 #ifndef REDLOCK_LIB_CORE_WAITING_HANDOVER_H
 #define REDLOCK_LIB_CORE_WAITING_HANDOVER_H
 
-#include "core/safety/messages.h"
+#include "core/safety/request_port.h"
 #include "core/waiting/lead.h"
 
 namespace redlock::core {
@@ -39,18 +39,33 @@ struct release_facts {
 
 // The default wakes nobody and reserves nothing.
 struct handover_plan {
+  std::uint32_t handed_for_ms = 0;
   std::optional<node_id> waker = {};  // the node that wakes the next waiter
   queueing on_waker = queueing::none;
   queueing on_others = queueing::none;
-  bool expects_waiter = false;      // on the waker
-  bool awaits_waker = false;        // the release is not over before that node has replied
-  bool overtook = false;            // W13
-  bool suspects_stale_key = false;  // W3
-  std::uint32_t handed_for_ms = 0;
+  bool expects_waiter : 1 = false;      // on the waker
+  bool awaits_waker : 1 = false;        // the release is not over before that node has replied
+  bool overtook : 1 = false;            // W13
+  bool suspects_stale_key : 1 = false;  // W3
 };
 
 [[nodiscard]] handover_plan plan_handover(const contention& seen, const node_view& nodes,
                                           const release_facts& facts) noexcept;
+
+// Follows a plan through one release: the hints of its commands, their replies, and the end.
+class handover {
+ public:
+  // Returns the nodes whose replies the release should wait for.
+  [[nodiscard]] node_set begin(const handover_plan& plan, contention& seen) noexcept;
+  [[nodiscard]] queue_hints hints_for(const command& release, bool had_turn) const noexcept;
+  void on_reply(const reply& r, contention& seen) noexcept;
+  // Returns the nodes whose reservations no waiter will use. `queues`: the nodes that can keep one.
+  [[nodiscard]] node_set end(contention& seen, node_set queues, request_port& port) const noexcept;
+
+ private:
+  [[no_unique_address]] handover_plan plan_;
+  bool has_woken_next_ = false;
+};
 
 }  // namespace redlock::core
 

@@ -38,4 +38,11 @@ nanoseconds poll_after(std::uint32_t ahead, bool is_subscribed, nanoseconds key_
   return std::min(pause, key_left + between(milliseconds{1}, milliseconds{4}, random >> 32));
 }
 
+void queue_view::set_nodes(const node_view& nodes) noexcept {
+  subscribed_ = nodes.subscribed;
+  queues_ = nodes.queues;
+  is_loading_scripts_ = nodes.is_loading_scripts;
+  if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
+}
+
 }  // namespace redlock::core

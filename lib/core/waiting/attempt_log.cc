@@ -1,0 +1,34 @@
+#include "core/waiting/attempt_log.h"
+
+namespace redlock::core {
+
+void attempt_log::on_refusal(const reply& r) noexcept {
+  if (r.would_deadlock) would_deadlock_ = true;
+  if (r.key_left > milliseconds{0} && (key_left_ == nanoseconds{0} || r.key_left < key_left_)) {
+    key_left_ = r.key_left;
+  }
+}
+
+void attempt_log::on_failed(errc why, const quorum_round& round, bool is_conclusive) noexcept {
+  if (is_conclusive) {
+    why_ = why;
+    evidence_ = evidence::votes;
+    votes_ = round.votes();
+    round_ = round.id();
+  }
+  if (would_deadlock_ && why_ == errc::held_by_other) why_ = errc::would_deadlock;
+}
+
+errc attempt_log::end_by_outage() noexcept {
+  evidence_ = evidence::outage;
+  return errc::no_quorum;
+}
+
+// W15. Callers skip their work on held_by_other, so that answer needs evidence.
+std::optional<errc> attempt_log::end_wait() noexcept {
+  if (!presumes_holder() || obstacle_ == obstacle::holder) return why_;
+  if (obstacle_ == obstacle::outage) return end_by_outage();
+  return {};
+}
+
+}  // namespace redlock::core
