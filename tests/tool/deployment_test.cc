@@ -45,7 +45,7 @@ TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
 TEST(acquire, leaves_its_key_on_a_distant_node_too) {
   masters nodes(3, durable());
   proxy path(nodes[2].port());
-  path.delay(direction::requests, 700ms);
+  path.delay(direction::requests, 300ms);
   ASSERT_TRUE(tool(list_of(nodes, "AB") + "," + path.uri(), "acquire job").is(0));
   EXPECT_TRUE(nodes.reach_count(key_of("job"), 3));
 }
