@@ -33,40 +33,40 @@ struct recorder final : lock_observer {
 class a_lease_notifier : public ::testing::Test {
  protected:
   follow_up notify(core::event e) {
-    return notifier.notify(e, talk.op(), "", [](errc code) { return failure(code); });
+    return notifier_.notify(e, talk_.op(), "", [](errc code) { return failure(code); });
   }
 
-  core::conversation talk{core::plain_config()};
-  std::shared_ptr<recorder> seen = std::make_shared<recorder>();
-  lease_notifier notifier{seen};
+  core::conversation talk_{core::plain_config()};
+  std::shared_ptr<recorder> seen_ = std::make_shared<recorder>();
+  lease_notifier notifier_{seen_};
 };
 
 TEST_F(a_lease_notifier, reports_each_count_of_nodes_once) {
-  talk.acquire();
+  talk_.acquire();
   for (core::node_id n = 0; n < 3; ++n) {
-    talk.answer(n, answer::yes);
+    talk_.answer(n, answer::yes);
     notify(core::event::none);
     notify(core::event::none);
   }
-  EXPECT_EQ(seen->counts, (std::vector<std::size_t>{2, 3}));
+  EXPECT_EQ(seen_->counts, (std::vector<std::size_t>{2, 3}));
 }
 
 TEST_F(a_lease_notifier, passes_the_answers_of_the_observer_back) {
   EXPECT_EQ(notify(core::event::renewed), follow_up::none);
   EXPECT_EQ(notify(core::event::lost), follow_up::none);
-  seen->is_on_time = seen->has_listener = false;
+  seen_->is_on_time = seen_->has_listener = false;
   EXPECT_EQ(notify(core::event::renewed), follow_up::holder_saw_expiry);  // N4
   EXPECT_EQ(notify(core::event::lost), follow_up::stop_signalled);
 }
 
 TEST_F(a_lease_notifier, reports_a_shutdown_instead_of_the_cancellation) {
-  talk.acquire();
-  talk.cancel();
+  talk_.acquire();
+  talk_.cancel();
   notify(core::event::gave_up);
-  EXPECT_EQ(seen->error, errc::cancelled);
-  notifier.on_closing();
+  EXPECT_EQ(seen_->error, errc::cancelled);
+  notifier_.on_closing();
   notify(core::event::gave_up);
-  EXPECT_EQ(seen->error, errc::shut_down);
+  EXPECT_EQ(seen_->error, errc::shut_down);
 }
 
 }  // namespace
