@@ -54,10 +54,7 @@ struct session_services {
 
 // Lives on the loop thread, owned by the registry, which retires it once it is finished and every
 // command it sent is settled.
-class lock_session final : public session,
-                           public sender,
-
-                           public core::local_queue::place {
+class lock_session final : public session, public sender, public core::local_queue::place {
  public:
   // `token`: one that came from elsewhere, for adopt() and release_by_token(); else empty.
   // `name`: lock_options::owner; may be empty.

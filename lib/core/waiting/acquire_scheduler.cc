@@ -95,7 +95,7 @@ void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noe
   contact(port.now());
 }
 
-// If it was admitted meanwhile, its ordinary attempt follows at once.
+// If it has reached the head of its local queue meanwhile, its ordinary attempt follows at once.
 void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
   if (is_ending()) return give_up(log_.why(), port);
   // A re-entry is refused on a free lock too, and any refusal may be outdated by the wait's end.
