@@ -18,6 +18,7 @@ bool fence_order = true; /* a grant's fence exceeds the earlier ones */
 bool no_revival = true;  /* a token is not held again after another client held the lock */
 bool one_owner = true;   /* a replaced owner's votes stop counting within L of the new marker */
 bool one_cluster = true; /* a client accepts no reply from another cluster */
+bool true_age = true;    /* a valid marker is no older than the last loss of keys or other owner */
 bool goal_unreached = true;
 
 /* These are macros because Spin garbles `(a -> b : c)` in an argument of a nested inline. */
