@@ -2,6 +2,8 @@
 
 #include "proxy.h"
 
+#include <sys/socket.h>
+
 namespace redlock::live {
 namespace {
 
@@ -50,6 +52,8 @@ void proxy::cut() {
 
 void proxy::refuse() {
   ask([this] {
+    // A child process that has yet to exec shares the socket, and would keep it listening.
+    if (listener_) ::shutdown(listener_.get(), SHUT_RDWR);
     listener_.reset();
     cut_all();
   });
