@@ -217,6 +217,9 @@ TEST(a_forked_child, holds_nothing_and_touches_no_connection_of_its_parent) {
 }
 
 TEST(a_forked_child, may_make_a_manager_of_its_own) {
+#ifdef __SANITIZE_THREAD__
+  GTEST_SKIP() << "the sanitizer aborts when a child's thread reuses the stack of a parent's";
+#endif
   masters nodes(3);
   lock_manager locks(nodes.options());
   const lease held = must(locks.acquire("r"));
