@@ -22,6 +22,23 @@ TEST_F(node_loss, a_default_lease_survives_empty_restarts_of_all_nodes_10_s_apar
   }
 }
 
+TEST_F(node_loss, a_node_that_returns_does_not_prolong_a_release) {  // R4
+  options o = nodes.options();
+  o.node_timeout = 2s;
+  o.hung_timeout = 20s;
+  lock_manager patient(o);
+  lease held = patient.acquire("r").value();
+  nodes.advance(100ms);
+  nodes.stop(0);
+  nodes.advance(1ms);
+  nodes.delay(1, 10s);
+  started release(held.release_async());
+  nodes.advance(600ms);
+  nodes.start(0);
+  nodes.advance(1401ms);
+  EXPECT_TRUE(release.has_ended());
+}
+
 TEST_F(node_loss, a_renewal_names_the_restarted_node_that_it_cannot_count_yet) {  // N9
   lease held = locks.acquire("r", {.ttl = 60s}).value();
   nodes.restart(1);

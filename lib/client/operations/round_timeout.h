@@ -90,7 +90,8 @@ class round_timeout {
   [[nodiscard]] static bool is_request(const core::lock_fsm& lock,
                                        const core::command& c) noexcept {
     if (lock.round().kind() != core::round_kind::release) return lock.round().includes(c);
-    return c.what == core::verb::release && c.attempt == lock.context().attempt;
+    // A repeated release is late because of its node, not because of a backlog.
+    return c.what == core::verb::release && c.attempt == lock.context().attempt && !c.again;
   }
 
   core::time_point until_{};  // replaces the round's deadline, unless it is the epoch
