@@ -31,6 +31,20 @@ TEST(attempt_log, ignores_an_attempt_that_was_cut_short) {  // G4
   EXPECT_EQ(log.why(), errc::would_deadlock);
 }
 
+TEST(attempt_log, keeps_the_votes_that_justify_its_reason_when_a_node_is_guarded) {
+  conversation split(plain_config());
+  split.acquire();
+  split.answer(0, answer::yes);
+  split.answer(1, answer::unreachable);
+  split.answer(2, answer::refused);
+  const quorum_round& round = split.op().lock().round();
+  attempt_log log(3, 2);
+  log.on_failed(errc::held_by_other, round, true);
+  split.guard(0);
+  ASSERT_EQ(reason(round.votes()), errc::no_quorum);
+  EXPECT_EQ(reason(log.votes(round)), errc::held_by_other);
+}
+
 TEST(attempt_log, reports_a_presumed_holder_only_with_evidence) {  // W15
   attempt_log log(3, 2);
   log.presume_holder();

@@ -49,9 +49,11 @@ class attempt_log {
   }
   // Those of the last conclusive attempt, as of its end.
   [[nodiscard]] const ballot& last_votes() const noexcept { return votes_; }
-  // The same, with later changes while `latest` is still that attempt.
+  // The same, with later changes while `latest` is still that attempt. A vote that a guard has
+  // voided since would no longer explain why().
   [[nodiscard]] const ballot& votes(const quorum_round& latest) const noexcept {
-    return round_ == 0 || round_ == latest.id() ? latest.votes() : votes_;
+    const bool is_same = round_ == latest.id() && (votes_.yes() - latest.votes().yes()).empty();
+    return round_ == 0 || is_same ? latest.votes() : votes_;
   }
   // The shortest TTL among the keys that refused the latest attempt; 0 if unknown.
   [[nodiscard]] nanoseconds key_left() const noexcept { return key_left_; }
