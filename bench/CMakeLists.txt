@@ -61,6 +61,12 @@ redlock_bench(bench_contention
   contention/wake_queue.cc)
 target_link_libraries(bench_contention PRIVATE short_guards)
 
+add_executable(bench_maintenance EXCLUDE_FROM_ALL bench_maintenance.cc lock_users.cc)
+target_include_directories(bench_maintenance PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(bench_maintenance PRIVATE live_fixture)
+redlock_test_code(bench_maintenance)
+add_dependencies(slow bench_maintenance)
+
 # Without the tests' fixture, whose unoptimized templates the linker could choose.
 add_executable(bench_instructions EXCLUDE_FROM_ALL bench_instructions.cc)
 target_link_libraries(bench_instructions PRIVATE redlock::redlock redlock_flags PkgConfig::libuv)

@@ -160,7 +160,8 @@ class [[nodiscard]] REDLOCK_API lease {
   /// shortened, and never extended beyond lock_options::max_hold. The call waits for a round with
   /// another TTL to end, instead of joining it.
   ///
-  /// Range: above 0 and up to options::max_ttl, rounded up to whole milliseconds.
+  /// Range: above 0 and up to options::max_ttl and each endpoint::ttl_limit, rounded up to whole
+  /// milliseconds.
   ///
   /// Errors: those of renew(), and `invalid_argument` if `ttl` is out of range, or unless the lease
   /// has renewal::manual() and is a plain or fenced lock on one resource.

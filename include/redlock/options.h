@@ -86,10 +86,11 @@ struct REDLOCK_API server_address {
 ///     redis+sentinel://…s1[:port][/db]?addr=s2:port&addr=s3:port&master=GROUP
 ///     redis+cluster://…seed[:port]?addr=seed2:port&votes=3
 ///
-/// Parameters may follow, as in `?db=1&durable=1`. `db` selects the database, and `durable` is 1 or
-/// 0. A user without a password gets it from options::password_file or options::credentials. User,
-/// password and path are percent-decoded. docs/input.md lists the accepted forms of other clients,
-/// such as `valkey://` and `?password=`. `rediss+sentinel://` and `rediss+cluster://` use TLS.
+/// Parameters may follow, as in `?db=1&durable=1&ttl_limit=10s`. `db` selects the database, and the
+/// others set the members of their names. A user without a password gets it from
+/// options::password_file or options::credentials. User, password and path are percent-decoded.
+/// docs/input.md lists the accepted forms of other clients, such as `valkey://` and `?password=`.
+/// `rediss+sentinel://` and `rediss+cluster://` use TLS.
 struct REDLOCK_API endpoint {
   std::string host;           ///< A host name or IP address.
   std::uint16_t port = 6379;  ///< The TCP port. It must not be 0.
@@ -123,6 +124,19 @@ struct REDLOCK_API endpoint {
   /// The votes of a cluster, which must be given: 3 if it is the whole node list, or else 1. All
   /// clients must use the same number. It must be 0 for other deployments.
   std::size_t votes = 0;
+
+  /// Declares that no client uses a longer TTL on this node, so that its guards last this long
+  /// instead of 60 s (rule D11). This client refuses a TTL above the smallest limit in its list.
+  ///
+  /// All clients must be of version 0.4.0 or later, and give the node the same limit.
+  /// docs/operations.md says how to change it. Range: 0 (no limit), or 10 s to 60 s.
+  nanoseconds ttl_limit{0};
+
+  /// If false, options::restart_guard is off for this node, which then has a warning.
+  ///
+  /// A restart or failover can then give a lock a second holder. Use it only for throw-away
+  /// servers.
+  bool restart_guard = true;
 
   /// Creates an endpoint without an address. Set `host` or `unix_path` before using it.
   endpoint() = default;
@@ -239,7 +253,7 @@ struct options {
   /// The restart and clock guards last for `max(60 s, max_ttl)` plus drift, so a smaller value does
   /// not shorten them. Other clients do not learn this value. A TTL above 60 s is therefore safe
   /// across restarts and failovers only if every client of the resource sets `max_ttl` at least
-  /// that high (rule D6). Range: 1 ms to 365 days.
+  /// that high (rule D6). endpoint::ttl_limit shortens the guards. Range: 1 ms to 365 days.
   nanoseconds max_ttl = std::chrono::seconds{60};
 
   /// If true, a restarted or promoted node cannot vote on acquires or adoptions for about a minute.

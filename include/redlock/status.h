@@ -67,7 +67,8 @@ enum class owner_guard : std::uint8_t {
 
 /// A risk to mutual exclusion that the client has noticed on a node. The node still votes.
 struct node_warning {
-  /// A stable name for programs: "eviction" or "unlisted_sentinels". Later versions may add codes.
+  /// A stable name for programs: "eviction", "unlisted_sentinels", "ttl_limit" or "restart_guard".
+  /// Later versions may add codes.
   std::string code = {};
 
   /// The risk and its remedy, in one line. The wording may change.

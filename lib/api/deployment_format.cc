@@ -96,6 +96,7 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   std::map<std::uint64_t, server_address> own_addresses;
   std::vector<std::uint64_t> masters;
   std::map<std::uint64_t, std::size_t> replies_with_list;
+  std::vector<std::uint64_t> latest_epochs(votes);
   owner_table table;
   const std::set<std::size_t> ignored = read_roster(of, polls, table);
   for (std::size_t i = 0; i < polls.size(); ++i) {
@@ -113,6 +114,10 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
       if (m.address.host.empty()) continue;
       (m.id == report->reply.from ? own_addresses : addresses).emplace(m.id, m.address);
     }
+    table.is_failing_over |= report->reply.is_failing_over || report->is_master_down;
+    for (core::vote_id v = 0; v < votes; ++v) {
+      latest_epochs[v] = std::max(latest_epochs[v], report->reply.terms[v].epoch);
+    }
     if (!is_cluster) continue;
     const std::size_t most = replies_with_list[table.masters_id];
     if (++replies_with_list[report->reply.masters] <= most) continue;
@@ -123,7 +128,10 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   for (const std::uint64_t id : masters) table.masters.push_back(addresses[id]);
   directory.review({});
   for (core::vote_id v = 0; v < votes; ++v) {
-    table.owners.push_back(addresses[directory.owner(v).of.server]);
+    const core::term owner = directory.owner(v).of;
+    table.owners.push_back(addresses[owner.server]);
+    table.epochs.push_back(owner.epoch);
+    table.is_failing_over |= owner.server != 0 && latest_epochs[v] > owner.epoch;
   }
   return table;
 }

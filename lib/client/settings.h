@@ -49,7 +49,8 @@ struct settings {
   bool read_only_setup = false;
   bool require_noeviction = false;
   internal_limits limits;
-  core::guard_config guard;
+  std::vector<core::guard_config> guards;  // one for each of `nodes`
+  core::milliseconds longest_ttl{0};       // that this client can use
   std::string key_prefix;
   std::string client_name;      // in tokens
   std::string connection_name;  // the same, as CLIENT SETNAME takes it

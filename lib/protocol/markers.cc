@@ -6,6 +6,15 @@
 #include "util/words.h"
 
 namespace redlock::protocol {
+namespace {
+
+std::string proposal_key(const std::string& marker) { return marker + "-proposal"; }
+
+std::string identity_text(const identity& who, std::uint64_t epoch) {
+  return who.run_id + ' ' + who.replid + ' ' + std::to_string(epoch);
+}
+
+}  // namespace
 
 // The queue of a reserved key: the documented ACL covers it, and no lock can use it.
 std::string marker_key(std::string_view tag) {
@@ -22,10 +31,18 @@ std::optional<core::marker> read_marker(std::string_view value) noexcept {
                       core::milliseconds{*written}};
 }
 
-void append_write_marker(std::string& out, std::string_view key, const identity& who,
-                         std::uint64_t epoch) {
-  append_command(out, {"EVAL", script_text::record_identity, "1", key,
-                       who.run_id + ' ' + who.replid + ' ' + std::to_string(epoch)});
+void append_write_marker(std::string& out, const std::string& key, const identity& who,
+                         std::uint64_t epoch, core::milliseconds wait) {
+  append_command(out, {"EVAL", script_text::write_marker, "2", key, proposal_key(key),
+                       identity_text(who, epoch), std::to_string(wait.count())});
+}
+
+void append_carry_marker(std::string& out, const std::string& key, const identity& who,
+                         std::uint64_t epoch, const core::marker& old,
+                         core::milliseconds deadline) {
+  append_command(out, {"EVAL", script_text::carry_marker, "2", key, proposal_key(key),
+                       identity_text(who, epoch), std::to_string(old.of.epoch),
+                       std::to_string(old.written.count()), std::to_string(deadline.count())});
 }
 
 }  // namespace redlock::protocol

@@ -68,6 +68,8 @@ extern const char renew_batch[];
 extern const char release_batch[];
 // These are rare, so they are sent as text and never loaded.
 extern const char record_identity[];
+extern const char write_marker[];
+extern const char carry_marker[];
 extern const char probe_shards[];
 }  // namespace script_text
 

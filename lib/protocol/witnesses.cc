@@ -41,6 +41,13 @@ std::string_view field_in(std::span<const std::string_view> words, std::string_v
   return {};
 }
 
+bool has_flag(std::string_view flags, std::string_view flag) noexcept {
+  while (!flags.empty()) {
+    if (take_word(flags, ',') == flag) return true;
+  }
+  return false;
+}
+
 // "id ip:port@bus[,hostname[,more]] flags master ping pong epoch link slots…"
 struct cluster_line {
   explicit cluster_line(std::string_view line)
@@ -49,13 +56,6 @@ struct cluster_line {
     epoch = util::number_in<std::uint64_t>(take_word(line, ' '));
     take_word(line, ' ');
     slots = line.substr(0, line.find('['));  // the rest names the slots that are being migrated
-  }
-
-  [[nodiscard]] bool has_flag(std::string_view flag) const noexcept {
-    for (std::string_view rest = flags; !rest.empty();) {
-      if (take_word(rest, ',') == flag) return true;
-    }
-    return false;
   }
 
   // Prefers the hostname, if there is one.
@@ -128,6 +128,12 @@ std::optional<topology_report> read_sentinel_master(std::span<const std::string_
   report.sentinels =
       std::size_t{1} + util::number_in<std::uint16_t>(field("num-other-sentinels")).value_or(0);
   report.masters = {{owner.server, announced_address(field("ip"), field("port"))}};
+  if (const auto age = util::number_in<std::uint32_t>(field("info-refresh"))) {
+    report.info_age = core::milliseconds{*age};
+  }
+  report.reply.is_failing_over = has_flag(field("flags"), "failover_in_progress");
+  report.has_promoted = report.reply.is_failing_over && field("failover-state") == "reconf_slaves";
+  report.is_master_down = has_flag(field("flags"), "o_down");
   return report;
 }
 
@@ -145,7 +151,18 @@ sentinel_peer read_sentinel_peer(std::span<const std::string_view> words) {
   if (id.empty()) return {};
   return {.id = core::hash_of(id),
           .address = announced_address(field_in(words, "ip"), field_in(words, "port")),
-          .is_down = field_in(words, "flags").find("s_down") != std::string_view::npos};
+          .is_down = has_flag(field_in(words, "flags"), "s_down")};
+}
+
+std::optional<announced_master> read_promoted_replica(const redisReply& reply) {
+  for (std::size_t i = 0; i < reply.elements; ++i) {
+    const std::vector<std::string_view> words = words_of(*reply.element[i]);
+    const std::string_view run_id = field_in(words, "runid");
+    if (!has_flag(field_in(words, "flags"), "promoted") || run_id.empty()) continue;
+    return announced_master{core::hash_of(run_id),
+                            announced_address(field_in(words, "ip"), field_in(words, "port"))};
+  }
+  return {};
 }
 
 std::optional<topology_report> read_cluster_nodes(std::string_view text,
@@ -160,9 +177,9 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
     if (row.ends_with('\r')) row.remove_suffix(1);
     if (row.empty()) continue;
     const cluster_line line(row);
-    const bool is_self = line.has_flag("myself");
+    const bool is_self = has_flag(line.flags, "myself");
     if (line.id.empty() || !line.epoch || (is_self && reply.from != 0)) return {};
-    const bool has_slots = line.has_flag("master") && !line.slots.empty();
+    const bool has_slots = has_flag(line.flags, "master") && !line.slots.empty();
     const core::term owner{core::hash_of(line.id), *line.epoch};
     server_address address = line.address(is_self ? std::string_view(asked.host) : "");
     reply.node_ids.push_back(owner.server);
@@ -176,7 +193,7 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
       masters.push_back(line.id);
       reply.master_ids.push_back(owner.server);
       report.masters.push_back({owner.server, std::move(address)});
-    } else if (line.has_flag("slave") && !address.host.empty() &&
+    } else if (has_flag(line.flags, "slave") && !address.host.empty() &&
                report.replicas.size() < replicas_kept_max) {
       report.replicas.push_back(std::move(address));
     }

@@ -38,6 +38,9 @@ struct topology_report {
   std::vector<server_address> replicas;             // some of a cluster's
   std::size_t sentinels = 0;                        // that a Sentinel knows, with itself
   std::optional<std::vector<sentinel_peer>> peers;  // if it has listed them
+  std::optional<core::milliseconds> info_age;       // of a Sentinel's last INFO from the master
+  bool has_promoted = false;    // it leads a failover, and has its epoch but the old master (V14)
+  bool is_master_down = false;  // by the Sentinels' quorum, so a failover is about to begin
 
   // Completes `reply` for the Sentinel `id` at `asked`, but for `sent`. Set `peers` first.
   void set_sentinel(std::uint64_t id, const server_address& asked, const endpoint& entry);
@@ -57,6 +60,10 @@ struct topology_report {
 // Reads the reply to SENTINEL SENTINELS, or one row. A malformed row gives a peer without address.
 [[nodiscard]] std::vector<sentinel_peer> read_sentinel_peers(const redisReply& reply);
 [[nodiscard]] sentinel_peer read_sentinel_peer(std::span<const std::string_view> words);
+
+// Reads the reply to SENTINEL REPLICAS. Returns the replica that this Sentinel has promoted, if
+// any.
+[[nodiscard]] std::optional<announced_master> read_promoted_replica(const redisReply& reply);
 
 // Reads the reply to CLUSTER NODES. Returns nullopt if it is malformed, or lists too many masters.
 // Leaves `sent` and `is_listed` unset. `asked` stands in if the node does not know its own address.

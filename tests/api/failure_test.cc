@@ -178,17 +178,34 @@ TEST(Failure, SaysWhoHoldsItAndForHowLong) {
             "foreign key (no expiry): a:1; held by other: 1 of 5 nodes said yes, 3 needed");
 }
 
+TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
+  const auto advises = [](const char* node, const char* guard = "restarted") {
+    const failure why(
+        errc::no_quorum, votes{.nodes = 2, .quorum = 2, .faults = 2},
+        {{"127.0.0.1:1", answer::guarded, guard, 5s}, {node, answer::guarded, guard, 5s}});
+    return why.message().find("restart_guard") != std::string::npos;
+  };
+  for (const char* node : {"127.3.0.1:1", "[::1]:1", "LocalHost:1", "unix:/run/redis.sock"}) {
+    EXPECT_TRUE(advises(node)) << node;
+  }
+  for (const char* node : {"10.0.0.1:1", "127.example:1", "localhost.example:1", "unix:6379"}) {
+    EXPECT_FALSE(advises(node)) << node;
+  }
+  EXPECT_FALSE(advises("127.0.0.1:2", "promoted"));
+  EXPECT_FALSE(advises("127.0.0.1:2", "new owner"));
+}
+
 TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
   constexpr votes fresh{.nodes = 3, .quorum = 2, .yes = 0, .refused = 0, .faults = 3};
-  EXPECT_EQ(failure(errc::no_quorum, fresh,
-                    {{"a:1", answer::guarded, "restarted", 61s},
-                     {"b:1", answer::guarded, "restarted", 5s},
-                     {"c:1", answer::guarded, "restarted", 58500ms}})
-                .message(),
-            "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
-            "59 s; wait for them (lock_options::wait), use durable nodes (appendonly yes, "
-            "appendfsync always, ?durable=1), or turn the guard off for throw-away servers "
-            "(options::restart_guard = false)");
+  EXPECT_EQ(
+      failure(errc::no_quorum, fresh,
+              {{"a:1", answer::guarded, "restarted", 61s},
+               {"b:1", answer::guarded, "restarted", 5s},
+               {"c:1", answer::guarded, "restarted", 58500ms}})
+          .message(),
+      "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
+      "59 s; wait for them (lock_options::wait), use durable nodes (appendonly yes, "
+      "appendfsync always, ?durable=1), or shorten the guard on all clients (?ttl_limit=10s)");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {{"a:1", answer::guarded, "promoted", 8s},
                      {"b:1", answer::guarded, "restarted", 5s},

@@ -93,6 +93,23 @@ TEST(the_options_of_a_cluster, allow_no_brace_in_the_prefix_and_no_quorum_beyond
   EXPECT_NE(refusal({.nodes = {without_votes}}).find("votes=3"), std::string::npos);
 }
 
+TEST(a_ttl_limit, needs_a_unit_and_lies_between_10_and_60_seconds) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(endpoint("redis://a?ttl_limit=10s").ttl_limit, 10s);
+  EXPECT_EQ(endpoint("unix:/a.sock?ttl_limit=1m").ttl_limit, 60s);
+  EXPECT_EQ(endpoint("redis+sentinel://s?master=g&ttl_limit=12500ms").ttl_limit, 12500ms);
+  for (const std::string value : {"", "10", "0s", "9999ms", "61s", "-10s", "1.5m", "1h", "s",
+                                  "99999999999999999999s", "10s&ttl_limit=20s"}) {
+    EXPECT_NE(refusal_of([&] { endpoint{"redis://a?ttl_limit=" + value}; }).find("limit"),
+              std::string::npos)
+        << value;
+  }
+  endpoint by_hand("redis://127.0.0.1:1");
+  by_hand.ttl_limit = 1s;
+  EXPECT_NE(refusal_of([&] { lock_manager({.nodes = {by_hand}}); }).find("but is 1 s"),
+            std::string::npos);
+}
+
 TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_once) {
   const node_answer said{.node = "m:1", .answer = answer::guarded, .text = "unconfirmed; why"};
   const failure why(errc::no_quorum, votes{.nodes = 3, .quorum = 2, .faults = 3},

@@ -287,7 +287,7 @@ TEST(ValidateOptions, GuardsAndReleasesCoverMaxTtlAndAtLeastAMinute) {
   const auto expect_covered = [](nanoseconds max_ttl, nanoseconds covered) {
     options o = good();
     o.max_ttl = max_ttl;
-    EXPECT_EQ(settings_of(o)->guard.max_ttl, covered);
+    EXPECT_EQ(settings_of(o)->guards.at(0).max_ttl, covered);
     EXPECT_EQ(config_of(o, {.ttl = max_ttl})->max_ttl, covered);
     EXPECT_EQ(release_config_of(o).ttl, covered);
     EXPECT_FALSE(config_of(o, {.ttl = max_ttl + 1ns}));

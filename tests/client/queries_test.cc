@@ -77,10 +77,10 @@ struct a_pipeline : testing::Test,
   void on_marker_error(core::vote_id /*v*/, const redisReply& /*e*/, at /*now*/) noexcept override {
     events += "marker error;";
   }
-  void on_replication(const protocol::identity& seen, at /*now*/) noexcept override {
+  void on_replication(const protocol::identity& seen, at /*sent*/, at /*now*/) noexcept override {
     events += seen.role + ';';
   }
-  void on_eviction_read() noexcept override {}
+  void on_warnings_changed() noexcept override {}
   void fail(protocol::refusal why, at now) noexcept override {
     events += "failed;";
     pipeline.close();
@@ -124,7 +124,7 @@ TEST_F(a_pipeline, counts_no_vote_whose_marker_or_clock_cannot_be_read) {
 }
 
 TEST_F(a_pipeline, reads_a_marker_after_writing_it) {
-  checker.write_marker(1, 7);
+  checker.write_marker(1, 7, core::milliseconds{1600});
   EXPECT_EQ(flush(), "EVAL GET TIME ");
 }
 

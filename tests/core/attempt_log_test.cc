@@ -41,8 +41,8 @@ TEST(attempt_log, keeps_the_votes_that_justify_its_reason_when_a_node_is_guarded
   attempt_log log(3, 2);
   log.on_failed(errc::held_by_other, round, true);
   split.guard(0);
-  ASSERT_EQ(reason(round.votes()), errc::no_quorum);
-  EXPECT_EQ(reason(log.votes(round)), errc::held_by_other);
+  ASSERT_FALSE(round.votes().has_quorum_of_replies());
+  EXPECT_TRUE(log.votes(round).has_quorum_of_replies());
 }
 
 TEST(attempt_log, reports_a_presumed_holder_only_with_evidence) {  // W15

@@ -34,7 +34,7 @@ class NodeTable : public ::testing::Test {
     return {.shown = now_.time_since_epoch() + ahead, .sent = now_, .received = now_};
   }
 
-  server_table servers_{3, both};
+  server_table servers_{std::vector(3, both)};
   node_table table_{servers_, 3};
   queue_nodes queues_{{1, 2, 3}};
   time_point now_ = start;
@@ -97,7 +97,7 @@ TEST_F(NodeTable, NoticesAnotherProcessBehindANodeWhateverItsUptime) {  // D3
 
 TEST_F(NodeTable, GuardsANodeThatWasPromotedOnTheSameConnection) {  // D3
   set_up(0, 7);
-  EXPECT_TRUE(review(servers_.on_promoted(0, 9, now_)).has_changed);
+  EXPECT_TRUE(review(servers_.on_role(0, 9, true, now_, now_)).has_changed);
   EXPECT_EQ(table_.vote(0).why, no_vote_reason::promoted);
 }
 
@@ -151,7 +151,7 @@ TEST_F(NodeTable, ComparesAClockAgainThatItHadToWaitFor) {  // D4
 }
 
 TEST_F(NodeTable, LeadsWithTheSameNodeWhateverItsPlaceInTheList) {  // W2
-  server_table others(3, both);
+  server_table others(std::vector(3, both));
   node_table other(others, 3);
   for (const node_id n : node_set::first(3)) {
     set_up(n, 7U + n);
@@ -169,7 +169,7 @@ TEST_F(NodeTable, ComparesANewClockWithThoseSampledSoFar) {  // D4
 
 TEST_F(NodeTable, ComparesASingleNodeWithTheClientsWallClock) {  // D4
   for (const nanoseconds wall : {nanoseconds{7s}, nanoseconds{9s}}) {
-    server_table single(1, both);
+    server_table single({both});
     const auto e = single.on_set_up(0, {.uptime = 24h}, sample(9s), wall, now_);
     EXPECT_EQ(e.stepped.empty(), wall == 9s);
   }
@@ -177,7 +177,7 @@ TEST_F(NodeTable, ComparesASingleNodeWithTheClientsWallClock) {  // D4
 
 TEST_F(NodeTable, ComparesAClustersFirstMasterWithTheWallClockUntilItHasASecond) {  // D4, V9
   for (const nanoseconds second : {nanoseconds{0s}, nanoseconds{9s}}) {
-    server_table cluster(1, both);
+    server_table cluster({both});
     const server_id other = cluster.add(0);
     cluster.on_set_up(0, {.uptime = 24h, .id = 1}, sample(9s), 0s, now_);
     EXPECT_EQ(cluster.vote(0).why, no_vote_reason::clock_stepped);

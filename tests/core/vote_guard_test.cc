@@ -25,11 +25,12 @@ class a_vote_guard : public ::testing::Test {
   [[nodiscard]] clock_sample sample() const { return {server_time + (now_ - start), now_, now_}; }
   bool read(std::optional<marker> m) { return guard_.on_marker(server_, m, sample()).counts; }
   [[nodiscard]] guard::standing vote() const { return guard_.vote(server_, {}, now_); }
-  task next_task() { return guard_.take_task(server_, now_); }
+  task next_task() { return guard_.take_task(server_, watch_, now_); }
 
   guard_config config_{.max_ttl = 60s, .max_clock_offset = 1s};
   time_point now_ = start;
   server_identity server_{10, 20, 30};
+  const marker_watch* watch_ = nullptr;
   vote_guard guard_{config_};
 };
 
@@ -140,8 +141,93 @@ TEST_F(a_vote_guard, DoesNotReplaceANewerMarkerOnTheStrengthOfOlderPolls) {
   EXPECT_EQ(vote().ownership, owner_guard::new_owner);
 }
 
+// The guard has found old_marker valid. V11.
+class a_watched_marker : public a_vote_guard {
+ protected:
+  a_watched_marker() {
+    read(old_marker);
+    next_task();
+  }
+  task task_for_epoch(std::uint64_t epoch) {
+    now_ += 800ms;
+    confirm(epoch);
+    return task_after_read();
+  }
+  task task_after_read() {
+    EXPECT_EQ(next_task(), task::read_marker);
+    EXPECT_FALSE(read(old_marker));
+    return next_task();
+  }
+};
+
+TEST_F(a_watched_marker, is_carried_over_to_a_new_replication_id) {
+  const marker_watch none;
+  watch_ = &none;
+  server_.replication = 31;
+  EXPECT_EQ(task_after_read(), task::carry_over);
+  EXPECT_EQ(guard_.carry_deadline(), server_time + 800ms);
+  EXPECT_FALSE(read(marker{{20, 31, 5}, old_marker.written}));
+  EXPECT_LT(vote().until, now_);
+}
+
+TEST_F(a_watched_marker, is_carried_over_to_a_new_epoch_of_the_sentinels) {
+  EXPECT_EQ(task_for_epoch(0), task::carry_over);
+}
+
+TEST_F(a_watched_marker, is_replaced_after_a_promotion_or_a_missed_sample) {
+  server_.replication = 31;
+  server_.master_since = now_;
+  EXPECT_EQ(task_after_read(), task::write_marker);
+}
+
+TEST_F(a_watched_marker, is_replaced_after_a_gap_in_the_confirmations) {
+  now_ += 2200ms;
+  EXPECT_EQ(task_for_epoch(6), task::write_marker);
+}
+
+TEST_F(a_watched_marker, is_replaced_during_a_failover) {
+  guard_.on_owner({.of = {10, 6},
+                   .confirmed_until = now_ + 3s,
+                   .attested_since = now_,
+                   .is_failing_over = true});
+  EXPECT_EQ(task_after_read(), task::write_marker);
+}
+
+TEST_F(a_watched_marker, is_not_brought_back_over_a_fresh_one) {
+  server_.replication = 31;
+  read(marker{old_marker.of, server_time});
+  EXPECT_EQ(next_task(), task::write_marker);
+}
+
+TEST_F(a_watched_marker, of_a_slot_gets_a_new_epoch_once_its_watch_is_verified) {
+  marker_watch watch{.since = now_};
+  watch_ = &watch;
+  EXPECT_EQ(task_for_epoch(6), task::verify_watch);
+  watch.until = now_;
+  EXPECT_EQ(next_task(), task::carry_over);
+  EXPECT_EQ(task_for_epoch(7), task::write_marker) << "verified before that epoch was seen";
+}
+
+TEST_F(a_watched_marker, of_a_slot_is_replaced_if_its_watch_began_after_the_last_poll) {
+  const marker_watch watch{.since = now_ + 1ns};
+  watch_ = &watch;
+  EXPECT_EQ(task_for_epoch(6), task::write_marker);
+}
+
+TEST(a_server_table, restarts_the_watch_of_a_master_at_a_promotion_or_a_missed_sample) {  // V11
+  server_table servers({guard_config{}});
+  servers.on_introduced(0, 20);
+  servers.on_set_up(0, {.replication = 30, .uptime = 0s, .id = 10}, {1s, start, start}, {}, start);
+  EXPECT_TRUE(servers.on_role(0, 31, false, start + 800ms, start + 900ms).has_changed);
+  EXPECT_EQ(servers.identity(0).master_since, start);
+  servers.on_role(0, 31, false, start + 1600ms, start + 2400ms);
+  EXPECT_EQ(servers.identity(0).master_since, start + 2400ms);
+  servers.on_role(0, 32, true, start + 2500ms, start + 2500ms);
+  EXPECT_EQ(servers.identity(0).master_since, start + 2500ms);
+}
+
 TEST_F(a_vote_guard, TakesThePlaceOfTheRestartGuardInANodeTable) {
-  server_table servers(1, config_);
+  server_table servers({config_});
   node_table table(servers, 1);
   const nanoseconds wall = sample().shown - now_.time_since_epoch();
   const auto set_up = [&](server_id s) {

@@ -77,7 +77,9 @@ int run(const std::vector<std::string>& words) {
   try {
     const client_plan plan = client_plan::of(words);
     const ledger shared(plan.ledger);
-    detail::shorten_ttl_limit(std::chrono::milliseconds(plan.max_ttl_ms));
+    if (endpoint(plan.uris.at(0)).ttl_limit.count() == 0) {
+      detail::shorten_ttl_limit(std::chrono::milliseconds(plan.max_ttl_ms));
+    }
     connect_from(plan.host);
     if (plan.role == "hold") {
       hold(plan, *shared);

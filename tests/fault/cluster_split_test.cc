@@ -60,12 +60,21 @@ class a_split_cluster : public testing::Test {
   std::optional<partition> cut;
 };
 
+// The parameter is the ttl_limit in seconds, or 0.
+class a_guarded_split_cluster : public a_split_cluster, public testing::WithParamInterface<int> {
+ public:
+  a_guarded_split_cluster() { load.set_ttl_limit(std::chrono::seconds{GetParam()}); }
+};
+
+INSTANTIATE_TEST_SUITE_P(ttl_limit, a_guarded_split_cluster, testing::Values(0, 10));
+
 // The new master has only one witness besides itself, so it gets no marker.
-TEST_F(a_split_cluster, with_a_majority_on_both_sides_grants_locks_only_on_the_old_one) {  // V6
+TEST_P(a_guarded_split_cluster,
+       with_a_majority_on_both_sides_grants_locks_only_on_the_old_one) {  // V6
   ASSERT_NO_FATAL_FAILURE(start(3s, 3));
   split_evenly();
   ASSERT_TRUE(eventually([&] { return !new_side.is_keeping(); }));
-  ASSERT_TRUE(load.stays_exclusive_for(new_owner_wait));
+  ASSERT_TRUE(load.stays_exclusive_for(load.guard()));
   const std::uint64_t grants = new_side.grants();
   ASSERT_TRUE(load.stays_exclusive_for(witness_window));
   EXPECT_TRUE(load.gets_every_kind(old_side));
@@ -95,7 +104,7 @@ TEST_F(a_split_cluster, has_two_holders_if_markers_are_written_without_witnesses
 
 // With one vote, the old master alone would be a quorum, until its node timeout. A longer timeout
 // would slow the recovery, since Valkey reconnects the bus only ten times in each.
-TEST_F(a_split_cluster, takes_the_vote_from_an_isolated_master) {  // V4
+TEST_P(a_guarded_split_cluster, takes_the_vote_from_an_isolated_master) {  // V4
   ASSERT_NO_FATAL_FAILURE(start(2min, 1));
   std::size_t shard = 0;
   ASSERT_TRUE(eventually([&] {
@@ -108,7 +117,7 @@ TEST_F(a_split_cluster, takes_the_vote_from_an_isolated_master) {  // V4
   }
   cut.emplace(side{{&node(shard)}, {old_side.host}}, rest);
   node(shard + 3)->require({"CLUSTER", "FAILOVER", "TAKEOVER"});
-  ASSERT_TRUE(load.stays_exclusive_for(new_owner_wait));
+  ASSERT_TRUE(load.stays_exclusive_for(load.guard()));
   ASSERT_TRUE(eventually([&] { return !old_side.is_keeping(); }));
   ASSERT_TRUE(eventually([&] { return new_side.is_keeping(); }, recovery_limit));
   const std::uint64_t grants = old_side.grants();

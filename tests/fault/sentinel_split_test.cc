@@ -54,7 +54,16 @@ class a_split_sentinel_group : public testing::Test {
   std::optional<partition> cut;
 };
 
-TEST_F(a_split_sentinel_group, grants_locks_only_on_the_side_of_most_sentinels) {
+// The parameter is the ttl_limit in seconds, or 0.
+class a_guarded_split_sentinel_group : public a_split_sentinel_group,
+                                       public testing::WithParamInterface<int> {
+ public:
+  a_guarded_split_sentinel_group() { load.set_ttl_limit(std::chrono::seconds{GetParam()}); }
+};
+
+INSTANTIATE_TEST_SUITE_P(ttl_limit, a_guarded_split_sentinel_group, testing::Values(0, 10));
+
+TEST_P(a_guarded_split_sentinel_group, grants_locks_only_on_the_side_of_most_sentinels) {
   ASSERT_NO_FATAL_FAILURE(start_clients(group.uri(), group.uri()));
   // This client wakes up with old confirmations, and with a connection to the old master.
   client& paused = *old_side.wanderers[0];

@@ -40,9 +40,13 @@ team workload::add_team(const std::vector<std::string>& uris, live::loopback_hos
   client_plan plan{.role = "keep",
                    .resources = 8,
                    .max_ttl_ms = workload_ttl.count(),
-
                    .host = host,
                    .uris = uris};
+  if (ttl_limit_.count() != 0) {
+    plan.max_ttl_ms = std::chrono::milliseconds{ttl_limit_}.count();
+    for (std::string& uri : plan.uris)
+      uri += "&ttl_limit=" + std::to_string(ttl_limit_.count()) + "s";
+  }
   team added{.host = plan.host, .keeper = &clients_.add(plan)};
   plan.role = "wander";
   for (std::size_t i = 0; i < wanderers_per_team; ++i) {

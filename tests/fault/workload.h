@@ -36,6 +36,13 @@ struct team {
 // Thread safety: as of crowd.
 class workload {
  public:
+  // The clients of later teams have this ttl_limit, and use TTLs up to it. 0 changes nothing.
+  void set_ttl_limit(std::chrono::seconds limit) { ttl_limit_ = limit; }
+  // From a new marker until its first grant.
+  [[nodiscard]] std::chrono::milliseconds guard() const {
+    return ttl_limit_.count() != 0 ? witness_window + ttl_limit_ : new_owner_wait;
+  }
+
   // All teams compete for the same resources. Only proxied servers accept a host other than 1.
   [[nodiscard]] team add_team(const std::vector<std::string>& uris, live::loopback_host host = 1);
 
@@ -55,6 +62,7 @@ class workload {
 
  private:
   crowd clients_;
+  std::chrono::seconds ttl_limit_{0};
 };
 
 }  // namespace redlock::fault

@@ -66,7 +66,9 @@ set_tests_properties(sim_test PROPERTIES COST 100)  # it takes long, so it goes 
 redlock_test(arbitrary_waiting_test SOURCES arbitrary_waiting_test.cc arbitrary_scheduler.cc
   LINK sim_world LABEL sim)
 
-redlock_test(scripted_test SOURCES owners/eviction_test.cc owners/one_name_test.cc
+redlock_test(scripted_test
+  SOURCES owners/carry_over_test.cc owners/eviction_test.cc owners/one_name_test.cc
+    owners/run_id_test.cc owners/ttl_limit_test.cc
   LINK sim_world LABEL sim)
 
 add_dependencies(sim redlock-sim)

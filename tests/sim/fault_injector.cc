@@ -236,7 +236,7 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
                      [this] { step_clock_forward(*stepping_); });
     }
     case fault::migration:
-      return set.migrate();
+      return set.maintain(shard);
     case fault::flush_all:  // it takes the markers too (V5)
       lose_keys(s, p.notices_restarts());
       s.keys().clear();

@@ -90,7 +90,7 @@ struct fault_profile {
   knob_value witness_window_ms = 3'000;  // V4
   knob_value gossip_ms = 0;              // how late a server learns of a change, at most
   knob_value split = 0;                  // weight: a master is replaced, and lives on
-  knob_value migration = 0;              // weight
+  knob_value migration = 0;              // weight: maintenance that loses no key
 
   // The network. Delays are at most so long; the rest is cases per thousand messages.
   knob_value delay_us = 0;

@@ -18,10 +18,10 @@ namespace {
 // or they would draw most of the faults.
 bool is_for_idle_marker(testing::command_words words) {
   static const std::vector<core::hash_slot> slots = core::voting_slots(core::slots_per_lane);
-  if (words[0] != "GET" &&
-      (words[0] != "EVAL" || words[1] != protocol::script_text::record_identity))
-    return false;
-  const std::string_view key = words[words[0] == "GET" ? 1 : 3];
+  const bool is_script = words[0] == "EVAL" && (words[1] == protocol::script_text::write_marker ||
+                                                words[1] == protocol::script_text::carry_marker);
+  if (words[0] != "GET" && words[0] != "WATCH" && !is_script) return false;
+  const std::string_view key = words[is_script ? 3 : 1];
   const auto is_in_lane_of = [key](std::string_view lock) {
     const auto lane =
         std::span(slots).subspan(core::lane_of(lock) * core::slots_per_lane, core::slots_per_lane);
@@ -83,6 +83,8 @@ std::size_t link::send(std::string_view bytes) {
     if (is_idle || probe_parts_ % protocol::shard_probe::commands != 0) continue;
     if (is_open_) transmit(std::exchange(piece_, {}));
   }
+  const bool ends_idle = unsent_.empty() && !piece_.empty() && probe_parts_ == 0;
+  if (is_open_ && ends_idle) transmit(std::exchange(piece_, {}));
   return bytes.size();
 }
 

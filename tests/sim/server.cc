@@ -72,6 +72,7 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
                                     testing::command_words words) {
   if (const char* const error = refusal_of(as, words)) return testing::resp_value::error(error);
   if (auto own = intercept ? intercept(words) : std::nullopt) return *std::move(own);
+  if (auto own = watch(from, words)) return *std::move(own);
   std::optional<std::string> broken;
   std::vector<std::string_view> changed;
   const std::size_t text_at = words[0] == "EVAL" ? 1 : 2;
@@ -104,6 +105,32 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
     return testing::resp_value::error("ERR the call was interrupted");
   }
   return reply;
+}
+
+// Only markers are watched, and only by empty transactions.
+std::optional<testing::resp_value> server::watch(const testing::memory_node::peer& from,
+                                                 testing::command_words words) {
+  using testing::resp_value;
+  if (words[0] == "WATCH") {
+    const std::string key(words[1]);
+    watches_[&from].emplace(key, version_of(key));
+  } else if (words[0] == "UNWATCH") {
+    watches_.erase(&from);
+  } else if (words[0] == "EXEC") {
+    for (const auto& [key, version] : std::exchange(watches_[&from], {})) {
+      if (version != version_of(key)) return resp_value();
+    }
+    return resp_value::array({});
+  } else if (words[0] != "MULTI") {
+    return {};
+  }
+  return resp_value::status("OK");
+}
+
+std::string server::version_of(const std::string& key) {
+  const testing::keyspace::entry* const found = keys().find(key, local_time() / ms);
+  return std::to_string(touches_[key]) +
+         (found != nullptr ? std::get<std::string>(found->value) : "");
 }
 
 const char* server::refusal_of(const account& as, testing::command_words words) {
@@ -241,6 +268,13 @@ void server::demote(real until) {
   node_.state().replication_id = run_.random.next();
   promoted = run_.now();
   recorded = no_time;
+}
+
+// A real server shows a promotion until it has been without replicas for a while.
+void server::change_replication_id() {
+  if (promoted != no_time && run_.now() < promoted + 2'000 * ms) return;
+  node_.state().was_promoted = false;
+  node_.state().replication_id = run_.random.next();
 }
 
 void server::on_keys_moved() {

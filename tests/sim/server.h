@@ -51,6 +51,8 @@ class server {
 
   [[nodiscard]] testing::resp_value execute(testing::memory_node::peer& from, const account& as,
                                             testing::command_words words);
+  // Ends the WATCH of every connection on this key, even if it gets the same value back.
+  void touch(const std::string& key) { ++touches_[key]; }
   void disconnect(const testing::memory_node::peer& who) { node_.disconnect(who); }
 
   // Makes it a member of a Sentinel group or a cluster, whose votes are numbered from `first`.
@@ -77,6 +79,7 @@ class server {
   void restart(real up_at);
   void replace_by_replica(real up_at);
   void demote(real until);
+  void change_replication_id();  // as for a first replica or a backup
   void flush_scripts() noexcept { node_.flush_scripts(); }
   void put_foreign_key(const testing::keyspace::entry& e);
   void remove_stuck_key();
@@ -101,6 +104,9 @@ class server {
 
  private:
   [[nodiscard]] const char* refusal_of(const account& as, testing::command_words words);
+  [[nodiscard]] std::optional<testing::resp_value> watch(const testing::memory_node::peer& from,
+                                                         testing::command_words words);
+  [[nodiscard]] std::string version_of(const std::string& key);
   void after_script(testing::command_words words, const testing::resp_value& reply);
   void after_batch(protocol::batch_kind kind, testing::command_words words,
                    const testing::resp_value& reply);
@@ -117,6 +123,8 @@ class server {
   testing::memory_node node_;
   testing::keyspace snapshot_;
   std::map<std::string_view, std::string_view> variants_;  // digests, which the engine owns
+  std::map<const testing::memory_node::peer*, std::map<std::string, std::string>> watches_;
+  std::map<std::string, int> touches_;
   std::uint64_t run_id_ = 0;
   real replica_until_ = 0;
   std::array<std::vector<stored_holder>, lock_keys.size()> locks_;

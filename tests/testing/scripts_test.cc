@@ -258,5 +258,40 @@ TEST_F(scripts, a_promotion_record_counts_only_with_a_past_time_of_this_identity
   }
 }
 
+// ---- Markers ----
+
+TEST_F(scripts, an_outdated_marker_of_this_process_is_replaced_only_after_the_wait) {  // V12
+  const auto write = [this](const char* identity) {
+    send({"EVAL", protocol::script_text::write_marker, "2", "k", "next", identity, "1600"});
+    return send({"GET", "k"}).text;
+  };
+  EXPECT_EQ(write("run a 1"), "run a 1 1900000000000");
+  now += 1s;
+  EXPECT_EQ(write("run b 1"), "run a 1 1900000000000");
+  now += 2s;
+  EXPECT_EQ(write("run c 1"), "run a 1 1900000000000") << "the proposal was for b";
+  now += 1599ms;
+  EXPECT_EQ(write("run c 1"), "run a 1 1900000000000");
+  now += 1h + 401ms;
+  EXPECT_EQ(write("run c 1"), "run c 1 1900000003000");
+  EXPECT_EQ(write("other c 1"), "other c 1 1900003605000");
+  send({"SET", "next", "other d 1 5"});
+  EXPECT_EQ(write("other d 1"), "other c 1 1900003605000") << "the proposal predates the marker";
+}
+
+TEST_F(scripts, only_the_expected_marker_is_carried_over_and_only_in_time) {  // V11
+  const auto carry = [this](const char* marker, const char* deadline = "1900000000000") {
+    send({"SET", "k", marker});
+    send({"EVAL", protocol::script_text::carry_marker, "2", "k", "next", "run b 2", "1", "77",
+          deadline});
+    return send({"GET", "k"}).text;
+  };
+  EXPECT_EQ(carry("run a 1 77"), "run b 2 77");
+  EXPECT_EQ(carry("run a 1 77", "1899999999999"), "run a 1 77");
+  for (const char* other : {"run a 1 78", "run a 3 77", "other a 1 77", "run a 77", ""}) {
+    EXPECT_EQ(carry(other), other);
+  }
+}
+
 }  // namespace
 }  // namespace redlock::testing

@@ -6,6 +6,8 @@
 
 #include <bit>
 
+#include "diagnostics/diagnosis.h"
+
 namespace redlock::tool {
 namespace {
 
@@ -113,6 +115,23 @@ TEST(a_list_change, prints_uris_without_credentials) {
   EXPECT_EQ(
       as_uris({{"rediss://u:secret@[::1]:7/2?durable=1", ""}, {"unix:/a%2Cb?db=3&durable=1", ""}}),
       "rediss://[::1]:7/2?durable=1,unix:/a%2Cb?db=3&durable=1");
+}
+
+TEST(a_change_of_ttl_limit, is_safe_only_in_the_documented_order) {  // D11
+  using namespace std::chrono_literals;
+  const auto verdict = [](const char* from, const char* to, nanoseconds max_ttl = 60s) {
+    const auto found = diagnose_limits({{endpoint(from), "id"}}, {{endpoint(to), "id"}}, max_ttl);
+    return found.empty() ? "fine" : found[0].severity == severity::unsafe ? "unsafe" : "weak";
+  };
+  EXPECT_STREQ(verdict("a", "a?ttl_limit=10s"), "unsafe");
+  EXPECT_STREQ(verdict("a?ttl_limit=30s", "a?ttl_limit=10s", 11s), "unsafe");
+  EXPECT_STREQ(verdict("a", "a?ttl_limit=10s", 10s), "fine");
+  EXPECT_STREQ(verdict("a", "a?ttl_limit=60s"), "fine");
+  EXPECT_STREQ(verdict("a?ttl_limit=10s", "a"), "weak");
+  EXPECT_STREQ(verdict("a?ttl_limit=10s", "a?ttl_limit=30s", 10s), "fine");
+  EXPECT_STREQ(verdict("a", "a?restart_guard=0"), "unsafe");
+  const std::string uri = "unix:/a.sock?db=1&durable=1&ttl_limit=10500ms&restart_guard=0";
+  EXPECT_EQ(as_uris({{endpoint(uri), "id"}}), uri);
 }
 
 }  // namespace

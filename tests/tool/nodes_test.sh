@@ -62,6 +62,44 @@ it_reports_the_guard_that_max_ttl_asks_for() {
   await doctor_says 'no vote for a minute after' "${fresh[@]}" --max-ttl 1s
 }
 
+it_skips_the_guard_of_a_throw_away_server_and_calls_that_unsafe() {
+  local fresh=${REDLOCK_NODES%%[?]*}
+  exits 69 "$redlock" run --node "$fresh" a -- true
+  expect_line "$scratch/exits.err" 'restart_guard=0 .* second holder'
+  answers 0 "$redlock" run --node "$fresh?restart_guard=0" a -- true
+  expect_line "$scratch/exits.err" 'warning: .*restart_guard=0'
+  doctor_says '"severity":"unsafe","finding":"restart_guard"' --json --node "$fresh?restart_guard=0"
+}
+
+it_shows_that_clients_disagree_on_the_ttl_limit() {
+  local plain=${REDLOCK_NODES%%,*}
+  expect 64 "$redlock" run --node "$plain&ttl_limit=10s" --ttl 11s a -- true
+  "$redlock" run --node "$plain" --wait 1m a -- sleep 100 &
+  await exits 0 "$redlock" status --node "$plain" a
+  await exits 1 "$redlock" doctor --node "$plain&ttl_limit=10s"
+  await doctor_says 'another one can use TTLs up to 60 s' --node "$plain&ttl_limit=10s"
+  doctor_says 'another client has a ttl_limit of 10 s' --node "$plain"
+  doctor_says 'first set max_ttl to 10 s' --node "$plain" --change-to "$plain&ttl_limit=10s"
+}
+
+it_waits_for_a_quorum_but_not_for_a_holder() {
+  local job
+  answers 0 "$redlock" acquire --ttl 1m held
+  expect 75 "$redlock" run --wait-for-quorum forever held -- true
+  expect 69 "$redlock" acquire --node 127.0.0.1:1 --wait-for-quorum 300ms a
+  kill -STOP "$(server_pid 1)" "$(server_pid 2)"
+  "$redlock" run --wait-for-quorum 1m --node-timeout 200ms a -- true 2>"$scratch/err" &
+  job=$!
+  await contains "$scratch/err" 'waiting for a quorum'
+  kill -CONT "$(server_pid 1)" "$(server_pid 2)"
+  expect_end 0 "$job"
+  "$redlock" run --node 127.0.0.1:1 --wait-for-quorum forever a -- true 2>"$scratch/never" &
+  job=$!
+  await contains "$scratch/never" 'waiting for a quorum'
+  kill "$job"
+  expect_end 143 "$job"
+}
+
 it_ends_with_69_without_a_quorum() {
   exits 69 nodes --node 127.0.0.1:1 --node 127.0.0.1:2 || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '^127\.0\.0\.1:1: cannot connect: Connection refused$'

@@ -43,6 +43,7 @@ it_works_on_a_sentinel_group() {
   check_witnesses
   check_permissions
   await starts_failover
+  exits 69 "$redlock" nodes --require all || fail "the gate passes during a failover"
   await shows_new_master
   says 1 '"(unconfirmed|unmarked|new_owner)"' doctor --json
 }

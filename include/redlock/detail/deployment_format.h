@@ -53,6 +53,8 @@ struct owner_table {
   std::vector<server_address> masters;  // a cluster's masters with slots, as most replies list them
   std::uint64_t masters_id = 0;         // identifies that list
   std::vector<std::size_t> malformed;   // the polls that were left out
+  std::vector<std::uint64_t> epochs = {};  // by vote
+  bool is_failing_over = false;  // a witness shows a failover, or a later term than the majority
 
   // These are set only where clients look for unlisted Sentinels.
   std::size_t group_size = 0;

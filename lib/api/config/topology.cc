@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "api/config/bounds.h"
 #include "util/typed_text.h"
 
 namespace redlock::detail {
@@ -57,6 +58,11 @@ std::string sentinel_error(const endpoint& e) {
 }  // namespace
 
 std::string topology_error(const endpoint& e) {
+  using namespace std::chrono_literals;
+  // With less, a guard would end before the waits of N9 and V7 for renewals.
+  if (e.ttl_limit != 0s && (e.ttl_limit < 10s || e.ttl_limit > 60s)) {
+    return "ttl_limit must be between 10 s and 60 s, but is " + shown(e.ttl_limit);
+  }
   const bool has_sentinel_settings =
       !e.master_name.empty() || !e.sentinel_username.empty() || !e.sentinel_password.empty();
   if (e.topology != topology::sentinel && has_sentinel_settings) {

@@ -2,6 +2,7 @@
 
 #include "api/config/uri.h"
 
+#include "redlock/detail/ttl_limits.h"
 #include "util/number.h"
 #include "util/typed_text.h"
 
@@ -92,6 +93,8 @@ std::string masked_uri(const endpoint& e) {
   if (e.database != 0 && !is_socket) uri.append("/").append(std::to_string(e.database));
   if (e.tls && is_socket) add_parameter("tls=1");
   if (e.durable) add_parameter("durable=1");
+  if (e.ttl_limit.count() != 0) add_parameter(ttl_limit_parameter(e.ttl_limit));
+  if (!e.restart_guard) add_parameter("restart_guard=0");
   return uri;
 }
 

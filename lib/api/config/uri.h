@@ -48,6 +48,8 @@ enum class parameter : std::uint8_t {
   port,
   database,
   durable,
+  ttl_limit,
+  restart_guard,
   username,
   password,
   login_list,  // PHP's auth[]: the password, after an optional user name

@@ -8,6 +8,7 @@
 
 #include "api/config/topology.h"
 #include "api/config/uri.h"
+#include "util/number.h"
 #include "util/typed_text.h"
 
 namespace redlock::detail {
@@ -19,6 +20,8 @@ constexpr std::pair<parameter, std::string_view> parameter_names[] = {
     {parameter::port, "port"},
     {parameter::database, "db database dbindex defaultdatabase logicaldatabase virtualhost"},
     {parameter::durable, "durable"},
+    {parameter::ttl_limit, "ttllimit"},
+    {parameter::restart_guard, "restartguard"},
     {parameter::username, "username user authuser"},
     {parameter::password, "password pass pwd auth authpass"},
     {parameter::tls, "ssl tls usessl usetls"},
@@ -96,6 +99,23 @@ void set_credential(std::string& field, std::string_view value, const std::strin
   const std::string plain = percent_decode(value, what);
   if (!field.empty() && field != plain) reject_uri("it gives two different " + what + "s");
   field = plain;
+}
+
+// A number without a unit is refused: clients differ in whether they mean seconds.
+void set_ttl_limit(endpoint& e, std::string_view value) {
+  using namespace std::chrono_literals;
+  const std::size_t digits = std::min(value.find_first_not_of("0123456789."), value.size());
+  const std::string unit = util::lower_case(value.substr(digits));
+  const nanoseconds size = unit == "ms" ? 1ms : unit == "s" ? 1s : unit == "m" ? 1min : 0ns;
+  const auto count = util::number_in<std::uint16_t>(value.substr(0, digits));
+  if (!count || size == 0ns) {
+    reject_uri("ttl_limit must be a whole number with the unit s or ms, from 10s to 60s");
+  }
+  if (*count == 0) reject_uri("ttl_limit must be between 10 s and 60 s, but is 0 s");
+  if (e.ttl_limit != 0ns && e.ttl_limit != *count * size) {
+    reject_uri("it gives two different TTL limits");
+  }
+  e.ttl_limit = *count * size;
 }
 
 // Returns false if the parameter is none of a Sentinel group or a cluster.
@@ -189,6 +209,12 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
       case parameter::durable:
         e.durable = boolean_value(value, "durable");
         break;
+      case parameter::ttl_limit:
+        set_ttl_limit(e, value);
+        break;
+      case parameter::restart_guard:
+        e.restart_guard = boolean_value(value, "restart_guard");
+        break;
       case parameter::username:
         set_credential(e.username, value, "user name");
         break;
@@ -229,7 +255,7 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
       case parameter::tuning:
         break;
       case parameter::unknown:  // its name may be the rest of a password
-        reject_uri(std::string("unknown parameter: use ") +
+        reject_uri(std::string("unknown parameter: use ttl_limit=10s, restart_guard=0, ") +
                    (e.topology == topology::standalone
                         ? "db=N, durable=1, username=, password= or tls=1"
                     : e.topology == topology::cluster

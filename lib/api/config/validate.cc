@@ -14,6 +14,7 @@
 #include "api/config/topology.h"
 #include "api/config/ttl_limit.h"
 #include "platform/uv/tls.h"
+#include "redlock/detail/ttl_limits.h"
 
 namespace redlock::detail {
 namespace {
@@ -186,10 +187,14 @@ milliseconds guarded_ttl_of(const options& o) {
 }
 
 result<void> check_ttl(const options& o, nanoseconds ttl, const char* name = "lock_options::ttl") {
-  const nanoseconds most = max_ttl_of(o);
+  const nanoseconds most = longest_ttl(o);
   if (ttl <= nanoseconds{0}) return must_be(name, "above 0 and at most " + shown(most), shown(ttl));
   if (ttl <= most) return {};
   const std::string above = name + (" is " + shown(ttl)) + ", above ";
+  if (const auto e = std::ranges::find(o.nodes, most, &endpoint::ttl_limit); e != o.nodes.end()) {
+    return wrong(above + "the ttl_limit of " + e->name() + ", " + shown(most) +
+                 ": to hold a lock for longer, renew it");
+  }
   if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
   return wrong(above + shown(most) +
                ": to hold a lock for longer, renew it, or raise options::max_ttl on every client");
@@ -263,6 +268,18 @@ core::lock_config common_config_of(const options& all, const client::internal_li
 
 }  // namespace
 
+nanoseconds longest_ttl(const options& o) noexcept {
+  nanoseconds most = max_ttl_of(o);
+  for (const endpoint& e : o.nodes) {
+    if (e.ttl_limit.count() != 0) most = std::min(most, e.ttl_limit);
+  }
+  return most;
+}
+
+nanoseconds guarded_ttl(const options& o, const endpoint& e) noexcept {
+  return e.ttl_limit.count() != 0 ? e.ttl_limit : guarded_ttl_of(o);
+}
+
 result<client::settings> settings_of(const options& o, const client::internal_limits& limits) {
   if (o.nodes.empty() || o.nodes.size() > nodes_max) {
     return wrong("options::nodes must have 1 to 31 nodes, but has " +
@@ -293,14 +310,17 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   s.wakeups = o.wakeups;
   s.batching = o.batching;
   s.limits = limits;
-  s.guard = {.restarts = o.restart_guard,
-             .clocks = o.clock_guard,
-             .max_ttl = guarded_ttl_of(o),
-             .drift_factor = o.drift_factor,
-             .max_clock_offset = o.max_clock_offset,
-             .attempt_limit = s.limits.attempt,
-             .witness_window = s.limits.witness_window,
-             .writes_markers = !o.read_only_setup};
+  s.longest_ttl = std::chrono::ceil<milliseconds>(longest_ttl(o));
+  for (const endpoint& e : o.nodes) {
+    s.guards.push_back({.restarts = o.restart_guard && e.restart_guard,
+                        .clocks = o.clock_guard,
+                        .max_ttl = std::chrono::ceil<milliseconds>(guarded_ttl(o, e)),
+                        .drift_factor = o.drift_factor,
+                        .max_clock_offset = o.max_clock_offset,
+                        .attempt_limit = s.limits.attempt,
+                        .witness_window = s.limits.witness_window,
+                        .writes_markers = !o.read_only_setup});
+  }
   s.tls = o.tls;
   s.credentials = o.credentials;
   if (!o.password_file.empty()) {

@@ -13,6 +13,7 @@
 #include "api/messages/printable.h"
 #include "core/safety/ballot.h"
 #include "redlock/status.h"
+#include "util/typed_text.h"
 
 namespace redlock {
 namespace {
@@ -145,16 +146,26 @@ std::string holder_among(std::span<const node_answer> nodes) {
   return text;
 }
 
+// `node` is an endpoint::name().
+bool is_local(std::string_view node) {
+  const std::string host = util::lower_case(node.substr(0, node.rfind(':')));
+  const bool is_numeric = host.find_first_not_of("0123456789.") == host.npos;
+  return node.starts_with("unix:/") || (is_numeric && host.starts_with("127.")) ||
+         host == "[::1]" || host == "localhost" || host == "localhost.";
+}
+
 // Says when a quorum can vote again. Empty unless the guards alone prevent a quorum.
 std::string guarded_among(std::span<const node_answer> nodes, const votes& all) {
   std::vector<std::chrono::nanoseconds> ends;
   bool have_all_started = true;
+  bool are_all_local = true;
   for (const node_answer& n : nodes) {
     const bool has_no_end = n.text.starts_with(to_string(owner_guard::unconfirmed)) ||
                             n.text.starts_with(to_string(owner_guard::unmarked));
     if (n.answer != answer::guarded || has_no_end) continue;
     ends.push_back(n.left);
     have_all_started = have_all_started && n.text.starts_with("restarted");
+    are_all_local = are_all_local && is_local(n.node);
   }
   const std::size_t able = all.nodes - std::min(all.nodes, all.faults);
   if (able >= all.quorum || able + ends.size() < all.quorum) return {};
@@ -163,11 +174,15 @@ std::string guarded_among(std::span<const node_answer> nodes, const votes& all) 
                      (have_all_started ? "have just started and " : "") +
                      "may have forgotten locks: no new locks for another " +
                      in_seconds(ends[all.quorum - able - 1]);
-  if (have_all_started) {
+  if (!have_all_started) return text;  // only standalone nodes are guarded as "restarted"
+  text +=
+      "; wait for them (lock_options::wait), use durable nodes (appendonly yes, appendfsync "
+      "always, ?durable=1), or shorten the guard on all clients (?ttl_limit=10s)";
+  // Elsewhere this may be a real outage, in which the advice would admit a second holder.
+  if (are_all_local) {
     text +=
-        "; wait for them (lock_options::wait), use durable nodes (appendonly yes, appendfsync "
-        "always, ?durable=1), or turn the guard off for throw-away servers "
-        "(options::restart_guard = false)";
+        "; for throw-away servers, ?restart_guard=0 in their URIs turns the guard off, at the risk "
+        "of a second holder after a restart";
   }
   return text;
 }

@@ -26,9 +26,9 @@ void health_check::write(const request& r, core::time_point now) noexcept {
   pipeline_.expect_reply(r, now);
 }
 
-void health_check::on_reply(const request& r, const redisReply& reply, core::time_point /*sent*/,
+void health_check::on_reply(const request& r, const redisReply& reply, core::time_point sent,
                             core::time_point now) noexcept {
-  if (r.step == replication) return on_replication(reply, now);
+  if (r.step == replication) return on_replication(reply, sent, now);
   if (r.step == record) {
     server_.refused_record = protocol::is_transient(reply);
     return;
@@ -39,17 +39,18 @@ void health_check::on_reply(const request& r, const redisReply& reply, core::tim
     if (auto why = protocol::eviction_refusal(server_.who))
       return handler_.fail(*std::move(why), now);
   }
-  handler_.on_eviction_read();
+  handler_.on_warnings_changed();
 }
 
-void health_check::on_replication(const redisReply& reply, core::time_point now) noexcept {
+void health_check::on_replication(const redisReply& reply, core::time_point sent,
+                                  core::time_point now) noexcept {
   const std::string_view text = protocol::text_of(reply);
   // The next handshake treats it as a server that does not tell who it is.
   if (protocol::is_denied(reply)) return handler_.fail({"INFO: " + std::string(text)}, now);
   if (reply.type == REDIS_REPLY_ERROR) return;
   protocol::identity seen;
   seen.read(text);
-  seen.role.empty() ? pipeline_.on_unexpected_reply(now) : handler_.on_replication(seen, now);
+  seen.role.empty() ? pipeline_.on_unexpected_reply(now) : handler_.on_replication(seen, sent, now);
 }
 
 }  // namespace redlock::client

@@ -13,8 +13,9 @@ class health_check final : private query {
  public:
   class handler {
    public:
-    virtual void on_replication(const protocol::identity& seen, core::time_point now) noexcept = 0;
-    virtual void on_eviction_read() noexcept = 0;  // the server_info has the result
+    virtual void on_replication(const protocol::identity& seen, core::time_point sent,
+                                core::time_point now) noexcept = 0;
+    virtual void on_warnings_changed() noexcept = 0;  // the server_info has the eviction policy
     virtual void fail(protocol::refusal why, core::time_point now) noexcept = 0;
 
    protected:
@@ -30,6 +31,7 @@ class health_check final : private query {
 
   // Asks only for what the server has told before, and repeats a record that it refused for now.
   void start();
+  void read_role() { enqueue(replication); }
   void record_promotion() { enqueue(record); }
 
  private:
@@ -39,7 +41,8 @@ class health_check final : private query {
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
                 core::time_point now) noexcept override;
-  void on_replication(const redisReply& reply, core::time_point now) noexcept;
+  void on_replication(const redisReply& reply, core::time_point sent,
+                      core::time_point now) noexcept;
 
   command_pipeline& pipeline_;
   handler& handler_;

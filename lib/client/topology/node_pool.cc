@@ -10,7 +10,7 @@ node_pool::node_pool(scheduler& loop, const settings& config, status_cache& stat
     : scheduler_(loop),
       settings_(config),
       status_(status),
-      servers_(config.nodes.size(), config.guard),
+      servers_(config.guards),
       channel_(protocol::hexadecimal(loop.draw_base())) {
   std::vector<std::uint64_t> names;
   std::vector<lane_nodes::route> routes;

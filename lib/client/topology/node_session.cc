@@ -80,16 +80,17 @@ void node_session::move_to(const server_address& at, std::string why, std::optio
 // ---- The handshake ----
 
 void node_session::on_connected(core::time_point now) noexcept {
-  handshake_.begin(connector_.link().out(), connector_.login(), connector_.target().to,
-                   {.connection_name = settings_.connection_name,
-                    .key_prefix = settings_.key_prefix,
-                    .node_timeout = settings_.node_timeout,
-                    .read_only = settings_.read_only_setup,
-                    .requires_noeviction = settings_.require_noeviction,
-                    .records_promotion = settings_.guard.restarts && !deployment_.has_markers(),
-                    .was_replica = was_replica_,
-                    .tag = votes_.empty() ? "" : deployment_.names()[votes_.front()].tag},
-                   now);
+  handshake_.begin(
+      connector_.link().out(), connector_.login(), connector_.target().to,
+      {.connection_name = settings_.connection_name,
+       .key_prefix = settings_.key_prefix,
+       .node_timeout = settings_.node_timeout,
+       .read_only = settings_.read_only_setup,
+       .requires_noeviction = settings_.require_noeviction,
+       .records_promotion = settings_.guards[entry_].restarts && !deployment_.has_markers(),
+       .was_replica = was_replica_,
+       .tag = own_tag()},
+      now);
   connector_.link().write(now);
 }
 
@@ -167,6 +168,7 @@ void node_session::come_up(core::time_point now) noexcept {
                           .id = deployment_.id_of(server_.who)},
                          server_.clock, scheduler_.wall_ahead_of(now), now);
   pipeline_.open();  // first, so that the latency is published before the state
+  notes_.check(own_tag());
   start_subscriber(now);
   pool_.apply(e, now);
 }
@@ -213,6 +215,8 @@ void node_session::disconnect(std::string why, std::optional<answer> absence,
   is_up_ = false;
   pipeline_.close();
   subscriber_.stop();
+  watcher_.on_disconnected();
+  notes_.on_disconnected();
   last_error_ = std::move(why);
   queues_ = {.is_forbidden = queues_.is_forbidden};
   // In this order: the sender of a lost command must already know that the node is down.
@@ -231,6 +235,14 @@ void node_session::send(sender& from, const core::command& c, core::vote_id v) {
                      .rank = rank_of(c),
                      .script = protocol::script_of(c),
                      .group = v});
+}
+
+// Reading the markers of idle and guarded votes starts their next guard when its cause occurs.
+void node_session::check_health() {
+  for (const core::vote_id v : votes_) checker_.read_marker(v);
+  checker_.read_clock();
+  health_.start();
+  notes_.check(own_tag());
 }
 
 void node_session::on_script_write(request& r) noexcept {
@@ -297,20 +309,18 @@ void node_session::on_redirected(const redisReply& error, core::time_point now) 
   deployment_.on_redirected(now);
 }
 
-void node_session::on_replication(const protocol::identity& seen, core::time_point now) noexcept {
-  const bool outdates_markers =
-      deployment_.has_markers() && seen.replid != server_.who.replid;  // V5
+void node_session::on_replication(const protocol::identity& seen, core::time_point sent,
+                                  core::time_point now) noexcept {
   const bool promoted = server_.who.update_replication(seen);
   if (const auto objection = server_.who.objection(connector_.target().to)) {
-    fail(*objection, now);
-  } else if (promoted || outdates_markers) {
-    // Later clients may find no trace of it in INFO (D7).
-    if (settings_.guard.restarts && !settings_.read_only_setup && server_.who.has_ids() &&
-        !deployment_.has_markers()) {
-      health_.record_promotion();
-    }
-    pool_.apply(servers_.on_promoted(id_, server_.who.replication(), now), now);
+    return fail(*objection, now);
   }
+  // Later clients may find no trace of it in INFO (D7).
+  if (promoted && settings_.guards[entry_].restarts && !settings_.read_only_setup &&
+      server_.who.has_ids() && !deployment_.has_markers()) {
+    health_.record_promotion();
+  }
+  pool_.apply(servers_.on_role(id_, server_.who.replication(), promoted, sent, now), now);
 }
 
 // ---- Waiters ----
@@ -355,6 +365,12 @@ std::vector<node_warning> node_session::warnings() const {
   std::vector<node_warning> all;
   if (auto eviction = protocol::eviction_warning(server_.who)) all.push_back(*std::move(eviction));
   if (auto more = deployment_.warning()) all.push_back(*std::move(more));
+  if (auto mismatch = notes_.warning()) all.push_back(*std::move(mismatch));
+  if (!listed().restart_guard) {
+    all.push_back({"restart_guard",
+                   "its URI has restart_guard=0, so a restart or failover can give a lock two "
+                   "holders: use that only for throw-away servers"});
+  }
   return all;
 }
 

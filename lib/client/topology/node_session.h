@@ -16,6 +16,8 @@
 #include "client/topology/deployment.h"
 #include "client/topology/health_check.h"
 #include "client/topology/inspect_reader.h"
+#include "client/topology/limit_notes.h"
+#include "client/topology/marker_watcher.h"
 #include "client/transport/connector.h"
 #include "client/transport/wakeup_subscriber.h"
 #include "core/safety/server_table.h"
@@ -27,6 +29,7 @@ class node_session final : private connector::handler,
                            private command_pipeline::handler,
                            private vote_checker::handler,
                            private health_check::handler,
+                           private limit_notes::handler,
                            private wakeup_subscriber::handler {
  public:
   // Decides what concerns more than one server.
@@ -83,12 +86,14 @@ class node_session final : private connector::handler,
   void inspect(sender& from, const core::command& c, core::vote_id v) {
     inspector_.enqueue(from, c, v);
   }
-  void check_health() {
-    checker_.read_clock();
-    health_.start();
+  void check_health();
+  // Asks for the replication ID before the next health check. Calls at one instant count once.
+  void read_role(core::time_point now) {
+    if (std::exchange(role_asked_, now) != now) health_.read_role();
   }
 
   [[nodiscard]] vote_checker& checker() noexcept { return checker_; }
+  [[nodiscard]] marker_watcher& watcher() noexcept { return watcher_; }
   [[nodiscard]] command_pipeline& commands() noexcept { return pipeline_; }
   [[nodiscard]] const command_pipeline& commands() const noexcept { return pipeline_; }
 
@@ -125,6 +130,10 @@ class node_session final : private connector::handler,
 
  private:
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
+  // Of a slot that the server owns; empty outside a cluster.
+  [[nodiscard]] std::string_view own_tag() const noexcept {
+    return votes_.empty() ? "" : deployment_.names()[votes_.front()].tag;
+  }
   void move_to(const server_address& at, std::string why, std::optional<answer> absence,
                core::time_point now) noexcept;
   void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
@@ -169,9 +178,10 @@ class node_session final : private connector::handler,
   void on_marker_error(core::vote_id v, const redisReply& error,
                        core::time_point now) noexcept override;
 
-  // health_check::handler
-  void on_replication(const protocol::identity& seen, core::time_point now) noexcept override;
-  void on_eviction_read() noexcept override { pool_.publish(*this); }
+  // health_check::handler and limit_notes::handler
+  void on_replication(const protocol::identity& seen, core::time_point sent,
+                      core::time_point now) noexcept override;
+  void on_warnings_changed() noexcept override { pool_.publish(*this); }
 
   // wakeup_subscriber::handler
   void on_subscription(core::time_point now) noexcept override;
@@ -198,14 +208,18 @@ class node_session final : private connector::handler,
   bool is_denied_for_now_ = false;
   bool was_replica_ = false;  // since it was last up
   std::uint64_t connects_ = 0;
+  core::time_point role_asked_{};
 
   connector connector_{scheduler_, settings_, *this};
   protocol::server_info server_;
   protocol::handshake handshake_{server_};
   command_pipeline pipeline_{scheduler_, settings_, connector_.link(),
                              server_,    *this,     deployment_.has_slots()};
-  vote_checker checker_{pipeline_, *this, server_.who, settings_.guard.clocks, deployment_.names()};
+  vote_checker checker_{pipeline_, *this, server_.who, settings_.guards[entry_].clocks,
+                        deployment_.names()};
   health_check health_{pipeline_, *this, server_, settings_.require_noeviction};
+  marker_watcher watcher_{pipeline_, deployment_.names()};
+  limit_notes notes_{pipeline_, *this, settings_, entry_};
   inspect_reader inspector_{pipeline_};
 
   std::string channel_;  // empty until an acquire has waited

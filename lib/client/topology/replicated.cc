@@ -7,13 +7,13 @@ namespace redlock::client {
 replicated::replicated(const services& with, std::span<const core::hash_slot> slots,
                        bool masters_witness)
     : scheduler_(with.loop),
-      settings_(with.config),
       servers_(with.servers),
       host_(with.pool),
       entry_(with.entry),
-      witnesses_(scheduler_, settings_, entry_, *this,
-                 {slots.size(), settings_.guard.witness_window, masters_witness}),
-      votes_(slots.size(), {core::vote_guard(settings_.guard)}) {
+      guard_(with.config.guards[entry_]),
+      witnesses_(scheduler_, with.config, entry_, *this,
+                 {slots.size(), guard_.witness_window, masters_witness}),
+      votes_(slots.size(), {core::vote_guard(guard_)}) {
   for (const core::hash_slot& slot : slots) names_.emplace_back(slot.tag);
 }
 
@@ -45,7 +45,7 @@ void replicated::update_soon(core::time_point now) noexcept {
 void replicated::on_paused(core::time_point now) noexcept {
   for (vote& v : votes_)
     v.is_discovering =
-        v.is_discovering || !v.guard.is_confirmed(server_of(v), now + settings_.guard.poll_every());
+        v.is_discovering || !v.guard.is_confirmed(server_of(v), now + guard_.poll_every());
   host_.on_votes_changed(now);
   update_soon(now);
 }
@@ -86,7 +86,10 @@ void replicated::assign_sessions(core::time_point now) noexcept {
   for (group& g : groups) {
     take(g, unused.begin());
     if (g.session == nullptr) g.session = sessions_.emplace_back(&host_.add_session(entry_));
-    for (const core::vote_id v : g.votes) votes_[v].session = g.session;
+    for (const core::vote_id v : g.votes) {
+      node_session* const before = std::exchange(votes_[v].session, g.session);
+      if (before != g.session) before->watcher().forget(v);
+    }
   }
   for (node_session* const s : unused) s->stay_down({"it has no votes"}, {}, now);
   for (group& g : groups) {
@@ -100,14 +103,28 @@ void replicated::assign_sessions(core::time_point now) noexcept {
 }
 
 void replicated::start_task(core::vote_id id, core::time_point now) noexcept {
+  using enum core::vote_guard::task;
   vote& v = votes_[id];
   if (!v.session->is_up()) return;
-  const core::vote_guard::task task = v.guard.take_task(server_of(v), now);
-  if (task == core::vote_guard::task::none) return;
-  v.awaits_marker = true;
+  marker_watcher& watcher = v.session->watcher();
+  const auto task = v.guard.take_task(server_of(v), has_slots() ? &watcher.of(id) : nullptr, now);
   vote_checker& to = v.session->checker();
-  task == core::vote_guard::task::write_marker ? to.write_marker(id, v.guard.owner().of.epoch)
-                                               : to.read_marker(id);
+  const std::uint64_t epoch = v.guard.owner().of.epoch;
+  const std::optional<core::marker>& marker = v.guard.last_read();
+  if (task == none) {
+    const bool watches = has_slots() && guard_.writes_markers && v.guard.is_marked(server_of(v));
+    if (watches && marker) watcher.watch(id, *marker);
+    return;
+  }
+  v.awaits_marker = true;
+  if (task == write_marker) {
+    to.write_marker(id, epoch, std::chrono::ceil<core::milliseconds>(2 * guard_.poll_every()));
+  } else if (task == carry_over && marker) {
+    to.carry_marker(id, epoch, *marker, v.guard.carry_deadline());
+  } else {
+    if (task == verify_watch) watcher.verify();
+    to.read_marker(id);
+  }
 }
 
 // A search ends when the vote is ready, or when no outstanding reply could make it so.
@@ -133,7 +150,9 @@ bool replicated::on_marker(const node_session& from, core::vote_id id,
   if (std::exchange(v.awaits_marker, false) || reading.is_new) update_soon(s.received);
   if (!reading.is_new) return reading.counts;
   v.marker_error.clear();
+  // Another client may have seen a change first.
   if (was_marked) witnesses_.poll_soon(s.received);
+  if (read && read->of.replication != server_of(v).replication) v.session->read_role(s.received);
   // Before any vote under the new marker can arrive.
   if (was_marked || !v.is_discovering) host_.on_votes_changed(s.received);
   return reading.counts;
@@ -173,7 +192,7 @@ std::string replicated::explain(core::vote_id id, const core::guard::standing& s
   }
   if (why != owner_guard::unmarked) return {};
   if (!v.marker_error.empty()) return "its marker: " + v.marker_error;
-  if (!settings_.guard.writes_markers) return "a client with read_only_setup writes no marker";
+  if (!guard_.writes_markers) return "a client with read_only_setup writes no marker";
   if (owner.attested_since) return "its marker is being written";
   return "too few other witnesses name it for a new marker" + because;
 }

@@ -72,10 +72,10 @@ class replicated : public deployment, private timer, private witness_group::list
   void on_redirected(core::time_point now) noexcept override { witnesses_.poll_soon(now); }
 
   scheduler& scheduler_;
-  const settings& settings_;
   const core::server_table& servers_;
   host& host_;
   const std::size_t entry_;
+  const core::guard_config& guard_;
   witness_group witnesses_;
   std::vector<vote_names> names_;
   std::vector<vote> votes_;

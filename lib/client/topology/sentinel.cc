@@ -1,4 +1,5 @@
-// A Sentinel group: one vote, which belongs to the master that the Sentinels name (V3, V10).
+// A Sentinel group: one vote, which belongs to the master that the Sentinels name (V3, V10,
+// V13, V14).
 
 #include <hiredis/hiredis.h>
 
@@ -6,29 +7,48 @@
 #include "client/topology/sentinel_search.h"
 #include "core/safety/hash.h"
 #include "protocol/errors.h"
+#include "protocol/sentinel_memory.h"
 
 namespace redlock::client {
 namespace {
+
+// A lasting refusal. Asking again would fill the ACL log.
+bool is_refused(const redisReply& reply) noexcept {
+  return protocol::is_denied(reply) ||
+         protocol::text_of(reply).find("subcommand") != std::string_view::npos;
+}
 
 class sentinel_witness final : public witness_session {
  public:
   explicit sentinel_witness(const services& with)
       : witness_session(with, "Sentinel"),
-        needs_peers_(with.config.guard.restarts && protocol::may_hide_sentinels(listed())) {}
+        scheduler_(with.loop),
+        guard_(with.config.guards[with.entry]),
+        needs_peers_(guard_.restarts && protocol::may_hide_sentinels(listed())) {}
 
  private:
+  void stop() noexcept override {
+    scheduler_.timers().clear(info_timer_);
+    witness_session::stop();
+  }
+
   void append_poll(connection& to, bool is_first) override {
     if (is_first) {
       // Unlike its run ID, this ID survives a restart, so a Sentinel with two addresses counts
       // once.
       protocol::append_command(to.out(), {"SENTINEL", "MYID"});
       id_.reset();
+      memory_ = protocol::sentinel_memory(guard_.witness_window);
       asks_for_peers_ = needs_peers_ && protocol::is_listed(address(), listed());
-      if (asks_for_peers_) to.allow_rows();
+      may_ask_for_replicas_ = !protocol::lists_few_sentinels(listed());  // V14
+      to.allow_rows();
     }
     peers_.reset();
+    promoted_.reset();
+    awaits_replicas_ = may_ask_for_replicas_ && memory_.has_promoted();
     const std::string& group = listed().master_name;
     if (asks_for_peers_) protocol::append_command(to.out(), {"SENTINEL", "SENTINELS", group});
+    if (awaits_replicas_) protocol::append_command(to.out(), {"SENTINEL", "REPLICAS", group});
     protocol::append_command(to.out(), {"SENTINEL", "MASTER", group});
   }
 
@@ -38,21 +58,25 @@ class sentinel_witness final : public witness_session {
       id_ = core::hash_of(protocol::text_of(reply));
     } else if (asks_for_peers_ && !peers_) {
       on_peers(reply, now);
+    } else if (std::exchange(awaits_replicas_, false)) {
+      promoted_ = protocol::read_promoted_replica(reply);
+      may_ask_for_replicas_ = !is_refused(reply);
     } else if (auto report = protocol::read_sentinel_master(reply)) {
       report->peers = std::move(peers_);
       report->set_sentinel(*id_, address(), listed());
+      memory_.complete(*report, promoted_, polled_at(), now);
+      scheduler_.timers().set(info_timer_, memory_.next_info());
       on_report(*std::move(report), now);
     } else {
       on_bad_reply("SENTINEL MASTER", reply, now);
     }
   }
 
-  // Only a lasting refusal exempts the group from V10. Asking again would fill the ACL log.
+  // Only a lasting refusal exempts the group from V10.
   void on_peers(const redisReply& reply, core::time_point now) noexcept {
     if (reply.type == REDIS_REPLY_ARRAY) {
       peers_ = protocol::read_sentinel_peers(reply);
-    } else if (protocol::is_denied(reply) ||
-               protocol::text_of(reply).find("subcommand") != std::string_view::npos) {
+    } else if (is_refused(reply)) {
       asks_for_peers_ = false;
     } else {
       on_bad_reply("SENTINEL SENTINELS", reply, now);
@@ -64,10 +88,21 @@ class sentinel_witness final : public witness_session {
     why.is_about_credentials = false;  // no callback or file can change them
   }
 
+  scheduler& scheduler_;
+  const core::guard_config& guard_;
   const bool needs_peers_;
-  bool asks_for_peers_ = false;                                // on this connection
-  std::optional<std::uint64_t> id_;                            // on this connection
-  std::optional<std::vector<protocol::sentinel_peer>> peers_;  // of the current poll
+  member_timer<witness_session, &witness_session::poll> info_timer_{*this};
+
+  // On this connection.
+  bool asks_for_peers_ = false;
+  bool may_ask_for_replicas_ = false;
+  std::optional<std::uint64_t> id_;
+  protocol::sentinel_memory memory_{guard_.witness_window};
+
+  // Of the current poll.
+  std::optional<std::vector<protocol::sentinel_peer>> peers_;
+  bool awaits_replicas_ = false;
+  std::optional<protocol::announced_master> promoted_;
 };
 
 class sentinel final : public replicated {

@@ -25,7 +25,7 @@ membership sentinel_search::on_report(const witness_session& from,
 
 void sentinel_search::refresh_names(core::time_point now) {
   if (!needs_peers() || lookups_ > 0 || now < next_lookup_) return;
-  next_lookup_ = now + settings_.guard.witness_window;
+  next_lookup_ = now + guard_.witness_window;
   resolve({entry_.host, entry_.port});
   for (const server_address& at : entry_.more_addresses) resolve(at);
 }
@@ -65,8 +65,8 @@ std::optional<node_warning> sentinel_search::warning() const {
   if (size <= listed() || needs_peers()) return {};
   const char* const reason = !protocol::may_hide_sentinels(entry_)
                                  ? "the URI has only numeric or loopback addresses"
-                             : !settings_.guard.restarts ? "the restart guard is off"
-                                                         : "SENTINEL SENTINELS is denied";
+                             : !guard_.restarts ? "the restart guard is off"
+                                                : "SENTINEL SENTINELS is denied";
   return node_warning{
       "unlisted_sentinels",
       "only " + std::to_string(listed()) + " of the group's " + std::to_string(size) +

@@ -19,7 +19,10 @@ class sentinel_search {
  public:
   sentinel_search(platform::event_loop& loop, const settings& config, std::size_t entry,
                   core::directory& owners) noexcept
-      : loop_(loop), settings_(config), entry_(config.nodes[entry]), directory_(owners) {}
+      : loop_(loop),
+        guard_(config.guards[entry]),
+        entry_(config.nodes[entry]),
+        directory_(owners) {}
 
   membership on_report(const witness_session& from, const protocol::topology_report& report);
   // Resolves the listed names again, at most once in a witness window.
@@ -42,7 +45,7 @@ class sentinel_search {
   void resolve(const server_address& name);
 
   platform::event_loop& loop_;
-  const settings& settings_;
+  const core::guard_config& guard_;
   const endpoint& entry_;
   core::directory& directory_;
   protocol::sentinel_roster roster_;

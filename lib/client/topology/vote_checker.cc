@@ -19,8 +19,21 @@ auto to_sender(std::string_view fault, core::time_point now) noexcept {
 
 }  // namespace
 
-void vote_checker::write_marker(core::vote_id v, std::uint64_t epoch) {
-  epochs_[v] = epoch;
+void vote_checker::write_marker(core::vote_id v, std::uint64_t epoch, core::milliseconds wait) {
+  writes_[v].clear();
+  protocol::append_write_marker(writes_[v], names_[v].marker_key, server_, epoch, wait);
+  send_write(v);
+}
+
+// The command is made now, since the server may show another identity before it is sent.
+void vote_checker::carry_marker(core::vote_id v, std::uint64_t epoch, const core::marker& old,
+                                core::milliseconds deadline) {
+  writes_[v].clear();
+  protocol::append_carry_marker(writes_[v], names_[v].marker_key, server_, epoch, old, deadline);
+  send_write(v);
+}
+
+void vote_checker::send_write(core::vote_id v) {
   pipeline_.enqueue({.plain = this, .group = v, .step = marker_write});
   read_marker(v);
 }
@@ -29,7 +42,8 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
   if (r.step == marker_read) return gate_.require_check(r.group);
   std::string& out = pipeline_.out();
   if (r.step == marker_write) {
-    protocol::append_write_marker(out, names_[r.group].marker_key, server_, epochs_[r.group]);
+    if (writes_[r.group].empty()) return;  // an earlier request has sent the latest command
+    out += std::exchange(writes_[r.group], {});
   } else {
     gate_.begin_check([&](core::vote_id v) {
       out += names_[v].read_marker;

@@ -54,14 +54,17 @@ class vote_checker final : private query {
         handler_(h),
         server_(server),
         names_(names),
-        epochs_(names.size()),
+        writes_(names.size()),
         gate_(checks_clock, !names.empty()) {}
 
   void read_clock() { pipeline_.enqueue({.plain = this, .step = clock_read}); }
   void read_marker(core::vote_id v) {
     pipeline_.enqueue({.plain = this, .group = v, .step = marker_read});
   }
-  void write_marker(core::vote_id v, std::uint64_t epoch);  // and reads it again
+  // These two read the marker again afterwards.
+  void write_marker(core::vote_id v, std::uint64_t epoch, core::milliseconds wait);
+  void carry_marker(core::vote_id v, std::uint64_t epoch, const core::marker& old,
+                    core::milliseconds deadline);
 
   void on_script_write(const request& r) { gate_.on_written(r.command.what, r.group); }
   void on_write_end(core::time_point now) noexcept {
@@ -81,6 +84,7 @@ class vote_checker final : private query {
     std::uint64_t fence = 0;
   };
 
+  void send_write(core::vote_id v);
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
                 core::time_point now) noexcept override;
@@ -90,7 +94,7 @@ class vote_checker final : private query {
   handler& handler_;
   const protocol::identity& server_;
   const std::span<const vote_names> names_;
-  std::vector<std::uint64_t> epochs_;  // by vote, for the next write of its marker
+  std::vector<std::string> writes_;  // by vote: the next command that writes its marker
   core::vote_gate<vote> gate_;
 };
 

@@ -22,12 +22,12 @@ void witness_group::stop() noexcept {
 }
 
 void witness_group::on_time(core::time_point now) noexcept {
-  if (now - settings_.guard.poll_every() > next_poll_) {
+  if (now - guard_.poll_every() > next_poll_) {
     for (const auto& s : sessions_) s->refresh(now);
     listener_.on_paused(now);
   }
   polled_at_ = now;
-  next_poll_ = now + settings_.guard.poll_every();
+  next_poll_ = now + guard_.poll_every();
   scheduler_.timers().set(*this, next_poll_);
   for (const auto& s : sessions_) s->poll(now);
   const bool has_failure =
@@ -39,7 +39,7 @@ void witness_group::on_time(core::time_point now) noexcept {
 // At most four times as often as usual, so that many clients do not add to the trouble.
 void witness_group::poll_soon(core::time_point now) noexcept {
   if (next_poll_ == core::never) return;
-  next_poll_ = std::min(next_poll_, std::max(now, polled_at_ + settings_.guard.poll_every() / 4));
+  next_poll_ = std::min(next_poll_, std::max(now, polled_at_ + guard_.poll_every() / 4));
   scheduler_.timers().set(*this, next_poll_);
 }
 
@@ -52,7 +52,7 @@ bool witness_group::on_report(const witness_session& from, protocol::topology_re
     for (protocol::announced_master& m : report.masters) note_address(std::move(m), id, now);
     if (!report.replicas.empty()) replicas_ = std::move(report.replicas);
     std::erase_if(masters_, [&](const auto& one) {
-      return now >= one.second.named_at + settings_.guard.witness_window;
+      return now >= one.second.named_at + guard_.witness_window;
     });
   }
   listener_.on_witnesses_changed(now);
@@ -70,7 +70,7 @@ void witness_group::note_address(protocol::announced_master m, std::uint64_t fro
   if (m.address.host.empty()) return;
   const bool is_own_word = m.id == from;
   const bool is_outdated =
-      known.address.host.empty() || now >= known.address_named_at + settings_.guard.witness_window;
+      known.address.host.empty() || now >= known.address_named_at + guard_.witness_window;
   const bool is_as_good =
       is_own_word == known.is_own_word ? m.address == known.address : known.is_own_word;
   if (is_outdated || is_as_good) known = {std::move(m.address), now, now, is_own_word};

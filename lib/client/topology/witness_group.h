@@ -87,6 +87,7 @@ class witness_group final : private timer, private witness_session::listener {
   scheduler& scheduler_;
   const settings& settings_;
   const std::size_t entry_;
+  const core::guard_config& guard_ = settings_.guards[entry_];
   listener& listener_;
   core::directory directory_;
   std::vector<std::unique_ptr<witness_session>> sessions_;  // unused ones are kept for reuse

@@ -39,7 +39,7 @@ class witness_session : private connector::handler {
 
   // It connects, polls once, and reconnects by itself. REQUIRES: it is unused.
   void start(const server_address& at, core::time_point now) noexcept;
-  void stop() noexcept;
+  virtual void stop() noexcept;
   // Does nothing without a connection, or while a reply is due.
   void poll(core::time_point now) noexcept;
 
@@ -69,6 +69,7 @@ class witness_session : private connector::handler {
         connector_(with.loop, with.config, *this) {}
 
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
+  [[nodiscard]] core::time_point polled_at() const noexcept { return polled_at_; }
   // One of these two ends each poll.
   void on_report(protocol::topology_report report, core::time_point now) noexcept;
   void on_bad_reply(const std::string& command, const redisReply& reply,

@@ -89,7 +89,7 @@ void wakeup_subscriber::append_subscriptions() {
 // The slot has moved, or is not served for now. The next ping repeats the subscriptions.
 void wakeup_subscriber::subscribe_again_soon(core::time_point now) noexcept {
   if (!std::exchange(lacks_channel_, true) && is_listening()) {
-    scheduler_.set_timeout(*this, now + settings_.guard.poll_every());
+    scheduler_.set_timeout(*this, now + settings_.guards.front().poll_every());
   }
 }
 
@@ -124,8 +124,8 @@ void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now
     backoff_.reset();
     pinged_at_ = {};
     last_error_.clear();
-    scheduler_.set_timeout(*this,
-                           now + (lacks_channel_ ? settings_.guard.poll_every() : ping_every));
+    scheduler_.set_timeout(
+        *this, now + (lacks_channel_ ? settings_.guards.front().poll_every() : ping_every));
     handler_.on_subscription(now);
   } else if (kind == "sunsubscribe") {
     subscribe_again_soon(now);

@@ -53,7 +53,11 @@ void directory::review_group_size() noexcept {
 void directory::review(time_point now) noexcept {
   while (!replies_.empty() && replies_.back().sent + window_ <= now) replies_.pop_back();
   review_group_size();
-  for (vote_id v = 0; v < owners_.size(); ++v) review(v, now);
+  const bool is_failing_over = std::ranges::any_of(replies_, &witness_reply::is_failing_over);
+  for (vote_id v = 0; v < owners_.size(); ++v) {
+    review(v, now);
+    owners_[v].is_failing_over = is_failing_over;
+  }
 }
 
 void directory::review(vote_id v, time_point now) noexcept {

@@ -35,6 +35,7 @@ struct witness_reply {
   std::vector<std::uint64_t> node_ids = {};    // of all nodes that it knows, in ascending order
   // The Sentinels that it knows, with itself and those that are down. 0 where V10 does not apply.
   std::size_t group_size = 0;
+  bool is_failing_over = false;  // this Sentinel leads a failover
 };
 
 struct ownership {
@@ -42,7 +43,8 @@ struct ownership {
   time_point confirmed_until{};  // V4
   // Enough witnesses besides the owner have named it, in answer to polls sent since then (V6).
   std::optional<time_point> attested_since = {};
-  bool is_disputed = false;  // two majorities name different owners
+  bool is_disputed = false;      // two majorities name different owners
+  bool is_failing_over = false;  // according to any recent reply
 };
 
 class directory {

@@ -20,11 +20,11 @@ inline constexpr nanoseconds sample_every = milliseconds{800};
 // For how long a poll of the witnesses confirms an owner (V4). All clients must use the same time.
 inline constexpr milliseconds default_witness_window{3000};
 
-// The settings of the guards of one lock_manager.
+// The settings of the guards of one entry of the node list.
 struct guard_config {
   bool restarts = true;     // D3, V7
   bool clocks = true;       // D4
-  milliseconds max_ttl{0};  // that the guards cover (D6)
+  milliseconds max_ttl{0};  // that the guards cover (D6, D11)
   double drift_factor = 0.01;
   nanoseconds max_clock_offset{0};
   milliseconds attempt_limit = default_attempt_limit;  // G8
@@ -77,6 +77,13 @@ class guard {
   };
 
   explicit guard(const guard_config& t) noexcept : config_(t) {}
+
+  // Takes over what another entry's guard knows of the same server (D1).
+  void learn_from(const guard& other) noexcept {
+    const guard_config own = config_;
+    *this = other;
+    config_ = own;
+  }
 
   void on_set_up(const introduction& server, time_point now) noexcept;
   // Promoted since on_set_up(), on the same connection.

@@ -5,13 +5,12 @@
 
 namespace redlock::core {
 
-server_table::server_table(std::size_t entries, const guard_config& config)
-    : config_(config), entries_(entries) {
-  for (std::size_t entry = 0; entry < entries; ++entry) add(entry);
+server_table::server_table(std::vector<guard_config> configs) : configs_(std::move(configs)) {
+  for (std::size_t entry = 0; entry < configs_.size(); ++entry) add(entry);
 }
 
 server_id server_table::add(std::size_t entry) {
-  servers_.push_back({.entry = entry, .guard = guard(config_)});
+  servers_.push_back({.entry = entry, .guard = guard(configs_[entry])});
   offsets_.reserve(servers_.size());
   return static_cast<server_id>(servers_.size() - 1);
 }
@@ -20,7 +19,7 @@ server_id server_table::add(std::size_t entry) {
 void server_table::on_moved(server_id s, bool has_address) noexcept {
   check(servers_[s].state != server_state::ready);
   servers_[s].has_address = has_address;
-  servers_[s].guard = guard(config_);
+  servers_[s].guard = guard(configs_[servers_[s].entry]);
   servers_[s].heard = {};
 }
 
@@ -28,7 +27,7 @@ void server_table::on_moved(server_id s, bool has_address) noexcept {
 void server_table::on_introduced(server_id s, std::uint64_t process) noexcept {
   servers_[s].process = process;
   const record& latest = servers_[latest_of_server(s)];
-  servers_[s].guard = latest.guard;
+  servers_[s].guard.learn_from(latest.guard);
   servers_[s].told_process = latest.told_process;
   servers_[s].told_replication = latest.told_replication;
 }
@@ -59,6 +58,7 @@ server_table::effects server_table::on_set_up(server_id s, const server& info,
   }
   node.guard.on_set_up(self, now);
   node.id = info.id;
+  node.master_since = node.role_asked = now;
   node.next_sample = now + sample_every;
   node.absence = answer::unreachable;
   node.state = server_state::ready;
@@ -90,11 +90,16 @@ server_table::effects server_table::on_clock(server_id s, const clock_sample& sa
   return e;
 }
 
-server_table::effects server_table::on_promoted(server_id s, std::uint64_t replication,
-                                                time_point now) noexcept {
-  servers_[s].told_replication = replication;
-  servers_[s].guard.on_promoted(now);
-  return {.has_changed = true};
+// V11: INFO shows a promotion for more than a second, so only a missed sample could hide one.
+server_table::effects server_table::on_role(server_id s, std::uint64_t replication,
+                                            bool was_promoted, time_point sent,
+                                            time_point now) noexcept {
+  record& node = servers_[s];
+  const bool has_gap = now - std::exchange(node.role_asked, sent) >= 2 * sample_every;
+  if (was_promoted || has_gap) node.master_since = now;
+  if (was_promoted) node.guard.on_promoted(now);
+  const bool is_new = std::exchange(node.told_replication, replication) != replication;
+  return {.has_changed = was_promoted || (is_new && node.id != 0)};
 }
 
 time_point server_table::next_timer() const noexcept {
@@ -136,7 +141,7 @@ void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) 
     if (ahead && latest_of_server(s) == s) offsets_.push_back(*ahead);
   }
   if (offsets_.empty()) return;
-  const bool is_alone = entries_ == 1 && offsets_.size() == 1;
+  const bool is_alone = configs_.size() == 1 && offsets_.size() == 1;
   const nanoseconds median_offset = lower_median(offsets_);
   for (server_id s = 0; s < servers_.size(); ++s) {
     guard& one = servers_[s].guard;

@@ -50,8 +50,8 @@ class server_table {
     bool has_changed = false;    // a state or a guard has: review the node tables
   };
 
-  // The first servers have the numbers of their entries.
-  server_table(std::size_t entries, const guard_config& config);
+  // There is one config for each entry. The first servers have the numbers of their entries.
+  explicit server_table(std::vector<guard_config> configs);
 
   server_id add(std::size_t entry);
   // It stands for another address from now on, or for none. REQUIRES: it is not up.
@@ -69,8 +69,10 @@ class server_table {
   effects on_clock(server_id s, const clock_sample& sample, nanoseconds wall,
                    time_point now) noexcept;
   void on_no_clock(server_id s) noexcept { servers_[s].is_sampling = false; }
-  // It may have been a replica and a master again, on the same connection.
-  effects on_promoted(server_id s, std::uint64_t replication, time_point now) noexcept;
+  // It is a master, in answer to a request sent at `sent`. `was_promoted`: it may have been a
+  // replica since the previous answer.
+  effects on_role(server_id s, std::uint64_t replication, bool was_promoted, time_point sent,
+                  time_point now) noexcept;
 
   [[nodiscard]] time_point next_timer() const noexcept;  // `never`: no sample is planned
   effects on_timer(time_point now) noexcept;
@@ -82,7 +84,8 @@ class server_table {
   [[nodiscard]] bool is_duplicate(server_id s) const noexcept;
   // Of its last connection.
   [[nodiscard]] server_identity identity(server_id s) const noexcept {
-    return {servers_[s].id, servers_[s].process, servers_[s].told_replication};
+    const record& r = servers_[s];
+    return {r.id, r.process, r.told_replication, r.master_since};
   }
   [[nodiscard]] guard::standing vote(server_id s) const noexcept {
     return servers_[s].guard.vote();
@@ -127,6 +130,8 @@ class server_table {
 
     core::guard guard;
     std::uint64_t told_process = 0, told_replication = 0;  // by the last that said who it is
+    time_point master_since{};                             // see server_identity
+    time_point role_asked{};
     time_point next_sample{};
     time_point heard{};  // when its clock was last seen, or it was set up
     bool is_sampling = false;
@@ -144,8 +149,7 @@ class server_table {
   void compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept;
   void note_step(server_id s, time_point now, effects& e) noexcept;
 
-  guard_config config_;
-  std::size_t entries_;
+  std::vector<guard_config> configs_;
   std::vector<record> servers_;
   mutable std::vector<nanoseconds> offsets_;  // room for a median
   bool is_compared_ = false;  // each clock with the others, since the last began to be watched

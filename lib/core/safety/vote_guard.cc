@@ -22,6 +22,7 @@ vote_guard::reading vote_guard::on_marker(const server_identity& server, std::op
   const auto shown = std::chrono::floor<milliseconds>(s.shown);
   if (read && (read->written > shown || read->of.process != server.process)) read.reset();
   read_for_ = expected(server);
+  read_at_ = shown;
   if (read == marker_) return {.counts = is_marked(server) && is_confirmed(server, s.received)};
   if (is_marked(server)) invalid_since_ = s.received;
   marker_ = read;
@@ -32,16 +33,40 @@ vote_guard::reading vote_guard::on_marker(const server_identity& server, std::op
   return {.is_new = true};
 }
 
-vote_guard::task vote_guard::take_task(const server_identity& server, time_point now) noexcept {
-  if (server.id != owner_.of.server || is_marked(server)) return task::none;
+vote_guard::task vote_guard::take_task(const server_identity& server, const marker_watch* watch,
+                                       time_point now) noexcept {
+  if (server.id != owner_.of.server) return task::none;
+  const bool is_first = std::exchange(asked_for_, expected(server)) != expected(server);
+  if (is_first) expected_since_ = next_write_ = now;
+  if (is_marked(server)) {
+    if (!is_confirmed(server, now)) return task::none;
+    valid_ = {marker_, server.master_since, owner_.confirmed_until - config_->witness_window};
+    return task::none;
+  }
   // V6. Older polls would be safe, but another client may have written the marker for a newer term.
   const bool may_write = config_->writes_markers && owner_.attested_since >= invalid_since_;
   const bool writes = may_write && read_for_ == expected(server) && now >= next_write_;
-  const bool is_first = std::exchange(asked_for_, expected(server)) != expected(server);
   if (!writes && !is_first && now < next_read_) return task::none;
   next_read_ = now + config_->poll_every();
-  if (writes) next_write_ = next_read_;
-  return writes ? task::write_marker : task::read_marker;
+  if (!writes) return task::read_marker;
+  const task next = how_to_write(server, watch, now);
+  // The verification ends the watch, so it is not repeated.
+  if (next != task::verify_watch) next_write_ = next_read_;
+  return next;
+}
+
+// V11. Had another owner been marked meanwhile, its votes could not have begun to count (V7).
+vote_guard::task vote_guard::how_to_write(const server_identity& server, const marker_watch* watch,
+                                          time_point now) const noexcept {
+  const time_point end = valid_.polled + std::min(config_->witness_window, config_->attempt_limit);
+  const bool was_watched = marker_ && marker_ == valid_.of && now < end &&
+                           server.master_since == valid_.master_since && !owner_.is_failing_over;
+  if (!was_watched) return task::write_marker;
+  if (watch == nullptr || marker_->of.epoch == owner_.of.epoch) return task::carry_over;
+  // The slot may have left and returned, unless the watch spans the polls for both epochs.
+  if (watch->since > valid_.polled) return task::write_marker;
+  if (watch->until == time_point{}) return task::verify_watch;
+  return watch->until >= expected_since_ ? task::carry_over : task::write_marker;
 }
 
 guard::standing vote_guard::vote(const server_identity& server, guard::standing clock,

@@ -1,5 +1,6 @@
 // vote_guard: when one vote of a Sentinel group or a cluster counts. The witnesses must confirm its
-// server as the owner (V4), and its marker must name that owner (V5) and be old enough (V7).
+// server as the owner (V4), and its marker must name that owner (V5) and be old enough (V7). A
+// marker keeps its age if the server has provably lost nothing (V11).
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_VOTE_GUARD_H
 #define REDLOCK_LIB_CORE_SAFETY_VOTE_GUARD_H
@@ -16,6 +17,8 @@ struct server_identity {
   std::uint64_t id = 0;  // as witnesses name it
   std::uint64_t process = 0;
   std::uint64_t replication = 0;
+  // Since then it was a master on one connection, without a promotion or a missed sample.
+  time_point master_since{};
 };
 
 // Says since when a server process has owned a vote, without a break in its data.
@@ -33,10 +36,16 @@ struct marker {
   friend bool operator==(const marker&, const marker&) = default;
 };
 
+// A cluster node has not written or deleted a marker between these times, so its slot has stayed.
+struct marker_watch {
+  time_point since = never;
+  time_point until{};  // the epoch, until the watch has been verified
+};
+
 // The functions take the identity of the server that the vote is sent to.
 class vote_guard {
  public:
-  enum class task : std::uint8_t { none, read_marker, write_marker };
+  enum class task : std::uint8_t { none, read_marker, write_marker, verify_watch, carry_over };
 
   // The configuration must outlive the guard.
   explicit vote_guard(const guard_config& config) noexcept : config_(&config) {}
@@ -52,8 +61,15 @@ class vote_guard {
   reading on_marker(const server_identity& server, std::optional<marker> read,
                     const clock_sample& s) noexcept;
 
-  // What the client must do now to get a marker. A write is followed by a read.
-  [[nodiscard]] task take_task(const server_identity& server, time_point now) noexcept;
+  // What the client must do now to get a marker. Call it after each poll and each change of the
+  // server. All tasks end with a read. `watch` is null if the vote is not a hash slot.
+  [[nodiscard]] task take_task(const server_identity& server, const marker_watch* watch,
+                               time_point now) noexcept;
+  // The marker as last read, and by the server's clock, until when it may be carried over.
+  [[nodiscard]] const std::optional<marker>& last_read() const noexcept { return marker_; }
+  [[nodiscard]] milliseconds carry_deadline() const noexcept {
+    return read_at_ + std::chrono::floor<milliseconds>(config_->poll_every());
+  }
 
   // `clock`: the standing of the server by D4.
   [[nodiscard]] guard::standing vote(const server_identity& server, guard::standing clock,
@@ -71,12 +87,25 @@ class vote_guard {
     return {server.process, server.replication, owner_.of.epoch};
   }
 
+  [[nodiscard]] task how_to_write(const server_identity& server, const marker_watch* watch,
+                                  time_point now) const noexcept;
+
+  // The last time that a marker was valid.
+  struct validity {
+    std::optional<marker> of;
+    time_point master_since{};
+    time_point polled{};  // its term was confirmed by polls sent since then
+  };
+
   const guard_config* config_;
   ownership owner_;
   std::optional<marker> marker_;  // as last read
-  time_point marked_by_{};        // it was written no later than this
-  time_point invalid_since_{};    // when a valid marker was last found changed
-  marker::identity asked_for_;    // what was expected at the last task, and at the last read
+  milliseconds read_at_{0};       // by the server's clock
+  validity valid_;
+  time_point expected_since_{};  // when asked_for_ last changed
+  time_point marked_by_{};       // it was written no later than this
+  time_point invalid_since_{};   // when a valid marker was last found changed
+  marker::identity asked_for_;   // what was expected at the last task, and at the last read
   marker::identity read_for_;
   time_point next_read_{};
   time_point next_write_{};

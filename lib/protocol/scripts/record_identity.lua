@@ -1,4 +1,4 @@
--- Records since when a server has had an identity: the promotion record (D7), or a marker (V5).
+-- Writes the promotion record: since when a server has had an identity (D7).
 -- KEYS[1] the record, "identity ms"; ARGV[1] the identity.
 -- Returns the age of the record in ms by the node's clock, rounded down; 0 for a new record.
 local clock = redis.call('TIME')

@@ -166,8 +166,22 @@ void replicated_set::on_restarted(const server& s) {
   publish(std::move(next));
 }
 
-void replicated_set::migrate() {
-  if (!is_cluster() || migrating_) return;
+void replicated_set::reset_sentinels() {
+  for (std::size_t i = 2; i < members_.size(); ++i) {
+    members_[i].is_blank = true;
+    run_.at(run_.now() + run_.random.upto(2 * window()), [this, i] { learn(i, members_[i].view); });
+  }
+}
+
+void replicated_set::maintain(std::size_t shard) {
+  if (run_.random.of_1000(300)) return master_of(shard).change_replication_id();
+  if (!is_cluster() && run_.random.of_1000(500)) return reset_sentinels();
+  if (!is_cluster()) {
+    configuration next = history_.back();
+    ++next.masters[0].epoch;
+    return publish(std::move(next));
+  }
+  if (migrating_) return;
   migrating_ = draw_slot();
   run_.at(run_.now() + run_.random.upto(run_.profile.ttl_ms * ms),
           [this] { move_slots(*std::exchange(migrating_, std::nullopt)); });
@@ -205,6 +219,7 @@ void replicated_set::move_slots(std::size_t slot) {
           master_of(from).keys().find(name, master_of(from).local_time() / ms);
       if (found != nullptr) master_of(to).keys().put(name, *found);
       master_of(from).keys().erase(name);
+      master_of(from).touch(name);
     }
   }
   publish(std::move(next));
@@ -235,6 +250,8 @@ void replicated_set::learn(std::size_t i, std::size_t version) {
   if (version > m.view) settles_at_ = run_.now() + window();
   m.view = std::max(m.view, version);
   const configuration& c = history_[m.view];
+  m.info_at = run_.now();
+  m.is_blank = false;
   if (i / 2 >= c.masters.size()) return;  // a Sentinel
   const bool is_replica = index_of(i / 2, c) != i;
   if (std::exchange(m.is_replica, is_replica) != is_replica)

@@ -40,8 +40,9 @@ class replicated_set {
   // The shard's other server becomes its master, and is returned. Returns null if that would change
   // the list of masters again before all servers know of the last change.
   server* fail_over(std::size_t shard);
-  // Moves a slot of the first lock to another shard, and sometimes all slots of its shard.
-  void migrate();
+  // Does something that loses no key: gives a master a first replica, moves slots to another shard,
+  // or resets the Sentinels or their epoch.
+  void maintain(std::size_t shard);
   // The replica's copy of the keys stays as it is now, until the next call.
   void replicate(std::size_t shard) { lagging_.at(shard) = master_of(shard).keys(); }
   void on_restarted(const server& s);
@@ -65,6 +66,8 @@ class replicated_set {
     std::size_t view = 0;  // in the history
     real frozen_until = 0;
     real imports_from = 0;  // it takes no slot before then
+    real info_at = 0;       // when a Sentinel last asked the master
+    bool is_blank = false;  // it has been reset since
     bool is_replica = false;
   };
 
@@ -86,6 +89,7 @@ class replicated_set {
   [[nodiscard]] std::uint64_t highest_epoch() const;
   void publish(configuration next);
   void learn(std::size_t i, std::size_t version);
+  void reset_sentinels();
   void move_slots(std::size_t slot);
 
   [[nodiscard]] std::optional<testing::resp_value> answer(std::size_t i,

@@ -83,7 +83,8 @@ resp_value replicated_set::sentinel_master(std::size_t i) const {
   };
   add("ip", std::to_string(members_[index_of(0, c)].host.id) + ".invalid");
   add("port", "1");
-  add("runid", std::to_string(c.masters[0].run_id));
+  add("runid", members_[i].is_blank ? "" : std::to_string(c.masters[0].run_id));
+  add("info-refresh", std::to_string((run_.now() - members_[i].info_at) / ms));
   add("config-epoch", std::to_string(c.masters[0].epoch));
   add("num-other-sentinels", std::to_string(run_.profile.sentinels - 1));
   return resp_value::array(std::move(fields));

@@ -48,11 +48,13 @@ class scripted_world : public ::testing::Test {
     options_.platform = std::make_shared<machine_platform>(run_.profile, host());
     locks_.emplace(options_);
   }
-  // Long enough for all polls, reconnections and guards.
-  void settle() {
-    const real end = run_.now() + 12'000 * ms;
+  void pass(ns time) {
+    const real end = run_.now() + time;
+    run_.at(end, [] {});
     while (run_.now() < end) run_.step();
   }
+  // Long enough for all polls, reconnections and guards.
+  void settle() { pass(12'000 * ms); }
 
   // "granted", or the failure's message.
   std::string try_lock() {

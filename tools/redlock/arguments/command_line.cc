@@ -161,6 +161,7 @@ class command_line {
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
     add_wait(app, r->lock.wait);
+    add_wait_for_quorum(app, r->wait_for_quorum);
     add_policy(app, r->lock.policy);
     add_duration(app, "--stop-margin", r->lock.stop_margin,
                  "Send SIGTERM this long before an unrenewed lease expires");
@@ -220,6 +221,7 @@ class command_line {
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
     add_wait(app, r->lock.wait);
+    add_wait_for_quorum(app, r->wait_for_quorum);
     add_policy(app, r->lock.policy);
     app.add_flag("--fence", r->lock.fenced, "Get a fencing token; scripts read it with --json");
     add_resources(app);

@@ -16,6 +16,18 @@ namespace redlock::tool {
 
 using std::chrono::nanoseconds;
 
+namespace {
+
+void add_limit(CLI::App& app, const char* name, nanoseconds& to, const char* about) {
+  add_value(
+      app, name,
+      [&to](const std::string& s) { to = s == "forever" ? wait_forever : parse_duration(s); },
+      fmt::format("{}, or 'forever' (default 0)", about))
+      ->type_name("DURATION");
+}
+
+}  // namespace
+
 CLI::Option* add_value(CLI::App& app, const std::string& name, take_value take,
                        const std::string& about) {
   auto* option = app.add_option(
@@ -75,11 +87,11 @@ void add_guards(CLI::App& app, options& o) {
 }
 
 void add_wait(CLI::App& app, nanoseconds& to, const char* about) {
-  add_value(
-      app, "--wait",
-      [&to](const std::string& s) { to = s == "forever" ? wait_forever : parse_duration(s); },
-      fmt::format("{}, or 'forever' (default 0)", about))
-      ->type_name("DURATION");
+  add_limit(app, "--wait", to, about);
+}
+
+void add_wait_for_quorum(CLI::App& app, nanoseconds& to) {
+  add_limit(app, "--wait-for-quorum", to, "Time to wait out guards and outages, but no holder");
 }
 
 void add_policy(CLI::App& app, retry_policy& to) {

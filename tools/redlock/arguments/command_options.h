@@ -33,6 +33,7 @@ void add_max_ttl(CLI::App& app, options& o);
 void add_guards(CLI::App& app, options& o);
 void add_wait(CLI::App& app, std::chrono::nanoseconds& to,
               const char* about = "Time to wait for the lock");
+void add_wait_for_quorum(CLI::App& app, std::chrono::nanoseconds& to);
 void add_policy(CLI::App& app, retry_policy& to);
 
 // The time-outs, the key prefix and the client's name. Sets the tool's default time-outs in `o`.

@@ -17,6 +17,7 @@ namespace redlock::tool {
 struct run_request {
   options nodes;  // and what else holds for all locks
   lock_options lock;
+  std::chrono::nanoseconds wait_for_quorum{0};
   std::chrono::nanoseconds kill_after = std::chrono::seconds{5};
   std::chrono::nanoseconds hold_at_least{0};  // from the grant, also when CMD has ended
   std::chrono::nanoseconds once_per{0};       // from the grant to the keys' expiry; 0: off
@@ -34,6 +35,7 @@ struct run_request {
 struct acquire_request {
   options nodes;
   lock_options lock;
+  std::chrono::nanoseconds wait_for_quorum{0};
   std::string resource;
   bool json = false;
 };

@@ -93,7 +93,10 @@ std::vector<finding> examine_change(const doctor_request& r) {
   next.quorum = 0;  // the current one may be no majority of these
   auto to = std::async(std::launch::async, identify_nodes, next);
   const listed_nodes from = identify_nodes(r.nodes);
-  return diagnose_change(from, to.get(), r.nodes.quorum);
+  const listed_nodes changed = to.get();
+  std::vector<finding> found = diagnose_limits(from, changed, r.nodes.max_ttl);
+  std::ranges::move(diagnose_change(from, changed, r.nodes.quorum), std::back_inserter(found));
+  return found;
 }
 
 }  // namespace

@@ -25,6 +25,8 @@ constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
 struct node_look {
   vote_map map;
   std::vector<node_status> nodes;
+  std::string change =
+      {};  // why the nodes may be about to lose a vote; empty if nothing shows that
 };
 
 node_look look_once(const options& o) {
@@ -33,13 +35,29 @@ node_look look_once(const options& o) {
   return {map.get(), std::move(all)};
 }
 
+// A cluster shows a failover only by its result, so the witnesses are asked again after a moment.
+std::string change_since(const vote_map& before, const options& o) {
+  if (before.epochs.empty()) return {};
+  const auto is_cluster = [](const endpoint& e) { return e.topology == topology::cluster; };
+  if (before.failovers.empty() && std::ranges::any_of(o.nodes, is_cluster)) {
+    std::this_thread::sleep_for(look_every);
+  }
+  const vote_map after = before.failovers.empty() ? find_votes(o) : before;
+  if (!after.failovers.empty()) return "a failover has begun in " + printable(after.failovers[0]);
+  return after.epochs != before.epochs ? "a master has just changed" : "";
+}
+
 // Each look is that of a new client, as the job behind the gate will be.
 node_look await_voters(const nodes_request& r, std::size_t needed) {
   const auto left = [&r, start = clock::now()] { return r.wait - (clock::now() - start); };
   for (;;) {
     node_look seen{find_votes(r.nodes), {}};
     seen.nodes = try_each_node(r.nodes, seen.map, needed);
-    if (voters(seen.map, seen.nodes) >= needed || left().count() <= 0) return seen;
+    const bool has_voters = voters(seen.map, seen.nodes) >= needed;
+    if (has_voters && r.required == nodes_request::voters::all) {
+      seen.change = change_since(seen.map, r.nodes);
+    }
+    if ((has_voters && seen.change.empty()) || left().count() <= 0) return seen;
     std::this_thread::sleep_for(std::min(look_every, left()));
   }
 }
@@ -130,6 +148,8 @@ int nodes(const nodes_request& r) {
   const node_look seen = is_gate ? await_voters(r, needed) : look_once(r.nodes);
   print(r.json ? as_json(seen.nodes) : as_table(seen, r.nodes));
   const std::size_t able = voters(seen.map, seen.nodes);
+  if (!seen.change.empty())
+    throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change);
   if (able >= needed) return exit_code::ok;
   if (needs_all) warn(fmt::format("{} of {} nodes vote, and all are required", able, count));
   return exit_code::unavailable;

@@ -148,12 +148,20 @@ int run(const run_request& r) {
         r.once_per.count() != 0 ? "--once-per" : "--hold-at-least"));
   }
 
+  const auto period = r.once_per + r.hold_at_least;
+  if (!r.quiet && period.count() != 0 && r.wait_for_quorum >= period) {
+    warn(
+        fmt::format("warning: --wait-for-quorum is not shorter than {}, so a host that waits can "
+                    "repeat the job",
+                    r.once_per.count() != 0 ? "--once-per" : "--hold-at-least"));
+  }
+
   const auto acquire = [&](lock_options o) {
     o.owner = r.owner;
     return r.shared ? locks.acquire_shared_async(r.resources.front(), o)
                     : locks.acquire_async(r.resources, o);
   };
-  auto outcome = wait_for_lock(acquire, lock_options_of(r), signals);
+  auto outcome = wait_for_lock(acquire, lock_options_of(r), {r.wait_for_quorum, r.quiet}, signals);
   if (const auto* by = std::get_if<interrupted>(&outcome)) {
     return exit_code_of_signal(by->signal);
   }

@@ -1,4 +1,4 @@
-// One acquire, ended by its outcome or cut short by a signal.
+// An acquire ends with its outcome, or is cut short by a signal.
 
 #include "commands/waiting.h"
 
@@ -9,29 +9,18 @@
 #include <stop_token>
 #include <utility>
 
+#include "exit_code.h"
 #include "output/complaint.h"
 #include "output/text.h"
 #include "process/descriptor.h"
 #include "redlock/event.h"
 
 namespace redlock::tool {
+namespace {
 
-bool is_for_a_holder(const failure& why) {
-  const auto foreign = std::ranges::count(why.nodes(), answer::foreign, &node_answer::answer);
-  return why.code() == errc::held_by_other && foreign <= why.votes().nodes - why.votes().quorum;
-}
+constexpr std::chrono::milliseconds retry_every{250};
 
-options telling_of_trouble(options o) {
-  o.long_wait = std::chrono::seconds{3};
-  o.on_event = [earlier = std::move(o.on_event)](const redlock::event& e) {
-    if (earlier) earlier(e);
-    if (e.kind != event_kind::waiting || !e.why || is_for_a_holder(*e.why)) return;
-    warn(with_flags(printable(e.message())));
-  };
-  return o;
-}
-
-std::variant<interrupted, result<lease>> wait_for_lock(
+std::variant<interrupted, result<lease>> acquire_once(
     const std::function<operation<lease>(const lock_options&)>& acquire, lock_options o,
     signal_queue& signals) {
   std::stop_source stop;
@@ -55,6 +44,41 @@ std::variant<interrupted, result<lease>> wait_for_lock(
   // Granted all the same, perhaps: nobody wants it now, and the lease releases as it is destroyed.
   if (signal) return interrupted{*signal};
   return std::move(*outcome);
+}
+
+}  // namespace
+
+bool is_for_a_holder(const failure& why) {
+  const auto foreign = std::ranges::count(why.nodes(), answer::foreign, &node_answer::answer);
+  return why.code() == errc::held_by_other && foreign <= why.votes().nodes - why.votes().quorum;
+}
+
+options telling_of_trouble(options o) {
+  o.long_wait = std::chrono::seconds{3};
+  o.on_event = [earlier = std::move(o.on_event)](const redlock::event& e) {
+    if (earlier) earlier(e);
+    if (e.kind != event_kind::waiting || !e.why || is_for_a_holder(*e.why)) return;
+    warn(with_flags(printable(e.message())));
+  };
+  return o;
+}
+
+std::variant<interrupted, result<lease>> wait_for_lock(
+    const std::function<operation<lease>(const lock_options&)>& acquire, lock_options o,
+    quorum_wait patience, signal_queue& signals) {
+  const auto start = clock::now();
+  for (bool has_told = patience.is_quiet;; o.wait = {}) {
+    auto outcome = acquire_once(acquire, o, signals);
+    const auto* const answered = std::get_if<result<lease>>(&outcome);
+    if (answered == nullptr || *answered) return outcome;
+    const failure& why = answered->error();
+    const auto left = patience.limit - (clock::now() - start);
+    if (exit_code_of(why.code()) != exit_code::unavailable || left.count() <= 0) return outcome;
+    if (!std::exchange(has_told, true)) warn("waiting for a quorum: " + complaint(why));
+    const event nothing;
+    signals.wait(nothing.fd(), std::min<clock::duration>(left, retry_every));
+    if (const auto signal = signals.next_terminating()) return interrupted{*signal};
+  }
 }
 
 }  // namespace redlock::tool

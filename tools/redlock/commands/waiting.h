@@ -24,10 +24,16 @@ struct interrupted {
   int signal;
 };
 
-// `acquire` asks for it, with the options that it is given.
+struct quorum_wait {
+  std::chrono::nanoseconds limit{0};  // from the start, like lock_options::wait
+  bool is_quiet = false;
+};
+
+// `acquire` asks for the lock, with the options that it is given. It is called again without a
+// wait while there is no quorum.
 [[nodiscard]] std::variant<interrupted, result<lease>> wait_for_lock(
     const std::function<operation<lease>(const lock_options&)>& acquire, lock_options o,
-    signal_queue& signals);
+    quorum_wait patience, signal_queue& signals);
 
 }  // namespace redlock::tool
 

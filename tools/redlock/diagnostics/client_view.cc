@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "diagnostics/each_node.h"
+#include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {
@@ -39,12 +40,27 @@ result<lease> take_scratch_lock(lock_manager& locks, const options& o,
                                 const std::string& resource) {
   // The shortest ttl that leaves the nodes their whole time-out: the release may be denied.
   const auto ttl = std::max<std::chrono::nanoseconds>(2 * o.node_timeout, std::chrono::seconds{1});
-  return locks.acquire(resource, {.ttl = std::min(ttl, o.max_ttl)});
+  return locks.acquire(resource, {.ttl = std::min(ttl, detail::longest_ttl(o))});
+}
+
+// A client without a limit answers our note at its next health check, and we read that at ours.
+void await_limit_notes(const lock_manager& locks, const options& o) {
+  constexpr auto two_health_checks = std::chrono::seconds{2};
+  const auto has_limit = [](const endpoint& e) { return e.ttl_limit.count() != 0; };
+  if (std::ranges::none_of(o.nodes, has_limit)) return;
+  const auto agrees = [](const node_status& n) {
+    return std::ranges::count(n.warnings, "ttl_limit", &node_warning::code) == 0;
+  };
+  const auto end = clock::now() + two_health_checks;
+  while (clock::now() < end && std::ranges::any_of(locks.nodes(), agrees)) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  }
 }
 
 // Options with which each lock has one vote, on this entry. The guards have been judged beside the
 // other nodes.
 options alone(options o, std::size_t entry) {
+  o.max_ttl = detail::longest_ttl(o);
   o.nodes = {o.nodes[entry]};
   o.quorum = 0;
   o.restart_guard = o.clock_guard = false;
@@ -154,6 +170,7 @@ client_view try_as_new_client(const options& o) {
   static_cast<void>(settled_nodes(locks, setup_limit(o)));
   const std::string resource = scratch_resource();
   const result<lease> taken = take_scratch_lock(locks, o, resource);
+  await_limit_notes(locks, o);
   client_view seen{.nodes = locks.nodes(), .refusal = {}, .resource = resource};
   if (!taken) seen.refusal = taken.error();
   return seen;

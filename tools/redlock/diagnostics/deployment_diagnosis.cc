@@ -193,7 +193,7 @@ class deployment_diagnosis {
           fmt::format("has more than one vote in {}: without it there are no locks there",
                       lanes_text(shared.lanes)),
           has_room && !shared.moves.empty()
-              ? fmt::format("move {}; a master that imports a slot has no vote for about a minute",
+              ? fmt::format("move {}; a moved slot has no vote until its guard ends",
                             fmt::join(shared.moves, ", "))
               : "spread the slots over three masters or more");
     }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "output/text.h"
+#include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {
@@ -41,9 +42,6 @@ bool is_loopback(const std::string& address) {
   return address.starts_with("127.") || address == "::1";
 }
 
-// D6: a smaller max_ttl does not shorten the guards.
-constexpr nanoseconds guarded_ttl_min = std::chrono::minutes{1};
-
 std::int64_t whole_seconds(nanoseconds t) {
   return std::chrono::ceil<std::chrono::seconds>(t).count();
 }
@@ -53,22 +51,19 @@ std::int64_t whole_milliseconds(nanoseconds t) {
 }
 
 std::string guard_text(nanoseconds ttl) {
-  return ttl == guarded_ttl_min ? "a minute" : fmt::format("{} s", whole_seconds(ttl));
+  return ttl == std::chrono::minutes{1} ? "a minute" : fmt::format("{} s", whole_seconds(ttl));
 }
 
 class diagnosis {
  public:
   diagnosis(const std::vector<node_report>& all, const vote_map& map, const client_view& client,
             const options& o)
-      : all_(all),
-        map_(map),
-        client_(client),
-        options_(o),
-        guarded_ttl_(std::max(o.max_ttl, guarded_ttl_min)) {}
+      : all_(all), map_(map), client_(client), options_(o) {}
 
   std::vector<finding> run() {
     for (std::size_t i = 0; i < all_.size(); ++i) {
       const node_report& n = all_[i];
+      check_guard(n, client_.nodes[i]);
       if (!n.error.empty()) {
         add_unreachable(n);
         continue;
@@ -98,6 +93,26 @@ class diagnosis {
   }
   void add(std::string name, std::string what, std::string fix) {
     found_.push_back({severity::weak, std::move(name), "", std::move(what), std::move(fix)});
+  }
+
+  const endpoint& entry_of(const node_report& n) const {
+    return map_.servers[static_cast<std::size_t>(&n - all_.data())].listed;
+  }
+  nanoseconds guarded_ttl(const node_report& n) const {
+    return detail::guarded_ttl(options_, entry_of(n));
+  }
+
+  void check_guard(const node_report& n, const node_status& seen) {
+    if (!entry_of(n).restart_guard) {
+      add(severity::unsafe, "restart_guard", n,
+          "has restart_guard=0: a restart or failover can give a lock two holders",
+          "remove it from the URI, unless this is a throw-away server");
+    }
+    const auto mismatch = std::ranges::find(seen.warnings, "ttl_limit", &node_warning::code);
+    if (mismatch == seen.warnings.end()) return;
+    add(severity::unsafe, "ttl_limit", n, mismatch->text.substr(0, mismatch->text.rfind(": ")),
+        "give it the same ttl_limit on all clients; this finding lasts a minute longer than they "
+        "do");
   }
 
   void add_unreachable(const node_report& n) {
@@ -161,18 +176,19 @@ class diagnosis {
     if (field(n.config, "no-appendfsync-on-rewrite") == "yes") {
       lack.emplace_back("no-appendfsync-on-rewrite no");
     }
+    if (!entry_of(n).restart_guard && !n.is_declared_durable) return;
     if (!lack.empty()) {
       add(n.is_declared_durable ? severity::unsafe : severity::weak, "restart", n,
           n.is_declared_durable ? "is declared durable, but may forget locks in a restart"
                                 : "may forget locks in a restart, and has no vote for " +
-                                      guard_text(guarded_ttl_) + " after it",
+                                      guard_text(guarded_ttl(n)) + " after it",
           fmt::format("set {} in its configuration", fmt::join(lack, ", ")));
     } else if (n.is_declared_durable && syncs.empty()) {
       add(severity::unsafe, "restart", n,
           "is declared durable, but does not tell whether it is (CONFIG GET)", "");
     } else if (!n.is_declared_durable && syncs == "always") {
       add(severity::weak, "undeclared", n,
-          "forgets nothing in a restart, but has no vote for " + guard_text(guarded_ttl_) +
+          "forgets nothing in a restart, but has no vote for " + guard_text(guarded_ttl(n)) +
               " after it",
           "say that it is durable: redis://...?durable=1");
     }
@@ -288,7 +304,7 @@ class diagnosis {
       case no_vote_reason::unverified:
         return add(severity::weak, "unverified", n,
                    "does not show its run_id, role and uptime, and has no vote for " +
-                       guard_text(guarded_ttl_) + " after each connection",
+                       guard_text(guarded_ttl(n)) + " after each connection",
                    "allow INFO, or take a server whose INFO has these fields");
       case no_vote_reason::clock_stepped:
         if (has_unsafe(n, {"clock"})) return;
@@ -396,7 +412,6 @@ class diagnosis {
   const vote_map& map_;
   const client_view& client_;
   const options& options_;
-  const nanoseconds guarded_ttl_;
   std::vector<finding> found_;
 };
 
@@ -414,6 +429,49 @@ std::string redis_cli_for(const endpoint& e) {
 std::vector<finding> diagnose(const std::vector<node_report>& all, const vote_map& map,
                               const client_view& client, const options& o) {
   return diagnosis(all, map, client, o).run();
+}
+
+// D11. Only a node that both lists have can forget the lock of the other list's client.
+std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_nodes& to,
+                                     nanoseconds max_ttl) {
+  const auto options_of = [max_ttl](const listed_nodes& list) {
+    options o{.max_ttl = max_ttl};
+    for (const listed_node& n : list) o.nodes.push_back(n.where);
+    return o;
+  };
+  const options before = options_of(from);
+  const options after = options_of(to);
+  std::vector<finding> found;
+  for (const listed_node& n : to) {
+    if (!n.where.restart_guard) {
+      found.push_back({severity::unsafe, "restart_guard", n.where.name(),
+                       "has restart_guard=0: a restart or failover can give a lock two holders",
+                       "remove it from the URI, unless this is a throw-away server"});
+    }
+    const auto old =
+        std::ranges::find_if(from, [&n](const listed_node& o) { return is_same_server(n, o); });
+    if (old == from.end()) continue;
+    const std::int64_t old_ttl = whole_seconds(detail::longest_ttl(before));
+    const nanoseconds old_guard = detail::guarded_ttl(before, old->where);
+    const nanoseconds new_guard = detail::guarded_ttl(after, n.where);
+    if (new_guard < detail::longest_ttl(before)) {
+      const std::int64_t limit = std::chrono::floor<std::chrono::seconds>(new_guard).count();
+      found.push_back(
+          {severity::unsafe, "ttl_limit", n.where.name(),
+           fmt::format("gets a ttl_limit of {} s, but current clients can use TTLs up to {} s",
+                       limit, old_ttl),
+           fmt::format("first set max_ttl to {0} s on all clients, upgrade them to 0.4.0, and wait "
+                       "{1} s; then repeat this check with --max-ttl {0}s",
+                       limit, old_ttl)});
+    } else if (old_guard < detail::longest_ttl(after)) {
+      found.push_back(
+          {severity::weak, "ttl_limit", n.where.name(),
+           fmt::format("keeps its ttl_limit of {} s on the clients with the current list",
+                       whole_seconds(old_guard)),
+           "use no longer TTL until all clients have the new list"});
+    }
+  }
+  return found;
 }
 
 std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,

@@ -75,6 +75,9 @@ struct finding {
 // What speaks against running clients with both lists side by side. `quorum`: 0 for the majorities.
 [[nodiscard]] std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,
                                                    std::size_t quorum);
+// The same for their TTL limits and guards, if all clients have this options::max_ttl.
+[[nodiscard]] std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_nodes& to,
+                                                   std::chrono::nanoseconds max_ttl);
 
 }  // namespace redlock::tool
 

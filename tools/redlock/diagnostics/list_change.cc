@@ -8,6 +8,7 @@
 #include <cctype>
 
 #include "diagnostics/vote_map.h"
+#include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {
@@ -63,13 +64,23 @@ std::string deployment_uri_of(const endpoint& e) {
                            : "master=" + percent_encoded(e.master_name));
 }
 
-std::string uri_of(const endpoint& e) {
+std::string plain_uri_of(const endpoint& e) {
   if (e.topology != topology::standalone) return deployment_uri_of(e);
   const bool is_unix = !e.unix_path.empty();
   std::string uri = is_unix ? "unix:" + percent_encoded(e.unix_path)
                             : (e.tls ? "rediss://" : "redis://") + e.name();
   if (e.database != 0) uri += fmt::format("{}{}", is_unix ? "?db=" : "/", e.database);
-  if (e.durable) uri += is_unix && e.database != 0 ? "&durable=1" : "?durable=1";
+  return uri;
+}
+
+std::string uri_of(const endpoint& e) {
+  std::string uri = plain_uri_of(e);
+  const auto add = [&uri](const std::string& parameter) {
+    uri += (uri.find('?') == uri.npos ? '?' : '&') + parameter;
+  };
+  if (e.durable) add("durable=1");
+  if (e.ttl_limit.count() != 0) add(detail::ttl_limit_parameter(e.ttl_limit));
+  if (!e.restart_guard) add("restart_guard=0");
   return uri;
 }
 

@@ -70,7 +70,7 @@ survey survey_entry(const options& o, std::size_t entry) {
   survey s;
   std::vector<detail::witness_poll> polls;  // one for each witness
   const bool is_cluster = e.topology == topology::cluster;
-  const bool finds_peers = o.restart_guard && detail::may_hide_sentinels(e);
+  const bool finds_peers = o.restart_guard && e.restart_guard && detail::may_hide_sentinels(e);
   std::size_t listed = 0;
   for (int round = 0; round < poll_rounds_max; ++round) {
     const std::vector<server_address>& named = is_cluster ? s.table.masters : s.table.sentinels;

@@ -26,7 +26,8 @@ std::string why_no_owner(const endpoint& e, const survey& s) {
 
 voting_server server_of(const endpoint& e, std::size_t entry, const survey& s,
                         const server_address& at) {
-  voting_server server{.entry = entry, .topology = e.topology, .name = e.name(), .address = at};
+  voting_server server{
+      .entry = entry, .topology = e.topology, .name = e.name(), .address = at, .listed = e};
   if (e.topology == topology::standalone) return server;
   if (at.host.empty()) {
     server.error = why_no_owner(e, s);
@@ -98,6 +99,8 @@ vote_map map_votes(const std::vector<endpoint>& entries, const std::vector<surve
   for (std::size_t entry = 0; entry < entries.size(); ++entry) {
     const endpoint& e = entries[entry];
     const survey& s = surveys[entry];
+    map.epochs.insert(map.epochs.end(), s.table.epochs.begin(), s.table.epochs.end());
+    if (s.table.is_failing_over) map.failovers.push_back(e.name());
     if (e.topology == topology::cluster) {
       add_cluster(map, e, entry, s);
       continue;

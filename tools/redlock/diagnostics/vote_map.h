@@ -40,6 +40,7 @@ struct voting_server {
   server_address address = {};  // as announced; the host is empty for a standalone node
   std::string error = {};
   std::vector<std::string> tags = {};  // of its voting slots, in a cluster
+  endpoint listed = {};                // its entry in the node list
 
   [[nodiscard]] std::size_t tag_size() const noexcept { return tags.empty() ? 0 : tags[0].size(); }
 };
@@ -52,8 +53,10 @@ struct vote {
 using lane = std::vector<vote>;
 
 struct vote_map {
-  std::vector<voting_server> servers;  // by entry, then by name
-  std::vector<lane> lanes;             // only one, unless the list has a cluster
+  std::vector<voting_server> servers;       // by entry, then by name
+  std::vector<lane> lanes;                  // only one, unless the list has a cluster
+  std::vector<std::uint64_t> epochs = {};   // of all votes of Sentinel groups and clusters
+  std::vector<std::string> failovers = {};  // the entries in which one has begun
 
   [[nodiscard]] const lane& lane_of(std::string_view resource) const;
 

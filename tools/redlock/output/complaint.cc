@@ -47,7 +47,6 @@ void replace_fields(std::string& text, std::string_view prefix) {
 
 std::string with_flags(std::string message) {
   replace_all(message, "(lock_options::wait)", "(--wait)");
-  replace_all(message, "(options::restart_guard = false)", "(--no-restart-guard)");
   if (message.find(", node_timeout ") != message.npos) message += "; see --node-timeout";
   replace_all(message, ": connect_timeout is over", ": --connect-timeout is over");
   return message;

@@ -1,0 +1,29 @@
+// ttl_limits: what the TTL limits of a node list mean. For the library and the command-line tool;
+// not a part of the library's interface.
+
+#ifndef REDLOCK_DETAIL_TTL_LIMITS_H
+#define REDLOCK_DETAIL_TTL_LIMITS_H
+
+#include <chrono>
+#include <string>
+
+#include "redlock/detail/export.h"
+#include "redlock/options.h"
+
+namespace redlock::detail {
+
+// "ttl_limit=10s" or "ttl_limit=10500ms".
+[[nodiscard]] inline std::string ttl_limit_parameter(nanoseconds limit) {
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(limit).count();
+  return "ttl_limit=" +
+         (ms % 1000 == 0 ? std::to_string(ms / 1000) + "s" : std::to_string(ms) + "ms");
+}
+
+// The longest TTL that a client with these options can use, and the one that its guards of a node
+// cover (D6, D11).
+[[nodiscard]] REDLOCK_API nanoseconds longest_ttl(const options& o) noexcept;
+[[nodiscard]] REDLOCK_API nanoseconds guarded_ttl(const options& o, const endpoint& e) noexcept;
+
+}  // namespace redlock::detail
+
+#endif  // REDLOCK_DETAIL_TTL_LIMITS_H

@@ -1,0 +1,155 @@
+// Sentinels that show no run ID, or the old one. Rules V13 and V14.
+
+#include "sim/owners/scripted_world.h"
+
+namespace redlock::sim {
+namespace {
+
+// Server 0 is the master, 1 its replica, and 2 to 4 are the Sentinels.
+class sentinels : public scripted_world {
+ protected:
+  using resp_value = testing::resp_value;
+  static constexpr const char* two = "redis+sentinel://2.invalid:1?addr=3.invalid:1&master=g";
+  const std::string three_ = std::string(two) + "&addr=4.invalid:1";
+
+  struct sentinel {
+    std::size_t master = 0;
+    int epoch = 1;
+    real info_at = 0;
+    bool is_blank = false;
+    std::string failover_state = {};
+    std::string promoted_id = {};
+    int replicas_asked = 0;
+  };
+
+  sentinels() {
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      add_server().intercept = [this, i](testing::command_words words) {
+        return words[0] == "SENTINEL" ? std::optional(answer(i, words[1])) : std::nullopt;
+      };
+    }
+    start(three_);
+    settle();
+  }
+
+  static resp_value fields(std::initializer_list<std::string> words) {
+    resp_value all = resp_value::array({});
+    for (const std::string& word : words) all.items.push_back(resp_value::bulk(word));
+    return all;
+  }
+  std::string run_id(std::size_t i) { return std::to_string(servers_[i].run_id()); }
+
+  resp_value answer(std::size_t i, std::string_view command) {
+    sentinel& s = all_.at(i);
+    if (command == "MYID") return resp_value::bulk("id" + std::to_string(i));
+    if (command == "SENTINELS") return resp_value::error("NOPERM");
+    if (command == "REPLICAS") {
+      ++s.replicas_asked;
+      if (s.promoted_id.empty()) return resp_value::error("NOPERM");
+      return resp_value::array(
+          {fields({"ip", "4.invalid", "port", "1", "runid", "other", "flags", "slave"}),
+           fields({"ip", "1.invalid", "port", "1", "runid", s.promoted_id, "flags",
+                   "slave,promoted"})});
+    }
+    return fields({"ip", std::to_string(s.master) + ".invalid", "port", "1", "runid",
+                   s.is_blank ? "" : run_id(s.master), "config-epoch", std::to_string(s.epoch),
+                   "info-refresh", std::to_string((run_.now() - s.info_at) / ms), "flags",
+                   s.failover_state.empty() ? "master" : "master,failover_in_progress",
+                   "failover-state", s.failover_state});
+  }
+
+  void ask_master() {
+    for (sentinel& s : all_) s.info_at = run_.now();
+  }
+  void reset() {
+    for (sentinel& s : all_) s.is_blank = true;
+  }
+  // Sentinel 2 leads it, 3 has switched, and 4 is down.
+  void begin_failover(std::string promoted_id) {
+    all_[2] = {
+        .epoch = 2, .failover_state = "reconf_slaves", .promoted_id = std::move(promoted_id)};
+    all_[3] = {.master = 1, .epoch = 2};
+    servers_[4].down = run_.now() + 3'600'000 * ms;
+    host().paths[4].sever_all();
+  }
+  std::string later_try() {
+    settle();
+    return try_lock();
+  }
+
+  std::array<sentinel, 5> all_;
+};
+
+TEST_F(sentinels, that_are_reset_still_confirm_the_master_for_a_running_client_only) {
+  reset();
+  EXPECT_EQ(later_try(), "granted");
+  start(three_);
+  EXPECT_TRUE(mentions(later_try(), "without its run ID"));
+}
+
+TEST_F(sentinels, that_are_reset_right_after_a_regular_info_still_confirm_it) {
+  for (ns phase = 0; phase < 800 * ms; phase += 200 * ms) {
+    for (sentinel& s : all_) s.is_blank = false;
+    pass(phase);
+    ask_master();
+    pass(10'070 * ms);
+    ask_master();
+    pass(30 * ms);
+    reset();
+    pass(5'000 * ms);
+    EXPECT_EQ(try_lock(), "granted") << phase;
+  }
+}
+
+TEST_F(sentinels, that_are_reset_after_an_unseen_info_confirm_nothing) {
+  ask_master();
+  reset();
+  EXPECT_TRUE(mentions(later_try(), "unconfirmed"));
+}
+
+TEST_F(sentinels, that_are_reset_confirm_nothing_on_a_new_connection) {
+  reset();
+  for (std::size_t i = 2; i < all_.size(); ++i) host().paths[i].sever_all();
+  EXPECT_TRUE(mentions(later_try(), "unconfirmed"));
+}
+
+TEST_F(sentinels, that_have_switched_do_not_confirm_the_old_master) {
+  reset();
+  for (sentinel& s : all_) s.master = 1;
+  EXPECT_NE(later_try(), "granted");
+}
+
+TEST_F(sentinels, count_the_leader_of_a_failover_for_the_replica_that_it_has_promoted) {
+  begin_failover(run_id(1));
+  EXPECT_EQ(later_try(), "granted");
+  EXPECT_EQ(locks_->nodes().at(0).address, "1.invalid:1");
+  EXPECT_EQ(all_[3].replicas_asked, 0);
+}
+
+TEST_F(sentinels, do_not_count_the_leader_for_another_server_at_that_address) {
+  begin_failover("replaced");
+  EXPECT_NE(later_try(), "granted");
+}
+
+TEST_F(sentinels, do_not_count_the_leader_if_only_two_are_listed) {
+  start(two);
+  begin_failover(run_id(1));
+  EXPECT_NE(later_try(), "granted");
+}
+
+TEST_F(sentinels, that_deny_their_replicas_are_asked_once_and_work_after_the_failover) {
+  begin_failover("");
+  EXPECT_NE(later_try(), "granted");
+  EXPECT_EQ(all_[2].replicas_asked, 1);
+  all_[2] = all_[3];
+  EXPECT_EQ(later_try(), "granted");
+}
+
+TEST_F(sentinels, that_monitor_the_master_anew_cause_no_guard) {
+  for (sentinel& s : all_) s.epoch = 0;
+  pass(1'000 * ms);
+  EXPECT_EQ(try_lock(), "granted");
+}
+
+}  // namespace
+}  // namespace redlock::sim
