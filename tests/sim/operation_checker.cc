@@ -571,6 +571,7 @@ void operation_checker::judge_commands(const core::lock_operation& c, const core
 // Its first command may come later, if all nodes owe an answer.
 void operation_checker::begin_attempt(const core::node_view& nodes, ns now) noexcept {
   ++attempts_;
+  began_early_ = is_early_;
   const bool is_another = !goes_on_ || now >= try_end_;
   if (is_another) try_end_ = now + timeout();
   releases_.on_attempt();
@@ -721,7 +722,7 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
   repeats_until_ =
       (is_overdue_win || repeats_again) && c.scheduler().continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
-  expect(!is_overdue_win || now >= deadline() || cancelled_ || is_early_ ||
+  expect(!is_overdue_win || now >= deadline() || cancelled_ || is_early_ || began_early_ ||
              c.scheduler().continues_try() || c.where() == state::pausing,
          "G8", "an overdue attempt is not repeated");
   expect(won || may_be_lost() || late || cancelled_, "G4", "gives up while a quorum is possible");

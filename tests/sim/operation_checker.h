@@ -176,7 +176,8 @@ class operation_checker {
   bool cancelled_ = false, signalled_ = false, asked_to_renew_ = false, owner_saw_expiry_ = false;
   bool is_early_ = false;                                        // in an attempt from a local queue
   bool adopts_ = false, takes_back_ = false, detached_ = false;  // tokens that change hands
-  bool is_ending_ = false;  // in an attempt after its wait (W15)
+  bool began_early_ = false;  // the latest attempt, even if the operation has left the queue since
+  bool is_ending_ = false;    // in an attempt after its wait (W15)
   bool held_once_ = false;
   bool stepped_ = false;  // with this input
   bool disowned_before_ = false;
