@@ -19,6 +19,7 @@
 #   peers       builds and checks the drivers of other libraries
 #   plots       draws the results
 #   monitoring  runs tests/monitoring/run
+#   manifests   runs tests/docs/validate_deploy
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
 #   mutants     runs tests/mutants/run
@@ -57,8 +58,9 @@ sets_of() {
         ;;
       plots) echo gnuplot-nox python3-rich ;;
       monitoring) echo prometheus python3 gnuplot-nox ;;
+      manifests) echo docker-compose etcd-server openssl python3 ;;
       test)
-        sets_of server && echo zsh python3
+        sets_of server && echo zsh python3 python3-yaml
         if [ "$release" -ge 13 ]; then echo valkey-server; fi
         ;;
       coverage) echo gcovr ;;
@@ -123,6 +125,7 @@ install() {
     install --yes --no-install-recommends "$@" || result=$?
   for package; do
     case $package in
+      etcd-server) update-rc.d etcd disable >/dev/null 2>&1 || true ;;
       *-server | prometheus) update-rc.d "$package" disable >/dev/null 2>&1 || true ;;
     esac
   done

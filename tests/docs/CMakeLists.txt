@@ -17,6 +17,13 @@ if(TARGET redlock_tool)
   docs_test(options ${here}/options_test.sh $<TARGET_FILE:redlock_tool>)
   docs_test(fencing ${here}/run.sh $<TARGET_FILE:redlock_tool> ${here}/fencing_test.py)
   docs_test(acl ${here}/acl_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_renewal>)
+  docs_test(deploy ${here}/deploy_test.py $<TARGET_FILE:redlock_tool>)
+  set_tests_properties(docs_deploy PROPERTIES LABELS live)
+  add_dependencies(live redlock_tool)
+  if(REDLOCK_SANITIZE STREQUAL "thread")
+    set_property(TEST docs_deploy APPEND PROPERTY ENVIRONMENT
+      "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
+  endif()
   docs_test(example_partitions
     ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)
   foreach(example adopt asio blocking callback cancel coroutine election events fencing future
