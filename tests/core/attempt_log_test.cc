@@ -31,8 +31,10 @@ TEST(attempt_log, ignores_an_attempt_that_was_cut_short) {  // G4
   EXPECT_EQ(log.why(), errc::would_deadlock);
 }
 
-TEST(attempt_log, keeps_the_votes_that_justify_its_reason_when_a_node_is_guarded) {
-  conversation split(plain_config());
+TEST(attempt_log, keeps_the_votes_that_justify_its_reason_when_a_clock_steps) {
+  lock_config config = plain_config();
+  config.wait = 10s;
+  conversation split(config);
   split.acquire();
   split.answer(0, answer::yes);
   split.answer(1, answer::unreachable);
@@ -40,7 +42,7 @@ TEST(attempt_log, keeps_the_votes_that_justify_its_reason_when_a_node_is_guarded
   const quorum_round& round = split.op().lock().round();
   attempt_log log(3, 2);
   log.on_failed(errc::held_by_other, round, true);
-  split.guard(0);
+  split.step(0);
   ASSERT_FALSE(round.votes().has_quorum_of_replies());
   EXPECT_TRUE(log.votes(round).has_quorum_of_replies());
 }
