@@ -10,7 +10,9 @@ local function read(key)
   local identity, since = string.match(type(value) == 'string' and value or '', '^(.*) (%d+)$')
   if identity and tonumber(since) <= now then return identity, tonumber(since) end
 end
-local function write(key, since) redis.call('SET', key, ARGV[1] .. string.format(' %.0f', since)) end
+local function write(key, since)
+  redis.call('SET', key, ARGV[1] .. string.format(' %.0f', since))
+end
 
 local identity, since = read(KEYS[1])
 if identity == ARGV[1] then return 1 end
