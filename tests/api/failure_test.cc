@@ -197,15 +197,14 @@ TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
 
 TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
   constexpr votes fresh{.nodes = 3, .quorum = 2, .yes = 0, .refused = 0, .faults = 3};
-  EXPECT_EQ(
-      failure(errc::no_quorum, fresh,
-              {{"a:1", answer::guarded, "restarted", 61s},
-               {"b:1", answer::guarded, "restarted", 5s},
-               {"c:1", answer::guarded, "restarted", 58500ms}})
-          .message(),
-      "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
-      "59 s; wait for them (lock_options::wait), use durable nodes (appendonly yes, "
-      "appendfsync always, ?durable=1), or shorten the guard on all clients (?ttl_limit=10s)");
+  EXPECT_EQ(failure(errc::no_quorum, fresh,
+                    {{"a:1", answer::guarded, "restarted", 61s},
+                     {"b:1", answer::guarded, "restarted", 5s},
+                     {"c:1", answer::guarded, "restarted", 58500ms}})
+                .message(),
+            "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
+            "59 s; wait for them (lock_options::wait), or use durable nodes (appendonly yes, "
+            "appendfsync always, ?durable=1); ?ttl_limit=10s on all clients shortens the guard");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {{"a:1", answer::guarded, "promoted", 8s},
                      {"b:1", answer::guarded, "restarted", 5s},

@@ -239,10 +239,14 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
   const real since = oldest_evidence(call);
   switch (said) {
     case answer::refused:
+      // A free lock refuses the attempt that only looks for a re-entry (E6).
+      if (call.has_owner && call.options.stop.stop_requested()) return true;
+      [[fallthrough]];
     case answer::foreign:
       return over.to.was_taken_since(key, since) || p.clock_back != 0;
     case answer::absent:
-      return call.kind != call_kind::acquire || call.is_set;
+      // A set renews before its grant (S2), and a fence may have to be raised (F2).
+      return call.kind != call_kind::acquire || call.is_set || call.options.fenced;
     case answer::guarded:
       return options_.restart_guard || options_.clock_guard || !p.is_standalone();  // V4, V5
     case answer::duplicate:

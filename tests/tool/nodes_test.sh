@@ -78,7 +78,11 @@ it_shows_that_clients_disagree_on_the_ttl_limit() {
   await exits 0 "$redlock" status --node "$plain" a
   await exits 1 "$redlock" doctor --node "$plain&ttl_limit=10s"
   await doctor_says 'another one can use TTLs up to 60 s' --node "$plain&ttl_limit=10s"
-  doctor_says 'another client has a ttl_limit of 10 s' --node "$plain"
+  for _ in 1 2 3 4 5 6 7 8; do
+    doctor_says 'another client has a ttl_limit of 10 s' --node "$plain"
+    answers 0 nodes --node "$plain&ttl_limit=10s"
+    expect_line "$scratch/exits.out" 'warning: .*another one can use TTLs up to 60 s'
+  done
   doctor_says 'first set max_ttl to 10 s' --node "$plain" --change-to "$plain&ttl_limit=10s"
 }
 

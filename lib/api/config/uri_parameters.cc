@@ -109,7 +109,7 @@ void set_ttl_limit(endpoint& e, std::string_view value) {
   const nanoseconds size = unit == "ms" ? 1ms : unit == "s" ? 1s : unit == "m" ? 1min : 0ns;
   const auto count = util::number_in<std::uint16_t>(value.substr(0, digits));
   if (!count || size == 0ns) {
-    reject_uri("ttl_limit must be a whole number with the unit s or ms, from 10s to 60s");
+    reject_uri("ttl_limit must be a whole number with a unit, from 10s to 60s");
   }
   if (*count == 0) reject_uri("ttl_limit must be between 10 s and 60 s, but is 0 s");
   if (e.ttl_limit != 0ns && e.ttl_limit != *count * size) {

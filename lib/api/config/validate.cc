@@ -193,7 +193,7 @@ result<void> check_ttl(const options& o, nanoseconds ttl, const char* name = "lo
   const std::string above = name + (" is " + shown(ttl)) + ", above ";
   if (const auto e = std::ranges::find(o.nodes, most, &endpoint::ttl_limit); e != o.nodes.end()) {
     return wrong(above + "the ttl_limit of " + e->name() + ", " + shown(most) +
-                 ": to hold a lock for longer, renew it");
+                 ": use a shorter one, since renewal keeps a lock for any time");
   }
   if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
   return wrong(above + shown(most) +

@@ -176,8 +176,10 @@ std::string guarded_among(std::span<const node_answer> nodes, const votes& all) 
                      in_seconds(ends[all.quorum - able - 1]);
   if (!have_all_started) return text;  // only standalone nodes are guarded as "restarted"
   text +=
-      "; wait for them (lock_options::wait), use durable nodes (appendonly yes, appendfsync "
-      "always, ?durable=1), or shorten the guard on all clients (?ttl_limit=10s)";
+      "; wait for them (lock_options::wait), or use durable nodes (appendonly yes, appendfsync "
+      "always, ?durable=1)";
+  constexpr std::chrono::seconds shortest_guard{12};
+  if (ends.back() > shortest_guard) text += "; ?ttl_limit=10s on all clients shortens the guard";
   // Elsewhere this may be a real outage, in which the advice would admit a second holder.
   if (are_all_local) {
     text +=

@@ -151,7 +151,10 @@ int nodes(const nodes_request& r) {
   if (!seen.change.empty())
     throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change);
   if (able >= needed) return exit_code::ok;
-  if (needs_all) warn(fmt::format("{} of {} nodes vote, and all are required", able, count));
+  if (needs_all) {
+    warn(fmt::format("{} of {} nodes vote{}, and all are required", able, count,
+                     seen.map.lanes.size() > 1 ? " in the worst lane" : ""));
+  }
   return exit_code::unavailable;
 }
 

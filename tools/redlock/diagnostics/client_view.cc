@@ -43,6 +43,9 @@ result<lease> take_scratch_lock(lock_manager& locks, const options& o,
   return locks.acquire(resource, {.ttl = std::min(ttl, detail::longest_ttl(o))});
 }
 
+// A client reads the notes of TTL limits right after each set-up, so any later reply follows them.
+void read_limit_notes(lock_manager& locks) { static_cast<void>(locks.inspect(scratch_resource())); }
+
 // A client without a limit answers our note at its next health check, and we read that at ours.
 void await_limit_notes(const lock_manager& locks, const options& o) {
   constexpr auto two_health_checks = std::chrono::seconds{2};
@@ -138,9 +141,11 @@ std::vector<node_status> await_nodes(const lock_manager& locks, const options& o
 std::vector<node_status> look_at_nodes(const options& o) {
   options reading = o;
   reading.read_only_setup = true;
-  const lock_manager reader(reading);
+  lock_manager reader(reading);
   const lock_manager writer(o);
-  std::vector<node_status> all = settled_nodes(reader, setup_limit(o));
+  static_cast<void>(settled_nodes(reader, setup_limit(o)));
+  read_limit_notes(reader);
+  std::vector<node_status> all = reader.nodes();
   // Finding an owner takes several round trips, so the writer may be far behind the reader.
   const bool is_discovered =
       std::ranges::any_of(all, [](const auto& n) { return !n.address.empty(); });
@@ -150,7 +155,9 @@ std::vector<node_status> look_at_nodes(const options& o) {
     const auto same = std::ranges::find_if(
         written, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
     if (same != written.end() && same->state == node_state::up) {
+      std::vector<node_warning> warnings = n.state == node_state::up ? n.warnings : same->warnings;
       n = *same;
+      n.warnings = std::move(warnings);
     } else if (same != written.end() && same->state == node_state::denied &&
                n.state == node_state::up) {
       n.last_error = same->last_error;
@@ -170,6 +177,7 @@ client_view try_as_new_client(const options& o) {
   static_cast<void>(settled_nodes(locks, setup_limit(o)));
   const std::string resource = scratch_resource();
   const result<lease> taken = take_scratch_lock(locks, o, resource);
+  read_limit_notes(locks);
   await_limit_notes(locks, o);
   client_view seen{.nodes = locks.nodes(), .refusal = {}, .resource = resource};
   if (!taken) seen.refusal = taken.error();

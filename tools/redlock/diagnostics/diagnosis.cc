@@ -333,7 +333,8 @@ class diagnosis {
                        : "allow ~redlock-queue:*, and restore the witnesses that do not answer");
       case owner_guard::new_owner:
         return add(severity::weak, "new_owner", n,
-                   "is a new master, or has restarted or been flushed, and " + left, "wait");
+                   "is the new owner of some votes, or has restarted or been flushed, and " + left,
+                   "wait");
     }
   }
 
@@ -468,7 +469,7 @@ std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_node
           {severity::weak, "ttl_limit", n.where.name(),
            fmt::format("keeps its ttl_limit of {} s on the clients with the current list",
                        whole_seconds(old_guard)),
-           "use no longer TTL until all clients have the new list"});
+           "keep all TTLs within that limit until all clients have the new list"});
     }
   }
   return found;

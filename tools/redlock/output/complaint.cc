@@ -46,7 +46,7 @@ void replace_fields(std::string& text, std::string_view prefix) {
 }  // namespace
 
 std::string with_flags(std::string message) {
-  replace_all(message, "(lock_options::wait)", "(--wait)");
+  replace_all(message, "(lock_options::wait)", "(--wait-for-quorum or --wait)");
   if (message.find(", node_timeout ") != message.npos) message += "; see --node-timeout";
   replace_all(message, ": connect_timeout is over", ": --connect-timeout is over");
   return message;
