@@ -58,7 +58,8 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   if (timers.next(timer_kind::timeout) <= timeouts.now()) {
     now = scheduler_.now();
     on_event(now);  // C4
-    while (timers.wake_one(timer_kind::timeout, timeouts.now(), now)) {
+    // A timeout that is set in here lies after `now`, so this ends even if the clock went back.
+    while (timers.wake_one(timer_kind::timeout, std::min(timeouts.now(), now), now)) {
     }
     flush(now);
   }
