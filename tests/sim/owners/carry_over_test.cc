@@ -127,6 +127,14 @@ TEST_F(a_running_master, that_is_flushed_while_idle_starts_its_guard_at_once) {
   EXPECT_EQ(try_lock(), "granted");
 }
 
+TEST_F(a_running_master, counts_no_vote_under_an_old_marker_that_it_has_not_read_before) {
+  lease held = locks_->acquire(lock_keys[0], {.ttl = 1s, .renewal = renewal::manual()}).value();
+  const std::string value = std::get<std::string>(master().keys().find(key_, 0)->value);
+  master().keys().put(key_, {value.substr(0, value.rfind(' ')) + " 1"});
+  EXPECT_FALSE(held.renew());
+  EXPECT_TRUE(held.renew());
+}
+
 TEST_F(a_running_master, does_not_renew_a_lease_under_a_marker_that_it_finds_missing) {
   lease held = locks_->acquire(lock_keys[0], {.ttl = 1s, .renewal = renewal::manual()}).value();
   master().keys().erase(key_);
