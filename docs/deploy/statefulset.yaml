@@ -12,8 +12,8 @@
 # Start a rollout only while all three pods are ready: the disruption budget does not limit it.
 #
 # Clients trust an empty durable node. If you replace a volume, keep its pod down for 62 s
-# (docs/operations.md, "A new server at the old address"). To change `replicas`, follow "Change one
-# node at a time" there.
+# (docs/runbook.md#replace-a-server-at-the-same-address). To change `replicas`, follow
+# docs/runbook.md#change-the-node-list.
 #
 # tests/docs/validate_deploy validates this file with a Kubernetes API server, and
 # tests/docs/deploy_test.py runs its server arguments and probes as plain processes. It has never

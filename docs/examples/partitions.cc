@@ -2,8 +2,22 @@
 //
 //   example_partitions a1,a2,a3 b1,b2,b3
 //
-// All clients must list the same sets in the same order. Read "Changing the partitions" in
-// docs/performance.md before you add a set or change the hash.
+// All clients must list the same sets in the same order, and use the same hash. std::hash will not
+// do, since it may differ between standard libraries and runs. A lock on several resources must
+// stay in one set, so this example hashes only the tenant in "tenant/account/7".
+//
+// Never change the mapping while clients run: old and new clients would ask different masters, and
+// both would get the lock. Adding, removing or reordering sets changes it, but replacing a node
+// within a set does not. To change it:
+// 1. Make all clients release the resources that move, and stop acquiring them.
+// 2. Wait for the longest TTL, so that the leases of paused or unreachable clients expire. No
+//    client with the old mapping may renew or acquire these resources again.
+// 3. With fencing, check that the new masters' clocks, in microseconds since 1970, are past the
+//    highest fence so far. The new set has no counters, so its fences start from the clock.
+// 4. Give all clients the new mapping, and resume.
+//
+// The modulo below moves at least half of the tenants when a set is added. To move one tenant at a
+// time, use an explicit table.
 
 #include <redlock/redlock.h>
 

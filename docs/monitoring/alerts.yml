@@ -1,4 +1,5 @@
-# Prometheus alert rules for the metrics of redlock::prometheus. Each has a suggested action.
+# Prometheus alert rules for the metrics of redlock::prometheus. Each has a suggested action,
+# and docs/runbook.md#symptoms has the details.
 groups:
   - name: redlock
     rules:

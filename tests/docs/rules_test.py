@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each rule of docs/safety.md names code, model switches, mutants and tests that exist."""
+"""Each safety rule names code, model switches, mutants and tests that exist."""
 
 import functools
 import re
@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs/safety.md").read_text()
+PAGE = (ROOT / "docs/internals/safety.md").read_text()
 
 
 def read_all(folder: str, *suffixes: str) -> dict[Path, str]:

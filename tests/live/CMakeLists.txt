@@ -20,8 +20,7 @@ endif()
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
 target_compile_definitions(live_tests PRIVATE
-  REDLOCK_DEPLOYMENTS="${PROJECT_SOURCE_DIR}/docs/deployments.md"
-  REDLOCK_MONITORING="${PROJECT_SOURCE_DIR}/docs/monitoring.md")
+  REDLOCK_MONITORING="${PROJECT_SOURCE_DIR}/docs/runbook.md")
 add_dependencies(live_tests live_actor live_candidate)
 
 enable_language(C)

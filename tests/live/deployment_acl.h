@@ -18,7 +18,7 @@ namespace redlock::live {
 
 // The words of the first code block after the line that contains `introduction`, without quotes.
 inline std::vector<std::string> documented_block(const std::string& introduction) {
-  std::ifstream manual(REDLOCK_DEPLOYMENTS);
+  std::ifstream manual(REDLOCK_ACCESS);
   std::string line;
   while (std::getline(manual, line) && line.find(introduction) == std::string::npos) {
   }
