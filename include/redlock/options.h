@@ -54,7 +54,7 @@ inline constexpr std::size_t permits_max = 64;
 /// The longest endpoint::unix_path, in bytes. This is the system's limit.
 inline constexpr std::size_t unix_path_bytes_max = 107;
 
-/// What an endpoint stands for. docs/deployments.md helps to choose.
+/// What an endpoint stands for. docs/servers.md helps to choose.
 enum class topology : std::uint8_t {
   standalone,  ///< One master.
   sentinel,    ///< The master of one group, whichever server its Sentinels name.
@@ -89,7 +89,7 @@ struct REDLOCK_API server_address {
 /// Parameters may follow, as in `?db=1&durable=1&ttl_limit=10s`. `db` selects the database, and the
 /// others set the members of their names. A user without a password gets it from
 /// options::password_file or options::credentials. User, password and path are percent-decoded.
-/// docs/input.md lists the accepted forms of other clients, such as `valkey://` and `?password=`.
+/// `man redlock` lists the accepted forms of other clients, such as `valkey://` and `?password=`.
 /// `rediss+sentinel://` and `rediss+cluster://` use TLS.
 struct REDLOCK_API endpoint {
   std::string host;           ///< A host name or IP address.
@@ -129,7 +129,7 @@ struct REDLOCK_API endpoint {
   /// instead of 60 s (rule D11). This client refuses a TTL above the smallest limit in its list.
   ///
   /// All clients must be of version 0.4.0 or later, and give the node the same limit.
-  /// docs/operations.md says how to change it. Range: 0 (no limit), or 10 s to 60 s.
+  /// docs/runbook.md says how to change it. Range: 0 (no limit), or 10 s to 60 s.
   nanoseconds ttl_limit{0};
 
   /// If false, options::restart_guard is off for this node, which then has a warning.
@@ -281,18 +281,19 @@ struct options {
   /// with this machine's wall clock. Range: 1 ms to 1 h.
   nanoseconds max_clock_offset = std::chrono::seconds{1};
 
-  /// If true, waiters for a resource are served in arrival order, as a best effort (rule W13).
+  /// If true, the managers that wait for a resource take turns, as a best effort (rule W13).
   ///
   /// Without an order, some waiters may starve. Use the same value in all clients.
   ///
-  /// Within one lock_manager, only the first waiter contacts the nodes. Between processes, one
-  /// node, the resource's *lead*, keeps a queue in the key "redlock-queue:" + the lock's key. A
-  /// release hands the lock to the first waiter in it. A node keeps no queue if its user lacks the
-  /// permissions (docs/access.md).
+  /// Within one lock_manager, waiters keep their arrival order, and only the first contacts the
+  /// nodes. It has one place among the other processes, however many wait behind it. One node, the
+  /// resource's *lead*, keeps a queue in the key "redlock-queue:" + the lock's key. A release hands
+  /// the lock to the first waiter in it. A node keeps no queue if its user lacks the permissions
+  /// (docs/access.md).
   ///
   /// The queue is advisory: any client gets a lock that is free on a quorum. Clients that do not
   /// queue, such as other libraries or this one without `fairness`, find the lock briefly free
-  /// about once a second. See docs/waiting.md.
+  /// about once a second. See docs/locks.md.
   bool fairness = true;
 
   /// If true, a waiter is woken through Pub/Sub when its turn comes.
@@ -415,6 +416,9 @@ struct options {
 /// All policies but `custom` add jitter, so that clients that failed together do not retry
 /// together. With options::fairness, a queued waiter follows the policy only if `spin` or
 /// lock_options::max_attempts limits its attempts. The parameters are in lock_options.
+///
+/// No pause is shorter than 1 ms. Attempts become more frequent near the end of the wait, and a
+/// client that waits for readers or another semaphore makes at least four a second.
 enum class retry_policy : std::uint8_t {
   /// A random pause of 0.5 to 1.5 times `retry_delay`.
   fixed,
@@ -575,7 +579,7 @@ struct lock_options {
   /// or process.
   ///
   /// It has at most 256 bytes, and is only for a single resource. The string must live until the
-  /// call that takes these options, which copies it. See docs/lock-types.md.
+  /// call that takes these options, which copies it. See docs/locks.md.
   std::string_view owner = {};
 
   /// If not 0, makes the resource a semaphore that this many leases can hold at once.
@@ -584,7 +588,7 @@ struct lock_options {
   /// number, or of another type of lock, waits or fails with `held_by_other`.
   ///
   /// It is only for lock_manager::acquire() of a single resource, without `owner` or `fenced`. A
-  /// permit cannot be detached. Range: 0 to 64. See docs/lock-types.md.
+  /// permit cannot be detached. Range: 0 to 64. See docs/locks.md.
   std::uint32_t permits = 0;
 
   /// A std::stop_token that ends the wait with `cancelled`. It does not end a granted lease.

@@ -1,5 +1,5 @@
 // Splits a list of node URIs. Separators may also occur in passwords and socket paths, so the text
-// around each one decides whether it ends a URI. docs/input.md states the rules.
+// around each one decides whether it ends a URI. The man page states the rules.
 
 #include <cstdlib>
 #include <string>
