@@ -105,7 +105,30 @@ inline namespace standalone_asio {
 /// Per-operation cancellation of any type (Asio 1.20, Boost 1.77) ends an acquire, an adoption or
 /// any other wait with `cancelled`, and releases a lease that the handler has not received yet.
 /// Other operations finish normally. Destroying either executor's context cancels in the same way,
-/// and destroys the handler without calling it. See docs/asio.md.
+/// and destroys the handler without calling it. Destroying the manager gives `shut_down`.
+///
+/// The handler may be move-only or copy-only, and an exception from it leaves `run()`. It is stored
+/// in memory from its allocator, which is freed before the call. It is posted straight to its
+/// executor, so the I/O executor need not be running. If its executor cannot post, like
+/// `any_completion_executor`, the I/O executor dispatches it. An `any_completion_handler` and the
+/// members of a `parallel_group` need the first argument.
+///
+/// An operation never stops an `io_context` that is not running. To that end, a handler that runs
+/// elsewhere leaves at most one empty function in the context's queue, which `run_one()` counts.
+///
+/// With `ASIO_CONCURRENCY_HINT_UNSAFE`, each pending operation uses a file descriptor to wake the
+/// context, and fails with `limit_reached` if none is left. Such a context gets no outstanding work
+/// for a handler that is posted to another one.
+///
+/// If your code does not compile:
+/// - `co_await` on a bare operation does not work in an `asio::awaitable`. Wrap it in this
+///   function.
+/// - With clang, Asio 1.22 needs `-DASIO_HAS_CO_AWAIT -DASIO_HAS_STD_COROUTINE`, and Boost 1.74 the
+///   same with the prefix `BOOST_`. Boost 1.74 also needs `<utility>` before `<boost/asio.hpp>`.
+/// - `io_context::strand::wrap` copies the handler's arguments. Use `asio::bind_executor`.
+/// - The headers of Asio and Boost.Asio can conflict, so use one adapter in each source file. With
+///   versions that coexist, write `redlock::standalone_asio::async` or
+///   `redlock::boost_asio::async`.
 ///
 /// Thread safety: any thread that may start an operation on the executors' contexts.
 inline constexpr detail::asio_adapter<detail::standalone_asio_traits> async{};

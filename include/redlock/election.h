@@ -68,8 +68,9 @@ struct leader_info {
 ///       while (!stop.stop_requested() && lease.held()) schedule_next(lease.fence());
 ///     });
 ///
-/// The leader is the holder of the fenced lock of that name, and the fence is its term. Everything
-/// in docs/safety.md applies. See docs/election.md.
+/// The leader is the holder of the fenced lock of that name, and the fence is its term. See
+/// docs/election.md. Without options::fairness, candidates poll in no order, a takeover can take a
+/// second, and the same leader can win again.
 ///
 /// An object is one candidate, or an observer. It has no thread, and sends nothing until a member
 /// is called. On the thread of options::loop, its blocking calls fail with `would_deadlock`.
@@ -92,8 +93,12 @@ class REDLOCK_API election {
 
   /// Waits until this candidate leads, and returns the lease of its term.
   ///
-  /// It waits through outages, and through refused logins as docs/election.md describes. The term
-  /// lasts until the lease is released or its stop signal fires. resign() affects only run().
+  /// The term lasts until the lease is released or its stop signal fires. resign() affects only
+  /// run().
+  ///
+  /// The call waits through outages and guards. If the nodes refuse a login or a permission, it
+  /// fails at once unless the manager has worked before. It then reports event_kind::waiting, and
+  /// fails after 60 s of refusals. It keeps waiting if the refused password can change (rule D8).
   ///
   /// Errors:
   /// - `cancelled`: `stop` was requested.
@@ -141,7 +146,8 @@ class REDLOCK_API election {
   /// Returns the leader's election_options::value, or an empty string if there is no leader.
   ///
   /// The answer is a hint: a crashed leader is named for up to its TTL. Only lease::held() proves
-  /// leadership.
+  /// leadership. A query takes one round trip to the slowest node, or up to three if a node is down
+  /// and the others disagree. A wrong password appears as `no_quorum`.
   ///
   /// Errors: `no_quorum` if too few nodes replied to tell; `shut_down`, `limit_reached`.
   result<std::string> leader() const;

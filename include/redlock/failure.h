@@ -21,7 +21,7 @@ namespace redlock {
 /// The reason why an operation failed.
 ///
 /// Each code converts to a std::error_code, and maps to the generic std::errc condition in
-/// brackets. docs/errors.md says what to do about each.
+/// brackets. docs/options.md says what to do about each.
 enum class errc {
   /// Other clients hold the lock [device_or_resource_busy].
   held_by_other = 1,

@@ -29,9 +29,9 @@ inline constexpr bool gives_back_when_dropped<lease> = true;
 
 /// A lock on one or more resources that is held until an expiry time.
 ///
-/// While held() is true, no conflicting lease is held (docs/safety.md, "The promise"). Leases do
-/// not conflict if they share the lock through lock_manager::acquire_shared(), lock_options::owner
-/// or lock_options::permits.
+/// While held() is true, no conflicting lease is held (docs/guarantees.md, "The promise"). Leases
+/// do not conflict if they share the lock through lock_manager::acquire_shared(),
+/// lock_options::owner or lock_options::permits.
 ///
 /// held() is authoritative, because it reads the clock on every call. stop_token() notifies code
 /// that is not polling, but can be late. Time passes between a check and the action that follows
@@ -99,7 +99,7 @@ class [[nodiscard]] REDLOCK_API lease {
   /// - `shut_down`: its manager was closed.
   ///
   /// If the stop signal has fired while the lease is still held, the failure says why it could not
-  /// be renewed.
+  /// be renewed. With `max_hold` in the message, that limit is the cause, and no fault.
   [[nodiscard]] std::optional<redlock::failure> why() const;
 
   /// The old spelling of why(). Unlike why(), it is empty for as long as the lease is held.

@@ -36,7 +36,8 @@ class runtime;
 /// - one that calls options::on_event, if that is set.
 ///
 /// options::loop and options::executor replace the first three with your own loop and executor;
-/// docs/threads.md has the details.
+/// docs/threads.md has the details. While only one call is in flight, the thread that waits for it
+/// does the I/O itself. A blocking caller does so for at most 50 ms, and needs 32 kB of stack.
 ///
 /// Each blocking call has an `_async` form, which copies its arguments and returns an operation
 /// with the same result and errors. On the thread of options::loop, every blocking call fails with
@@ -48,6 +49,22 @@ class runtime;
 ///
 /// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
 /// Create a new manager in the child.
+///
+/// A plug-in can be closed with `dlclose()` once its leases, its managers and any Asio context that
+/// it passed to `redlock::async` are destroyed. Do not leave that to static destructors. If a
+/// manager leaves work behind, the library keeps itself and the plug-in loaded until the process
+/// ends, so loading it again gives the same copy. That happens if operation::then() is used after
+/// the shutdown, or if the manager is destroyed:
+/// - during a lookup of a host name, credentials or certificates;
+/// - inside one of its own callbacks, or while options::executor has one of its completions;
+/// - with options::loop, unless that is on the loop's thread, after the callback of close() has
+///   returned, and without options::executor.
+///
+/// A process normally has one hiredis, one libuv and one OpenSSL. The constructor refuses hiredis
+/// 1.x if the library was built with 0.14, or the reverse, and a libuv that is too old. Another
+/// major version of OpenSSL makes `rediss://` nodes `denied`. Call `hiredisSetAllocators()` or
+/// `uv_replace_allocator()` before you create a manager, with thread-safe functions. If the library
+/// is the first to use OpenSSL, it turns off OpenSSL's cleanup at exit.
 ///
 /// Thread safety: all members from any threads at once, except destruction.
 class REDLOCK_API lock_manager {
@@ -109,7 +126,9 @@ class REDLOCK_API lock_manager {
   ///
   /// With lock_options::owner, a reader may upgrade by calling acquire(), which then waits until no
   /// other owner reads. An upgrade can fail with `would_deadlock` if another reader is waiting to
-  /// upgrade too.
+  /// upgrade too. A shared lease that an owner takes while it holds only the write lock becomes
+  /// part of that lock, so other readers stay out until both have ended. While an owner reads, its
+  /// next reader is admitted at once, even ahead of a waiting writer.
   ///
   /// Errors: as for acquire(); `invalid_argument` if `o.permits` is set.
   result<lease> acquire_shared(std::string_view resource, const lock_options& o = {});
@@ -127,6 +146,9 @@ class REDLOCK_API lock_manager {
   /// locked one by one in name order, so that overlapping sets cannot deadlock. Those already
   /// locked are kept meanwhile. Without a wait, a set that won some of its resources retries up to
   /// 4 times (rule S4). `o.wait` and `o.max_attempts` apply to the whole set.
+  ///
+  /// Give the most contended resource a name that sorts first, so that a set holds nothing while it
+  /// waits for that one.
   ///
   /// Errors: as for one resource, and failure::resource() names the one that could not be locked;
   /// `invalid_argument` if `o.owner` or `o.permits` is set for more than one resource.

@@ -33,7 +33,7 @@ extern "C" {
 #endif
 #pragma GCC visibility push(default)
 
-/// The result of a call. docs/errors.md explains the codes that redlock::errc also has.
+/// The result of a call. docs/options.md explains the codes that redlock::errc also has.
 typedef enum redlock_status {
   REDLOCK_OK = 0,                  ///< The call succeeded.
   REDLOCK_HELD_BY_OTHER = 1,       ///< Another client has the lock.

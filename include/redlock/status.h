@@ -40,7 +40,7 @@ enum class node_state : std::uint8_t {
 /// The reason why a node is *guarded*: it temporarily has no vote on acquires and adoptions.
 ///
 /// It still gets renewals and releases. Its renewal votes count from 5 s after the client noticed
-/// the event. See rules D3, D4, N9 and T3 in docs/safety.md.
+/// the event. See rules D3, D4, N9 and T3 in docs/internals/safety.md.
 enum class no_vote_reason : std::uint8_t {
   none,           ///< The node is not guarded.
   restarted,      ///< It has not run, or been known, for long enough, and may have forgotten locks.

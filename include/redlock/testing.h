@@ -26,10 +26,45 @@ namespace redlock::testing {
 ///     nodes.advance(10s);
 ///     EXPECT_FALSE(lease->held());
 ///
-/// Time moves in advance() and while a call of the library blocks. Callbacks run inside those
-/// calls, and inside the non-const members, each of which returns after the callbacks that fell
-/// due. Without manual_time(), time also moves while a test waits for a future or an Asio handler.
-/// Nodes are numbered from 0. See docs/testing.md.
+/// Nodes are numbered from 0, and accept any password. Clusters are independent of each other and
+/// of real servers. docs/testing.md is the introduction.
+///
+/// **Time** moves in advance() and while a call of the library blocks:
+/// - If only one thread has used the cluster, it jumps until the call ends. An acquire, a mutex,
+///   election::run() or election::observe() fails after one virtual hour, even if its wait is
+///   longer.
+/// - Once a second thread has used it, blocking calls wait at about real speed, without that limit.
+/// - After 1,000 blocking calls or rounds of callbacks in a row that take no time, each further one
+///   moves it by 1 ms, so that a retry loop sees keys expire.
+///
+/// Without manual_time(), and once the cluster is destroyed, it also moves by itself. Hours can
+/// then pass while a test runs an `io_context` for a few seconds:
+/// - While a future or an Asio handler is pending, it jumps until one such operation ends, after a
+///   real second in which nothing has used the cluster. With a second thread, it passes at real
+///   speed.
+/// - A test may sleep between calls, after a failed acquire or with a future pending. After 8
+///   sleeps and 2 real seconds without advance(), the time follows each further sleep by up to 1 s.
+///
+/// The wall clock of every cluster starts at 2030-01-01, and so do event::at and the fences.
+/// Storage that is shared between tests therefore rejects the fences of a later cluster, unless it
+/// is reset.
+///
+/// A single-threaded test has the same history in every run, including tokens and fences. The
+/// exceptions are deadlines from a real clock, polling without manual_time(), and a pause of over
+/// 50 ms while a future or an Asio handler is pending. Asio's timers stay real.
+///
+/// **Callbacks**, coroutines and options::on_event run on the thread that moves the time: in a
+/// blocking call, a manager's destructor or a non-const member, which returns after the callbacks
+/// that fell due. Do not hold a mutex there that a callback needs. Callbacks may call advance() and
+/// destroy the manager. An options::executor gets its completions in the same calls. The
+/// `executor`, `credentials` and `retry_pause` functions must not block or call the cluster. Once
+/// the cluster is destroyed, a callback that is still pending after a real second runs on a
+/// background thread.
+///
+/// A callback that blocks also blocks the call that ran it, and other callbacks run inside its
+/// wait. If two callbacks wait for one lock, the outer one can get it and be unable to release it.
+/// To test such code, use the `_async` calls, or call expect_threads() and give each manager an
+/// executor thread.
 ///
 /// Throws: lock_error with `invalid_argument` for a bad argument of any member, which then changes
 /// nothing.
@@ -61,6 +96,8 @@ class cluster {
   /// Lets `time` pass without sleeping. Range: 0 to 24 h, rounded up to whole microseconds.
   ///
   /// A callback that blocks can move the time further, since it finishes before this call returns.
+  /// The call does not wait for other threads to react. It runs every renewal and retry, so an hour
+  /// with 1,000 leases takes tens of seconds.
   void advance(nanoseconds time);
 
   /// From now on, moves the time only in advance() and in blocking calls. Recommended.

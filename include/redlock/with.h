@@ -34,7 +34,7 @@
 ///   work was done under the lock and the keys expire with their TTL.
 /// - `lost`, or `shut_down` if the manager was closed, if the lease had ended when `f` returned.
 ///   The return value is dropped, since another client may have held the lock while `f` ran. The
-///   effects of `f` remain, so check them before you retry.
+///   effects of `f` remain, even a commit, so a blind retry can do the work twice.
 ///
 /// An exception from `f` goes to the caller. The lease is then released without waiting for the
 /// nodes, and a loss is not reported.

@@ -1,5 +1,5 @@
 // time_driver: decides when the virtual time of a cluster moves, and which thread runs its events
-// and the user's callbacks. docs/testing.md states the rules.
+// and the user's callbacks. redlock/testing.h states the rules.
 
 #ifndef REDLOCK_LIB_TESTING_TIME_DRIVER_H
 #define REDLOCK_LIB_TESTING_TIME_DRIVER_H

@@ -1,5 +1,12 @@
-// Names from release bd41aff that have a newer spelling; docs/upgrading.md lists them.
-// Members and enumerators have to be declared in their own types, marked as an "old spelling".
+// Names from release bd41aff that have a newer spelling.
+// Members and enumerators have to be declared in their own types, marked as an "old spelling":
+//   options::max_leases               max_locks
+//   errc::overloaded                  limit_reached
+//   answer::granted, votes::granted   yes
+//   lease::failure()                  why()
+//   node_status::guard, guarded()     no_vote, no_vote_text()
+// Structured bindings see the members of release 20a68ef, except for `options`. Positional
+// initializers follow it up to `drift_factor` in `options`, and `no_vote` in `node_status`.
 // Nothing is [[deprecated]], because released programs must compile under -Werror.
 
 #ifndef REDLOCK_DETAIL_COMPAT_H

@@ -1,5 +1,5 @@
 // operation_tracer: sees every input and output of a client's operations. The simulator checks the
-// rules of docs/safety.md with it. A production client has none.
+// rules of docs/internals/safety.md with it. A production client has none.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_OPERATION_TRACER_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_OPERATION_TRACER_H
