@@ -5,7 +5,10 @@
 
    markers.pml needs two things of a marker's time: no key was lost since then, and no other owner's
    vote counted more than L later. A time that breaks either is *spoiled*. It must never be in a
-   marker with the owner's present identity. A tick is one poll, and each poll finds a majority. */
+   marker with the owner's present identity. A tick is one poll, and each poll finds a majority.
+
+   Bounds. Nodes: 1 vote. Clients: a watcher, and any others. Also: two changes; L and G8's limit
+   are 2 polls. */
 
 #include "common.pml"
 

@@ -2,7 +2,9 @@
 
    A holder has its key on all three votes. One server's clock has stepped forward, so the keys there
    have expired. The new client samples the servers in any order, and may win a round at any time.
-   detection.pml assumes that this comparison finds the step. */
+   detection.pml assumes that this comparison finds the step.
+
+   Bounds. Nodes: 3 votes on 1 to 3 servers. Clients: a new one. Also: one step. */
 
 #include "common.pml"
 

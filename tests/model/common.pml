@@ -1,8 +1,53 @@
-/* Switches, goals and properties for all models; docs/models.md explains them.
+/* Switches, goals and properties for all models; docs/internals/models.md explains them.
 
    A model declares its switches as `mtype:rule` and its goals as `mtype:goal`, so a misspelt
    name does not compile. -DOFF=name turns a switch off, and -DGOAL=name makes reaching a goal an
-   error, which shows that the model can get there. */
+   error, which shows that the model can get there.
+
+   Switches named assume_ stand for limits of the promise. Turning one off gives two holders. In
+   witnesses and sentinels it gives two owners of one vote, and in membership a client in the wrong
+   cluster.
+   - assume_one_adopter: A token is adopted only after its lease has ended.
+   - assume_no_release_in_flight: No release of a token is in flight when it is adopted.
+   - assume_no_wake_up_in_flight: Nor is a wake-up that such a release sent.
+   - assume_no_adoption_after_unverified_restart: No token is adopted on an unverified node within a
+     guard of its restart. An empty restart and a token that was never released are enough to break
+     exclusion.
+   - assume_commands_die_with_server: No proxy delivers a command to a later process of an
+     unverified node.
+   - assume_promotion_recorded: Some client sees a promotion before it vanishes from `INFO`.
+   - assume_promotion_breaks_connections: A node does not become a replica and a master again
+     unnoticed on one connection (D2).
+   - assume_client_clock: If one server can be a quorum, the client's wall clock has not stepped
+     together with that server's.
+   - assume_listed_addresses: No listed address leads to another cluster that accepts the login.
+   - assume_witnesses_keep_state: A witness never goes back to an earlier term.
+   - assume_same_sentinels: Clients list the same Sentinels, or lists that differ by one added or
+     removed Sentinel.
+   - assume_informed_start: With one name, a new client reaches a Sentinel that knows all its live
+     peers.
+   - assume_most_remember: With one name, fewer than half of the Sentinels lack a live peer within
+     one `L`.
+   - assume_no_split_join: No new Sentinel joins one that has forgotten its peers.
+   - assume_no_exemption: No client that is exempt from V10 reaches a different Sentinel than the
+     others.
+   - assume_return_raises_epoch: A slot returns to a former owner only with a new epoch. `CLUSTER
+     DELSLOTS` keeps the slot's keys and `ADDSLOTS` keeps the epoch, so together they revive an old
+     marker.
+   - assume_close_lists: A part of a cluster that still names a replaced owner lists the same
+     masters as the new owner, except for one that was added, removed or replaced. Two takeovers
+     across a partition break this.
+   - assume_close_to_marker_list: That comparison includes the list under which the new marker was
+     written. A replica that is promoted later may not know the new owner, and can confirm the old
+     one.
+   - assume_common_master: The two lists share a master. A cluster's only master has no witness to
+     its replacement.
+   - assume_max_ttl_first, assume_old_limit_waited, assume_lists_raised_first, assume_all_upgraded:
+     A TTL limit is changed as the runbook says.
+   - assume_promotion_stays: `INFO` shows a promotion for two polls, or the server was a replica for
+     less than one.
+   - assume_four_endpoints: If an endpoint without witnesses can lead to two masters at once, the
+     list has four endpoints. Quorums of three endpoints may share only that one. */
 
 #ifndef OFF
 #define OFF 0

@@ -2,7 +2,9 @@
 
    There is one node, so each wrong vote is a second holder. Either client may be replaced by a new
    process, which knows only what the node shows. guards.pml relies on the result: a client's guard
-   lasts at least until one TTL after the fault. */
+   lasts at least until one TTL after the fault.
+
+   Bounds. Nodes: 1. Clients: 2 at a time. Also: three faults. */
 
 #include "common.pml"
 

@@ -2,7 +2,10 @@
 
    Each client makes one attempt. There is no clock: an entry may expire unless a live attempt or
    lease has counted it, and commands arrive late, as in lease.pml. Flags and reservations only
-   refuse requests, so they are left out. */
+   refuse requests, so they are left out.
+
+   Bounds. Nodes: 3. Clients: 3; with fences, 2 at once or 3 in turn. Also: fences up to 3; one
+   owner. */
 
 #include "common.pml"
 

@@ -2,7 +2,9 @@
 
    Clients acquire one after the other or at once, with any hints: their clocks need not agree.
    There is no clock. A key may expire unless a live attempt or lease has counted it, and commands
-   arrive late, as in lease.pml. */
+   arrive late, as in lease.pml.
+
+   Bounds. Nodes: 3. Clients: 2 at once, or 3 in turn. Also: fences up to 6; two lost counters. */
 
 #include "common.pml"
 

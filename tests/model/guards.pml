@@ -4,7 +4,10 @@
    promotion is a restart from a snapshot here; detection.pml checks how clients notice either.
 
    A vote is executed and counted in one step, and the round may be decided at any later time.
-   That allows more than the client does, since news between the two can only void the vote. */
+   That allows more than the client does, since news between the two can only void the vote.
+
+   Bounds. Nodes: 3 or 4. Clients: 2, and adopters. Also: a TTL of 2 to 4 ticks; G8's limit is 1 or
+   2; two faults on up to two nodes; one tick of drift; up to two unverified nodes. */
 
 #include "common.pml"
 

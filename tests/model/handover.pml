@@ -5,7 +5,9 @@
    as the lead, any release may wake any waiter, and any waiter may believe that it has the turn.
 
    There is no clock. A key may expire unless a live attempt or lease has counted it, which is what
-   lease.pml shows. Commands arrive late as they do there. */
+   lease.pml shows. Commands arrive late as they do there.
+
+   Bounds. Nodes: 3. Clients: 3. Also: four tokens. */
 
 #include "common.pml"
 

@@ -5,7 +5,10 @@
 
    A command on a broken connection may be executed at any later time. So once a command has been
    sent, every node may execute it at any time, in any order and repeatedly. That also covers
-   resent releases (R2) and batches that ran in part or were resent (B2, B3). */
+   resent releases (R2) and batches that ran in part or were resent (B2, B3).
+
+   Bounds. Nodes: 3. Clients: 2, and an adopter. Also: TTLs of 2 and 3 ticks; two attempts by the
+   holder and one by the rival. */
 
 #include "common.pml"
 

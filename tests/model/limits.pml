@@ -1,7 +1,9 @@
 /* A TTL limit in the node list, and the rollouts that change it (D11).
 
    There is one node, so each wrong vote is a second holder. Both clients start without a limit,
-   lower it to SHORT, and may raise it again. detection.pml shows that they notice each loss. */
+   lower it to SHORT, and may raise it again. detection.pml shows that they notice each loss.
+
+   Bounds. Nodes: 1. Clients: 2. Also: limits of 1 and 3 ticks. */
 
 #include "common.pml"
 

@@ -6,7 +6,10 @@
    marker of a later term was written.
 
    A vote's marker is read and checked in one step, since a delay between the two can only void the
-   vote. The round may be decided at any later time. */
+   vote. The round may be decided at any later time.
+
+   Bounds. Nodes: 1 or 3 votes, or 4 endpoints. Clients: 2, and an adopter. Also: a TTL of 2 or 3
+   ticks; L and G8's limit are 1; two faults on up to two votes; one return. */
 
 #include "common.pml"
 

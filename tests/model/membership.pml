@@ -2,7 +2,10 @@
 
    Two clusters accept the same login. A node that has left an address may be followed there by any
    other node, and a master may leave its cluster for the other one with its ID. The client polls
-   its listed address and those that accepted replies name. witnesses.pml assumes `one_cluster`. */
+   its listed address and those that accepted replies name. witnesses.pml assumes `one_cluster`.
+
+   Bounds. Nodes: two clusters, of 3 and 2 masters. Clients: 1. Also: one listed address; one master
+   changes its cluster. */
 
 #include "common.pml"
 

@@ -2,7 +2,9 @@
 
    Clients want one of two permits, and the last may move on to the other slot. Or it wants another
    kind of lock, or believes in three permits. There is no clock: an entry may expire unless a live
-   attempt or lease has counted it, and commands arrive late, as in lease.pml. */
+   attempt or lease has counted it, and commands arrive late, as in lease.pml.
+
+   Bounds. Nodes: 3. Clients: 3. Also: two permits. */
 
 #include "common.pml"
 

@@ -1,7 +1,9 @@
 /* Whether any two quorums share a server (G1, D1, D2, D9).
 
    Each of two clients makes one attempt. Time and faults play no part here; guards.pml combines
-   them with node lists that differ. */
+   them with node lists that differ.
+
+   Bounds. Nodes: 2 to 5. Clients: 2. Also: one duplicate address and one replica. */
 
 #include "common.pml"
 

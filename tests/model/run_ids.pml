@@ -5,7 +5,10 @@
    Sentinel 0 leads a failover from the first address to the second.
 
    A writer collects replies for one server and marks it. A voter then tries to confirm an earlier
-   server, with polls that it sends afterwards. witnesses.pml covers the timing. */
+   server, with polls that it sends afterwards. witnesses.pml covers the timing.
+
+   Bounds. Nodes: 3 Sentinels, 4 servers. Clients: one writes a marker, one counts a vote. Also: one
+   failover; any number of resets; no clock. */
 
 #include "common.pml"
 

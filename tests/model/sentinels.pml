@@ -5,7 +5,10 @@
    the replies within one L. witnesses.pml covers the timing.
 
    A Sentinel may remember dead peers, and may forget all peers and learn of the live ones again.
-   The outsider monitors the same master but is no member, and answers at a member's address. */
+   The outsider monitors the same master but is no member, and answers at a member's address.
+
+   Bounds. Nodes: 3 to 5 Sentinels, up to 3 dead ones, and an outsider. Clients: one writes a
+   marker, one counts a vote. Also: one failover; any number of resets; no clock. */
 
 #include "common.pml"
 

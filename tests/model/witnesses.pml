@@ -7,7 +7,11 @@
    view and counts a vote. Clients share nothing, so these two stand for any pair. The writer's
    replies never expire, its write may be late, and every marker that the voter needs exists.
 
-   Terms are numbered by the change that starts them. markers.pml assumes `one_owner`. */
+   Terms are numbered by the change that starts them. markers.pml assumes `one_owner`.
+
+   Bounds. Nodes: 1 to 5 masters, or 1 to 4 Sentinels. Clients: one writes a marker, one counts a
+   vote. Also: one vote; three changes of its owner or of the masters, or two with more than three
+   witnesses; L is 1 tick. */
 
 #include "common.pml"
 
