@@ -1,4 +1,4 @@
-# Benchmarks on real servers, those of the live tests; CONTRIBUTING.md says how to run and read them.
+# Benchmarks on real servers, those of the live tests; see docs/internals/benchmarks.md.
 # One of them has to shorten the guards, which a shared library hides.
 get_target_property(kind redlock TYPE)
 if(NOT TARGET live_fixture OR NOT kind STREQUAL "STATIC_LIBRARY")

@@ -1,6 +1,26 @@
 // bench_contention: how several processes compete for one key: the library beside wake_one, the
-// least that handing the key over can cost, in turns; and the library in trouble. CONTRIBUTING.md
-// says what the columns mean.
+// least that handing the key over can cost, in turns; and the library in trouble.
+//
+// wake_one writes once to each node over bare sockets and counts a majority, and a coordinator
+// wakes the next process through a pipe. Conflicting grants are an error. The columns are:
+// - hand_over: Grants that go to a different process than the last one.
+// - commands/grant: Commands sent to all nodes together, per grant. For the library, these are its
+//   scripts.
+// - gap: Time from a release call to the next grant.
+// - stall_share: Share of gaps above 80 ms, which suggest a missed wake-up or an unused
+//   reservation.
+// - least/most: Grants of the least served process, relative to the most served.
+// - wait_max: Longest wait, including processes that are never served.
+// - cpu_%: Share of one core per process.
+// - fault_gap_ms: Longest gap after an injected fault.
+// - rate_after/before, least/most_after: These count from half a second after the fault.
+//
+// The baseline and the faults apply to `plain` only. The workloads of --kind are:
+// - plain (default), fenced: An exclusive lock, without and with a fencing token.
+// - owners: A re-entrant lock, with a different owner for each waiter.
+// - readers: One writer for every three readers. A gap starts when the last holder releases.
+// - permits: A semaphore with 3 permits. A gap is the idle time of one slot.
+// - sets: Two resources, which half of the waiters name in reverse order.
 
 #include <cstdio>
 #include <cstdlib>

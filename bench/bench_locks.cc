@@ -1,5 +1,28 @@
 // bench_locks: the cost of uncontended locks, by the number of masters and the load, beside the
-// references and other libraries. docs/benchmarks.md lists the benchmarks and their counters.
+// references and other libraries. It takes Google Benchmark's options. The benchmarks are:
+// - floor: The baseline: bare epoll, `SET NX PX` and a compare-and-delete.
+// - batched: The same bare client with one script call for the acquires of a loop turn, one for the
+//   releases, and a `TIME`. A call has at most 64 locks.
+// - loop, callbacks, blocking: The library on the caller's loop, on its own threads, and with one
+//   thread per lock.
+// - kinds: Plain, fenced, shared and re-entrant locks, permits, and sets of two and ten, on the
+//   caller's loop, beside `floor`.
+// - one_of_five: Five healthy masters against five with one `stopped` or `dead`.
+// - cluster: The caller's loop on three `standalone` masters, and on clusters of `three_shards` and
+//   `six_shards`. Each lock in flight takes 64 names in turn.
+// - held: Renewals only. `floor` runs before and after, with 64 in flight.
+// - fsync: `floor` and `loop` on masters with `appendfsync always`.
+// - arrivals: The library's three forms at fixed arrival rates.
+// - overload: Grants, failures and attempts with up to 100,000 in flight.
+// - new_client: Bytes, server CPU and time for one client's first lock.
+// - peers: The three forms beside each driver given with `--peer=PROGRAM`.
+//
+// Times are in microseconds. `acquire` ends at the grant and `pair` at the confirmed release.
+// `client_time` and `server_time` are the CPU time per pair in the client and in all masters
+// together, and `busiest_time` in the busiest master. In `held` they are per renewal, and `bytes`
+// and `server_bytes` are the memory per lease in the client and on one master.
+//
+// The masters keep their data under `TMPDIR`. `fsync` fails if that is a tmpfs or ramfs.
 
 #include <benchmark/benchmark.h>
 #include <linux/magic.h>

@@ -1,5 +1,5 @@
 // bench_maintenance [TEXT]: what a first start and routine maintenance cost on real servers. Prints
-// the table of docs/deployments.md, or the rows whose names contain TEXT, and then "violations: N".
+// the table of docs/performance.md, or the rows whose names contain TEXT, and then "violations: N".
 // Exits with 1 if there are any, or if a row costs more than its limit.
 
 #include <algorithm>

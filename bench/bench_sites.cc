@@ -1,5 +1,5 @@
 // bench_sites: acquire latency with masters in three zones or three regions, as the Markdown table
-// of docs/performance.md. It runs in virtual time, so every run prints the same figures.
+// of docs/internals/benchmarks.md. It runs in virtual time, so every run prints the same figures.
 
 #include <algorithm>
 #include <array>

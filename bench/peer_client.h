@@ -4,6 +4,7 @@
 // line of its input is the length of a round in microseconds. It runs the round like
 // contestant::run(), with a TTL of 10 s, and prints one line: the nanoseconds of `acquire` and of
 // `pair` for each sample, separated by spaces. Any other output is an error message.
+// To add a library, write a driver, and name it in peers/compare and in PEERS in bench/tables.
 
 #ifndef REDLOCK_BENCH_PEER_CLIENT_H
 #define REDLOCK_BENCH_PEER_CLIENT_H
