@@ -75,7 +75,7 @@ static_assert(are_unique(&testing::cluster::options, &testing::cluster::size,
                          &testing::cluster::restart, &testing::cluster::delay,
                          &testing::cluster::cut_off, &testing::cluster::reconnect));
 
-// These had no overload in 0.2.0. The casts are those of docs/upgrading.md.
+// These had no overload in 0.2.0. The casts are those of docs/migrating.md.
 static_assert(are_unique(static_cast<result<void> (lease::*)()>(&lease::renew),
                          static_cast<operation<void> (lease::*)()>(&lease::renew_async)));
 

@@ -1,6 +1,6 @@
 #!/bin/sh
-# links_test.sh: every file and heading that the documentation links to exists, and the README links
-# to every page.
+# links_test.sh: every file and heading that the documentation links to exists, as does every page
+# that a header, message, script or test names. The README links to every page.
 set -eu
 cd "$(dirname "$0")/../.."
 
@@ -18,16 +18,29 @@ anchors_of() {
   prose_of "$1" | sed -n 's/^##* //p' | tr '[:upper:] ' '[:lower:]-' | tr -cd 'a-z0-9_\n-'
 }
 
+# check SOURCE TARGET LINK: TARGET exists, and has the heading that follows a # in LINK.
+check() {
+  if [ ! -e "$2" ]; then
+    complain "$1: no file for $3"
+  elif [ "${3#*#}" != "$3" ] && ! anchors_of "$2" | grep -qxF -- "${3#*#}"; then
+    complain "$1: no heading for $3"
+  fi
+}
+
 for page in ./*.md docs/*.md docs/*/*.md tests/cases.md; do
   for link in $(prose_of "$page" | grep -oE '\]\([^):]+\)' | sed 's/^](//; s/)$//'); do
     file=${link%%#*}
-    target=$(dirname "$page")/${file:-$(basename "$page")}
-    if [ ! -e "$target" ]; then
-      complain "$page: no file $file"
-    elif [ "$file" != "$link" ] && ! anchors_of "$target" | grep -qxF -- "${link#*#}"; then
-      complain "$page: no heading for $link"
-    fi
+    check "$page" "$(dirname "$page")/${file:-$(basename "$page")}" "$link"
   done
+done
+
+# Other files name a page by its path from the top of the repository.
+mentions=$(grep -rIoE --exclude='*.md' --exclude-dir=node_modules \
+  'docs/[a-z/_-]+\.md(#[a-z0-9_-]+)?' \
+  .ci .github bench debian docs include lib tests tools CMakeLists.txt meson.build)
+for mention in $mentions; do
+  link=${mention#*:}
+  check "${mention%%:*}" "${link%%#*}" "$link"
 done
 
 for page in docs/*.md docs/*/*.md; do

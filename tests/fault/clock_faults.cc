@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 // Only some clocks ever leap ahead: the guards compare a node with the others, and nothing notices
 // all of them leaping together. A leap is an hour, since one too small to notice is not guarded
 // against; and none comes so soon after a node lost its data that the uptime, which follows this
-// clock, would hide that from a client that comes later (docs/safety.md names all three).
+// clock, would hide that from a client that comes later (rule D4 names all three).
 constexpr std::size_t leaping = 2;
 constexpr auto leap = 1h;
 constexpr std::int64_t slip_ms = 200;

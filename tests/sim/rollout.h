@@ -1,4 +1,4 @@
-// rollout: changes the node list of all clients, step by step, as docs/operations.md describes.
+// rollout: changes the node list of all clients, step by step, as docs/runbook.md describes.
 
 #ifndef REDLOCK_TESTS_SIM_ROLLOUT_H
 #define REDLOCK_TESTS_SIM_ROLLOUT_H

@@ -1,4 +1,4 @@
-// The statements of docs/election.md, over many terms in virtual time. tests/live has those that
+// The statements of redlock/election.h, over many terms in virtual time. tests/live has those that
 // need threads, processes or logins.
 
 #include <list>

@@ -1,4 +1,4 @@
-// The rules of docs/safety.md that the Lua scripts enforce, on one in-memory node.
+// The safety rules that the Lua scripts enforce, on one in-memory node.
 
 #include "testing/scripts_fixture.h"
 
