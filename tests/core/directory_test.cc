@@ -223,6 +223,26 @@ TEST_F(directory_of_a_cluster, FollowsItsMastersAsTheyChange) {
   }
 }
 
+TEST_F(directory_of_a_cluster, ForgetsAnotherClusterWhenNoListedAddressLeadsThere) {
+  EXPECT_TRUE(reply(11, {11}, true));
+  EXPECT_EQ(confirmed(), 0U);
+  for (int second = 0; second < 6; ++second) {
+    now_ += 1s;
+    poll_ours();
+    EXPECT_EQ(reply(11, {11}, false), second < 2);
+  }
+  EXPECT_EQ(confirmed(), 1U);
+}
+
+TEST_F(directory_of_a_cluster, StaysInDisputeWhileOnlyAnotherClusterIsAtTheListedAddresses) {
+  for (int second = 0; second < 9; ++second) {
+    now_ += 1s;
+    EXPECT_TRUE(reply(11, {11}, true));
+    for (const std::uint64_t from : ours_) EXPECT_TRUE(reply(from, ours_, false));
+    EXPECT_EQ(confirmed(), 0U);
+  }
+}
+
 TEST_F(directory_of_a_cluster, AcceptsARebuiltClusterAtAListedAddress) {
   now_ += witness_window;
   EXPECT_TRUE(reply(11, {11}, true));

@@ -4,13 +4,27 @@
 #include <utility>
 
 namespace redlock::core {
+namespace {
+
+bool knows_most(const witness_reply& reply, const std::vector<std::uint64_t>& masters) noexcept {
+  const auto knows = [&reply](std::uint64_t id) {
+    return std::ranges::binary_search(reply.node_ids, id);
+  };
+  return 2 * std::ranges::count_if(masters, knows) > std::ssize(masters);
+}
+
+}  // namespace
 
 // V3: a witness counts once, however many addresses lead to it.
 bool directory::on_reply(witness_reply reply) {
   check(reply.terms.size() == owners_.size());
   if (owners_witness_ && !reply.is_listed && !is_from_known_cluster(reply)) return false;
   raise_group_size(reply.group_size);
-  if (!reply.master_ids.empty()) last_masters_ = reply.master_ids;
+  if (!reply.master_ids.empty() && knows_most(reply, home_)) home_ = reply.master_ids;
+  if (!reply.master_ids.empty() && reply.is_listed) {
+    std::erase_if(seeds_, [&reply](const seed& s) { return s.from == reply.from; });
+    seeds_.push_back({reply.from, reply.sent, reply.master_ids});
+  }
   const auto known = std::ranges::find(replies_, reply.from, &witness_reply::from);
   if (known != replies_.end()) {
     if (known->sent > reply.sent) return true;
@@ -22,16 +36,28 @@ bool directory::on_reply(witness_reply reply) {
   return true;
 }
 
-// V3: another cluster may have taken over an address that a master once had.
+// V3: another cluster may have taken over an address that a master once had. A cluster to which a
+// listed address has led is forgotten when none does any more, unless it is the one in use.
 bool directory::is_from_known_cluster(const witness_reply& reply) const noexcept {
-  const auto knows_most = [&reply](const std::vector<std::uint64_t>& masters) {
-    const auto knows = [&reply](std::uint64_t id) {
-      return std::ranges::binary_search(reply.node_ids, id);
-    };
-    return 2 * std::ranges::count_if(masters, knows) > std::ssize(masters);
-  };
-  return knows_most(last_masters_) ||
-         std::ranges::any_of(replies_, knows_most, &witness_reply::master_ids);
+  return knows_most(reply, home_) ||
+         std::ranges::any_of(seeds_, [&](const seed& s) { return knows_most(reply, s.masters); });
+}
+
+// The cluster in use changes only after all its nodes have fallen silent.
+void directory::review_home(time_point now) {
+  // Until there is one, nothing else tells the client's cluster from others.
+  const time_point latest = home_.empty() && !seeds_.empty() ? seeds_.back().sent : now;
+  std::erase_if(seeds_, [&](const seed& s) { return s.sent + window_ <= latest; });
+  const auto is_home = [this](const witness_reply& r) { return knows_most(r, home_); };
+  if (!owners_witness_ || std::ranges::any_of(replies_, is_home)) return;
+  for (const ownership& o : owners_) {
+    const auto claim = std::ranges::find(replies_, o.of.server, &witness_reply::from);
+    if (now >= o.confirmed_until || claim == replies_.end()) continue;
+    if (std::ranges::all_of(seeds_, [&](const seed& s) { return knows_most(*claim, s.masters); })) {
+      home_ = claim->master_ids;
+    }
+    return;
+  }
 }
 
 std::size_t directory::listed_replies() const noexcept {
@@ -58,6 +84,7 @@ void directory::review(time_point now) noexcept {
     review(v, now);
     owners_[v].is_failing_over = is_failing_over;
   }
+  review_home(now);
 }
 
 void directory::review(vote_id v, time_point now) noexcept {

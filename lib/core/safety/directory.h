@@ -70,7 +70,14 @@ class directory {
   [[nodiscard]] std::size_t group_size() const noexcept { return group_size_; }
 
  private:
+  struct seed {
+    std::uint64_t from = 0;
+    time_point sent{};
+    std::vector<std::uint64_t> masters;
+  };
+
   [[nodiscard]] bool is_from_known_cluster(const witness_reply& reply) const noexcept;
+  void review_home(time_point now);
   void review_group_size() noexcept;
   void review(vote_id v, time_point now) noexcept;
   [[nodiscard]] std::optional<ownership> confirm(vote_id v,
@@ -81,8 +88,9 @@ class directory {
   bool owners_witness_;
   std::vector<witness_reply> replies_;  // one for each server, the latest poll first
   std::vector<ownership> owners_;
-  std::vector<std::uint64_t> last_masters_;  // outlasts the replies
-  std::size_t group_size_ = 0;               // outlasts them too
+  std::vector<seed> seeds_;          // what the listed cluster nodes have recently replied
+  std::vector<std::uint64_t> home_;  // the masters of the cluster in use; it outlasts the replies
+  std::size_t group_size_ = 0;       // outlasts them too
 };
 
 }  // namespace redlock::core
