@@ -26,6 +26,7 @@ add_executable(redlock_tool
   redlock/diagnostics/each_node.cc
   redlock/diagnostics/list_change.cc
   redlock/diagnostics/node_reports.cc
+  redlock/diagnostics/replicas.cc
   redlock/diagnostics/sharding.cc
   redlock/diagnostics/survey.cc
   redlock/diagnostics/vote_map.cc

@@ -45,6 +45,7 @@ if cli11.found() and fmt.found() and json.found()
     'redlock/diagnostics/each_node.cc',
     'redlock/diagnostics/list_change.cc',
     'redlock/diagnostics/node_reports.cc',
+    'redlock/diagnostics/replicas.cc',
     'redlock/diagnostics/sharding.cc',
     'redlock/diagnostics/survey.cc',
     'redlock/diagnostics/vote_map.cc',

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -73,6 +74,15 @@ struct REDLOCK_API server_address {
   friend bool operator==(const server_address&, const server_address&) = default;
 };
 
+/// Says where clients reach a server that its Sentinels or its cluster announce at another address.
+struct address_mapping {
+  server_address announced;  ///< As the servers name it. Port 0 stands for any port.
+  server_address reachable;  ///< Where to connect instead. Port 0 keeps the announced port.
+
+  /// Compares all members.
+  friend bool operator==(const address_mapping&, const address_mapping&) = default;
+};
+
 /// The address and credentials of one Redis master, Sentinel group or cluster.
 ///
 /// The entries of a node list must be independent. Replicas of each other cannot form a quorum. A
@@ -85,6 +95,7 @@ struct REDLOCK_API server_address {
 ///     host[:port]
 ///     redis+sentinel://…s1[:port][/db]?addr=s2:port&addr=s3:port&master=GROUP
 ///     redis+cluster://…seed[:port]?addr=seed2:port&votes=3
+///     redis+sentinel://…s1,s2,s3/GROUP[/db]        commas may take the place of addr
 ///
 /// Parameters may follow, as in `?db=1&durable=1&ttl_limit=10s`. `db` selects the database, and the
 /// others set the members of their names. A user without a password gets it from
@@ -138,6 +149,15 @@ struct REDLOCK_API endpoint {
   /// servers.
   bool restart_guard = true;
 
+  /// Replaces announced addresses, behind NAT or published ports: the URI's `map` parameters, as in
+  /// `map=10.0.0.5:6379=localhost:7001` or `map=10.0.0.5=gateway`. At most 1,000.
+  ///
+  /// An entry with a port takes precedence. The server must still show the ID that was announced.
+  std::vector<address_mapping> address_map;
+
+  /// Whether to connect to the Sentinels with TLS. Default: as `tls`.
+  std::optional<bool> sentinel_tls;
+
   /// Creates an endpoint without an address. Set `host` or `unix_path` before using it.
   endpoint() = default;
 
@@ -163,7 +183,7 @@ struct REDLOCK_API endpoint {
 /// Parses a list of URIs, in the format of the variable REDLOCK_NODES.
 ///
 /// Commas, semicolons or white space separate the entries, which may be quoted. Write a comma
-/// within a URI as `%2C`.
+/// within a URI as `%2C`, except between the hosts of a Sentinel group or a cluster.
 ///
 /// Throws: lock_error with `invalid_argument` for an empty, invalid or ambiguous entry. The message
 /// gives its position, and never contains a password.
@@ -194,11 +214,21 @@ struct tls_options {
 
   /// The name expected in every server's certificate. Default: the endpoint's host.
   ///
+  /// In a Sentinel group or a cluster, the default is the server's announced host name, or any host
+  /// name in the URI. An IP address counts if the URI has it, or begins with any IP address.
+  ///
   /// A unix socket has no host, so it needs this name unless `verify` is false.
   std::string server_name = {};
 
   /// If false, any certificate is accepted, so anyone can pose as the server. Only for tests.
   bool verify = true;
+
+  /// If true, a certificate for the IP address that Sentinels or cluster nodes announce is
+  /// accepted.
+  ///
+  /// Another service with a certificate from the same CA may inherit that address, and then gets
+  /// the password. It has no effect with `server_name`.
+  bool accept_announced_ip = false;
 
   /// Compares all members.
   friend bool operator==(const tls_options&, const tls_options&) = default;
@@ -409,6 +439,19 @@ struct options {
   /// Eviction deletes the keys of held locks, so that a lock can get a second holder. With this
   /// option, such a node is node_state::denied, and so is one that hides its `maxmemory-policy`.
   bool require_noeviction = false;
+
+  /// Like `credentials`, for the connections to Sentinels. The function gets the group's endpoint.
+  ///
+  /// Sentinels never get the masters' credentials. Default: those in the endpoint.
+  std::function<redlock::credentials(const endpoint&)> sentinel_credentials = {};
+
+  /// Like `password_file`, for Sentinels without endpoint::sentinel_password. It may be the same
+  /// file. It cannot be combined with `sentinel_credentials`. Default: none.
+  std::string sentinel_password_file = {};
+
+  /// The TLS settings in which Sentinels differ from their masters. A member that has its default
+  /// value is taken from `tls`; the certificate and its key are taken together.
+  tls_options sentinel_tls = {};
 };
 
 /// Chooses the pause between two attempts while other clients hold the lock.

@@ -10,6 +10,7 @@
 #include "core/safety/directory.h"
 #include "core/safety/hash.h"
 #include "core/safety/lanes.h"
+#include "protocol/address_book.h"
 #include "protocol/markers.h"
 #include "protocol/sentinel_roster.h"
 #include "protocol/witnesses.h"
@@ -35,8 +36,28 @@ std::optional<protocol::topology_report> read_sentinel_poll(const endpoint& of,
       peers.push_back(protocol::read_sentinel_peer(fields_of(row)));
     }
   }
+  for (const reply& row : poll.replicas.items) {
+    const protocol::sentinel_peer replica = protocol::read_sentinel_peer(fields_of(row));
+    report->replicas.push_back({replica.id, replica.address});
+  }
   report->set_sentinel(core::hash_of(poll.sentinel_id), poll.asked, of);
+  report->map_addresses(of);
   return report;
+}
+
+std::optional<protocol::topology_report> read_cluster_poll(const endpoint& of,
+                                                           const witness_poll& poll) {
+  auto report =
+      protocol::read_cluster_nodes(poll.said.text, core::voting_slots(of.votes), poll.asked);
+  if (!report) return {};
+  report->reply.is_listed = protocol::is_listed(poll.asked, of);
+  report->map_addresses(of);
+  return report;
+}
+
+announcement announcement_in(const protocol::address_book& book, std::uint64_t server) {
+  return {book.name_of(server), book.all_addresses_of(server),
+          book.announcer_of(book.address_of(server))};
 }
 
 // Fills in what the table says about unlisted Sentinels. Returns the polls that do not count.
@@ -51,6 +72,9 @@ std::set<std::size_t> read_roster(const endpoint& of, const std::vector<witness_
     if (report->peers) {
       roster.on_peers(polls[i].asked, r.from, *report->peers, 0);
       roster.on_hosts(polls[i].asked, polls[i].hosts);
+      for (const protocol::sentinel_peer& p : *report->peers) {
+        table.announced.push_back({p.address, {p.address}, polls[i].asked});
+      }
     }
     const bool is_duplicate = !r.is_listed && roster.is_listed(r.from);
     const bool is_outsider = !r.is_listed && !is_duplicate && !roster.is_peer(r.from);
@@ -88,32 +112,32 @@ bool may_hide_sentinels(const endpoint& e) { return protocol::may_hide_sentinels
 
 owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& polls) {
   const bool is_cluster = of.topology == topology::cluster;
-  const auto slots = is_cluster ? core::voting_slots(of.votes) : std::vector<core::hash_slot>();
-  const std::size_t votes = std::max<std::size_t>(slots.size(), 1);
+  const std::size_t votes = is_cluster ? core::voting_slots(of.votes).size() : 1;
   // All polls count as sent at the instant of the review, so the window does not matter.
   core::directory directory(votes, std::chrono::seconds{1}, is_cluster);
-  std::map<std::uint64_t, server_address> addresses;
-  std::map<std::uint64_t, server_address> own_addresses;
+  protocol::address_book addresses(std::chrono::seconds{1});
+  protocol::address_book replicas(std::chrono::seconds{1});
+  std::set<std::uint64_t> master_ids;
+  std::set<std::uint64_t> replica_ids;
+  std::vector<std::uint64_t> servers(polls.size());  // that have answered them
   std::vector<std::uint64_t> masters;
   std::map<std::uint64_t, std::size_t> replies_with_list;
   std::vector<std::uint64_t> latest_epochs(votes);
   owner_table table;
   const std::set<std::size_t> ignored = read_roster(of, polls, table);
   for (std::size_t i = 0; i < polls.size(); ++i) {
-    auto report = is_cluster
-                      ? protocol::read_cluster_nodes(polls[i].said.text, slots, polls[i].asked)
-                      : read_sentinel_poll(of, polls[i]);
+    auto report = (is_cluster ? read_cluster_poll : read_sentinel_poll)(of, polls[i]);
     if (!report) {
       table.malformed.push_back(i);
       continue;
     }
-    report->reply.is_listed = protocol::is_listed(polls[i].asked, of);
+    servers[i] = report->reply.from;
     if (ignored.contains(i) || !directory.on_reply(report->reply)) continue;
-    for (const protocol::announced_master& m : report->masters) {
-      // After a failover, Sentinels name the address some seconds before the run ID.
-      if (m.address.host.empty()) continue;
-      (m.id == report->reply.from ? own_addresses : addresses).emplace(m.id, m.address);
-    }
+    addresses.on_report(*report, polls[i].asked, {});
+    for (const protocol::announced_server& m : report->masters) master_ids.insert(m.id);
+    report->masters = std::move(report->replicas);
+    replicas.on_report(*report, polls[i].asked, {});
+    for (const protocol::announced_server& r : report->masters) replica_ids.insert(r.id);
     table.is_failing_over |= report->reply.is_failing_over || report->is_master_down;
     for (core::vote_id v = 0; v < votes; ++v) {
       latest_epochs[v] = std::max(latest_epochs[v], report->reply.terms[v].epoch);
@@ -124,12 +148,26 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
     table.masters_id = report->reply.masters;
     masters = report->reply.master_ids;
   }
-  addresses.merge(own_addresses);  // a master's own line may show its previous address
-  for (const std::uint64_t id : masters) table.masters.push_back(addresses[id]);
+  const auto reachability_of = [&](std::uint64_t server, const server_address& at) {
+    using enum protocol::reachability;
+    const auto poll = std::ranges::find(polls, at, &witness_poll::asked);
+    if (!is_cluster || poll == polls.end()) return unknown;
+    return servers[static_cast<std::size_t>(poll - polls.begin())] == server ? reachable : failed;
+  };
+  addresses.choose(reachability_of);
+  replicas.choose(reachability_of);
+  for (const std::uint64_t id : masters) table.masters.push_back(addresses.address_of(id));
+  for (const std::uint64_t id : master_ids)
+    table.announced.push_back(announcement_in(addresses, id));
+  for (const std::uint64_t id : replica_ids) {
+    if (replicas.address_of(id).host.empty() || master_ids.contains(id)) continue;
+    table.replicas.push_back(announcement_in(replicas, id));
+  }
   directory.review({});
   for (core::vote_id v = 0; v < votes; ++v) {
     const core::term owner = directory.owner(v).of;
-    table.owners.push_back(addresses[owner.server]);
+    // After a failover, Sentinels name the address some seconds before the run ID.
+    table.owners.push_back(addresses.address_of(owner.server));
     table.epochs.push_back(owner.epoch);
     table.is_failing_over |= owner.server != 0 && latest_epochs[v] > owner.epoch;
   }

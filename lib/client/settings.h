@@ -36,6 +36,19 @@ struct internal_limits {
   return e.topology == topology::cluster ? e.votes : 1;
 }
 
+// How to log in to one kind of server, and whom to trust.
+struct access_settings {
+  std::function<redlock::credentials(const endpoint&)> credentials;  // may block; may be none
+  bool has_callback = false;  // `credentials` is the user's, not a password file
+  tls_options tls;
+
+  // D8: whether rejected credentials may be followed by others. A callback may return a stale token
+  // at any time. `stated`: the endpoint's own password, which takes precedence over a file.
+  [[nodiscard]] bool may_change(const std::string& stated, bool has_worked) const noexcept {
+    return has_callback || (credentials && stated.empty() && has_worked);
+  }
+};
+
 struct settings {
   std::vector<endpoint> nodes;
   std::size_t quorum = 1;
@@ -44,6 +57,7 @@ struct settings {
   core::nanoseconds connect_timeout{0};
   core::nanoseconds hung_timeout{0};
   std::size_t max_locks = 0;
+  bool fairness = true;
   bool wakeups = true;
   bool batching = true;
   bool read_only_setup = false;
@@ -54,15 +68,22 @@ struct settings {
   std::string key_prefix;
   std::string client_name;      // in tokens
   std::string connection_name;  // the same, as CLIENT SETNAME takes it
-  std::function<redlock::credentials(const endpoint&)> credentials;  // may block; may be none
-  bool has_credentials_callback = false;  // `credentials` is the user's, not a password file
-  tls_options tls;
+  access_settings masters;
+  access_settings sentinels;
+  // Advice for a node list that names the servers of one deployment: its URI. Empty for one entry.
+  std::string as_sentinel_group;
+  std::string as_cluster;
 
+  [[nodiscard]] std::string as_one_entry(topology of) const {
+    return of == topology::standalone ? ""
+           : of == topology::sentinel ? as_sentinel_group
+                                      : as_cluster;
+  }
   [[nodiscard]] bool suspects_early() const noexcept { return suspicion_min < node_timeout; }
 
   // These take an index into `nodes`. The last two are for its Sentinel group or cluster.
   [[nodiscard]] platform::route_request route_to(std::size_t entry) const {
-    return {.to = nodes.at(entry), .credentials = credentials, .tls = tls};
+    return {.to = nodes.at(entry), .credentials = masters.credentials, .tls = masters.tls};
   }
   [[nodiscard]] platform::route_request route_to_master(std::size_t entry,
                                                         const server_address& at) const;

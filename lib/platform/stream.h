@@ -4,8 +4,10 @@
 #define REDLOCK_LIB_PLATFORM_STREAM_H
 
 #include <any>
+#include <atomic>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,11 +19,16 @@ namespace redlock::platform {
 
 using time_point = clock::time_point;
 
+enum class lookup_step : std::uint8_t { credentials, certificates, name };
+
 struct route_request {
   endpoint to;
   std::function<redlock::credentials(const endpoint&)> credentials = {};  // may block, and throw
   tls_options tls = {};
+  // Without tls.server_name, the certificate must have one of these. Default: the host.
+  std::vector<std::string> server_names = {};
   bool needs_addresses = true;
+  std::shared_ptr<std::atomic<lookup_step>> progress = {};  // if set, the lookup reports to it
 };
 
 // Everything needed to connect. Only the platform that made the std::any values can read them.

@@ -111,7 +111,9 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   ask(out, {"TIME"}, &handshake::on_time);
   if (!is_read_only_) {
     const std::string queue = ("redlock-queue:" + s.key_prefix).append(s.tag);
-    ask(out, {"EVAL", text_of(script::probe), "1", queue, s.tag}, &handshake::on_queue);
+    // A release names a lock and its queue, so the server must take keys of different slots.
+    const std::string second = s.uses_queues ? queue + "lock" : queue;
+    ask(out, {"EVAL", text_of(script::probe), "2", queue, second, s.tag}, &handshake::on_queue);
   }
   if (to.durable) {
     ask(out, {"INFO", "persistence"}, &handshake::on_persistence);
@@ -253,11 +255,11 @@ void handshake::on_time(const redisReply& reply, core::time_point now) {
   }
 }
 
-// Where the user has no right to them, there is no order among those who wait. An error that passes
-// costs turns while it lasts.
+// A node that refuses the probe, in whatever words, keeps no queues. An error that is known to pass
+// costs only the turns while it lasts.
 void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
-  const std::optional<node_reply> read = read_reply(script::probe, reply);
-  if (!read || read->answer != answer::denied) return;
+  if (reply.type != REDIS_REPLY_ERROR || is_transient(reply)) return;
+  if (classify_error(text_of(reply)) == answer::replica) return;
   if (to_.topology == topology::cluster && is_redirection(reply)) return;
   server_.allows_queues = false;
   server_.complaint = "the fair queue: " + std::string(text_of(reply));

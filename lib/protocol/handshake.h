@@ -31,7 +31,8 @@ struct handshake_options {
   bool requires_noeviction = false;  // D10
   bool records_promotion = false;    // D7
   bool was_replica = false;          // when this client last reached the node
-  std::string_view tag = {};         // in a cluster, of a slot that the server owns
+  bool uses_queues = false;
+  std::string_view tag = {};  // in a cluster, of a slot that the server owns
 };
 
 // AUTH, or PING, which asks whether a password is needed.

@@ -21,14 +21,15 @@ refusal wrong_kind(const identity& who, const endpoint& to) {
   const std::string what = is_sentinel ? "it is a Sentinel" : "it runs in cluster mode";
   if (to.topology != topology::standalone) return {what, answer::denied};
   const bool has_host = to.unix_path.empty() && !to.host.empty();
-  const std::string uri =
-      std::string(to.tls ? "rediss" : "redis")
-          .append(scheme_suffix(is_sentinel ? topology::sentinel : topology::cluster))
-          .append(has_host ? to.name() : "HOST:PORT");
-  return {what + ": write " + uri +
-              (is_sentinel ? "?addr=SENTINEL2:PORT&addr=SENTINEL3:PORT&master=GROUP"
-                           : "?votes=3 as the only node"),
-          answer::denied};
+  const topology kind = is_sentinel ? topology::sentinel : topology::cluster;
+  const std::string uri = std::string(to.tls ? "rediss" : "redis")
+                              .append(scheme_suffix(kind))
+                              .append(has_host ? to.name() : "HOST:PORT");
+  return {.why = what + ": write " + uri +
+                 (is_sentinel ? "?addr=SENTINEL2:PORT&addr=SENTINEL3:PORT&master=GROUP"
+                              : "?votes=3 as the only node"),
+          .absence = answer::denied,
+          .is_member_of = kind};
 }
 
 // What a Sentinel group or a cluster needs of a master.

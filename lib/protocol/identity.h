@@ -18,8 +18,10 @@ namespace redlock::protocol {
 struct refusal {
   std::string why;
   redlock::answer absence = redlock::answer::unreachable;
-  bool is_about_credentials = false;  // the server rejected the password or token
-  bool is_about_file = false;         // a password or certificate file cannot be used
+  bool is_about_credentials = false;             // the server rejected the password or token
+  bool is_about_file = false;                    // a password or certificate file cannot be used
+  bool may_pass = false;                         // a Sentinel may accept its next credentials
+  topology is_member_of = topology::standalone;  // if a standalone node turns out to be none
 };
 
 // What follows "redis" or "rediss" in the URI of such a node, such as "+cluster://".

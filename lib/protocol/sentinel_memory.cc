@@ -14,9 +14,9 @@ constexpr core::milliseconds info_poll_every{20};
 }  // namespace
 
 void sentinel_memory::complete(topology_report& report,
-                               const std::optional<announced_master>& promoted,
+                               const std::optional<announced_server>& promoted,
                                core::time_point sent, core::time_point now) {
-  announced_master& master = report.masters.front();
+  announced_server& master = report.masters.front();
   core::term& named = report.reply.terms.front();
   reply next{master, named.epoch, report.info_age, report.has_promoted, sent, now};
   if (next.has_promoted) {

@@ -20,7 +20,7 @@ class sentinel_memory {
   [[nodiscard]] bool has_promoted() const noexcept { return last_ && last_->has_promoted; }
 
   // `promoted` is from a reply to SENTINEL REPLICAS between the previous report and this one.
-  void complete(topology_report& report, const std::optional<announced_master>& promoted,
+  void complete(topology_report& report, const std::optional<announced_server>& promoted,
                 core::time_point sent, core::time_point now);
 
   // When to poll so as to see the Sentinel's next INFO before a reset can hide it; `never` if that
@@ -29,7 +29,7 @@ class sentinel_memory {
 
  private:
   struct reply {
-    announced_master master;  // the ID is 0 if it must not be repeated
+    announced_server master;  // the ID is 0 if it must not be repeated
     std::uint64_t epoch = 0;
     std::optional<core::milliseconds> info_age;
     bool has_promoted = false;

@@ -8,6 +8,7 @@
 #include "core/safety/hash.h"
 #include "protocol/reader.h"
 #include "util/number.h"
+#include "util/typed_text.h"
 #include "util/words.h"
 
 namespace redlock::protocol {
@@ -58,16 +59,19 @@ struct cluster_line {
     slots = line.substr(0, line.find('['));  // the rest names the slots that are being migrated
   }
 
-  // Prefers the hostname, if there is one.
-  [[nodiscard]] server_address address(std::string_view default_host) const {
+  [[nodiscard]] announced_server server(std::string_view default_host) const {
     std::string_view rest = where;
     std::string_view socket = take_word(rest, ',');
     socket = take_word(socket, '@');
-    std::string_view host = take_word(rest, ',');
+    const std::string_view name = take_word(rest, ',');
     const std::size_t colon = socket.rfind(':');
-    if (colon == socket.npos) return {};
-    if (host.empty() || host.find('=') != host.npos) host = socket.substr(0, colon);
-    return announced_address(host.empty() ? default_host : host, socket.substr(colon + 1));
+    if (colon == socket.npos) return {core::hash_of(id), {}};
+    const std::string_view port = socket.substr(colon + 1);
+    server_address ip =
+        announced_address(colon == 0 ? default_host : socket.substr(0, colon), port);
+    server_address named = announced_address(name, port);  // a field such as "tls-port=0" is none
+    if (named.host.empty()) return {core::hash_of(id), std::move(ip)};
+    return {core::hash_of(id), std::move(named), std::move(ip)};
   }
 
   std::string_view id, where, flags, slots;
@@ -106,6 +110,32 @@ void topology_report::set_sentinel(std::uint64_t id, const server_address& asked
   reply.witnesses = entry.more_addresses.size() + 1;
   if (peers) sentinels = std::max(sentinels, peers->size() + 1);
   if (peers || !reply.is_listed) reply.group_size = sentinels;
+}
+
+void topology_report::map_addresses(const endpoint& entry) {
+  if (entry.address_map.empty()) return;
+  for (std::vector<announced_server>* const all : {&masters, &replicas}) {
+    for (announced_server& s : *all) {
+      const server_address announced = s.alternative;
+      s.address = reachable_address(s.address, entry);
+      s.alternative = reachable_address(s.alternative, entry);
+      if (s.alternative != announced)
+        std::swap(s.address, s.alternative);  // the user's choice comes first
+    }
+  }
+  if (!peers) return;
+  for (sentinel_peer& p : *peers) p.address = reachable_address(p.address, entry);
+}
+
+server_address reachable_address(server_address announced, const endpoint& entry) {
+  const server_address* to = nullptr;
+  const std::string host = util::lower_case(announced.host);
+  for (const auto& [from, reachable] : entry.address_map) {
+    const bool fits = from.port == announced.port || (from.port == 0 && to == nullptr);
+    if (fits && util::lower_case(from.host) == host) to = &reachable;
+  }
+  if (to == nullptr) return announced;
+  return {to->host, to->port != 0 ? to->port : announced.port};
 }
 
 bool is_listed(const server_address& at, const endpoint& entry) {
@@ -154,12 +184,12 @@ sentinel_peer read_sentinel_peer(std::span<const std::string_view> words) {
           .is_down = has_flag(field_in(words, "flags"), "s_down")};
 }
 
-std::optional<announced_master> read_promoted_replica(const redisReply& reply) {
+std::optional<announced_server> read_promoted_replica(const redisReply& reply) {
   for (std::size_t i = 0; i < reply.elements; ++i) {
     const std::vector<std::string_view> words = words_of(*reply.element[i]);
     const std::string_view run_id = field_in(words, "runid");
     if (!has_flag(field_in(words, "flags"), "promoted") || run_id.empty()) continue;
-    return announced_master{core::hash_of(run_id),
+    return announced_server{core::hash_of(run_id),
                             announced_address(field_in(words, "ip"), field_in(words, "port"))};
   }
   return {};
@@ -180,8 +210,9 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
     const bool is_self = has_flag(line.flags, "myself");
     if (line.id.empty() || !line.epoch || (is_self && reply.from != 0)) return {};
     const bool has_slots = has_flag(line.flags, "master") && !line.slots.empty();
-    const core::term owner{core::hash_of(line.id), *line.epoch};
-    server_address address = line.address(is_self ? std::string_view(asked.host) : "");
+
+    announced_server server = line.server(is_self ? std::string_view(asked.host) : "");
+    const core::term owner{server.id, *line.epoch};
     reply.node_ids.push_back(owner.server);
     if (is_self) {
       reply.from = owner.server;
@@ -192,10 +223,10 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
       if (!assign_slots(line.slots, owner, slots, reply.terms)) return {};
       masters.push_back(line.id);
       reply.master_ids.push_back(owner.server);
-      report.masters.push_back({owner.server, std::move(address)});
-    } else if (has_flag(line.flags, "slave") && !address.host.empty() &&
-               report.replicas.size() < replicas_kept_max) {
-      report.replicas.push_back(std::move(address));
+      report.masters.push_back(std::move(server));
+    } else if (has_flag(line.flags, "slave") && !server.address.host.empty() &&
+               report.replicas.size() < cluster_replicas_max) {
+      report.replicas.push_back(std::move(server));
     }
   }
   std::ranges::sort(reply.node_ids);

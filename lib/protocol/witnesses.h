@@ -17,11 +17,12 @@ namespace redlock::protocol {
 
 // Redis itself is designed for at most 1,000 nodes.
 inline constexpr std::size_t cluster_masters_max = 1000;
-inline constexpr std::size_t replicas_kept_max = 8;
+inline constexpr std::size_t cluster_replicas_max = 1000;
 
-struct announced_master {
+struct announced_server {
   std::uint64_t id = 0;
-  server_address address;  // the host is empty if the witness knows none
+  server_address address;           // the host is empty if the witness knows none
+  server_address alternative = {};  // a cluster node may have a host name and an IP address
 };
 
 // One row of SENTINEL SENTINELS.
@@ -34,8 +35,8 @@ struct sentinel_peer {
 // The reply to one poll. The caller fills in what the reply itself does not say.
 struct topology_report {
   core::witness_reply reply;
-  std::vector<announced_master> masters;            // those with slots, or the group's master
-  std::vector<server_address> replicas;             // some of a cluster's
+  std::vector<announced_server> masters;            // those with slots, or the group's master
+  std::vector<announced_server> replicas;           // of a cluster
   std::size_t sentinels = 0;                        // that a Sentinel knows, with itself
   std::optional<std::vector<sentinel_peer>> peers;  // if it has listed them
   std::optional<core::milliseconds> info_age;       // of a Sentinel's last INFO from the master
@@ -44,7 +45,11 @@ struct topology_report {
 
   // Completes `reply` for the Sentinel `id` at `asked`, but for `sent`. Set `peers` first.
   void set_sentinel(std::uint64_t id, const server_address& asked, const endpoint& entry);
+  void map_addresses(const endpoint& entry);  // applies reachable_address() to all
 };
+
+// Where to connect to a server that is announced at this address.
+[[nodiscard]] server_address reachable_address(server_address announced, const endpoint& entry);
 
 [[nodiscard]] bool is_numeric_host(std::string_view host) noexcept;
 
@@ -63,7 +68,7 @@ struct topology_report {
 
 // Reads the reply to SENTINEL REPLICAS. Returns the replica that this Sentinel has promoted, if
 // any.
-[[nodiscard]] std::optional<announced_master> read_promoted_replica(const redisReply& reply);
+[[nodiscard]] std::optional<announced_server> read_promoted_replica(const redisReply& reply);
 
 // Reads the reply to CLUSTER NODES. Returns nullopt if it is malformed, or lists too many masters.
 // Leaves `sent` and `is_listed` unset. `asked` stands in if the node does not know its own address.

@@ -68,15 +68,42 @@ TEST(a_connection_string, is_refused_with_the_equivalent_uri) {
     expect_refusal_with(text, "write " + std::string(uri) + " ");
 }
 
+TEST(a_connection_string, of_a_deployment_is_refused_with_all_its_addresses) {
+  const std::string group = "redis+sentinel://:PASSWORD@a:1?addr=b:2&addr=c:3&master=";
+  const std::string cluster = "redis+cluster://:PASSWORD@a:1?addr=b:2&addr=c:3&votes=3";
+  const std::pair<const char*, std::string> table[] = {
+      {"sentinel://:Zq@a:1;sentinel://:Zq@b:2;sentinel://:Zq@c:3", group + "GROUP"},
+      {"redis://a:1?master_name=g&addr=b:2&addr=c:3&password=Zq", group + "g"},
+      {"redis://:Zq1@a:1?master_name=g&addr=b:2,c:3&password=Zq2",
+       group + "g&sentinel_password=PASSWORD"},
+      {"redis://Zq@a:1,b:2,c:3?master_name=g", group + "g"},
+      {"redis://:Zq@a:1?sentinel=g&sentinel_fallback=b:2&sentinel_fallback=c:3", group + "g"},
+      {"a:1,b:2,c:3,serviceName=g,password=Zq", group + "g"},
+      {"spring.data.redis.sentinel.master=g\nspring.data.redis.sentinel.nodes=a:1,b:2,c:3\n"
+       "spring.data.redis.password=Zq\nspring.data.redis.sentinel.password=Zq",
+       group + "g&sentinel_password=PASSWORD"},
+      {"REDIS_HOST=h\nREDIS_SENTINELS=a:1,b:2,c:3\nREDIS_SENTINEL_MASTER=g\nREDIS_PASSWORD=Zq",
+       group + "g"},
+      {"REDIS_URL=redis+sentinel://:Zq@a:1,b:2,c:3/g", group + "g"},
+      {"redis://:Zq@a:1?addr=b:2&addr=c:3", cluster},
+      {"redis+cluster://:Zq@a:1,b:2,c:3/0", cluster},
+      {"spring.redis.cluster.nodes=a:1,b:2,c:3\nspring.redis.password=Zq", cluster},
+      {"a:1,b:2,c:3,password=Zq", cluster}};
+  for (const auto& [text, uri] : table) {
+    expect_refusal_with(text, "write " + uri + " ");
+    EXPECT_EQ(refusals_of(uri).first, "") << uri;
+  }
+}
+
 TEST(a_connection_string, loses_no_setting_silently) {
   const std::pair<const char*, const char*> table[] = {
-      {"h,password=Zq,serviceName=main", "Sentinel"},
+      {"h,password=Zq,serviceName=main", "master=main"},
       {"a:1,b:2,password=Zq", "no replicas or shards"},
       {"h,password=Zq,ssl=true,sslHost=other", "--tls-name"},
       {"h,password=Zq,checkCertificateRevocation=true", "other settings"},
       {"redis-cli -h h -a Zq --tls --insecure", "cannot weaken"},
       {"redis-cli -h h -a Zq --tls --cacert ca.pem", "--tls-ca"},
-      {"redis-cli -c -h h -a Zq", "Cluster"},
+      {"redis-cli -c -h h -a Zq", "redis+cluster://"},
       {"redis-cli -h h --Zq", "other settings"},
       {"REDIS_URL=redis://:Zq@a,redis://:Zq@b", "remove the name"}};
   for (const auto& [text, advice] : table) expect_refusal_with(text, advice);
@@ -98,9 +125,13 @@ TEST(any_password_in_a_connection_string, is_neither_shown_nor_taken_for_a_node)
                                                        {"redis-cli -a ", " -h h"},
                                                        {"redis-cli -u redis://u:", "@h"},
                                                        {"REDIS_URL=redis://u:", "@h:1"},
-                                                       {"REDIS_HOST=h\nREDIS_PASSWORD=", ""}};
+                                                       {"REDIS_HOST=h\nREDIS_PASSWORD=", ""},
+                                                       {"a:1,b:2,serviceName=g,password=", ""},
+                                                       {"sentinel://:", "@a:1;sentinel://b:2"},
+                                                       {"redis://:", "@a:1,b:2?master_name=g"},
+                                                       {"redis+cluster://:", "@a:1,b:2"}};
   const char* pieces[] = {"Zq", "Zq", "88", ",", ";", " ", "/", "@", ":", "?", "#", "'", "\"", "="};
-  for (unsigned seed = 0; seed < 1000; ++seed) {
+  for (unsigned seed = 0; seed < 3000; ++seed) {
     std::mt19937 random(seed);
     const auto& [before, after] = forms[seed % std::size(forms)];
     std::string text = before;

@@ -108,7 +108,7 @@ TEST(a_node_list, is_refused_with_the_real_cause) {
                            {"a?durabel=1", "unknown parameter"},
                            {"a?keyPrefix=x", "--key-prefix"},
                            {"redis-sentinel://a", "Sentinel"},
-                           {"redis+sentinel://:p@a:1,b:2/main", "Sentinel"},
+                           {"redis+sentinel://:p@a:1,b:2", "Sentinel"},
                            {"redis+cluster://a:1,b:2", "Cluster"},
                            {"redis://a?redis_sentinel=main", "Sentinel"},
                            {"https://a.upstash.io", "REST"},

@@ -31,6 +31,27 @@ TEST(a_sentinel_uri, names_the_sentinels_the_group_and_both_logins) {
   EXPECT_EQ(e.database, 2);
 }
 
+TEST(a_sentinel_uri, may_be_written_as_other_clients_do) {
+  for (const std::string uri :
+       {"redis-sentinel://:p@a,b:2,[::1]/3#g",
+        "redis-sentinel://p@a,b:2,[::1]/3?sentinelMasterId=g",
+        "redis+sentinel://:p@a, b:2, [::1]/g/3", "redis+sentinel://:p@a,b:2,[::1]/3/g",
+        "redis+sentinel://:p@a,b:2/g?db=3&addr=[::1]#ignored"}) {
+    const std::vector<endpoint> list = parse_nodes(uri + ",redis://next");
+    ASSERT_EQ(list.size(), 2U) << uri;
+    for (const endpoint& e : {list[0], endpoint(uri)}) {
+      EXPECT_EQ(e.name(), "sentinel:a:26379/g") << uri;
+      EXPECT_EQ(e.more_addresses, (std::vector<server_address>{{"b", 2}, {"::1", 26379}})) << uri;
+      EXPECT_EQ(e.username + ":" + e.password + "/" + std::to_string(e.database), ":p/3") << uri;
+    }
+  }
+}
+
+TEST(a_comma, after_the_query_of_a_deployment_still_starts_the_next_node) {
+  EXPECT_EQ(parse_nodes("redis+sentinel://a?master=g&addr=b:1,c:2").size(), 2U);
+  EXPECT_EQ(parse_nodes("redis+cluster://a,b?votes=1,c:2,d").size(), 3U);
+}
+
 TEST(a_cluster_uri, names_the_seeds_and_the_votes) {
   const endpoint e("valkey+cluster://:pw@seed?addr=other&votes=3");
   EXPECT_EQ(e.topology, topology::cluster);
@@ -51,8 +72,15 @@ TEST(a_node_list, may_mix_all_three_kinds) {
 TEST(a_wrong_deployment, is_refused_with_its_cause_and_without_its_password) {
   const std::pair<const char*, const char*> cases[] = {
       {"redis+sentinel://s", "master=GROUP"},
-      {"redis+sentinel://s1:1,s2:2,s3:3/main", "addr=S2"},
-      {"redis+sentinel://s/main", "?master=GROUP"},
+      {"redis+sentinel://Zq@a:1,b:2", "redis+sentinel://:PASSWORD@a:1?addr=b:2&master=GROUP"},
+      {"redis+sentinel://a,,b/main", "host is missing"},
+      {"redis+sentinel://s/main/other", "/GROUP/DB"},
+      {"redis+sentinel://s/main?master=other", "two different"},
+      {"redis+sentinel://s/m?map=a", "two addresses"},
+      {"redis+sentinel://s/m?map=a=b&map=a=c", "two addresses for a"},
+      {"redis+sentinel://s/m?map=a:0=b", "port"},
+      {"redis+cluster://s?votes=3&sentinel_tls=1", "redis+sentinel:// only"},
+      {"redis://s?map=a=b", "redis+cluster://"},
       {"redis+sentinel://s?master=a%20b", "white space"},
       {"redis+sentinel://s?master=a&master=b", "two different"},
       {"redis+sentinel://s?master=m&addr=S:26379", "twice"},
@@ -65,7 +93,7 @@ TEST(a_wrong_deployment, is_refused_with_its_cause_and_without_its_password) {
       {"redis+sentinel://s?master=m&sentinel_password=Zq,Zq", "%2C"},
       {"redis+sentinel:///run/s.sock?master=m", "unix socket"},
       {"redis+cluster://:Zq@c", "votes=3 if"},
-      {"redis+cluster://c,d?votes=3", "addr=SEED2"},
+      {"redis+cluster://c,d", "redis+cluster://c:6379?addr=d:6379&votes=3"},
       {"redis+cluster://c?votes=2", "votes=3 if"},
       {"redis+cluster://c?votes=1&votes=3", "two different"},
       {"redis+cluster://c/1?votes=3", "database 0"},

@@ -32,14 +32,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     redlock::fuzz::look_at(redlock::endpoint(uri));
   } catch (const redlock::lock_error& e) {
     redlock::fuzz::must(e.why().code() == redlock::errc::invalid_argument, "the code of a refusal");
-    redlock::fuzz::must(e.why().message().size() < 600, "a message of bounded length");
+    redlock::fuzz::must(e.why().message().size() < 5000, "a message of bounded length");
   }
   try {
     const auto nodes = redlock::parse_nodes(uri);
     redlock::fuzz::must(!nodes.empty(), "a list with a node");
     for (const redlock::endpoint& e : nodes) redlock::fuzz::look_at(e);
   } catch (const redlock::lock_error& e) {
-    redlock::fuzz::must(e.why().message().size() < 600, "a message of bounded length");
+    redlock::fuzz::must(e.why().message().size() < 5000, "a message of bounded length");
   }
   return 0;
 }

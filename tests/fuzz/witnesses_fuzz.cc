@@ -16,8 +16,8 @@ namespace {
 void look_at(protocol::topology_report report, std::size_t votes, bool is_cluster) {
   must(report.reply.terms.size() == votes, "a term for each vote");
   must(report.masters.size() <= protocol::cluster_masters_max, "a limit on masters");
-  must(report.replicas.size() <= protocol::replicas_kept_max, "a limit on replicas");
-  for (const protocol::announced_master& m : report.masters) {
+  must(report.replicas.size() <= protocol::cluster_replicas_max, "a limit on replicas");
+  for (const protocol::announced_server& m : report.masters) {
     const std::string& host = m.address.host;
     must(host.size() < 256 && host.empty() == (m.address.port == 0), "an address or none");
     must(std::ranges::all_of(host, [](char c) { return c > ' ' && c <= '~'; }), "a plain host");

@@ -187,6 +187,21 @@ TEST_F(batches, are_not_sent_to_a_service_that_rejects_keys_of_different_slots) 
   }
 }
 
+TEST_F(batches, and_queues_do_not_hold_up_a_release_on_such_a_service) {
+  for (const bool is_probed : {true, false}) {
+    const sharding_proxy front({nodes[0].port()}, {.cross_slot_error = "ERR 'EVAL' says no"});
+    options o = nodes.options();
+    o.nodes = {front.uri()};
+    o.read_only_setup = !is_probed;
+    connected_manager fair(o);
+    for (int round = 0; round < 3; ++round) {
+      EXPECT_TRUE(succeeded(must(fair.acquire("r")).release()));
+      EXPECT_EQ(nodes.count(key_of("r")), 0U);
+    }
+    EXPECT_EQ(front.cross_slot_calls(), is_probed ? 1U : 3U);
+  }
+}
+
 TEST_F(batches, are_limited_in_bytes) {
   connect(nodes.endpoints());
   EXPECT_EQ(acquire(60, std::string(1000, 'x')), none);  // 80 keys

@@ -8,6 +8,10 @@
 namespace redlock::live {
 namespace {
 
+void use_certificate(const member& server, const std::string& file) {
+  server->require({"CONFIG", "SET", "tls-cert-file", file, "tls-key-file", file});
+}
+
 class a_deployment_with_tls : public testing::Test {
  public:
   [[nodiscard]] options trusting(const std::string& uri, const authority& signer) const {
@@ -62,11 +66,53 @@ TEST_F(a_deployment_with_tls, is_a_cluster) {
 
   // The seed's name then stands for the announced IP addresses.
   const std::string by_name = ours.issue("by-name", "DNS:localhost");
-  for (const member& node : nodes) {
-    node->require({"CONFIG", "SET", "tls-cert-file", by_name, "tls-key-file", by_name});
-  }
+  for (const member& node : nodes) use_certificate(node, by_name);
   expect_bad_certificate(trusting(nodes.uri(), ours));
   expect_hand_over(nodes.uri(3, {"localhost:" + std::to_string(nodes[0].port())}), nodes.masters());
+}
+
+TEST_F(a_deployment_with_tls, accepts_any_listed_name_and_the_announced_address_only_on_request) {
+  sentinel_group group({.replicas = 0, .sentinels = 1, .each = each});
+  group.skip_guard();
+
+  // No Sentinel has the second address, which is too long for a name server to be asked.
+  const std::string other(70, 'o');
+  const std::string sentinel = "localhost:" + std::to_string(group.sentinels()[0].port());
+  const auto state_with = [](const options& o) {
+    lock_manager locks(o);
+    node_status seen;
+    EXPECT_TRUE(eventually([&] {
+      seen = locks.nodes()[0];
+      return seen.state == node_state::up || seen.state == node_state::denied;
+    }));
+    return seen.state == node_state::up ? "up" : seen.last_error;
+  };
+  use_certificate(group.master(), ours.issue("master", "DNS:" + other + ",IP:127.0.0.1"));
+  EXPECT_EQ(state_with(trusting(group.uri({sentinel, other + ":1"}), ours)), "up");
+  options o = trusting(group.uri({sentinel, other + "x:1"}), ours);
+  EXPECT_TRUE(has_text(state_with(o), "expected localhost or " + other + "x; "));
+  o.tls.accept_announced_ip = true;
+  EXPECT_EQ(state_with(o), "up");
+  o.tls.server_name = "localhost";
+  EXPECT_TRUE(has_text(state_with(o), "expected localhost"));
+}
+
+TEST_F(a_deployment_with_tls, may_reach_its_sentinels_in_another_way) {
+  sentinel_group group({.replicas = 0, .sentinels = 1, .each = each});
+  group.skip_guard();
+  const member& sentinel = group.sentinels()[0];
+  options plain = trusting(group.uri({sentinel->name()}) + "&sentinel_tls=0", ours);
+  EXPECT_TRUE(succeeded(lock_manager(plain).acquire("r")));
+  plain.sentinel_tls.ca_file = ours.file();
+  EXPECT_THROW(lock_manager{plain}, lock_error);
+
+  // The masters' CA does not apply to them, but all else does.
+  options o = trusting(group.uri(), ours);
+  o.sentinel_tls.ca_file = strangers.file();
+  expect_bad_certificate(o);
+  use_certificate(group.master(), strangers.issue("master", "IP:127.0.0.1"));
+  std::swap(o.tls.ca_file, o.sentinel_tls.ca_file);
+  EXPECT_TRUE(succeeded(lock_manager(o).acquire("r")));
 }
 
 }  // namespace

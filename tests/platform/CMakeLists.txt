@@ -8,7 +8,8 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
 
 redlock_test(platform_test
-  SOURCES check_test.cc inbox_test.cc resolver_test.cc shared_loop_test.cc socket_test.cc
+  SOURCES check_test.cc fork_gate_test.cc inbox_test.cc resolver_test.cc shared_loop_test.cc
+    socket_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
 
 # The sanitizers themselves need the system calls that this test takes away.

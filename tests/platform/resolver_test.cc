@@ -46,6 +46,13 @@ TEST(Resolver, FindsAnAddressWithItsPort) {
   EXPECT_EQ(std::any_cast<socket_address>(found->addresses[0]).storage.ss_family, AF_INET);
 }
 
+TEST(Resolver, SharesCertificatesOnlyBetweenEqualSettings) {
+  if (!has_tls()) GTEST_SKIP();
+  const certificates first = read_certificates({});
+  EXPECT_EQ(read_certificates({.server_name = "other"}), first);
+  EXPECT_NE(read_certificates({.verify = false}), first);
+}
+
 TEST(Resolver, SaysWhyANameGivesNoAddress) {
   const auto found = looked_up(std::string(300, 'x'), 6380);
   ASSERT_TRUE(found.has_value());

@@ -38,7 +38,9 @@ TEST(ClusterNodes, NameTheOwnersTheirEpochsAndTheirAddresses) {
   EXPECT_EQ(report->masters[0].address.name(), "10.0.0.1:7001");
   EXPECT_EQ(report->masters[1].address.name(), "b.example:7002");
   EXPECT_EQ(report->masters[2].address.name(), "[::1]:7003");
-  EXPECT_EQ(report->replicas, (std::vector<server_address>{{"10.0.0.4", 7004}}));
+  EXPECT_EQ(report->masters[1].alternative.name(), "10.0.0.2:7002");
+  ASSERT_EQ(report->replicas.size(), 1U);
+  EXPECT_EQ(report->replicas[0].address.name(), "10.0.0.4:7004");
 }
 
 TEST(ClusterNodes, GiveTheSameListOfMastersInAnyOrder) {
@@ -59,7 +61,7 @@ TEST(ClusterNodes, UseOnlyPlainAddresses) {
   };
   EXPECT_EQ(address_in(":7001@17001", "myself,master").name(), "seed:7001");
   for (const std::string where :
-       {":0@0", ":7001@1", "h:70000@1", "h\x1b[2J:1@2", "h", "h:1@2,a/b"}) {
+       {":0@0", ":7001@1", "h:70000@1", "h\x1b[2J:1@2", "h", "a/b:1@2,a/b"}) {
     EXPECT_EQ(address_in(where, "master"), server_address()) << where;
   }
 }
@@ -79,6 +81,14 @@ TEST(ClusterNodes, AreRejectedIfMalformedContradictoryOrTooMany) {
         self + "bb h:2@2 master - 0 0 2 connected 100\n"}) {
     EXPECT_FALSE(nodes_in(text)) << text.substr(0, 120);
   }
+}
+
+TEST(an_address_map, prefers_the_entry_with_the_port) {
+  const endpoint e("redis+cluster://s?votes=3&map=Pod=gate&map=pod:2=[::1]:7&map=other=gate:9");
+  EXPECT_EQ(reachable_address({"pod", 1}, e).name(), "gate:1");
+  EXPECT_EQ(reachable_address({"POD", 2}, e).name(), "[::1]:7");
+  EXPECT_EQ(reachable_address({"other", 2}, e).name(), "gate:9");
+  EXPECT_EQ(reachable_address({"gate", 2}, e).name(), "gate:2");
 }
 
 TEST(SentinelMaster, NamesATermOnlyWithARunId) {

@@ -67,7 +67,8 @@ redlock_test(arbitrary_waiting_test SOURCES arbitrary_waiting_test.cc arbitrary_
   LINK sim_world LABEL sim)
 
 redlock_test(scripted_test
-  SOURCES owners/carry_over_test.cc owners/eviction_test.cc owners/one_name_test.cc
+  SOURCES owners/addresses_test.cc owners/carry_over_test.cc
+    owners/eviction_test.cc owners/one_name_test.cc
     owners/run_id_test.cc owners/ttl_limit_test.cc
   LINK sim_world LABEL sim)
 

@@ -107,8 +107,9 @@ enum class fault : std::uint8_t {
   returning_owner,
   migration,
   other_shards,  // a cluster gains or loses a shard
+  stale_name,
 };
-inline constexpr std::array<std::string_view, 43> fault_words{"delayed",
+inline constexpr std::array<std::string_view, 44> fault_words{"delayed",
                                                               "cut",
                                                               "cut_reply",
                                                               "batch_error",
@@ -150,7 +151,8 @@ inline constexpr std::array<std::string_view, 43> fault_words{"delayed",
                                                               "split_brain",
                                                               "returning_owner",
                                                               "migration",
-                                                              "other_shards"};
+                                                              "other_shards",
+                                                              "stale_name"};
 
 class coverage {
  public:

@@ -42,6 +42,7 @@ constexpr std::array weights{
     weight{fault::clock_forward, &fault_profile::clock_forward},
     weight{fault::split_brain, &fault_profile::split},
     weight{fault::migration, &fault_profile::migration},
+    weight{fault::stale_name, &fault_profile::stale_name},
 };
 
 void put_stranger(server& s, ns ttl) {
@@ -237,6 +238,8 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
     }
     case fault::migration:
       return set.maintain(shard);
+    case fault::stale_name:
+      return owners_.mislead(s, set.draw_member(), end);
     case fault::flush_all:  // it takes the markers too (V5)
       lose_keys(s, p.notices_restarts());
       s.keys().clear();

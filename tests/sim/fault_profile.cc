@@ -26,6 +26,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(gossip_ms),
     REDLOCK_SIM_KNOB(split),
     REDLOCK_SIM_KNOB(migration),
+    REDLOCK_SIM_KNOB(stale_name),
 
     REDLOCK_SIM_KNOB(unanimous),
     REDLOCK_SIM_KNOB(clients),
@@ -652,6 +653,7 @@ fault_profile fault_profile::drawn_with_owners(std::uint64_t seed) {
   fault_profile w = drawn_standalone(seed);
   c.of_1000(200) ? draw_split_brains(w, c) : draw_master_changes(w, c);
   draw_topology(w, c);
+  if (w.persistent != 0 && c.of_1000(300)) w.stale_name = c.between(5, 30);
   return w.fitted_to_topology();
 }
 

@@ -91,6 +91,7 @@ struct fault_profile {
   knob_value gossip_ms = 0;              // how late a server learns of a change, at most
   knob_value split = 0;                  // weight: a master is replaced, and lives on
   knob_value migration = 0;              // weight: maintenance that loses no key
+  knob_value stale_name = 0;             // weight: a name leads to another member for a while
 
   // The network. Delays are at most so long; the rest is cases per thousand messages.
   knob_value delay_us = 0;

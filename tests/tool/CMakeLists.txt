@@ -15,7 +15,7 @@ target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/re
 
 set(subjects doctor_servers)
 if(REDLOCK_TLS)
-  list(APPEND subjects deployment tls)
+  list(APPEND subjects deployment replicas tls)
 endif()
 redlock_tests(tool_tests SUBJECTS ${subjects} PREFIX tool LINK live_fixture LABEL live)
 target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")

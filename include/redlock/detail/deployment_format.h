@@ -44,6 +44,14 @@ struct witness_poll {
   reply said;                           // the reply to SENTINEL MASTER or CLUSTER NODES
   reply peers = {};                     // the reply to SENTINEL SENTINELS, if it was asked
   std::vector<std::string> hosts = {};  // the addresses of its name, in that case
+  reply replicas = {};                  // the reply to SENTINEL REPLICAS, if it was asked
+};
+
+// A server, as the witnesses know it.
+struct announcement {
+  server_address name;                    // as node_status::node shows it
+  std::vector<server_address> addresses;  // the one to use first
+  server_address announcer;               // a witness that names that one; may be empty
 };
 
 struct owner_table {
@@ -56,6 +64,9 @@ struct owner_table {
   std::vector<std::uint64_t> epochs = {};  // by vote
   bool is_failing_over = false;  // a witness shows a failover, or a later term than the majority
 
+  std::vector<announcement> announced = {};  // all masters, and the Sentinels that were discovered
+  std::vector<announcement> replicas = {};
+
   // These are set only where clients look for unlisted Sentinels.
   std::size_t group_size = 0;
   std::size_t sentinels_down = 0;
@@ -64,7 +75,7 @@ struct owner_table {
 };
 
 // Judges the polls as a client does. REQUIRES: `of` is a valid Sentinel group or cluster, and
-// the polls of listed addresses come first.
+// the polls of listed addresses come first. A poll that has failed has only `asked`.
 [[nodiscard]] REDLOCK_API owner_table read_polls(const endpoint& of,
                                                  const std::vector<witness_poll>& polls);
 

@@ -12,6 +12,7 @@
 #include "api/config/uri.h"
 #include "util/number.h"
 #include "util/typed_text.h"
+#include "util/words.h"
 
 namespace redlock::detail {
 namespace {
@@ -27,7 +28,9 @@ struct translation {
   std::optional<int> database;
   std::string username;
   bool has_password = false;
+  bool has_list = false;  // of Sentinels or cluster nodes
   bool tls = false;
+  endpoint deployment;      // only its topology, further addresses, group and Sentinel login
   std::string_view advice;  // on the first part that a URI cannot express
 
   void advise(std::string_view text) {
@@ -35,10 +38,36 @@ struct translation {
   }
 
   void add_address(std::string_view text) {
-    if (address) return advise("list each independent master as a URI, and no replicas or shards");
     const bool is_bare_ipv6 =
         text.find("::") != text.npos && text.find_first_of("[/@") == text.npos;
-    address = try_uri(is_bare_ipv6 ? std::string("[").append(text) + "]" : std::string(text));
+    auto found = try_uri(is_bare_ipv6 ? std::string("[").append(text) + "]" : std::string(text));
+    if (!address) {
+      address = std::move(found);
+    } else if (found && found->unix_path.empty()) {
+      deployment.more_addresses.push_back({found->host, found->port});
+    }
+  }
+
+  // `name`: the setting's, with its qualifiers, in lower case.
+  void add_named(const std::string& name, parameter kind, std::string_view value) {
+    const bool is_sentinel = name.find("sentinel") != name.npos;
+    if (kind == parameter::master) {
+      deployment.topology = topology::sentinel;
+      deployment.master_name = value;
+    } else if (kind == parameter::address) {
+      if (deployment.topology != topology::sentinel) {
+        deployment.topology = is_sentinel ? topology::sentinel : topology::cluster;
+      }
+      if (!std::exchange(has_list, true)) address.reset();  // Spring then ignores `host`
+      while (!value.empty()) add_address(util::trim_blanks(util::take_word(value, ',')));
+    } else if (is_sentinel && is_password(kind)) {
+      deployment.sentinel_password = "set";
+    } else if (is_sentinel &&
+               (kind == parameter::username || kind == parameter::sentinel_username)) {
+      deployment.sentinel_username = value;
+    } else if (!has_list || (kind != parameter::host && kind != parameter::port)) {
+      add(kind, value);
+    }
   }
 
   void add(parameter kind, std::string_view value) {
@@ -64,14 +93,26 @@ struct translation {
   [[noreturn]] void reject(std::string_view form) const {
     endpoint e = address.value_or(endpoint());
     if (!address) e.host = "HOST";
-    e.port = port.value_or(e.port);
+    if (!has_list) e.port = port.value_or(e.port);
     e.database = database.value_or(e.database);
     e.tls = e.tls || tls;
     // Lettuce and redis-cli take a lone name before the '@' for the password.
     if (e.password.empty()) e.password = std::exchange(e.username, {});
     if (!username.empty()) e.username = username;
     if (has_password) e.password = "set";
-    std::string text = std::string(form) + ": write " + masked_uri(e);
+    std::string text(form);
+    if (e.topology == topology::standalone && e.unix_path.empty()) {
+      e.topology = deployment.topology;
+      e.more_addresses = deployment.more_addresses;
+      e.master_name = deployment.master_name;
+      e.sentinel_username = deployment.sentinel_username;
+      e.sentinel_password = deployment.sentinel_password;
+    }
+    if (e.topology == topology::standalone && !e.more_addresses.empty()) {
+      text += ": list each independent master as a URI, and no replicas or shards; for a Cluster";
+      e.topology = topology::cluster;
+    }
+    text += ": write " + masked_uri(e);
     if (!e.password.empty()) text += " (percent-encode the password)";
     if (!advice.empty()) text.append("; ").append(advice);
     reject_uri(text);
@@ -117,6 +158,13 @@ std::optional<parameter> setting_in(std::string_view word) {
   if (equals == word.npos || name.find_first_of("/?@,; \t") != name.npos) return {};
   if (name.ends_with(".enabled")) name.resize(name.rfind('.'));
   if (name.find(':') != name.npos && !name.starts_with("jdbc:")) return {};
+  std::string bare = name;
+  std::erase_if(bare, [](char c) { return c == '.' || c == '_' || c == '-'; });
+  for (const char* const list : {"sentinelnodes", "sentinelhosts", "sentinels", "clusternodes"}) {
+    if (bare.ends_with(list)) return parameter::address;
+  }
+  if (bare.ends_with("sentinelmaster")) return parameter::master;
+  if (bare.ends_with("sentinelpassword")) return parameter::password;
   name.erase(0, name.find_last_of(".:(") + 1);
   if (const parameter kind = parameter_named(name); kind != parameter::unknown) return kind;
   if (name.ends_with("password")) return parameter::password;
@@ -171,11 +219,12 @@ std::string_view without_label(std::string_view word) {
   if (!words.empty()) words.front() = without_label(words.front());
   for (const std::string_view word : words) {
     if (const auto kind = setting_in(word)) {
-      t.add(*kind, value_in(word));
+      t.add_named(util::lower_case(word.substr(0, word.find('='))), *kind, value_in(word));
     } else if (word != "export") {
       // After the password, a word without a port could be the rest of it.
       const auto node = try_uri(word);
-      if (!t.has_password || (node && word == node->name())) t.add_address(word);
+      const bool follows_password = t.has_password || !t.deployment.sentinel_password.empty();
+      if (!follows_password || (node && word == node->name())) t.add_address(word);
     }
   }
   t.reject("these are another client's settings");
@@ -230,7 +279,7 @@ std::optional<parameter> cli_value_of(std::string_view flag) {
     } else if (flag == "--insecure") {
       t.add(parameter::skip_verify, "true");
     } else if (flag == "-c") {
-      t.advise("for a Cluster (-c), start with redis+cluster:// instead, and add ?votes=3");
+      t.deployment.topology = topology::cluster;
     } else if (flag.starts_with('-') && !is_one_of(flag, "-2 -3 --raw --no-auth-warning")) {
       t.add(parameter::unknown, {});
     }

@@ -1,12 +1,15 @@
 // Parsing of node URIs.
 
 #include <optional>
+#include <utility>
 
 #include "api/config/connection_string.h"
+#include "api/config/deployment_uri.h"
 #include "api/config/topology.h"
 #include "api/config/uri.h"
 #include "redlock/options.h"
 #include "util/typed_text.h"
+#include "util/words.h"
 
 namespace redlock {
 namespace {
@@ -104,6 +107,35 @@ void parse_host(endpoint& e, std::string_view rest, bool has_scheme) {
   e.port = static_cast<std::uint16_t>(detail::uri_number(rest.substr(1), "the port", 1, 65535));
 }
 
+// Other clients list the Sentinels or seeds with commas.
+void parse_hosts(endpoint& e, std::string_view list, bool has_scheme) {
+  if (e.topology == topology::standalone || list.find(',') == list.npos) {
+    return parse_host(e, list, has_scheme);
+  }
+  if (list.ends_with(',')) reject_uri("the host is missing after a comma");
+  parse_host(e, util::trim_blanks(util::take_word(list, ',')), false);
+  while (!list.empty()) {
+    e.more_addresses.push_back(detail::parse_address(util::trim_blanks(util::take_word(list, ',')),
+                                                     detail::default_port(e.topology)));
+  }
+}
+
+// Other clients write "GROUP", "GROUP/DB" or "DB/GROUP". Returns the database's part.
+std::string_view take_group(endpoint& e, std::string_view path) {
+  const auto is_number = [](std::string_view text) {
+    return text.find_first_not_of("0123456789") == text.npos;
+  };
+  if (is_number(path)) return path;
+  std::string_view group = path;
+  std::string_view database = take_after(group, '/');
+  if (is_number(group)) std::swap(group, database);
+  if (is_number(group) || !is_number(database) || group.find('/') != group.npos) {
+    reject_uri("the path must be /GROUP, /DB or /GROUP/DB; ?master=GROUP takes any name");
+  }
+  e.master_name = percent_decode(group, "group name");
+  return database;
+}
+
 void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
   parse_credentials(e, rest);
   if (const std::size_t at = rest.find('@');
@@ -128,14 +160,14 @@ void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
     reject_uri("the scheme must be followed by ://");
   }
   if (path.ends_with('/')) path.remove_suffix(1);
-  parse_host(e, rest, has_scheme);
+  parse_hosts(e, rest, has_scheme);
   std::optional<int> database;
-  const bool may_name_group =
-      e.topology == topology::sentinel && path.find_first_not_of("0123456789") != path.npos;
-  if (may_name_group)
-    reject_uri("the path is the database: name the Sentinel group with ?master=GROUP");
+  if (e.topology == topology::sentinel) path = take_group(e, path);
   if (!path.empty()) database = detail::database_number(path);
   detail::apply_parameters(e, query, database);
+  if (e.topology == topology::sentinel && e.master_name.empty()) {
+    e.master_name = percent_decode(fragment, "group name");  // as Lettuce writes it
+  }
 }
 
 void parse_unix(endpoint& e, std::string_view rest, bool has_authority) {
@@ -164,18 +196,16 @@ bool names_socket(std::string_view rest) {
          rest.find('@', path) == rest.npos && rest.ends_with(".sock");
 }
 
-// Removes "+sentinel" or "+cluster" from the scheme.
+// Removes "+sentinel", "-sentinel" or the same for "cluster" from the scheme.
 topology take_topology(std::string& prefix) {
-  for (const topology kind : {topology::sentinel, topology::cluster}) {
-    const std::string_view suffix = kind == topology::sentinel ? "+sentinel://" : "+cluster://";
+  for (const std::string_view suffix :
+       {"+sentinel://", "-sentinel://", "+cluster://", "-cluster://"}) {
     if (!prefix.ends_with(suffix)) continue;
     prefix.replace(prefix.size() - suffix.size(), suffix.size(), "://");
-    return kind;
+    return suffix[1] == 's' ? topology::sentinel : topology::cluster;
   }
   return topology::standalone;
 }
-
-std::uint16_t default_port(topology of) noexcept { return of == topology::sentinel ? 26379 : 6379; }
 
 bool scheme_uses_tls(const std::string& prefix) {
   for (const char* plain : {"", "redis://", "valkey://", "tcp://"}) {
@@ -196,7 +226,22 @@ bool scheme_uses_tls(const std::string& prefix) {
 
 }  // namespace
 
+topology detail::topology_of(std::string_view uri) {
+  std::string scheme = util::lower_case(scheme_prefix(uri));
+  return take_topology(scheme);
+}
+
 endpoint detail::parse_uri(std::string_view uri) {
+  endpoint e = parse_incomplete_uri(uri);
+  // Lettuce, whose scheme this is, takes a lone name before the '@' for the password.
+  const bool is_lettuce = util::lower_case(scheme_prefix(uri)).ends_with("-sentinel://");
+  if (is_lettuce && e.password.empty()) e.password = std::exchange(e.username, {});
+  if (topology_error(e).empty()) return e;
+  if (e.password.empty()) e.password = std::exchange(e.username, {});  // the message may show it
+  reject_uri(topology_error(e));
+}
+
+endpoint detail::parse_incomplete_uri(std::string_view uri) {
   for (std::size_t i = 1; i < uri.size(); ++i) {
     if (std::string_view(" \t\r\n,;|").find(uri[i - 1]) != uri.npos &&
         !detail::scheme_prefix(uri.substr(i)).empty()) {
@@ -223,13 +268,12 @@ endpoint detail::parse_uri(std::string_view uri) {
       parse_redis(e, rest, !prefix.empty());
     }
   }
-  if (const std::string wrong = topology_error(e); !wrong.empty()) reject_uri(wrong);
   return e;
 }
 
-server_address detail::parse_address(std::string_view text, topology of) {
+server_address detail::parse_address(std::string_view text, std::uint16_t default_port) {
   endpoint e;
-  e.port = default_port(of);
+  e.port = default_port;
   parse_host(e, text, false);
   return {e.host, e.port};
 }
@@ -247,6 +291,7 @@ endpoint::endpoint(std::string_view uri) {
   try {
     *this = detail::parse_uri(uri);
   } catch (const lock_error&) {
+    detail::reject_foreign_deployment(uri);
     detail::reject_foreign_address(uri);
     throw;
   }

@@ -1,12 +1,14 @@
 // Splits a list of node URIs. Separators may also occur in passwords and socket paths, so the text
 // around each one decides whether it ends a URI. The man page states the rules.
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "api/config/connection_string.h"
+#include "api/config/deployment_uri.h"
 #include "api/config/uri.h"
 #include "redlock/options.h"
 #include "util/number.h"
@@ -97,6 +99,13 @@ list_cut cut_after_address(std::string_view span) {
   while (has_any(cut.after, "@") && !is_whole_node(cut)) {
     cut = list_cut(span, span.find('@', cut.next()));
     check_no_comma(cut.before);
+  }
+  // A Sentinel group or a cluster is incomplete without a path, a query or a fragment. So a comma
+  // before those separates its hosts.
+  const std::size_t hosts = std::max(cut.before.rfind('@') + 1, scheme_prefix(span).size());
+  while (detail::topology_of(span) != topology::standalone && !cut.after.empty() &&
+         has_any(cut.gap, ",") && !has_any(cut.before.substr(hosts), "/?#")) {
+    cut = list_cut(span, cut.next());
   }
   return cut;
 }
@@ -206,6 +215,7 @@ std::vector<endpoint> parse_nodes(std::string_view list) {
   try {
     append_nodes(nodes, text, 0);
   } catch (const lock_error& e) {
+    detail::reject_foreign_deployment(util::trim_blanks(text));
     detail::reject_foreign_address(text);
     reject_list("node " + std::to_string(nodes.size() + 1) + ": " + reason_of(e));
   }

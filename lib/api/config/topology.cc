@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "api/config/bounds.h"
+#include "api/config/uri.h"
 #include "util/typed_text.h"
 
 namespace redlock::detail {
@@ -38,19 +39,30 @@ std::string addresses_error(const endpoint& e) {
   return {};
 }
 
+std::string map_error(const std::vector<address_mapping>& all) {
+  constexpr std::size_t mappings_max = 1000;
+  if (all.size() > mappings_max) return "a node may have at most 1,000 map parameters";
+  for (const address_mapping& m : all) {
+    for (const std::string& host : {m.announced.host, m.reachable.host}) {
+      if (host.empty() || !is_visible_text(host)) return "an address of a map lacks its host";
+    }
+    const auto contradicts = [&m](const address_mapping& other) {
+      return other.announced == m.announced && other.reachable != m.reachable;
+    };
+    if (std::ranges::any_of(all, contradicts))
+      return "map gives two addresses for " + m.announced.host;
+  }
+  return {};
+}
+
 std::string sentinel_error(const endpoint& e) {
-  if (e.master_name.empty())
-    return "the group's name is missing: " +
-           std::string(topology_forms.substr(0, topology_forms.find(',')));
+  if (e.master_name.empty()) return "the Sentinel group's name is missing: write " + masked_uri(e);
   if (!is_visible_text(e.master_name)) {
     return "the group's name must not contain white space or a control character";
   }
   if (e.master_name.size() > group_name_bytes_max) {
     return "the group's name must be at most 256 bytes long, but is " +
            std::to_string(e.master_name.size()) + " bytes long";
-  }
-  if (!e.sentinel_username.empty() && e.sentinel_password.empty()) {
-    return "sentinel_username needs a sentinel_password";
   }
   return {};
 }
@@ -63,21 +75,24 @@ std::string topology_error(const endpoint& e) {
   if (e.ttl_limit != 0s && (e.ttl_limit < 10s || e.ttl_limit > 60s)) {
     return "ttl_limit must be between 10 s and 60 s, but is " + shown(e.ttl_limit);
   }
-  const bool has_sentinel_settings =
-      !e.master_name.empty() || !e.sentinel_username.empty() || !e.sentinel_password.empty();
+  const bool has_sentinel_settings = !e.master_name.empty() || !e.sentinel_username.empty() ||
+                                     !e.sentinel_password.empty() || e.sentinel_tls;
   if (e.topology != topology::sentinel && has_sentinel_settings) {
-    return "master, sentinel_username and sentinel_password are for redis+sentinel:// only";
+    return "master and the sentinel_ parameters are for redis+sentinel:// only";
   }
   if (e.topology != topology::cluster && e.votes != 0) return "votes is for redis+cluster:// only";
   if (e.topology == topology::standalone) {
-    return e.more_addresses.empty() ? "" : "a standalone node has only one address";
+    return e.more_addresses.empty() && e.address_map.empty()
+               ? ""
+               : "a standalone node has only one address";
   }
   if (e.durable)
     return "durable=1 is for standalone nodes: a replica may lack what its master saved";
   if (std::string wrong = addresses_error(e); !wrong.empty()) return wrong;
+  if (std::string wrong = map_error(e.address_map); !wrong.empty()) return wrong;
   if (e.topology == topology::sentinel) return sentinel_error(e);
   if (e.votes != 1 && e.votes != 3) {
-    return std::string(votes_rule) + ", as in redis+cluster://SEED:6379?addr=SEED2:6379&votes=3";
+    return std::string(votes_rule) + ": write " + masked_uri(e);
   }
   if (e.database == 0) return {};
   return "a Cluster has only database 0, but the node asks for " + std::to_string(e.database);

@@ -2,6 +2,10 @@
 
 #include "api/config/uri.h"
 
+#include <algorithm>
+#include <span>
+
+#include "protocol/identity.h"
 #include "redlock/detail/ttl_limits.h"
 #include "util/number.h"
 #include "util/typed_text.h"
@@ -81,17 +85,32 @@ int database_number(std::string_view text) {
 
 std::string masked_uri(const endpoint& e) {
   const bool is_socket = !e.unix_path.empty();
-  std::string uri = is_socket ? "unix://" : e.tls ? "rediss://" : "redis://";
+  std::string uri = is_socket ? "unix" : e.tls ? "rediss" : "redis";
+  uri += protocol::scheme_suffix(e.topology);
   uri += e.username.find_first_of("/:") == uri.npos ? plain_or(e.username, "USER") : "USER";
   if (!e.password.empty()) uri += ":PASSWORD";
   if (!e.username.empty() || !e.password.empty()) uri += '@';
-  uri += is_socket ? plain_or(e.unix_path, "/PATH") : plain_or(e.name(), "HOST:PORT");
+  uri += is_socket ? plain_or(e.unix_path, "/PATH")
+                   : plain_or(server_address{e.host, e.port}.name(), "HOST:PORT");
   const auto add_parameter = [&uri](const std::string& text) {
     uri.append(uri.find('?') == uri.npos ? "?" : "&").append(text);
   };
   if (e.database != 0 && is_socket) add_parameter("db=" + std::to_string(e.database));
   if (e.database != 0 && !is_socket) uri.append("/").append(std::to_string(e.database));
   if (e.tls && is_socket) add_parameter("tls=1");
+  for (const server_address& at :
+       std::span(e.more_addresses).first(std::min(e.more_addresses.size(), nodes_max))) {
+    add_parameter("addr=" + plain_or(at.name(), "HOST:PORT"));
+  }
+  if (e.topology == topology::cluster) add_parameter(e.votes == 1 ? "votes=1" : "votes=3");
+  if (e.topology == topology::sentinel) {
+    add_parameter("master=" + (e.master_name.empty() ? "GROUP" : plain_or(e.master_name, "GROUP")));
+  }
+  if (!e.sentinel_username.empty()) {
+    add_parameter("sentinel_username=" + plain_or(e.sentinel_username, "USER"));
+  }
+  if (!e.sentinel_password.empty()) add_parameter("sentinel_password=PASSWORD");
+  if (e.sentinel_tls) add_parameter(*e.sentinel_tls ? "sentinel_tls=1" : "sentinel_tls=0");
   if (e.durable) add_parameter("durable=1");
   if (e.ttl_limit.count() != 0) add_parameter(ttl_limit_parameter(e.ttl_limit));
   if (!e.restart_guard) add_parameter("restart_guard=0");

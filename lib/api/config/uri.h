@@ -28,7 +28,7 @@ namespace redlock::detail {
 [[nodiscard]] int database_number(std::string_view text);
 
 // The URI of `e` for messages, with PASSWORD for its password. A placeholder also stands for a part
-// that is very long or would need encoding.
+// that is very long or would need encoding, and for a missing group.
 [[nodiscard]] std::string masked_uri(const endpoint& e);
 
 // Whether `word` is among the `words`, which spaces separate.
@@ -38,8 +38,15 @@ namespace redlock::detail {
 // connection strings, so they suit a piece of a longer text. parse_uri() throws as reject_uri().
 [[nodiscard]] endpoint parse_uri(std::string_view uri);
 [[nodiscard]] std::optional<endpoint> try_uri(std::string_view uri);
-// "host[:port]", with the default port of this kind of deployment. Throws as reject_uri().
-[[nodiscard]] server_address parse_address(std::string_view text, topology of);
+// Like parse_uri(), but the parts need not fit the topology: the group's name may be missing.
+[[nodiscard]] endpoint parse_incomplete_uri(std::string_view uri);
+// What the scheme of this URI says.
+[[nodiscard]] topology topology_of(std::string_view uri);
+// "host[:port]". Throws as reject_uri().
+[[nodiscard]] server_address parse_address(std::string_view text, std::uint16_t default_port);
+[[nodiscard]] inline std::uint16_t default_port(topology of) noexcept {
+  return of == topology::sentinel ? 26379 : 6379;
+}
 
 // The query, in uri_parameters.cc.
 
@@ -64,6 +71,8 @@ enum class parameter : std::uint8_t {
   votes,
   sentinel_username,
   sentinel_password,
+  sentinel_tls,
+  address_map,
   topology,  // of other clients
 
   tuning,

@@ -37,7 +37,9 @@ constexpr std::pair<parameter, std::string_view> parameter_names[] = {
      "tlsservername sslcafile ssllocalcert ssllocalpk sslpeername streamcafile streamlocalcert "
      "streamlocalpk cacert cacertdir cert key"},
     {parameter::key_prefix, "keyprefix prefix namespace"},
-    {parameter::address, "addr"},
+    {parameter::address, "addr sentinelfallback"},
+    {parameter::address_map, "map"},
+    {parameter::sentinel_tls, "sentineltls"},
     {parameter::master, "master mastername masterset sentinelmasterid servicename"},
     {parameter::votes, "votes"},
     {parameter::sentinel_username, "sentinelusername sentineluser"},
@@ -118,10 +120,24 @@ void set_ttl_limit(endpoint& e, std::string_view value) {
   e.ttl_limit = *count * size;
 }
 
+// "ANNOUNCED=REACHABLE". A port that is left out is 0.
+address_mapping mapping_in(const std::string& text) {
+  const std::size_t equals = text.find('=');
+  if (equals == text.npos) {
+    reject_uri("map needs two addresses, as in map=10.0.0.5:6379=localhost:7001");
+  }
+  return {parse_address(text.substr(0, equals), 0), parse_address(text.substr(equals + 1), 0)};
+}
+
 // Returns false if the parameter is none of a Sentinel group or a cluster.
 bool apply_topology(endpoint& e, parameter kind, std::string_view value) {
   if (kind == parameter::address) {
-    e.more_addresses.push_back(parse_address(percent_decode(value, "addr parameter"), e.topology));
+    e.more_addresses.push_back(
+        parse_address(percent_decode(value, "addr parameter"), default_port(e.topology)));
+  } else if (kind == parameter::address_map) {
+    e.address_map.push_back(mapping_in(percent_decode(value, "map parameter")));
+  } else if (kind == parameter::sentinel_tls) {
+    e.sentinel_tls = boolean_value(value, "sentinel_tls");
   } else if (kind == parameter::master) {
     set_credential(e.master_name, value, "group name");
   } else if (kind == parameter::sentinel_username) {
@@ -184,6 +200,8 @@ std::string_view objection_to(parameter kind, std::string_view value) {
     case parameter::votes:
     case parameter::sentinel_username:
     case parameter::sentinel_password:
+    case parameter::sentinel_tls:
+    case parameter::address_map:
     case parameter::topology:
       return topology_forms;
     default:
@@ -247,6 +265,8 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
       case parameter::votes:
       case parameter::sentinel_username:
       case parameter::sentinel_password:
+      case parameter::sentinel_tls:
+      case parameter::address_map:
       case parameter::topology:
         reject_uri(objection_to(kind, value));
       case parameter::skip_verify:
@@ -259,8 +279,9 @@ void apply_parameters(endpoint& e, std::string_view query, std::optional<int> da
                    (e.topology == topology::standalone
                         ? "db=N, durable=1, username=, password= or tls=1"
                     : e.topology == topology::cluster
-                        ? "votes=, addr=, username=, password= or tls=1"
-                        : "master=, addr=, sentinel_username=, sentinel_password=, db=N, "
+                        ? "votes=, addr=, map=, username=, password= or tls=1"
+                        : "master=, addr=, map=, sentinel_username=, sentinel_password=, "
+                          "sentinel_tls=, db=N, "
                           "username=, password= or tls=1") +
                    ", and percent-encode '&' in a value as %26");
     }

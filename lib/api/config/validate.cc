@@ -9,11 +9,11 @@
 #include <charconv>
 #include <cmath>
 
+#include "api/config/access.h"
 #include "api/config/bounds.h"
-#include "api/config/password_file.h"
+#include "api/config/deployment_uri.h"
 #include "api/config/topology.h"
 #include "api/config/ttl_limit.h"
-#include "platform/uv/tls.h"
 #include "redlock/detail/ttl_limits.h"
 
 namespace redlock::detail {
@@ -139,28 +139,6 @@ std::string bad_interval(const core::lock_config& c, nanoseconds validity) {
   return "the interval of lock_options::renewal must be at least 1 ms and below " +
          shown(validity - c.stop_margin) + " (ttl less drift and stop_margin), but is " +
          shown(c.renew_every);
-}
-
-result<void> check_tls(const options& o) {
-  if (std::ranges::none_of(o.nodes, &endpoint::tls)) {
-    if (o.tls == tls_options{}) return {};
-    return wrong("options::tls is given, but no node is rediss://: nothing would be encrypted");
-  }
-  if (!platform::uv::has_tls()) {
-    return wrong("a node is rediss://, but this build of the library has no TLS (OpenSSL)");
-  }
-  if (o.tls.certificate_file.empty() && !o.tls.key_file.empty()) {
-    return wrong("options::tls has a key_file, but no certificate_file");
-  }
-  if (o.tls.server_name.find('\0') != std::string::npos) {
-    return wrong("options::tls has a server_name with a zero byte");
-  }
-  const bool has_nameless =
-      std::ranges::any_of(o.nodes, [](const endpoint& e) { return e.tls && !e.unix_path.empty(); });
-  if (has_nameless && o.tls.verify && o.tls.server_name.empty()) {
-    return wrong("a node speaks TLS on a unix socket: options::tls needs a server_name");
-  }
-  return {};
 }
 
 result<void> check_permits(const lock_options& o, core::lock_mode mode) {
@@ -290,10 +268,7 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   for (const endpoint& e : o.nodes) {
     if (auto ok = check_node(e, has_password_source); !ok) return ok.error();
   }
-  if (o.credentials && !o.password_file.empty()) {
-    return wrong("options::credentials and options::password_file are both given: set only one");
-  }
-  if (auto ok = check_tls(o); !ok) return ok.error();
+  if (auto ok = check_access(o); !ok) return ok.error();
   if (auto ok = check_distinct(o.nodes); !ok) return ok.error();
   if (auto ok = check_quorum(o); !ok) return ok.error();
   if (auto ok = check_ranges(o); !ok) return ok.error();
@@ -307,6 +282,7 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
   s.read_only_setup = o.read_only_setup;
   s.require_noeviction = o.require_noeviction;
+  s.fairness = o.fairness;
   s.wakeups = o.wakeups;
   s.batching = o.batching;
   s.limits = limits;
@@ -321,14 +297,10 @@ result<client::settings> settings_of(const options& o, const client::internal_li
                         .witness_window = s.limits.witness_window,
                         .writes_markers = !o.read_only_setup});
   }
-  s.tls = o.tls;
-  s.credentials = o.credentials;
-  if (!o.password_file.empty()) {
-    s.credentials = [path = o.password_file](const endpoint& e) -> credentials {
-      return {e.username, e.password.empty() ? read_password(path) : e.password};
-    };
-  }
-  s.has_credentials_callback = o.credentials != nullptr;
+  s.masters = access_to_masters(o);
+  s.sentinels = access_to_sentinels(o);
+  s.as_sentinel_group = joined_uri(o.nodes, topology::sentinel);
+  s.as_cluster = joined_uri(o.nodes, topology::cluster);
   s.key_prefix = o.key_prefix;
   s.client_name = o.client_name.empty() ? host_and_pid() : o.client_name;
   s.connection_name = connection_name(s.client_name);

@@ -54,6 +54,11 @@ class deployment {
   [[nodiscard]] virtual route route_of(core::lane_id lane, std::size_t index) const noexcept = 0;
   // The ID by which witnesses name this server; 0 without witnesses.
   [[nodiscard]] virtual std::uint64_t id_of(const protocol::identity& server) const noexcept = 0;
+  // False if the witnesses name only other servers for the votes of this session.
+  [[nodiscard]] virtual bool expects(const node_session& /*s*/,
+                                     std::uint64_t /*server*/) const noexcept {
+    return true;
+  }
   // More about a guard than its reason says; may be empty.
   [[nodiscard]] virtual std::string explain(core::vote_id v,
                                             const core::guard::standing& standing) const = 0;

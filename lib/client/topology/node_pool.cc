@@ -190,6 +190,8 @@ core::server_table::admission node_pool::register_server(core::server_id s, std:
     if (one->commands().is_busy()) busy.push_back(one->id());
   }
   core::server_table::admission a = servers_.admit(s, busy, tries);
+  // The earlier entry may have been connected while its name was stale.
+  if (a.duplicate_of) sessions_[*a.duplicate_of]->check_name();
   for (const core::server_id other : a.displaced) sessions_[other]->become_duplicate_of(s, now);
   return a;
 }

@@ -9,6 +9,8 @@
 namespace redlock::client {
 namespace {
 
+constexpr const char* another_server = "it is not the server that the witnesses name";
+
 rank rank_of(const core::command& c) noexcept {
   switch (c.what) {
     case core::verb::acquire:
@@ -45,16 +47,29 @@ void node_session::connect(core::time_point now) noexcept {
   connector_.start(settings_.route_to(entry_), now);
 }
 
-void node_session::serve(const server_address& at, std::vector<core::vote_id> votes,
+void node_session::serve(const location& at, std::vector<core::vote_id> votes,
                          core::time_point now) noexcept {
   const bool has_new_votes = std::exchange(votes_, std::move(votes)) != votes_;
-  if (at != address_) {
-    move_to(at, is_fresh() ? "" : "connecting to the new master at " + at.name(),
+  if (deployment_.has_slots() && !at.name.host.empty()) name_ = at.name.name();
+  if (!at.name.host.empty()) announcer_ = at.announcer;
+  if (at.address != address_) {
+    move_to(at.address, is_fresh() ? "" : "connecting to the master at " + at.address.name(),
             is_fresh() ? std::nullopt : std::optional(answer::unreachable), now);
-    connector_.start(settings_.route_to_master(entry_, at), now);
+    return connector_.start(settings_.route_to_master(entry_, at.address), now);
+  }
+  // The witnesses may only lag behind a restart. If not, a new connection may lead elsewhere.
+  unexpected_since_ = !is_up_ || is_expected() ? core::never : std::min(unexpected_since_, now);
+  if (now - settings_.guards[entry_].witness_window >= unexpected_since_) {
+    fail({another_server}, now);
   } else if (has_new_votes) {
     start_subscriber(now);
   }
+}
+
+void node_session::check_name() {
+  connector_.look_up_again([this](bool has_moved, core::time_point now) {
+    if (has_moved) fail({"its name leads to another address now"}, now);
+  });
 }
 
 void node_session::stay_down(const protocol::refusal& why, std::vector<core::vote_id> votes,
@@ -71,7 +86,8 @@ void node_session::move_to(const server_address& at, std::string why, std::optio
                            core::time_point now) noexcept {
   connector_.stop();
   address_ = at;
-  name_ = deployment_.has_slots() && !at.host.empty() ? at.name() : listed().name();
+  if (at.host.empty()) name_ = listed().name();
+  is_untried_ = !at.host.empty();
   was_replica_ = false;
   disconnect(std::move(why), absence, now);
   servers_.on_moved(id_, !at.host.empty());
@@ -89,6 +105,7 @@ void node_session::on_connected(core::time_point now) noexcept {
        .requires_noeviction = settings_.require_noeviction,
        .records_promotion = settings_.guards[entry_].restarts && !deployment_.has_markers(),
        .was_replica = was_replica_,
+       .uses_queues = settings_.fairness,
        .tag = own_tag()},
       now);
   connector_.link().write(now);
@@ -116,6 +133,7 @@ void node_session::on_setup_reply(const redisReply& reply, core::time_point now)
       on_failed(handshake_.why(), now);
       break;
     case protocol::handshake::step::done:
+      if (!is_expected() && connector_.try_elsewhere({another_server}, now)) break;
       if (register_server(now)) come_up(now);
       break;
   }
@@ -145,14 +163,19 @@ bool node_session::register_server(core::time_point now) noexcept {
 }
 
 void node_session::become_duplicate_of(core::server_id first, core::time_point now) noexcept {
-  fail({"the same server as " + pool_.name_of(first) +
-            ": it has one vote; every node needs its own server",
+  const std::string joined = settings_.as_one_entry(topology::sentinel);
+  const bool may_be_one_group = deployment_.has_markers() && !joined.empty();
+  fail({"the same server as " + pool_.name_of(first) + ": it has one vote; " +
+            (may_be_one_group ? "if all nodes belong together, write " + joined
+                              : "every node needs its own server"),
         answer::duplicate},
        now);
 }
 
 void node_session::come_up(core::time_point now) noexcept {
   is_up_ = true;
+  is_untried_ = false;
+  unexpected_since_ = core::never;
   ++connects_;
   was_replica_ = false;
   if (!server_.complaint.empty()) last_error_ = server_.complaint;
@@ -177,18 +200,27 @@ void node_session::come_up(core::time_point now) noexcept {
 
 void node_session::on_failed(protocol::refusal why, core::time_point now) noexcept {
   if (!address_.host.empty() && !is_up_) {
-    why.why = "the master announced as " + address_.name() + ": " + why.why;
+    if (why.absence == answer::replica) servers_.on_seen_as_replica(id_);
+    if (connector_.try_elsewhere(why, now)) return;
+    why.why = (announcer_.host.empty()
+                   ? "the master at " + address_.name()
+                   : "the master announced as " + address_.name() + " by " + announcer_.name()) +
+              ": " + why.why;
+  }
+  const std::string joined = settings_.as_one_entry(why.is_member_of);
+  if (!joined.empty()) {
+    why.why =
+        why.why.substr(0, why.why.find(':')) + ": if all nodes belong together, write " + joined;
   }
   fail(std::move(why), now);
 }
 
-// D8. A callback may return a stale token at any time. A file that has never worked is taken to be
-// wrong, and one that has worked to be in the middle of a rotation.
+// D8. A file that has never worked is taken to be wrong, and one that has worked to be in the
+// middle of a rotation.
 bool node_session::may_pass(const protocol::refusal& why) const noexcept {
   if (why.is_about_file) return connects_ > 0;
-  return why.is_about_credentials &&
-         (settings_.has_credentials_callback ||
-          (settings_.credentials && listed().password.empty() && connects_ > 0));
+  return why.may_pass || (why.is_about_credentials &&
+                          settings_.masters.may_change(listed().password, connects_ > 0));
 }
 
 // Every way in which a connection ends, or does not come about.
@@ -201,6 +233,7 @@ void node_session::fail(protocol::refusal why, core::time_point now) noexcept {
 void node_session::rest(std::string why, std::optional<answer> absence,
                         core::time_point now) noexcept {
   connector_.rest(now);
+  is_untried_ = is_untried_ && !absence;
   disconnect(std::move(why), absence, now);
 }
 
@@ -256,15 +289,17 @@ bool node_session::on_script_error(request& r, const redisReply& error,
   core::command& c = r.command;
   const std::string_view text = protocol::text_of(error);
   status_.count_error(id_, text);
-  if (!protocol::is_denied(error)) return false;
+  if (protocol::is_transient(error) || protocol::classify_error(text) == answer::replica)
+    return false;
   if (protocol::refusal why = protocol::refused("authentication", error); may_pass(why)) {
     fail(std::move(why), now);  // the credentials expired on an open connection
-  } else if (c.what == core::verb::join) {
+  } else if (c.what == core::verb::join && protocol::is_denied(error)) {
     last_error_ = "the fair queue: " + std::string(text);
     server_.allows_queues = false;
     mark(queues_.is_forbidden, true, now);
   }
-  // A right to the queue that was revoked since the handshake must not hold up a release.
+  // The queue's key must not hold up a release. The right to it may have been revoked since the
+  // handshake, and a service may reject keys of different slots in any words.
   return c.what == core::verb::release &&
          std::exchange(c.queue, core::queueing::none) != core::queueing::none;
 }

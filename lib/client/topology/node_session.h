@@ -65,13 +65,20 @@ class node_session final : private connector::handler,
     bool is_loading_scripts = false;  // in its first handshake
   };
 
+  // Where a master of a Sentinel group or a cluster is. The last two may be empty.
+  struct location {
+    server_address address;
+    server_address name = {};       // the address by which people know it
+    server_address announcer = {};  // the witness that has named `address`
+  };
+
   // `entry`: in the node list.
   node_session(const services& with, core::server_id id, std::size_t entry, deployment& of);
 
   void connect(core::time_point now) noexcept;  // a standalone node, once: it reconnects by itself
-  // Serves these votes at this address from now on. Another address ends the connection.
-  void serve(const server_address& at, std::vector<core::vote_id> votes,
-             core::time_point now) noexcept;
+  // Serves these votes at this address from now on. Another address ends the connection. So does
+  // a server that has not been their owner for a while.
+  void serve(const location& at, std::vector<core::vote_id> votes, core::time_point now) noexcept;
   // Gives up its address. `why` says why no master is known for these votes, if there are any.
   void stay_down(const protocol::refusal& why, std::vector<core::vote_id> votes,
                  core::time_point now) noexcept;
@@ -81,6 +88,8 @@ class node_session final : private connector::handler,
   void subscribe(const std::string& channel, core::time_point now) noexcept;
   // An entry before it in the list turns out to be the same server.
   void become_duplicate_of(core::server_id first, core::time_point now) noexcept;
+  // Connects anew if its name leads elsewhere by now.
+  void check_name();
 
   void send(sender& from, const core::command& c, core::vote_id v);
   void inspect(sender& from, const core::command& c, core::vote_id v) {
@@ -106,6 +115,8 @@ class node_session final : private connector::handler,
   [[nodiscard]] bool is_fresh() const noexcept {
     return servers_.state(id_) == core::server_state::fresh;
   }
+  // The same, at its present address.
+  [[nodiscard]] bool is_untried() const noexcept { return is_untried_; }
   // It has voted, or has accepted a login before it began to refuse that.
   [[nodiscard]] bool has_worked() const noexcept {
     return has_voted_ || (connects_ > 0 && servers_.absence(id_) == answer::denied && !is_up());
@@ -138,6 +149,9 @@ class node_session final : private connector::handler,
                core::time_point now) noexcept;
   void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
   void extend_setup(core::time_point now) noexcept;
+  [[nodiscard]] bool is_expected() const noexcept {
+    return deployment_.expects(*this, deployment_.id_of(server_.who));
+  }
   [[nodiscard]] bool register_server(core::time_point now) noexcept;
   void come_up(core::time_point now) noexcept;
   void start_subscriber(core::time_point now) noexcept;
@@ -198,17 +212,20 @@ class node_session final : private connector::handler,
   const core::server_id id_;
   const std::size_t entry_;
 
-  server_address address_;            // as announced; empty for a standalone node
+  server_address address_;  // as announced; empty for a standalone node
+  server_address announcer_;
   std::vector<core::vote_id> votes_;  // those with markers
   std::string name_ = listed().name();
   std::string last_error_;
   queue_flags queues_;
   bool is_up_ = false;
+  bool is_untried_ = true;
   bool has_voted_ = false;
   bool is_denied_for_now_ = false;
   bool was_replica_ = false;  // since it was last up
   std::uint64_t connects_ = 0;
   core::time_point role_asked_{};
+  core::time_point unexpected_since_ = core::never;  // the server owns none of votes_
 
   connector connector_{scheduler_, settings_, *this};
   protocol::server_info server_;

@@ -70,7 +70,7 @@ void replicated::assign_sessions(core::time_point now) noexcept {
   };
   std::vector<group> groups;
   for (core::vote_id v = 0; v < votes_.size(); ++v) {
-    server_address at = witnesses_.address_of(witnesses_.owner(v).of.server);
+    server_address at = witnesses_.addresses().address_of(witnesses_.owner(v).of.server);
     if (at.host.empty()) at = votes_[v].session->address();
     auto found = std::ranges::find(groups, at, &group::at);
     if (found == groups.end()) found = groups.insert(found, {std::move(at)});
@@ -94,12 +94,35 @@ void replicated::assign_sessions(core::time_point now) noexcept {
   for (node_session* const s : unused) s->stay_down({"it has no votes"}, {}, now);
   for (group& g : groups) {
     if (!g.at.host.empty()) {
-      g.session->serve(g.at, std::move(g.votes), now);
+      const protocol::address_book& book = witnesses_.addresses();
+      const server_address name = book.name_of(witnesses_.owner(g.votes.front()).of.server);
+      g.session->serve({g.at, name, book.announcer_of(g.at)}, std::move(g.votes), now);
     } else if (!witnesses_.has_fresh()) {
       const protocol::refusal why = why_no_address(g.votes.front());
       g.session->stay_down(why, std::move(g.votes), now);
     }
   }
+}
+
+bool replicated::expects(const node_session& s, std::uint64_t server) const noexcept {
+  return std::ranges::any_of(s.votes(), [&](core::vote_id v) {
+    const std::uint64_t owner = witnesses_.owner(v).of.server;
+    return owner == 0 || owner == server;
+  });
+}
+
+std::optional<std::uint64_t> replicated::voter_at(const server_address& at) const noexcept {
+  const auto found = std::ranges::find(sessions_, at, &node_session::address);
+  if (found == sessions_.end() || (*found)->is_untried()) return {};
+  return (*found)->is_up() ? servers_.identity((*found)->id()).id : 0;
+}
+
+bool replicated::is_stuck(core::time_point now) const noexcept {
+  const auto is_disputed = [](const vote& v) { return v.guard.owner().is_disputed; };
+  return std::ranges::any_of(votes_, is_disputed) ||
+         std::ranges::none_of(votes_, [&](const vote& v) {
+           return v.session->is_up() && v.guard.is_confirmed(server_of(v), now);
+         });
 }
 
 void replicated::start_task(core::vote_id id, core::time_point now) noexcept {
@@ -130,7 +153,7 @@ void replicated::start_task(core::vote_id id, core::time_point now) noexcept {
 // A search ends when the vote is ready, or when no outstanding reply could make it so.
 bool replicated::is_discovered(const vote& v, core::time_point now) const noexcept {
   if (v.session->address().host.empty()) return !witnesses_.has_fresh();
-  if (!v.session->is_up()) return !v.session->is_fresh();
+  if (!v.session->is_up()) return !v.session->is_untried();
   // D4: its clock is ahead of ours, but another master's may show that ours is behind.
   if (servers_.is_suspected(v.session->id()) &&
       std::ranges::any_of(sessions_, &node_session::is_fresh)) {
@@ -180,7 +203,7 @@ std::string replicated::explain(core::vote_id id, const core::guard::standing& s
     if (owner.is_disputed) {
       return "the witnesses name different masters: do the listed addresses lead to two clusters?";
     }
-    if (const server_address next = witnesses_.address_of(0); !next.host.empty()) {
+    if (const server_address next = witnesses_.addresses().address_of(0); !next.host.empty()) {
       return "a Sentinel names " + next.name() +
              " without its run ID, which it learns within 10 s of reaching it" + because;
     }

@@ -57,6 +57,9 @@ class replicated : public deployment, private timer, private witness_group::list
 
   void on_witnesses_changed(core::time_point now) noexcept override { update_soon(now); }
   void on_paused(core::time_point now) noexcept override;
+  std::optional<std::uint64_t> voter_at(const server_address& at) const noexcept override;
+  bool is_stuck(core::time_point now) const noexcept override;
+  bool polls_masters() const noexcept override { return has_slots(); }
 
   // deployment
   std::span<const vote_names> names() const noexcept override { return names_; }
@@ -64,6 +67,7 @@ class replicated : public deployment, private timer, private witness_group::list
   void start(core::time_point now) noexcept override;
   void stop() noexcept override;
   std::string explain(core::vote_id v, const core::guard::standing& standing) const override;
+  bool expects(const node_session& s, std::uint64_t server) const noexcept override;
   void on_servers_changed(core::time_point now) noexcept override { update_soon(now); }
   bool on_marker(const node_session& from, core::vote_id v, const std::optional<core::marker>& read,
                  const core::clock_sample& s) noexcept override;

@@ -84,8 +84,11 @@ class sentinel_witness final : public witness_session {
   }
 
   void explain_denied_login(protocol::refusal& why) const override {
-    why.why += "; Sentinels take the parameters sentinel_username and sentinel_password";
-    why.is_about_credentials = false;  // no callback or file can change them
+    why.why +=
+        "; Sentinels have credentials of their own: the parameters sentinel_username and "
+        "sentinel_password, or --sentinel-password-file (options::sentinel_password_file)";
+    why.may_pass = std::exchange(why.is_about_credentials, false) &&
+                   config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
 
   scheduler& scheduler_;
@@ -102,7 +105,7 @@ class sentinel_witness final : public witness_session {
   // Of the current poll.
   std::optional<std::vector<protocol::sentinel_peer>> peers_;
   bool awaits_replicas_ = false;
-  std::optional<protocol::announced_master> promoted_;
+  std::optional<protocol::announced_server> promoted_;
 };
 
 class sentinel final : public replicated {

@@ -7,6 +7,7 @@ namespace redlock::client {
 namespace {
 
 constexpr std::size_t failures_named_max = 3;
+constexpr std::size_t replicas_polled_max = 8;
 
 }  // namespace
 
@@ -18,6 +19,7 @@ void witness_group::start(core::time_point now) noexcept {
 void witness_group::stop() noexcept {
   next_poll_ = core::never;
   scheduler_.timers().clear(*this);
+  scheduler_.timers().clear(slow_timer_);
   for (const auto& s : sessions_) s->stop();
 }
 
@@ -29,7 +31,10 @@ void witness_group::on_time(core::time_point now) noexcept {
   polled_at_ = now;
   next_poll_ = now + guard_.poll_every();
   scheduler_.timers().set(*this, next_poll_);
-  for (const auto& s : sessions_) s->poll(now);
+  if (!reconnect_if_stuck(now)) {
+    for (const auto& s : sessions_) s->poll(now);
+  }
+  if (!listener_.polls_masters()) addresses_.forget_failures();
   const bool has_failure =
       std::ranges::any_of(sessions_, [](const auto& s) { return s->failure().has_value(); });
   if (has_failure || directory_.replies() < directory_.group_size())
@@ -43,37 +48,51 @@ void witness_group::poll_soon(core::time_point now) noexcept {
   scheduler_.timers().set(*this, next_poll_);
 }
 
-bool witness_group::on_report(const witness_session& from, protocol::topology_report report,
-                              core::time_point now) noexcept {
-  using enum membership;
-  const std::uint64_t id = report.reply.from;
-  const membership who = listener_.on_report(from, report);
-  if (who == member && directory_.on_reply(std::move(report.reply))) {
-    for (protocol::announced_master& m : report.masters) note_address(std::move(m), id, now);
-    if (!report.replicas.empty()) replicas_ = std::move(report.replicas);
-    std::erase_if(masters_, [&](const auto& one) {
-      return now >= one.second.named_at + guard_.witness_window;
-    });
-  }
-  listener_.on_witnesses_changed(now);
-  return who != outsider;
+// A connection may have been made while its address led to the wrong server, or to one that has
+// left since. A new client would not have it, and without a usable vote there is nothing to lose.
+bool witness_group::reconnect_if_stuck(core::time_point now) {
+  const bool is_stuck = listener_.is_stuck(now);
+  const bool is_due = is_stuck && now >= reconnect_at_;
+  if (!is_stuck || is_due) reconnect_at_ = core::never;
+  if (is_stuck) reconnect_at_ = std::min(reconnect_at_, now + 2 * guard_.witness_window);
+  if (!is_due) return false;
+  for (const auto& s : sessions_) s->reconnect();
+  return true;
 }
 
-// Witnesses may know one server by different addresses. Changing between them at every poll would
-// end the connection, so an address is kept until it stops being named. A master's own word counts
-// least, since it still shows its old IP address after a restart at a new one.
-void witness_group::note_address(protocol::announced_master m, std::uint64_t from,
-                                 core::time_point now) {
-  if (!masters_.contains(m.id) && masters_.size() >= 2 * protocol::cluster_masters_max) return;
-  known_master& known = masters_[m.id];
-  known.named_at = now;
-  if (m.address.host.empty()) return;
-  const bool is_own_word = m.id == from;
-  const bool is_outdated =
-      known.address.host.empty() || now >= known.address_named_at + guard_.witness_window;
-  const bool is_as_good =
-      is_own_word == known.is_own_word ? m.address == known.address : known.is_own_word;
-  if (is_outdated || is_as_good) known = {std::move(m.address), now, now, is_own_word};
+const char* witness_group::on_report(const witness_session& from, protocol::topology_report report,
+                                     core::time_point now) noexcept {
+  listener_.on_witnesses_changed(now);
+  const membership who = listener_.on_report(from, report);
+  if (who == membership::outsider) return "its ID is unknown to the listed Sentinels";
+  if (who == membership::duplicate) return nullptr;
+  if (!directory_.on_reply(report.reply)) return "it belongs to another cluster";
+  addresses_.on_report(report, from.address(), now);
+  if (!report.replicas.empty()) replicas_.clear();
+  for (const protocol::announced_server& r : report.replicas) {
+    if (replicas_.size() >= replicas_polled_max) break;
+    replicas_.push_back(r.address);
+    if (!r.alternative.host.empty()) replicas_.push_back(r.alternative);
+  }
+  return addresses_.is_unexpected(report.reply.from, from.address())
+             ? "it is not the master that is announced at this address"
+             : nullptr;
+}
+
+protocol::reachability witness_group::reachability_of(std::uint64_t master,
+                                                      const server_address& at,
+                                                      core::time_point now) const noexcept {
+  using enum protocol::reachability;
+  if (master == 0) return unknown;
+  const auto found = std::ranges::find(sessions_, at, &witness_session::address);
+  const witness_session* const witness = found != sessions_.end() ? found->get() : nullptr;
+  const std::optional<std::uint64_t> voter = listener_.voter_at(at);
+  if (voter.value_or(0) != 0 && voter != master) return failed;
+  if (witness != nullptr && witness->server() == master) return reachable;
+  const bool polls_fail = witness != nullptr && (witness->server() != 0 || witness->failure() ||
+                                                 now >= witness->slow_at());
+  if (voter == master) return polls_fail ? votes_only : reachable;
+  return voter || polls_fail ? failed : unknown;
 }
 
 bool witness_group::has_tried(const server_address& at) const noexcept {
@@ -87,6 +106,9 @@ void witness_group::review(core::time_point now) noexcept {
     listener_.end_probe();
     directory_.review(now);
   }
+  addresses_.choose([&](std::uint64_t master, const server_address& at) {
+    return reachability_of(master, at, now);
+  });
   std::vector<server_address> wanted = addresses_to_poll();
   for (const auto& s : sessions_) {
     if (!s->address().host.empty() && std::erase(wanted, s->address()) == 0) s->stop();
@@ -100,6 +122,11 @@ void witness_group::review(core::time_point now) noexcept {
     }
     (*unused)->start(at, now);
   }
+  core::time_point next_slow = core::never;
+  for (const auto& s : sessions_) {
+    if (s->slow_at() > now) next_slow = std::min(next_slow, s->slow_at());
+  }
+  scheduler_.timers().set(slow_timer_, next_slow);
 }
 
 // The listed addresses are always polled, so that seeds of different clusters are noticed.
@@ -116,15 +143,9 @@ std::vector<server_address> witness_group::addresses_to_poll() const {
 }
 
 std::vector<server_address> witness_group::announced_servers() const {
-  std::vector<server_address> all;
-  for (const auto& [id, master] : masters_) all.push_back(master.address);
+  std::vector<server_address> all = addresses_.addresses_to_poll();
   if (!directory_.has_replies()) all.insert(all.end(), replicas_.begin(), replicas_.end());
   return all;
-}
-
-server_address witness_group::address_of(std::uint64_t server) const {
-  const auto found = masters_.find(server);
-  return found != masters_.end() ? found->second.address : server_address();
 }
 
 bool witness_group::has_fresh() const noexcept {

@@ -1,14 +1,14 @@
 // witness_group: decides whom to poll for one Sentinel group or cluster, and when (V3). It feeds
-// the replies to the directory, and remembers the addresses in them.
+// the replies to the directory, and the addresses in them to the address book.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_GROUP_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_GROUP_H
 
-#include <map>
 #include <memory>
 #include <vector>
 
 #include "client/topology/witness_session.h"
+#include "protocol/address_book.h"
 
 namespace redlock::client {
 
@@ -22,6 +22,13 @@ class witness_group final : private timer, private witness_session::listener {
     // The client has paused for so long that confirmations may end before the next replies.
     virtual void on_paused(core::time_point now) noexcept = 0;
 
+    // The ID of the server on the voting connection to this address: 0 if that has failed, and
+    // nothing without one, or before its first result.
+    [[nodiscard]] virtual std::optional<std::uint64_t> voter_at(
+        const server_address& at) const noexcept = 0;
+    // True if no vote has a confirmed owner that is connected, or if two clusters claim a vote.
+    [[nodiscard]] virtual bool is_stuck(core::time_point now) const noexcept = 0;
+
     virtual std::unique_ptr<witness_session> make_witness(
         const witness_session::services& with) = 0;
     [[nodiscard]] virtual std::vector<server_address> unlisted_witnesses() const = 0;
@@ -30,6 +37,8 @@ class witness_group final : private timer, private witness_session::listener {
       return membership::member;
     }
     virtual void on_replies_missing(core::time_point /*now*/) {}
+    // True if polls show which address leads to a master. Otherwise each is tried in turn.
+    [[nodiscard]] virtual bool polls_masters() const noexcept = 0;
     // During a probe, no term is confirmed. It ends once all unlisted witnesses were tried (V10).
     [[nodiscard]] virtual bool is_probing() const noexcept { return false; }
     virtual void end_probe() noexcept {}
@@ -57,8 +66,7 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] const core::ownership& owner(core::vote_id v) const noexcept {
     return directory_.owner(v);
   }
-  // The host is empty if no address is known. Server 0 is a master that a Sentinel has no ID for.
-  [[nodiscard]] server_address address_of(std::uint64_t server) const;
+  [[nodiscard]] const protocol::address_book& addresses() const noexcept { return addresses_; }
   // Whether a witness has neither replied nor failed yet.
   [[nodiscard]] bool has_fresh() const noexcept;
   // Why witnesses do not reply. It is a denial if the others are no majority. `why` may be empty.
@@ -67,19 +75,15 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] std::vector<server_address> announced_servers() const;
 
  private:
-  struct known_master {
-    server_address address;
-    core::time_point named_at{};
-    core::time_point address_named_at{};
-    bool is_own_word = false;  // only the master itself has named the address
-  };
-
   [[nodiscard]] bool has_tried(const server_address& at) const noexcept;
-  void note_address(protocol::announced_master m, std::uint64_t from, core::time_point now);
+  [[nodiscard]] protocol::reachability reachability_of(std::uint64_t master,
+                                                       const server_address& at,
+                                                       core::time_point now) const noexcept;
+  [[nodiscard]] bool reconnect_if_stuck(core::time_point now);
   [[nodiscard]] std::vector<server_address> addresses_to_poll() const;
   void on_time(core::time_point now) noexcept override;
-  bool on_report(const witness_session& from, protocol::topology_report report,
-                 core::time_point now) noexcept override;
+  const char* on_report(const witness_session& from, protocol::topology_report report,
+                        core::time_point now) noexcept override;
   void on_witness_failed(core::time_point now) noexcept override {
     listener_.on_witnesses_changed(now);
   }
@@ -91,10 +95,12 @@ class witness_group final : private timer, private witness_session::listener {
   listener& listener_;
   core::directory directory_;
   std::vector<std::unique_ptr<witness_session>> sessions_;  // unused ones are kept for reuse
-  std::map<std::uint64_t, known_master> masters_;           // by ID
+  protocol::address_book addresses_{guard_.witness_window};
   std::vector<server_address> replicas_;
   core::time_point polled_at_{};
   core::time_point next_poll_ = core::never;
+  core::time_point reconnect_at_ = core::never;  // set while it is stuck
+  member_timer<witness_group, &witness_group::on_witness_failed> slow_timer_{*this};
 };
 
 }  // namespace redlock::client

@@ -11,6 +11,7 @@ namespace redlock::client {
 void witness_session::start(const server_address& at, core::time_point now) noexcept {
   address_ = at;
   is_fresh_ = true;
+  slow_at_ = now + settings_.connect_timeout / 2;
   connector_.start(settings_.route_to_witness(entry_, at), now);
 }
 
@@ -19,10 +20,22 @@ void witness_session::stop() noexcept {
   address_ = {};
   expects_ = step::none;
   is_fresh_ = false;
+  server_ = 0;
+  slow_at_ = core::never;
   failure_.reset();
 }
 
+void witness_session::reconnect() {
+  connector_.look_up_again([this](bool /*has_moved*/, core::time_point now) {
+    if (expects_ != step::idle) return;  // the reply that is due may be needed
+    connector_.rest(now);
+    expects_ = step::none;
+    server_ = 0;
+  });
+}
+
 void witness_session::on_connected(core::time_point now) noexcept {
+  slow_at_ = core::never;
   std::string& out = connector_.link().out();
   protocol::append_auth(out, connector_.login());
   protocol::append_command(out, {"CLIENT", "SETNAME", settings_.connection_name});
@@ -76,15 +89,18 @@ void witness_session::on_login(const redisReply& reply, core::time_point now) no
 void witness_session::on_report(protocol::topology_report report, core::time_point now) noexcept {
   report.reply.sent = polled_at_;
   report.reply.is_listed = protocol::is_listed(address_, listed());
+  report.map_addresses(listed());
+  const std::uint64_t id = report.reply.from;
+  if (const char* const why = listener_.on_report(*this, std::move(report), now)) {
+    return on_failed({why}, now);
+  }
   expects_ = step::idle;
   is_fresh_ = polled_at_ < refreshed_at_;
+  has_replied_ = true;
+  server_ = id;
   failure_.reset();
   connector_.set_deadline(core::never);
   connector_.backoff().reset();
-  if (!listener_.on_report(*this, std::move(report), now)) {
-    failure_ = protocol::refusal{"Sentinel " + address_.name() +
-                                 ": its ID is unknown to the listed Sentinels"};
-  }
   if (is_fresh_) poll(now);
 }
 
@@ -102,16 +118,18 @@ protocol::refusal witness_session::explain(const std::string& command,
   }
   if (says("unknown command") || says("cluster support disabled")) {
     return {"it is not a " + kind_ + ", or hides " + command + ": for a single master, write " +
-                (listed().tls ? "rediss://" : "redis://") + address_.name(),
+                (connector_.target().to.tls ? "rediss://" : "redis://") + address_.name(),
             answer::denied};
   }
   return protocol::refused(command, error);
 }
 
 void witness_session::on_failed(protocol::refusal why, core::time_point now) noexcept {
-  connector_.rest(now);
   expects_ = step::none;
+  if (std::exchange(server_, 0) == 0 && connector_.try_elsewhere(why, now)) return;
+  connector_.rest(now);
   is_fresh_ = false;
+  slow_at_ = core::never;
   why.why = kind_ + ' ' + address_.name() + ": " + why.why;
   failure_ = std::move(why);
   listener_.on_witness_failed(now);

@@ -19,9 +19,9 @@ class witness_session : private connector::handler {
  public:
   class listener {
    public:
-    // Returns false if the Sentinel is not a member of the group (V10).
-    virtual bool on_report(const witness_session& from, protocol::topology_report report,
-                           core::time_point now) noexcept = 0;
+    // Returns why this is not the server that was looked for at its address; else null.
+    virtual const char* on_report(const witness_session& from, protocol::topology_report report,
+                                  core::time_point now) noexcept = 0;
     virtual void on_witness_failed(core::time_point now) noexcept = 0;
 
    protected:
@@ -46,6 +46,9 @@ class witness_session : private connector::handler {
   // Only the reply to a poll from now on ends is_fresh(). Does nothing without a connection.
   void refresh(core::time_point now) noexcept;
 
+  // Connects anew, unless the name server fails: the address may lead to another server by now.
+  void reconnect();
+
   // The host is empty while the session is unused.
   [[nodiscard]] const server_address& address() const noexcept { return address_; }
   // What its name resolved to. REQUIRES: it is connected.
@@ -54,6 +57,10 @@ class witness_session : private connector::handler {
   }
   // It has neither replied nor failed since start() or refresh().
   [[nodiscard]] bool is_fresh() const noexcept { return is_fresh_; }
+  // The ID in the latest reply on this connection; 0 before that.
+  [[nodiscard]] std::uint64_t server() const noexcept { return server_; }
+  // From when on the first connection is overdue; `never` once it has been made, or has failed.
+  [[nodiscard]] core::time_point slow_at() const noexcept { return slow_at_; }
   // Why it has not answered the latest poll; empty if it has.
   [[nodiscard]] const std::optional<protocol::refusal>& failure() const noexcept {
     return failure_;
@@ -69,6 +76,8 @@ class witness_session : private connector::handler {
         connector_(with.loop, with.config, *this) {}
 
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
+  [[nodiscard]] const settings& config() const noexcept { return settings_; }
+  [[nodiscard]] bool has_replied() const noexcept { return has_replied_; }  // at any address
   [[nodiscard]] core::time_point polled_at() const noexcept { return polled_at_; }
   // One of these two ends each poll.
   void on_report(protocol::topology_report report, core::time_point now) noexcept;
@@ -105,6 +114,9 @@ class witness_session : private connector::handler {
   server_address address_;
   step expects_ = step::none;
   bool is_fresh_ = false;
+  bool has_replied_ = false;
+  std::uint64_t server_ = 0;
+  core::time_point slow_at_ = core::never;
   core::time_point polled_at_{};
   core::time_point refreshed_at_{};
   std::optional<protocol::refusal> failure_;

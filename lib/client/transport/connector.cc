@@ -1,11 +1,22 @@
 #include "client/transport/connector.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace redlock::client {
+namespace {
+
+const char* why_slow(platform::lookup_step step) noexcept {
+  if (step == platform::lookup_step::credentials) return "the credentials did not come in time";
+  return step == platform::lookup_step::name ? "the name was not resolved in time"
+                                             : "the TLS certificates were not read in time";
+}
+
+}  // namespace
 
 void connector::start(platform::route_request to, core::time_point now) noexcept {
   core::check(state_ == state::idle);
+  to.progress = target_.progress;  // a lookup for the previous target may still hold this one up
   target_ = std::move(to);
   ++starts_;
   backoff_.reset();
@@ -31,6 +42,11 @@ void connector::connect(core::time_point now) noexcept {
   if (auto found = scheduler_.loop().resolve_now(target_)) return on_route(*std::move(found), now);
   // One lookup at a time. A late result is still used, or a slow name server would never do.
   if (std::exchange(is_resolving_, true)) return;
+  using enum platform::lookup_step;
+  target_.progress =
+      std::make_shared<std::atomic<platform::lookup_step>>(target_.credentials ? credentials
+                                                           : target_.to.tls    ? certificates
+                                                                               : name);
   scheduler_.loop().resolve(target_, [this, start = starts_](platform::route found) {
     is_resolving_ = false;
     if (state_ != state::resolving && state_ != state::resting) return;
@@ -43,6 +59,7 @@ void connector::connect(core::time_point now) noexcept {
 void connector::on_route(platform::route found, core::time_point now) noexcept {
   route_ = std::move(found);
   next_address_ = 0;
+  refusal_.reset();
   deadline_ = now + settings_.connect_timeout;
   if (route_.error.empty()) return try_next_address(now);
   handler_.on_failed({.why = route_.error,
@@ -62,11 +79,38 @@ void connector::try_next_address(core::time_point now) noexcept {
     why = connection_.open(route_.addresses[next_address_++], route_.tls);
     if (why.empty()) return;
   }
-  handler_.on_failed({std::move(why)}, now);
+  on_no_address_left({std::move(why)}, now);
+}
+
+void connector::on_no_address_left(protocol::refusal why, core::time_point now) noexcept {
+  handler_.on_failed(refusal_.value_or(std::move(why)), now);
+}
+
+bool connector::try_elsewhere(const protocol::refusal& why, core::time_point now) noexcept {
+  if (state_ != state::connected || next_address_ == route_.addresses.size()) return false;
+  if (!refusal_) refusal_ = why;
+  deadline_ = now + settings_.connect_timeout;
+  try_next_address(now);
+  return true;
+}
+
+void connector::look_up_again(std::function<void(bool, core::time_point)> then) {
+  if (!is_connected() || std::exchange(is_looking_up_again_, true)) return;
+  platform::route_request name{.to = target_.to};
+  name.to.tls = false;
+  scheduler_.loop().resolve(std::move(name), [this, then = std::move(then),
+                                              number = connections_](const platform::route& found) {
+    is_looking_up_again_ = false;
+    if (!found.error.empty() || !is_connected() || number != connections_) return;
+    then(route_.hosts.size() == route_.addresses.size() &&
+             std::ranges::count(found.hosts, route_.hosts[next_address_ - 1]) == 0,
+         scheduler_.now());
+  });
 }
 
 void connector::on_connected(core::time_point now) noexcept {
   state_ = state::connected;
+  ++connections_;
   has_reply_ = false;
   // The client's own pause may have used the time up (A4).
   set_deadline(now < deadline_ ? deadline_ : now + settings_.connect_timeout);
@@ -74,10 +118,12 @@ void connector::on_connected(core::time_point now) noexcept {
 }
 
 void connector::on_broken(protocol::refusal why, core::time_point now) noexcept {
-  const bool may_be_elsewhere =
-      why.absence != answer::denied && next_address_ < route_.addresses.size();
-  if (state_ == state::connecting && may_be_elsewhere) return try_next_address(now);
-  if (state_ == state::connected && !has_reply_ && !target_.to.tls) {
+  if (state_ == state::connecting) {
+    if (!refusal_ && why.absence == answer::denied) refusal_ = why;
+    return next_address_ < route_.addresses.size() ? try_next_address(now)
+                                                   : on_no_address_left(std::move(why), now);
+  }
+  if (!has_reply_ && !target_.to.tls) {
     why.why += ", before any answer; if it speaks only TLS, write rediss";
     why.why += protocol::scheme_suffix(target_.to.topology);
   }
@@ -89,9 +135,7 @@ void connector::on_time(core::time_point now) noexcept {
     case state::idle:
       break;
     case state::resolving:
-      handler_.on_failed({target_.credentials ? "the credentials did not come in time"
-                                              : "the name was not resolved in time"},
-                         now);
+      handler_.on_failed({why_slow(*target_.progress)}, now);
       break;
     case state::connecting:
       on_broken({connection_.why_not_connected()}, now);

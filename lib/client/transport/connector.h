@@ -41,6 +41,12 @@ class connector final : private timer, private connection::user {
   // These two close the connection.
   void rest(core::time_point now) noexcept;
   void stop() noexcept;
+  // Gives up this server for the name's next address, if there is one. The handler gets `why` if
+  // none of those answers. It may be called before this returns.
+  [[nodiscard]] bool try_elsewhere(const protocol::refusal& why, core::time_point now) noexcept;
+  // Looks the name up beside the open connection. Calls `then` if that succeeds, and the connection
+  // is still open. `has_moved`: the name no longer leads to the connected address.
+  void look_up_again(std::function<void(bool has_moved, core::time_point now)> then);
 
   // The connection fails at this time, unless the deadline is changed. REQUIRES: connected.
   void set_deadline(core::time_point at) noexcept { scheduler_.set_timeout(*this, at); }
@@ -50,6 +56,7 @@ class connector final : private timer, private connection::user {
   [[nodiscard]] bool is_trying() const noexcept {
     return state_ != state::idle && state_ != state::resting;
   }
+  [[nodiscard]] bool is_connected() const noexcept { return state_ == state::connected; }
   [[nodiscard]] const platform::route_request& target() const noexcept { return target_; }
   // REQUIRES for these three: connected.
   [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
@@ -64,6 +71,7 @@ class connector final : private timer, private connection::user {
   void connect(core::time_point now) noexcept;
   void on_route(platform::route found, core::time_point now) noexcept;
   void try_next_address(core::time_point now) noexcept;
+  void on_no_address_left(protocol::refusal why, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
   // connection::user
@@ -81,11 +89,14 @@ class connector final : private timer, private connection::user {
   platform::route_request target_;
   std::uint64_t starts_ = 0;
   state state_ = state::idle;
+  std::uint64_t connections_ = 0;
   bool is_resolving_ = false;
+  bool is_looking_up_again_ = false;
   bool has_reply_ = false;  // on this connection
   platform::route route_;
   std::size_t next_address_ = 0;
-  core::time_point deadline_{};  // of connecting and the handshake
+  std::optional<protocol::refusal> refusal_;  // of the first server of route_ that answered
+  core::time_point deadline_{};               // of connecting and the handshake
   reconnect_backoff backoff_;
   connection connection_{scheduler_.loop(), *this};
 };

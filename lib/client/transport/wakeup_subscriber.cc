@@ -35,6 +35,7 @@ void wakeup_subscriber::listen(const platform::route_request& to, const std::any
   if (state_ != state::off) return;
   target_ = to;
   target_.needs_addresses = false;
+  target_.progress = nullptr;
   address_ = address;
   backoff_.reset();
   connect(now);
@@ -110,7 +111,7 @@ void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) 
   if (reply.type != REDIS_REPLY_ERROR || to_name) return;
   const std::string said(protocol::text_of(reply));
   const bool has_secrets = to_auth && !who_.password.empty();
-  const bool may_be_stale = settings_.credentials && protocol::rejects_credentials(said);
+  const bool may_be_stale = target_.credentials && protocol::rejects_credentials(said);
   rest(has_secrets ? protocol::explain_auth(said, protocol::password_hint(who_.password)) : said,
        protocol::classify_error(said) == answer::denied && !may_be_stale, now);
 }

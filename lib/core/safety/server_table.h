@@ -59,6 +59,7 @@ class server_table {
 
   // The connection that is being set up leads to this process; 0: it does not say.
   void on_introduced(server_id s, std::uint64_t process) noexcept;
+  void on_seen_as_replica(server_id s) noexcept { servers_[s].guard.on_seen_as_replica(); }
   // It takes commands from now on. `first`: its clock, as seen during the set-up. `wall`: how far
   // our wall clock is ahead of the clock of `now`.
   effects on_set_up(server_id s, const server& info, const clock_sample& first, nanoseconds wall,

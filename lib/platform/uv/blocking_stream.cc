@@ -57,6 +57,7 @@ void blocking_stream::connect_to_one_of(const std::vector<std::any>& all) {
 }
 
 void blocking_stream::shake_hands(const security& s) {
+  certificates_ = s.with;
   tls_.emplace(s, socket_);
   for (;;) {
     switch (tls_->shake_hands()) {

@@ -38,6 +38,7 @@ class blocking_stream {
   const nanoseconds silence_max_;
   time_point end_{};
   stream_socket socket_;
+  certificates certificates_;  // kept, so that other connections can share them
   std::optional<tls_session> tls_;
 };
 

@@ -17,6 +17,7 @@
 #include <optional>
 #include <system_error>
 
+#include "platform/uv/fork_gate.h"
 #include "util/typed_text.h"
 
 namespace redlock::platform::uv {
@@ -87,20 +88,33 @@ class remembered_pipe {
   }
 
   std::string read(const std::string& path, file_extent extent) {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(*mutex_);
     if (text_.empty()) {
-      text_ = *open_file(path, O_RDONLY).read(extent);
+      set_text(*open_file(path, O_RDONLY).read(extent));
     } else if (expects_writers_) {
       refresh(path, extent);
     }
     return text_;
   }
 
+  // A thread that waited for a writer during a fork() holds the mutex in the child for ever.
+  void renew_mutex_in_child() {
+    if (process_ == ::getpid()) return;
+    process_ = ::getpid();
+    [[maybe_unused]] const std::mutex* const abandoned = mutex_.release();
+    mutex_ = std::make_unique<std::mutex>();
+  }
+
  private:
+  void set_text(std::string text) {
+    const fork_gate gate(fork_section::setup);
+    text_ = std::move(text);
+  }
+
   void refresh(const std::string& path, file_extent extent) {
     try {
       const auto fresh = open_file(path, O_RDONLY | O_NONBLOCK).read(extent);
-      if (fresh && !fresh->empty()) text_ = *fresh;
+      if (fresh && !fresh->empty()) set_text(*fresh);
       // A writer that merely keeps the pipe open must not delay every connection.
       expects_writers_ = fresh.has_value();
     } catch (const std::system_error&) {
@@ -111,7 +125,8 @@ class remembered_pipe {
   const std::string path_;
   const file_status status_;
   std::optional<open_file> pin_;  // keeps the inode number from being reused by another pipe
-  std::mutex mutex_;
+  pid_t process_ = ::getpid();
+  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();
   std::string text_;
   bool expects_writers_ = false;
 };
@@ -122,10 +137,13 @@ std::shared_ptr<remembered_pipe> pipe_at(const std::string& path, const file_sta
     std::mutex mutex;
     std::deque<std::shared_ptr<remembered_pipe>> pipes;
   };
+  const fork_gate gate(fork_section::setup);
   static auto* const all = new registry;  // never destroyed: readers may still run at exit
   const std::lock_guard lock(all->mutex);
   for (const auto& known : all->pipes) {
-    if (known->matches(path, status)) return known;
+    if (!known->matches(path, status)) continue;
+    known->renew_mutex_in_child();
+    return known;
   }
   if (status == nullptr) return nullptr;
   if (all->pipes.size() == remembered_pipes_max) all->pipes.pop_back();

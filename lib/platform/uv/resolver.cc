@@ -2,10 +2,12 @@
 
 #include <netdb.h>
 
+#include <algorithm>
 #include <array>
 #include <system_error>
 #include <thread>
 
+#include "platform/uv/fork_gate.h"
 #include "platform/uv/standard_descriptors.h"
 #include "platform/uv/thread.h"
 
@@ -13,6 +15,7 @@ namespace redlock::platform::uv {
 namespace {
 
 void resolve(const std::string& host, std::uint16_t port, route& result) {
+  const fork_gate gate(fork_section::name_lookup);
   std::vector<socket_address> all;
   if (const int error = find_addresses(host, port, 0, all); error != 0) {
     result.error = std::string("cannot resolve the name: ") + ::gai_strerror(error);
@@ -50,6 +53,20 @@ route stated_route(const endpoint& to) {
           .who = {to.username, to.password}};
 }
 
+security security_for(const route_request& what) {
+  security s{read_certificates(what.tls), what.server_names};
+  if (!what.tls.server_name.empty()) {
+    s.names = {what.tls.server_name};
+  } else if (s.names.empty()) {
+    s.names = {what.to.host};
+  } else if (std::ranges::count(s.names, what.to.host) == 0) {
+    s.advice =
+        "; list a name of each server in the URI, or accept announced IP addresses with "
+        "--tls-accept-announced-ip (tls_options::accept_announced_ip)";
+  }
+  return s;
+}
+
 bool needs_name_server(const route_request& what, const route& stated) noexcept {
   return what.needs_addresses && stated.addresses.empty() && what.to.unix_path.empty();
 }
@@ -67,14 +84,16 @@ route look_up(const route_request& what) {
   reserve_standard_descriptors();
   route result = stated_route(what.to);
   const auto get_credentials = [&] { result.who = what.credentials(what.to); };
-  const auto get_certificates = [&] {
-    tls_options tls = what.tls;
-    if (tls.server_name.empty()) tls.server_name = what.to.host;
-    result.tls = security{read_certificates(tls), tls.server_name};
+  const auto get_certificates = [&] { result.tls = security_for(what); };
+  const auto begin = [&what](lookup_step step) {
+    if (what.progress) *what.progress = step;
   };
   if (what.credentials && !succeeds("no credentials", result, get_credentials)) return result;
+  if (what.to.tls) begin(lookup_step::certificates);
   if (what.to.tls && !succeeds("TLS", result, get_certificates)) return result;
-  if (needs_name_server(what, result)) resolve(what.to.host, what.to.port, result);
+  if (!needs_name_server(what, result)) return result;
+  begin(lookup_step::name);
+  resolve(what.to.host, what.to.port, result);
   return result;
 }
 

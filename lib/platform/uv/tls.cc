@@ -11,8 +11,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "platform/uv/resolver.h"
-#include "platform/uv/tls_files.h"
+#include "platform/uv/fork_gate.h"
 #include "platform/uv/tls_name.h"
 
 namespace redlock::platform::uv {
@@ -59,14 +58,6 @@ bio_method socket_method() {
   return made;
 }
 
-// A program that exports its own OpenSSL, or a fork of it, takes over our calls.
-void check_openssl() {
-  constexpr int major_shift = 28;
-  if (OpenSSL_version_num() >> major_shift == OPENSSL_VERSION_NUMBER >> major_shift) return;
-  throw misconfigured("redlock was built with " OPENSSL_VERSION_TEXT ", but this process uses " +
-                      std::string(OpenSSL_version(OPENSSL_VERSION)));
-}
-
 std::string text_of(unsigned long error) {
   if (ERR_GET_LIB(error) == ERR_LIB_SYS)
     return std::generic_category().message(ERR_GET_REASON(error));
@@ -76,15 +67,21 @@ std::string text_of(unsigned long error) {
 
 constexpr int server_name_slot = 0;  // the application's slot in a session's extra data
 
+bool is_name_mismatch(long result) noexcept {
+  return result == X509_V_ERR_HOSTNAME_MISMATCH || result == X509_V_ERR_IP_ADDRESS_MISMATCH;
+}
+
 // Overrules only a name mismatch. OpenSSL then goes on to check signatures and dates.
 int verify_name(int is_valid, X509_STORE_CTX* check) noexcept {
   if (is_valid == 1) return 1;
-  const int error = X509_STORE_CTX_get_error(check);
-  if (error != X509_V_ERR_HOSTNAME_MISMATCH && error != X509_V_ERR_IP_ADDRESS_MISMATCH) return 0;
+  if (!is_name_mismatch(X509_STORE_CTX_get_error(check))) return 0;
   const auto* session =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  const auto* name = static_cast<std::string*>(SSL_get_ex_data(session, server_name_slot));
-  if (!certificate_has_name(*X509_STORE_CTX_get0_cert(check), *name)) return 0;
+  const auto* expected = static_cast<security*>(SSL_get_ex_data(session, server_name_slot));
+  const auto has = [check](const std::string& name) {
+    return certificate_has_name(*X509_STORE_CTX_get0_cert(check), name);
+  };
+  if (std::ranges::none_of(expected->names, has)) return 0;
   X509_STORE_CTX_set_error(check, X509_V_OK);
   return 1;
 }
@@ -105,8 +102,17 @@ constexpr std::array settings_alerts{SSL_AD_HANDSHAKE_FAILURE,      SSL_AD_PROTO
 stream_error explain(const SSL& session, unsigned long error) {
   const int reason = ERR_GET_REASON(error);
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED) {
-    const char* const why = X509_verify_cert_error_string(SSL_get_verify_result(&session));
-    return {std::string("TLS: the server's certificate is refused: ") + why, true};
+    const long result = SSL_get_verify_result(&session);
+    std::string why = "TLS: the server's certificate is refused: ";
+    why += X509_verify_cert_error_string(result);
+    if (is_name_mismatch(result)) {
+      const auto& expected = *static_cast<security*>(SSL_get_ex_data(&session, server_name_slot));
+      for (const std::string& name : expected.names) {
+        why.append(&name == expected.names.data() ? ", expected " : " or ").append(name);
+      }
+      why += expected.advice;
+    }
+    return {std::move(why), true};
   }
   const bool has_spoken_tls = SSL_get_current_cipher(&session) != nullptr;
   if (reason == SSL_R_WRONG_VERSION_NUMBER && !has_spoken_tls) {
@@ -129,36 +135,15 @@ struct tls_session::parts {
   };
   wire socket;
   bio_method method = socket_method();
-  std::string server_name;
+  security expected;
   std::unique_ptr<SSL, deleter> session;
 };
 
 bool has_tls() noexcept { return true; }
 
-certificates read_certificates(const tls_options& o) {
-  check_openssl();
-  // Nobody waits for the threads that read files, so OpenSSL must not be taken away at exit.
-  OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
-  ERR_clear_error();
-  certificates made(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-  if (made == nullptr) throw std::bad_alloc();
-  SSL_CTX& to = *made;
-  SSL_CTX_set_min_proto_version(&to, TLS1_2_VERSION);
-  SSL_CTX_set_options(&to, SSL_OP_NO_RENEGOTIATION);
-  // What the socket did not take is passed again, from wherever it is by then.
-  SSL_CTX_set_mode(&to, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  SSL_CTX_set_verify(&to, o.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, verify_name);
-  // A trusted certificate need not be a root: it may be an intermediate, or the server's own.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&to), X509_V_FLAG_PARTIAL_CHAIN);
-  if (o.ca_file.empty() && o.verify) {  // the system's are many, and read for every connection
-    SSL_CTX_set_default_verify_paths(&to);
-  }
-  load_tls_files(to, o);
-  return made;
-}
-
-tls_session::tls_session(const security& s, stream_socket& over)
-    : parts_(std::make_unique<parts>()) {
+tls_session::tls_session(const security& s, stream_socket& over) {
+  const fork_gate gate(fork_section::tls_session);
+  parts_ = std::make_unique<parts>();
   parts_->socket.over = &over;
   parts_->session.reset(SSL_new(s.with.get()));
   BIO* const bio = BIO_new(parts_->method.get());
@@ -169,9 +154,11 @@ tls_session::tls_session(const security& s, stream_socket& over)
   SSL_set_bio(session, bio, bio);
   SSL_set_connect_state(session);
   X509_VERIFY_PARAM* const expected = SSL_get0_param(session);
-  std::string& name = parts_->server_name;
-  name = canonical_server_name(s.server);
-  if (SSL_set_ex_data(session, server_name_slot, &name) != 1) throw std::bad_alloc();
+  parts_->expected = {.names = s.names, .advice = s.advice};
+  for (std::string& one : parts_->expected.names) one = canonical_server_name(one);
+  std::string& name = parts_->expected.names.at(0);
+  if (SSL_set_ex_data(session, server_name_slot, &parts_->expected) != 1) throw std::bad_alloc();
+  SSL_set_verify(session, SSL_get_verify_mode(session), verify_name);
   if (is_ip_address(name)) {
     if (X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) != 1) throw std::bad_alloc();
   } else {
@@ -184,9 +171,13 @@ tls_session::tls_session(const security& s, stream_socket& over)
   }
 }
 
-tls_session::~tls_session() = default;
+tls_session::~tls_session() {
+  const fork_gate gate(fork_section::tls_session);
+  parts_.reset();
+}
 
 tls_session::handshake tls_session::shake_hands() noexcept {
+  const fork_gate gate(fork_section::tls_session);
   ERR_clear_error();
   const int code = SSL_do_handshake(parts_->session.get());
   if (code == 1) return handshake::done;
@@ -202,6 +193,7 @@ tls_session::handshake tls_session::shake_hands() noexcept {
 }
 
 std::ptrdiff_t tls_session::send(std::string_view bytes) noexcept {
+  const fork_gate gate(fork_section::tls_session);
   ERR_clear_error();
   std::size_t sent = 0;
   const int code = SSL_write_ex(parts_->session.get(), bytes.data(), bytes.size(), &sent);
@@ -214,6 +206,7 @@ std::ptrdiff_t tls_session::send(std::string_view bytes) noexcept {
 }
 
 std::ptrdiff_t tls_session::receive(std::span<char> into) noexcept {
+  const fork_gate gate(fork_section::tls_session);
   ERR_clear_error();
   std::size_t got = 0;
   const int code = SSL_read_ex(parts_->session.get(), into.data(), into.size(), &got);

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "platform/stream.h"
 #include "platform/uv/socket.h"
@@ -25,13 +26,16 @@ namespace redlock::platform::uv {
 // sessions, on any threads.
 using certificates = std::shared_ptr<ssl_ctx_st>;
 
-// Blocks as long as the file system does. Throws misconfigured with a message that names the file.
+// Reads the files, but parses them only if no result for the same texts is still in use. Blocks as
+// long as the file system does. Throws misconfigured with a message that names the file.
 [[nodiscard]] certificates read_certificates(const tls_options& o);
 
 // How to secure a connection: not at all, if there are no certificates.
 struct security {
   certificates with = {};
-  std::string server = {};  // the host name or IP address that its certificate must have
+  // Its certificate must have one of these host names or IP addresses. The first is sent as SNI.
+  std::vector<std::string> names = {};
+  std::string advice = {};  // follows the error if it has none
 };
 
 class tls_session {
@@ -59,7 +63,7 @@ class tls_session {
 
   [[nodiscard]] std::ptrdiff_t outcome(int code) noexcept;
 
-  const std::unique_ptr<parts> parts_;
+  std::unique_ptr<parts> parts_;
   stream_error error_;
 };
 

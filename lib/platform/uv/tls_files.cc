@@ -5,14 +5,17 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <system_error>
 
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
 #include "util/typed_text.h"
+#include "util/words.h"
 
 namespace redlock::platform::uv {
 namespace {
@@ -24,23 +27,46 @@ using pem_items = STACK_OF(X509_INFO);
 // OpenSSL would ask on the terminal.
 int refuse_passphrase(char*, int, int, void*) noexcept { return -1; }
 
+tls_files::file read_pem(const std::string& role, const std::string& path) {
+  if (path.empty()) return {};
+  tls_files::file read{role + " " + path, {}};
+  std::string raw;
+  try {
+    raw = read_input_file(path, file_extent::all);
+  } catch (const std::system_error& e) {
+    throw misconfigured("the " + read.name + " cannot be used: " + e.code().message());
+  }
+  // OpenSSL skips a block that is indented, or follows the byte order mark of a joined file.
+  for (std::size_t begin = 0; begin < raw.size();) {
+    const std::size_t end = std::min(raw.find('\n', begin), raw.size());
+    read.text.append(util::trim_blanks(std::string_view(raw).substr(begin, end - begin)))
+        .append("\n");
+    begin = end + 1;
+  }
+  return read;
+}
+
+// As OpenSSL chooses it.
+std::string system_path(const char* variable, const char* fallback) {
+  const char* const set = ::secure_getenv(variable);
+  return set != nullptr ? set : fallback;
+}
+
+// Changes when a certificate is added to one of these directories, or removed.
+std::string version_of_directories(const std::string& list) {
+  std::string version = list;
+  for (std::string_view rest = list; !rest.empty();) {
+    struct stat status {};
+    ::stat(std::string(util::take_word(rest, ':')).c_str(), &status);
+    version +=
+        ' ' + std::to_string(status.st_mtim.tv_sec) + '.' + std::to_string(status.st_mtim.tv_nsec);
+  }
+  return version;
+}
+
 class pem_file {
  public:
-  pem_file(const std::string& role, const std::string& path) : name_(role + " " + path) {
-    std::string raw;
-    try {
-      raw = read_input_file(path, file_extent::all);
-    } catch (const std::system_error& e) {
-      reject(e.code().message());
-    }
-    // OpenSSL skips a block that is indented, or follows the byte order mark of a joined file.
-    for (std::size_t begin = 0; begin < raw.size();) {
-      const std::size_t end = std::min(raw.find('\n', begin), raw.size());
-      text_.append(util::trim_blanks(std::string_view(raw).substr(begin, end - begin)))
-          .append("\n");
-      begin = end + 1;
-    }
-  }
+  explicit pem_file(const tls_files::file& of) : name_(of.name), text_(of.text) {}
 
   bool contains(std::string_view part) const { return text_.find(part) != text_.npos; }
 
@@ -78,8 +104,8 @@ class pem_file {
   }
 
  private:
-  std::string name_;
-  std::string text_;
+  const std::string& name_;
+  const std::string& text_;
 };
 
 void load_key(SSL_CTX& to, const pem_file& file) {
@@ -98,20 +124,42 @@ void load_key(SSL_CTX& to, const pem_file& file) {
 
 }  // namespace
 
-void load_tls_files(SSL_CTX& to, const tls_options& o) {
-  if (!o.ca_file.empty()) {
-    pem_file("CA file", o.ca_file).for_each_certificate([&](X509* trusted, bool /*is_first*/) {
-      return X509_STORE_add_cert(SSL_CTX_get_cert_store(&to), trusted) == 1;
-    });
+tls_files::tls_files(const tls_options& o)
+    : verifies(o.verify),
+      trusted(read_pem("CA file", o.ca_file)),
+      certificate(read_pem("certificate", o.certificate_file)),
+      key(read_pem("key", o.key_file)),
+      trusts_system(o.ca_file.empty() && o.verify) {
+  if (!trusts_system) return;
+  directory_version = version_of_directories(
+      system_path(X509_get_default_cert_dir_env(), X509_get_default_cert_dir()));
+  try {
+    trusted = read_pem("trust store",
+                       system_path(X509_get_default_cert_file_env(), X509_get_default_cert_file()));
+  } catch (const misconfigured&) {
+    // Some systems have only the directory.
   }
-  if (o.certificate_file.empty()) return;
-  const pem_file own("certificate", o.certificate_file);
-  own.for_each_certificate([&](X509* certificate, bool is_first) {
-    if (is_first) return SSL_CTX_use_certificate(&to, certificate) == 1;
-    return SSL_CTX_ctrl(&to, SSL_CTRL_CHAIN_CERT, 1, certificate) == 1;
+}
+
+void tls_files::load_into(SSL_CTX& to) const {
+  if (trusts_system) SSL_CTX_set_default_verify_dir(&to);
+  try {
+    if (!trusted.name.empty()) {
+      pem_file(trusted).for_each_certificate([&](X509* one, bool /*is_first*/) {
+        return X509_STORE_add_cert(SSL_CTX_get_cert_store(&to), one) == 1;
+      });
+    }
+  } catch (const misconfigured&) {
+    if (!trusts_system) throw;
+  }
+  if (certificate.name.empty()) return;
+  const pem_file own(certificate);
+  own.for_each_certificate([&](X509* one, bool is_first) {
+    if (is_first) return SSL_CTX_use_certificate(&to, one) == 1;
+    return SSL_CTX_ctrl(&to, SSL_CTRL_CHAIN_CERT, 1, one) == 1;
   });
-  if (!o.key_file.empty()) {
-    load_key(to, pem_file("key", o.key_file));
+  if (!key.name.empty()) {
+    load_key(to, pem_file(key));
   } else if (own.contains("PRIVATE KEY-----")) {
     load_key(to, own);
   } else {

@@ -1,7 +1,10 @@
-// Loads the PEM files of tls_options. Only in builds with OpenSSL.
+// Reads and loads the PEM files of tls_options. Only in builds with OpenSSL.
 
 #ifndef REDLOCK_LIB_PLATFORM_UV_TLS_FILES_H
 #define REDLOCK_LIB_PLATFORM_UV_TLS_FILES_H
+
+#include <cstdint>
+#include <string>
 
 #include "redlock/options.h"
 
@@ -9,9 +12,29 @@ struct ssl_ctx_st;
 
 namespace redlock::platform::uv {
 
-// Loads the files that `o` names. Blocks like read_input_file(). Throws misconfigured with a
-// message that names the file and the cause.
-void load_tls_files(ssl_ctx_st& to, const tls_options& o);
+// All that a TLS context is made of. Equal ones give equal contexts.
+struct tls_files {
+  // Reads the files that `o` names, or the system's. Calls nothing that locks OpenSSL. Blocks like
+  // read_input_file(). Throws misconfigured with a message that names the file and the cause.
+  explicit tls_files(const tls_options& o);
+
+  // Throws misconfigured likewise.
+  void load_into(ssl_ctx_st& to) const;
+
+  friend bool operator==(const tls_files&, const tls_files&) = default;
+
+  struct file {
+    std::string name;  // with its role, for messages; empty if there is none
+    std::string text;
+
+    friend bool operator==(const file&, const file&) = default;
+  };
+  bool verifies;
+  file trusted, certificate, key;
+  // The system also has a directory, from which OpenSSL reads certificates when it needs them.
+  bool trusts_system = false;
+  std::string directory_version;
+};
 
 }  // namespace redlock::platform::uv
 

@@ -42,6 +42,7 @@ std::string canonical_server_name(std::string_view name) {
 }
 
 bool certificate_has_name(X509& certificate, const std::string& name) {
+  if (is_ip_address(name) && X509_check_ip_asc(&certificate, name.c_str(), 0) == 1) return true;
   const std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)> alternatives(
       static_cast<GENERAL_NAMES*>(
           X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)),

@@ -16,9 +16,10 @@ namespace redlock::platform::uv {
 // Empty only if `name` is, because an empty name would turn OpenSSL's check off.
 [[nodiscard]] std::string canonical_server_name(std::string_view name);
 
-// Whether a DNS name of the certificate matches the canonical `name`, or its common name does and
-// it lists no DNS name or address. Like curl and unlike OpenSSL, this accepts an address as the
-// common name, a trailing dot in the certificate, and a wildcard for a label with an underscore.
+// Whether a DNS name or IP address of the certificate matches the canonical `name`, or its common
+// name does and it lists no DNS name or address. Like curl and unlike OpenSSL, this accepts an
+// address as the common name, a trailing dot in the certificate, and a wildcard for a label with an
+// underscore.
 [[nodiscard]] bool certificate_has_name(x509_st& certificate, const std::string& name);
 
 }  // namespace redlock::platform::uv

@@ -215,8 +215,9 @@ TEST(a_discovered_sentinel, gets_the_sentinels_login_and_the_listed_tls_name) {
       "redis+sentinel://:data@service?addr=127.0.0.2:1&master=g&sentinel_password=p");
   const platform::route_request peer = s.route_to_witness(0, {"127.0.0.3", 1});
   EXPECT_EQ(peer.to.password, "p");
-  EXPECT_EQ(peer.tls.server_name, "service");
-  EXPECT_EQ(s.route_to_witness(0, {"127.0.0.2", 1}).tls.server_name, "");
+  EXPECT_EQ(peer.server_names, (std::vector<std::string>{"service"}));
+  EXPECT_EQ(s.route_to_witness(0, {"127.0.0.2", 1}).server_names,
+            (std::vector<std::string>{"service", "127.0.0.2"}));
 }
 
 }  // namespace

@@ -15,6 +15,16 @@ server* owner_faults::fail_over(replicated_set& set, std::size_t shard) {
   return heir;
 }
 
+void owner_faults::mislead(const server& s, const server& other, real until) {
+  const std::string name = endpoint_of(s.id, 0).host;
+  run_.note([&] { return name + " leads to server " + std::to_string(other.id); });
+  for (machine& m : machines_) {
+    m.names[name] = {endpoint_of(other.id, 0).host};
+    m.paths[s.id].sever_all();
+    run_.at(until, [&m, name] { m.names.erase(name); });
+  }
+}
+
 // The old master lives on, and does not learn that it was replaced. Each client reaches one side of
 // the partition, or both.
 server* owner_faults::split(replicated_set& set, std::size_t shard, real until) {

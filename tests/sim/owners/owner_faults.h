@@ -1,4 +1,5 @@
-// owner_faults: the faults that give a vote of a Sentinel group or a cluster another master.
+// owner_faults: the faults that give a vote of a Sentinel group or a cluster another master, or
+// lead clients to the wrong one.
 
 #ifndef REDLOCK_TESTS_SIM_OWNERS_OWNER_FAULTS_H
 #define REDLOCK_TESTS_SIM_OWNERS_OWNER_FAULTS_H
@@ -18,6 +19,9 @@ class owner_faults {
   // Both return the new master, or null if the promise allows none now.
   server* fail_over(replicated_set& set, std::size_t shard);
   server* split(replicated_set& set, std::size_t shard, real until);
+  // The connections to `s` break, and until then its name leads to `other`, as if that had taken
+  // over its address. Connections that are made meanwhile stay there.
+  void mislead(const server& s, const server& other, real until);
 
  private:
   run_state& run_;

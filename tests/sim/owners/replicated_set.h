@@ -29,6 +29,9 @@ class replicated_set {
   [[nodiscard]] std::size_t shard_of(std::size_t key, core::node_id vote) const;
   // The shard of a master. For any other server, it draws one with a vote on the first lock.
   [[nodiscard]] std::size_t shard_near(const server& s);
+  [[nodiscard]] server& draw_member() {
+    return members_[static_cast<std::size_t>(run_.random.upto(std::ssize(members_) - 1))].host;
+  }
   [[nodiscard]] server& master_of(std::size_t shard) const;
   [[nodiscard]] bool is_replica(const server& s) const { return members_[index_of(s)].is_replica; }
   // True if all servers have known the latest configuration for a witness window.

@@ -137,10 +137,11 @@ TEST_F(sentinels, do_not_count_the_leader_if_only_two_are_listed) {
   EXPECT_NE(later_try(), "granted");
 }
 
-TEST_F(sentinels, that_deny_their_replicas_are_asked_once_and_work_after_the_failover) {
+TEST_F(sentinels,
+       that_deny_their_replicas_are_asked_once_for_each_connection_and_work_after_the_failover) {
   begin_failover("");
   EXPECT_NE(later_try(), "granted");
-  EXPECT_EQ(all_[2].replicas_asked, 1);
+  EXPECT_EQ(all_[2].replicas_asked, std::ssize(host().paths[2].links));
   all_[2] = all_[3];
   EXPECT_EQ(later_try(), "granted");
 }

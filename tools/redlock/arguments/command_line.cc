@@ -472,6 +472,8 @@ class command_line {
     o.nodes = node_list(nodes_.uris);
     o.password_file = nodes_.password_file;
     o.tls = nodes_.tls;
+    o.sentinel_password_file = nodes_.sentinel_password_file;
+    o.sentinel_tls = nodes_.sentinel_tls;
   }
 
   [[nodiscard]] const CLI::App& chosen() const {

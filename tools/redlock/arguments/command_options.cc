@@ -164,7 +164,21 @@ void add_node_options(CLI::App& app, node_words& to) {
   add_text("--tls-key", to.tls.key_file, "Client private key (default: read from --tls-cert)")
       ->type_name("FILE");
   add_text("--tls-name", to.tls.server_name,
-           "Expected name in server certificates (default: the host in the URI)")
+           "Expected name in server certificates (default: a host in the URI)")
+      ->type_name("NAME");
+  app.add_flag("--tls-accept-announced-ip", to.tls.accept_announced_ip,
+               "Also accept a certificate for the IP address that Sentinels or a cluster announce");
+  add_text("--sentinel-password-file", to.sentinel_password_file,
+           "Like --password-file, for Sentinels, which never get the masters' password")
+      ->type_name("FILE");
+  add_text("--sentinel-tls-ca", to.sentinel_tls.ca_file, "Replaces --tls-ca for Sentinels")
+      ->type_name("FILE");
+  add_text("--sentinel-tls-cert", to.sentinel_tls.certificate_file,
+           "Replaces --tls-cert for Sentinels")
+      ->type_name("FILE");
+  add_text("--sentinel-tls-key", to.sentinel_tls.key_file, "The key of --sentinel-tls-cert")
+      ->type_name("FILE");
+  add_text("--sentinel-tls-name", to.sentinel_tls.server_name, "Replaces --tls-name for Sentinels")
       ->type_name("NAME");
 }
 

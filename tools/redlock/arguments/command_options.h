@@ -45,6 +45,8 @@ struct node_words {
   std::vector<std::string> uris;
   std::string password_file;
   tls_options tls;
+  std::string sentinel_password_file;
+  tls_options sentinel_tls;
 };
 void add_node_options(CLI::App& app, node_words& to);
 

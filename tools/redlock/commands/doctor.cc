@@ -13,6 +13,7 @@
 #include "diagnostics/deployment_diagnosis.h"
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/node_reports.h"
+#include "diagnostics/replicas.h"
 #include "exit_code.h"
 #include "output/complaint.h"
 #include "output/json.h"
@@ -70,7 +71,7 @@ std::string as_json(const std::vector<finding>& all) {
 
 std::vector<finding> examine_nodes(const options& o) {
   auto trial = std::async(std::launch::async, try_as_new_client, o);
-  const std::vector<survey> surveys = survey_entries(o);
+  const std::vector<survey> surveys = survey_entries(o, /*finds_replicas=*/true);
   const vote_map map = map_votes(o.nodes, surveys);
   const std::vector<node_report> all = ask_nodes(o, map);
   client_view client = trial.get();
@@ -82,6 +83,7 @@ std::vector<finding> examine_nodes(const options& o) {
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
     std::ranges::move(diagnose_deployment(o.nodes[entry], surveys[entry]),
                       std::back_inserter(found));
+    std::ranges::move(diagnose_replicas(o, entry, surveys[entry]), std::back_inserter(found));
   }
   std::ranges::move(diagnose(all, map, client, o), std::back_inserter(found));
   return found;

@@ -49,10 +49,13 @@ class deployment_diagnosis {
     // diagnose() reports a master with votes that cannot be reached.
     const bool has_votes = is_cluster() && std::ranges::count(survey_.table.owners, w.at) > 0;
     if (!w.error.empty() && !has_votes) {
+      const detail::announcement* const announced =
+          is_cluster() ? announcement_at(survey_, w.at) : nullptr;
+      const finding cause = connection_finding(w.error, cli_for(w), announced);
       add(severity::weak, "witness", w.at.name(),
           fmt::format("does not answer as a {} of {}: {}", is_cluster() ? "node" : "Sentinel",
-                      entry_.name(), w.error),
-          fix_for(w));
+                      entry_.name(), cause.what),
+          is_cluster() ? cause.fix : fix_for(w));
     }
     if (const witness_report& first = first_with_id(w); &first != &w) {
       add(severity::weak, "duplicate_witness", w.at.name(),
@@ -64,8 +67,8 @@ class deployment_diagnosis {
 
   std::string fix_for(const witness_report& w) const {
     if (w.error.starts_with("authentication") || w.error.starts_with("NOAUTH")) {
-      return is_cluster() ? "check the user name and the password"
-                          : "check sentinel_username and sentinel_password in the URI";
+      return "check sentinel_username and sentinel_password in the URI, or "
+             "--sentinel-password-file";
     }
     if (w.error.find("No such master") != std::string::npos) {
       return "check master= in the URI: " + cli_for(w) + " SENTINEL MASTERS";
@@ -93,6 +96,7 @@ class deployment_diagnosis {
     if (!is_cluster()) {
       direct.username = entry_.sentinel_username;
       direct.password = entry_.sentinel_password;
+      direct.tls = entry_.sentinel_tls.value_or(entry_.tls);
     }
     return redis_cli_for(direct);
   }
@@ -144,9 +148,11 @@ class deployment_diagnosis {
         std::string(list_all_sentinels));
     for (const witness_report& w : survey_.discovered) {
       if (w.error.empty()) continue;
+      const finding cause = connection_finding(w.error, cli_for(w), announcement_at(survey_, w.at));
       add(severity::weak, "witness", w.at.name(),
-          fmt::format("does not answer as an unlisted Sentinel of {}: {}", entry_.name(), w.error),
-          fix_for(w));
+          fmt::format("does not answer as an unlisted Sentinel of {}: {}", entry_.name(),
+                      cause.what),
+          is_refusal(w.error) ? fix_for(w) : cause.fix);
     }
     if (table.sentinels_down == 0) return;
     add(severity::weak, "witnesses", entry_.name(),

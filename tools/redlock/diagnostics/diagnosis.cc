@@ -38,6 +38,10 @@ bool is_replica(const node_report& n) {
   return !role.empty() && role != "master";
 }
 
+bool is_about_login(const std::string& error) {
+  return error.starts_with("authentication") || error.starts_with("NOAUTH");
+}
+
 bool is_loopback(const std::string& address) {
   return address.starts_with("127.") || address == "::1";
 }
@@ -118,10 +122,9 @@ class diagnosis {
   void add_unreachable(const node_report& n) {
     // The findings about the witnesses have the fix.
     if (n.client.empty()) return add(severity::unsafe, "no_master", n, n.error, "");
-    add(severity::unsafe, "unreachable", n, n.error,
-        n.error.starts_with("authentication") || n.error.starts_with("NOAUTH")
-            ? "check the user name and the password"
-            : "see whether it runs, and can be reached from here: " + n.client + " PING");
+    const auto& announced = map_.servers[static_cast<std::size_t>(&n - all_.data())].announced;
+    found_.push_back(connection_finding(n.error, n.client, announced ? &*announced : nullptr));
+    found_.back().node = n.node;
   }
 
   void check_role(const node_report& n) {
@@ -425,6 +428,28 @@ std::string redis_cli_for(const endpoint& e) {
   const bool has_password = e.username.empty() && !e.password.empty();
   return fmt::format("redis-cli {}{}{}", where, e.tls ? " --tls" : "",
                      has_password ? " --askpass" : "");
+}
+
+bool is_refusal(const std::string& error) {
+  return is_about_login(error) ||
+         (error.starts_with("TLS") && error.find("certificate") != error.npos);
+}
+
+finding connection_finding(const std::string& error, const std::string& client,
+                           const detail::announcement* announced) {
+  finding f{severity::unsafe, "unreachable", "", error,
+            "see whether it runs, and can be reached from here: " + client + " PING"};
+  if (is_refusal(error)) {
+    f.fix = is_about_login(error) ? "check the user name and the password"
+                                  : "check its certificate, and the --tls options";
+  }
+  if (announced == nullptr || announced->announcer.host.empty()) return f;
+  const std::string at = announced->addresses.front().name();
+  f.what = fmt::format("is announced as {} by {}: {}", at, announced->announcer.name(), error);
+  if (!is_refusal(error)) {
+    f.fix += fmt::format("; behind NAT or published ports, add map={}=HOST:PORT to the URI", at);
+  }
+  return f;
 }
 
 std::vector<finding> diagnose(const std::vector<node_report>& all, const vote_map& map,

@@ -65,6 +65,13 @@ struct finding {
 // How to reach `e.host` or `e.unix_path`: "redis-cli -h 10.0.0.1 -p 6379".
 [[nodiscard]] std::string redis_cli_for(const endpoint& e);
 
+// The finding for a server that cannot be asked. `client`: the redis-cli command for it.
+// `announced`: how a witness has named it, or null.
+[[nodiscard]] finding connection_finding(const std::string& error, const std::string& client,
+                                         const detail::announcement* announced);
+// True if the error is about a certificate or the login, and not about the address.
+[[nodiscard]] bool is_refusal(const std::string& error);
+
 // Those about one node first, in the order of the nodes. Which nodes vote, and whether there are
 // new locks, is taken from `client`, which has the options `o`. REQUIRES: `all` and `client.nodes`
 // follow `map.servers`.

@@ -73,6 +73,11 @@ std::string plain_uri_of(const endpoint& e) {
   return uri;
 }
 
+std::string without_port_0(const server_address& at) {
+  const std::string name = at.name();
+  return at.port != 0 ? name : name.substr(0, name.rfind(':'));
+}
+
 std::string uri_of(const endpoint& e) {
   std::string uri = plain_uri_of(e);
   const auto add = [&uri](const std::string& parameter) {
@@ -81,6 +86,10 @@ std::string uri_of(const endpoint& e) {
   if (e.durable) add("durable=1");
   if (e.ttl_limit.count() != 0) add(detail::ttl_limit_parameter(e.ttl_limit));
   if (!e.restart_guard) add("restart_guard=0");
+  if (e.sentinel_tls) add(*e.sentinel_tls ? "sentinel_tls=1" : "sentinel_tls=0");
+  for (const address_mapping& m : e.address_map) {
+    add("map=" + without_port_0(m.announced) + "=" + without_port_0(m.reachable));
+  }
   return uri;
 }
 

@@ -11,8 +11,9 @@
 namespace redlock::tool {
 namespace {
 
-// The seeds, the masters that they name, and those that replaced masters of an outdated seed.
-constexpr int poll_rounds_max = 3;
+// The seeds, the masters that they name, and those that replaced masters of an outdated seed. A
+// master may have further addresses to try.
+constexpr int poll_rounds_max = 6;
 
 void note_refusal(witness_report& w, const reply& r, const char* rule) {
   if (r.is != reply::type::error) return;
@@ -55,6 +56,62 @@ void ask_for_peers(detail::node_connection& to, const std::string& group, witnes
   }
 }
 
+// The replicas that the master knows, as rows of SENTINEL REPLICAS.
+reply replicas_of_master(const options& o, std::size_t entry, const server_address& at) {
+  detail::node_connection to(o, entry, detail::server_role::master, at);
+  reply rows{.is = reply::type::list, .text = {}, .number = 0, .items = {}};
+  for (const auto& [name, value] : fields_of(to.ask({words{"INFO", "replication"}}).front())) {
+    const std::size_t port = value.find(",port=");
+    if (!name.starts_with("slave") || !value.starts_with("ip=") || port == value.npos) continue;
+    const std::string rest = value.substr(port + 6);
+    std::vector<reply>& row = rows.items.emplace_back().items;
+    for (std::string& word : words{"runid", name, "ip", value.substr(3, port - 3), "port",
+                                   rest.substr(0, rest.find(','))}) {
+      row.emplace_back().text = std::move(word);
+    }
+  }
+  return rows;
+}
+
+// The master stands in for Sentinels that deny the command. It omits replicas that are down.
+void ask_for_replicas(const options& o, std::size_t entry, const survey& s,
+                      std::vector<detail::witness_poll>& polls) {
+  const auto poll =
+      std::ranges::find_if(polls, [](const auto& p) { return !p.said.items.empty(); });
+  if (poll == polls.end()) return;
+  try {
+    detail::node_connection to(o, entry, detail::server_role::witness, poll->asked);
+    poll->replicas = to.ask({words{"SENTINEL", "REPLICAS", o.nodes[entry].master_name}}).front();
+    if (poll->replicas.is != reply::type::error || s.table.owners.front().host.empty()) return;
+    poll->replicas = replicas_of_master(o, entry, s.table.owners.front());
+  } catch (const std::runtime_error&) {
+    return;  // other findings report that server
+  }
+}
+
+// Sentinels may know their master by different addresses. Takes the first at which it answers.
+void choose_master_address(const options& o, std::size_t entry, survey& s,
+                           const std::vector<detail::witness_poll>& polls) {
+  server_address& owner = s.table.owners.front();
+  const auto names_it = [&](const detail::announcement& a) {
+    return a.addresses.size() > 1 && a.addresses.front() == owner;
+  };
+  const auto master = std::ranges::find_if(s.table.announced, names_it);
+  if (master == s.table.announced.end()) return;
+  for (server_address& at : master->addresses) {
+    try {
+      detail::node_connection to(o, entry, detail::server_role::master, at);
+      const std::string id = fields_of(to.ask({words{"INFO", "server"}}).front())["run_id"];
+      const auto has_id = [&id](const auto& poll) { return pairs_of(poll.said)["runid"] == id; };
+      if (id.empty() || std::ranges::none_of(polls, has_id)) continue;
+    } catch (const std::runtime_error&) {
+      continue;
+    }
+    owner = at;
+    return std::swap(master->addresses.front(), at);
+  }
+}
+
 // Adds a report for each address that has none yet. Returns false if there was no such address.
 bool add_witnesses(survey& s, const std::vector<server_address>& addresses) {
   const std::size_t before = s.witnesses.size();
@@ -65,7 +122,7 @@ bool add_witnesses(survey& s, const std::vector<server_address>& addresses) {
   return s.witnesses.size() > before;
 }
 
-survey survey_entry(const options& o, std::size_t entry) {
+survey survey_entry(const options& o, std::size_t entry, bool finds_replicas) {
   const endpoint& e = o.nodes[entry];
   survey s;
   std::vector<detail::witness_poll> polls;  // one for each witness
@@ -82,6 +139,7 @@ survey survey_entry(const options& o, std::size_t entry) {
       witness_report& w = s.witnesses[first + i];
       detail::node_connection to(o, entry, detail::server_role::witness, w.at);
       const reply said = poll_witness(to, e, w);
+      polls[first + i].asked = w.at;
       if (!w.error.empty()) return;
       polls[first + i] = {w.at, w.sentinel_id, said};
       if (finds_peers && round == 0) ask_for_peers(to, e.master_name, w, polls[first + i]);
@@ -98,16 +156,31 @@ survey survey_entry(const options& o, std::size_t entry) {
     s.discovered.assign(s.witnesses.begin() + static_cast<std::ptrdiff_t>(listed),
                         s.witnesses.end());
     s.witnesses.resize(listed);
+    choose_master_address(o, entry, s, polls);
+    if (finds_replicas) {
+      ask_for_replicas(o, entry, s, polls);
+      s.table.replicas = detail::read_polls(e, polls).replicas;
+    }
   }
+  // An address that a master does not need is no fault.
+  const auto is_spare = [&](const witness_report& w) {
+    return std::ranges::count(s.table.masters, w.at) == 0 &&
+           std::ranges::any_of(s.table.announced, [&w](const detail::announcement& a) {
+             return std::ranges::count(a.addresses, w.at) > 0 && a.addresses.front() != w.at;
+           });
+  };
+  const auto unlisted = s.witnesses.begin() + static_cast<std::ptrdiff_t>(listed);
+  s.witnesses.erase(std::remove_if(unlisted, s.witnesses.end(), is_spare), s.witnesses.end());
   return s;
 }
 
 }  // namespace
 
-std::vector<survey> survey_entries(const options& o) {
+std::vector<survey> survey_entries(const options& o, bool finds_replicas) {
   std::vector<survey> all(o.nodes.size());
   in_parallel(all.size(), [&](std::size_t entry) {
-    if (o.nodes[entry].topology != topology::standalone) all[entry] = survey_entry(o, entry);
+    if (o.nodes[entry].topology != topology::standalone)
+      all[entry] = survey_entry(o, entry, finds_replicas);
   });
   return all;
 }

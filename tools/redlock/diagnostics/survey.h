@@ -3,6 +3,7 @@
 #ifndef REDLOCK_TOOLS_SURVEY_H
 #define REDLOCK_TOOLS_SURVEY_H
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,15 @@ struct survey {
   std::vector<witness_report> discovered = {};  // Sentinels at addresses that are not listed
 };
 
+// How the witnesses announce the server that is reached at `at`; null if they do not.
+[[nodiscard]] inline const detail::announcement* announcement_at(const survey& s,
+                                                                 const server_address& at) {
+  const auto found = std::ranges::find_if(s.table.announced, [&at](const detail::announcement& a) {
+    return a.addresses.front() == at;
+  });
+  return found != s.table.announced.end() && !at.host.empty() ? &*found : nullptr;
+}
+
 // The first address of the entry, and its `addr` parameters.
 [[nodiscard]] inline std::vector<server_address> listed_addresses(const endpoint& e) {
   std::vector<server_address> all{{e.host, e.port}};
@@ -35,8 +45,8 @@ struct survey {
 }
 
 // One for each entry of the node list. Polls each witness once, and writes nothing. Throws
-// lock_error(invalid_argument).
-[[nodiscard]] std::vector<survey> survey_entries(const options& o);
+// lock_error(invalid_argument). A Sentinel is asked for its replicas only with `finds_replicas`.
+[[nodiscard]] std::vector<survey> survey_entries(const options& o, bool finds_replicas = false);
 
 }  // namespace redlock::tool
 

@@ -29,10 +29,11 @@ voting_server server_of(const endpoint& e, std::size_t entry, const survey& s,
   voting_server server{
       .entry = entry, .topology = e.topology, .name = e.name(), .address = at, .listed = e};
   if (e.topology == topology::standalone) return server;
+  if (const detail::announcement* const a = announcement_at(s, at)) server.announced = *a;
   if (at.host.empty()) {
     server.error = why_no_owner(e, s);
   } else if (e.topology == topology::cluster) {
-    server.name = at.name();
+    server.name = (server.announced ? server.announced->name : at).name();
   }
   return server;
 }

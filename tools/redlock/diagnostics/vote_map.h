@@ -41,6 +41,7 @@ struct voting_server {
   std::string error = {};
   std::vector<std::string> tags = {};  // of its voting slots, in a cluster
   endpoint listed = {};                // its entry in the node list
+  std::optional<detail::announcement> announced = {};
 
   [[nodiscard]] std::size_t tag_size() const noexcept { return tags.empty() ? 0 : tags[0].size(); }
 };

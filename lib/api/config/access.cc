@@ -1,0 +1,97 @@
+#include "api/config/access.h"
+
+#include <algorithm>
+
+#include "api/config/password_file.h"
+#include "platform/uv/tls.h"
+
+namespace redlock::detail {
+namespace {
+
+bool has_tls_sentinels(const endpoint& e) noexcept {
+  return e.topology == topology::sentinel && e.sentinel_tls.value_or(e.tls);
+}
+
+result<void> check_tls(const std::string& name, const tls_options& tls, bool is_used) {
+  if (!is_used) {
+    if (tls == tls_options{}) return {};
+    return failure(errc::invalid_argument,
+                   name + " is given, but no node is rediss://: nothing would be encrypted");
+  }
+  if (!platform::uv::has_tls()) {
+    return failure(errc::invalid_argument,
+                   "a node is rediss://, but this build of the library has no TLS (OpenSSL)");
+  }
+  if (tls.certificate_file.empty() && !tls.key_file.empty()) {
+    return failure(errc::invalid_argument, name + " has a key_file, but no certificate_file");
+  }
+  if (tls.server_name.find('\0') != std::string::npos) {
+    return failure(errc::invalid_argument, name + " has a server_name with a zero byte");
+  }
+  return {};
+}
+
+}  // namespace
+
+result<void> check_access(const options& o) {
+  if (o.credentials && !o.password_file.empty()) {
+    return failure(errc::invalid_argument,
+                   "options::credentials and options::password_file are both given: set only one");
+  }
+  if (o.sentinel_credentials && !o.sentinel_password_file.empty()) {
+    return failure(
+        errc::invalid_argument,
+        "options::sentinel_credentials and options::sentinel_password_file are both given: set "
+        "only one");
+  }
+  const bool has_sentinel_source = o.sentinel_credentials || !o.sentinel_password_file.empty();
+  for (const endpoint& e : o.nodes) {
+    if (!e.sentinel_username.empty() && e.sentinel_password.empty() && !has_sentinel_source) {
+      return failure(errc::invalid_argument,
+                     "sentinel_username needs a sentinel_password, or a file or callback for it");
+    }
+    if (e.tls && !e.unix_path.empty() && o.tls.verify && o.tls.server_name.empty()) {
+      return failure(errc::invalid_argument,
+                     "a node speaks TLS on a unix socket: options::tls needs a server_name");
+    }
+  }
+  const bool to_sentinels = std::ranges::any_of(o.nodes, has_tls_sentinels);
+  if (!to_sentinels && o.sentinel_tls != tls_options{}) {
+    return failure(
+        errc::invalid_argument,
+        "options::sentinel_tls is given, but no node is rediss+sentinel:// or has sentinel_tls=1");
+  }
+  const bool to_any = to_sentinels || std::ranges::any_of(o.nodes, &endpoint::tls);
+  if (auto ok = check_tls("options::tls", o.tls, to_any); !ok) return ok;
+  return check_tls("options::sentinel_tls", o.sentinel_tls, to_sentinels);
+}
+
+client::access_settings access_to_masters(const options& o) {
+  client::access_settings a{o.credentials, o.credentials != nullptr, o.tls};
+  if (o.password_file.empty()) return a;
+  a.credentials = [path = o.password_file](const endpoint& e) -> credentials {
+    return {e.username, e.password.empty() ? read_password(path) : e.password};
+  };
+  return a;
+}
+
+client::access_settings access_to_sentinels(const options& o) {
+  client::access_settings a{o.sentinel_credentials, o.sentinel_credentials != nullptr,
+                            o.sentinel_tls};
+  if (a.tls.ca_file.empty()) a.tls.ca_file = o.tls.ca_file;
+  if (a.tls.server_name.empty()) a.tls.server_name = o.tls.server_name;
+  if (a.tls.certificate_file.empty()) {
+    a.tls.certificate_file = o.tls.certificate_file;
+    a.tls.key_file = o.tls.key_file;
+  }
+  a.tls.verify = a.tls.verify && o.tls.verify;
+  a.tls.accept_announced_ip = a.tls.accept_announced_ip || o.tls.accept_announced_ip;
+  if (o.sentinel_password_file.empty()) return a;
+  a.credentials = [path = o.sentinel_password_file](const endpoint& e) -> credentials {
+    return {e.sentinel_username,
+            e.sentinel_password.empty() ? read_password(path) : e.sentinel_password};
+  };
+  return a;
+}
+
+}  // namespace redlock::detail

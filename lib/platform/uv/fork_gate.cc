@@ -1,0 +1,64 @@
+// Only atomics, which need no destructor at exit, and which a child can reset.
+
+#include "platform/uv/fork_gate.h"
+
+#include <pthread.h>
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <thread>
+
+#include "redlock/clock.h"
+
+namespace redlock::platform::uv {
+namespace {
+
+struct gate_state {
+  std::chrono::milliseconds patience;
+  std::atomic<int> inside = 0;
+  std::atomic<int> forks = 0;
+  std::atomic<clock::time_point> entered_at = {};  // the latest section
+};
+
+constinit std::array<gate_state, 3> gates{
+    {{std::chrono::milliseconds{100}}, {std::chrono::seconds{5}}, {std::chrono::seconds{1}}}};
+
+gate_state& gate_of(fork_section kind) noexcept { return gates[static_cast<std::size_t>(kind)]; }
+
+void pause_briefly() noexcept { std::this_thread::sleep_for(std::chrono::microseconds{100}); }
+
+void before_fork() noexcept {
+  for (gate_state& g : gates) {
+    ++g.forks;
+    while (g.inside > 0 && clock::now() < g.entered_at.load() + g.patience) pause_briefly();
+  }
+}
+
+void in_parent() noexcept {
+  for (gate_state& g : gates) --g.forks;
+}
+
+void in_child() noexcept {
+  for (gate_state& g : gates) g.forks = g.inside = 0;
+}
+
+// At load time, since a handler that is added during a fork() does not run for it.
+[[maybe_unused]] const int fork_handlers = ::pthread_atfork(before_fork, in_parent, in_child);
+
+}  // namespace
+
+fork_gate::fork_gate(fork_section kind) noexcept : kind_(kind) {
+  gate_state& g = gate_of(kind);
+  for (;;) {
+    while (g.forks > 0) pause_briefly();
+    g.entered_at = clock::now();
+    ++g.inside;
+    if (g.forks == 0) return;
+    --g.inside;
+  }
+}
+
+fork_gate::~fork_gate() { --gate_of(kind_).inside; }
+
+}  // namespace redlock::platform::uv

@@ -1,0 +1,34 @@
+// fork_gate: makes fork() wait while other threads are in code that takes process-wide locks, such
+// as OpenSSL's. The child would inherit those locks, but not the threads that release them.
+
+#ifndef REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H
+#define REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H
+
+#include <cstdint>
+
+namespace redlock::platform::uv {
+
+// fork() waits for these in order, and gives up on one that is stuck after the stated time. A
+// section may contain one of a later kind only.
+enum class fork_section : std::uint8_t {
+  name_lookup,  // 0.1 s
+  setup,        // 5 s: parsing certificates, and the tables of this library
+  tls_session,  // 1 s
+};
+
+// A section lasts as long as this object. It waits for a fork() that has begun.
+// Thread safety: any number of threads may be in sections.
+class fork_gate {
+ public:
+  explicit fork_gate(fork_section kind) noexcept;
+  fork_gate(const fork_gate&) = delete;
+  fork_gate& operator=(const fork_gate&) = delete;
+  ~fork_gate();
+
+ private:
+  const fork_section kind_;
+};
+
+}  // namespace redlock::platform::uv
+
+#endif  // REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H

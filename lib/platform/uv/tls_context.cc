@@ -1,0 +1,81 @@
+// Makes TLS contexts, and shares them: parsing the system's trust store takes 0.1 s.
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <mutex>
+#include <vector>
+
+#include "platform/uv/fork_gate.h"
+#include "platform/uv/resolver.h"
+#include "platform/uv/tls.h"
+#include "platform/uv/tls_files.h"
+
+namespace redlock::platform::uv {
+namespace {
+
+// A program that exports its own OpenSSL, or a fork of it, takes over our calls.
+void check_openssl() {
+  constexpr int major_shift = 28;
+  if (OpenSSL_version_num() >> major_shift == OPENSSL_VERSION_NUMBER >> major_shift) return;
+  throw misconfigured("redlock was built with " OPENSSL_VERSION_TEXT ", but this process uses " +
+                      std::string(OpenSSL_version(OPENSSL_VERSION)));
+}
+
+struct context {
+  explicit context(tls_files from) : files(std::move(from)) {
+    check_openssl();
+    // Nobody waits for the threads that read files, so OpenSSL must not be taken away at exit.
+    OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
+    ERR_clear_error();
+    made.reset(SSL_CTX_new(TLS_client_method()));
+    if (made == nullptr) throw std::bad_alloc();
+    SSL_CTX& to = *made;
+    SSL_CTX_set_min_proto_version(&to, TLS1_2_VERSION);
+    SSL_CTX_set_options(&to, SSL_OP_NO_RENEGOTIATION);
+    // What the socket did not take is passed again, from wherever it is by then.
+    SSL_CTX_set_mode(&to, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    SSL_CTX_set_verify(&to, files.verifies ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+    // A trusted certificate need not be a root: it may be an intermediate, or the server's own.
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&to), X509_V_FLAG_PARTIAL_CHAIN);
+    files.load_into(to);
+  }
+
+  struct deleter {
+    void operator()(SSL_CTX* c) const noexcept {
+      const fork_gate gate(fork_section::tls_session);
+      SSL_CTX_free(c);
+    }
+  };
+  const tls_files files;
+  std::unique_ptr<SSL_CTX, deleter> made;
+};
+
+// OpenSSL would free a thread's state when it ends, under a lock and outside the fork_gate.
+struct thread_cleanup {
+  ~thread_cleanup() { OPENSSL_thread_stop(); }
+};
+
+}  // namespace
+
+certificates read_certificates(const tls_options& o) {
+  tls_files files(o);
+  const fork_gate gate(fork_section::setup);
+  struct registry {
+    std::mutex mutex;  // held while parsing, so that other connections wait for the result
+    std::vector<std::weak_ptr<context>> contexts;
+  };
+  static auto* const all = new registry;  // never destroyed: readers may still run at exit
+  const std::lock_guard lock(all->mutex);
+  std::erase_if(all->contexts, [](const auto& one) { return one.expired(); });
+  for (const auto& one : all->contexts) {
+    const std::shared_ptr<context> known = one.lock();
+    if (known != nullptr && known->files == files) return {known, known->made.get()};
+  }
+  const thread_cleanup cleanup;
+  const auto added = std::make_shared<context>(std::move(files));
+  all->contexts.push_back(added);
+  return {added, added->made.get()};
+}
+
+}  // namespace redlock::platform::uv

@@ -1,0 +1,71 @@
+// A replica that is down is only weak. One that answers, and could not be used, is unsafe.
+
+#include "diagnostics/replicas.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <stdexcept>
+
+#include "diagnostics/each_node.h"
+
+namespace redlock::tool {
+namespace {
+
+std::string cli_for_replica(endpoint e, const server_address& at) {
+  e.host = at.host;
+  e.port = at.port;
+  return redis_cli_for(e);
+}
+
+// Throws std::runtime_error if it cannot be asked.
+std::optional<finding> ask_replica(const options& o, std::size_t entry, const server_address& at) {
+  detail::node_connection to(o, entry, detail::server_role::master, at);
+  const reply info = to.ask({words{"INFO", "memory"}}).front();
+  if (info.is == reply::type::error) {
+    if (!info.text.starts_with("NOPERM")) throw std::runtime_error(info.text);
+    return finding{severity::unsafe, "rights", "", "denies INFO: " + info.text,
+                   "give the user the same rights as on the master"};
+  }
+  const std::string policy = fields_of(info)["maxmemory_policy"];
+  if (policy.empty() || policy == "noeviction") return {};
+  return finding{severity::unsafe, "eviction", "",
+                 "may drop locks when memory is short: maxmemory-policy is " + policy,
+                 cli_for_replica(o.nodes[entry], at) + " CONFIG SET maxmemory-policy noeviction"};
+}
+
+std::optional<finding> check_replica(const options& o, std::size_t entry,
+                                     const detail::announcement& replica) {
+  std::string error;
+  for (const server_address& at : replica.addresses) {
+    try {
+      return ask_replica(o, entry, at);
+    } catch (const std::runtime_error& why) {
+      if (error.empty() || (!is_refusal(error) && is_refusal(why.what()))) error = why.what();
+    }
+  }
+  finding f = connection_finding(error, cli_for_replica(o.nodes[entry], replica.addresses.front()),
+                                 &replica);
+  if (!is_refusal(error)) f.severity = severity::weak;
+  return f;
+}
+
+}  // namespace
+
+std::vector<finding> diagnose_replicas(const options& o, std::size_t entry, const survey& s) {
+  const std::vector<detail::announcement>& all = s.table.replicas;
+  std::vector<std::optional<finding>> results(all.size());
+  in_parallel(all.size(), [&](std::size_t i) { results[i] = check_replica(o, entry, all[i]); });
+  std::vector<finding> found;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    std::optional<finding>& f = results[i];
+    if (!f) continue;
+    found.push_back({f->severity, "replica_" + f->name, all[i].name.name(),
+                     "is a replica that a failover may promote, and " + f->what, f->fix});
+  }
+  std::ranges::sort(found, {}, &finding::node);
+  return found;
+}
+
+}  // namespace redlock::tool

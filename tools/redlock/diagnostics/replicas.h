@@ -1,0 +1,18 @@
+// replicas: whether a client could use each replica of a deployment after a failover.
+
+#ifndef REDLOCK_TOOLS_REPLICAS_H
+#define REDLOCK_TOOLS_REPLICAS_H
+
+#include <vector>
+
+#include "diagnostics/diagnosis.h"
+
+namespace redlock::tool {
+
+// Connects to each replica of `o.nodes[entry]` as to a master, and writes nothing.
+[[nodiscard]] std::vector<finding> diagnose_replicas(const options& o, std::size_t entry,
+                                                     const survey& s);
+
+}  // namespace redlock::tool
+
+#endif  // REDLOCK_TOOLS_REPLICAS_H
