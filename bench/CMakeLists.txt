@@ -15,7 +15,7 @@ else()
   find_package(benchmark REQUIRED)
 endif()
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 # redlock_bench(NAME SOURCE…): built by its name, or by the target `slow`.
 function(redlock_bench name)

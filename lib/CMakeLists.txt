@@ -2,7 +2,7 @@
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 set(openssl_FOUND FALSE)
 if(REDLOCK_TLS STREQUAL "AUTO")
   pkg_check_modules(openssl IMPORTED_TARGET openssl>=1.1.1)

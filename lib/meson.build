@@ -1,6 +1,6 @@
 # The library in its layers; docs/internals/architecture.md says who may include whom.
 hiredis = dependency('hiredis', version: '>=0.14.1')
-libuv = dependency('libuv', version: '>=1.44')
+libuv = dependency('libuv', version: '>=1.42')
 openssl = dependency('openssl', version: '>=1.1.1', required: get_option('tls'))
 threads = dependency('threads')
 
@@ -112,7 +112,7 @@ if is_top_level
     cmake_prefix = '${CMAKE_CURRENT_LIST_DIR}/../..' + up
   endif
   # A static library is linked with what it needs by whoever links it.
-  modules = ['hiredis>=0.14.1', 'libuv>=1.44']
+  modules = ['hiredis>=0.14.1', 'libuv>=1.42']
   needs = ';$<LINK_ONLY:PkgConfig::hiredis>;$<LINK_ONLY:PkgConfig::libuv>'
   if openssl.found()
     modules += 'openssl>=1.1.1'

@@ -1,6 +1,6 @@
 # Programs that the documentation points to. Built and run as tests: tests/docs.
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 pkg_check_modules(prometheus_cpp_pull REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(spdlog REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)

@@ -6,7 +6,7 @@ endif()
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 redlock_test(client_test
   SOURCES connection_test.cc node_changes_test.cc ring_test.cc scheduler_test.cc send_queue_test.cc timeout_clock_test.cc window_test.cc

@@ -2,7 +2,7 @@
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 set(subjects access callbacks contention coroutine credentials end environment events executor
   fair_queue fair_queue_faults fence fixture forms grant guard handover hung_node identity

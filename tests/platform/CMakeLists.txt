@@ -5,7 +5,7 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
 endif()
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.44)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 redlock_test(platform_test
   SOURCES check_test.cc fork_gate_test.cc inbox_test.cc resolver_test.cc shared_loop_test.cc

@@ -20,9 +20,9 @@ namespace {
 
 // A program that loads or exports its own libuv takes over our calls.
 void check_libuv() {
-  constexpr unsigned oldest = 0x01'2c'00;  // 1.44.0
+  constexpr unsigned oldest = 0x01'2a'00;  // 1.42.0
   if (uv_version() >= oldest && uv_version() >> 16U == UV_VERSION_MAJOR) return;
-  std::string why = "redlock needs libuv 1.44 or a later 1.x, but this process uses ";
+  std::string why = "redlock needs libuv 1.42 or a later 1.x, but this process uses ";
   throw std::system_error(std::make_error_code(std::errc::not_supported),
                           why.append(uv_version_string()));
 }
