@@ -92,8 +92,10 @@ std::string unknown_lanes_text(const census& all) {
 std::string summary(const census& all) {
   std::int64_t waiting = 0;
   for (const counted_lock& l : all.locks) waiting += l.waiting.value_or(0);
-  return fmt::format("{:%H:%M:%S}  {} held, {} wait, on {} of {} nodes\n",
-                     fmt::localtime(std::time(nullptr)),
+  const std::time_t now = std::time(nullptr);
+  std::tm local{};
+  ::localtime_r(&now, &local);
+  return fmt::format("{:%H:%M:%S}  {} held, {} wait, on {} of {} nodes\n", local,
                      std::ranges::count_if(all.locks, std::bind_front(&census::is_held, &all)),
                      waiting, all.counted, all.nodes);
 }
