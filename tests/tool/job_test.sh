@@ -330,11 +330,19 @@ it_works_as_pid_1_with_its_own_proc_or_an_outer_one() {
   done
 }
 
-it_keeps_no_pipe_open_in_the_watchdog() {
+it_keeps_no_pipe_open_in_the_watchdog() { expect_pipe_closed; }
+
+it_keeps_no_pipe_open_on_a_kernel_without_close_range() {
+  need python3
+  "$here/without_close_range.py" true || skip "seccomp filters are not allowed"
+  expect_pipe_closed "$here/without_close_range.py"
+}
+
+expect_pipe_closed() {  # [LAUNCHER]
   mkfifo "$scratch/pipe"
   cat "$scratch/pipe" >"$scratch/out" &
   local reader=$!
-  launcher=(bash -c 'exec "$@" >../pipe 50>&1' bash)
+  launcher=(bash -c 'exec "$@" >../pipe 50>&1' bash "$@")
   start_job 'echo hello >&50; exec "$WORKER" a drain >&- 50>&-' --ttl 1m
   await_started a
   kill -KILL "$holder"

@@ -3,11 +3,13 @@
 #include "process/watchdog.h"
 
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <exception>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -51,13 +53,29 @@ std::optional<clock::time_point> await_start(program& what, watchdog_channel& ch
   return std::nullopt;
 }
 
+// close_range(), which musl does not declare. Linux before 5.9 and some sandboxes refuse the call.
+void close_from(int first) {
+#ifdef SYS_close_range
+  if (::syscall(SYS_close_range, first, ~0U, 0) == 0) return;
+#endif
+  std::vector<int> open;  // the listing has a descriptor too, so nothing is closed during it
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
+       !error && entry != end; entry.increment(error)) {
+    open.push_back(static_cast<int>(number_in(entry->path().filename().native())));
+  }
+  for (const int fd : open) {
+    if (fd >= first) ::close(fd);
+  }
+}
+
 // The inherited descriptors were only for CMD. A pipe kept open here would hold up its other end.
 void close_all_but(int a, int b) {
   const int last = std::max(a, b);
   for (int fd = 0; fd < last; ++fd) {
     if (fd != a && fd != b) ::close(fd);
   }
-  ::close_range(static_cast<unsigned>(last) + 1, ~0U, 0);
+  close_from(last + 1);
 }
 
 // The route of a signal that redlock has received.
