@@ -28,8 +28,20 @@
 #   lint        checks the sources
 #   roots       makes a bare Debian to test in
 #
-# It starts no service, and enables none.
+# It starts no service, and enables none. On a system without apt, it only lists the packages.
 set -eu
+
+# Each distribution counts its releases in its own way. Others get the names that all Debians have.
+has_valkey() (
+  ID='' VERSION_ID=''
+  # shellcheck source=/dev/null
+  if [ -r /etc/os-release ]; then . /etc/os-release; fi
+  case $ID in
+    debian) [ "${VERSION_ID:-13}" -ge 13 ] ;;  # testing and unstable have no number
+    ubuntu) [ "${VERSION_ID%%.*}" -ge 24 ] ;;
+    *) false ;;
+  esac
+)
 
 sets_of() {
   for set; do
@@ -61,7 +73,7 @@ sets_of() {
       manifests) echo docker-compose etcd-server openssl python3 ;;
       test)
         sets_of server && echo zsh python3 python3-yaml
-        if [ "$release" -ge 13 ]; then echo valkey-server; fi
+        if has_valkey; then echo valkey-server; fi
         ;;
       coverage) echo gcovr ;;
       valgrind) echo valgrind ;;
@@ -132,14 +144,11 @@ install() {
   return $result
 }
 
-# shellcheck source=/dev/null
-release=$(. /etc/os-release && echo "${VERSION_ID:-0}")
-release=${release%%.*}
 names=$(sets_of "$@")
 # Word splitting is meant here and below: names are words.
 # shellcheck disable=SC2086
-if ! command -v dpkg-query >/dev/null; then
-  echo "packages.sh: this is no Debian; what Debian calls these must be there:" $names >&2
+if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+  echo "packages.sh: this system has no apt; install its equivalents of:" $names >&2
   exit 0
 fi
 # shellcheck disable=SC2086
