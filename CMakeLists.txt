@@ -55,6 +55,18 @@ function(redlock_compile_in_large_units target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 endfunction()
 
+# redlock_find_hiredis(): defines PkgConfig::hiredis. The flags of 0.14 and 1.0 suit only
+# <hiredis.h>, so <hiredis/hiredis.h> would be the system's header whichever library was chosen.
+function(redlock_find_hiredis)
+  pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+  foreach(directory IN LISTS hiredis_INCLUDE_DIRS)
+    if(directory MATCHES "^(.+)/hiredis/?$")
+      set_property(TARGET PkgConfig::hiredis APPEND PROPERTY
+        INTERFACE_INCLUDE_DIRECTORIES "${CMAKE_MATCH_1}")
+    endif()
+  endforeach()
+endfunction()
+
 add_subdirectory(lib)
 if(REDLOCK_TOOLS)
   add_subdirectory(tools)

@@ -1,7 +1,7 @@
 # The library in its layers; docs/internals/architecture.md says who may include whom.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 set(openssl_FOUND FALSE)
 if(REDLOCK_TLS STREQUAL "AUTO")

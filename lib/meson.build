@@ -1,5 +1,14 @@
 # The library in its layers; docs/internals/architecture.md says who may include whom.
+fs = import('fs')
 hiredis = dependency('hiredis', version: '>=0.14.1')
+# See redlock_find_hiredis() in CMakeLists.txt. The compiler finds the system's header by itself.
+hiredis_headers = hiredis.get_variable(pkgconfig: 'includedir', default_value: '/usr/include')
+if fs.name(hiredis_headers) == 'hiredis'
+  hiredis_headers = fs.parent(hiredis_headers)
+endif
+if hiredis_headers != '/usr/include'
+  hiredis = declare_dependency(dependencies: hiredis, compile_args: '-isystem' + hiredis_headers)
+endif
 libuv = dependency('libuv', version: '>=1.42')
 openssl = dependency('openssl', version: '>=1.1.1', required: get_option('tls'))
 threads = dependency('threads')
@@ -16,7 +25,7 @@ scripts = []
 script_modules = []
 testing_sources = []
 sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
-foreach line : import('fs').read('sources.txt').split('\n')
+foreach line : fs.read('sources.txt').split('\n')
   if line == '' or line.startswith('#')
     continue
   elif line.startswith('c/')
@@ -146,12 +155,23 @@ if is_top_level
   endforeach
 endif
 
-lua = dependency('lua5.1', required: get_option('testing'))
+# See testing/CMakeLists.txt.
+lua = dependency('lua5.1', 'lua-5.1', 'lua51', 'lua', version: ['>=5.1', '<5.2'],
+  required: get_option('testing'))
 if lua.found()
-  lua_archive = lua.get_variable('libdir') / 'liblua5.1.a'
-  if import('fs').is_file(lua_archive)
+  lua_directory = lua.get_variable(pkgconfig: 'libdir', default_value: '')
+  lua_archive = ''
+  foreach name : ['liblua5.1.a', 'liblua-5.1.a', 'liblua51.a', 'liblua.a']
+    # The last may be another version. No later one has this function.
+    has_it = run_command('grep', '-qs', 'lua_cpcall', lua_directory / name, check: false)
+    if has_it.returncode() == 0
+      lua_archive = lua_directory / name
+      break
+    endif
+  endforeach
+  if lua_archive != ''
     subdir('testing')
   elif get_option('testing').enabled()
-    error('redlock-testing needs a static Lua 5.1: ' + lua_archive)
+    error('redlock-testing needs Lua 5.1 as a static library, but there is none in', lua_directory)
   endif
 endif

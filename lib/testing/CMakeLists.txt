@@ -1,7 +1,20 @@
 # redlock::testing: the platform in memory. It contains a private Lua. It is always static, since
 # it depends on the internal layout of the libredlock that it was built with.
-pkg_check_modules(redlock_lua REQUIRED lua5.1)
-find_library(REDLOCK_LUA_ARCHIVE liblua5.1.a HINTS ${redlock_lua_LIBDIR} REQUIRED)
+
+# Distributions name the module and the library as they like. A liblua.a in any other directory than
+# the module's is probably another version.
+pkg_search_module(redlock_lua REQUIRED lua5.1 lua-5.1 lua51 lua<5.2)
+list(GET redlock_lua_LIBRARIES 0 lua_name)
+find_library(REDLOCK_LUA_ARCHIVE lib${lua_name}.a
+  HINTS ${redlock_lua_LIBRARY_DIRS} ${redlock_lua_LIBDIR} NO_DEFAULT_PATH)
+if(NOT lua_name STREQUAL "lua")
+  find_library(REDLOCK_LUA_ARCHIVE lib${lua_name}.a)
+endif()
+if(NOT REDLOCK_LUA_ARCHIVE)
+  message(FATAL_ERROR "redlock::testing needs Lua 5.1 as a static library, but there is no "
+    "lib${lua_name}.a in ${redlock_lua_LIBDIR}. Set REDLOCK_LUA_ARCHIVE to its path, or turn off "
+    "REDLOCK_TESTS and REDLOCK_TESTING.")
+endif()
 
 set(private_lua ${CMAKE_CURRENT_BINARY_DIR}/lua.o)
 separate_arguments(compiler UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1}")  # as in CXX='ccache g++'

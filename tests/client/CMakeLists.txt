@@ -5,7 +5,7 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
 endif()
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 redlock_test(client_test

@@ -7,7 +7,7 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
 endif()
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 
 add_custom_target(fuzz)
 foreach(target replies endpoint operation witnesses)

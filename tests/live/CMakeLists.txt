@@ -1,7 +1,7 @@
 # Tests against real servers, each with servers of its own: any number may run at once.
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 set(subjects access callbacks contention coroutine credentials end environment events executor

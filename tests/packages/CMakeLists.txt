@@ -1,5 +1,8 @@
 # The quick checks of the build scripts. The other tests here need a bare Debian: see .ci/run.
 add_test(NAME packages_progress COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/progress_test.sh)
 add_test(NAME packages_version COMMAND ${PROJECT_SOURCE_DIR}/debian/check-version)
-set_tests_properties(packages_progress packages_version PROPERTIES LABELS consumer TIMEOUT 120)
-set_tests_properties(packages_progress PROPERTIES SKIP_RETURN_CODE 77)
+add_test(NAME packages_distributions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/distributions_test.sh)
+add_test(NAME packages_dependencies COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dependencies_test.sh cmake)
+set_tests_properties(packages_progress packages_version packages_distributions packages_dependencies
+  PROPERTIES LABELS consumer TIMEOUT 300)
+set_tests_properties(packages_progress packages_dependencies PROPERTIES SKIP_RETURN_CODE 77)

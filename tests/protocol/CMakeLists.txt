@@ -5,7 +5,7 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
 endif()
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 
 redlock_test(protocol_test
   SOURCES errors_test.cc handshake_test.cc identity_test.cc reader_test.cc replies_test.cc

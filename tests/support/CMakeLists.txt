@@ -1,7 +1,7 @@
 # Servers, proxies and child processes for the tests and the benchmarks.
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl>=3)
 
 add_library(live_fixture STATIC

@@ -24,7 +24,7 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
   return()
 endif()
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
+redlock_find_hiredis()
 
 redlock_test(scripts_test SOURCES scripts_test.cc queue_scripts_test.cc large_hash_test.cc
   batch_scripts_test.cc
