@@ -18,6 +18,11 @@
 /// any function, and must return normally. One that blocks delays the others, so it must not wait
 /// for a lock that another callback is to receive or release.
 ///
+/// **Interpreters.** Free the manager before an interpreter that runs its callbacks shuts down. If
+/// a callback ends its thread with pthread_exit(), as Python does then, that thread runs no further
+/// callbacks, and redlock_manager_free() does not wait for them. It does wait for a thread that is
+/// only blocked, as Python 3.13.8 and later leave it.
+///
 /// **fork().** A child may only free its inherited handles, and call redlock_lease_held(), which
 /// returns 0. It needs a manager of its own.
 
@@ -75,6 +80,27 @@ typedef void (*redlock_lease_callback)(void* context, redlock_status status, con
 typedef void (*redlock_leader_callback)(void* context, redlock_status status, const char* message,
                                         redlock_leader* leader);
 
+/// A change to a node, an acquire or a lease.
+///
+/// Only the library creates events, and later versions may add members at the end. No text is NULL.
+typedef struct redlock_event {
+  /// The name of a redlock::event_kind, such as "node_down". Later versions may add kinds.
+  const char* kind;
+  /// A one-line description for logs, without credentials or tokens.
+  const char* message;
+  /// The node's address in a node's event, and otherwise empty.
+  const char* node;
+  /// 0 for "granted", "released" and a "node_up" without a node warning, and otherwise 1.
+  int is_warning;
+  /// The cause in an event of an acquire or a lease, or REDLOCK_OK if there is none.
+  redlock_status why;
+  /// The number of events dropped before this one because 10,000 were waiting for the callback.
+  uint64_t missed;
+} redlock_event;
+
+/// Receives an event, which is valid with its texts until the callback returns.
+typedef void (*redlock_event_callback)(void* context, const redlock_event* event);
+
 /// Returns the library's version, such as "0.4.0". The text is static. Any thread.
 const char* redlock_version(void);
 
@@ -97,6 +123,15 @@ redlock_status redlock_options_set_int(redlock_options* options, const char* nam
 /// Sets a text option to `length` bytes. Threads: as for redlock_options_set_int().
 redlock_status redlock_options_set_text(redlock_options* options, const char* name,
                                         const char* value, size_t length, char** message);
+
+/// Sets the option of a manager that receives its events, and with them its warnings.
+///
+/// `callback` gets one event at a time on a thread of its own, so it may block, and may run beside
+/// other callbacks. Its first call may come before redlock_manager_new() returns. It counts as
+/// pending for redlock_manager_free(). Threads: as for redlock_options_set_int().
+redlock_status redlock_options_set_event_callback(redlock_options* options,
+                                                  redlock_event_callback callback, void* context,
+                                                  char** message);
 
 /// Frees options. Any thread.
 void redlock_options_free(redlock_options* options);

@@ -3,8 +3,10 @@
 #include <array>
 #include <cstdlib>
 #include <cstring>
+#include <exception>
 #include <new>
 
+#include "redlock/detail/thread_exit.h"
 #include "redlock/version.h"
 
 namespace redlock::c {
@@ -52,6 +54,11 @@ redlock_status report_exception(char** message) noexcept {
   } catch (...) {
     return report_text(REDLOCK_SYSTEM_ERROR, "an unknown exception", message);
   }
+}
+
+void on_callback_unwound(void* /*unused*/) noexcept {
+  // An exception goes on, and ends the process as it does in a C++ callback.
+  if (std::uncaught_exceptions() == 0) detail::park_callback_thread();
 }
 
 }  // namespace redlock::c

@@ -3,6 +3,8 @@
 #ifndef REDLOCK_LIB_C_BOUNDARY_H
 #define REDLOCK_LIB_C_BOUNDARY_H
 
+#include <pthread.h>
+
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -30,6 +32,17 @@ T* required(T* argument, const char* name) {
 // Both write to `message` unless it is null. The second must be called in a catch block.
 redlock_status report(const failure& why, char** message) noexcept;
 redlock_status report_exception(char** message) noexcept;
+
+void on_callback_unwound(void* unused) noexcept;
+
+// Calls a callback of the user's, which may end its thread: Python does so while it shuts down.
+// Inlined into a noexcept function, this could lose its cleanup.
+template <class F, class... Arguments>
+[[gnu::noinline]] void call_user(F* callback, Arguments... arguments) {
+  pthread_cleanup_push(on_callback_unwound, nullptr);
+  callback(arguments...);
+  pthread_cleanup_pop(0);
+}
 
 // Runs the body of a function of the C API. `body` returns a result<void>.
 template <class F>
@@ -76,11 +89,11 @@ redlock_status call_back(void (*callback)(void*, redlock_status, const char*, Ha
     start().then([callback, context, handle = std::make_unique<Handle>()](auto outcome) mutable {
       if (outcome) {
         handle->value = *std::move(outcome);
-        return callback(context, REDLOCK_OK, "", handle.release());
+        return call_user(callback, context, REDLOCK_OK, "", handle.release());
       }
       char* text = nullptr;
       const redlock_status status = report(outcome.error(), &text);
-      callback(context, status, text != nullptr ? text : "", nullptr);
+      call_user(callback, context, status, text != nullptr ? text : "", nullptr);
       redlock_free(text);
     });
     return {};

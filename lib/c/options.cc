@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <new>
 
 #include "c/boundary.h"
+#include "redlock/event.h"
 
 namespace redlock::c {
 namespace {
@@ -84,6 +86,7 @@ constexpr std::array table{
            [](all& o, number v) { o.manager.connect_timeout = v.time(); }},
     option{"hung_timeout_ms", manager_use,
            [](all& o, number v) { o.manager.hung_timeout = v.time(); }},
+    option{"long_wait_ms", manager_use, [](all& o, number v) { o.manager.long_wait = v.time(); }},
     option{"drift_ppm", manager_use,
            [](all& o, number v) { o.manager.drift_factor = v.count() / 1e6; }},
     option{"max_ttl_ms", manager_use, [](all& o, number v) { o.manager.max_ttl = v.time(); }},
@@ -147,6 +150,27 @@ void note_use(all& o, const option& set) noexcept {
   if ((set.uses & election_use) == 0) o.not_for_election = set.name;
 }
 
+bool is_warning(const event& e) noexcept {
+  if (e.kind == event_kind::node_up) return !e.node.warnings.empty();
+  return e.kind != event_kind::granted && e.kind != event_kind::released;
+}
+
+void pass_on(const event& e, redlock_event_callback callback, void* context) {
+  std::string text;
+  try {
+    text = e.message();
+  } catch (const std::bad_alloc&) {
+    text = "out of memory";  // short enough to need none
+  }
+  const redlock_event passed{.kind = to_string(e.kind).data(),  // a view of a whole literal
+                             .message = text.c_str(),
+                             .node = e.node.node.c_str(),
+                             .is_warning = is_warning(e) ? 1 : 0,
+                             .why = e.why ? report(*e.why, nullptr) : REDLOCK_OK,
+                             .missed = e.missed};
+  call_user(callback, context, &passed);
+}
+
 }  // namespace
 }  // namespace redlock::c
 
@@ -187,6 +211,19 @@ redlock_status redlock_options_set_text(redlock_options* options, const char* na
     option.set_text(*c::required(options, "the options"),
                     c::text_of(value, length, length_max, name));
     c::note_use(*options, option);
+    return {};
+  });
+}
+
+redlock_status redlock_options_set_event_callback(redlock_options* options,
+                                                  redlock_event_callback callback, void* context,
+                                                  char** message) {
+  return c::guarded(message, [&]() -> redlock::result<void> {
+    c::required(callback, "the callback");
+    c::required(options, "the options")->manager.on_event = [=](const redlock::event& e) {
+      c::pass_on(e, callback, context);
+    };
+    c::note_use(*options, {"the event callback", c::manager_use});
     return {};
   });
 }

@@ -2,10 +2,12 @@
 
 #include <poll.h>
 
+#include <algorithm>
 #include <cstring>
 #include <fstream>
 #include <future>
 #include <map>
+#include <mutex>
 
 #include "redlock/redlock_c.h"
 #include "support/live.h"
@@ -200,6 +202,48 @@ TEST_F(the_c_api, elects_a_leader_and_shows_it_to_observers) {
   EXPECT_EQ(redlock_lease_why(term.get(), nullptr), REDLOCK_SHUT_DOWN);
 }
 
+TEST_F(the_c_api, reports_events_and_marks_the_warnings) {
+  struct seen_events {
+    std::mutex mutex;
+    std::vector<std::string> lines;
+
+    static void add(void* context, const redlock_event* e) {
+      auto& self = *static_cast<seen_events*>(context);
+      const std::lock_guard lock(self.mutex);
+      self.lines.push_back(std::string(e->is_warning != 0 ? "warning " : "info ") + e->kind + ' ' +
+                           redlock_status_name(e->why) + " [" + e->node + "] " + e->message);
+      EXPECT_EQ(e->missed, 0U);
+    }
+    bool has(std::string_view start, std::string_view part = {}) {
+      const std::lock_guard lock(mutex);
+      return std::ranges::any_of(lines, [&](std::string_view line) {
+        return line.starts_with(start) && line.find(part) != line.npos;
+      });
+    }
+  } seen;
+  nodes[0].command({"CONFIG", "SET", "maxmemory", "1gb"});
+  nodes[0].command({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"});
+  auto o = c_options({{"restart_guard", 0}, {"node_timeout_ms", 5000}, {"long_wait_ms", 1}},
+                     "nodes", uris_of(nodes));
+  ASSERT_EQ(redlock_options_set_event_callback(o.get(), seen.add, &seen, nullptr), REDLOCK_OK);
+  redlock_manager_free(locks);
+  ASSERT_EQ(redlock_manager_new(o.get(), &locks, nullptr), REDLOCK_OK);
+  o.reset();
+
+  EXPECT_TRUE(eventually([&] { return seen.has("warning node_up ok [127.0.0.1:", "evict"); }));
+  EXPECT_TRUE(eventually([&] { return seen.has("info node_up ok [127.0.0.1:"); }));
+  const c_lease held = acquire("r", c_options({}));
+  lock_manager rival(nodes.options());
+  const lease taken = rival.acquire("taken").value();
+  c_callback<redlock_lease> ended;
+  redlock_acquire_async(locks, "taken", 5, c_options({{"wait_ms", -1}}).get(), nullptr, ended.call,
+                        &ended, nullptr);
+  EXPECT_TRUE(eventually([&] { return seen.has("warning waiting held_by_other [] taken: "); }));
+  redlock_manager_free(std::exchange(locks, nullptr));
+  EXPECT_TRUE(seen.has("info granted ok [] r: granted after"));
+  EXPECT_TRUE(seen.has("info released shut_down [] r: "));
+}
+
 TEST_F(the_c_api, refuses_null_handles_bad_lengths_and_wrong_options) {
   const auto o = c_options({{"wait_ms", 1}});
   redlock_lease* none = nullptr;
@@ -223,6 +267,14 @@ TEST_F(the_c_api, refuses_null_handles_bad_lengths_and_wrong_options) {
   refused(redlock_options_set_text(o.get(), "owner", nullptr, 1, &message), "NULL");
   refused(redlock_options_set_text(o.get(), "owner", "x", SIZE_MAX, &message), "bytes");
   refused(redlock_options_set_text(o.get(), "nodes", "x://:secret@h", 13, &message), "invalid");
+  const auto with_events = c_options({});
+  const redlock_event_callback ignore = [](void*, const redlock_event*) {};
+  refused(redlock_options_set_event_callback(nullptr, ignore, nullptr, &message), "NULL");
+  refused(redlock_options_set_event_callback(o.get(), nullptr, nullptr, &message), "NULL");
+  EXPECT_EQ(redlock_options_set_event_callback(with_events.get(), ignore, nullptr, nullptr),
+            REDLOCK_OK);
+  refused(redlock_acquire(locks, "r", 1, with_events.get(), nullptr, &none, &message),
+          "the event callback is not an option of an acquire");
   refused(redlock_manager_new(o.get(), &manager, &message),
           "wait_ms is not an option of a manager");
   refused(redlock_election_new(locks, "e", 1, o.get(), &vote, &message), "of an election");

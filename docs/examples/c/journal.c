@@ -19,15 +19,23 @@ static int append(const char* path, const char* what, const redlock_lease* lease
   return fclose(file) == 0 && written > 0;
 }
 
+/* Runs on a thread of the manager. Without it, nobody learns that a node is down or unsafe. */
+static void log_warning(void* context, const redlock_event* event) {
+  if (event->is_warning) (void)fprintf(context, "journal: %s\n", event->message);
+}
+
 int main(int argc, char** argv) {
   const char* resource = "journal";
   redlock_manager* locks = NULL;
+  redlock_options* logging = NULL;
   redlock_options* options = NULL;
   char* message = NULL;
   if (argc != 2) return 64;
 
   /* Each call returns 0 on success. The manager reads REDLOCK_NODES. */
-  int failed = redlock_manager_new(NULL, &locks, &message) ||
+  int failed = redlock_options_new(&logging, &message) ||
+               redlock_options_set_event_callback(logging, log_warning, stderr, &message) ||
+               redlock_manager_new(logging, &locks, &message) ||
                redlock_options_new(&options, &message) ||
                redlock_options_set_int(options, "wait_ms", 30000, &message) ||
                redlock_options_set_int(options, "fenced", 1, &message);
@@ -42,6 +50,7 @@ int main(int argc, char** argv) {
   if (failed) (void)fprintf(stderr, "journal: %s\n", message != NULL ? message : "cannot write");
   redlock_free(message);
   redlock_options_free(options);
+  redlock_options_free(logging);
   redlock_manager_free(locks);
   return failed;
 }

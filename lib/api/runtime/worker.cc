@@ -1,8 +1,21 @@
 #include "api/runtime/worker.h"
 
+#include <unistd.h>
+
 #include "platform/uv/thread.h"
 
 namespace redlock::detail {
+
+thread_local worker::queue* worker::of_this_thread_ = nullptr;
+
+void park_callback_thread() noexcept {
+  if (worker::queue* const q = worker::of_this_thread_) {
+    const std::lock_guard lock(q->mutex);
+    q->ended = q->parked = true;
+    q->emptied.notify_all();
+  }
+  for (;;) ::pause();
+}
 
 worker::worker(std::function<void()> while_idle, std::function<void()> interrupt,
                platform::uv::code_pin pin)
@@ -69,14 +82,18 @@ void worker::leave() noexcept {
 void worker::stop() noexcept {
   end();
   if (!thread_.joinable()) return;
-  if (thread_.get_id() == std::this_thread::get_id()) {
-    pin_.detach(std::move(thread_));  // this call comes from a job; the thread ends after it
-  } else {
-    thread_.join();
+  // If this call comes from a job, the thread ends after it.
+  bool can_join = thread_.get_id() != std::this_thread::get_id();
+  if (can_join) {
+    std::unique_lock lock(queue_->mutex);
+    queue_->emptied.wait(lock, [&] { return queue_->ended; });
+    can_join = !queue_->parked;
   }
+  can_join ? thread_.join() : pin_.detach(std::move(thread_));
 }
 
 void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {
+  of_this_thread_ = &q;
   std::vector<platform::job> now;
   std::unique_lock lock(q.mutex);
   for (;;) {

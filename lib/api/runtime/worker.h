@@ -13,6 +13,7 @@
 
 #include "platform/job.h"
 #include "platform/uv/code_pin.h"
+#include "redlock/detail/thread_exit.h"
 
 namespace redlock::detail {
 
@@ -50,6 +51,8 @@ class worker {
   void leave() noexcept;
 
  private:
+  friend void park_callback_thread() noexcept;
+
   // Shared with the thread, which may outlive the worker, since one of its jobs may destroy the
   // worker.
   struct queue {
@@ -59,8 +62,10 @@ class worker {
     bool stopped = false;
     bool interruptible = false;  // its thread is in `while_idle`
     std::condition_variable emptied;
-    bool ended = false;  // all queued jobs have run
+    bool ended = false;   // the thread runs no more jobs
+    bool parked = false;  // a job never returns, so the thread cannot be joined
   };
+  static thread_local queue* of_this_thread_;
   static void run(queue& q, const std::function<void()>& while_idle) noexcept;
   void end() noexcept;
   void put(platform::job j, wake when);
