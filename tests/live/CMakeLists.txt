@@ -43,6 +43,12 @@ target_link_libraries(live_tests PRIVATE $<$<BOOL:${BUILD_SHARED_LIBS}>:redlock:
 add_test(NAME live_c_leader COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters
   $<TARGET_FILE:example_c_leader>)
 set_tests_properties(live_c_leader PROPERTIES LABELS live TIMEOUT 600)
+if(NOT REDLOCK_SANITIZE)  # Python cannot load a sanitized library
+  add_test(NAME live_python COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters
+    ${CMAKE_CURRENT_SOURCE_DIR}/python_test.py)
+  set_tests_properties(live_python PROPERTIES LABELS live TIMEOUT 600
+    ENVIRONMENT "LD_LIBRARY_PATH=${c_library_dir}")
+endif()
 
 redlock_compile_in_large_units(live_tests)
 

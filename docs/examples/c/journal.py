@@ -1,55 +1,215 @@
 #!/usr/bin/env python3
-"""journal.py FILE: does what journal.c does, through ctypes."""
+"""journal.py FILE: does what journal.c does, through ctypes.
 
+Everything above append() is a binding that you can copy. It needs Python 3.11.
+
+    with manager() as locks, lock(locks, "invoice/42", wait_ms=2000) as lease:
+        if lease.held():
+            ...
+
+A signal handler may raise at any moment, as that of Ctrl-C does. The exception ends a wait at once,
+and leaves no lock behind. CPython runs handlers when a Python function starts, when a call returns
+and when a loop repeats. So each cleanup here is the first call in a `finally`, and is a C function.
+"""
+
+import io
+import os
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
-from ctypes import CDLL, byref, c_int64, c_size_t, c_uint64, c_void_p, string_at
+import threading
+from collections.abc import Callable, Generator
+from ctypes import (
+    CDLL,
+    CFUNCTYPE,
+    byref,
+    c_int64,
+    c_size_t,
+    c_uint64,
+    c_ulong,
+    c_void_p,
+    string_at,
+)
+from functools import wraps
+from typing import Generic, ParamSpec, TypeVar
 
+P = ParamSpec("P")
+T = TypeVar("T")
+Steps = Generator[T, None, None]
+
+libc = CDLL(None)
 lib = CDLL("libredlock-c.so.1")
 lib.redlock_lease_fence.restype = c_uint64  # the default would cut it to 32 bits
-lib.redlock_free.restype = None
+
+
+class RedlockError(Exception):
+    """A failed call. `status` is a redlock_status, such as 1 for REDLOCK_HELD_BY_OTHER."""
+
+    def __init__(self, status: int, message: str) -> None:
+        super().__init__(status, message)
+        self.status = status
+
+    def __str__(self) -> str:
+        return str(self.args[1])
+
+
+class Scope(io.IOBase, Generic[T]):
+    """Runs a generator around a `with` block.
+
+    A handler could raise at the start of an __exit__ in Python, such as that of contextlib, and so
+    skip it. The one of IOBase is in C, and calls close().
+    """
+
+    def __init__(self, steps: Steps[T]) -> None:
+        self.steps = steps
+        vars(self)["close"] = steps.close
+
+    def __enter__(self) -> T:  # type: ignore[override]
+        try:
+            return next(self.steps)
+        except BaseException:
+            self.close()
+            raise
+
+
+def scoped(function: Callable[P, Steps[T]]) -> Callable[P, Scope[T]]:
+    """Replaces contextlib.contextmanager."""
+
+    @wraps(function)
+    def start(*arguments: P.args, **keywords: P.kwargs) -> Scope[T]:
+        return Scope(function(*arguments, **keywords))
+
+    return start
 
 
 def call(function: str, *arguments: object) -> None:
-    """Calls a function that takes a message last, and exits with that message on failure."""
+    """Calls a function that takes a message last. Raises RedlockError if it fails."""
     message = c_void_p()
-    status = getattr(lib, f"redlock_{function}")(*arguments, byref(message))
-    if status != 0:
-        text = string_at(message).decode(errors="replace") if message else f"status {status}"
-        lib.redlock_free(message)
-        sys.exit(f"journal.py: {text}")
-
-
-@contextmanager
-def handle(kind: str, function: str, *arguments: object) -> Iterator[c_void_p]:
-    """Calls a function that returns a handle, and frees the handle afterwards."""
-    made = c_void_p()
-    call(function, *arguments, byref(made))
     try:
+        if status := getattr(lib, f"redlock_{function}")(*arguments, byref(message)):
+            text = string_at(message).decode(errors="replace") if message else "out of memory"
+            raise RedlockError(status, text)
+    finally:
+        lib.redlock_free(message)
+
+
+def wait_in_thread(wait: Callable[[c_void_p], None]) -> None:
+    """Runs wait(cancel) on a thread, since Python handles no signal during a C call.
+
+    The thread has ended when this returns or raises. threading.Thread cannot promise that, because
+    a handler may raise in its start() and join().
+    """
+    errors: list[Exception] = []
+    running = threading.Lock()
+    running.acquire()
+
+    def run(cancel: int) -> None:
+        try:
+            wait(c_void_p(cancel))
+        except Exception as error:
+            errors.append(error)
+        finally:
+            running.release()
+
+    routine, thread = CFUNCTYPE(c_void_p, c_void_p)(run), c_ulong()
+    with handle("cancel", "cancel_new") as cancel:
+        try:
+            if code := libc.pthread_create(byref(thread), None, routine, cancel):
+                thread.value = 0
+                raise OSError(code, os.strerror(code))
+            # A signal that reaches another thread does not wake this one, hence the timeout.
+            while not running.acquire(timeout=0.05):
+                pass
+        finally:
+            try:
+                lib.redlock_cancel_request(cancel, None)  # does not affect a granted lease
+            finally:
+                if thread.value:
+                    libc.pthread_join(thread, None)
+    if errors:
+        raise errors.pop()
+
+
+@scoped
+def handle(kind: str, function: str, *arguments: object) -> Steps[c_void_p]:
+    """Calls a function that returns a handle, and frees the handle after the block.
+
+    A call for a lease or a leader may wait. Pass None for its last argument, `cancel`.
+    """
+    made = c_void_p()
+    free = getattr(lib, f"redlock_{kind}_free")
+    free.argtypes = [c_void_p]
+    try:
+        if kind in ("lease", "leader"):
+            wait_in_thread(lambda cancel: call(function, *arguments[:-1], cancel, byref(made)))
+        else:
+            call(function, *arguments, byref(made))
         yield made
     finally:
-        getattr(lib, f"redlock_{kind}_free")(made)
+        address, made.value = made.value, None  # the library refuses a later use of NULL
+        free(address)
 
 
-def append(path: str, what: str, lease: c_void_p) -> None:
-    fence = lib.redlock_lease_fence(lease)
-    if fence == 0:
+@scoped
+def options(settings: dict[str, int | str]) -> Steps[c_void_p]:
+    with handle("options", "options_new") as made:
+        for name, value in settings.items():
+            if isinstance(value, str):
+                text = value.encode()
+                call("options_set_text", made, name.encode(), text, c_size_t(len(text)))
+            elif c_int64(value).value == value:
+                call("options_set_int", made, name.encode(), c_int64(value))
+            else:
+                raise OverflowError(f"{name} must fit in 64 bits, but is {value}")
+        yield made
+
+
+@scoped
+def manager(**settings: int | str) -> Steps[c_void_p]:
+    """Connects to `nodes`, or to REDLOCK_NODES. Threads may share it within the block."""
+    with options(settings) as chosen, handle("manager", "manager_new", chosen) as made:
+        yield made
+
+
+class Lease:
+    """A lock that renews itself until its block ends."""
+
+    def __init__(self, pointer: c_void_p) -> None:
+        self.pointer = pointer
+        self.fence: int = lib.redlock_lease_fence(pointer)  # 0 without the option `fenced`
+
+    def held(self) -> bool:
+        """Check this before each effect."""
+        return bool(lib.redlock_lease_held(self.pointer))
+
+
+@scoped
+def lock(locks: c_void_p, resource: str, **settings: int | str) -> Steps[Lease]:
+    """Holds a lock during the block. Raises RedlockError if it is not granted."""
+    name = resource.encode()
+    with (
+        options(settings) as chosen,
+        handle("lease", "acquire", locks, name, c_size_t(len(name)), chosen, None) as made,
+    ):
+        try:
+            yield Lease(made)
+        finally:
+            # Freeing releases too, but does not wait for the nodes.
+            if lib.redlock_lease_held(made):
+                lib.redlock_lease_release(made, None)
+
+
+def append(path: str, what: str, lease: Lease) -> None:
+    if lease.fence == 0:
         sys.exit('journal.py: the lease has no fence: set the option "fenced"')
-    if not lib.redlock_lease_held(lease):  # check before each effect
+    if not lease.held():
         sys.exit("journal.py: the lock is lost")
     with open(path, "a", encoding="ascii") as file:
-        file.write(f"{what} {fence} python\n")
+        file.write(f"{what} {lease.fence} python\n")
 
 
 def main(path: str) -> None:
-    resource = b"journal"
-    with handle("manager", "manager_new", None) as locks, handle("options", "options_new") as o:
-        call("options_set_int", o, b"wait_ms", c_int64(30_000))
-        call("options_set_int", o, b"fenced", c_int64(1))
+    with manager() as locks:
         for _ in range(5):
-            size = c_size_t(len(resource))
-            with handle("lease", "acquire", locks, resource, size, o, None) as lease:
+            with lock(locks, "journal", wait_ms=30_000, fenced=True) as lease:
                 append(path, "begin", lease)
                 append(path, "end", lease)
 
@@ -57,4 +217,7 @@ def main(path: str) -> None:
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    main(sys.argv[1])
+    try:
+        main(sys.argv[1])
+    except RedlockError as error:
+        sys.exit(f"journal.py: {error}")
