@@ -1,4 +1,5 @@
 # The long stages of .ci/run, one job each. `bench` is left out: its limits need a quiet machine.
+# So are `manifests` and `toolchains`, which need micromamba.
 name: Weekly
 
 on:
