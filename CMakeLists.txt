@@ -28,6 +28,10 @@ target_compile_options(redlock_flags INTERFACE
   # std::optional (12 to 14), where there are none.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
+  # g++ 11 thinks that std::string_view::ends_with() reads beyond the end.
+  target_compile_options(redlock_flags INTERFACE -Wno-stringop-overread)
+endif()
 if(REDLOCK_SANITIZE)
   # By default UBSan prints a report and goes on, so the test would pass.
   target_compile_options(redlock_flags INTERFACE

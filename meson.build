@@ -14,6 +14,9 @@ flags = ['-Wconversion', '-Wshadow', '-Wold-style-cast']
 if cpp.get_id() == 'gcc'
   # See CMakeLists.txt.
   flags += ['-Wno-restrict', '-Wno-maybe-uninitialized']
+  if cpp.version().version_compare('<12')
+    flags += '-Wno-stringop-overread'
+  endif
 endif
 
 subdir('lib')
