@@ -13,6 +13,10 @@
 
 namespace redlock::tool {
 
+// Statuses as from waitpid(). musl lacks W_EXITCODE.
+constexpr int status_of_exit(int code) { return code << 8; }
+constexpr int status_of_signal(int signal) { return signal; }
+
 struct job_state {
   std::optional<int> status;      // set once the job is over: CMD's, as from waitpid()
   std::optional<int> stopped_by;  // the signal that stopped CMD since the last update

@@ -30,7 +30,7 @@ tree_job::tree_job(pid_t command, const job_options& options, std::vector<proces
     : command_(command), options_(options), strangers_(std::move(strangers)) {
   siginfo_t info{};
   if (::waitid(P_PID, static_cast<id_t>(command), &info, WEXITED | WNOHANG | WNOWAIT) != 0) {
-    status_ = W_EXITCODE(exit_code::system, 0);  // its previous parent took the status with it
+    status_ = status_of_exit(exit_code::system);  // its previous parent took the status with it
   }
 }
 
@@ -57,7 +57,7 @@ void tree_job::forward_to_rest(int signal) {
   if (is_suspending(signal)) return;
   if (!kill_at_ && (signal == SIGTERM || signal == SIGINT)) {
     // CMD's status would claim success for work that is cut short.
-    status_ = W_EXITCODE(0, signal);
+    status_ = status_of_signal(signal);
     return begin_to_end(SIGTERM, 0);
   }
   if (signal == SIGTERM) {
@@ -136,7 +136,7 @@ int tree_job::signal_that_ended(int status) const {
 }
 
 std::optional<int> tree_job::final_status() const {
-  return status_ == 0 && cut_short_by_ != 0 ? W_EXITCODE(0, cut_short_by_) : status_;
+  return status_ == 0 && cut_short_by_ != 0 ? status_of_signal(cut_short_by_) : status_;
 }
 
 void tree_job::reap(job_state& state) {

@@ -130,7 +130,7 @@ job_state watched_job::update_adopted() {
   if (clock::now() >= deadline_()) adopted_->give_up_on_survivors();
   job_state state = adopted_->update();
   if (state.status) {
-    state.status = W_EXITCODE(exit_code::system, 0);
+    state.status = status_of_exit(exit_code::system);
     adopted_.reset();
   }
   return state;
