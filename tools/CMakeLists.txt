@@ -37,6 +37,7 @@ add_executable(redlock_tool
   redlock/output/table.cc
   redlock/output/text.cc
   redlock/output/token_text.cc
+  redlock/output/waiter_text.cc
   redlock/process/descendants.cc
   redlock/process/group_job.cc
   redlock/process/program.cc

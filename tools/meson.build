@@ -56,6 +56,7 @@ if cli11.found() and fmt.found() and json.found()
     'redlock/output/table.cc',
     'redlock/output/text.cc',
     'redlock/output/token_text.cc',
+    'redlock/output/waiter_text.cc',
     'redlock/process/descendants.cc',
     'redlock/process/group_job.cc',
     'redlock/process/program.cc',

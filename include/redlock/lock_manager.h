@@ -232,7 +232,7 @@ class REDLOCK_API lock_manager {
   /// The asynchronous form of release().
   operation<void> release_async(std::string_view resource, std::string_view token);
 
-  /// Returns the holders of `resource`, as each node sees them.
+  /// Returns the holders of `resource`, as each node sees them, and the clients that wait for it.
   ///
   /// It takes at most one node timeout and the first contact, and another node timeout for a lock
   /// that may have several holders. Silent nodes are not an error: see
@@ -249,6 +249,17 @@ class REDLOCK_API lock_manager {
   ///
   /// A cluster has one element for each master with votes, so the size can change.
   [[nodiscard]] std::vector<node_status> nodes() const;
+
+  /// Returns the resources that this manager holds or waits for, sorted by name. It has no tokens.
+  ///
+  /// It asks no node, and does not need the manager's loop. The calling thread does the work, which
+  /// grows with the number of leases and waiters, while renewals go on. With options::loop and many
+  /// leases, call it from another thread than the loop's.
+  ///
+  /// An acquire of several resources counts for each of them, and as a waiter until it has all. A
+  /// lease or an acquire that begins or ends during the call may be missing. A lease that is
+  /// destroyed or lost is listed until the loop has noticed that.
+  [[nodiscard]] std::vector<local_lock> locks() const;
 
   /// Returns a copy of the manager's counters. It never waits for a node, and may be called often.
   [[nodiscard]] redlock::metrics metrics() const;

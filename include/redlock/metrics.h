@@ -100,6 +100,13 @@ struct metrics {
 
   /// The nodes that can vote on an acquire now. In a cluster, those of the lane with the fewest.
   std::size_t voters = 0;
+
+  /// The age of the oldest lease that is held now, or 0. The terms of elections do not count, since
+  /// they are meant to last. lock_manager::locks() names the resource.
+  std::chrono::nanoseconds oldest_hold{0};
+
+  /// The age of the oldest acquire in progress, or 0. The campaigns of elections do not count.
+  std::chrono::nanoseconds longest_wait{0};
 };
 
 }  // namespace redlock

@@ -1,5 +1,6 @@
 /// @file
-/// The state of nodes and the holders of a lock. All types are plain values.
+/// The state of nodes, the holders and waiters of a lock, and a manager's own locks. All types are
+/// plain values.
 
 #ifndef REDLOCK_STATUS_H
 #define REDLOCK_STATUS_H
@@ -154,6 +155,24 @@ struct lock_holder {
   std::chrono::milliseconds ttl{0};
 };
 
+/// The largest number of queue entries that an inspection reads on one node.
+inline constexpr std::size_t waiters_seen_max = 32;
+
+/// One client that waits for a lock: a lock_manager, and so normally a process.
+///
+/// If it has several places in the queue, the members describe the one that has waited longest.
+struct lock_waiter {
+  /// Its options::client_name, or a candidate's election_options::value. It is empty for a client
+  /// before version 0.4.0.
+  std::string client = {};
+
+  bool shared = false;        ///< True for a reader: lock_manager::acquire_shared().
+  std::uint32_t permits = 0;  ///< The semaphore's size if it waits for a permit, or else 0.
+
+  /// The time since its acquire began, by the nodes' clocks. It is empty if `client` is.
+  std::optional<std::chrono::milliseconds> waited = {};
+};
+
 /// One node's view of a resource.
 struct node_lock_status {
   /// The node's address without credentials.
@@ -225,9 +244,64 @@ struct lock_status {
   /// locks and semaphores, and without the right to read the counter.
   std::optional<std::uint64_t> last_fence = {};
 
+  /// The number of clients in the lock's queue. It counts processes, and not their threads.
+  ///
+  /// Like `waiters`, it is a hint, which the library never uses in a decision. It leaves out
+  /// waiters without options::fairness, and those behind an exclusive holder of their own manager,
+  /// which lock_manager::locks() shows. A dead waiter counts until its turn comes, or until no
+  /// client has waited for a minute. Each entry that was not read for `waiters` counts as a client.
+  /// It is empty if no node allowed LLEN on the queue.
+  std::optional<std::size_t> waiting = {};
+
+  /// The clients in the first waiters_seen_max places of the queue, next one first. The list is
+  /// empty without the right to LINDEX.
+  std::vector<lock_waiter> waiters = {};
+
+  /// Returns the longest lock_waiter::waited in `waiters`, or nothing if none has one.
+  ///
+  /// The nodes do not record the time of a grant. This stands in for the age of a hold, but leaves
+  /// out the time before the waiter came, and includes its time behind earlier holders.
+  [[nodiscard]] REDLOCK_API std::optional<std::chrono::milliseconds> longest_wait() const noexcept;
+
   /// True if a quorum of nodes has the same token. False is certain only if `known` is true, and
   /// does not mean free: see `taken`.
   [[nodiscard]] bool held() const noexcept { return !token.empty(); }
+};
+
+/// The way in which a lock is held or requested.
+enum class lock_type : std::uint8_t {
+  exclusive,  ///< A plain or fenced lock, alone or in a set of resources.
+  reentrant,  ///< An exclusive lock with a lock_options::owner.
+  shared,     ///< A read lock, with or without an owner.
+  permit,     ///< One permit of a semaphore.
+  election,   ///< A term or a campaign of an election.
+};
+
+/// Returns the enumerator's name, such as "exclusive".
+[[nodiscard]] REDLOCK_API std::string_view to_string(lock_type t) noexcept;
+
+/// A resource that one lock_manager holds or waits for, as lock_manager::locks() returns it.
+struct local_lock {
+  /// The name of the resource, without options::key_prefix.
+  std::string resource = {};
+
+  /// The type of the oldest lease, or without a lease that of the longest waiter.
+  lock_type type = lock_type::exclusive;
+
+  /// The number of the manager's leases on it. Readers, permits and re-entries each count.
+  std::size_t leases = 0;
+
+  /// The time since the oldest of them was granted or adopted. It is empty without a lease.
+  std::optional<std::chrono::nanoseconds> held_for = {};
+
+  /// That lease's lease::fence(), or 0.
+  std::uint64_t fence = 0;
+
+  /// The number of the manager's acquires and adoptions of it that are in progress.
+  std::size_t waiters = 0;
+
+  /// The time since the oldest of them began. It is empty without a waiter.
+  std::optional<std::chrono::nanoseconds> longest_wait = {};
 };
 
 }  // namespace redlock

@@ -170,7 +170,8 @@ void inspect_lock(const std::shared_ptr<runtime>& rt, const std::string& resourc
   }
   post_for_key(rt, resource, w,
                [raw = rt.get(), w](client::driver& driver, const std::string& key) {
-                 driver.inspect(key, [raw, w](auto found) { raw->deliver(w, std::move(found)); });
+                 driver.inspect(key, client::inspection::scope::with_waiters,
+                                [raw, w](auto found) { raw->deliver(w, std::move(found)); });
                });
 }
 
@@ -267,7 +268,14 @@ std::vector<node_status> lock_manager::nodes() const {
 
 metrics lock_manager::metrics() const {
   if (runtime_->in_child()) return {};
-  return runtime_->driver().status().metrics();
+  redlock::metrics all = runtime_->driver().status().metrics();
+  runtime_->roster().add_ages(all, runtime_->now());
+  return all;
+}
+
+std::vector<local_lock> lock_manager::locks() const {
+  if (runtime_->in_child()) return {};
+  return runtime_->roster().snapshot(runtime_->now());
 }
 
 bool lock_manager::is_called_on_its_loop() const noexcept { return runtime_->is_loop_thread(); }

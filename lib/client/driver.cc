@@ -25,14 +25,14 @@ std::shared_ptr<multi_lock_session> driver::open_set(const core::lock_config& t,
                                               std::move(observer));
 }
 
-inspection* driver::inspect(std::string_view key, inspection::callback then,
+inspection* driver::inspect(std::string_view key, inspection::scope what, inspection::callback then,
                             core::nanoseconds delay) {
   core::check(!is_closing());
   if (inspections_.size() >= settings_.max_locks) {
     then(failure(errc::limit_reached, "options::max_locks inspections at once"));
     return nullptr;
   }
-  auto made = std::make_unique<inspection>(scheduler_, settings_, nodes_, inspections_, key,
+  auto made = std::make_unique<inspection>(scheduler_, settings_, nodes_, inspections_, key, what,
                                            std::move(then));
   inspection& added = inspections_.add(std::move(made));
   added.start(delay, scheduler_.now());

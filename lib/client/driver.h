@@ -35,7 +35,7 @@ class driver final : private timer, private platform::loop_handler {
       const core::lock_config& t, std::vector<std::string> keys,
       std::shared_ptr<lock_observer> observer);
   // Returns the inspection, which is valid until it calls `then`, or null if it already has.
-  inspection* inspect(std::string_view key, inspection::callback then,
+  inspection* inspect(std::string_view key, inspection::scope what, inspection::callback then,
                       core::nanoseconds delay = {});
 
   // Writes what is queued now, instead of at the end of this iteration.

@@ -219,6 +219,12 @@ std::optional<node_reply> read_inspect(std::int64_t left, const redisReply& valu
   return node_reply{.answer = answer::yes, .text = text, .key_left = key_left};
 }
 
+node_reply read_queue(const redisReply& reply) noexcept {
+  if (reply.type == REDIS_REPLY_STRING) return {.answer = answer::yes, .text = text_of(reply)};
+  if (reply.type != REDIS_REPLY_INTEGER) return {.answer = answer::error};
+  return {.answer = answer::yes, .waiting = count_of(reply.integer)};
+}
+
 void inspect_prelude::on_key_left(const redisReply& reply) noexcept {
   key_left_ = reply.type == REDIS_REPLY_INTEGER ? std::optional(reply.integer) : std::nullopt;
   value_.reset();
@@ -285,7 +291,8 @@ std::optional<call_message> read_call(std::string_view message) noexcept {
   const auto length = util::number_in<std::uint64_t>(words[4]);
   if (!free || !contested || !handed_for || !length || *length > message.size()) return {};
   const auto at_most = std::min<std::uint64_t>(*handed_for, left_max);
-  return call_message{.base = words[0],
+  // The scripts of earlier versions take the hints in a queue entry for a part of its base.
+  return call_message{.base = words[0].substr(0, base_digits),
                       .handed = message.substr(0, *length),
                       .key = message.substr(*length),
                       .handed_for = core::milliseconds{static_cast<std::int64_t>(at_most)},

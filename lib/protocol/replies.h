@@ -44,6 +44,10 @@ struct node_reply {
 [[nodiscard]] std::optional<node_reply> read_inspect(std::int64_t left,
                                                      const redisReply& value) noexcept;
 
+// What the reply to LLEN or LINDEX on a queue means. yes: the length is `waiting`, or the entry is
+// `text`. Anything else is an error.
+[[nodiscard]] node_reply read_queue(const redisReply& reply) noexcept;
+
 // Collects the replies to append_inspect() or append_inspect_holders(), in their order.
 class inspect_prelude {
  public:

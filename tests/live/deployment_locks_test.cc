@@ -127,6 +127,17 @@ class a_deployment : public deployment_test, public testing::WithParamInterface<
 INSTANTIATE_TEST_SUITE_P(, a_deployment, testing::Values("sentinel", "cluster", "mixed"),
                          [](const auto& one) { return one.param; });
 
+TEST_P(a_deployment, names_the_waiters_of_a_lock) {
+  const lease held = locks->acquire("orders").value();
+  settings.client_name = "web-2";
+  const pending<lease> waiter = join_queue(add_manager());
+  const lock_status seen = rival->inspect("orders").value();
+  EXPECT_EQ(seen.waiting, 1U);
+  EXPECT_EQ(seen.waiters.at(0).client, "web-2");
+  EXPECT_LT(seen.longest_wait().value(), 1h);
+  managers.pop_back();
+}
+
 TEST_P(a_deployment, grants_renews_and_releases_a_plain_lock_on_every_vote) {
   lease held = locks->acquire("orders", {.renewal = renewal::manual()}).value();
   EXPECT_TRUE(eventually([&] { return held.nodes_held() == votes; }));

@@ -31,6 +31,7 @@ TEST(a_prometheus_collector, gives_what_metrics_counts) {
            std::string(R"(redlock_acquires_total{service="billing",result="held_by_other"} 1)"),
            std::string(R"(redlock_acquires_total{service="billing",result="no_quorum"} 0)"),
            std::string(R"(redlock_leases{service="billing"} 1)"),
+           std::string(R"(redlock_longest_wait_seconds{service="billing"} 0)"),
            std::string(R"(redlock_quorum{service="billing"} 2)"),
            std::string(R"(redlock_voters{service="billing"} 3)"),
            std::string(R"(redlock_acquire_seconds_count{service="billing"} 1)"),

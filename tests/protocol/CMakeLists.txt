@@ -8,6 +8,6 @@ find_package(PkgConfig REQUIRED)
 redlock_find_hiredis()
 
 redlock_test(protocol_test
-  SOURCES errors_test.cc handshake_test.cc identity_test.cc reader_test.cc replies_test.cc
-          token_test.cc wire_test.cc witnesses_test.cc
+  SOURCES errors_test.cc handshake_test.cc identity_test.cc queue_entry_test.cc reader_test.cc
+          replies_test.cc token_test.cc wire_test.cc witnesses_test.cc
   LINK redlock::redlock PkgConfig::hiredis LABEL unit)

@@ -19,8 +19,8 @@ inline const std::string queue_key = "redlock-queue:" + key_of("r");
 inline const lock_options asks_when_told{
     .wait = wait_forever, .policy = retry_policy::fixed, .retry_delay = 1h, .retry_max = 1h};
 
-// Those who have a place, by who comes first, as "base channel", each of them once: who is not
-// served may stand on a second node, too. Empty if no node has a queue.
+// Those who have a place, by who comes first, as "base channel" with hints, each of them once: who
+// is not served may stand on a second node, too. Empty if no node has a queue.
 [[nodiscard]] std::vector<std::string> places(masters& nodes);
 
 // True once so many have a place, on whichever node.

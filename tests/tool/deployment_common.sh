@@ -15,6 +15,8 @@ says() {
   expect_line "$scratch/exits.out" "$2"
 }
 
+lists() { exits 0 "$redlock" list && grep -qE -e "$1" "$scratch/exits.out"; }
+
 doctor_finds() { "$redlock" doctor --json >"$scratch/doctor" || true; contains "$scratch/doctor" "$1"; }
 
 # Checks each command on the nodes of REDLOCK_NODES, which count as this many.
@@ -28,7 +30,10 @@ check_commands() {
   says 0 '^\[\]$' list --json 'b*'
   says 0 "1 held, 0 wait, on $n of $n nodes" top -n 1
   says 0 '"resource":"s","held":true' run --shared s -- "$redlock" list --json s
+  "$redlock" run --client-name web-2 --wait 1m 'a/{b}' -- true &
+  await lists ' 1 +[0-9.]+ s +web-2 +[0-9.]+ s$'
   answers 0 "$redlock" release 'a/{b}' "$token"
+  expect_end 0 $!
   answers 0 "$redlock" acquire --ttl 1m forced
   answers 0 "$redlock" release --force --yes forced
   says 0 '"entry":0,' nodes --require all --json

@@ -16,12 +16,13 @@ shows() {
 
 it_shows_who_holds_what_and_how_many_wait() {
   "$redlock" run --wait 30s --ttl 30s one two -- sh -c 'while [ -d "$0" ]; do sleep 0.05; done' "$scratch" &
-  await shows '^  one +[^ ]+:[0-9]+ +3/3 +0 +[0-9.]+ s$' "$redlock" list
-  expect_line "$scratch/exits.out" '^  two +[^ ]+:[0-9]+ +3/3 +0 +[0-9.]+ s$'
-  "$redlock" run --wait 100s two -- true &
-  await shows '^  two +[^ ]+:[0-9]+ +3/3 +1 +[0-9.]+ s$' "$redlock" list 't*'
+  await shows '^  one +[^ ]+:[0-9]+ +3/3 +0 +[0-9.]+ s +- +-$' "$redlock" list
+  expect_line "$scratch/exits.out" '^  two +[^ ]+:[0-9]+ +3/3 +0 +[0-9.]+ s +- +-$'
+  "$redlock" run --client-name web-2 --wait 100s two -- true &
+  await shows '^  two +[^ ]+:[0-9]+ +3/3 +1 +[0-9.]+ s +web-2 +[0-9.]+ s$' "$redlock" list 't*'
   if grep -q one "$scratch/exits.out"; then fail "one does not match"; fi
-  local lock='\{"resource":"two","held":true,"holder":"[^"]+","holders":\["[^"]+"\],"votes":3,"left_ms":[0-9]+,"waiting":1,"taken":true,"foreign":false\}'
+  local lock='\{"resource":"two","held":true,"holder":"[^"]+","holders":\["[^"]+"\],"votes":3,"left_ms":[0-9]+,"waiting":1,"taken":true,"foreign":false,'
+  lock+='"waiters":\[\{"client":"web-2","shared":false,"permits":null,"waited_ms":[0-9]+\}\],"longest_wait_ms":[0-9]+\}'
   await shows "^\\[$lock\\]\$" "$redlock" list --json two
 
   # Those for whom most wait come first.
@@ -30,11 +31,57 @@ it_shows_who_holds_what_and_how_many_wait() {
   [ "$(grep -A 1 RESOURCE "$scratch/exits.out" | grep -c '^  two')" = 2 ] || fail "$(cat "$scratch/exits.out")"
 }
 
+# Holds r, with a reader and then a permit waiting for it.
+start_waiters() {  # NAME_OF_THE_READER
+  answers 0 "$redlock" acquire --wait 30s --ttl 1m r
+  "$redlock" run --client-name "$1" --wait 100s --shared r -- true &
+  await shows '^  waiting: 1 process$' "$redlock" status r
+  "$redlock" run --client-name web-3 --wait 100s --permits 4 r -- true &
+  await shows '^  waiting: 2 processes$' "$redlock" status r
+}
+
+it_prints_the_names_of_waiters_as_text() {
+  start_waiters $'a\e[2J "b" r'
+  await shows '^  web-3 +1 of 4 permits +[0-9.]+ s$' "$redlock" status r
+  expect_line "$scratch/exits.out" '^  a\\x1[bB]\[2J "b" r +shared +[0-9.]+ s$'
+  await shows ' 2 +[0-9.]+ s +a\\x1[bB]\[2J "b" r, web-3 +[0-9.]+ s$' "$redlock" top -n 1
+  await shows '"waiting":2,"waiters":\[\{"client":"a\\u001b\[2J \\"b\\" r","shared":true,' \
+    "$redlock" status --json r
+}
+
+it_counts_a_waiter_of_an_earlier_version_without_a_name() {
+  local port
+  answers 0 "$redlock" acquire --wait 30s --ttl 1m r
+  for port in $(node_ports); do
+    redis-cli -p "$port" RPUSH redlock-queue:redlock:r "$(printf %032d 1) c0ffee r" >"$scratch/out"
+  done
+  await shows '^  \(unnamed\) +shared +-$' "$redlock" status r
+  await shows '"waiting":1,.*"waiters":\[\{"client":null,"shared":true,"permits":null,"waited_ms":null\}\],"longest_wait_ms":null' \
+    "$redlock" list --json
+}
+
+it_shows_as_much_of_the_waiters_as_the_acl_allows() {
+  local watcher=(env "REDLOCK_NODES=${REDLOCK_NODES//redis:\/\//redis://watcher:secret@}" "$redlock")
+  allow() {
+    local port
+    for port in $(node_ports); do redis-cli -p "$port" ACL SETUSER watcher "$@" >"$scratch/out"; done
+  }
+  start_waiters web-2
+  allow on '>secret' '%R~redlock:*' +getrange +pttl +hgetall +hrandfield +time +select +info +ping +scan
+  await shows '"held":true,.*"waiting":null,"waiters":\[\],' "${watcher[@]}" status --json r
+  await shows ' 3/3 +- +[0-9.]+ s +- +-$' "${watcher[@]}" list
+  allow +llen '%R~redlock-queue:*'
+  await shows '"held":true,.*"waiting":2,"waiters":\[\],' "${watcher[@]}" status --json r
+  await shows ' 3/3 +2 +[0-9.]+ s +- +-$' "${watcher[@]}" list
+  allow +lindex
+  await shows ' 3/3 +2 +[0-9.]+ s +web-2, web-3 +[0-9.]+ s$' "${watcher[@]}" list
+}
+
 it_shows_what_no_quorum_has() {
   local port
   port=$(sed 's/.*://; s/?.*//' <<<"${REDLOCK_NODES%%,*}")
   redis-cli -p "$port" SET redlock:left-over x PX 60000 >"$scratch/out"
-  await shows '^  left-over +- +1/3 +0 +0\.0 s$' "$redlock" list
+  await shows '^  left-over +- +1/3 +0 +0\.0 s +- +-$' "$redlock" list
 }
 
 # With the first of them that ends, there is still a quorum.
@@ -44,7 +91,7 @@ it_shows_until_when_a_quorum_has_it() {
     redis-cli -p "$port" SET redlock:r token@me PX "$left" >"$scratch/out"
     left=$((left + 200000))
   done
-  await shows '^  r +me +3/3 +0 +3[0-9]{2}\.[0-9] s$' "$redlock" list
+  await shows '^  r +me +3/3 +0 +3[0-9]{2}\.[0-9] s +- +-$' "$redlock" list
 }
 
 it_names_the_holder_that_most_nodes_know() {
@@ -88,17 +135,17 @@ it_shows_every_key_that_would_refuse_an_acquire() {
 	RPUSH redlock-queue:redlock:r x
 	END
   done
-  await shows '^  a-list +\(foreign\) +3/3 +0 +forever$' "$redlock" list
+  await shows '^  a-list +\(foreign\) +3/3 +0 +forever +- +-$' "$redlock" list
   expect_line "$scratch/exits.out" '^  empty +\(foreign\) +3/3 '
-  expect_line "$scratch/exits.out" '^  for-ever +\(foreign\) +3/3 +0 +forever$'
-  expect_line "$scratch/exits.out" '^  handed-on +\(reserved\) +3/3 +0 +[0-9]{2}\.[0-9] s$'
-  expect_line "$scratch/exits.out" '^  hashed +\(foreign\) +3/3 +0 +[0-9]{2}\.[0-9] s$'
-  expect_line "$scratch/exits.out" '^  mixed +me \(and foreign\) +3/3 +0 +[0-9]{2}\.[0-9] s$'
+  expect_line "$scratch/exits.out" '^  for-ever +\(foreign\) +3/3 +0 +forever +- +-$'
+  expect_line "$scratch/exits.out" '^  handed-on +\(reserved\) +3/3 +0 +[0-9]{2}\.[0-9] s +- +-$'
+  expect_line "$scratch/exits.out" '^  hashed +\(foreign\) +3/3 +0 +[0-9]{2}\.[0-9] s +- +-$'
+  expect_line "$scratch/exits.out" '^  mixed +me \(and foreign\) +3/3 +0 +[0-9]{2}\.[0-9] s +- +-$'
   expect_line "$scratch/exits.out" '^  persisted +me \(and foreign\) +3/3 '
-  expect_line "$scratch/exits.out" '^  split +\(split\) +3/3 +0 +[0-9]{2}\.[0-9] s$'
+  expect_line "$scratch/exits.out" '^  split +\(split\) +3/3 +0 +[0-9]{2}\.[0-9] s +- +-$'
   await shows hashed "$redlock" list --key-prefix ''
   [ "$(wc -l <"$scratch/exits.out")" = 9 ] || fail "$(cat "$scratch/exits.out")"
-  await shows '"held":false,.*"taken":true,"foreign":true\}' "$redlock" list --json hashed
+  await shows '"held":false,.*"taken":true,"foreign":true,"waiters":\[\],"longest_wait_ms":null\}' "$redlock" list --json hashed
 }
 
 it_goes_through_thousands_of_keys() {

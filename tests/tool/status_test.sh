@@ -6,6 +6,8 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=common.sh
 . "$here/common.sh"
 
+readonly no_waiters='"waiting":0,"waiters":\[\],"longest_wait_ms":null'
+
 status() { "$redlock" status "$@"; }
 
 # Holds a lock until the test is over.
@@ -35,7 +37,7 @@ it_shows_a_free_resource() {
   expect_line "$scratch/exits.out" '^r: not held \(0 of 3 nodes, 2 needed\)$'
   local node="$node_pattern,\"answer\":\"absent\",\"holder\":null,\"ttl_ms\":null,\"taken\":false,\"foreign\":false,\"key_ttl_ms\":null\\}"
   local lock='"resource":"r","held":false,"holder":null,"holders":\[\],"shared":false,"permits":null,"votes":0'
-  await shows 1 "^\\[\\{$lock,\"nodes\":\\[$node,$node,$node\\],\"taken\":false,\"foreign\":false,\"last_fence\":null\\}\\]\$" r
+  await shows 1 "^\\[\\{$lock,\"nodes\":\\[$node,$node,$node\\],\"taken\":false,\"foreign\":false,\"last_fence\":null,$no_waiters\\}\\]\$" r
 }
 
 it_shows_who_holds_a_resource() {
@@ -43,7 +45,7 @@ it_shows_who_holds_a_resource() {
   local name='"[^"]+:[0-9]+"'
   local node="$node_pattern,\"answer\":\"held\",\"holder\":$name,\"ttl_ms\":[0-9]+,\"taken\":true,\"foreign\":false,\"key_ttl_ms\":[0-9]+\\}"
   local lock="\"resource\":\"r\",\"held\":true,\"holder\":$name,\"holders\":\\[$name\\],\"shared\":false,\"permits\":null,\"votes\":3"
-  await shows 0 "^\\[\\{$lock,\"nodes\":\\[$node,$node,$node\\],\"taken\":true,\"foreign\":false,\"last_fence\":null\\}\\]\$" r
+  await shows 0 "^\\[\\{$lock,\"nodes\":\\[$node,$node,$node\\],\"taken\":true,\"foreign\":false,\"last_fence\":null,$no_waiters\\}\\]\$" r
   answers 0 status r
   expect_line "$scratch/exits.out" '^r: held by .+:[0-9]+ \([23] of 3 nodes, 2 needed\)$'
   let_go
@@ -61,7 +63,7 @@ it_shows_that_another_program_has_taken_a_resource() {
 it_shows_the_last_fence() {
   local fence
   fence=$("$redlock" run --fence --wait 30s r -- printenv REDLOCK_FENCE)
-  await shows 1 "\"last_fence\":$fence\\}" r
+  await shows 1 "\"last_fence\":$fence," r
   answers 1 status r
   expect_line "$scratch/exits.out" "^  last fence: $fence\$"
 }

@@ -65,6 +65,10 @@ class prometheus_families {
                            m.unconfirmed_releases));
     all.push_back(gauges("acquiring", "Acquires that go on, most of them waiting.", m.acquiring));
     all.push_back(gauges("leases", "Leases that are held.", m.leases));
+    all.push_back(
+        age("oldest_hold", "The age of the oldest lease, except in elections.", m.oldest_hold));
+    all.push_back(
+        age("longest_wait", "The age of the oldest acquire, except in elections.", m.longest_wait));
     all.push_back(gauges("quorum", "How many nodes must agree.", m.quorum));
     all.push_back(gauges("voters", "Nodes that can vote, in the lane with the fewest.", m.voters));
     all.push_back(durations("acquire", "From the call to the grant.", m.time_to_lock));
@@ -124,6 +128,12 @@ class prometheus_families {
   family gauges(const std::string& name, const char* help, std::uint64_t only) const {
     family f = gauges(name, help);
     f.metric = {value(only, {})};
+    return f;
+  }
+  family age(const std::string& name, const char* help, std::chrono::nanoseconds only) const {
+    family f = gauges(name + "_seconds", help);
+    f.metric = {labelled({})};
+    f.metric.front().gauge.value = std::chrono::duration<double>(only).count();
     return f;
   }
   static family durations(const std::string& name, const char* help) {

@@ -62,7 +62,8 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
     if (runtime_->driver().is_closing()) return end(errc::shut_down);
     const std::uint64_t number = ++asked_;
     client::inspection* const made = runtime_->driver().inspect(
-        question_.key, [self = shared_from_this()](const auto& r) { self->on_status(r); }, delay);
+        question_.key, client::inspection::scope::holders,
+        [self = shared_from_this()](const auto& r) { self->on_status(r); }, delay);
     if (number == asked_ && made != nullptr) inspection_ = made;
   }
 

@@ -21,41 +21,43 @@ class lease_record::wait_reporter final : private client::timer {
 
  private:
   void on_time(core::time_point now) noexcept override {
-    const core::nanoseconds waited = now - record_.asked_at_;
+    const core::nanoseconds waited = now - record_.entry_.since;
     record_.report(event_kind::waiting, waited, {}, session_.why_waiting());
     timers().set(*this, now + waited);
   }
-  [[nodiscard]] client::timer_queue& timers() noexcept { return record_.scheduler_.timers(); }
+  [[nodiscard]] client::timer_queue& timers() noexcept {
+    return record_.runtime_.driver().loop().timers();
+  }
 
   lease_record& record_;
   const client::session& session_;
 };
 
-lease_record::lease_record(client::scheduler& loop, client::status_cache& status,
-                           const std::vector<std::string>& resources)
-    : scheduler_(loop), status_(status), resources_(resources) {}
+lease_record::lease_record(runtime& rt, const std::vector<std::string>& resources)
+    : runtime_(rt), entry_(resources, rt.now()) {}
 
-lease_record::~lease_record() = default;
+// It is still listed if the loop closed before it could report the end.
+lease_record::~lease_record() { runtime_.roster().remove(entry_); }
 
 void lease_record::watch(const client::session& session, core::nanoseconds age) {
-  if (!status_.reports()) return;
-  waiting_ = std::make_unique<wait_reporter>(*this, session, asked_at_ + age);
+  if (!status().reports()) return;
+  waiting_ = std::make_unique<wait_reporter>(*this, session, entry_.since + age);
 }
 
 void lease_record::stop_waiting() noexcept { waiting_.reset(); }
 
-void lease_record::began() {
-  status_.count([](metrics& m) { ++m.acquiring; });
+void lease_record::began(lock_type type) {
+  runtime_.roster().add_waiter(entry_, type);
+  status().count([](metrics& m) { ++m.acquiring; });
 }
 
-void lease_record::waiting(failure why) {
-  report(event_kind::waiting, scheduler_.now() - asked_at_, {}, std::move(why));
-}
+void lease_record::waiting(failure why) { report(event_kind::waiting, age(), {}, std::move(why)); }
 
-void lease_record::granted(core::time_point valid_until) {
-  granted_at_ = scheduler_.now();
-  const core::nanoseconds took = granted_at_ - asked_at_;
-  status_.count([&](metrics& m) {
+void lease_record::granted(std::uint64_t fence, core::time_point valid_until) {
+  const core::time_point now = runtime_.now();
+  const core::nanoseconds took = now - entry_.since;
+  runtime_.roster().grant(entry_, fence, now);
+  status().count([&](metrics& m) {
     --m.acquiring;
     ++m.grants;
     ++m.leases;
@@ -65,7 +67,8 @@ void lease_record::granted(core::time_point valid_until) {
 }
 
 void lease_record::gave_up(errc why) {
-  status_.count([&](metrics& m) {
+  runtime_.roster().remove(entry_);
+  status().count([&](metrics& m) {
     --m.acquiring;
     ++m.failures[why];
   });
@@ -73,34 +76,35 @@ void lease_record::gave_up(errc why) {
 
 void lease_record::renewed(core::time_point valid_until_before) {
   is_renewed_ = true;
-  const core::nanoseconds slack = valid_until_before - scheduler_.now();
-  status_.count([&](metrics& m) {
+  const core::nanoseconds slack = valid_until_before - runtime_.now();
+  status().count([&](metrics& m) {
     ++m.renewals;
     m.renewal_slack.add(std::max(core::nanoseconds{0}, slack));
   });
 }
 
 void lease_record::not_renewed(const failure& why, core::time_point valid_until) {
-  status_.count([](metrics& m) { ++m.failed_renewals; });
+  status().count([](metrics& m) { ++m.failed_renewals; });
   if (!std::exchange(is_renewed_, false) || !is_held()) return;
-  report(event_kind::renewal_failed, scheduler_.now() - granted_at_, valid_until, why);
+  report(event_kind::renewal_failed, age(), valid_until, why);
 }
 
 void lease_record::expiring(std::optional<failure> why, core::time_point valid_until) {
   if (!is_held()) return;
-  report(event_kind::expiring, scheduler_.now() - granted_at_, valid_until, std::move(why));
+  report(event_kind::expiring, age(), valid_until, std::move(why));
 }
 
 void lease_record::not_released() {
-  status_.count([](metrics& m) { ++m.unconfirmed_releases; });
+  status().count([](metrics& m) { ++m.unconfirmed_releases; });
 }
 
 void lease_record::ended(std::optional<failure> why, loss how) {
   if (!is_held()) return;
-  const core::nanoseconds lasted = scheduler_.now() - std::exchange(granted_at_, {});
+  const core::nanoseconds lasted = age();
+  runtime_.roster().remove(entry_);
   if (why && why->code() == errc::not_held) why.reset();  // the holder ended it first
   const bool is_lost = why && why->code() == errc::lost;
-  status_.count([&](metrics& m) {
+  status().count([&](metrics& m) {
     --m.leases;
     m.hold_time.add(lasted);
     if (is_lost) ++(how == loss::ran_out ? m.ran_out : m.disowned);
@@ -110,12 +114,12 @@ void lease_record::ended(std::optional<failure> why, loss how) {
 
 void lease_record::report(event_kind what, core::nanoseconds lasted, core::time_point valid_until,
                           std::optional<failure> why) {
-  if (!status_.reports()) return;
-  status_.report({.kind = what,
-                  .resources = resources_,
-                  .lasted = lasted,
-                  .left = std::max(core::nanoseconds{0}, valid_until - scheduler_.now()),
-                  .why = std::move(why)});
+  if (!status().reports()) return;
+  status().report({.kind = what,
+                   .resources = entry_.resources,
+                   .lasted = lasted,
+                   .left = std::max(core::nanoseconds{0}, valid_until - runtime_.now()),
+                   .why = std::move(why)});
 }
 
 }  // namespace redlock::detail

@@ -1,4 +1,5 @@
-// lease_record: updates the metrics and reports the events of one acquire and its lease.
+// lease_record: updates the metrics and the roster, and reports the events of one acquire and its
+// lease.
 
 #ifndef REDLOCK_LIB_API_LEASE_LEASE_RECORD_H
 #define REDLOCK_LIB_API_LEASE_LEASE_RECORD_H
@@ -8,18 +9,17 @@
 #include <string>
 #include <vector>
 
+#include "api/runtime/runtime.h"
 #include "client/operations/session.h"
-#include "client/scheduler.h"
-#include "client/status_cache.h"
 
 namespace redlock::detail {
 
-// Thread safety: constructed by the caller of the acquire, then used only on the loop thread.
+// Thread safety: constructed by the caller of the acquire, then used only on the loop thread. Any
+// thread may read fence() after the grant, and destroy it.
 class lease_record {
  public:
-  // All three must outlive it.
-  lease_record(client::scheduler& loop, client::status_cache& status,
-               const std::vector<std::string>& resources);
+  // Both must outlive it.
+  lease_record(runtime& rt, const std::vector<std::string>& resources);
   lease_record(const lease_record&) = delete;
   lease_record& operator=(const lease_record&) = delete;
   ~lease_record();
@@ -29,9 +29,9 @@ class lease_record {
   void watch(const client::session& session, core::nanoseconds age);
   void stop_waiting() noexcept;
 
-  void began();  // followed by granted() or gave_up()
+  void began(lock_type type);  // followed by granted() or gave_up()
   void waiting(failure why);
-  void granted(core::time_point valid_until);
+  void granted(std::uint64_t fence, core::time_point valid_until);
   void gave_up(errc why);
   void renewed(core::time_point valid_until_before);
   void not_renewed(const failure& why, core::time_point valid_until);
@@ -43,19 +43,21 @@ class lease_record {
   enum class loss : bool { ran_out, disowned };
   void ended(std::optional<failure> why = {}, loss how = loss::ran_out);
 
+  [[nodiscard]] std::uint64_t fence() const noexcept { return entry_.fence; }
+
  private:
   class wait_reporter;
 
-  [[nodiscard]] bool is_held() const noexcept { return granted_at_ != core::time_point{}; }
+  [[nodiscard]] bool is_held() const noexcept { return entry_.stage == lock_roster::stage::held; }
+  // Of the acquire, or after the grant of the lease.
+  [[nodiscard]] core::nanoseconds age() const noexcept { return runtime_.now() - entry_.since; }
+  [[nodiscard]] client::status_cache& status() const noexcept { return runtime_.driver().status(); }
   void report(event_kind what, core::nanoseconds lasted, core::time_point valid_until,
               std::optional<failure> why);
 
-  client::scheduler& scheduler_;
-  client::status_cache& status_;
-  const std::vector<std::string>& resources_;
-  const core::time_point asked_at_ = scheduler_.now();
-  core::time_point granted_at_{};  // while it is held; else the epoch
+  runtime& runtime_;
   std::unique_ptr<wait_reporter> waiting_;
+  [[no_unique_address]] lock_roster::entry entry_;
   bool is_renewed_ = true;  // the last renewal succeeded
 };
 

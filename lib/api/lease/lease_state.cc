@@ -28,6 +28,12 @@ nanoseconds room_to_renew(const core::lock_config& c) noexcept {
   return c.max_hold - c.ttl + c.drift(c.ttl) - c.drift(last_ttl) - core::milliseconds{1};
 }
 
+lock_type type_of(core::lock_mode mode) noexcept {
+  if (mode == core::lock_mode::exclusive) return lock_type::exclusive;
+  if (mode == core::lock_mode::reentrant) return lock_type::reentrant;
+  return mode == core::lock_mode::shared ? lock_type::shared : lock_type::permit;
+}
+
 }  // namespace
 
 // ---- The handle's side: any thread ----
@@ -70,7 +76,7 @@ void lease_state::acquire(const core::lock_config& config, origin&& from, std::s
   const bool taken = runtime_->post(w, [self = shared_from_this(), config, from = std::move(from),
                                         stop = std::move(stop), abandoned, w]() mutable {
     self->acquiring_ = w;
-    self->record_.began();
+    self->record_.began(from.is_campaign ? lock_type::election : type_of(config.mode));
     if (abandoned.stop_requested()) return self->on_gave_up(errc::cancelled);
     self->start(config, std::move(from), std::move(stop), std::move(abandoned));
   });
@@ -299,7 +305,6 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
   stop_waiting();
   operation_id_ = g.id;
   attempt_ = g.attempt;
-  fence_ = g.fence;
   if (!g.label.empty()) {
     auto text = std::make_unique<std::string>();
     protocol::append_token(*text, {g.id, g.attempt, g.label});
@@ -308,7 +313,7 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
   if (capped_from_ != platform::never) capped_from_ += g.valid_until.time_since_epoch();
   is_capped_ = g.valid_until >= capped_from_;
   validity_.grant(g.valid_until);
-  record_.granted(g.valid_until);
+  record_.granted(g.fence, g.valid_until);
   std::shared_ptr<lease_state> self = shared_from_this();
   runtime_->on_acquired(self);
   deliver(acquiring_, result<lease>(lease(std::move(self))));

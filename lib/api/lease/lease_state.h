@@ -61,7 +61,7 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] std::optional<failure> why() const;
   [[nodiscard]] std::span<const std::string> resources() const noexcept { return resources_; }
   [[nodiscard]] const std::string& token() const;
-  [[nodiscard]] std::uint64_t fence() const noexcept { return fence_; }
+  [[nodiscard]] std::uint64_t fence() const noexcept { return record_.fence(); }
   [[nodiscard]] bool in_child() const noexcept { return runtime_->in_child(); }
   [[nodiscard]] const std::shared_ptr<runtime>& rt() const noexcept { return runtime_; }
 
@@ -120,7 +120,6 @@ class lease_state final : public client::lock_observer,
 
   // Set before the handle exists, except the token's text, which is built on first use.
   core::operation_id operation_id_{};
-  std::uint64_t fence_ = 0;
   clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};
   // A validity from here on is all that max_hold allows. Until the grant, it counts from the epoch.
@@ -136,9 +135,8 @@ class lease_state final : public client::lock_observer,
   mutable lease_validity validity_;
   stop_signal stop_{validity_};
 
-  // Used only on the loop thread.
-  [[no_unique_address]] lease_record record_{runtime_->driver().loop(), runtime_->driver().status(),
-                                             resources_};
+  // Used only on the loop thread, except for the fence in record_.
+  [[no_unique_address]] lease_record record_{*runtime_, resources_};
   bool closing_ = false;      // close() waits for the release
   bool is_renewing_ = false;  // the session has been asked for the first TTL of renewing_
   client::session* session_ = nullptr;

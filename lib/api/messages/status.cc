@@ -1,6 +1,8 @@
-// The names of node states, and the holder's name in a token.
+// The names of node states and lock types, and summaries of a lock's status.
 
 #include "redlock/status.h"
+
+#include <algorithm>
 
 namespace redlock {
 
@@ -52,6 +54,22 @@ std::string_view to_string(owner_guard g) noexcept {
   return "unknown";
 }
 
+std::string_view to_string(lock_type t) noexcept {
+  switch (t) {
+    case lock_type::exclusive:
+      return "exclusive";
+    case lock_type::reentrant:
+      return "reentrant";
+    case lock_type::shared:
+      return "shared";
+    case lock_type::permit:
+      return "permit";
+    case lock_type::election:
+      return "election";
+  }
+  return "unknown";
+}
+
 std::string node_status::no_vote_text() const {
   if (no_vote == no_vote_reason::none) return {};
   const bool is_owner = ownership != owner_guard::none;
@@ -67,6 +85,12 @@ std::string node_status::no_vote_text() const {
 std::string_view lock_status::holder() const noexcept {
   const std::size_t at = token.find('@');
   return at == std::string::npos ? std::string_view(token) : std::string_view(token).substr(at + 1);
+}
+
+std::optional<std::chrono::milliseconds> lock_status::longest_wait() const noexcept {
+  std::optional<std::chrono::milliseconds> longest;
+  for (const lock_waiter& one : waiters) longest = std::max(longest, one.waited);
+  return longest;
 }
 
 }  // namespace redlock

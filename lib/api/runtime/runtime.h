@@ -16,6 +16,7 @@
 
 #include "api/runtime/completions.h"
 #include "api/runtime/fork_guard.h"
+#include "api/runtime/lock_roster.h"
 #include "client/driver.h"
 #include "platform/uv/code_pin.h"
 #include "platform/uv/thread.h"
@@ -62,6 +63,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
 
   [[nodiscard]] const redlock::options& options() const noexcept { return options_; }
   [[nodiscard]] client::driver& driver() noexcept { return driver_; }
+  [[nodiscard]] lock_roster& roster() noexcept { return roster_; }
   [[nodiscard]] clock::time_point now() const noexcept { return event_loop_->now(); }
   [[nodiscard]] bool in_child() const noexcept { return fork_guard_.in_child(); }
   // Null in real time. Only for this folder and lib/testing.
@@ -154,6 +156,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   const std::unique_ptr<platform::event_loop> event_loop_;
   platform::virtual_loop* const virtual_time_ =
       options_.platform ? static_cast<platform::virtual_loop*>(event_loop_.get()) : nullptr;
+  lock_roster roster_;
   client::driver driver_;
   std::size_t unconfirmed_ = 0;  // only on the loop thread
   std::atomic<int> calls_ = 0;

@@ -1,5 +1,6 @@
 #include "client/operations/command_encoder.h"
 
+#include "protocol/queue_entry.h"
 #include "protocol/token.h"
 
 namespace redlock::client {
@@ -64,6 +65,8 @@ void command_encoder::write(const core::command& c, const command_source& from,
   if (queues && c.what != core::verb::release) {
     waiter_.clear();
     protocol::append_hexadecimal(waiter_, from.id);
+    protocol::append_waiter_hints(waiter_, from.waiting_since,
+                                  from.label.empty() ? client_name_ : from.label);
     waiter_.append(1, ' ');
     c.options.is_polling ? waiter_.append(1, '0') : waiter_.append(from.tag).append(channel_);
     if (!core::is_writer(c.mode)) waiter_.append(1, ' ').append(mode_);

@@ -35,7 +35,8 @@ struct command_source {
   std::string_view handed_token;  // of the previous holder, from a wake-up
   core::milliseconds ttl{0};
   core::slot_id permits = 0;
-  std::uint64_t fence_time = 0;  // F1
+  std::uint64_t fence_time = 0;     // F1
+  std::uint64_t waiting_since = 0;  // for a queue entry: in milliseconds since 1970
 };
 
 // Thread safety: the loop thread.

@@ -12,16 +12,18 @@ constexpr core::milliseconds endless_ttl = std::chrono::days{365};
 }  // namespace
 
 inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes,
-                       retiring_list<inspection>& list, std::string_view key, callback then)
+                       retiring_list<inspection>& list, std::string_view key, scope what,
+                       callback then)
     : scheduler_(loop),
       settings_(config),
       pool_(nodes),
       key_(key),
       list_(list),
+      scope_(what),
       then_(std::move(then)) {}
 
 inspection::~inspection() {
-  core::check(pending_.empty());
+  core::check(awaited().empty());
   scheduler_.timers().clear(*this);
 }
 
@@ -42,6 +44,7 @@ void inspection::ask(core::time_point now) noexcept {
       found_.nodes[n].answer = answer::timed_out;
       pool_.send_inspect(lane_, *this, {.node = n}, now);
       pending_.insert(n);
+      if (scope_ == scope::with_waiters) queues_.ask(n, now);
     } else {
       found_.nodes[n].answer = nodes_.table().absence(n);
       found_.nodes[n].text = nodes_[n].last_error();
@@ -81,13 +84,18 @@ void inspection::on_settled(const core::command& c, const protocol::node_reply& 
     }
     const bool completes_quorum =
         core::vote_of(r.answer) != core::vote::fault && ++replies_ == settings_.quorum;
-    if (pending_.empty()) {
+    if (awaited().empty()) {
       end();
     } else if (completes_quorum && settings_.suspects_early()) {
       scheduler_.set_timeout(*this, std::min(ends_at_, now + (now - asked_at_)));
     }
   }
   if (is_finished()) list_.retire(*this);
+}
+
+// The queues get no time of their own: without them, only hints are missing.
+void inspection::on_queue_read() noexcept {
+  if (awaited().empty()) ended_ ? list_.retire(*this) : end();
 }
 
 void inspection::read(core::node_id n, const protocol::node_reply& r, core::time_point now) {
@@ -131,7 +139,7 @@ void inspection::on_time(core::time_point now) noexcept {
   const bool awaits_minority =
       replies_ >= settings_.quorum && (pending_ & nodes_.view().fresh).empty();
   if (awaits_minority && settings_.suspects_early()) {  // A6
-    due = std::min(due, pool_.suspected_at(lane_, pending_, asked_at_));
+    due = std::min(due, pool_.suspected_at(lane_, awaited(), asked_at_));
   }
   due > scheduler_.timeouts().now() ? scheduler_.set_timeout(*this, due) : end();
 }
@@ -139,6 +147,7 @@ void inspection::on_time(core::time_point now) noexcept {
 void inspection::close() noexcept {
   if (ended_) return;
   ended_ = true;
+  queues_.stop();
   then_(errc::shut_down);
   if (is_finished()) list_.retire(*this);
 }
@@ -152,6 +161,8 @@ void inspection::end() noexcept {
     found_.nodes[n].text = nodes_[n].why_timed_out(settings_.node_timeout);
   }
   count();
+  queues_.stop();
+  queues_.report(found_, scheduler_.now());
   then_(std::move(found_));
   if (is_finished()) list_.retire(*this);
 }

@@ -1,4 +1,5 @@
-// inspection: asks all nodes who holds a resource. Ends when all have answered, or by time-out.
+// inspection: asks all nodes who holds a resource, and who waits for it. Ends when all have
+// answered, or by time-out.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_INSPECTION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_INSPECTION_H
@@ -6,6 +7,7 @@
 #include <functional>
 #include <string>
 
+#include "client/operations/queue_inspection.h"
 #include "client/operations/retiring_list.h"
 #include "client/topology/node_pool.h"
 #include "client/transport/sender.h"
@@ -15,12 +17,13 @@
 namespace redlock::client {
 
 // Lives on the loop thread, owned by its list, until every command it sent is settled.
-class inspection final : public sender, public timer {
+class inspection final : public sender, public timer, private queue_inspection::handler {
  public:
   using callback = std::function<void(result<lock_status>)>;
+  enum class scope : bool { holders, with_waiters };
 
   inspection(scheduler& loop, const settings& config, node_pool& nodes,
-             retiring_list<inspection>& list, std::string_view key, callback then);
+             retiring_list<inspection>& list, std::string_view key, scope what, callback then);
   inspection(const inspection&) = delete;
   inspection& operator=(const inspection&) = delete;
   ~inspection();
@@ -28,7 +31,7 @@ class inspection final : public sender, public timer {
   void start(core::nanoseconds delay, core::time_point now) noexcept;
   void close() noexcept;  // ends it with errc::shut_down
   [[nodiscard]] bool has_ended() const noexcept { return ended_; }
-  [[nodiscard]] bool is_finished() const noexcept { return ended_ && pending_.empty(); }
+  [[nodiscard]] bool is_finished() const noexcept { return ended_ && awaited().empty(); }
 
   // For its list.
   std::uint32_t index = 0;
@@ -40,6 +43,8 @@ class inspection final : public sender, public timer {
   void on_settled(const core::command& c, const protocol::node_reply& r,
                   core::time_point now) noexcept override;
   void on_time(core::time_point now) noexcept override;
+  void on_queue_read() noexcept override;
+  [[nodiscard]] core::node_set awaited() const noexcept { return pending_ | queues_.pending(); }
   void ask(core::time_point now) noexcept;
   void end() noexcept;
   void read(core::node_id n, const protocol::node_reply& r, core::time_point now);
@@ -53,6 +58,8 @@ class inspection final : public sender, public timer {
   const core::lane_id lane_ = pool_.lane_of(key_);
   const lane_nodes& nodes_ = pool_.lane(lane_);
   retiring_list<inspection>& list_;
+  const scope scope_;
+  queue_inspection queues_{pool_, key_, settings_.key_prefix.size(), *this};
   protocol::call_words question_;
   callback then_;
   lock_status found_;

@@ -95,6 +95,7 @@ void lock_session::send_commands(core::lock_operation::state before,
   bool rolls_back = false;
   for (core::command& c : services_.outbox.commands()) {
     if (c.what == core::verb::join || c.what == core::verb::leave) {
+      if (waiting_since_ == 0) date_wait(now);
       if (const auto first = waiter_.name_entry(c, nodes())) send(*first);
     }
     send(c);
@@ -107,6 +108,13 @@ void lock_session::send_commands(core::lock_operation::state before,
     m.attempts += begins ? 1 : 0;
     m.rollbacks += rolls_back ? 1 : 0;
   });
+}
+
+void lock_session::date_wait(core::time_point now) noexcept {
+  const auto waited = (now - std::min(op_.scheduler().started(), now)) / core::milliseconds{1};
+  const auto nodes_time = static_cast<std::int64_t>(services_.nodes.median_time(now) / 1000);
+  const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(nodes_time - waited, 1));
+  waiting_since_ = since & ((std::uint64_t{1} << protocol::since_bits) - 1);
 }
 
 void lock_session::on_new_state(core::lock_operation::state before, core::time_point now) noexcept {
@@ -437,7 +445,8 @@ const protocol::call_words& lock_session::encode(const core::command& c, std::st
                             .handed_token = op_.lock().handed_token(),
                             .ttl = config_->ttl,
                             .permits = config_->permits,
-                            .fence_time = c.fenced ? op_.fence_hint(median_time) : 0};
+                            .fence_time = c.fenced ? op_.fence_hint(median_time) : 0,
+                            .waiting_since = waiting_since_};
   return services_.encoder.encode(c, self, encoded_);
 }
 

@@ -21,6 +21,7 @@
 #include "client/timer_queue.h"
 #include "client/transport/sender.h"
 #include "core/lock_operation.h"
+#include "protocol/queue_entry.h"
 #include "util/rare_text.h"
 
 namespace redlock::client {
@@ -156,6 +157,7 @@ class lock_session final : public session, public sender, public core::local_que
   void prepare_input(core::time_point now) noexcept;
   void dispatch(core::lock_operation::state before, core::time_point now) noexcept;
   void send_commands(core::lock_operation::state before, core::time_point now) noexcept;
+  void date_wait(core::time_point now) noexcept;
   void track_attempt(core::time_point now) noexcept;
   void notify(core::event e, core::time_point now) noexcept;
   void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
@@ -177,6 +179,9 @@ class lock_session final : public session, public sender, public core::local_que
     return {op_, services_.keys, entry_, nodes()};
   }
 
+  // For its queue entry, whose text must not change: when the wait began, in ms on the nodes'
+  // clocks. It is 0 before the first join, and fills the padding behind `retired`.
+  std::uint64_t waiting_since_ : protocol::since_bits = 0;
   session_services& services_;
   std::shared_ptr<const core::lock_config> config_;
   key_table::entry& entry_;

@@ -20,10 +20,15 @@ class inspect_reader final : private query {
   }
 
  private:
-  enum step : std::uint8_t { last, key_left, value, counter };
+  enum step : std::uint8_t { last, key_left, value, counter, queue };
 
   void write(const request& r, core::time_point now) noexcept override {
     pipeline_.out() += r.from->on_write(r.command, now).bytes;
+    if (r.command.queue == core::queueing::look) {  // one command that reads the queue
+      request asked = r;
+      asked.step = queue;
+      return pipeline_.expect_reply(asked, now);
+    }
     for (const step s : {key_left, value, counter}) {
       pipeline_.expect_reply({.plain = this, .rank = r.rank, .step = s}, now);
       if (r.command.round != 0) break;  // a second round reads only a hash and its TTL
@@ -32,6 +37,7 @@ class inspect_reader final : private query {
   }
   void on_reply(const request& r, const redisReply& reply, core::time_point /*sent*/,
                 core::time_point now) noexcept override {
+    if (r.step == queue) return r.from->on_settled(r.command, protocol::read_queue(reply), now);
     if (r.step == key_left) return prelude_.on_key_left(reply);
     if (r.step == value) return prelude_.on_value(reply);
     if (r.step == counter) return prelude_.on_counter(reply);

@@ -21,7 +21,9 @@ end
 
 local place, was_queued = enqueue(KEYS[2], ARGV[1], ARGV[2])
 local held, bits = redis.pcall('GET', KEYS[1]), was_queued and 2 or 0
-if held == '~' .. string.sub(ARGV[1], 1, 32) .. '.0@' then  -- reserved for this polling waiter
+-- Is it reserved for this polling waiter? Earlier versions leave the entry's hints behind the base.
+local reserved_for = type(held) == 'string' and string.match(held, '^~(%x+)%.0@$')
+if reserved_for and string.sub(reserved_for, 1, 32) == string.sub(ARGV[1], 1, 32) then
   return {enqueue(KEYS[2], ARGV[1], '1'), 0, 0, bits}
 elseif type(held) == 'string' or (not held and place == 0) then
   return {place, held and string.sub(held, 1, 512) or 0, redis.call('PTTL', KEYS[1]), bits}

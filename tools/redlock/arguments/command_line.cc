@@ -265,7 +265,7 @@ class command_line {
   void add_status() {
     const auto r = std::make_shared<status_request>();
     CLI::App& app = add(r, "status", "[OPTIONS] RESOURCE...",
-                        "Show who holds a lock, and on which nodes", [this, r] {
+                        "Show who holds a lock, and who waits", [this, r] {
                           r->resources = left_over_and_behind();
                           if (r->resources.empty()) refuse("RESOURCE is missing");
                         });
@@ -277,7 +277,7 @@ class command_line {
   void add_list() {
     const auto r = std::make_shared<list_request>();
     CLI::App& app =
-        add(r, "list", "[OPTIONS] [PATTERN]", "List locks with their holders and waiter counts",
+        add(r, "list", "[OPTIONS] [PATTERN]", "List locks with their holders and waiters",
             [this, r] { r->pattern = pattern(); });
     app.footer(
         "PATTERN is a Redis glob, such as 'nightly/*'. Scans all keys in batches of 1,000.\n"

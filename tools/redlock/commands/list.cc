@@ -16,6 +16,7 @@
 #include "output/json.h"
 #include "output/table.h"
 #include "output/text.h"
+#include "output/waiter_text.h"
 
 namespace redlock::tool {
 namespace {
@@ -42,12 +43,18 @@ std::vector<std::string> row_of(const census& all, const counted_lock& l) {
     nodes = l.keys;
     left = l.taken_for ? seconds_of(*l.taken_for) : "forever";
   }
-  return {printable(l.resource), holder, fmt::format("{}/{}", nodes, all.nodes),
-          l.waiting ? std::to_string(*l.waiting) : "-", left};
+  return {printable(l.resource),
+          holder,
+          fmt::format("{}/{}", nodes, all.nodes),
+          l.waiting ? std::to_string(*l.waiting) : "-",
+          left,
+          waiter_names(l.waiters, static_cast<std::size_t>(l.waiting.value_or(0))),
+          waited_text(l.longest_wait)};
 }
 
 std::string as_table(const census& all, std::size_t rows_max) {
-  std::vector<std::vector<std::string>> rows{{"RESOURCE", "HOLDER", "NODES", "WAITING", "LEFT"}};
+  std::vector<std::vector<std::string>> rows{
+      {"RESOURCE", "HOLDER", "NODES", "WAITING", "LEFT", "WAITERS", "WAITED"}};
   for (const counted_lock& l : all.locks) {
     if (rows.size() > rows_max) break;
     rows.push_back(row_of(all, l));
@@ -75,6 +82,7 @@ std::string as_json(const census& all) {
                    {"waiting", l.waiting ? json(*l.waiting) : json(nullptr)},
                    {"taken", taken ? json(*taken) : json(nullptr)},
                    {"foreign", l.foreign}});
+    add_waiters(out.back(), l.waiters, l.longest_wait);
   }
   return as_line(out);
 }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <future>
 #include <map>
 #include <optional>
 #include <set>
@@ -16,6 +17,7 @@
 
 #include "exit_code.h"
 #include "output/text.h"
+#include "redlock/lock_manager.h"
 
 namespace redlock::tool {
 namespace {
@@ -23,6 +25,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::chrono::minutes scan_max{5};
+constexpr std::size_t inspections_at_once = 256;
 constexpr milliseconds endless = milliseconds::max();
 constexpr std::chrono::days endless_holder{365};  // as lock_holder::ttl
 
@@ -231,6 +234,27 @@ std::string why_no_quorum(const vote_map& map, const std::vector<node_keys>& see
   return printable(text) + "no quorum answered";
 }
 
+// Inspects the locks that have a queue. One whose inspection fails keeps the length of its queue.
+void name_waiters(options o, std::vector<counted_lock>& all) {
+  o.read_only_setup = true;
+  std::optional<lock_manager> locks;  // most censuses need none
+  for (auto next = all.begin(); next != all.end();) {
+    std::vector<std::pair<counted_lock*, std::future<result<lock_status>>>> asked;
+    for (; next != all.end() && asked.size() < inspections_at_once; ++next) {
+      if (next->waiting.value_or(0) == 0) continue;
+      if (!locks) locks.emplace(o);
+      asked.emplace_back(&*next, locks->inspect_async(next->resource).future());
+    }
+    for (auto& [l, answer] : asked) {
+      result<lock_status> seen = answer.get();
+      if (!seen || seen->waiters.empty()) continue;
+      l->waiting = static_cast<std::int64_t>(seen->waiting.value_or(0));
+      l->longest_wait = seen->longest_wait();
+      l->waiters = std::move(seen->waiters);
+    }
+  }
+}
+
 }  // namespace
 
 census take_census(const options& o, const std::string& pattern) {
@@ -267,6 +291,7 @@ census take_census(const options& o, const std::string& pattern) {
   for (const std::string& resource : resources) {
     all.locks.push_back(count(resource, map.lane_of(resource), seen, all.quorum));
   }
+  name_waiters(o, all.locks);
   return all;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "diagnostics/each_node.h"
+#include "redlock/status.h"
 
 namespace redlock::tool {
 
@@ -20,7 +21,10 @@ struct counted_lock {
   std::vector<std::string> holders;  // the tokens that a quorum has: several, if it is shared
   // Until a quorum has lost it, if it is not renewed; 0 if none has it.
   std::chrono::milliseconds left{0};
-  std::optional<std::int64_t> waiting;  // at most, on any node; none may have told
+  // These three are as in lock_status.
+  std::optional<std::int64_t> waiting;
+  std::vector<lock_waiter> waiters;
+  std::optional<std::chrono::milliseconds> longest_wait;
 
   std::size_t uncounted = 0;  // the nodes of its lane that were not counted
   std::size_t keys = 0;       // the nodes whose key refuses an acquire, with or without a holder

@@ -11,6 +11,7 @@
 #include "output/json.h"
 #include "output/table.h"
 #include "output/text.h"
+#include "output/waiter_text.h"
 
 namespace redlock::tool {
 namespace {
@@ -105,6 +106,7 @@ std::string as_table(const std::vector<resource_status>& all,
     for (const auto& n : seen.nodes) rows.push_back(row_of(n));
     out += layout(rows);
     if (seen.last_fence) out += fmt::format("  last fence: {}\n", *seen.last_fence);
+    out += waiter_lines(seen);
   }
   for (const node_status& n : nodes) {
     if (n.no_vote == no_vote_reason::none) continue;
@@ -133,6 +135,8 @@ std::string as_json(const std::vector<resource_status>& all) {
     one["taken"] = seen.taken ? json(*seen.taken) : json(nullptr);
     one["foreign"] = std::ranges::any_of(seen.nodes, &node_lock_status::foreign);
     one["last_fence"] = seen.last_fence ? json(*seen.last_fence) : json(nullptr);
+    one["waiting"] = seen.waiting ? json(*seen.waiting) : json(nullptr);
+    add_waiters(one, seen.waiters, seen.longest_wait());
     out.push_back(std::move(one));
   }
   return as_line(out);

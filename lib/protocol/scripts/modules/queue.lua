@@ -13,10 +13,11 @@ local readers_woken_max = 1024
 
 -- An entry is "base channel" and then the mode, unless that is 'w'. The channel is '0' if the
 -- waiter cannot subscribe. Such a waiter finds its reservation when it polls. In a cluster, the
--- channel starts with the lock's hash tag.
+-- channel starts with the lock's hash tag. Further digits behind the base are hints for people.
 local function parse_waiter(entry)
   local base, channel = string.match(entry, '^(%x+) ([%w{}]+)')
-  return {base = base or '', channel = channel, mode = string.match(entry, ' ([rp]%d*)$') or 'w'}
+  return {base = base_of(base or ''), channel = channel,
+    mode = string.match(entry, ' ([rp]%d*)$') or 'w'}
 end
 
 -- If LINDEX is not allowed, every waiter looks like a writer.

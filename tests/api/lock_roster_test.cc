@@ -1,0 +1,59 @@
+// lock_roster: snapshots of 100,000 leases while another thread changes the lists.
+
+#include "api/runtime/lock_roster.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <thread>
+
+namespace redlock::detail {
+namespace {
+
+struct roster_lease {
+  roster_lease(lock_roster& in, std::string name) : roster(in), resources{std::move(name)} {
+    take();
+  }
+  roster_lease(const roster_lease&) = delete;
+  roster_lease& operator=(const roster_lease&) = delete;
+  ~roster_lease() { roster.remove(entry); }
+
+  void take() {
+    roster.add_waiter(entry, lock_type::exclusive);
+    roster.grant(entry, 0, {});
+  }
+
+  lock_roster& roster;
+  const std::vector<std::string> resources;
+  lock_roster::entry entry{resources, {}};
+};
+
+// Every other lease is replaced again and again, which also hits the one at the cursor.
+TEST(a_lock_roster, lists_each_lasting_lease_once_while_others_come_and_go) {
+  constexpr std::size_t count = 50'000;
+  lock_roster roster;
+  std::deque<roster_lease> lasting;
+  std::deque<roster_lease> brief;
+  for (std::size_t i = 0; i < count; ++i) {
+    lasting.emplace_back(roster, std::to_string(i));
+    brief.emplace_back(roster, "brief");
+  }
+  const std::jthread loop([&](const std::stop_token& stop) {
+    for (std::size_t i = 0; !stop.stop_requested(); i = (i + 1) % count) {
+      roster.remove(brief[i].entry);
+      brief[i].take();
+    }
+  });
+  for (int round = 0; round < 2; ++round) {
+    std::size_t found = 0;
+    for (const local_lock& one : roster.snapshot({})) {
+      if (one.resource == "brief") continue;
+      ASSERT_EQ(one.leases, 1U) << one.resource;
+      ++found;
+    }
+    EXPECT_EQ(found, count);
+  }
+}
+
+}  // namespace
+}  // namespace redlock::detail
