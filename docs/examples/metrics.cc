@@ -25,11 +25,11 @@ int main(int argc, char** argv) {
   std::printf("http://127.0.0.1:%d/metrics\n", exposer.GetListeningPorts().front());
   std::fflush(stdout);
 
-  // One long-lived lock, to produce renewals, and many short ones.
-  redlock::lease leader;
+  // An election, whose leader produces renewals, and many short locks.
+  redlock::election vote(locks, "leader", {.ttl = 1s});
+  const auto term = vote.campaign_async().future();
   const auto end = std::chrono::steady_clock::now() + span;
   for (int i = 0; std::chrono::steady_clock::now() < end; ++i) {
-    if (!leader) leader = locks.acquire("leader", {.ttl = 1s}).value_or(redlock::lease());
     const auto lease = locks.acquire("job/" + std::to_string(i % 10), {.ttl = 3s, .wait = 1s});
     std::this_thread::sleep_for(lease ? 20ms : 200ms);
   }

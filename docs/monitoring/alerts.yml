@@ -62,6 +62,27 @@ groups:
           summary: "Over 1% of acquires fail on {{ $labels.instance }}, excluding contention"
           action: "Check redlock_acquires_total by result, and run `redlock doctor`."
 
+      # An old lease, while an instance of the job waits or is refused. Elections count in neither
+      # gauge. Raise the 300 s above your longest normal hold.
+      - alert: RedlockHolderStuck
+        expr: >-
+          redlock_oldest_hold_seconds > 300 and on (job) (redlock_longest_wait_seconds > 60
+          or increase(redlock_acquires_total{result="held_by_other"}[5m]) > 0)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has held a lock for {{ $value | humanizeDuration }}"
+          action: "Run `redlock top` to find the lock, or log lock_manager::locks() on that instance."
+
+      # This also notices a holder that exports no metrics.
+      - alert: RedlockLongWait
+        expr: max by (job) (redlock_longest_wait_seconds) > 600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "An acquire of {{ $labels.job }} has waited for {{ $value | humanizeDuration }}"
+          action: "Run `redlock top` to find the lock and its holder."
+
       - alert: RedlockNodeDown
         expr: count by (job, node) (redlock_node_up == 0)
         for: 5m

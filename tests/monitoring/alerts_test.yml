@@ -106,3 +106,35 @@ tests:
         eval_time: 2m
         exp_samples: [{labels: '{alertname="RedlockNodeUnsafe",node="n1",code="eviction"}', value: 1}]
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: []}
+
+  # A holder hangs for 20 minutes. In one job another instance waits, and in the other it is refused.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_oldest_hold_seconds{job="waits",instance="a"}', values: '0+10x120 0x60'}
+      - {series: 'redlock_longest_wait_seconds{job="waits",instance="b"}', values: '0+10x120 0x60'}
+      - {series: 'redlock_oldest_hold_seconds{job="tries",instance="c"}', values: '0+10x120 0x60'}
+      - {series: 'redlock_acquires_total{job="tries",instance="d",result="held_by_other"}', values: '0+1x180'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="RedlockHolderStuck",instance="a"}', value: 1}
+          - {labels: '{alertname="RedlockHolderStuck",instance="c"}', value: 1}
+      - expr: count by (job) (ALERTS{alertname="RedlockLongWait",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{job="waits"}', value: 1}]
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 22m, exp_samples: []}
+
+  # A leader and its standby also contend for brief locks. Another job has a long hold to itself.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_leases{job="app",instance="leader"}', values: '2x360'}
+      - {series: 'redlock_oldest_hold_seconds{job="app",instance="leader"}', values: '0.2x360'}
+      - {series: 'redlock_acquiring{job="app",instance="standby"}', values: '2x360'}
+      - {series: 'redlock_longest_wait_seconds{job="app",instance="standby"}', values: '0.1x360'}
+      - {series: 'redlock_acquires_total{job="app",instance="standby",result="held_by_other"}', values: '0+1x360'}
+      - {series: 'redlock_oldest_hold_seconds{job="batch",instance="a"}', values: '0+10x360'}
+      - {series: 'redlock_longest_wait_seconds{job="batch",instance="a"}', values: '0x360'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 1h, exp_samples: []}
