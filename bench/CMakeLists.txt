@@ -33,6 +33,7 @@ redlock_bench(bench_locks
   batched.cc
   cluster_pairs.cc
   entrant.cc
+  etcd_cluster.cc
   floor.cc
   held.cc
   new_client.cc

@@ -16,13 +16,16 @@
 // - overload: Grants, failures and attempts with up to 100,000 in flight.
 // - new_client: Bytes, server CPU and time for one client's first lock.
 // - peers: The three forms beside each driver given with `--peer=PROGRAM`.
+// - etcd: The three forms, and `fenced` locks on the caller's loop, on three durable masters,
+// beside
+//   the driver given with `--etcd=PROGRAM` on three etcd members.
 //
 // Times are in microseconds. `acquire` ends at the grant and `pair` at the confirmed release.
 // `client_time` and `server_time` are the CPU time per pair in the client and in all masters
 // together, and `busiest_time` in the busiest master. In `held` they are per renewal, and `bytes`
 // and `server_bytes` are the memory per lease in the client and on one master.
 //
-// The masters keep their data under `TMPDIR`. `fsync` fails if that is a tmpfs or ramfs.
+// The servers keep their data under `TMPDIR`. `fsync` and `etcd` fail if that is a tmpfs or ramfs.
 
 #include <benchmark/benchmark.h>
 #include <linux/magic.h>
@@ -39,6 +42,7 @@
 #include "bench/batched.h"
 #include "bench/cluster_pairs.h"
 #include "bench/entrant.h"
+#include "bench/etcd_cluster.h"
 #include "bench/floor.h"
 #include "bench/held.h"
 #include "bench/new_client.h"
@@ -63,24 +67,34 @@ void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
   run_in_turns(state, all, in_flight);
 }
 
+constexpr std::chrono::seconds peer_round{1};
+
+// A just-in-time compiler and a connection pool need more than the usual warm-up.
+std::unique_ptr<peer_client> warm_peer(const std::string& driver,
+                                       const std::vector<std::uint16_t>& ports,
+                                       std::size_t in_flight) {
+  auto peer = std::make_unique<peer_client>(driver, ports, in_flight);
+  std::vector<sample> not_counted;
+  peer->run(stopwatch::now() + peer_round, in_flight, not_counted);
+  return peer;
+}
+
 // Each driver's counters are named after its file.
 void peers(benchmark::State& state, const std::vector<std::string>& drivers,
            std::size_t in_flight) {
-  constexpr std::chrono::seconds length{1};
   live::masters nodes(5);
   const options o = nodes.options();
   std::vector<entrant> all;
   all.emplace_back("loop", nodes, std::make_unique<loop_client>(o));
   all.emplace_back("callbacks", nodes, std::make_unique<callback_client>(o));
   all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
+  std::vector<std::uint16_t> ports;
+  for (const live::redis_server& node : nodes) ports.push_back(node.port());
   for (const std::string& driver : drivers) {
-    auto peer = std::make_unique<peer_client>(driver, nodes, in_flight);
-    // A just-in-time compiler and a connection pool need more than the usual warm-up.
-    std::vector<sample> not_counted;
-    peer->run(stopwatch::now() + length, in_flight, not_counted);
-    all.emplace_back(std::filesystem::path(driver).stem(), nodes, std::move(peer));
+    all.emplace_back(std::filesystem::path(driver).stem(), nodes,
+                     warm_peer(driver, ports, in_flight));
   }
-  run_in_turns(state, all, in_flight, length);
+  run_in_turns(state, all, in_flight, peer_round);
 }
 
 // The masters keep their data in the temporary directory, and fsync is free in memory.
@@ -99,6 +113,23 @@ void fsync_pairs(benchmark::State& state, std::size_t count, std::size_t in_flig
   all.emplace_back("floor", nodes, std::make_unique<floor_client>(nodes));
   all.emplace_back("loop", nodes, std::make_unique<loop_client>(nodes.options()));
   run_in_turns(state, all, in_flight);
+}
+
+// On both sides, a quorum has each acquire and release on its disk before it counts.
+void beside_etcd(benchmark::State& state, const std::string& driver, std::size_t in_flight) {
+  require_disk();
+  live::masters nodes(3, {.arguments = {}, .password = {}, .keeps_data = true});
+  const etcd_cluster etcd(3);
+  options o = live::timeouts{}.applied_to({});
+  for (const live::redis_server& node : nodes) o.nodes.emplace_back(node.uri() + "?durable=1");
+  std::vector<entrant> all;
+  all.emplace_back("loop", nodes, std::make_unique<loop_client>(o));
+  all.emplace_back("callbacks", nodes, std::make_unique<callback_client>(o));
+  all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
+  all.emplace_back("fenced", nodes,
+                   std::make_unique<loop_client>(o, errand{.how = {.fenced = true}}));
+  all.emplace_back("etcd", etcd.members(), warm_peer(driver, etcd.client_ports(), in_flight));
+  run_in_turns(state, all, in_flight, peer_round);
 }
 
 // What costs more than a plain lock.
@@ -203,6 +234,13 @@ void add_peers(int rounds, const std::vector<std::string>& drivers) {
   }
 }
 
+void add_etcd(int rounds, const std::string& driver) {
+  for (const std::size_t in_flight : {1U, 64U}) {
+    add("etcd/in_flight:" + std::to_string(in_flight), rounds,
+        [=](benchmark::State& s) { beside_etcd(s, driver, in_flight); });
+  }
+}
+
 // Removes an option that Google Benchmark does not know, and returns its values.
 std::vector<std::string> take_option(std::vector<char*>& words, std::string_view option) {
   std::vector<std::string> values;
@@ -229,11 +267,13 @@ int main(int argc, char** argv) {
   std::vector<char*> words(argv, argv + argc);
   const int rounds = redlock::bench::take_rounds(words);
   const std::vector<std::string> drivers = redlock::bench::take_option(words, "--peer=");
+  const std::vector<std::string> etcd = redlock::bench::take_option(words, "--etcd=");
   int count = static_cast<int>(words.size());
   words.push_back(nullptr);
   benchmark::Initialize(&count, words.data());
   if (rounds < 1 || benchmark::ReportUnrecognizedArguments(count, words.data())) return 64;
   redlock::bench::add_all(rounds);
   if (!drivers.empty()) redlock::bench::add_peers(rounds, drivers);
+  if (!etcd.empty()) redlock::bench::add_etcd(rounds, etcd.back());
   return benchmark::RunSpecifiedBenchmarks() > 0 ? 0 : 1;
 }

@@ -5,7 +5,6 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <numeric>
 #include <stdexcept>
 
 namespace redlock::bench {
@@ -80,19 +79,32 @@ double client_time() {
 entrant::entrant(std::string name, live::masters& nodes, std::unique_ptr<contestant> who)
     : entrant(std::move(name), list_of(nodes), std::move(who)) {}
 
-entrant::entrant(std::string name, server_list servers, std::unique_ptr<contestant> who)
-    : name_(std::move(name)), servers_(std::move(servers)), who_(std::move(who)) {}
+entrant::entrant(std::string name, const server_list& servers, std::unique_ptr<contestant> who)
+    : name_(std::move(name)), who_(std::move(who)) {
+  for (const live::redis_server* const one : servers) {
+    servers_.push_back({[one] { return cpu_time_of({one}); }});
+  }
+}
+
+entrant::entrant(std::string name, const std::deque<live::process>& servers,
+                 std::unique_ptr<contestant> who)
+    : name_(std::move(name)), who_(std::move(who)) {
+  using microseconds = std::chrono::duration<double, std::micro>;
+  for (const live::process& one : servers) {
+    servers_.push_back({[&one] { return microseconds(one.cpu_time()).count(); }});
+  }
+}
 
 void entrant::run(std::size_t in_flight, nanoseconds length) {
   if (rounds_++ < 0) {
     std::vector<sample> not_counted;
     return who_->run(stopwatch::now() + length / 4, in_flight, not_counted);
   }
-  for (std::size_t i = 0; i < servers_.size(); ++i) server_times_[i] -= cpu_time_of({servers_[i]});
+  for (server_cpu& one : servers_) one.used -= one.read();
   const double client_before = client_time() + who_->child_time();
   who_->run(stopwatch::now() + length, in_flight, samples_);
   client_time_ += client_time() + who_->child_time() - client_before;
-  for (std::size_t i = 0; i < servers_.size(); ++i) server_times_[i] += cpu_time_of({servers_[i]});
+  for (server_cpu& one : servers_) one.used += one.read();
   took_ += length;
 }
 
@@ -100,9 +112,11 @@ void entrant::show(benchmark::State& state) const {
   show_samples(state, name_, samples_, took_);
   const auto count = static_cast<double>(samples_.size());
   state.counters[name_ + "_client_time"] = client_time_ / count;
-  state.counters[name_ + "_server_time"] =
-      std::accumulate(server_times_.begin(), server_times_.end(), 0.0) / count;
-  state.counters[name_ + "_busiest_time"] = std::ranges::max(server_times_) / count;
+  double all = 0;
+  for (const server_cpu& one : servers_) all += one.used;
+  state.counters[name_ + "_server_time"] = all / count;
+  state.counters[name_ + "_busiest_time"] =
+      std::ranges::max(servers_, {}, &server_cpu::used).used / count;
 }
 
 void run_in_turns(benchmark::State& state, std::vector<entrant>& all, std::size_t in_flight,

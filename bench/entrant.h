@@ -5,6 +5,8 @@
 
 #include <benchmark/benchmark.h>
 
+#include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -37,7 +39,10 @@ class entrant {
  public:
   // The masters must outlive it.
   entrant(std::string name, live::masters& nodes, std::unique_ptr<contestant> who);
-  entrant(std::string name, server_list servers, std::unique_ptr<contestant> who);
+  entrant(std::string name, const server_list& servers, std::unique_ptr<contestant> who);
+  // For servers of another kind. They must outlive it too.
+  entrant(std::string name, const std::deque<live::process>& servers,
+          std::unique_ptr<contestant> who);
 
   void run(std::size_t in_flight, nanoseconds length);  // one round
 
@@ -47,14 +52,18 @@ class entrant {
   void show(benchmark::State& state) const;
 
  private:
+  struct server_cpu {
+    std::function<double()> read;  // so far, in microseconds
+    double used = 0;               // in the counted rounds
+  };
+
   std::string name_;
-  server_list servers_;
+  std::vector<server_cpu> servers_;
   std::unique_ptr<contestant> who_;
   std::vector<sample> samples_;
   int rounds_ = -1;
   nanoseconds took_{0};
   double client_time_ = 0;
-  std::vector<double> server_times_ = std::vector<double>(servers_.size());
 };
 
 // Runs the benchmark's rounds after a warm-up, and sets the counters. The contestants take turns

@@ -9,7 +9,8 @@
 
 namespace redlock::bench {
 
-peer_client::peer_client(const std::string& driver, live::masters& nodes, std::size_t in_flight)
+peer_client::peer_client(const std::string& driver, const std::vector<std::uint16_t>& ports,
+                         std::size_t in_flight)
     : driver_(driver) {
   std::array<int, 2> ends{};
   live::checked(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), "socketpair");
@@ -20,7 +21,7 @@ peer_client::peer_client(const std::string& driver, live::masters& nodes, std::s
                 "setsockopt");
 
   std::vector<std::string> words{driver, std::to_string(in_flight)};
-  for (const live::redis_server& node : nodes) words.push_back(std::to_string(node.port()));
+  for (const std::uint16_t port : ports) words.push_back(std::to_string(port));
   process_.emplace(words, live::process_options{.input = theirs.get(), .output = theirs.get()});
 }
 

@@ -1,6 +1,6 @@
 // peer_client: another library, run by a driver from bench/peers in a child process.
 //
-// A driver's arguments are the number of locks in flight and the masters' ports on 127.0.0.1. Each
+// A driver's arguments are the number of locks in flight and the servers' ports on 127.0.0.1. Each
 // line of its input is the length of a round in microseconds. It runs the round like
 // contestant::run(), with a TTL of 10 s, and prints one line: the nanoseconds of `acquire` and of
 // `pair` for each sample, separated by spaces. Any other output is an error message.
@@ -9,12 +9,12 @@
 #ifndef REDLOCK_BENCH_PEER_CLIENT_H
 #define REDLOCK_BENCH_PEER_CLIENT_H
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "bench/contestant.h"
-#include "tests/support/masters.h"
 #include "tests/support/process.h"
 #include "tests/support/sockets.h"
 
@@ -22,7 +22,8 @@ namespace redlock::bench {
 
 class peer_client final : public contestant {
  public:
-  peer_client(const std::string& driver, live::masters& nodes, std::size_t in_flight);
+  peer_client(const std::string& driver, const std::vector<std::uint16_t>& ports,
+              std::size_t in_flight);
 
   // Uses the constructor's `in_flight`.
   void run(stopwatch::time_point until, std::size_t in_flight, std::vector<sample>& out) override;

@@ -36,6 +36,15 @@ printed=$(tables '
 echo "$printed" | grep -xF '| redsync | 600 / 900 | 1,000 | 400 | 300 |'
 echo "$printed" | grep -xF '| Blocking | 2.0 × / 5.0 × | 40 |'
 
+printed=$(tables '
+  {"name": "etcd/in_flight:1", "fenced_pair_p50": 700, "fenced_pair_p99": 1500,
+   "etcd_pair_p50": 2000, "etcd_pair_p99": 5000},
+  {"name": "etcd/in_flight:64", "fenced_pairs_per_second": 9000, "fenced_client_time": 30,
+   "fenced_server_time": 90, "etcd_pairs_per_second": 3000, "etcd_client_time": 100,
+   "etcd_server_time": 500}')
+echo "$printed" | grep -xF "| Caller's loop, fenced | 700 / 1,500 | 9,000 | 30 | 90 |"
+echo "$printed" | grep -xF '| etcd | 2,000 / 5,000 | 3,000 | 100 | 500 |'
+
 kinds() {  # COUNTER PLAIN OTHERS
   for kind in fenced two two_fenced ten shared owned permit; do printf '"%s_%s": %s, ' $kind "$1" "$3"; done
   printf '"plain_%s": %s' "$1" "$2"

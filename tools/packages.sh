@@ -17,6 +17,7 @@
 #   libcxx      builds with clang and libc++
 #   bench       builds the benchmarks and evaluates their results
 #   peers       builds and checks the drivers of other libraries
+#   etcd        runs the comparison with etcd
 #   plots       draws the results
 #   monitoring  runs tests/monitoring/run
 #   manifests   runs tests/docs/validate_deploy
@@ -68,6 +69,7 @@ sets_of() {
         command -v npm >/dev/null || echo ca-certificates npm
         command -v go >/dev/null || echo ca-certificates golang-go
         ;;
+      etcd) echo etcd-server ;;
       plots) echo gnuplot-nox python3-rich ;;
       monitoring) echo prometheus python3 gnuplot-nox ;;
       manifests) echo docker-compose etcd-server openssl python3 ;;

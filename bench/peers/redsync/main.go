@@ -3,9 +3,6 @@ package main
 
 import (
 	"fmt"
-	"log"
-	"os"
-	"strconv"
 	"time"
 
 	"github.com/go-redsync/redsync/v4"
@@ -13,23 +10,15 @@ import (
 	"github.com/go-redsync/redsync/v4/redis/goredis/v9"
 	goredislib "github.com/redis/go-redis/v9"
 
-	"redsync/rounds"
+	"rounds"
 )
 
-const usage = "usage: redsync IN_FLIGHT PORT..."
-
 func main() {
-	if len(os.Args) < 3 {
-		log.Fatal(usage)
-	}
-	inFlight, err := strconv.Atoi(os.Args[1])
-	if err != nil || inFlight < 1 {
-		log.Fatal(usage)
-	}
+	inFlight, addresses := rounds.Arguments()
 	var pools []redis.Pool
-	for _, port := range os.Args[2:] {
+	for _, address := range addresses {
 		// A smaller pool would make the goroutines wait for connections.
-		options := goredislib.Options{Addr: "127.0.0.1:" + port, PoolSize: inFlight}
+		options := goredislib.Options{Addr: address, PoolSize: inFlight}
 		pools = append(pools, goredis.NewPool(goredislib.NewClient(&options)))
 	}
 	locks := redsync.New(pools...)

@@ -14,6 +14,23 @@ import (
 // Acquire locks a resource, and returns the function that releases it.
 type Acquire func(resource string) (release func() error, err error)
 
+// Arguments returns the number of locks in flight and the servers' addresses from the command line.
+// A wrong command line ends the program.
+func Arguments() (inFlight int, addresses []string) {
+	usage := "usage: " + os.Args[0] + " IN_FLIGHT PORT..."
+	if len(os.Args) < 3 {
+		log.Fatal(usage)
+	}
+	inFlight, err := strconv.Atoi(os.Args[1])
+	if err != nil || inFlight < 1 {
+		log.Fatal(usage)
+	}
+	for _, port := range os.Args[2:] {
+		addresses = append(addresses, "127.0.0.1:"+port)
+	}
+	return inFlight, addresses
+}
+
 // Serve runs one round for each line of the input, with one goroutine for each lock in flight.
 // Any error ends the program.
 func Serve(inFlight int, acquire Acquire) {
@@ -25,7 +42,7 @@ func Serve(inFlight int, acquire Acquire) {
 		end := time.Now().Add(time.Duration(microseconds) * time.Microsecond)
 		results := make(chan string)
 		for i := 0; i < inFlight; i++ {
-			resource := "redsync/" + strconv.Itoa(i)
+			resource := "go-peer/" + strconv.Itoa(i)
 			go func() { results <- repeatPairs(acquire, resource, end) }()
 		}
 		var line strings.Builder
