@@ -268,9 +268,8 @@ std::vector<node_status> lock_manager::nodes() const {
 
 metrics lock_manager::metrics() const {
   if (runtime_->in_child()) return {};
-  redlock::metrics all = runtime_->driver().status().metrics();
-  runtime_->roster().add_ages(all, runtime_->now());
-  return all;
+  const client::status_cache& others = runtime_->driver().status();
+  return runtime_->roster().metrics_with([&] { return others.metrics(); }, runtime_->now());
 }
 
 std::vector<local_lock> lock_manager::locks() const {

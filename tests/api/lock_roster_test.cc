@@ -16,8 +16,11 @@ struct roster_lease {
   }
   roster_lease(const roster_lease&) = delete;
   roster_lease& operator=(const roster_lease&) = delete;
-  ~roster_lease() { roster.remove(entry); }
+  ~roster_lease() { end(); }
 
+  void end() {
+    roster.remove(entry, {}, [] {});
+  }
   void take() {
     roster.add_waiter(entry, lock_type::exclusive);
     roster.grant(entry, 0, {});
@@ -40,7 +43,7 @@ TEST(a_lock_roster, lists_each_lasting_lease_once_while_others_come_and_go) {
   }
   const std::jthread loop([&](const std::stop_token& stop) {
     for (std::size_t i = 0; !stop.stop_requested(); i = (i + 1) % count) {
-      roster.remove(brief[i].entry);
+      brief[i].end();
       brief[i].take();
     }
   });

@@ -37,7 +37,10 @@ lease_record::lease_record(runtime& rt, const std::vector<std::string>& resource
     : runtime_(rt), entry_(resources, rt.now()) {}
 
 // It is still listed if the loop closed before it could report the end.
-lease_record::~lease_record() { runtime_.roster().remove(entry_); }
+lease_record::~lease_record() {
+  if (entry_.stage != lock_roster::stage::unlisted)
+    runtime_.roster().remove(entry_, runtime_.now(), [] {});
+}
 
 void lease_record::watch(const client::session& session, core::nanoseconds age) {
   if (!status().reports()) return;
@@ -46,10 +49,7 @@ void lease_record::watch(const client::session& session, core::nanoseconds age) 
 
 void lease_record::stop_waiting() noexcept { waiting_.reset(); }
 
-void lease_record::began(lock_type type) {
-  runtime_.roster().add_waiter(entry_, type);
-  status().count([](metrics& m) { ++m.acquiring; });
-}
+void lease_record::began(lock_type type) { runtime_.roster().add_waiter(entry_, type); }
 
 void lease_record::waiting(failure why) { report(event_kind::waiting, age(), {}, std::move(why)); }
 
@@ -57,21 +57,12 @@ void lease_record::granted(std::uint64_t fence, core::time_point valid_until) {
   const core::time_point now = runtime_.now();
   const core::nanoseconds took = now - entry_.since;
   runtime_.roster().grant(entry_, fence, now);
-  status().count([&](metrics& m) {
-    --m.acquiring;
-    ++m.grants;
-    ++m.leases;
-    m.time_to_lock.add(took);
-  });
   report(event_kind::granted, took, valid_until, {});
 }
 
 void lease_record::gave_up(errc why) {
-  runtime_.roster().remove(entry_);
-  status().count([&](metrics& m) {
-    --m.acquiring;
-    ++m.failures[why];
-  });
+  runtime_.roster().remove(entry_, runtime_.now(),
+                           [&] { status().count([&](metrics& m) { ++m.failures[why]; }); });
 }
 
 void lease_record::renewed(core::time_point valid_until_before) {
@@ -100,14 +91,13 @@ void lease_record::not_released() {
 
 void lease_record::ended(std::optional<failure> why, loss how) {
   if (!is_held()) return;
-  const core::nanoseconds lasted = age();
-  runtime_.roster().remove(entry_);
+  const core::time_point now = runtime_.now();
+  const core::nanoseconds lasted = now - entry_.since;
   if (why && why->code() == errc::not_held) why.reset();  // the holder ended it first
   const bool is_lost = why && why->code() == errc::lost;
-  status().count([&](metrics& m) {
-    --m.leases;
-    m.hold_time.add(lasted);
-    if (is_lost) ++(how == loss::ran_out ? m.ran_out : m.disowned);
+  runtime_.roster().remove(entry_, now, [&] {
+    if (!is_lost) return;
+    status().count([&](metrics& m) { ++(how == loss::ran_out ? m.ran_out : m.disowned); });
   });
   report(is_lost ? event_kind::lost : event_kind::released, lasted, {}, std::move(why));
 }

@@ -68,6 +68,7 @@ void lock_roster::link(entry& e, stage s) noexcept {
 }
 
 void lock_roster::unlink(entry& e) noexcept {
+  if (e.stage == stage::unlisted) return;
   list& from = list_of(std::exchange(e.stage, stage::unlisted), e.type == lock_type::election);
   if (cursor_ == &e) cursor_ = e.newer;
   (e.older != nullptr ? e.older->newer : from.oldest) = e.newer;
@@ -83,22 +84,21 @@ void lock_roster::add_waiter(entry& e, lock_type type) noexcept {
 
 void lock_roster::grant(entry& e, std::uint64_t fence, clock::time_point now) noexcept {
   const auto lock = lock_first();
-  if (e.stage != stage::unlisted) unlink(e);
-  e.since = now;
+  unlink(e);
+  time_to_lock_.add(now - std::exchange(e.since, now));
   e.fence = fence;
   link(e, stage::held);
 }
 
-void lock_roster::remove(entry& e) noexcept {
-  if (e.stage == stage::unlisted) return;
-  const auto lock = lock_first();
-  unlink(e);
-}
-
-void lock_roster::add_ages(metrics& to, clock::time_point now) noexcept {
-  const auto lock = lock_first();
-  to.oldest_hold = age_of(list_of(stage::held, false).oldest, now);
-  to.longest_wait = age_of(list_of(stage::waiting, false).oldest, now);
+metrics lock_roster::completed(metrics m, clock::time_point now) noexcept {
+  m.acquiring = list_of(stage::waiting, false).size + list_of(stage::waiting, true).size;
+  m.leases = list_of(stage::held, false).size + list_of(stage::held, true).size;
+  m.grants = time_to_lock_.total();
+  m.time_to_lock = time_to_lock_;
+  m.hold_time = hold_time_;
+  m.oldest_hold = age_of(list_of(stage::held, false).oldest, now);
+  m.longest_wait = age_of(list_of(stage::waiting, false).oldest, now);
+  return m;
 }
 
 // Holds come first, so an acquire that is granted meanwhile is not counted twice.

@@ -1,4 +1,5 @@
 // lock_roster: the acquires and leases of one manager, oldest first, for locks() and the metrics.
+// It also counts their grants and ends, so that each of these takes only one mutex.
 
 #ifndef REDLOCK_LIB_API_RUNTIME_LOCK_ROSTER_H
 #define REDLOCK_LIB_API_RUNTIME_LOCK_ROSTER_H
@@ -41,10 +42,21 @@ class lock_roster {
 
   void add_waiter(entry& e, lock_type type) noexcept;
   void grant(entry& e, std::uint64_t fence, clock::time_point now) noexcept;
-  void remove(entry& e) noexcept;  // does nothing if it is `unlisted`
+  // Ends a wait or a hold, and calls `count` in the same step, as metrics_with() sees it.
+  template <class F>
+  void remove(entry& e, clock::time_point now, F count) {
+    const auto lock = lock_first();
+    if (e.stage == stage::held) hold_time_.add(now - e.since);
+    unlink(e);
+    count();
+  }
 
-  // Sets `oldest_hold` and `longest_wait`, in constant time.
-  void add_ages(metrics& to, clock::time_point now) noexcept;
+  // Returns the metrics from `read`, completed by the roster's own, which take constant time.
+  template <class F>
+  [[nodiscard]] metrics metrics_with(F read, clock::time_point now) {
+    const auto lock = lock_first();
+    return completed(read(), now);
+  }
   // As lock_manager::locks().
   [[nodiscard]] std::vector<local_lock> snapshot(clock::time_point now);
 
@@ -59,6 +71,7 @@ class lock_roster {
   [[nodiscard]] list& list_of(stage s, bool is_election) noexcept {
     return lists_[(s == stage::held ? 0U : 2U) + (is_election ? 1U : 0U)];
   }
+  [[nodiscard]] metrics completed(metrics m, clock::time_point now) noexcept;
   void link(entry& e, stage s) noexcept;
   void unlink(entry& e) noexcept;
   void copy_in_slices(const list& from, clock::time_point now, std::vector<local_lock>& to);
@@ -68,6 +81,8 @@ class lock_roster {
   std::mutex mutex_;              // guards the members below, and the listed entries
   std::array<list, 4> lists_;     // holds before waits; elections apart, since the ages skip them
   entry* cursor_ = nullptr;       // the next one that the snapshot copies
+  histogram time_to_lock_;
+  histogram hold_time_;
 };
 
 }  // namespace redlock::detail
