@@ -59,10 +59,11 @@ node_connection::node_connection(const options& all, std::size_t node) {
 }
 
 node_connection::node_connection(const options& all, std::size_t node, server_role role,
-                                 const server_address& at) {
+                                 const server_address& at, const std::string& name) {
   const client::settings s = settings_of(all).value();
-  parts_ = std::make_unique<parts>(
-      s, role == server_role::master ? s.route_to_master(node, at) : s.route_to_witness(node, at));
+  parts_ =
+      std::make_unique<parts>(s, role == server_role::master ? s.route_to_master(node, at, name)
+                                                             : s.route_to_witness(node, at, name));
 }
 
 node_connection::node_connection(node_connection&&) noexcept = default;

@@ -82,13 +82,15 @@ struct settings {
   [[nodiscard]] bool suspects_early() const noexcept { return suspicion_min < node_timeout; }
 
   // These take an index into `nodes`. The last two are for its Sentinel group or cluster.
+  // `name`: the host that is announced for the server, if `at` is another of its addresses.
   [[nodiscard]] platform::route_request route_to(std::size_t entry) const {
     return {.to = nodes.at(entry), .credentials = masters.credentials, .tls = masters.tls};
   }
-  [[nodiscard]] platform::route_request route_to_master(std::size_t entry,
-                                                        const server_address& at) const;
+  [[nodiscard]] platform::route_request route_to_master(std::size_t entry, const server_address& at,
+                                                        const std::string& name = {}) const;
   [[nodiscard]] platform::route_request route_to_witness(std::size_t entry,
-                                                         const server_address& at) const;
+                                                         const server_address& at,
+                                                         const std::string& name = {}) const;
 };
 
 }  // namespace redlock::client

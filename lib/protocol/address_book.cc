@@ -93,6 +93,13 @@ server_address address_book::name_of(std::uint64_t master) const {
   return found->second.candidates.front().at;
 }
 
+server_address address_book::name_at(const server_address& at) const {
+  for (const auto& [id, known] : masters_) {
+    if (std::ranges::count(known.candidates, at, &candidate::at) > 0) return name_of(id);
+  }
+  return {};
+}
+
 std::vector<server_address> address_book::all_addresses_of(std::uint64_t master) const {
   const auto found = masters_.find(master);
   if (found == masters_.end()) return {};

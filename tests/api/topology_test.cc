@@ -36,6 +36,7 @@ TEST(a_sentinel_uri, may_be_written_as_other_clients_do) {
        {"redis-sentinel://:p@a,b:2,[::1]/3#g",
         "redis-sentinel://p@a,b:2,[::1]/3?sentinelMasterId=g",
         "redis+sentinel://:p@a, b:2, [::1]/g/3", "redis+sentinel://:p@a,b:2,[::1]/3/g",
+        "redis-sentinel://:p@a/3?sentinelServiceName=g&node=b:2&node=[::1]",
         "redis+sentinel://:p@a,b:2/g?db=3&addr=[::1]#ignored"}) {
     const std::vector<endpoint> list = parse_nodes(uri + ",redis://next");
     ASSERT_EQ(list.size(), 2U) << uri;

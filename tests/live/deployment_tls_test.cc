@@ -97,6 +97,18 @@ TEST_F(a_deployment_with_tls, accepts_any_listed_name_and_the_announced_address_
   EXPECT_TRUE(has_text(state_with(o), "expected localhost"));
 }
 
+TEST_F(a_deployment_with_tls, accepts_an_announced_name_that_does_not_resolve) {
+  cluster nodes({.each = each});
+  nodes.skip_guard();
+  const std::string name(70, 'n');  // too long for a name server to be asked
+  for (std::size_t i = 1; i < nodes.size(); ++i) {
+    nodes[i]->require({"CONFIG", "SET", "cluster-announce-hostname", name});
+    use_certificate(nodes[i], ours.issue("named", "DNS:" + name));
+  }
+  lock_manager locks(trusting(nodes.uri(3, {nodes[0].address()}), ours));
+  EXPECT_TRUE(eventually([&] { return locks.metrics().voters == 3; }));
+}
+
 TEST_F(a_deployment_with_tls, may_reach_its_sentinels_in_another_way) {
   sentinel_group group({.replicas = 0, .sentinels = 1, .each = each});
   group.skip_guard();

@@ -33,8 +33,10 @@ class REDLOCK_API node_connection {
   // lock_error(invalid_argument).
   node_connection(const options& all, std::size_t node);
   // Connects to one server of the Sentinel group or cluster `all.nodes[node]`, with the credentials
-  // and the TLS name that a client uses for a server in that role.
-  node_connection(const options& all, std::size_t node, server_role role, const server_address& at);
+  // and the TLS name that a client uses for a server in that role. `name`: the host that is
+  // announced for it, if `at` is another of its addresses.
+  node_connection(const options& all, std::size_t node, server_role role, const server_address& at,
+                  const std::string& name = {});
   node_connection(node_connection&&) noexcept;
   node_connection& operator=(node_connection&&) noexcept;
   ~node_connection();

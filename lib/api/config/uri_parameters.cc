@@ -37,10 +37,11 @@ constexpr std::pair<parameter, std::string_view> parameter_names[] = {
      "tlsservername sslcafile ssllocalcert ssllocalpk sslpeername streamcafile streamlocalcert "
      "streamlocalpk cacert cacertdir cert key"},
     {parameter::key_prefix, "keyprefix prefix namespace"},
-    {parameter::address, "addr sentinelfallback"},
+    {parameter::address, "addr node sentinelfallback"},
     {parameter::address_map, "map"},
     {parameter::sentinel_tls, "sentineltls"},
-    {parameter::master, "master mastername masterset sentinelmasterid servicename"},
+    {parameter::master,
+     "master mastername masterset sentinelmasterid servicename sentinelservicename"},
     {parameter::votes, "votes"},
     {parameter::sentinel_username, "sentinelusername sentineluser"},
     {parameter::sentinel_password, "sentinelpassword"},

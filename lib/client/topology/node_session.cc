@@ -55,7 +55,7 @@ void node_session::serve(const location& at, std::vector<core::vote_id> votes,
   if (at.address != address_) {
     move_to(at.address, is_fresh() ? "" : "connecting to the master at " + at.address.name(),
             is_fresh() ? std::nullopt : std::optional(answer::unreachable), now);
-    return connector_.start(settings_.route_to_master(entry_, at.address), now);
+    return connector_.start(settings_.route_to_master(entry_, at.address, at.name.host), now);
   }
   // The witnesses may only lag behind a restart. If not, a new connection may lead elsewhere.
   unexpected_since_ = !is_up_ || is_expected() ? core::never : std::min(unexpected_since_, now);

@@ -120,7 +120,7 @@ void witness_group::review(core::time_point now) noexcept {
       unused =
           sessions_.insert(unused, listener_.make_witness({scheduler_, settings_, entry_, *this}));
     }
-    (*unused)->start(at, now);
+    (*unused)->start(at, addresses_.name_at(at).host, now);
   }
   core::time_point next_slow = core::never;
   for (const auto& s : sessions_) {

@@ -8,11 +8,12 @@
 
 namespace redlock::client {
 
-void witness_session::start(const server_address& at, core::time_point now) noexcept {
+void witness_session::start(const server_address& at, const std::string& name,
+                            core::time_point now) noexcept {
   address_ = at;
   is_fresh_ = true;
   slow_at_ = now + settings_.connect_timeout / 2;
-  connector_.start(settings_.route_to_witness(entry_, at), now);
+  connector_.start(settings_.route_to_witness(entry_, at, name), now);
 }
 
 void witness_session::stop() noexcept {

@@ -37,8 +37,9 @@ class witness_session : private connector::handler {
 
   virtual ~witness_session() = default;
 
-  // It connects, polls once, and reconnects by itself. REQUIRES: it is unused.
-  void start(const server_address& at, core::time_point now) noexcept;
+  // It connects, polls once, and reconnects by itself. `name`: as for route_to_witness().
+  // REQUIRES: it is unused.
+  void start(const server_address& at, const std::string& name, core::time_point now) noexcept;
   virtual void stop() noexcept;
   // Does nothing without a connection, or while a reply is due.
   void poll(core::time_point now) noexcept;

@@ -23,7 +23,8 @@ void for_each_server(const options& o, const vote_map& map,
     detail::node_connection to =
         s.topology == topology::standalone
             ? detail::node_connection(o, s.entry)
-            : detail::node_connection(o, s.entry, detail::server_role::master, s.address);
+            : detail::node_connection(o, s.entry, detail::server_role::master, s.address,
+                                      s.announced ? s.announced->name.host : "");
     f(i, to);
   });
 }

@@ -20,8 +20,9 @@ std::string cli_for_replica(endpoint e, const server_address& at) {
 }
 
 // Throws std::runtime_error if it cannot be asked.
-std::optional<finding> ask_replica(const options& o, std::size_t entry, const server_address& at) {
-  detail::node_connection to(o, entry, detail::server_role::master, at);
+std::optional<finding> ask_replica(const options& o, std::size_t entry, const server_address& at,
+                                   const std::string& name) {
+  detail::node_connection to(o, entry, detail::server_role::master, at, name);
   const reply info = to.ask({words{"INFO", "memory"}}).front();
   if (info.is == reply::type::error) {
     if (!info.text.starts_with("NOPERM")) throw std::runtime_error(info.text);
@@ -40,7 +41,7 @@ std::optional<finding> check_replica(const options& o, std::size_t entry,
   std::string error;
   for (const server_address& at : replica.addresses) {
     try {
-      return ask_replica(o, entry, at);
+      return ask_replica(o, entry, at, replica.name.host);
     } catch (const std::runtime_error& why) {
       if (error.empty() || (!is_refusal(error) && is_refusal(why.what()))) error = why.what();
     }

@@ -100,7 +100,7 @@ void choose_master_address(const options& o, std::size_t entry, survey& s,
   if (master == s.table.announced.end()) return;
   for (server_address& at : master->addresses) {
     try {
-      detail::node_connection to(o, entry, detail::server_role::master, at);
+      detail::node_connection to(o, entry, detail::server_role::master, at, master->name.host);
       const std::string id = fields_of(to.ask({words{"INFO", "server"}}).front())["run_id"];
       const auto has_id = [&id](const auto& poll) { return pairs_of(poll.said)["runid"] == id; };
       if (id.empty() || std::ranges::none_of(polls, has_id)) continue;
@@ -137,7 +137,9 @@ survey survey_entry(const options& o, std::size_t entry, bool finds_replicas) {
     polls.resize(s.witnesses.size());
     in_parallel(polls.size() - first, [&](std::size_t i) {
       witness_report& w = s.witnesses[first + i];
-      detail::node_connection to(o, entry, detail::server_role::witness, w.at);
+      const detail::announcement* const known = announcement_at(s, w.at);
+      detail::node_connection to(o, entry, detail::server_role::witness, w.at,
+                                 known != nullptr ? known->name.host : "");
       const reply said = poll_witness(to, e, w);
       polls[first + i].asked = w.at;
       if (!w.error.empty()) return;
