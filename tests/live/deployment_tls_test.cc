@@ -102,10 +102,16 @@ TEST_F(a_deployment_with_tls, accepts_an_announced_name_that_does_not_resolve) {
   nodes.skip_guard();
   const std::string name(70, 'n');  // too long for a name server to be asked
   for (std::size_t i = 1; i < nodes.size(); ++i) {
-    nodes[i]->require({"CONFIG", "SET", "cluster-announce-hostname", name});
     use_certificate(nodes[i], ours.issue("named", "DNS:" + name));
   }
   lock_manager locks(trusting(nodes.uri(3, {nodes[0].address()}), ours));
+  EXPECT_TRUE(eventually([&] {
+    const std::vector<node_status> all = locks.nodes();
+    return std::ranges::count(all, node_state::denied, &node_status::state) == 2;
+  }));
+  for (std::size_t i = 1; i < nodes.size(); ++i) {
+    nodes[i]->require({"CONFIG", "SET", "cluster-announce-hostname", name});
+  }
   EXPECT_TRUE(eventually([&] { return locks.metrics().voters == 3; }));
 }
 

@@ -52,10 +52,16 @@ void node_session::serve(const location& at, std::vector<core::vote_id> votes,
   const bool has_new_votes = std::exchange(votes_, std::move(votes)) != votes_;
   if (deployment_.has_slots() && !at.name.host.empty()) name_ = at.name.name();
   if (!at.name.host.empty()) announcer_ = at.announcer;
+  const bool is_renamed = announced_host_ != at.name.host;
+  if (is_renamed) announced_host_ = at.name.host;
   if (at.address != address_) {
     move_to(at.address, is_fresh() ? "" : "connecting to the master at " + at.address.name(),
             is_fresh() ? std::nullopt : std::optional(answer::unreachable), now);
     return connector_.start(settings_.route_to_master(entry_, at.address, at.name.host), now);
+  }
+  if (is_renamed) {
+    connector_.set_server_names(
+        settings_.route_to_master(entry_, address_, announced_host_).server_names);
   }
   // The witnesses may only lag behind a restart. If not, a new connection may lead elsewhere.
   unexpected_since_ = !is_up_ || is_expected() ? core::never : std::min(unexpected_since_, now);
@@ -163,7 +169,7 @@ bool node_session::register_server(core::time_point now) noexcept {
 }
 
 void node_session::become_duplicate_of(core::server_id first, core::time_point now) noexcept {
-  const std::string joined = settings_.as_one_entry(topology::sentinel);
+  const std::string& joined = settings_.as_sentinel_group;
   const bool may_be_one_group = deployment_.has_markers() && !joined.empty();
   fail({"the same server as " + pool_.name_of(first) + ": it has one vote; " +
             (may_be_one_group ? "if all nodes belong together, write " + joined

@@ -214,6 +214,7 @@ class node_session final : private connector::handler,
 
   server_address address_;  // as announced; empty for a standalone node
   server_address announcer_;
+  std::string announced_host_;
   std::vector<core::vote_id> votes_;  // those with markers
   std::string name_ = listed().name();
   std::string last_error_;

@@ -112,6 +112,7 @@ void witness_group::review(core::time_point now) noexcept {
   std::vector<server_address> wanted = addresses_to_poll();
   for (const auto& s : sessions_) {
     if (!s->address().host.empty() && std::erase(wanted, s->address()) == 0) s->stop();
+    if (s->failure()) s->rename(addresses_.name_at(s->address()).host);
   }
   for (const server_address& at : wanted) {
     auto unused =

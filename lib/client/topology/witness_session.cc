@@ -11,9 +11,16 @@ namespace redlock::client {
 void witness_session::start(const server_address& at, const std::string& name,
                             core::time_point now) noexcept {
   address_ = at;
+  name_ = name;
   is_fresh_ = true;
   slow_at_ = now + settings_.connect_timeout / 2;
   connector_.start(settings_.route_to_witness(entry_, at, name), now);
+}
+
+void witness_session::rename(const std::string& name) {
+  if (name == name_) return;
+  name_ = name;
+  connector_.set_server_names(settings_.route_to_witness(entry_, address_, name).server_names);
 }
 
 void witness_session::stop() noexcept {

@@ -40,6 +40,7 @@ class witness_session : private connector::handler {
   // It connects, polls once, and reconnects by itself. `name`: as for route_to_witness().
   // REQUIRES: it is unused.
   void start(const server_address& at, const std::string& name, core::time_point now) noexcept;
+  void rename(const std::string& name);  // a name may be announced later than the address
   virtual void stop() noexcept;
   // Does nothing without a connection, or while a reply is due.
   void poll(core::time_point now) noexcept;
@@ -113,6 +114,7 @@ class witness_session : private connector::handler {
   listener& listener_;
   connector connector_;
   server_address address_;
+  std::string name_;
   step expects_ = step::none;
   bool is_fresh_ = false;
   bool has_replied_ = false;

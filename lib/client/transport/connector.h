@@ -41,6 +41,10 @@ class connector final : private timer, private connection::user {
   // These two close the connection.
   void rest(core::time_point now) noexcept;
   void stop() noexcept;
+  // Applies from the next lookup on.
+  void set_server_names(std::vector<std::string> names) noexcept {
+    target_.server_names = std::move(names);
+  }
   // Gives up this server for the name's next address, if there is one. The handler gets `why` if
   // none of those answers. It may be called before this returns.
   [[nodiscard]] bool try_elsewhere(const protocol::refusal& why, core::time_point now) noexcept;
