@@ -93,9 +93,12 @@ server_address address_book::name_of(std::uint64_t master) const {
   return found->second.candidates.front().at;
 }
 
-server_address address_book::name_at(const server_address& at) const {
+std::string address_book::host_name_at(const server_address& at) const {
   for (const auto& [id, known] : masters_) {
-    if (std::ranges::count(known.candidates, at, &candidate::at) > 0) return name_of(id);
+    if (std::ranges::count(known.candidates, at, &candidate::at) == 0) continue;
+    for (const candidate& c : known.candidates) {
+      if (!is_numeric_host(c.at.host)) return c.at.host;
+    }
   }
   return {};
 }

@@ -38,7 +38,8 @@ class address_book {
   [[nodiscard]] server_address address_of(std::uint64_t master) const;
   // Its best address, whether or not that works. This is its name in messages and metrics.
   [[nodiscard]] server_address name_of(std::uint64_t master) const;
-  [[nodiscard]] server_address name_at(const server_address& at) const;  // of a master that has it
+  // The best host name of the master that has this address; empty if it has none.
+  [[nodiscard]] std::string host_name_at(const server_address& at) const;
   [[nodiscard]] std::vector<server_address> all_addresses_of(std::uint64_t master) const;
   // The witness that has named this address first; the host is empty if none has.
   [[nodiscard]] server_address announcer_of(const server_address& at) const;

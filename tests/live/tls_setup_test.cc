@@ -28,7 +28,7 @@ class tls_setup : public testing::Test {
   }
 
   [[nodiscard]] std::string new_pipe() const {
-    const std::string path = dir_.path() / "pipe";
+    std::string path = dir_.path() / "pipe";
     checked(::mkfifo(path.c_str(), 0600), "mkfifo");
     return path;
   }

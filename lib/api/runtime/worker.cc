@@ -6,10 +6,10 @@
 
 namespace redlock::detail {
 
-thread_local worker::queue* worker::of_this_thread_ = nullptr;
+thread_local worker::queue* worker::of_this_thread = nullptr;
 
 void park_callback_thread() noexcept {
-  if (worker::queue* const q = worker::of_this_thread_) {
+  if (worker::queue* const q = worker::of_this_thread) {
     const std::lock_guard lock(q->mutex);
     q->ended = q->parked = true;
     q->emptied.notify_all();
@@ -93,7 +93,7 @@ void worker::stop() noexcept {
 }
 
 void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {
-  of_this_thread_ = &q;
+  of_this_thread = &q;
   std::vector<platform::job> now;
   std::unique_lock lock(q.mutex);
   for (;;) {

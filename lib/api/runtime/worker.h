@@ -65,7 +65,7 @@ class worker {
     bool ended = false;   // the thread runs no more jobs
     bool parked = false;  // a job never returns, so the thread cannot be joined
   };
-  static thread_local queue* of_this_thread_;
+  static thread_local queue* of_this_thread;
   static void run(queue& q, const std::function<void()>& while_idle) noexcept;
   void end() noexcept;
   void put(platform::job j, wake when);

@@ -52,12 +52,12 @@ void node_session::serve(const location& at, std::vector<core::vote_id> votes,
   const bool has_new_votes = std::exchange(votes_, std::move(votes)) != votes_;
   if (deployment_.has_slots() && !at.name.host.empty()) name_ = at.name.name();
   if (!at.name.host.empty()) announcer_ = at.announcer;
-  const bool is_renamed = announced_host_ != at.name.host;
-  if (is_renamed) announced_host_ = at.name.host;
+  const bool is_renamed = announced_host_ != at.host_name;
+  if (is_renamed) announced_host_ = at.host_name;
   if (at.address != address_) {
     move_to(at.address, is_fresh() ? "" : "connecting to the master at " + at.address.name(),
             is_fresh() ? std::nullopt : std::optional(answer::unreachable), now);
-    return connector_.start(settings_.route_to_master(entry_, at.address, at.name.host), now);
+    return connector_.start(settings_.route_to_master(entry_, at.address, at.host_name), now);
   }
   if (is_renamed) {
     connector_.set_server_names(

@@ -65,11 +65,12 @@ class node_session final : private connector::handler,
     bool is_loading_scripts = false;  // in its first handshake
   };
 
-  // Where a master of a Sentinel group or a cluster is. The last two may be empty.
+  // Where a master of a Sentinel group or a cluster is. All but the address may be empty.
   struct location {
     server_address address;
     server_address name = {};       // the address by which people know it
     server_address announcer = {};  // the witness that has named `address`
+    std::string host_name = {};     // which its certificate may have
   };
 
   // `entry`: in the node list.

@@ -96,7 +96,8 @@ void replicated::assign_sessions(core::time_point now) noexcept {
     if (!g.at.host.empty()) {
       const protocol::address_book& book = witnesses_.addresses();
       const server_address name = book.name_of(witnesses_.owner(g.votes.front()).of.server);
-      g.session->serve({g.at, name, book.announcer_of(g.at)}, std::move(g.votes), now);
+      g.session->serve({g.at, name, book.announcer_of(g.at), book.host_name_at(g.at)},
+                       std::move(g.votes), now);
     } else if (!witnesses_.has_fresh()) {
       const protocol::refusal why = why_no_address(g.votes.front());
       g.session->stay_down(why, std::move(g.votes), now);

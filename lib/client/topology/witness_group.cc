@@ -112,7 +112,7 @@ void witness_group::review(core::time_point now) noexcept {
   std::vector<server_address> wanted = addresses_to_poll();
   for (const auto& s : sessions_) {
     if (!s->address().host.empty() && std::erase(wanted, s->address()) == 0) s->stop();
-    if (s->failure()) s->rename(addresses_.name_at(s->address()).host);
+    if (s->failure()) s->rename(addresses_.host_name_at(s->address()));
   }
   for (const server_address& at : wanted) {
     auto unused =
@@ -121,7 +121,7 @@ void witness_group::review(core::time_point now) noexcept {
       unused =
           sessions_.insert(unused, listener_.make_witness({scheduler_, settings_, entry_, *this}));
     }
-    (*unused)->start(at, addresses_.name_at(at).host, now);
+    (*unused)->start(at, addresses_.host_name_at(at), now);
   }
   core::time_point next_slow = core::never;
   for (const auto& s : sessions_) {

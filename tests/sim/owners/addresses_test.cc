@@ -82,8 +82,9 @@ class cluster_addresses : public addresses {
   // The first server with the lock; `count` if it was not granted.
   std::size_t server_that_grants() {
     const result<lease> held = locks_->acquire(lock_keys[0], {.ttl = 1s});
-    const std::string key = std::string(core::voting_slots(3)[3 * core::lane_of(lock_keys[0])].tag)
-                                .append(lock_keys[0]);
+    const std::string key =
+        std::string(core::voting_slots(3)[core::slots_per_lane * core::lane_of(lock_keys[0])].tag)
+            .append(lock_keys[0]);
     pass(10 * ms);
     for (server& s : servers_) {
       if (held && s.keys().find(key, s.local_time() / ms) != nullptr) return s.id;
