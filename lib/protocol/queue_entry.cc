@@ -1,10 +1,9 @@
 #include "protocol/queue_entry.h"
 
-#include <algorithm>
-
 #include "protocol/token.h"
 #include "redlock/options.h"
 #include "util/number.h"
+#include "util/words.h"
 
 namespace redlock::protocol {
 namespace {
@@ -14,13 +13,6 @@ constexpr std::size_t since_digits = since_bits / 4;
 
 void append_digits(std::string& to, std::uint64_t number, std::size_t count) {
   while (count-- > 0) to += entry_digits[(number >> (4 * count)) & 15U];
-}
-
-// Removes the first word from `text`, and returns it.
-std::string_view take_entry_word(std::string_view& text) noexcept {
-  const std::string_view word = text.substr(0, text.find(' '));
-  text.remove_prefix(std::min(text.size(), word.size() + 1));
-  return word;
 }
 
 // REQUIRES: `hints` has only hexadecimal digits.
@@ -46,8 +38,8 @@ void append_waiter_hints(std::string& to, std::uint64_t since, std::string_view 
 }
 
 std::optional<queue_entry> parse_queue_entry(std::string_view text) {
-  const std::string_view first = take_entry_word(text);
-  std::string_view channel = take_entry_word(text);
+  const std::string_view first = util::take_word(text, ' ');
+  std::string_view channel = util::take_word(text, ' ');
   if (first.size() < base_digits || first.find_first_not_of(entry_digits) != first.npos) return {};
   if (channel.starts_with('{')) channel.remove_prefix(channel.find('}') + 1);  // a vote's hash tag
   if (channel.empty()) return {};

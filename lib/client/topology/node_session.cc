@@ -72,12 +72,6 @@ void node_session::serve(const location& at, std::vector<core::vote_id> votes,
   }
 }
 
-void node_session::check_name() {
-  connector_.look_up_again([this](bool has_moved, core::time_point now) {
-    if (has_moved) fail({"its name leads to another address now"}, now);
-  });
-}
-
 void node_session::stay_down(const protocol::refusal& why, std::vector<core::vote_id> votes,
                              core::time_point now) noexcept {
   const bool is_same = std::exchange(votes_, std::move(votes)) == votes_ && !is_fresh() &&
@@ -254,6 +248,7 @@ void node_session::disconnect(std::string why, std::optional<answer> absence,
   is_up_ = false;
   pipeline_.close();
   subscriber_.stop();
+  name_check_.stop();
   watcher_.on_disconnected();
   notes_.on_disconnected();
   last_error_ = std::move(why);

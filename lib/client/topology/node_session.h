@@ -19,6 +19,7 @@
 #include "client/topology/limit_notes.h"
 #include "client/topology/marker_watcher.h"
 #include "client/transport/connector.h"
+#include "client/transport/name_check.h"
 #include "client/transport/wakeup_subscriber.h"
 #include "core/safety/server_table.h"
 
@@ -89,8 +90,8 @@ class node_session final : private connector::handler,
   void subscribe(const std::string& channel, core::time_point now) noexcept;
   // An entry before it in the list turns out to be the same server.
   void become_duplicate_of(core::server_id first, core::time_point now) noexcept;
-  // Connects anew if its name leads elsewhere by now.
-  void check_name();
+  // Connects anew if its name leads to another running server by now.
+  void check_name() { name_check_.start(); }
 
   void send(sender& from, const core::command& c, core::vote_id v);
   void inspect(sender& from, const core::command& c, core::vote_id v) {
@@ -230,6 +231,9 @@ class node_session final : private connector::handler,
   core::time_point unexpected_since_ = core::never;  // the server owns none of votes_
 
   connector connector_{scheduler_, settings_, *this};
+  name_check name_check_{scheduler_, connector_, [this](core::time_point now) {
+                           fail({"its name leads to another address now"}, now);
+                         }};
   protocol::server_info server_;
   protocol::handshake handshake_{server_};
   command_pipeline pipeline_{scheduler_, settings_, connector_.link(),

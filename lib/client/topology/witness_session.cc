@@ -34,7 +34,7 @@ void witness_session::stop() noexcept {
 }
 
 void witness_session::reconnect() {
-  connector_.look_up_again([this](bool /*has_moved*/, core::time_point now) {
+  connector_.look_up_again([this](const platform::route& /*found*/, core::time_point now) {
     if (expects_ != step::idle) return;  // the reply that is due may be needed
     connector_.rest(now);
     expects_ = step::none;

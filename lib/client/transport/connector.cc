@@ -94,7 +94,7 @@ bool connector::try_elsewhere(const protocol::refusal& why, core::time_point now
   return true;
 }
 
-void connector::look_up_again(std::function<void(bool, core::time_point)> then) {
+void connector::look_up_again(std::function<void(const platform::route&, core::time_point)> then) {
   if (!is_connected() || std::exchange(is_looking_up_again_, true)) return;
   platform::route_request name{.to = target_.to};
   name.to.tls = false;
@@ -102,9 +102,7 @@ void connector::look_up_again(std::function<void(bool, core::time_point)> then) 
                                               number = connections_](const platform::route& found) {
     is_looking_up_again_ = false;
     if (!found.error.empty() || !is_connected() || number != connections_) return;
-    then(route_.hosts.size() == route_.addresses.size() &&
-             std::ranges::count(found.hosts, route_.hosts[next_address_ - 1]) == 0,
-         scheduler_.now());
+    then(found, scheduler_.now());
   });
 }
 

@@ -49,8 +49,8 @@ class connector final : private timer, private connection::user {
   // none of those answers. It may be called before this returns.
   [[nodiscard]] bool try_elsewhere(const protocol::refusal& why, core::time_point now) noexcept;
   // Looks the name up beside the open connection. Calls `then` if that succeeds, and the connection
-  // is still open. `has_moved`: the name no longer leads to the connected address.
-  void look_up_again(std::function<void(bool has_moved, core::time_point now)> then);
+  // is still open.
+  void look_up_again(std::function<void(const platform::route&, core::time_point)> then);
 
   // The connection fails at this time, unless the deadline is changed. REQUIRES: connected.
   void set_deadline(core::time_point at) noexcept { scheduler_.set_timeout(*this, at); }
@@ -62,7 +62,10 @@ class connector final : private timer, private connection::user {
   }
   [[nodiscard]] bool is_connected() const noexcept { return state_ == state::connected; }
   [[nodiscard]] const platform::route_request& target() const noexcept { return target_; }
-  // REQUIRES for these three: connected.
+  // REQUIRES for these four: connected. The hosts are empty if no name was looked up.
+  [[nodiscard]] std::string host() const {
+    return route_.hosts.size() == route_.addresses.size() ? route_.hosts[next_address_ - 1] : "";
+  }
   [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
   [[nodiscard]] const credentials& login() const noexcept { return route_.who; }
   [[nodiscard]] const std::any& address() const noexcept {

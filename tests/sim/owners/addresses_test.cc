@@ -57,6 +57,21 @@ TEST_F(addresses, of_standalone_masters_are_checked_when_two_names_lead_to_one_s
   EXPECT_EQ(locks_->metrics().voters, 3U);
 }
 
+TEST_F(addresses, of_standalone_masters_are_not_given_up_for_a_dead_one) {
+  options_.nodes = parse_nodes("n0:1,n1:1,n2:1");
+  options_.platform = std::make_shared<machine_platform>(run_.profile, host());
+  locks_.emplace(options_);
+  settle();
+  mislead(0, 1);
+  for (const std::size_t dead : {absent, silent}) {
+    lead("n0", {dead});
+    EXPECT_EQ(try_later(), "granted") << dead;
+  }
+  lead("n0", {absent, 0});
+  settle();
+  EXPECT_EQ(locks_->metrics().voters, 3U);
+}
+
 // Servers 0 to 2 form one cluster, and 3 to 5 another.
 class cluster_addresses : public addresses {
  protected:
