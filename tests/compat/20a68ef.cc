@@ -211,6 +211,8 @@ void use_status() {
         pending == 0);
   CHECK(verified && error.empty() && server == "Redis" && eviction == "noeviction");
   CHECK(reason == no_vote_reason::promoted && left == 2s);
+  const auto [ca, certificate, key, name, verifies] = tls_options{"a", "b", "c", "d", false};
+  CHECK(ca + certificate + key + name == "abcd" && !verifies);
   const event e{.kind = event_kind::node_guarded,
                 .at = {},
                 .node = n,

@@ -5,8 +5,9 @@
 //   answer::granted, votes::granted   yes
 //   lease::failure()                  why()
 //   node_status::guard, guarded()     no_vote, no_vote_text()
-// Structured bindings see the members of release 20a68ef, except for `options`. Positional
-// initializers follow it up to `drift_factor` in `options`, and `no_vote` in `node_status`.
+// Structured bindings of `votes`, `node_status` and `tls_options` see the members of release
+// 20a68ef. Those of other types see all members, and releases add some. Positional initializers
+// follow that release up to `drift_factor` in `options`, and `no_vote` in `node_status`.
 // Nothing is [[deprecated]], because released programs must compile under -Werror.
 
 #ifndef REDLOCK_DETAIL_COMPAT_H
@@ -15,6 +16,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -30,6 +32,7 @@ enum class node_state : std::uint8_t;
 struct lock_status;
 struct node_lock_status;
 struct node_status;
+struct tls_options;
 struct votes;
 
 using holdings = lock_status;
@@ -91,10 +94,15 @@ constexpr auto bound_members(qualified<node_status> auto& n) noexcept {
                   n.server, n.eviction, n.no_vote, n.no_vote_for);
 }
 
+constexpr auto bound_members(qualified<tls_options> auto& t) noexcept {
+  return std::tie(t.ca_file, t.certificate_file, t.key_file, t.server_name, t.verify);
+}
+
 }  // namespace detail
 
 template <std::size_t I, class T>
-requires detail::qualified<T, votes> || detail::qualified<T, node_status>
+requires detail::qualified<T, votes> || detail::qualified<T, node_status> ||
+    detail::qualified<T, tls_options>
 constexpr auto& get(T&& value) noexcept { return std::get<I>(detail::bound_members(value)); }
 
 }  // namespace redlock
@@ -109,5 +117,10 @@ struct std::tuple_size<redlock::node_status> : std::integral_constant<std::size_
 template <std::size_t I>
 struct std::tuple_element<I, redlock::node_status>
     : std::remove_reference<decltype(redlock::get<I>(std::declval<redlock::node_status&>()))> {};
+
+template <>
+struct std::tuple_size<redlock::tls_options> : std::integral_constant<std::size_t, 5> {};
+template <std::size_t I>
+struct std::tuple_element<I, redlock::tls_options> : std::conditional<I == 4, bool, std::string> {};
 
 #endif  // REDLOCK_DETAIL_COMPAT_H
