@@ -31,9 +31,7 @@ void witness_group::on_time(core::time_point now) noexcept {
   polled_at_ = now;
   next_poll_ = now + guard_.poll_every();
   scheduler_.timers().set(*this, next_poll_);
-  if (!reconnect_if_stuck(now)) {
-    for (const auto& s : sessions_) s->poll(now);
-  }
+  poll_or_reconnect(now);
   if (!listener_.polls_masters()) addresses_.forget_failures();
   const bool has_failure =
       std::ranges::any_of(sessions_, [](const auto& s) { return s->failure().has_value(); });
@@ -49,15 +47,20 @@ void witness_group::poll_soon(core::time_point now) noexcept {
 }
 
 // A connection may have been made while its address led to the wrong server, or to one that has
-// left since. A new client would not have it, and without a usable vote there is nothing to lose.
-bool witness_group::reconnect_if_stuck(core::time_point now) {
+// left since. A new client would not have it. So all connections are suspect while no vote is
+// usable, and one is while it makes an address look good at which the voting connection fails.
+void witness_group::poll_or_reconnect(core::time_point now) {
   const bool is_stuck = listener_.is_stuck(now);
-  const bool is_due = is_stuck && now >= reconnect_at_;
-  if (!is_stuck || is_due) reconnect_at_ = core::never;
-  if (is_stuck) reconnect_at_ = std::min(reconnect_at_, now + 2 * guard_.witness_window);
-  if (!is_due) return false;
-  for (const auto& s : sessions_) s->reconnect();
-  return true;
+  const auto is_suspect = [&](const auto& s) {
+    return is_stuck || (s->server() != 0 && listener_.voter_at(s->address()) == 0U);
+  };
+  const bool has_suspect = std::ranges::any_of(sessions_, is_suspect);
+  const bool is_due = now >= reconnect_at_;
+  if (!has_suspect || is_due) reconnect_at_ = core::never;
+  if (has_suspect) reconnect_at_ = std::min(reconnect_at_, now + 2 * guard_.witness_window);
+  for (const auto& s : sessions_) {
+    (is_due && is_suspect(s)) ? s->reconnect() : s->poll(now);
+  }
 }
 
 const char* witness_group::on_report(const witness_session& from, protocol::topology_report report,

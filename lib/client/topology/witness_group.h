@@ -79,7 +79,7 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] protocol::reachability reachability_of(std::uint64_t master,
                                                        const server_address& at,
                                                        core::time_point now) const noexcept;
-  [[nodiscard]] bool reconnect_if_stuck(core::time_point now);
+  void poll_or_reconnect(core::time_point now);
   [[nodiscard]] std::vector<server_address> addresses_to_poll() const;
   void on_time(core::time_point now) noexcept override;
   const char* on_report(const witness_session& from, protocol::topology_report report,
@@ -99,7 +99,7 @@ class witness_group final : private timer, private witness_session::listener {
   std::vector<server_address> replicas_;
   core::time_point polled_at_{};
   core::time_point next_poll_ = core::never;
-  core::time_point reconnect_at_ = core::never;  // set while it is stuck
+  core::time_point reconnect_at_ = core::never;  // set while a connection is suspect
   member_timer<witness_group, &witness_group::on_witness_failed> slow_timer_{*this};
 };
 

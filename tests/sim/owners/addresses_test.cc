@@ -180,6 +180,22 @@ TEST_F(cluster_addresses, include_the_listed_ones) {
   }
 }
 
+TEST_F(cluster_addresses, are_given_up_when_only_an_old_poll_connection_reaches_the_master) {
+  lead("n2", {absent});
+  lead("seed", {2});
+  start("redis+cluster://seed:1?addr=n1:1&votes=3");
+  settle();
+  ASSERT_EQ(locks_->metrics().voters, 3U);
+  lead("n2", {2});
+  lead("seed", {absent});
+  // The first connection polls.
+  for (const auto& link : host().paths[2].links) {
+    if (link != host().paths[2].links.front()) link->sever();
+  }
+  EXPECT_EQ(try_later(), "granted");
+  EXPECT_EQ(locks_->metrics().voters, 3U);
+}
+
 // Servers 0 and 1 are masters, and 2 to 5 are Sentinels.
 class sentinel_addresses : public addresses {
  protected:
