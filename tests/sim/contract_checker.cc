@@ -262,6 +262,10 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
       return std::ranges::any_of(over.links, [](const auto& one) { return !one->is_open(); });
     case answer::timed_out:
     case answer::unsent:
+      // Each node may add a round trip to a fenced attempt, by showing a higher fence (F2).
+      if (call.options.fenced && 2 * (p.nodes + 1) * p.delay_max() > p.node_timeout_ms * ms) {
+        return true;
+      }
       // A wait cuts its last attempts, and the attempts for a permit share one timeout (E7).
       return !p.is_orderly() || call.options.wait.count() > 0 || call.options.permits > 1;
     case answer::yes:
