@@ -104,6 +104,9 @@ class conversation {
   void release() {
     say([&] { op_.release(now_, out_); });
   }
+  void release_after(milliseconds ttl) {
+    say([&] { op_.release_after(ttl, now_, out_); });
+  }
   void signalled() {
     say([&] { op_.stop_signalled(out_); });
   }
@@ -382,8 +385,9 @@ class conversation {
       EXPECT_GT(c.ttl, 0ms) << "a key without a TTL (G6)";
       EXPECT_LE(c.ttl, config_.ttl);
     }
-    const bool adopts = c.what == verb::renew && op_.where() == lock_operation::state::adopting;
-    if ((c.what == verb::renew && !adopts) || c.what == verb::refill) {
+    const bool needs_no_lease = op_.where() == lock_operation::state::adopting ||
+                                op_.where() == lock_operation::state::releasing;
+    if ((c.what == verb::renew && !needs_no_lease) || c.what == verb::refill) {
       EXPECT_TRUE(is_held && now_ < op_.valid_until() - config_.stop_margin) << "N1, N2, N5";
     }
   }

@@ -95,6 +95,33 @@ TEST(AdoptingAnOperation, SaysLostWhereARenewalWouldBeALoss) {  // N3
   EXPECT_EQ(c.op().why(), errc::lost);
 }
 
+TEST(AdoptingAnOperation, SaysLostWithoutATimeoutIfRepliesToAnOverdueRoundShowIt) {  // G8, N3
+  lock_config t = plain_config();
+  t.attempt_limit = 10ms;
+  conversation c = adopting(t);
+  c.skip(20ms);
+  c.answer(0, answer::yes);
+  c.answer(1, answer::yes);
+  c.answer(0, answer::absent);
+  c.answer(1, answer::yes);
+  c.answer(2, answer::absent);
+  c.answer_all(answer::absent);
+  EXPECT_EQ(c.where(), state::ended);
+  EXPECT_EQ(c.op().why(), errc::lost);
+}
+
+TEST(ADelayedRelease, SaysLostWithoutATimeoutIfRepliesToAnEarlierRenewalShowIt) {  // N3, R6
+  conversation c = held(plain_config());
+  c.renew();
+  c.answer(0, answer::absent);
+  c.release_after(1000ms);
+  c.answer(1, answer::absent);
+  c.answer(2, answer::yes);
+  c.answer_all(answer::absent);
+  EXPECT_EQ(c.times(event::unconfirmed), 1);
+  EXPECT_EQ(c.op().why(), errc::lost);
+}
+
 TEST(AdoptingAnOperation, SaysNoQuorumWhereItCannotTell) {
   conversation c = adopting(plain_config());
   c.answer(0, answer::absent);

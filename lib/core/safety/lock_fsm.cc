@@ -319,7 +319,7 @@ void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   } else if (r.to.what < verb::release) {
     on_key_reply(r, now);
   }
-  if (round_.is_disowned()) return;
+  if (is_held() && round_.is_disowned()) return;  // advance() loses the lease next
   round_.ask_when_free(n, out);
   lease_.refill(now, out);
 }
