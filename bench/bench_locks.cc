@@ -17,8 +17,7 @@
 // - new_client: Bytes, server CPU and time for one client's first lock.
 // - peers: The three forms beside each driver given with `--peer=PROGRAM`.
 // - etcd: The three forms, and `fenced` locks on the caller's loop, on three durable masters,
-// beside
-//   the driver given with `--etcd=PROGRAM` on three etcd members.
+//   beside the driver given with `--etcd=PROGRAM` on three etcd members.
 //
 // Times are in microseconds. `acquire` ends at the grant and `pair` at the confirmed release.
 // `client_time` and `server_time` are the CPU time per pair in the client and in all masters
