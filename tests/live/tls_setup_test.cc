@@ -1,10 +1,11 @@
-// Reading certificates: shared between connections, renewed, slow, and during a fork().
+// Reading certificates: shared between connections, renewed, slow, and during a fork() or exit().
 
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -14,6 +15,13 @@
 
 namespace redlock::live {
 namespace {
+
+// The thread sanitizer aborts when a child's thread reuses the stack of a parent's.
+#ifdef __SANITIZE_THREAD__
+constexpr bool can_fork_with_threads = false;
+#else
+constexpr bool can_fork_with_threads = true;
+#endif
 
 class tls_setup : public testing::Test {
  protected:
@@ -31,6 +39,13 @@ class tls_setup : public testing::Test {
     std::string path = dir_.path() / "pipe";
     checked(::mkfifo(path.c_str(), 0600), "mkfifo");
     return path;
+  }
+
+  // Parsing so many certificates takes some time.
+  void write_large_store() const {
+    for (int i = 0; i < 50; ++i) {
+      std::ofstream(store_, std::ios::app) << std::ifstream(ca_.file()).rdbuf();
+    }
   }
 
   // True if a child process gets a lock with a manager of its own.
@@ -70,20 +85,38 @@ TEST_F(tls_setup, names_a_slow_file_and_does_not_hold_up_a_fork) {
   lock_manager locks(stuck);
   EXPECT_TRUE(eventually(
       [&] { return locks.nodes()[0].last_error == "the TLS certificates were not read in time"; }));
-  EXPECT_TRUE(locks_in_child(trusting(ca_.file())));
+  EXPECT_TRUE(!can_fork_with_threads || locks_in_child(trusting(ca_.file())));
   std::ofstream(pipe) << std::ifstream(ca_.file()).rdbuf();
   EXPECT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::up; }));
 }
 
 TEST_F(tls_setup, leaves_no_lock_of_openssl_behind_in_a_child) {
-  // The parent's thread needs some time for so many.
-  for (int i = 0; i < 50; ++i) {
-    std::ofstream(store_, std::ios::app) << std::ifstream(ca_.file()).rdbuf();
-  }
+  if (!can_fork_with_threads) GTEST_SKIP();
+  write_large_store();
   for (int round = 0; round < 20; ++round) {
     const lock_manager parents(trusting(store_));
     std::this_thread::sleep_for(round * 500us);
     ASSERT_TRUE(locks_in_child(trusting(ca_.file()))) << round;
+  }
+}
+
+// The authority has used OpenSSL first, so OpenSSL frees its state at exit.
+TEST_F(tls_setup, does_not_crash_a_process_that_exits_meanwhile) {
+  write_large_store();
+  std::fflush(nullptr);
+  for (int round = 0; round < 40; ++round) {
+    const pid_t child = ::fork();
+    if (child == 0) {
+      ::alarm(30);
+      {
+        const lock_manager locks(trusting(store_));
+        std::this_thread::sleep_for(round * 500us);
+      }
+      std::exit(0);
+    }
+    int status = -1;
+    ASSERT_EQ(::waitpid(child, &status, 0), child);
+    ASSERT_EQ(status, 0) << round;
   }
 }
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <cstdlib>
 #include <thread>
 
 #include "redlock/clock.h"
@@ -24,14 +25,27 @@ struct gate_state {
 constinit std::array<gate_state, 3> gates{
     {{std::chrono::milliseconds{100}}, {std::chrono::seconds{5}}, {std::chrono::seconds{1}}}};
 
+constinit std::atomic<bool> has_exit_handler = false;
+constinit std::atomic<bool> exiting = false;
+
 gate_state& gate_of(fork_section kind) noexcept { return gates[static_cast<std::size_t>(kind)]; }
 
 void pause_briefly() noexcept { std::this_thread::sleep_for(std::chrono::microseconds{100}); }
 
+void wait_until_empty(const gate_state& g) noexcept {
+  while (g.inside > 0 && clock::now() < g.entered_at.load() + g.patience) pause_briefly();
+}
+
+void before_exit() noexcept {
+  exiting = true;
+  wait_until_empty(gate_of(fork_section::setup));
+  wait_until_empty(gate_of(fork_section::tls_session));
+}
+
 void before_fork() noexcept {
   for (gate_state& g : gates) {
     ++g.forks;
-    while (g.inside > 0 && clock::now() < g.entered_at.load() + g.patience) pause_briefly();
+    wait_until_empty(g);
   }
 }
 
@@ -60,5 +74,13 @@ fork_gate::fork_gate(fork_section kind) noexcept : kind_(kind) {
 }
 
 fork_gate::~fork_gate() { --gate_of(kind_).inside; }
+
+// Not at load time: handlers run in reverse order, and this one must precede OpenSSL's.
+void guard_sections_at_exit() noexcept {
+  const fork_gate gate(fork_section::setup);
+  if (!has_exit_handler.exchange(true) && std::atexit(before_exit) != 0) has_exit_handler = false;
+}
+
+bool is_exiting() noexcept { return exiting; }
 
 }  // namespace redlock::platform::uv

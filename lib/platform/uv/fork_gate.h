@@ -29,6 +29,13 @@ class fork_gate {
   const fork_section kind_;
 };
 
+// Makes exit() wait for the sections that use OpenSSL, too. If the application has used OpenSSL
+// first, exit() frees its state, while a detached thread may still need it.
+void guard_sections_at_exit() noexcept;
+
+// True from then on. A section that finds it false can use OpenSSL until it ends.
+[[nodiscard]] bool is_exiting() noexcept;
+
 }  // namespace redlock::platform::uv
 
 #endif  // REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H

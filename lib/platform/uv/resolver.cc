@@ -125,6 +125,7 @@ void lookup_threads::finish() noexcept {
     if (slow.thread.joinable()) slow.thread.detach();
     has_detached_ = true;
   }
+  if (!running_.empty()) guard_sections_at_exit();
   running_.clear();
 }
 

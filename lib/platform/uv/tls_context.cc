@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 
 #include <mutex>
+#include <stdexcept>
 #include <vector>
 
 #include "platform/uv/fork_gate.h"
@@ -44,7 +45,7 @@ struct context {
   struct deleter {
     void operator()(SSL_CTX* c) const noexcept {
       const fork_gate gate(fork_section::tls_session);
-      SSL_CTX_free(c);
+      if (!is_exiting()) SSL_CTX_free(c);
     }
   };
   const tls_files files;
@@ -72,6 +73,7 @@ certificates read_certificates(const tls_options& o) {
     const std::shared_ptr<context> known = one.lock();
     if (known != nullptr && known->files == files) return {known, known->made.get()};
   }
+  if (is_exiting()) throw std::runtime_error("the process is exiting");
   const thread_cleanup cleanup;
   const auto added = std::make_shared<context>(std::move(files));
   all->contexts.push_back(added);
