@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "core/safety/ballot.h"
+
 namespace redlock::client {
 namespace {
 
