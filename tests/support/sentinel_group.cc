@@ -73,7 +73,10 @@ void sentinel_group::await_discovery() const {
 void sentinel_group::hasten_failover() const {
   for (const member& sentinel : sentinels_) {
     if (!sentinel->answers()) continue;
-    sentinel->require({"SENTINEL", "SET", name, "down-after-milliseconds", "1000"});
+    // No replica is promoted whose link has been down for ten times this setting.
+    const long silence = std::stol(group_field(sentinel, "last-ok-ping-reply"));
+    sentinel->require({"SENTINEL", "SET", name, "down-after-milliseconds",
+                       std::to_string(std::max(1000L, silence / 4))});
   }
 }
 
