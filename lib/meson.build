@@ -49,7 +49,9 @@ redlock_core = static_library('redlock_core', core_sources,
   implicit_include_directories: false,
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
-  override_options: ['unity=on', 'unity_size=12'],  # every reply passes through most files
+  # Two units, since every reply passes through most files. Meson 1.0 cannot link them into a static
+  # library if their size divides the number of files.
+  override_options: ['unity=on', 'unity_size=@0@'.format(core_sources.length() / 2 + 1)],
   pic: true)
 
 # The scripts, as C++ string literals.
@@ -64,7 +66,7 @@ redlock_c_objects = static_library('redlock_c_objects', c_sources,
   implicit_include_directories: false,
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
-  override_options: ['unity=on', 'unity_size=12'],
+  override_options: ['unity=on', 'unity_size=@0@'.format(c_sources.length() + 1)],
   build_by_default: false,
   pic: true)
 
