@@ -77,6 +77,7 @@ void operation_checker::on_clock_step(core::node_id n) noexcept {
   stepped_ = true;
   round_.yes.erase(n);
   hold_.confirmed.erase(n);
+  outlasting_.erase(n);
   hold_.success_confirmed.erase(n);
 }
 
@@ -109,6 +110,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   // From then on it counts under the other name (D1).
   hold_.confirmed = hold_.confirmed - nodes.duplicate;
+  outlasting_ = outlasting_ - nodes.duplicate;
   hold_.success_confirmed = hold_.success_confirmed - nodes.duplicate;
   expect(!disowned_before_ || is != state::held, "N3",
          "so many nodes disown the lease that no quorum can be, and it is not lost");
@@ -154,7 +156,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
     expect(expiring_ || now < signal_at(), "N5", "the stop signal is late");
     judge_refilled(nodes, now);
     if (!expiring_) refills_.judge_extra_due(c, hold_, load_, nodes, now, found_);
-    expect(!stepped_ || hold_.confirmed.size() >= config_.quorum, "D4",
+    expect(!stepped_ || (hold_.confirmed | outlasting_).size() >= config_.quorum, "D4",
            "held without a quorum of nodes whose clocks did not go forward");
   }
   if (is == state::releasing) {
@@ -792,6 +794,7 @@ void operation_checker::judge_renewed(const core::lock_operation& c, ns now) {
     expect(until <= grant_start_ + config_.max_hold.count(), "N7", "held beyond max_hold");
   }
   hold_.capped = round_.ttl < length(longest_ttl_);
+  outlasting_ = until > hold_.valid_until ? core::node_set{} : outlasting_ | hold_.confirmed;
   hold_.confirmed = round_.yes;
   round_.yes = acks();
   hold_.success = round_;

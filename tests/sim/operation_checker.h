@@ -166,6 +166,7 @@ class operation_checker {
   core::attempt_id last_reopened_ = 0;
   round_record round_;  // the last acquire or renew round
   hold_record hold_;
+  core::node_set outlasting_;  // confirmed a longer renewal, on which the validity still rests
   ns grant_start_ = 0;
   core::milliseconds renewal_ttl_ = config_.ttl, longest_ttl_ = config_.ttl;
   std::uint64_t number_ = 0;         // of the grant, or what it is raised to
