@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {
@@ -198,6 +199,27 @@ TEST(a_release, reaches_a_node_that_was_down_when_it_is_back) {  // R2
   EXPECT_TRUE(succeeded(held.release()));
   nodes[2].start();
   EXPECT_TRUE(nodes.become_empty());
+}
+
+TEST(a_delayed_release, reports_a_loss_that_a_renewal_in_flight_has_found) {  // N3, R6
+  masters nodes(3);
+  paths links(nodes);
+  connected_manager locks(links.options({.node_timeout = 10s}));
+  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
+  ASSERT_TRUE(succeeded(held.renew()));
+  ASSERT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
+  nodes.del(0, key_of("r"));
+  nodes.del(1, key_of("r"));
+  links[1].hold(direction::replies);
+  links[2].hold(direction::replies);
+  pending<void> renewal(held.renew_async());
+  ASSERT_TRUE(eventually([&] { return held.nodes_held() == 2; }));
+
+  pending<void> release(held.release_after_async(1s));
+  EXPECT_FALSE(renewal.take());
+  links[1].pass(direction::replies);
+  links[2].pass(direction::replies);
+  EXPECT_TRUE(failed_with(errc::lost, release.take()));
 }
 
 }  // namespace
