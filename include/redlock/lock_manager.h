@@ -64,7 +64,8 @@ class runtime;
 /// 1.x if the library was built with 0.14, or the reverse, and a libuv that is too old. Another
 /// major version of OpenSSL makes `rediss://` nodes `denied`. Call `hiredisSetAllocators()` or
 /// `uv_replace_allocator()` before you create a manager, with thread-safe functions. If the library
-/// is the first to use OpenSSL, it turns off OpenSSL's cleanup at exit.
+/// is the first to use OpenSSL, it turns off OpenSSL's cleanup at exit. Otherwise, destroy all
+/// managers that use TLS before exit(), or initialize OpenSSL with `OPENSSL_INIT_NO_ATEXIT`.
 ///
 /// Thread safety: all members from any threads at once, except destruction.
 class REDLOCK_API lock_manager {

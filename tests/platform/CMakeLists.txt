@@ -8,7 +8,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 redlock_test(platform_test
-  SOURCES check_test.cc fork_gate_test.cc inbox_test.cc resolver_test.cc shared_loop_test.cc
+  SOURCES check_test.cc inbox_test.cc process_gate_test.cc resolver_test.cc shared_loop_test.cc
     socket_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
 

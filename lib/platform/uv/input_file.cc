@@ -17,7 +17,7 @@
 #include <optional>
 #include <system_error>
 
-#include "platform/uv/fork_gate.h"
+#include "platform/uv/process_gate.h"
 #include "util/typed_text.h"
 
 namespace redlock::platform::uv {
@@ -107,7 +107,7 @@ class remembered_pipe {
 
  private:
   void set_text(std::string text) {
-    const fork_gate gate(fork_section::setup);
+    const process_gate gate(gate_section::setup);
     text_ = std::move(text);
   }
 
@@ -137,7 +137,7 @@ std::shared_ptr<remembered_pipe> pipe_at(const std::string& path, const file_sta
     std::mutex mutex;
     std::deque<std::shared_ptr<remembered_pipe>> pipes;
   };
-  const fork_gate gate(fork_section::setup);
+  const process_gate gate(gate_section::setup);
   static auto* const all = new registry;  // never destroyed: readers may still run at exit
   const std::lock_guard lock(all->mutex);
   for (const auto& known : all->pipes) {

@@ -7,7 +7,7 @@
 #include <system_error>
 #include <thread>
 
-#include "platform/uv/fork_gate.h"
+#include "platform/uv/process_gate.h"
 #include "platform/uv/standard_descriptors.h"
 #include "platform/uv/thread.h"
 
@@ -15,7 +15,7 @@ namespace redlock::platform::uv {
 namespace {
 
 void resolve(const std::string& host, std::uint16_t port, route& result) {
-  const fork_gate gate(fork_section::name_lookup);
+  const process_gate gate(gate_section::name_lookup);
   std::vector<socket_address> all;
   if (const int error = find_addresses(host, port, 0, all); error != 0) {
     result.error = std::string("cannot resolve the name: ") + ::gai_strerror(error);

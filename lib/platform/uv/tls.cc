@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "platform/uv/fork_gate.h"
+#include "platform/uv/process_gate.h"
 #include "platform/uv/tls_name.h"
 
 namespace redlock::platform::uv {
@@ -142,7 +142,7 @@ struct tls_session::parts {
 bool has_tls() noexcept { return true; }
 
 tls_session::tls_session(const security& s, stream_socket& over) {
-  const fork_gate gate(fork_section::tls_session);
+  const process_gate gate(gate_section::tls_session);
   parts_ = std::make_unique<parts>();
   parts_->socket.over = &over;
   parts_->session.reset(SSL_new(s.with.get()));
@@ -172,12 +172,12 @@ tls_session::tls_session(const security& s, stream_socket& over) {
 }
 
 tls_session::~tls_session() {
-  const fork_gate gate(fork_section::tls_session);
+  const process_gate gate(gate_section::tls_session);
   parts_.reset();
 }
 
 tls_session::handshake tls_session::shake_hands() noexcept {
-  const fork_gate gate(fork_section::tls_session);
+  const process_gate gate(gate_section::tls_session);
   ERR_clear_error();
   const int code = SSL_do_handshake(parts_->session.get());
   if (code == 1) return handshake::done;
@@ -193,7 +193,7 @@ tls_session::handshake tls_session::shake_hands() noexcept {
 }
 
 std::ptrdiff_t tls_session::send(std::string_view bytes) noexcept {
-  const fork_gate gate(fork_section::tls_session);
+  const process_gate gate(gate_section::tls_session);
   ERR_clear_error();
   std::size_t sent = 0;
   const int code = SSL_write_ex(parts_->session.get(), bytes.data(), bytes.size(), &sent);
@@ -206,7 +206,7 @@ std::ptrdiff_t tls_session::send(std::string_view bytes) noexcept {
 }
 
 std::ptrdiff_t tls_session::receive(std::span<char> into) noexcept {
-  const fork_gate gate(fork_section::tls_session);
+  const process_gate gate(gate_section::tls_session);
   ERR_clear_error();
   std::size_t got = 0;
   const int code = SSL_read_ex(parts_->session.get(), into.data(), into.size(), &got);

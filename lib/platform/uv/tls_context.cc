@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "platform/uv/fork_gate.h"
+#include "platform/uv/process_gate.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/tls.h"
 #include "platform/uv/tls_files.h"
@@ -44,7 +44,7 @@ struct context {
 
   struct deleter {
     void operator()(SSL_CTX* c) const noexcept {
-      const fork_gate gate(fork_section::tls_session);
+      const process_gate gate(gate_section::tls_session);
       if (!is_exiting()) SSL_CTX_free(c);
     }
   };
@@ -52,7 +52,7 @@ struct context {
   std::unique_ptr<SSL_CTX, deleter> made;
 };
 
-// OpenSSL would free a thread's state when it ends, under a lock and outside the fork_gate.
+// OpenSSL would free a thread's state when it ends, under a lock and outside the process_gate.
 struct thread_cleanup {
   ~thread_cleanup() { OPENSSL_thread_stop(); }
 };
@@ -61,7 +61,7 @@ struct thread_cleanup {
 
 certificates read_certificates(const tls_options& o) {
   tls_files files(o);
-  const fork_gate gate(fork_section::setup);
+  const process_gate gate(gate_section::setup);
   struct registry {
     std::mutex mutex;  // held while parsing, so that other connections wait for the result
     std::vector<std::weak_ptr<context>> contexts;

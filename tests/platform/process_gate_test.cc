@@ -1,6 +1,6 @@
 // fork() waits for a section, but not for ever.
 
-#include "platform/uv/fork_gate.h"
+#include "platform/uv/process_gate.h"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>
@@ -21,11 +21,11 @@ bool holds_in_child(Check check) {
   return ::waitpid(child, &status, 0) == child && status == 0;
 }
 
-TEST(a_fork_gate, lets_no_child_see_a_section_in_progress) {
+TEST(a_process_gate, lets_no_child_see_a_section_in_progress) {
   std::atomic<bool> is_inside = false;
   const std::jthread worker([&](const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-      const fork_gate gate(fork_section::setup);
+      const process_gate gate(gate_section::setup);
       is_inside = true;
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
       is_inside = false;
@@ -34,17 +34,17 @@ TEST(a_fork_gate, lets_no_child_see_a_section_in_progress) {
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(holds_in_child([&] { return !is_inside; }));
 }
 
-TEST(a_fork_gate, gives_up_on_a_stuck_section_and_is_open_in_the_child) {
+TEST(a_process_gate, gives_up_on_a_stuck_section_and_is_open_in_the_child) {
   std::latch entered(1);
   std::latch forked(1);
   const std::jthread stuck([&] {
-    const fork_gate gate(fork_section::name_lookup);
+    const process_gate gate(gate_section::name_lookup);
     entered.count_down();
     forked.wait();
   });
   entered.wait();
   EXPECT_TRUE(holds_in_child([] {
-    const fork_gate gate(fork_section::name_lookup);
+    const process_gate gate(gate_section::name_lookup);
     return true;
   }));
   forked.count_down();

@@ -1,8 +1,8 @@
-// fork_gate: makes fork() wait while other threads are in code that takes process-wide locks, such
-// as OpenSSL's. The child would inherit those locks, but not the threads that release them.
+// process_gate: makes fork() and exit() wait while other threads use process-wide state, such as
+// OpenSSL's. A child would inherit its locks, but not the threads that release them.
 
-#ifndef REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H
-#define REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H
+#ifndef REDLOCK_LIB_PLATFORM_UV_PROCESS_GATE_H
+#define REDLOCK_LIB_PLATFORM_UV_PROCESS_GATE_H
 
 #include <cstdint>
 
@@ -10,7 +10,7 @@ namespace redlock::platform::uv {
 
 // fork() waits for these in order, and gives up on one that is stuck after the stated time. A
 // section may contain one of a later kind only.
-enum class fork_section : std::uint8_t {
+enum class gate_section : std::uint8_t {
   name_lookup,  // 0.1 s
   setup,        // 5 s: parsing certificates, and the tables of this library
   tls_session,  // 1 s
@@ -18,15 +18,15 @@ enum class fork_section : std::uint8_t {
 
 // A section lasts as long as this object. It waits for a fork() that has begun.
 // Thread safety: any number of threads may be in sections.
-class fork_gate {
+class process_gate {
  public:
-  explicit fork_gate(fork_section kind) noexcept;
-  fork_gate(const fork_gate&) = delete;
-  fork_gate& operator=(const fork_gate&) = delete;
-  ~fork_gate();
+  explicit process_gate(gate_section kind) noexcept;
+  process_gate(const process_gate&) = delete;
+  process_gate& operator=(const process_gate&) = delete;
+  ~process_gate();
 
  private:
-  const fork_section kind_;
+  const gate_section kind_;
 };
 
 // Makes exit() wait for the sections that use OpenSSL, too. If the application has used OpenSSL
@@ -38,4 +38,4 @@ void guard_sections_at_exit() noexcept;
 
 }  // namespace redlock::platform::uv
 
-#endif  // REDLOCK_LIB_PLATFORM_UV_FORK_GATE_H
+#endif  // REDLOCK_LIB_PLATFORM_UV_PROCESS_GATE_H

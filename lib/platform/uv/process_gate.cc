@@ -1,6 +1,6 @@
 // Only atomics, which need no destructor at exit, and which a child can reset.
 
-#include "platform/uv/fork_gate.h"
+#include "platform/uv/process_gate.h"
 
 #include <pthread.h>
 
@@ -28,7 +28,7 @@ constinit std::array<gate_state, 3> gates{
 constinit std::atomic<bool> has_exit_handler = false;
 constinit std::atomic<bool> exiting = false;
 
-gate_state& gate_of(fork_section kind) noexcept { return gates[static_cast<std::size_t>(kind)]; }
+gate_state& gate_of(gate_section kind) noexcept { return gates[static_cast<std::size_t>(kind)]; }
 
 void pause_briefly() noexcept { std::this_thread::sleep_for(std::chrono::microseconds{100}); }
 
@@ -38,8 +38,8 @@ void wait_until_empty(const gate_state& g) noexcept {
 
 void before_exit() noexcept {
   exiting = true;
-  wait_until_empty(gate_of(fork_section::setup));
-  wait_until_empty(gate_of(fork_section::tls_session));
+  wait_until_empty(gate_of(gate_section::setup));
+  wait_until_empty(gate_of(gate_section::tls_session));
 }
 
 void before_fork() noexcept {
@@ -62,7 +62,7 @@ void in_child() noexcept {
 
 }  // namespace
 
-fork_gate::fork_gate(fork_section kind) noexcept : kind_(kind) {
+process_gate::process_gate(gate_section kind) noexcept : kind_(kind) {
   gate_state& g = gate_of(kind);
   for (;;) {
     while (g.forks > 0) pause_briefly();
@@ -73,11 +73,11 @@ fork_gate::fork_gate(fork_section kind) noexcept : kind_(kind) {
   }
 }
 
-fork_gate::~fork_gate() { --gate_of(kind_).inside; }
+process_gate::~process_gate() { --gate_of(kind_).inside; }
 
 // Not at load time: handlers run in reverse order, and this one must precede OpenSSL's.
 void guard_sections_at_exit() noexcept {
-  const fork_gate gate(fork_section::setup);
+  const process_gate gate(gate_section::setup);
   if (!has_exit_handler.exchange(true) && std::atexit(before_exit) != 0) has_exit_handler = false;
 }
 
