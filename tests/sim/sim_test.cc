@@ -264,6 +264,24 @@ TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  //
   EXPECT_FALSE(run_world(world, 9860122565));
 }
 
+TEST(a_fenced_attempt, may_time_out_while_it_raises_its_fence) {  // F2
+  const fault_profile world =
+      turned({},
+             "deployments=3 shards=3 clients=5 claims=4 users=2 node_timeout_ms=40 hold_ms=30 "
+             "fair=1 wakeups=1 delay_us=8000 fenced=1 readers=437 owners=534 watchers=1");
+  EXPECT_FALSE(run_world(world, 6003828));
+}
+
+TEST(a_lease, rests_on_a_longer_renewal_when_a_clock_steps_after_a_shorter_one) {  // D4
+  const fault_profile world =
+      turned({},
+             "deployments=3 shards=5 witness_window_ms=898 clients=4 claims=4 users=2 "
+             "ttl_ms=1424 wait_ms=1125 attempts=2 hand_over=300 hold_ms=712 delay_us=300 "
+             "chaos_ms=4643 fault_gap_ms=998 fault_ms=668 die=3 clock_guard=1 zone_us=2936 "
+             "readers=451 clock_ppm=4000 clock_forward=6 aimed=61 suspicion_ms=5");
+  EXPECT_FALSE(run_world(world, 176935337905310421));
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }
