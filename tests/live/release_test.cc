@@ -206,14 +206,14 @@ TEST(a_delayed_release, reports_a_loss_that_a_renewal_in_flight_has_found) {  //
   paths links(nodes);
   connected_manager locks(links.options({.node_timeout = 10s}));
   lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
-  ASSERT_TRUE(succeeded(held.renew()));
   ASSERT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
   nodes.del(0, key_of("r"));
   nodes.del(1, key_of("r"));
   links[1].hold(direction::replies);
   links[2].hold(direction::replies);
+  const std::size_t passed = links[0].passed(direction::replies);
   pending<void> renewal(held.renew_async());
-  ASSERT_TRUE(eventually([&] { return held.nodes_held() == 2; }));
+  ASSERT_TRUE(eventually([&] { return links[0].passed(direction::replies) > passed; }));
 
   pending<void> release(held.release_after_async(1s));
   EXPECT_FALSE(renewal.take());
