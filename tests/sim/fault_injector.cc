@@ -77,6 +77,7 @@ void fault_injector::on_script(const server& on, const script_run& script) {
     return;
   std::size_t client = 0;
   while (&machines_[client] != &voter->host) ++client;
+  run_.note([&] { return "FAULT aimed, at the paths of " + voter->host.name; });
   voter->is_waiting() ? hit_voting_node(on.id, client) : thin_out_quorum(on.id, client);
 }
 

@@ -161,7 +161,8 @@ constexpr std::array faults{&fault_profile::hand_over,     &fault_profile::unfai
                             &fault_profile::odd_options,   &fault_profile::rollouts,
                             &fault_profile::zone_us,       &fault_profile::fragment,
                             &fault_profile::burst,         &fault_profile::window,
-                            &fault_profile::extremes,      &fault_profile::script_us};
+                            &fault_profile::extremes,      &fault_profile::script_us,
+                            &fault_profile::aimed};
 
 void draw_users(fault_profile& w, chance& c) {
   w.nodes = c.of_1000(100) ? c.between(6, 7) : c.between(1, 5);
@@ -429,6 +430,8 @@ void draw_burst(fault_profile& w, chance& c) {
   w.fenced = c.of_1000(300) ? 1 : 0;
   w.permits = c.between(2, 16);
   w.permit_claims = c.of_1000(300) ? 900 : 0;
+  // Too short for the whole burst, but enough for an attempt that needs one round trip (A1).
+  if (w.fenced + w.permit_claims == 0) w.node_timeout_ms = 14;
   if (c.of_1000(500)) return;
   w.pause = 2;
   w.pause_ms = 100;

@@ -282,6 +282,14 @@ TEST(a_lease, rests_on_a_longer_renewal_when_a_clock_steps_after_a_shorter_one) 
   EXPECT_FALSE(run_world(world, 176935337905310421));
 }
 
+TEST(a_release, may_time_out_in_a_world_whose_only_faults_are_aimed_at_votes) {
+  const fault_profile world =
+      turned({},
+             "deployments=3 clients=7 claims=7 ttl_ms=1293 node_timeout_ms=40 renews=1 hold_ms=30 "
+             "fair=1 wakeups=1 delay_us=8000 clock_ppm=4000 aimed=71 snapshots=700");
+  EXPECT_FALSE(run_world(world, 1139));
+}
+
 TEST(a_world_that_must_fail, is_one_whose_nodes_shorten_a_ttl_on_renewal) {  // N1
   EXPECT_TRUE(first_to_break("promise", "shortening=1 renews=1"));
 }
