@@ -251,6 +251,17 @@ TEST(Operation, TellsWhomItCouldNotAskFromWhoDidNotAnswer) {  // R3
   EXPECT_EQ(c.op().votes().said(1), answer::unsent);
 }
 
+// A pause of the client makes a connected Sentinel group or cluster fresh again.
+TEST(Operation, ReportsACommandAsUnsentUnlessItsNodeIsDown) {  // R3, A4
+  conversation c(one_attempt(plain_config()));
+  c.acquire();
+  c.set_reach({.up = {0}, .fresh = {1}});
+  c.answer(1, answer::unsent);
+  c.answer(2, answer::unsent);
+  EXPECT_EQ(c.op().votes().said(1), answer::unsent);
+  EXPECT_EQ(c.op().votes().said(2), answer::unreachable);
+}
+
 // What a stopped node has to do must not grow with every attempt of all that wait.
 TEST(Operation, AsksANodeAgainOnlyOnceItHasAnsweredForTheAttemptBefore) {  // R4
   lock_config t = plain_config();

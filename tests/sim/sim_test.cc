@@ -264,6 +264,18 @@ TEST(a_client, releases_an_acquire_that_it_finished_writing_after_a_pause) {  //
   EXPECT_FALSE(run_world(world, 9860122565));
 }
 
+TEST(a_client, does_not_report_a_connected_node_as_unreachable_after_a_pause) {  // A4
+  const fault_profile world =
+      turned({},
+             "nodes=3 deployments=4 shards=3 sentinels=2 witness_window_ms=383 gossip_ms=400 "
+             "clients=3 claims=2 ttl_ms=347 node_timeout_ms=139 stop_margin_ms=69 hold_ms=30 "
+             "fair=1 stale=1 delay_us=300 slow=79 slow_ms=186 cut=2 after_cut=500 late_ms=36 "
+             "chaos_ms=665 fault_gap_ms=39 fault_ms=596 flush_scripts=7 pause=10 pause_ms=694 "
+             "fenced=1 sets=285 cancels=60 zone_us=1801 wrong_walls=500 clock_ppm=4000 "
+             "attempt_limit_ms=39 watchers=1 snapshots=700");
+  EXPECT_FALSE(run_world(world, 20409027304437231));
+}
+
 TEST(a_fenced_attempt, may_time_out_while_it_raises_its_fence) {  // F2
   const fault_profile world =
       turned({},

@@ -103,7 +103,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
         one.text += ", or less once a quorum has replied";  // A6
       }
     } else if (a == answer::unsent && lane[n].is_up()) {
-      one.text = "its replies to earlier commands took too long";
+      one.text = "its replies to earlier commands took too long, or the client was paused";
     } else if (absent) {
       one.text = lane[n].last_error();
     } else if (a != answer::yes && n < said.size() && said[n].answer == a) {  // not later ones

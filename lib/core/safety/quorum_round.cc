@@ -185,14 +185,14 @@ bool quorum_round::wants(const command& c, time_point now) const noexcept {
   return c.what == verb::raise || !voteless(kind_).contains(c.node);
 }
 
-// Why a node was not asked. One that is up had too long a backlog.
+// Why a node was not asked. A reachable node had too long a backlog, or the client was paused (A4).
 answer quorum_round::absence(node_id n) const noexcept {
   const node_availability& nodes = context_.nodes;
   if (nodes.guarded.contains(n)) return answer::guarded;
   if (nodes.duplicate.contains(n)) return answer::duplicate;
   if (nodes.replica.contains(n)) return answer::replica;
   if (nodes.denied.contains(n)) return answer::denied;
-  return nodes.up.contains(n) ? answer::unsent : answer::unreachable;
+  return nodes.reachable().contains(n) ? answer::unsent : answer::unreachable;
 }
 
 }  // namespace redlock::core
