@@ -107,9 +107,8 @@ ns contract_checker::late_start_of(const public_call& call) const {
   if (call.kind == call_kind::acquire) return host_.first_runs_from(call.start) - call.start;
   // A2: a timeout counts from the write, which waits for a node's reply to the previous command.
   const bool renews = call.kind == call_kind::renew || call.kind == call_kind::release_after;
-  return renews ? std::clamp<ns>(host_.wrote_late_at - call.start, 0,
-                                 2 * options_.node_timeout.count())
-                : 0;
+  const real written = host_.unwritten_renewals.empty() ? host_.wrote_late_at : run_.now();
+  return renews ? std::clamp<ns>(written - call.start, 0, 2 * options_.node_timeout.count()) : 0;
 }
 
 // ---- Successes ----

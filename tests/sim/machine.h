@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,8 @@ class machine {
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped
   real wrote_late_at = 0;  // when it last wrote a renewal after the start of its round
+  // The operations whose open renewal is still unwritten on some node.
+  std::set<const void*> unwritten_renewals;
   // By key: its last refusal, or the end of the longest validity that it was granted.
   std::array<real, lock_keys.size()> saw_holder_until{};
 

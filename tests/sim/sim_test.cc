@@ -276,6 +276,17 @@ TEST(a_client, does_not_report_a_connected_node_as_unreachable_after_a_pause) { 
   EXPECT_FALSE(run_world(world, 20409027304437231));
 }
 
+TEST(a_renewal, waits_for_a_slow_node_that_still_owes_the_reply_to_a_refill) {  // A2, R4
+  const fault_profile world =
+      turned({},
+             "nodes=3 clients=5 claims=6 ttl_ms=672 node_timeout_ms=90 wait_ms=-1 policy=4 "
+             "renews=1 max_ttl_ms=585 hold_ms=336 fair=1 wakeups=1 unfair=400 disagree=500 "
+             "sick=546 stale=1 delay_us=15000 slow=74 slow_ms=241 after_cut=500 late_ms=24 "
+             "chaos_ms=4917 fault_gap_ms=962 fault_ms=66 errors=8 restart_guard=1 clock_guard=1 "
+             "fenced=1 cancels=60 clock_ppm=4000 failover=15 clock_forward=13 watchers=2");
+  EXPECT_FALSE(run_world(world, 5550000026143));
+}
+
 TEST(a_fenced_attempt, may_time_out_while_it_raises_its_fence) {  // F2
   const fault_profile world =
       turned({},

@@ -42,9 +42,10 @@ struct traced_operation {
   std::array<real, nodes_max> key_set{};      // by vote: when it last set or extended the key
   std::array<real, nodes_max> key_written{};  // the same, by an acquire or refill that may set it
   std::array<real, nodes_max> voted{};        // by node: the same, for the last yes received
-  real confirmed_since = 0;                   // the start of its last successful round
-  std::size_t confirmed_on = 0;               // votes
-  bool is_excused = false;  // it lost more keys than it can withstand, and has a rival holder
+  std::array<core::round_id, nodes_max> renewal_written{};  // by node: the round of the last one
+  real confirmed_since = 0;      // the start of its last successful round
+  std::size_t confirmed_on = 0;  // votes
+  bool is_excused = false;       // it lost more keys than it can withstand, and has a rival holder
   bool is_passed_on =
       false;  // detached, although a paused client may not have told the operation yet
   std::uint64_t fence = 0;  // as last checked

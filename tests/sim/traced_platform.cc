@@ -119,6 +119,7 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
     traced.rules.judge_wake(c, local_now);
   report(traced);
   note_holder(traced, input);
+  note_unwritten_renewal(traced);
   if (out.told() == core::event::acquired || out.told() == core::event::renewed)
     checkers_.safety.on_success(traced, out.told());
   if (run_.profile.checks_operations()) {
@@ -130,6 +131,17 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.scheduler().nodes());
+}
+
+void traced_platform::note_unwritten_renewal(const traced_operation& c) {
+  const core::quorum_round& round = c.op.lock().round();
+  host_.unwritten_renewals.erase(&c.op);
+  if (!round.is_open() || round.is_late() ||
+      (round.kind() != core::round_kind::renew && round.kind() != core::round_kind::last_extension))
+    return;
+  for (const core::node_id n : round.votes().pending()) {
+    if (c.renewal_written.at(n) != round.id()) host_.unwritten_renewals.insert(&c.op);
+  }
 }
 
 void traced_platform::note_holder(const traced_operation& c, const client::operation_input& input) {
@@ -246,8 +258,11 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
                                core::time_point now) noexcept {
   traced_operation& traced = find(c);
   traced.written = run_.now();
-  if (command.what == core::verb::renew && now > c.attempt_start())
-    host_.wrote_late_at = run_.now();
+  if (command.what == core::verb::renew) {
+    if (now > c.attempt_start()) host_.wrote_late_at = run_.now();
+    traced.renewal_written.at(command.node) = command.round;
+    note_unwritten_renewal(traced);
+  }
   if (command.what < core::verb::release) traced.set_by.at(nodes_[command.node]).clear();
   traced.rules.judge_write(command, now.time_since_epoch().count());
   report(traced);
@@ -255,6 +270,7 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
 
 void traced_platform::on_close(const core::lock_operation& c) noexcept {
   if (c.finished()) checkers_.safety.on_finished(find(c));
+  host_.unwritten_renewals.erase(&c);
   checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });
 }
 
