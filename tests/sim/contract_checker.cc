@@ -239,7 +239,7 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
   switch (said) {
     case answer::refused:
       // A free lock refuses the attempt that only looks for a re-entry (E6).
-      if (call.has_owner && call.options.stop.stop_requested()) return true;
+      if (call.has_owner && host_.reentry_refused_at.at(key) >= call.start) return true;
       [[fallthrough]];
     case answer::foreign:
       return over.to.was_taken_since(key, since) || p.clock_back != 0;

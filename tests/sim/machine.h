@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -59,6 +60,8 @@ class machine {
   std::set<const void*> unwritten_renewals;
   // By key: its last refusal, or the end of the longest validity that it was granted.
   std::array<real, lock_keys.size()> saw_holder_until{};
+  // By key: the last refusal of an attempt that only looks for a re-entry (E6).
+  std::array<std::optional<real>, lock_keys.size()> reentry_refused_at{};
 
  private:
   class loop;

@@ -287,6 +287,18 @@ TEST(a_renewal, waits_for_a_slow_node_that_still_owes_the_reply_to_a_refill) {  
   EXPECT_FALSE(run_world(world, 5550000026143));
 }
 
+TEST(an_outage, may_show_a_free_node_that_refused_the_attempt_to_reenter) {  // E6
+  const fault_profile world =
+      turned({},
+             "nodes=5 clients=5 claims=7 users=2 ttl_ms=2995 wait_ms=7335 attempts=1 renews=1 "
+             "short_ttl_ms=1300 hold_ms=1497 fair=1 lose_wakeups=360 delay_us=3000 slow=44 "
+             "slow_ms=262 cut=26 after_cut=500 late_ms=224 fresh=300 chaos_ms=4544 "
+             "fault_gap_ms=1460 fault_ms=970 block=6 stuck_key=2 restart_guard=1 clock_guard=1 "
+             "durable=1 fenced=1 spread_us=500 fragment=100 readers=399 owners=557 "
+             "clock_ppm=4000 failover=6 clock_forward=6 window=2");
+  EXPECT_FALSE(run_world(world, 7770000017165));
+}
+
 TEST(a_fenced_attempt, may_time_out_while_it_raises_its_fence) {  // F2
   const fault_profile world =
       turned({},

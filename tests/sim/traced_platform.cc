@@ -150,6 +150,7 @@ void traced_platform::note_holder(const traced_operation& c, const client::opera
   const core::reply* const r = input.reply;
   if (r != nullptr && (r->answer == answer::refused || r->answer == answer::foreign)) {
     until = std::max(until, run_.now() + 1);
+    if (r->to.options.reenters_only) host_.reentry_refused_at.at(c.key) = run_.now();
   }
 }
 
