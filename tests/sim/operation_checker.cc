@@ -419,7 +419,7 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
   load_.on_reply(r);
   const bool is_current = r.to.attempt == last_attempt_;
   if (r.to.what == core::verb::release) {
-    releases_.on_release_reply(r, is_current, held_once_ || takes_back_);
+    releases_.on_release_reply(r, is_current, held_once_ || takes_back_, nodes_.up);
     const bool final = r.answer == answer::yes || is_no(r.answer);
     if (final && released_at_ != 0 && is_current) release_answered_.insert(n);
     return;

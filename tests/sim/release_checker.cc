@@ -17,13 +17,15 @@ void release_checker::on_vote(const core::reply& r, bool is_current) noexcept {
   if (is_current && r.to.what == core::verb::acquire && set_nothing) unsure_.erase(r.to.node);
 }
 
-void release_checker::on_release_reply(const core::reply& r, bool is_current,
-                                       bool was_granted) noexcept {
+void release_checker::on_release_reply(const core::reply& r, bool is_current, bool was_granted,
+                                       core::node_set up) noexcept {
   const core::node_id n = r.to.node;
   // Where nothing was set it only left the queue, and is not owed.
   const bool owed = was_granted || unsure_.contains(n);
-  if (r.answer != answer::unreachable) release_lost_.erase(n);  // a timer sends it again
-  if (r.answer == answer::unreachable && is_current && owed) {
+  // A timer sends it again after any other fault, and if the vote is up on another server (V8).
+  const bool awaits_connection = r.answer == answer::unreachable && !up.contains(n);
+  if (!awaits_connection) release_lost_.erase(n);
+  if (awaits_connection && is_current && owed) {
     release_lost_.insert(n);
     owed_until_[n] = stands_until_[n];
   }

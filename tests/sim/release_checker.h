@@ -21,7 +21,8 @@ class release_checker {
   void on_vote(const core::reply& r, bool is_current) noexcept;
 
   // `was_granted`: the operation has held the lock, or releases for one that has.
-  void on_release_reply(const core::reply& r, bool is_current, bool was_granted) noexcept;
+  void on_release_reply(const core::reply& r, bool is_current, bool was_granted,
+                        core::node_set up) noexcept;
   void on_forget_releases(std::size_t nodes) noexcept {
     maybe_free_ = core::node_set::first(nodes);
   }

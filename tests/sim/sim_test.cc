@@ -299,6 +299,32 @@ TEST(an_outage, may_show_a_free_node_that_refused_the_attempt_to_reenter) {  // 
   EXPECT_FALSE(run_world(world, 7770000017165));
 }
 
+TEST(a_distant_cluster, builds_no_backlog_of_marker_reads_in_a_small_window) {  // A2
+  const fault_profile world =
+      turned({},
+             "nodes=3 deployments=3 shards=3 sentinels=3 witness_window_ms=1991 gossip_ms=20 "
+             "split=6 migration=10 clients=3 claims=5 users=3 ttl_ms=3840 node_timeout_ms=228 "
+             "wait_ms=-1 policy=1 renews=1 stop_margin_ms=760 min_validity_ms=345 hold_ms=3000 "
+             "fair=1 wakeups=1 lose_wakeups=96 delay_us=15000 cut=12 after_cut=500 late_ms=7680 "
+             "fresh=300 chaos_ms=5300 fault_gap_ms=1970 fault_ms=262 part=1 slow_node=1 deny=6 "
+             "cut_wakeups=17 restart_guard=1 sets=794 cancels=60 zone_us=98887 readers=394 "
+             "owners=516 clock_ppm=4000 amnesia=8 failover=2 flush_all=10 attempt_limit_ms=342 "
+             "window=1 batch_items=3 unindexed=2");
+  EXPECT_FALSE(run_world(world, 214069039559264982));
+}
+
+TEST(a_lost_release, waits_for_its_timer_if_its_vote_was_up_on_another_server) {  // R2
+  const fault_profile world =
+      turned({},
+             "nodes=3 deployments=3 shards=3 sentinels=3 witness_window_ms=612 gossip_ms=400 "
+             "split=6 migration=4 clients=7 claims=4 users=2 ttl_ms=276 wait_ms=-1 policy=1 "
+             "renews=1 max_hold_ms=828 hold_ms=300 fair=1 wakeups=1 delay_us=3000 cut=30 "
+             "late_ms=16 fresh=300 chaos_ms=868 fault_gap_ms=191 fault_ms=23 block=10 "
+             "crash_node=3 clock_back=5 die=3 restart_guard=1 spread_us=500 clock_ppm=4000 "
+             "failover=6 flush_all=3 batch_items=2");
+  EXPECT_FALSE(run_world(world, 214069039559270463));
+}
+
 TEST(a_fenced_attempt, may_time_out_while_it_raises_its_fence) {  // F2
   const fault_profile world =
       turned({},

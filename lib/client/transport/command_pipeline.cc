@@ -110,16 +110,19 @@ void command_pipeline::time_renewals(bool are_held_back, core::time_point now) n
     scheduler_.timeouts().on_written(since, now, settings_.node_timeout);
 }
 
-// The command takes its place in the window at once.
+// The command takes its place in the window at once. Queries without a sender take none until
+// they are written, or a small window could pass marker reads more slowly than they arrive.
 void command_pipeline::stage(const request& q) {
-  window_.on_written(q.rank);
+  if (q.from != nullptr) window_.on_written(q.rank);
   staged_.push_back(q);
 }
 
 // A batch holds one slot (V2). The commands for one key have the same slot, and keep their order.
 void command_pipeline::append_staged(core::time_point now) noexcept {
   if (staged_.size() > 2) std::ranges::stable_sort(staged_, {}, &request::group);
-  for (const request& q : staged_) window_.on_lost(q.rank);
+  for (const request& q : staged_) {
+    if (q.from != nullptr) window_.on_lost(q.rank);
+  }
   for (std::size_t i = 0; i < staged_.size(); ++i) {
     request& q = staged_[i];
     const bool ends_slot = i + 1 == staged_.size() || staged_[i + 1].group != q.group;
