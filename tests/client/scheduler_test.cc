@@ -4,8 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
+#include "client/idle_loop.h"
 #include "platform/uv/loop.h"
 
 namespace redlock::client {
@@ -37,6 +39,20 @@ TEST(Random, FillsEveryBitOfTheBase) {  // T1: a bit that stays the same misses 
   const core::operation_id all{~std::uint64_t{0}, ~std::uint64_t{0}};
   EXPECT_EQ(ones, all);
   EXPECT_EQ(zeros, all);
+}
+
+// A snapshot that is restored twice has the same memory, but gets other bytes from the kernel.
+TEST(Random, TakesNoBaseFromBytesThatWereReadEarlier) {  // T1
+  struct numbered_reads final : idle_loop {
+    void fill_random(std::span<std::uint64_t> words) noexcept override {
+      std::ranges::fill(words, moment);
+    }
+    std::uint64_t moment = 0;
+  } loop;
+  scheduler source(loop);
+  while (++loop.moment <= 100) {
+    ASSERT_EQ(source.draw_base(), (core::operation_id{loop.moment, loop.moment}));
+  }
 }
 
 }  // namespace

@@ -5,11 +5,12 @@
 
 #include <sstream>
 
+#include "client/idle_loop.h"
 #include "client/transport/connection.h"
 
 namespace redlock::client {
 
-class scripted_connection final : public platform::event_loop {
+class scripted_connection final : public idle_loop {
  public:
   explicit scripted_connection(connection::user& user) : link_(*this, user) {}
 
@@ -40,17 +41,6 @@ class scripted_connection final : public platform::event_loop {
     std::string& to;
   };
 
-  core::time_point now() const noexcept override { return {}; }
-  std::chrono::system_clock::time_point wall_now() const noexcept override { return {}; }
-  void open(platform::loop_handler& /*handler*/) noexcept override {}
-  void close() noexcept override {}
-  bool post(platform::job& /*j*/) override { return false; }
-  void fill_random(std::span<std::uint64_t> /*words*/) noexcept override {}
-  std::optional<platform::route> resolve_now(const platform::route_request& /*r*/) override {
-    return {};
-  }
-  void resolve(platform::route_request /*r*/,
-               std::function<void(platform::route)> /*then*/) override {}
   std::unique_ptr<platform::stream> make_stream(platform::stream::handler& reader) override {
     reader_ = &reader;
     return std::make_unique<recorder>(written_);

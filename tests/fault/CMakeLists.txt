@@ -42,7 +42,8 @@ redlock_test_code(redlock-storm)
 add_dependencies(redlock-storm clock_shim fault_client)
 
 redlock_tests(fault_tests SUBJECTS fixture campaign clients clock nodes operations oracle paths restart vigil
-  carry_over cluster_failover cluster_split mixed_list resharding sentinel_failover sentinel_split
+  carry_over cluster_failover cluster_split mixed_list resharding sentinel_failover sentinel_leaders
+  sentinel_split
   LINK short_guards storm_parts LABEL fault)
 target_sources(fault_tests PRIVATE partition.cc workload.cc)
 redlock_test(live_processes SOURCES processes_test.cc LINK fault_fixture LABEL live)

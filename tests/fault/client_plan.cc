@@ -7,7 +7,7 @@
 namespace redlock::fault {
 namespace {
 
-constexpr std::size_t settings = 11;  // words before the URIs
+constexpr std::size_t settings = 12;  // words before the URIs
 
 }  // namespace
 
@@ -22,7 +22,8 @@ std::vector<std::string> client_plan::words() const {
                                std::to_string(max_ttl_ms),
                                std::to_string(restart_guard ? 1 : 0),
                                std::to_string(clock_guard ? 1 : 0),
-                               std::to_string(host)};
+                               std::to_string(host),
+                               std::to_string(rounds_per_manager)};
   all.insert(all.end(), uris.begin(), uris.end());
   return all;
 }
@@ -40,6 +41,7 @@ client_plan client_plan::of(std::span<const std::string> words) {
           .restart_guard = words[8] == "1",
           .clock_guard = words[9] == "1",
           .host = static_cast<std::uint8_t>(std::stoul(words[10])),
+          .rounds_per_manager = std::stol(words[11]),
           .uris = {words.begin() + settings, words.end()}};
 }
 

@@ -28,7 +28,8 @@ struct client_plan {
   std::int64_t max_ttl_ms = 2000;
   bool restart_guard = true;
   bool clock_guard = true;
-  std::uint8_t host = 1;  // it connects from 127.0.0.host
+  std::uint8_t host = 1;                 // it connects from 127.0.0.host
+  std::int64_t rounds_per_manager = 40;  // on average; 0: it keeps its first lock_manager
   std::vector<std::string> uris = {};
 
   [[nodiscard]] std::vector<std::string> words() const;

@@ -1,12 +1,17 @@
 #include "ground.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 
 namespace redlock::fault {
 namespace {
 
 constexpr std::uint64_t seeds_per_client = 10'000;  // one for each time that it is started
+
+// A client that polls the witnesses only once may see them differently from one that has watched
+// them for long. Each half of the clients has both kinds.
+constexpr std::array<std::int64_t, 4> rounds_per_manager{40, 1, 0, 40};
 
 std::vector<live::server_options> servers(const live::authority& signs) {
   std::vector<live::server_options> all;
@@ -81,6 +86,7 @@ ground::ground(client_plan plan, std::size_t clients_count, topology of) : kind(
   for (std::size_t i = 0; i < clients_count; ++i) {
     plan.uris = uris_for(*this, i % groups_count);
     plan.host = client_hosts.at(i % groups_count);
+    plan.rounds_per_manager = rounds_per_manager.at(i / groups_count % rounds_per_manager.size());
     plan.seed = (seed * clients_count + i) * seeds_per_client;
     clients.add(plan);
   }

@@ -55,6 +55,23 @@ fault_kind sentinel_failover(ground& where) {
           }};
 }
 
+// Several of them may then lead at once, even under one epoch.
+fault_kind failover_by_all_sentinels(ground& where, random& chance) {
+  return {.name = "failover requested of all Sentinels",
+          .target = target::node,
+          .weight = 2,
+          .longest_ms = 0,
+          .strike = [&where, &chance](std::size_t /*place*/) {
+            live::sentinel_group& group =
+                where.sentinel_groups[chance.index(where.sentinel_groups.size())];
+            for (const live::member& one : group.sentinels()) {
+              if (one->answers())
+                one->command({"SENTINEL", "FAILOVER", live::sentinel_group::name});
+            }
+            return [] {};
+          }};
+}
+
 fault_kind cluster_failover(ground& where) {
   return {"failover requested",
           target::node,
@@ -116,6 +133,7 @@ std::vector<fault_kind> member_faults(ground& where, random& chance) {
     all.push_back(cluster_failover(where));
   } else {
     all.push_back(sentinel_failover(where));
+    all.push_back(failover_by_all_sentinels(where, chance));
   }
   space_out(all);
   all.push_back(

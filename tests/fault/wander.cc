@@ -18,7 +18,6 @@ constexpr std::int64_t ttl_least_ms = 500;
 constexpr retry_policy policies[] = {retry_policy::fixed, retry_policy::exponential,
                                      retry_policy::hybrid, retry_policy::spin,
                                      retry_policy::adaptive};
-constexpr int rounds_per_manager = 40;                 // on average
 constexpr std::uint32_t common_owner = pages_max + 1;  // of all clients
 
 grant_kind kind_of(std::size_t resources, bool reads, const lock_options& o) {
@@ -41,7 +40,7 @@ wanderer::wanderer(const client_plan& plan, book& shared)
 void wanderer::run() {
   while (now() != phase::end) {
     round();
-    if (random_.number(1, rounds_per_manager) > 1) continue;
+    if (plan_.rounds_per_manager == 0 || random_.number(1, plan_.rounds_per_manager) > 1) continue;
     close_manager();
     locks_ = std::make_unique<lock_manager>(options_);
   }

@@ -22,6 +22,7 @@ add_library(sim_world STATIC
   owners/owner_faults.cc
   owners/replicated_set.cc
   owners/replicated_set_replies.cc
+  owners/sentinel_group.cc
   place_checker.cc
   refill_checker.cc
   release_checker.cc

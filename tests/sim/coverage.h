@@ -108,8 +108,11 @@ enum class fault : std::uint8_t {
   migration,
   other_shards,  // a cluster gains or loses a shard
   stale_name,
+  forced_failover,
+  several_leaders,
+  early_failback,  // a failover's leader hears that its old master is the master again
 };
-inline constexpr std::array<std::string_view, 44> fault_words{"delayed",
+inline constexpr std::array<std::string_view, 47> fault_words{"delayed",
                                                               "cut",
                                                               "cut_reply",
                                                               "batch_error",
@@ -152,7 +155,10 @@ inline constexpr std::array<std::string_view, 44> fault_words{"delayed",
                                                               "returning_owner",
                                                               "migration",
                                                               "other_shards",
-                                                              "stale_name"};
+                                                              "stale_name",
+                                                              "forced_failover",
+                                                              "several_leaders",
+                                                              "early_failback"};
 
 class coverage {
  public:

@@ -41,6 +41,7 @@ constexpr std::array weights{
     weight{fault::overwrite, &fault_profile::overwrite},
     weight{fault::clock_forward, &fault_profile::clock_forward},
     weight{fault::split_brain, &fault_profile::split},
+    weight{fault::forced_failover, &fault_profile::forced_failover},
     weight{fault::migration, &fault_profile::migration},
     weight{fault::stale_name, &fault_profile::stale_name},
 };
@@ -237,6 +238,10 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
       return run_.at(fault_end(p.witness_window_ms * ms / 2),
                      [this] { step_clock_forward(*stepping_); });
     }
+    case fault::forced_failover:
+      set.freeze(set.master_of(shard), end);
+      owners_.fail_over(set, shard);
+      return;
     case fault::migration:
       return set.maintain(shard);
     case fault::stale_name:

@@ -24,6 +24,9 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(one_name),
     REDLOCK_SIM_KNOB(witness_window_ms),
     REDLOCK_SIM_KNOB(gossip_ms),
+    REDLOCK_SIM_KNOB(failover_ms),
+    REDLOCK_SIM_KNOB(short_lived),
+    REDLOCK_SIM_KNOB(forced_failover),
     REDLOCK_SIM_KNOB(split),
     REDLOCK_SIM_KNOB(migration),
     REDLOCK_SIM_KNOB(stale_name),
@@ -597,6 +600,22 @@ void draw_topology(fault_profile& w, chance& c) {
   w.twins = !w.is_orderly() && w.sentinels > 1 && c.of_1000(200) ? 1 : 0;
   w.one_name = c.of_1000(300) ? 1 : 0;
   w.gossip_ms = c.of_1000(500) ? 20 : 400;
+  if (w.changes_masters() && c.of_1000(500)) w.failover_ms = w.fault_ms;
+  if (w.persistent != 0 && c.of_1000(300)) w.short_lived = 1;
+}
+
+// One Sentinel group whose failovers outlast the guards and overlap, beside clients that poll it
+// only once (V15).
+void draw_slow_failovers(fault_profile& w, chance& c) {
+  w.deployments = static_cast<knob_value>(deployment_kind::one_group);
+  w.sentinels = c.of_1000(800) ? 3 : 5;
+  w.gossip_ms = 20;
+  w.clients = 3;
+  w.users = 1;
+  w.short_lived = c.between(1, 2);
+  w.chaos_ms = w.fault_ms = w.failover_ms = 5'000;
+  w.fault_gap_ms = 1'000;
+  w.forced_failover = 40;
 }
 
 }  // namespace
@@ -654,8 +673,8 @@ fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {
 fault_profile fault_profile::drawn_with_owners(std::uint64_t seed) {
   chance c(~seed);
   fault_profile w = drawn_standalone(seed);
-  c.of_1000(200) ? draw_split_brains(w, c) : draw_master_changes(w, c);
-  draw_topology(w, c);
+  c.of_1000(280) ? draw_split_brains(w, c) : draw_master_changes(w, c);
+  w.persistent != 0 && c.of_1000(280) ? draw_slow_failovers(w, c) : draw_topology(w, c);
   if (w.persistent != 0 && c.of_1000(300)) w.stale_name = c.between(5, 30);
   return w.fitted_to_topology();
 }

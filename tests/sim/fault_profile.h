@@ -89,9 +89,12 @@ struct fault_profile {
   knob_value one_name = 0;               // clients list one name for them (V10)
   knob_value witness_window_ms = 3'000;  // V4
   knob_value gossip_ms = 0;              // how late a server learns of a change, at most
-  knob_value split = 0;                  // weight: a master is replaced, and lives on
-  knob_value migration = 0;              // weight: maintenance that loses no key
-  knob_value stale_name = 0;             // weight: a name leads to another member for a while
+  knob_value failover_ms = 0;      // how long a promotion, a sync or a hello of Sentinels can take
+  knob_value short_lived = 0;      // clients that start a new lock_manager for each acquire
+  knob_value forced_failover = 0;  // weight: as `split`, but all clients reach both masters
+  knob_value split = 0;            // weight: a master is replaced, and lives on
+  knob_value migration = 0;        // weight: maintenance that loses no key
+  knob_value stale_name = 0;       // weight: a name leads to another member for a while
 
   // The network. Delays are at most so long; the rest is cases per thousand messages.
   knob_value delay_us = 0;
@@ -200,7 +203,7 @@ struct fault_profile {
   [[nodiscard]] bool has_duplicate_node() const noexcept { return twins != 0 && is_standalone(); }
   // Whether a vote can move to another server.
   [[nodiscard]] bool changes_masters() const noexcept {
-    return !is_standalone() && split + failover + migration > 0;
+    return !is_standalone() && split + forced_failover + failover + migration > 0;
   }
   // What V7 adds to every guard.
   [[nodiscard]] core::milliseconds succession_wait() const noexcept {
@@ -249,7 +252,7 @@ struct fault_profile {
   [[nodiscard]] bool keys_stand() const noexcept {
     const bool guarded = restart_guard + clock_guard > 0;
     const bool calm = amnesia + failover + clock_forward == 0 &&
-                      (is_standalone() || split + migration + flush_all == 0);
+                      (is_standalone() || split + forced_failover + migration + flush_all == 0);
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
   // Whether without faults an attempt ends well in time, also one that asks the lead first.

@@ -69,7 +69,8 @@ class machine::loop final : public testing::memory_loop {
 
 machine::machine(run_state& run, std::size_t number, server_list& servers,
                  const std::array<ns, zones>& latencies)
-    : name(std::string("client") + std::to_string(number)),
+    : index(number),
+      name(std::string("client") + std::to_string(number)),
       clock{3'600'000 * ms + run.random.upto(3'600'000 * ms),
             run.random.between(-run.profile.clock_ppm, run.profile.clock_ppm)},
       run_(run) {

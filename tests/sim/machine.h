@@ -49,6 +49,7 @@ class machine {
     return core::time_point{nanoseconds{clock.at(run_.now())}};
   }
 
+  const std::size_t index;  // among the clients
   const std::string name;
   const skewed_clock clock;
   std::map<std::string, std::vector<std::string>> names;  // the hosts that a name resolves to

@@ -3,6 +3,7 @@
 #include "sim/service.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/extreme_options.h"
 
@@ -67,7 +68,8 @@ service::service(run_state& run, machine& host, const layout& servers, const nod
             acquire_options(run.profile, run.random),
             run.profile.claims,
             tokens,
-            contract_} {
+            contract_,
+            std::cmp_less(host.index, run.profile.short_lived)} {
   if (run.profile.extremes != 0)
     draw_extremes(work_.options, options_, run.random, run.profile.extremes);
   start_manager(nodes);

@@ -49,6 +49,7 @@ void user::begin() {
     adopt(*stale, o, true);
     released.erase(stale);
   } else {
+    if (work_.is_short_lived) work_.restart();
     acquire(o);
   }
   host_.at(run_.now() + draw_pause(2 * run_.profile.hold_ms * ms), [this] { act(); });

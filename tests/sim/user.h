@@ -30,6 +30,7 @@ struct workload {
   knob_value locks_left = 0;
   loose_tokens& tokens;
   contract_checker& contract;
+  bool is_short_lived = false;  // each acquire has a new lock_manager, as with the tool
 };
 
 class user {

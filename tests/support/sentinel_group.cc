@@ -80,6 +80,19 @@ void sentinel_group::hasten_failover() const {
   }
 }
 
+// A Sentinel refuses until it has heard enough of a replica.
+bool sentinel_group::begin_failover(std::size_t sentinel) const {
+  const member& leader = sentinels_[sentinel];
+  return eventually([&] {
+           return !leader->command({"SENTINEL", "FAILOVER", name}).failed();
+         }) &&
+         eventually([&] { return group_field(leader, "failover-state") == "reconf_slaves"; });
+}
+
+std::string sentinel_group::shown(std::size_t sentinel, const std::string& field) const {
+  return group_field(sentinels_[sentinel], field);
+}
+
 std::string sentinel_group::uri() const {
   std::vector<std::string> all;
   for (const member& sentinel : sentinels_) all.push_back(sentinel.address());

@@ -45,6 +45,13 @@ class sentinel_group {
   [[nodiscard]] std::deque<member>& servers() noexcept { return servers_; }  // first: the master
   [[nodiscard]] std::deque<member>& sentinels() noexcept { return sentinels_; }
 
+  // Has one Sentinel fail over by itself. True once it has promoted a replica and waits for the
+  // others, so one of those must be unable to sync.
+  [[nodiscard]] bool begin_failover(std::size_t sentinel) const;
+
+  // One field of a Sentinel's reply to SENTINEL MASTER; empty if it has none.
+  [[nodiscard]] std::string shown(std::size_t sentinel, const std::string& field) const;
+
   // The master according to one Sentinel.
   [[nodiscard]] member& master(std::size_t sentinel = 0);
 

@@ -24,7 +24,7 @@ replicated_set::replicated_set(run_state& run, server_list& servers, std::size_t
   }
   configuration first;
   for (std::size_t shard = 0; shard < shards; ++shard) {
-    first.masters.push_back({0, shard + 1, members_[2 * shard].host.run_id()});
+    first.masters.push_back({0, shard + 1});
   }
   for (std::size_t slot = 0; slot < slots_.size(); ++slot) {
     first.shard_of.at(slot) = slots_[slot].number * used / 16384;
@@ -32,6 +32,11 @@ replicated_set::replicated_set(run_state& run, server_list& servers, std::size_t
   history_.push_back(first);
   lagging_.resize(shards);
   for (std::size_t i = 0; i < members_.size(); ++i) learn(i, 0);
+  if (is_cluster()) return;
+  std::vector<const server*> hosts;
+  for (std::size_t i = 2; i < members_.size(); ++i) hosts.push_back(&members_[i].host);
+  sentinels_.emplace(run, std::array<const server*, 2>{&members_[0].host, &members_[1].host}, hosts,
+                     first.masters[0].epoch);
 }
 
 endpoint replicated_set::as_endpoint() const {
@@ -93,6 +98,7 @@ std::size_t replicated_set::shard_near(const server& s) {
 }
 
 bool replicated_set::is_settled() const {
+  if (sentinels_ && sentinels_->agreed_since() > run_.now() - window()) return false;
   return run_.now() >= settles_at_ && std::ranges::all_of(members_, [this](const member& m) {
            return m.view + 1 == history_.size();
          });
@@ -145,7 +151,6 @@ server* replicated_set::fail_over(std::size_t shard) {
   m.epoch = highest_epoch() + 1;
   const std::size_t i = index_of(shard, next);
   member& heir = members_[i];
-  m.run_id = heir.host.run_id();
   if (!keeps_lists_close(next)) return nullptr;
   if (heir.is_replica) {
     heir.host.keys() = run_.random.of_1000(500) ? lagging_.at(shard) : master_of(shard).keys();
@@ -154,33 +159,19 @@ server* replicated_set::fail_over(std::size_t shard) {
   } else {
     run_.seen.saw(fault::returning_owner);
   }
+  if (sentinels_) sentinels_->fail_over(m.side);
   publish(std::move(next));
   learn(i, history_.size() - 1);
   return &heir.host;
 }
 
 void replicated_set::on_restarted(const server& s) {
-  if (is_cluster() || &s != &master_of(0)) return;
-  configuration next = history_.back();
-  next.masters[0].run_id = s.run_id();
-  publish(std::move(next));
-}
-
-void replicated_set::reset_sentinels() {
-  for (std::size_t i = 2; i < members_.size(); ++i) {
-    members_[i].is_blank = true;
-    run_.at(run_.now() + run_.random.upto(2 * window()), [this, i] { learn(i, members_[i].view); });
-  }
+  if (sentinels_ && index_of(s) < 2) sentinels_->on_server_restarted();
 }
 
 void replicated_set::maintain(std::size_t shard) {
   if (run_.random.of_1000(300)) return master_of(shard).change_replication_id();
-  if (!is_cluster() && run_.random.of_1000(500)) return reset_sentinels();
-  if (!is_cluster()) {
-    configuration next = history_.back();
-    ++next.masters[0].epoch;
-    return publish(std::move(next));
-  }
+  if (sentinels_) return run_.random.of_1000(500) ? sentinels_->reset() : sentinels_->raise_epoch();
   if (migrating_) return;
   migrating_ = draw_slot();
   run_.at(run_.now() + run_.random.upto(run_.profile.ttl_ms * ms),
@@ -230,6 +221,7 @@ void replicated_set::move_slots(std::size_t slot) {
 }
 
 void replicated_set::freeze(const server& s, real until) {
+  if (sentinels_) sentinels_->freeze(s, until);
   for (member& m : members_) {
     if (&m.host == &s) m.frozen_until = std::max(m.frozen_until, until);
   }
@@ -250,8 +242,6 @@ void replicated_set::learn(std::size_t i, std::size_t version) {
   if (version > m.view) settles_at_ = run_.now() + window();
   m.view = std::max(m.view, version);
   const configuration& c = history_[m.view];
-  m.info_at = run_.now();
-  m.is_blank = false;
   if (i / 2 >= c.masters.size()) return;  // a Sentinel
   const bool is_replica = index_of(i / 2, c) != i;
   if (std::exchange(m.is_replica, is_replica) != is_replica)

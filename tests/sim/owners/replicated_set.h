@@ -1,5 +1,6 @@
 // replicated_set: a simulated Sentinel group or cluster. Its configurations form one history, which
 // each server learns in order and at its own pace. A master that lags keeps serving its old slots.
+// Sentinels do not follow that history, but the states of their sentinel_group.
 
 #ifndef REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H
 #define REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H
@@ -10,6 +11,7 @@
 
 #include "core/safety/lanes.h"
 #include "sim/machine.h"
+#include "sim/owners/sentinel_group.h"
 
 namespace redlock::sim {
 
@@ -58,7 +60,6 @@ class replicated_set {
   struct master {
     std::size_t side = 0;  // which of the shard's two servers
     std::uint64_t epoch = 0;
-    std::uint64_t run_id = 0;
   };
   struct configuration {
     std::vector<master> masters;                          // by shard
@@ -69,8 +70,6 @@ class replicated_set {
     std::size_t view = 0;  // in the history
     real frozen_until = 0;
     real imports_from = 0;  // it takes no slot before then
-    real info_at = 0;       // when a Sentinel last asked the master
-    bool is_blank = false;  // it has been reset since
     bool is_replica = false;
   };
 
@@ -92,7 +91,6 @@ class replicated_set {
   [[nodiscard]] std::uint64_t highest_epoch() const;
   void publish(configuration next);
   void learn(std::size_t i, std::size_t version);
-  void reset_sentinels();
   void move_slots(std::size_t slot);
 
   [[nodiscard]] std::optional<testing::resp_value> answer(std::size_t i,
@@ -100,14 +98,13 @@ class replicated_set {
   [[nodiscard]] std::optional<testing::resp_value> route(std::size_t i,
                                                          testing::command_words words);
   [[nodiscard]] std::string cluster_nodes(std::size_t i) const;
-  [[nodiscard]] testing::resp_value sentinel_master(std::size_t i) const;
-  [[nodiscard]] testing::resp_value sentinel_peers(std::size_t i) const;
 
   run_state& run_;
   const std::size_t votes_;
   const std::vector<core::hash_slot> slots_ = core::voting_slots(core::slots_per_lane);
   std::vector<member> members_;  // two for each shard, and then the Sentinels
   std::vector<configuration> history_;
+  std::optional<sentinel_group> sentinels_;
   std::vector<testing::keyspace> lagging_;  // by shard
   std::optional<std::size_t> migrating_;    // a slot
   real hides_markers_until_ = 0;

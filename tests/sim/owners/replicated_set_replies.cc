@@ -19,10 +19,9 @@ using testing::resp_value;
 
 std::optional<resp_value> replicated_set::answer(std::size_t i, testing::command_words words) {
   const server& host = members_[i].host;
-  if (words[0] == "SENTINEL" || words[0] == "CLUSTER") {
-    if (words[1] == "MYID") return resp_value::bulk("id" + std::to_string(host.id));
-    if (words[1] == "SENTINELS") return sentinel_peers(i);
-    return is_cluster() ? resp_value::bulk(cluster_nodes(i)) : sentinel_master(i);
+  if (words[0] == "SENTINEL" && sentinels_) return sentinels_->answer(host, words[1]);
+  if (words[0] == "CLUSTER") {
+    return resp_value::bulk(words[1] == "MYID" ? "id" + std::to_string(host.id) : cluster_nodes(i));
   }
   if (words[0] == "GET" && hides_markers_until_ > run_.now()) return resp_value::error("BUSY");
   if (!is_cluster()) return {};
@@ -72,34 +71,6 @@ std::string replicated_set::cluster_nodes(std::size_t i) const {
     text += '\n';
   }
   return text;
-}
-
-resp_value replicated_set::sentinel_master(std::size_t i) const {
-  const configuration& c = history_[members_[i].view];
-  std::vector<resp_value> fields;
-  const auto add = [&fields](std::string_view name, const std::string& value) {
-    fields.push_back(resp_value::bulk(name));
-    fields.push_back(resp_value::bulk(value));
-  };
-  add("ip", std::to_string(members_[index_of(0, c)].host.id) + ".invalid");
-  add("port", "1");
-  add("runid", members_[i].is_blank ? "" : std::to_string(c.masters[0].run_id));
-  add("info-refresh", std::to_string((run_.now() - members_[i].info_at) / ms));
-  add("config-epoch", std::to_string(c.masters[0].epoch));
-  add("num-other-sentinels", std::to_string(run_.profile.sentinels - 1));
-  return resp_value::array(std::move(fields));
-}
-
-resp_value replicated_set::sentinel_peers(std::size_t i) const {
-  const auto bulk = resp_value::bulk;
-  std::vector<resp_value> peers;
-  for (std::size_t j = 2; j < members_.size(); ++j) {
-    if (j == i) continue;
-    const std::string id = std::to_string(members_[j].host.id);
-    peers.push_back(resp_value::array({bulk("ip"), bulk(id + ".invalid"), bulk("port"), bulk("1"),
-                                       bulk("runid"), bulk("id" + id)}));
-  }
-  return resp_value::array(std::move(peers));
 }
 
 }  // namespace redlock::sim

@@ -1,0 +1,89 @@
+// sentinel_group: what the simulated Sentinels of one group believe, with the failover states of
+// Redis's sentinel.c. Several can lead at once, a leader can wait long for the promotion or for a
+// replica's sync, and hellos arrive late and in any order.
+
+#ifndef REDLOCK_TESTS_SIM_OWNERS_SENTINEL_GROUP_H
+#define REDLOCK_TESTS_SIM_OWNERS_SENTINEL_GROUP_H
+
+#include <array>
+#include <functional>
+#include <limits>
+#include <vector>
+
+#include "sim/server.h"
+
+namespace redlock::sim {
+
+class sentinel_group {
+ public:
+  // The first of `servers` starts as the master, with this epoch.
+  sentinel_group(run_state& run, std::array<const server*, 2> servers,
+                 const std::vector<const server*>& sentinels, std::uint64_t epoch);
+  sentinel_group(const sentinel_group&) = delete;
+  sentinel_group& operator=(const sentinel_group&) = delete;
+
+  // One or more Sentinels lead a failover to this one of the two servers.
+  void fail_over(std::size_t master);
+  // All Sentinels hear of the present master under a new epoch.
+  void raise_epoch();
+  void reset();  // SENTINEL RESET, on each of them
+  void on_server_restarted();
+  // The Sentinel neither hears nor does anything until then.
+  void freeze(const server& s, real until);
+
+  // Since when all Sentinels have shown the present master and one epoch; else the far future.
+  [[nodiscard]] real agreed_since() const noexcept;
+
+  // The reply of `from` to a subcommand of SENTINEL.
+  [[nodiscard]] testing::resp_value answer(const server& from, std::string_view command) const;
+
+ private:
+  struct term {
+    std::size_t master = 0;  // an index into servers_
+    std::uint64_t epoch = 0;
+
+    friend bool operator==(term, term) = default;
+  };
+  enum class failover_state : std::uint8_t { none, wait_promotion, reconf_slaves };
+  struct sentinel {
+    const server* host = nullptr;
+    term shown;
+    std::uint64_t run_id = 0;  // from its last INFO
+    real info_at = 0;
+    bool is_blank = false;  // it has been reset or has switched since that INFO
+    failover_state state = failover_state::none;
+    term result = {};   // of the failover that it leads
+    int failovers = 0;  // that it has begun
+    real frozen_until = 0;
+
+    // The term in its hellos. A leader announces the promoted replica before it shows it.
+    [[nodiscard]] term announced() const noexcept {
+      return {state == failover_state::reconf_slaves ? result.master : shown.master, shown.epoch};
+    }
+  };
+
+  // Runs `step` after the delay, or when the Sentinel thaws.
+  void after(ns delay, sentinel& s, std::function<void()> step);
+  [[nodiscard]] ns draw_delay(knob_value slow_of_1000);
+  void begin_failover(sentinel& s, term result, bool is_elected);
+  void on_promoted(sentinel& s);
+  void send_hellos(const sentinel& from);
+  void on_hello(sentinel& s, term heard);
+  void switch_to(sentinel& s, std::size_t master);
+  void ask_master(sentinel& s, ns delay);
+  void on_idle();
+
+  [[nodiscard]] testing::resp_value describe_master(const sentinel& s) const;
+  [[nodiscard]] testing::resp_value describe_replica(const sentinel& s) const;
+
+  run_state& run_;
+  const std::array<const server*, 2> servers_;
+  std::vector<sentinel> sentinels_;
+  term latest_;      // the server that was promoted last, and the highest epoch
+  int pending_ = 0;  // steps
+  real idle_since_ = std::numeric_limits<real>::min();
+};
+
+}  // namespace redlock::sim
+
+#endif  // REDLOCK_TESTS_SIM_OWNERS_SENTINEL_GROUP_H
