@@ -13,11 +13,15 @@ set(REDLOCK_TLS AUTO CACHE STRING "Speak TLS: ON, OFF, or AUTO, which is if ther
 option(REDLOCK_INSTALL "Install the library" ${PROJECT_IS_TOP_LEVEL})
 set(REDLOCK_SANITIZE "" CACHE STRING "For the whole build: address,undefined or thread")
 option(REDLOCK_FUZZ "Build the fuzz targets for libFuzzer, and all else to suit; needs clang" OFF)
+option(REDLOCK_CCACHE "Use ccache if it is installed; only as the top-level project" OFF)
 
 include(GNUInstallDirs)
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+  if(REDLOCK_CCACHE)
+    include(tools/ccache.cmake)
+  endif()
 endif()
 
 add_library(redlock_flags INTERFACE)  # how our own code is compiled; never exported

@@ -7,6 +7,7 @@
 #   tool        builds the library and the command-line tool
 #   testing     builds the library and redlock::testing
 #   build       builds everything, tests included
+#   cache       lets builds reuse the objects of earlier ones
 #   server      runs the demonstration and `redlock sandbox`
 #   test        runs the tests
 #   deb         builds the Debian packages
@@ -55,6 +56,7 @@ sets_of() {
         sets_of tool testing
         echo libgtest-dev libsqlite3-dev libspdlog-dev prometheus-cpp-dev libasio-dev libboost-dev
         ;;
+      cache) echo ccache ;;
       server) echo redis-server redis-tools ;;
       deb) sets_of tool testing && echo build-essential debhelper ;;
       lintian) echo lintian ;;

@@ -22,8 +22,9 @@ foreach(release bd41aff 20a68ef afa8315 3927951)
   compat_test(${release} released
     $<TARGET_FILE:redlock_tool> sandbox -n 3 -- $<TARGET_FILE:compat_${release}>)
   if(REDLOCK_CLANG)
-    compat_test(${release}_clang consumer ${REDLOCK_CLANG} -fsyntax-only -std=c++20
-      -Wall -Wextra -Wpedantic -Werror -I${PROJECT_SOURCE_DIR}/include ${here}/${release}.cc)
+    compat_test(${release}_clang consumer ${redlock_launcher} ${REDLOCK_CLANG} -fsyntax-only
+      -std=c++20 -Wall -Wextra -Wpedantic -Werror -I${PROJECT_SOURCE_DIR}/include
+      ${here}/${release}.cc)
   else()
     compat_test(${release}_clang consumer ${CMAKE_COMMAND} -E echo "SKIPPED: no clang++")
     set_tests_properties(compat_${release}_clang PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)
@@ -31,5 +32,6 @@ foreach(release bd41aff 20a68ef afa8315 3927951)
 endforeach()
 target_link_libraries(compat_afa8315 PRIVATE redlock::testing)
 target_link_libraries(compat_3927951 PRIVATE redlock::testing)
-compat_test(afa8315_boost consumer ${CMAKE_CXX_COMPILER} -fsyntax-only -std=c++20 -Wall -Wextra
-  -Werror -DREDLOCK_TEST_BOOST -I${PROJECT_SOURCE_DIR}/include ${here}/afa8315.cc)
+compat_test(afa8315_boost consumer ${redlock_launcher} ${CMAKE_CXX_COMPILER} -fsyntax-only
+  -std=c++20 -Wall -Wextra -Werror -DREDLOCK_TEST_BOOST -I${PROJECT_SOURCE_DIR}/include
+  ${here}/afa8315.cc)

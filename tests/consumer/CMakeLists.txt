@@ -15,3 +15,7 @@ add_test(NAME consumer_installed
     ${kind} ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_BINARY_DIR}/installed)
 set_tests_properties(consumer_installed PROPERTIES LABELS consumer TIMEOUT 900
   ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER};CMAKE_GENERATOR=${CMAKE_GENERATOR}")
+if(redlock_launcher)
+  set_property(TEST consumer_installed APPEND PROPERTY
+    ENVIRONMENT "CMAKE_CXX_COMPILER_LAUNCHER=${redlock_launcher}")
+endif()

@@ -19,8 +19,6 @@ if(REDLOCK_TLS)
 endif()
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
-target_compile_definitions(live_tests PRIVATE
-  REDLOCK_MONITORING="${PROJECT_SOURCE_DIR}/docs/runbook.md")
 add_dependencies(live_tests live_actor live_candidate)
 
 enable_language(C)
@@ -29,15 +27,14 @@ set(c_library_dir $<TARGET_FILE_DIR:redlock_c>)
 foreach(name journal leader)
   add_executable(example_c_${name} ${c_examples}/${name}.c)
   target_link_libraries(example_c_${name} PRIVATE redlock::c)
+  set_target_properties(example_c_${name} PROPERTIES
+    RUNTIME_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:live_actor>)  # where program_path() looks
   if(REDLOCK_SANITIZE)
     target_compile_options(example_c_${name} PRIVATE -fsanitize=${REDLOCK_SANITIZE})
     target_link_options(example_c_${name} PRIVATE -fsanitize=${REDLOCK_SANITIZE})
   endif()
   add_dependencies(live_tests example_c_${name})
 endforeach()
-target_compile_definitions(live_tests PRIVATE
-  REDLOCK_C_JOURNAL="$<TARGET_FILE:example_c_journal>" REDLOCK_C_LIBRARY_DIR="${c_library_dir}"
-  REDLOCK_PYTHON_JOURNAL="${c_examples}/journal.py")
 target_link_libraries(live_tests PRIVATE $<$<BOOL:${BUILD_SHARED_LIBS}>:redlock::c>)
 # With a sanitizer, this also instruments the library behind the C API.
 add_test(NAME live_c_leader COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters

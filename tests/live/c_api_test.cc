@@ -11,6 +11,7 @@
 
 #include "redlock/redlock_c.h"
 #include "support/live.h"
+#include "support/locations.h"
 #include "support/process.h"
 #include "support/temp_dir.h"
 
@@ -319,12 +320,12 @@ TEST(the_c_examples, take_turns_with_cpp_on_one_fenced_lock) {
   const std::string path = dir.path() / "journal";
   const process_options how{
       .output = STDERR_FILENO,
-      .environment = {"REDLOCK_NODES=" + durable, "LD_LIBRARY_PATH=" REDLOCK_C_LIBRARY_DIR}};
+      .environment = {"REDLOCK_NODES=" + durable, "LD_LIBRARY_PATH=" + c_library_directory()}};
   lock_manager own(kept.options());
   const lock_options fenced{.wait = 30s, .fenced = true};
   lease held = own.acquire("journal", fenced).value();
-  process in_c({REDLOCK_C_JOURNAL, path}, how);
-  process in_python({REDLOCK_PYTHON_JOURNAL, path}, how);
+  process in_c({program_path("example_c_journal"), path}, how);
+  process in_python({source_path("docs/examples/c/journal.py"), path}, how);
   ASSERT_TRUE(eventually([&] {
     std::int64_t waiting = 0;
     for (redis_server& node : kept)

@@ -12,13 +12,14 @@
 #include "redlock/options.h"
 #include "support/cluster.h"
 #include "support/documented_rights.h"
+#include "support/locations.h"
 #include "support/sentinel_group.h"
 
 namespace redlock::live {
 
 // The words of the first code block after the line that contains `introduction`, without quotes.
 inline std::vector<std::string> documented_block(const std::string& introduction) {
-  std::ifstream manual(REDLOCK_ACCESS);
+  std::ifstream manual(source_path("docs/access.md"));
   std::string line;
   while (std::getline(manual, line) && line.find(introduction) == std::string::npos) {
   }

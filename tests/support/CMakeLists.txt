@@ -11,6 +11,7 @@ add_library(live_fixture STATIC
   cluster.cc
   fair_queue.cc
   fake_server.cc
+  locations.cc
   markers.cc
   masters.cc
   member.cc
@@ -23,9 +24,12 @@ add_library(live_fixture STATIC
   sockets.cc
   stand_in.cc
   temp_dir.cc)
-target_compile_definitions(live_fixture PRIVATE REDLOCK_LIVE_ACTOR="$<TARGET_FILE:live_actor>"
-  REDLOCK_LIVE_CANDIDATE="$<TARGET_FILE:live_candidate>"
-  PUBLIC REDLOCK_ACCESS="${PROJECT_SOURCE_DIR}/docs/access.md")
+set_source_files_properties(locations.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+set_property(SOURCE locations.cc PROPERTY COMPILE_DEFINITIONS
+  REDLOCK_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+  REDLOCK_PROGRAM_DIR="$<TARGET_FILE_DIR:live_actor>"
+  REDLOCK_C_LIBRARY_DIR="$<TARGET_FILE_DIR:redlock_c>")
 target_link_libraries(live_fixture PUBLIC redlock::redlock PRIVATE PkgConfig::hiredis PkgConfig::openssl)
 redlock_test_code(live_fixture)
 

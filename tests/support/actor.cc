@@ -3,13 +3,14 @@
 #include <vector>
 
 #include "eventually.h"
+#include "locations.h"
 
 namespace redlock::live {
 namespace {
 
 std::vector<std::string> command_line(const std::string& role, const std::string& argument,
                                       masters& nodes) {
-  std::vector<std::string> words{REDLOCK_LIVE_ACTOR, role, argument};
+  std::vector<std::string> words{program_path("live_actor"), role, argument};
   for (redis_server& node : nodes) words.push_back(node.uri());
   return words;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "eventually.h"
+#include "locations.h"
 
 namespace redlock::live {
 
@@ -21,7 +22,8 @@ std::string first_violation(const term_log& log) {
 }
 
 pid_t candidates::start(const std::vector<endpoint>& nodes) {
-  std::vector<std::string> words{REDLOCK_LIVE_CANDIDATE, log_path_, std::to_string(ttl_.count())};
+  std::vector<std::string> words{program_path("live_candidate"), log_path_,
+                                 std::to_string(ttl_.count())};
   for (const endpoint& node : nodes) words.push_back(node.name());
   auto started = std::make_unique<process>(words, process_options{.output = STDERR_FILENO});
   const pid_t pid = started->pid();

@@ -7,11 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "locations.h"
+
 namespace redlock::live {
 
 // The arguments of the manual's `ACL SETUSER locker` command.
 inline std::vector<std::string> documented_rights() {
-  std::ifstream manual(REDLOCK_ACCESS);
+  std::ifstream manual(source_path("docs/access.md"));
   std::string word;
   while (manual >> word && word != "locker") {
   }

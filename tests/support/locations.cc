@@ -1,0 +1,11 @@
+#include "locations.h"
+
+namespace redlock::live {
+
+std::string source_path(const std::string& file) { return REDLOCK_SOURCE_DIR "/" + file; }
+
+std::string program_path(const std::string& name) { return REDLOCK_PROGRAM_DIR "/" + name; }
+
+std::string c_library_directory() { return REDLOCK_C_LIBRARY_DIR; }
+
+}  // namespace redlock::live
