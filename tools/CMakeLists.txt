@@ -8,6 +8,7 @@ add_executable(redlock_tool
   redlock/arguments/command_options.cc
   redlock/arguments/duration.cc
   redlock/arguments/node_list.cc
+  redlock/arguments/parser.cc
   redlock/commands/acquire.cc
   redlock/commands/bench.cc
   redlock/commands/doctor.cc
@@ -33,6 +34,7 @@ add_executable(redlock_tool
   redlock/exit_code.cc
   redlock/main.cc
   redlock/output/complaint.cc
+  redlock/output/json.cc
   redlock/output/status_text.cc
   redlock/output/table.cc
   redlock/output/text.cc
@@ -61,6 +63,9 @@ target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
 redlock_compile_together(redlock_tool)
 redlock_compile_in_large_units(redlock_tool)
+# These include CLI11 and the JSON library. On their own, they are rarely compiled again.
+set_source_files_properties(redlock/arguments/parser.cc redlock/output/json.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # It waits for people and for the network, and what it uses takes long to optimise.
 target_compile_options(redlock_tool PRIVATE $<$<CONFIG:Release>:-O1>)
 target_link_libraries(redlock_tool PRIVATE

@@ -1,6 +1,6 @@
-// The command line in terms of CLI11. All that stands behind the first "--" is taken away before
-// CLI11 sees it, so nothing of CMD can be mistaken for an option of ours; RESOURCE is what is left
-// over. Each command is one function below, with all that it may be given.
+// The tool's subcommands. The parser never sees the words after the first "--", so it cannot take
+// an option of CMD for one of ours. RESOURCE is a word that no option takes. Each subcommand has a
+// function below that adds all its options.
 
 #include "arguments/command_line.h"
 
@@ -20,6 +20,7 @@
 #include "arguments/command_options.h"
 #include "arguments/duration.h"
 #include "arguments/node_list.h"
+#include "arguments/parser.h"
 #include "exit_code.h"
 #include "output/text.h"
 #include "redlock/version.h"
@@ -28,12 +29,6 @@ namespace redlock::tool {
 namespace {
 
 using strings = std::vector<std::string>;
-
-struct command {
-  std::string usage;
-  std::function<request()> finish;
-};
-using commands = std::map<const CLI::App*, command>;
 
 int parse_exit_code(const std::string& s) {
   unsigned char code = 0;
@@ -76,30 +71,11 @@ unsigned sandbox_masters(topology of) {
   return of == topology::cluster ? 3 : 1;
 }
 
-// Usage lines of our own: CLI11 knows nothing of what stands behind "--".
-class formatter : public CLI::Formatter {
- public:
-  explicit formatter(const commands& all) : all_(all) {}
-  std::string make_usage(const CLI::App* app, std::string) const override {
-    return fmt::format("Usage: {}\n", usage_of(*app));
-  }
-  [[nodiscard]] std::string usage_of(const CLI::App& app) const {
-    const auto found = all_.find(&app);
-    return found == all_.end() ? "redlock COMMAND [OPTIONS] ..." : found->second.usage;
-  }
-
- private:
-  const commands& all_;
-};
-
 class command_line {
  public:
   // `own` without the program's name; `behind` is what stands behind "--", if that was there.
   command_line(strings own, bool has_mark, strings behind)
       : own_(std::move(own)), has_mark_(has_mark), behind_(std::move(behind)) {
-    app_.formatter(formatter_);
-    app_.set_version_flag("--version", std::string("redlock ") + redlock::version());
-    app_.require_subcommand(1);
     add_run();
     add_acquire();
     add_renew();
@@ -116,24 +92,19 @@ class command_line {
   request parse() {
     if (!own_.empty()) check_command(own_.front());
     try {
-      app_.parse(strings(own_.rbegin(), own_.rend()));  // as CLI11 wants it
-    } catch (const CLI::CallForHelp&) {
-      return text_request{app_.help()};
-    } catch (const CLI::CallForVersion& e) {
-      return text_request{fmt::format("{}\n", e.what())};
-    } catch (const CLI::ExtrasError&) {  // its message would repeat the words
-      refuse(
-          fmt::format("unexpected {}: options go after the subcommand", option_name(own_.front())));
-    } catch (const CLI::ParseError& e) {
+      if (auto text = parser_.parse(own_)) return text_request{std::move(*text)};
+    } catch (const misplaced_option& e) {
+      refuse(fmt::format("unexpected {}: {}", option_name(own_.front()), e.what()));
+    } catch (const parse_error& e) {
       refuse(e.what());
     }
-    return all_.at(&chosen()).finish();
+    return finishers_.at(chosen().name())();
   }
 
  private:
   void add_run() {
     const auto r = std::make_shared<run_request>();
-    CLI::App& app =
+    subcommand& app =
         add(r, "run", "[OPTIONS] RESOURCE... -- CMD [ARGS...]",
             "Run a command while holding one or more locks", [this, r] {
               expect_mark(resources_.empty() ? 1 : 0);
@@ -167,15 +138,13 @@ class command_line {
                  "Send SIGTERM this long before an unrenewed lease expires");
     app.add_flag("--fence", r->lock.fenced, "Pass a fencing token to CMD in REDLOCK_FENCE");
     app.add_flag("--shared", r->shared, "Take a shared (read) lock");
-    add_value(
-        app, "--permits",
+    app.add_value(
+        "--permits", "N",
         [r](const std::string& s) { r->lock.permits = parse_number(s, permits_max); },
-        "Take one permit of a semaphore with N permits")
-        ->type_name("N");
-    add_value(
-        app, "--owner", [r](const std::string& s) { r->owner = s; },
-        "Take a re-entrant lock, shared by all clients with this owner name")
-        ->type_name("NAME");
+        "Take one permit of a semaphore with N permits");
+    app.add_value(
+        "--owner", "NAME", [r](const std::string& s) { r->owner = s; },
+        "Take a re-entrant lock, shared by all clients with this owner name");
     add_duration(app, "--hold-at-least", r->hold_at_least,
                  "Hold the lock this long even if CMD exits sooner");
     add_duration(app, "--once-per", r->once_per,
@@ -183,11 +152,10 @@ class command_line {
     add_duration(app, "--kill-after", r->kill_after, "Grace period between SIGTERM and SIGKILL");
     add_duration(app, "--max-hold", r->max_hold,
                  "Terminate the job once it has held the lock this long; 0 means no limit");
-    add_value(
-        app, "-E,--conflict-exit-code",
+    app.add_value(
+        "-E,--conflict-exit-code", "N",
         [r](const std::string& s) { r->conflict_exit_code = parse_exit_code(s); },
-        "Exit with N instead of 75 if another client holds the lock")
-        ->type_name("N");
+        "Exit with N instead of 75 if another client holds the lock");
     app.add_flag("-q,--quiet", r->quiet,
                  "Print no warnings, and nothing if another client holds the lock");
     app.add_flag("--signal-command-only", r->signal_command_only,
@@ -201,7 +169,7 @@ class command_line {
     if (const std::string why = once_per_conflict(r); !why.empty()) refuse(why);
     // Keys are never shortened, so the default TTL would outlast a shorter period. A stop margin
     // may need all of it.
-    if (chosen().count("--ttl") == 0 && r.lock.stop_margin.count() == 0) {
+    if (!chosen().has("--ttl") && r.lock.stop_margin.count() == 0) {
       r.lock.ttl =
           std::clamp<std::chrono::nanoseconds>(r.once_per, std::chrono::seconds{1}, r.lock.ttl);
     }
@@ -210,7 +178,7 @@ class command_line {
   void add_acquire() {
     const auto r = std::make_shared<acquire_request>();
     r->lock.renewal = renewal::manual();
-    CLI::App& app =
+    subcommand& app =
         add(r, "acquire", "[OPTIONS] RESOURCE", "Take a lock and print its token, for scripts",
             [this, r] { r->resource = std::move(words(1)[0]); });
     app.footer(
@@ -230,7 +198,7 @@ class command_line {
   void add_renew() {
     const auto r = std::make_shared<renew_request>();
     r->lock.renewal = renewal::manual();
-    CLI::App& app =
+    subcommand& app =
         add(r, "renew", "[OPTIONS] RESOURCE TOKEN", "Extend a lock, given its token", [this, r] {
           strings both = words(2);
           r->resource = std::move(both[0]);
@@ -247,13 +215,13 @@ class command_line {
 
   void add_release() {
     const auto r = std::make_shared<release_request>();
-    CLI::App& app = add(r, "release", "[OPTIONS] RESOURCE TOKEN | --force [--yes] RESOURCE",
-                        "Release a lock, given its token", [this, r] {
-                          if (r->yes && !r->force) refuse("--yes is for --force");
-                          strings given = words(r->force ? 1 : 2);
-                          r->resource = std::move(given[0]);
-                          if (!r->force) r->token = std::move(given[1]);
-                        });
+    subcommand& app = add(r, "release", "[OPTIONS] RESOURCE TOKEN | --force [--yes] RESOURCE",
+                          "Release a lock, given its token", [this, r] {
+                            if (r->yes && !r->force) refuse("--yes is for --force");
+                            strings given = words(r->force ? 1 : 2);
+                            r->resource = std::move(given[0]);
+                            if (!r->force) r->token = std::move(given[1]);
+                          });
     app.footer(
         "Exit status: 0 released; 1 prompt declined; 64 usage; 69 release not confirmed;\n"
         "74 lock already lost.");
@@ -264,11 +232,11 @@ class command_line {
 
   void add_status() {
     const auto r = std::make_shared<status_request>();
-    CLI::App& app = add(r, "status", "[OPTIONS] RESOURCE...",
-                        "Show who holds a lock, and who waits", [this, r] {
-                          r->resources = left_over_and_behind();
-                          if (r->resources.empty()) refuse("RESOURCE is missing");
-                        });
+    subcommand& app = add(r, "status", "[OPTIONS] RESOURCE...",
+                          "Show who holds a lock, and who waits", [this, r] {
+                            r->resources = left_over_and_behind();
+                            if (r->resources.empty()) refuse("RESOURCE is missing");
+                          });
     app.footer("Exit status: 0 every RESOURCE is held; 1 some are not; 64 usage; 69 unknown.");
     add_max_ttl(app, r->nodes);
     add_resources(app);
@@ -276,7 +244,7 @@ class command_line {
 
   void add_list() {
     const auto r = std::make_shared<list_request>();
-    CLI::App& app =
+    subcommand& app =
         add(r, "list", "[OPTIONS] [PATTERN]", "List locks with their holders and waiters",
             [this, r] { r->pattern = pattern(); });
     app.footer(
@@ -286,33 +254,31 @@ class command_line {
 
   void add_top() {
     const auto r = std::make_shared<top_request>();
-    CLI::App& app =
+    subcommand& app =
         add(r, "top", "[OPTIONS] [PATTERN]", "Show a live view of the most contended locks",
             [this, r] { r->pattern = pattern(); });
     app.footer(
         "PATTERN is a Redis glob, such as 'nightly/*'. Press Ctrl-C to quit.\n"
         "Exit status: 0 success; 64 usage; 69 no quorum replied.");
     add_duration(app, "--every", r->every, "Refresh interval");
-    add_value(
-        app, "-n,--times", [r](const std::string& s) { r->times = parse_number(s, 1'000'000); },
-        "Exit after N refreshes (default: run until Ctrl-C)")
-        ->type_name("N");
+    app.add_value(
+        "-n,--times", "N", [r](const std::string& s) { r->times = parse_number(s, 1'000'000); },
+        "Exit after N refreshes (default: run until Ctrl-C)");
   }
 
   void add_nodes() {
     const auto r = std::make_shared<nodes_request>();
-    CLI::App& app = add(r, "nodes", "[OPTIONS]", "Show the state of each node",
-                        [this, r] { expect_no_words(); });
+    subcommand& app = add(r, "nodes", "[OPTIONS]", "Show the state of each node",
+                          [this, r] { expect_no_words(); });
     app.footer("Exit status: 0 enough nodes vote; 64 usage; 69 too few nodes vote.");
-    add_value(
-        app, "--require",
+    app.add_value(
+        "--require", "all|quorum",
         [r](const std::string& s) {
           if (s != "all" && s != "quorum")
             throw std::invalid_argument(fmt::format("'{}' is not all or quorum", s));
           r->required = s == "all" ? nodes_request::voters::all : nodes_request::voters::quorum;
         },
-        "Exit with 0 only if all nodes, or a quorum, would vote for a new client")
-        ->type_name("all|quorum");
+        "Exit with 0 only if all nodes, or a quorum, would vote for a new client");
     add_wait(app, r->wait, "Time to wait for enough nodes to vote");
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
@@ -320,61 +286,57 @@ class command_line {
 
   void add_doctor() {
     const auto r = std::make_shared<doctor_request>();
-    CLI::App& app =
+    subcommand& app =
         add(r, "doctor", "[OPTIONS]", "Check the nodes for unsafe settings and suggest fixes",
             [this, r] { expect_no_words(); });
     app.footer("Exit status: 0 no unsafe findings; 1 unsafe findings; 64 usage.");
-    add_value(
-        app, "--change-to",
+    app.add_value(
+        "--change-to", "LIST",
         [r](const std::string& s) { r->change_to = nodes_in("--change-to", s); },
-        "Only check that it is safe to roll out this node list")
-        ->type_name("LIST");
+        "Only check that it is safe to roll out this node list");
     add_guards(app, r->nodes);
     add_max_ttl(app, r->nodes);
   }
 
   void add_bench() {
     const auto r = std::make_shared<bench_request>();
-    CLI::App& app = add(r, "bench", "[OPTIONS]", "Measure lock latency and throughput",
-                        [this, r] { expect_no_words(); });
+    subcommand& app = add(r, "bench", "[OPTIONS]", "Measure lock latency and throughput",
+                          [this, r] { expect_no_words(); });
     app.footer(
         "Acquires and releases scratch locks on one node, then two, and so on up to all.\n"
         "Exit status: 0 success; 64 usage; 69 no quorum replied in time; 78 misconfigured nodes.");
     add_guards(app, r->nodes);
     add_duration(app, "--for", r->span, "Length of each measurement");
-    add_value(
-        app, "--at-once", [r](const std::string& s) { r->at_once = parse_number(s, 10'000); },
-        fmt::format("Concurrent locks in the throughput test (default {})", r->at_once))
-        ->type_name("N");
-    add_value(
-        app, "--plot", [r](const std::string& s) { r->plot = s; },
-        "Also plot the results (needs gnuplot)")
-        ->type_name("FILE.svg");
+    app.add_value(
+        "--at-once", "N", [r](const std::string& s) { r->at_once = parse_number(s, 10'000); },
+        fmt::format("Concurrent locks in the throughput test (default {})", r->at_once));
+    app.add_value(
+        "--plot", "FILE.svg", [r](const std::string& s) { r->plot = s; },
+        "Also plot the results (needs gnuplot)");
   }
 
   void add_sandbox() {
     const auto r = std::make_shared<sandbox_request>();
-    CLI::App& app = add(r, "sandbox", "[OPTIONS] [-- CMD [ARGS...]]",
-                        "Run a command with throw-away masters", [this, r] {
-                          expect_mark(0);
-                          if (!left_over().empty()) refuse("only -- and CMD may follow");
-                          if (has_mark_ && behind_.empty()) refuse("CMD is missing");
-                          r->command = std::move(behind_);
-                          if (chosen().count("--sentinel") > 0 && chosen().count("--cluster") > 0) {
-                            refuse("--sentinel excludes --cluster");
-                          }
-                          if (r->nodes == 0) r->nodes = sandbox_masters(r->topology);
-                        });
+    subcommand& app = add(r, "sandbox", "[OPTIONS] [-- CMD [ARGS...]]",
+                          "Run a command with throw-away masters", [this, r] {
+                            expect_mark(0);
+                            if (!left_over().empty()) refuse("only -- and CMD may follow");
+                            if (has_mark_ && behind_.empty()) refuse("CMD is missing");
+                            r->command = std::move(behind_);
+                            if (chosen().has("--sentinel") && chosen().has("--cluster")) {
+                              refuse("--sentinel excludes --cluster");
+                            }
+                            if (r->nodes == 0) r->nodes = sandbox_masters(r->topology);
+                          });
     app.footer(
         "Starts a shell if CMD is omitted.\n"
         "Exit status: CMD's (128+n for signal n); 64 usage; 69 no server could be started;\n"
         "126 CMD not executable; 127 CMD not found.");
-    add_value(
-        app, "-n,--nodes", [r](const std::string& s) { r->nodes = parse_number(s, nodes_max); },
+    app.add_value(
+        "-n,--nodes", "N", [r](const std::string& s) { r->nodes = parse_number(s, nodes_max); },
         fmt::format("Number of masters (default {}), Sentinel groups ({}) or shards ({})",
                     sandbox_masters(topology::standalone), sandbox_masters(topology::sentinel),
-                    sandbox_masters(topology::cluster)))
-        ->type_name("N");
+                    sandbox_masters(topology::cluster)));
     app.add_flag_callback(
         "--sentinel", [r] { r->topology = topology::sentinel; },
         "Give each master a replica, and monitor them with three Sentinels");
@@ -385,11 +347,9 @@ class command_line {
 
   // A command that fills `r`; `finish` is called once all words are read.
   template <class Request, class F>
-  CLI::App& add(const std::shared_ptr<Request>& r, const char* name, const char* usage,
-                const char* about, F finish) {
-    CLI::App& app = *app_.add_subcommand(name, about);
-    app.formatter(formatter_);
-    app.allow_extras();
+  subcommand& add(const std::shared_ptr<Request>& r, const char* name, const char* usage,
+                  const char* about, F finish) {
+    subcommand& app = parser_.add(name, fmt::format("redlock {} {}", name, usage), about);
     constexpr bool asks_nodes = std::same_as<decltype(r->nodes), options>;
     if constexpr (asks_nodes) {
       add_node_options(app, nodes_);
@@ -403,21 +363,20 @@ class command_line {
       if constexpr (asks_nodes) use_nodes(r->nodes);
       return request(*r);
     };
-    all_.emplace(&app, command{fmt::format("redlock {} {}", name, usage), give});
+    finishers_.emplace(name, give);
     return app;
   }
 
   // Named as well, so that a script can pass on a name that begins with a dash: --resource=NAME.
-  void add_resources(CLI::App& app) {
-    add_values(
-        app, "--resource", [this](const std::string& s) { resources_.push_back(s); },
-        "Alternative to RESOURCE for names that start with a dash: --resource=NAME")
-        ->type_name("NAME");
+  void add_resources(subcommand& app) {
+    app.add_values(
+        "--resource", "NAME", [this](const std::string& s) { resources_.push_back(s); },
+        "Alternative to RESOURCE for names that start with a dash: --resource=NAME");
   }
 
   void check_command(const std::string& name) const {
     if (name.starts_with('-')) return;
-    if (std::ranges::none_of(all_, [&](const auto& c) { return c.first->get_name() == name; })) {
+    if (!finishers_.contains(name)) {
       refuse(fmt::format("unknown subcommand {}", name));
     }
   }
@@ -476,10 +435,8 @@ class command_line {
     o.sentinel_tls = nodes_.sentinel_tls;
   }
 
-  [[nodiscard]] const CLI::App& chosen() const {
-    const auto given = app_.get_subcommands();
-    return given.empty() ? app_ : *given.front();
-  }
+  // Requires that the words have been parsed without an error.
+  [[nodiscard]] const subcommand& chosen() const { return *parser_.chosen(); }
 
   [[noreturn]] void refuse(std::string why) const {
     for (std::string word : own_) {
@@ -487,8 +444,7 @@ class command_line {
       const std::size_t at = may_be_secret(word) ? why.find(word) : why.npos;
       if (at != why.npos) why.replace(at, word.size(), "...");
     }
-    throw failed(exit_code::usage,
-                 fmt::format("{}\nUsage: {}", printable(why), formatter_->usage_of(chosen())));
+    throw failed(exit_code::usage, fmt::format("{}\nUsage: {}", printable(why), parser_.usage()));
   }
 
   strings own_;
@@ -496,9 +452,10 @@ class command_line {
   strings behind_;
   node_words nodes_;
   strings resources_;
-  commands all_;
-  std::shared_ptr<formatter> formatter_ = std::make_shared<formatter>(all_);
-  CLI::App app_{"Distributed locks on a quorum of Redis masters.", "redlock"};
+  std::map<std::string, std::function<request()>> finishers_;  // By the name of the subcommand.
+  parser parser_{"redlock", "redlock COMMAND [OPTIONS] ...",
+                 "Distributed locks on a quorum of Redis masters.",
+                 std::string("redlock ") + redlock::version()};
 };
 
 }  // namespace

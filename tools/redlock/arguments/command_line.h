@@ -1,4 +1,4 @@
-// Reads the command line. The only file that knows CLI11.
+// Reads the command line.
 
 #ifndef REDLOCK_TOOLS_COMMAND_LINE_H
 #define REDLOCK_TOOLS_COMMAND_LINE_H

@@ -1,13 +1,9 @@
-// How each option is read. Through callbacks, because CLI11 itself gives a meaning to values like
-// [a,b] and {}.
-
 #include "arguments/command_options.h"
 
 #include <fmt/format.h>
 
 #include <charconv>
 #include <stdexcept>
-#include <utility>
 
 #include "arguments/duration.h"
 #include "arguments/node_list.h"
@@ -18,45 +14,19 @@ using std::chrono::nanoseconds;
 
 namespace {
 
-void add_limit(CLI::App& app, const char* name, nanoseconds& to, const char* about) {
-  add_value(
-      app, name,
+void add_limit(subcommand& app, const char* name, nanoseconds& to, const char* about) {
+  app.add_value(
+      name, "DURATION",
       [&to](const std::string& s) { to = s == "forever" ? wait_forever : parse_duration(s); },
-      fmt::format("{}, or 'forever' (default 0)", about))
-      ->type_name("DURATION");
+      fmt::format("{}, or 'forever' (default 0)", about));
 }
 
 }  // namespace
 
-CLI::Option* add_value(CLI::App& app, const std::string& name, take_value take,
-                       const std::string& about) {
-  auto* option = app.add_option(
-      name,
-      [name, take](const CLI::results_t& values) {
-        try {
-          for (const auto& value : values) take(value);
-        } catch (const std::invalid_argument& e) {
-          throw CLI::ValidationError(name, e.what());
-        }
-        return true;
-      },
-      about);
-  return option->expected(1)->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-}
-
-CLI::Option* add_values(CLI::App& app, const std::string& name, take_value take,
-                        const std::string& about) {
-  return add_value(app, name, std::move(take), about)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->expected(-1)
-      ->allow_extra_args(false);
-}
-
-void add_duration(CLI::App& app, const std::string& name, nanoseconds& to, const char* about) {
-  add_value(
-      app, name, [&to](const std::string& s) { to = parse_duration(s); },
-      fmt::format("{} (default {})", about, to_text(to)))
-      ->type_name("DURATION");
+void add_duration(subcommand& app, const std::string& name, nanoseconds& to, const char* about) {
+  app.add_value(
+      name, "DURATION", [&to](const std::string& s) { to = parse_duration(s); },
+      fmt::format("{} (default {})", about, to_text(to)));
 }
 
 unsigned parse_number(const std::string& s, unsigned most) {
@@ -68,16 +38,16 @@ unsigned parse_number(const std::string& s, unsigned most) {
   return n;
 }
 
-void add_ttl(CLI::App& app, nanoseconds& ttl) {
+void add_ttl(subcommand& app, nanoseconds& ttl) {
   add_duration(app, "--ttl", ttl, "Expiry of the lock unless renewed, at most --max-ttl");
 }
 
-void add_max_ttl(CLI::App& app, options& o) {
+void add_max_ttl(subcommand& app, options& o) {
   add_duration(app, "--max-ttl", o.max_ttl,
                "Longest allowed TTL; a value above 1m must be set on every client");
 }
 
-void add_guards(CLI::App& app, options& o) {
+void add_guards(subcommand& app, options& o) {
   app.add_flag_callback(
       "--no-restart-guard", [&o] { o.restart_guard = false; },
       "Let a node vote right after a restart or failover (unsafe)");
@@ -86,17 +56,17 @@ void add_guards(CLI::App& app, options& o) {
       "Let a node vote right after its clock jumped forward (unsafe)");
 }
 
-void add_wait(CLI::App& app, nanoseconds& to, const char* about) {
+void add_wait(subcommand& app, nanoseconds& to, const char* about) {
   add_limit(app, "--wait", to, about);
 }
 
-void add_wait_for_quorum(CLI::App& app, nanoseconds& to) {
+void add_wait_for_quorum(subcommand& app, nanoseconds& to) {
   add_limit(app, "--wait-for-quorum", to, "Time to wait out guards and outages, but no holder");
 }
 
-void add_policy(CLI::App& app, retry_policy& to) {
-  add_value(
-      app, "--policy",
+void add_policy(subcommand& app, retry_policy& to) {
+  app.add_value(
+      "--policy", "NAME",
       [&to](const std::string& s) {
         if (s == "fixed") {
           to = retry_policy::fixed;
@@ -111,75 +81,65 @@ void add_policy(CLI::App& app, retry_policy& to) {
               fmt::format("'{}' is not fixed, exponential, hybrid or spin", s));
         }
       },
-      "Retry policy: fixed, exponential, hybrid or spin (default hybrid)")
-      ->type_name("NAME");
+      "Retry policy: fixed, exponential, hybrid or spin (default hybrid)");
 }
 
-void add_client_options(CLI::App& app, options& o) {
+void add_client_options(subcommand& app, options& o) {
   // Enough for nodes 300 ms away. An acquire may take three round trips (a fence that is raised,
   // permits that are taken), and a connection six (TCP, TLS, the set-up).
   o.node_timeout = std::chrono::seconds{1};
   o.connect_timeout = std::chrono::seconds{3};
   add_duration(app, "--node-timeout", o.node_timeout, "Reply timeout, capped at half the TTL");
   add_duration(app, "--connect-timeout", o.connect_timeout, "Connection timeout, including TLS");
-  add_value(
-      app, "--key-prefix", [&o](const std::string& s) { o.key_prefix = s; },
-      fmt::format("Prefix of lock keys; must match on all clients (default {})", o.key_prefix))
-      ->type_name("TEXT");
-  add_value(
-      app, "--client-name", [&o](const std::string& s) { o.client_name = s; },
-      "Name shown as the holder and in CLIENT LIST (default host:pid)")
-      ->type_name("NAME");
+  app.add_value(
+      "--key-prefix", "TEXT", [&o](const std::string& s) { o.key_prefix = s; },
+      fmt::format("Prefix of lock keys; must match on all clients (default {})", o.key_prefix));
+  app.add_value(
+      "--client-name", "NAME", [&o](const std::string& s) { o.client_name = s; },
+      "Name shown as the holder and in CLIENT LIST (default host:pid)");
   app.add_flag_callback(
       "--no-batching", [&o] { o.batching = false; },
       "Send one script call for each lock; for proxies that route keys by prefix");
 }
 
-void add_quorum(CLI::App& app, options& o) {
-  add_value(
-      app, "--quorum", [&o](const std::string& s) { o.quorum = parse_number(s, nodes_max); },
-      "Votes needed (default and minimum: a majority)")
-      ->type_name("N");
+void add_quorum(subcommand& app, options& o) {
+  app.add_value(
+      "--quorum", "N", [&o](const std::string& s) { o.quorum = parse_number(s, nodes_max); },
+      "Votes needed (default and minimum: a majority)");
 }
 
-void add_node_options(CLI::App& app, node_words& to) {
-  add_values(
-      app, "--node", [&to](const std::string& s) { to.uris.push_back(s); },
+void add_node_options(subcommand& app, node_words& to) {
+  app.add_values(
+      "--node", "URI", [&to](const std::string& s) { to.uris.push_back(s); },
       fmt::format("Node as redis[s]://[user:password@]host[:port][/db][?durable=1], "
                   "redis[s]+sentinel://..., redis[s]+cluster://..., or a list; "
                   "repeatable (default: {})",
-                  nodes_variable))
-      ->type_name("URI");
-  const auto add_text = [&app](const char* name, std::string& text, const char* about) {
-    return add_value(
-        app, name, [&text](const std::string& s) { text = s; }, about);
+                  nodes_variable));
+  const auto add_text = [&app](const char* name, const char* type, std::string& text,
+                               const char* about) {
+    app.add_value(
+        name, type, [&text](const std::string& s) { text = s; }, about);
   };
-  add_text("--password-file", to.password_file,
-           "Read the password from the first line of FILE, unless the URI has one")
-      ->type_name("FILE");
-  add_text("--tls-ca", to.tls.ca_file,
-           "Trusted CA or server certificates (default: the system trust store)")
-      ->type_name("FILE");
-  add_text("--tls-cert", to.tls.certificate_file, "Client certificate")->type_name("FILE");
-  add_text("--tls-key", to.tls.key_file, "Client private key (default: read from --tls-cert)")
-      ->type_name("FILE");
-  add_text("--tls-name", to.tls.server_name,
-           "Expected name in server certificates (default: a host in the URI)")
-      ->type_name("NAME");
+  add_text("--password-file", "FILE", to.password_file,
+           "Read the password from the first line of FILE, unless the URI has one");
+  add_text("--tls-ca", "FILE", to.tls.ca_file,
+           "Trusted CA or server certificates (default: the system trust store)");
+  add_text("--tls-cert", "FILE", to.tls.certificate_file, "Client certificate");
+  add_text("--tls-key", "FILE", to.tls.key_file,
+           "Client private key (default: read from --tls-cert)");
+  add_text("--tls-name", "NAME", to.tls.server_name,
+           "Expected name in server certificates (default: a host in the URI)");
   app.add_flag("--tls-accept-announced-ip", to.tls.accept_announced_ip,
                "Also accept a certificate for the IP address that Sentinels or a cluster announce");
-  add_text("--sentinel-password-file", to.sentinel_password_file,
-           "Like --password-file, for Sentinels, which never get the masters' password")
-      ->type_name("FILE");
-  add_text("--sentinel-tls-ca", to.sentinel_tls.ca_file, "Replaces --tls-ca for Sentinels")
-      ->type_name("FILE");
-  add_text("--sentinel-tls-cert", to.sentinel_tls.certificate_file,
-           "Replaces --tls-cert for Sentinels")
-      ->type_name("FILE");
-  add_text("--sentinel-tls-key", to.sentinel_tls.key_file, "The key of --sentinel-tls-cert")
-      ->type_name("FILE");
-  add_text("--sentinel-tls-name", to.sentinel_tls.server_name, "Replaces --tls-name for Sentinels")
-      ->type_name("NAME");
+  add_text("--sentinel-password-file", "FILE", to.sentinel_password_file,
+           "Like --password-file, for Sentinels, which never get the masters' password");
+  add_text("--sentinel-tls-ca", "FILE", to.sentinel_tls.ca_file, "Replaces --tls-ca for Sentinels");
+  add_text("--sentinel-tls-cert", "FILE", to.sentinel_tls.certificate_file,
+           "Replaces --tls-cert for Sentinels");
+  add_text("--sentinel-tls-key", "FILE", to.sentinel_tls.key_file,
+           "The key of --sentinel-tls-cert");
+  add_text("--sentinel-tls-name", "NAME", to.sentinel_tls.server_name,
+           "Replaces --tls-name for Sentinels");
 }
 
 }  // namespace redlock::tool

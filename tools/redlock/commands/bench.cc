@@ -129,12 +129,12 @@ std::string as_table(const std::vector<figures>& all) {
 std::string as_json(const std::vector<figures>& all) {
   json out = json::array();
   for (const figures& f : all) {
-    out.push_back({{"nodes", f.nodes},
-                   {"quorum", f.nodes / 2 + 1},
-                   {"median_ms", in_ms(f.median)},
-                   {"p99_ms", in_ms(f.p99)},
-                   {"per_second", f.per_second},
-                   {"failed", f.failed}});
+    out.push_back(json::object({{"nodes", f.nodes},
+                                {"quorum", f.nodes / 2 + 1},
+                                {"median_ms", in_ms(f.median)},
+                                {"p99_ms", in_ms(f.p99)},
+                                {"per_second", f.per_second},
+                                {"failed", f.failed}}));
   }
   return as_line(out);
 }

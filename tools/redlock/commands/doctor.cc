@@ -59,12 +59,14 @@ std::string as_text(const std::vector<finding>& all, std::string_view remark, bo
 std::string as_json(const std::vector<finding>& all) {
   json out = json::array();
   for (const finding& f : all) {
-    out.push_back({{"severity", std::string(word(f.severity))},
-                   {"finding", f.name},
-                   {"node", f.node.empty() ? json(nullptr) : json(f.node)},
-                   {"what", f.what},
-                   {"fix", f.fix.empty() ? json(nullptr) : json(f.fix)}});
-    if (!f.steps.empty()) out.back()["steps"] = f.steps;
+    out.push_back(json::object({{"severity", std::string(word(f.severity))},
+                                {"finding", f.name},
+                                {"node", f.node.empty() ? json(nullptr) : json(f.node)},
+                                {"what", f.what},
+                                {"fix", f.fix.empty() ? json(nullptr) : json(f.fix)}}));
+    if (f.steps.empty()) continue;
+    json& steps = out.back()["steps"] = json::array();
+    for (const std::string& step : f.steps) steps.push_back(step);
   }
   return as_line(out);
 }

@@ -73,15 +73,16 @@ std::string as_json(const census& all) {
   for (const counted_lock& l : all.locks) {
     const bool held = all.is_held(l);
     const std::optional<bool> taken = all.is_taken(l);
-    out.push_back({{"resource", l.resource},
-                   {"held", all.is_known(l) ? json(held) : json(nullptr)},
-                   {"holder", held ? json(std::string(holder_in(l.token))) : json(nullptr)},
-                   {"holders", names_in(l.holders)},
-                   {"votes", l.votes},
-                   {"left_ms", l.left.count()},
-                   {"waiting", l.waiting ? json(*l.waiting) : json(nullptr)},
-                   {"taken", taken ? json(*taken) : json(nullptr)},
-                   {"foreign", l.foreign}});
+    out.push_back(
+        json::object({{"resource", l.resource},
+                      {"held", all.is_known(l) ? json(held) : json(nullptr)},
+                      {"holder", held ? json(std::string(holder_in(l.token))) : json(nullptr)},
+                      {"holders", names_in(l.holders)},
+                      {"votes", l.votes},
+                      {"left_ms", l.left.count()},
+                      {"waiting", l.waiting ? json(*l.waiting) : json(nullptr)},
+                      {"taken", taken ? json(*taken) : json(nullptr)},
+                      {"foreign", l.foreign}}));
     add_waiters(out.back(), l.waiters, l.longest_wait);
   }
   return as_line(out);

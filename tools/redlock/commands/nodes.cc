@@ -131,7 +131,7 @@ std::string as_json(const std::vector<node_status>& all) {
                                                         : json(std::string(to_string(n.ownership)));
     one["warnings"] = json::array();
     for (const node_warning& w : n.warnings) {
-      one["warnings"].push_back({{"code", w.code}, {"text", w.text}});
+      one["warnings"].push_back(json::object({{"code", w.code}, {"text", w.text}}));
     }
     out.push_back(std::move(one));
   }

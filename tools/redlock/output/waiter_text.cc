@@ -57,10 +57,11 @@ void add_waiters(json& to, const std::vector<lock_waiter>& waiters,
                  std::optional<std::chrono::milliseconds> longest_wait) {
   to["waiters"] = json::array();
   for (const lock_waiter& w : waiters) {
-    to["waiters"].push_back({{"client", w.client.empty() ? json(nullptr) : json(w.client)},
-                             {"shared", w.shared},
-                             {"permits", w.permits != 0 ? json(w.permits) : json(nullptr)},
-                             {"waited_ms", milliseconds_or_null(w.waited)}});
+    to["waiters"].push_back(
+        json::object({{"client", w.client.empty() ? json(nullptr) : json(w.client)},
+                      {"shared", w.shared},
+                      {"permits", w.permits != 0 ? json(w.permits) : json(nullptr)},
+                      {"waited_ms", milliseconds_or_null(w.waited)}}));
   }
   to["longest_wait_ms"] = milliseconds_or_null(longest_wait);
 }
