@@ -50,9 +50,9 @@ target_link_libraries(redlock-sim PRIVATE sim_world CLI11::CLI11 Threads::Thread
 redlock_test_code(redlock-sim)
 
 if(REDLOCK_SANITIZE)  # a world takes fifty times as long
-  set(fresh_seeds 60)
+  set(worlds 60)
 else()
-  set(fresh_seeds 1500)
+  set(worlds 1500)
 endif()
 
 redlock_test(sim_test SOURCES sim_test.cc LINK sim_world LABEL sim)
@@ -72,8 +72,14 @@ redlock_test(scripted_test
     owners/run_id_test.cc owners/ttl_limit_test.cc
   LINK sim_world LABEL sim)
 
+# The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.
+# They follow those of short_sim. The long stages add new seeds for each commit.
 add_dependencies(sim redlock-sim)
+math(EXPR last_seed "200 + ${worlds}")
+add_test(NAME sim_fixed_seeds COMMAND redlock-sim --seeds 201..${last_seed} --jobs 2)
+set_tests_properties(sim_fixed_seeds PROPERTIES LABELS sim TIMEOUT 300 PROCESSORS 2)
+
+add_dependencies(slow redlock-sim)
 add_test(NAME sim_fresh_seeds
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fresh_seeds.sh
-    $<TARGET_FILE:redlock-sim> ${fresh_seeds} --jobs 2)
-set_tests_properties(sim_fresh_seeds PROPERTIES LABELS sim TIMEOUT 300 PROCESSORS 2)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fresh_seeds.sh $<TARGET_FILE:redlock-sim> ${worlds} --jobs 2)
+set_tests_properties(sim_fresh_seeds PROPERTIES LABELS slow TIMEOUT 300 PROCESSORS 2)
