@@ -13,6 +13,7 @@ plain_only=$REDLOCK_RELEASES/bd41aff/bin/redlock
 all_kinds=$REDLOCK_RELEASES/20a68ef/bin/redlock
 batching=$REDLOCK_RELEASES/afa8315/bin/redlock
 with_failover=$REDLOCK_RELEASES/3927951/bin/redlock
+with_warnings=$REDLOCK_RELEASES/a456dec/bin/redlock
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -51,6 +52,8 @@ it_excludes_afa8315() { expect_exclusion "$current" "$batching"; }
 it_is_excluded_by_afa8315() { expect_exclusion "$batching" "$current"; }
 it_excludes_3927951() { expect_exclusion "$current" "$with_failover"; }
 it_is_excluded_by_3927951() { expect_exclusion "$with_failover" "$current"; }
+it_excludes_a456dec() { expect_exclusion "$current" "$with_warnings"; }
+it_is_excluded_by_a456dec() { expect_exclusion "$with_warnings" "$current"; }
 
 pass_token() {  # FROM TO
   local token
@@ -65,7 +68,7 @@ pass_token() {  # FROM TO
 
 it_exchanges_tokens() {
   local released
-  for released in "$plain_only" "$all_kinds" "$batching" "$with_failover"; do
+  for released in "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings"; do
     pass_token "$released" "$current"
     pass_token "$current" "$released"
   done
@@ -80,7 +83,7 @@ it_continues_the_fences_of_a_release() {
   done
   for kind in --ttl=10s --resource=q --owner=a --shared; do
     for tool in "$all_kinds" "$current" "$batching" "$current" "$with_failover" "$current" \
-      "$all_kinds"; do
+      "$with_warnings" "$current" "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
@@ -100,21 +103,22 @@ serve_one_at_a_time() {  # TOOL...
 
 # bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
 it_serves_waiters_of_all_versions_one_at_a_time() {
-  serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$current"
+  serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
+    "$current"
 }
 
 # Stored format 4: both versions must agree on the ownership markers, and on a cluster's lanes.
 share_deployment() {
-  local name tool
-  it_excludes_3927951
-  it_is_excluded_by_3927951
-  pass_token "$with_failover" "$current"
-  pass_token "$current" "$with_failover"
-  serve_one_at_a_time "$with_failover" "$current"
+  local name tool released=$REDLOCK_RELEASES/$REDLOCK_RELEASE/bin/redlock
+  expect_exclusion "$current" "$released"
+  expect_exclusion "$released" "$current"
+  pass_token "$released" "$current"
+  pass_token "$current" "$released"
+  serve_one_at_a_time "$released" "$current"
   for name in job{1..16} 'a/{b}' '}{'; do
-    answers 75 "$with_failover" run --wait 30s "$name" -- "$current" run "$name" -- true
+    answers 75 "$released" run --wait 30s "$name" -- "$current" run "$name" -- true
   done
-  for tool in "$with_failover" "$current" "$with_failover"; do
+  for tool in "$released" "$current" "$released"; do
     "$tool" run --wait 30s --fence r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     await exits 1 "$current" status --json r
     expect_line "$scratch/exits.out" "\"last_fence\":$(tail -n 1 "$scratch/fences")"
@@ -123,9 +127,14 @@ share_deployment() {
 }
 
 # The released sandbox writes the markers, as in a fleet that is being upgraded.
-on_deployment() { "$with_failover" sandbox "$1" -- bash "$0" "$current" share_deployment; }
-it_shares_a_sentinel_group_with_3927951() { on_deployment --sentinel; }
-it_shares_a_cluster_with_3927951() { on_deployment --cluster; }
+on_deployment() {  # RELEASE FLAG
+  REDLOCK_RELEASE=$1 "$REDLOCK_RELEASES/$1/bin/redlock" sandbox "$2" -- \
+    bash "$0" "$current" share_deployment
+}
+it_shares_a_sentinel_group_with_3927951() { on_deployment 3927951 --sentinel; }
+it_shares_a_cluster_with_3927951() { on_deployment 3927951 --cluster; }
+it_shares_a_sentinel_group_with_a456dec() { on_deployment a456dec --sentinel; }
+it_shares_a_cluster_with_a456dec() { on_deployment a456dec --cluster; }
 
 has_queue() { [ "$(redis-cli -p "$1" EXISTS redlock-queue:redlock:r)" = 1 ]; }
 

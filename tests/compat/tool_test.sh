@@ -137,4 +137,96 @@ it_keeps_the_interface_of_3927951() {
   expect_fields ownership entry address
 }
 
+# Prints the ports of a sandbox's masters and replicas, or of its Sentinels.
+ports_of() {  # data|sentinel
+  local pid port
+  for pid in "$REDLOCK_SANDBOX"/*/pid; do
+    port=$(grep -aoE -m 1 '127\.0\.0\.1:[0-9]+' "/proc/$(cat "$pid")/cmdline" | cut -d: -f2)
+    if redis-cli -p "$port" INFO server | grep -q '_mode:sentinel'; then
+      if [ "$1" = sentinel ]; then echo "$port"; fi
+    elif [ "$1" = data ]; then
+      echo "$port"
+    fi
+  done
+}
+
+add_user() {  # data|sentinel NAME RIGHT…
+  local port
+  for port in $(ports_of "$1"); do
+    [ "$(redis-cli -p "$port" ACL SETUSER "$2" on '>secret' "${@:3}")" = OK ] ||
+      fail "the ACL is rejected"
+  done
+}
+
+shows_a_waiter() {  # URI
+  exits 0 "$redlock" status --node "$1" --json r &&
+    contains "$scratch/exits.out" '"waiters":[{"client":"reader","shared":true,"permits":null,'
+}
+
+# Takes each kind of lock, and inspects one, with the ACLs that a456dec documents for the topology
+# of the enclosing sandbox.
+use_the_acls_of_a456dec() {
+  local kind token waiter nodes=$REDLOCK_NODES locking=() watching=()
+  case $nodes in
+    redis+cluster:*)
+      watching=('+cluster|nodes' '+cluster|myid')
+      locking=("${watching[@]}" +spublish +ssubscribe +watch +unwatch +multi +exec)
+      watching+=(+get)
+      ;;
+    redis+sentinel:*)
+      add_user sentinel observer '+sentinel|master' '+sentinel|myid' '+sentinel|sentinels' \
+        '+sentinel|replicas' '+client|setname'
+      nodes+='&sentinel_username=observer&sentinel_password=secret'
+      watching=(+get)
+      ;;
+  esac
+  add_user data locker '~redlock:*' '~redlock-queue:*' '~redlock-fence:*' resetchannels \
+    '&redlock-wake:*' +evalsha +eval '+script|load' +select '+client|setname' +info +ping \
+    +get +getrange +set +pttl +pexpire +del +time '+config|get' \
+    +llen +lindex +lpos +lrem +lpush +rpush +lpop +publish +subscribe \
+    +hget +hmget +hgetall +hset +hdel +hlen +hrandfield "${locking[@]}"
+  add_user data watcher '%R~redlock:*' +getrange +pttl +hgetall +hrandfield +time +select +info \
+    +ping +scan +llen +lindex '%R~redlock-queue:*' '%R~redlock-fence:*' "${watching[@]}"
+  local locker=${nodes//:\/\//://locker:secret@} watcher=${nodes//:\/\//://watcher:secret@}
+
+  for kind in --fence --shared --permits=2 --owner=me; do
+    gives 0 run --node "$locker" --wait 30s "$kind" r -- true
+  done
+  gives 0 acquire --node "$locker" --wait 30s --ttl 1m --fence r
+  token=$(cat "$scratch/exits.out")
+  gives 0 renew --node "$locker" --ttl 1m r "$token"
+  "$redlock" run --node "$locker" --client-name reader --wait 50s --shared r -- true &
+  waiter=$!
+  await shows_a_waiter "$watcher"
+  expect_line "$scratch/exits.out" '"last_fence":[0-9]+,"waiting":1,'
+  expect_line "$scratch/exits.out" '"waited_ms":[0-9]+}],"longest_wait_ms":[0-9]+'
+  gives 0 list --node "$watcher" --json
+  expect_fields waiters client shared permits waited_ms longest_wait_ms
+  gives 0 nodes --node "$watcher"
+  "$redlock" release --node "$locker" r "$token" || [ $? = 69 ]
+  expect_end 0 "$waiter"
+}
+
+it_keeps_the_interface_of_a456dec() {
+  local command topology
+  for command in run acquire renew release status list top nodes doctor bench; do
+    expect_flags "$command" tls-accept-announced-ip sentinel-password-file sentinel-tls-ca \
+      sentinel-tls-cert sentinel-tls-key sentinel-tls-name
+  done
+  gives 0 run --wait-for-quorum forever job -- true
+  gives 0 acquire --wait-for-quorum 30s --ttl 1m taken
+  gives 75 acquire --wait-for-quorum forever taken
+
+  local first=${REDLOCK_NODES%%,*}
+  first=${first%%\?*}
+  gives 0 nodes --node "$first?restart_guard=0" --json
+  expect_line "$scratch/exits.out" '"warnings":\[\{"code":"restart_guard","text":"'
+  gives 64 acquire --node "$first?ttl_limit=10s" --ttl 11s r
+
+  use_the_acls_of_a456dec
+  for topology in --sentinel --cluster; do
+    "$redlock" sandbox "$topology" -- bash "$0" "$redlock" use_the_acls_of_a456dec
+  done
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
