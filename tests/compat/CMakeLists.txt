@@ -15,21 +15,24 @@ endif()
 
 compat_test(tool released bash ${here}/tool_test.sh $<TARGET_FILE:redlock_tool>)
 find_program(REDLOCK_CLANG NAMES clang++ clang++-19 clang++-14)
-foreach(release bd41aff 20a68ef afa8315 3927951)
+foreach(release bd41aff 20a68ef afa8315 3927951 a456dec)
   add_executable(compat_${release} ${release}.cc)
   target_compile_options(compat_${release} PRIVATE -O0)
   target_link_libraries(compat_${release} PRIVATE redlock::prometheus redlock_flags)
   compat_test(${release} released
     $<TARGET_FILE:redlock_tool> sandbox -n 3 -- $<TARGET_FILE:compat_${release}>)
   if(REDLOCK_CLANG)
-    compat_test(${release}_clang consumer ${REDLOCK_CLANG} -fsyntax-only -std=c++20
-      -Wall -Wextra -Wpedantic -Werror -I${PROJECT_SOURCE_DIR}/include ${here}/${release}.cc)
+    compat_test(${release}_clang consumer ${redlock_launcher} ${REDLOCK_CLANG} -fsyntax-only
+      -std=c++20 -Wall -Wextra -Wpedantic -Werror -I${PROJECT_SOURCE_DIR}/include
+      ${here}/${release}.cc)
   else()
     compat_test(${release}_clang consumer ${CMAKE_COMMAND} -E echo "SKIPPED: no clang++")
     set_tests_properties(compat_${release}_clang PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)
   endif()
 endforeach()
-target_link_libraries(compat_afa8315 PRIVATE redlock::testing)
-target_link_libraries(compat_3927951 PRIVATE redlock::testing)
-compat_test(afa8315_boost consumer ${CMAKE_CXX_COMPILER} -fsyntax-only -std=c++20 -Wall -Wextra
-  -Werror -DREDLOCK_TEST_BOOST -I${PROJECT_SOURCE_DIR}/include ${here}/afa8315.cc)
+foreach(release afa8315 3927951 a456dec)
+  target_link_libraries(compat_${release} PRIVATE redlock::testing)
+endforeach()
+compat_test(afa8315_boost consumer ${redlock_launcher} ${CMAKE_CXX_COMPILER} -fsyntax-only
+  -std=c++20 -Wall -Wextra -Werror -DREDLOCK_TEST_BOOST -I${PROJECT_SOURCE_DIR}/include
+  ${here}/afa8315.cc)
