@@ -3,7 +3,6 @@
 #ifndef REDLOCK_LIB_CLIENT_SCHEDULER_H
 #define REDLOCK_LIB_CLIENT_SCHEDULER_H
 
-#include <array>
 #include <cstdint>
 #include <utility>
 
@@ -40,22 +39,18 @@ class scheduler {
   // Cheap and predictable: only for pauses.
   [[nodiscard]] std::uint64_t jitter() noexcept { return jitter_(); }
 
-  // The random part of a token (T1). A forked child must not call this: it has the same buffer.
+  // The random part of a token (T1). Each one is read anew: bytes that were kept for later would be
+  // the same in all copies of a process that is restored from a snapshot.
   [[nodiscard]] core::operation_id draw_base() noexcept {
-    if (random_left_ == 0) {
-      loop_.fill_random(random_);
-      random_left_ = random_.size();
-    }
-    random_left_ -= 2;
-    return {random_[random_left_], random_[random_left_ + 1]};
+    core::operation_id base;
+    loop_.fill_random(base);
+    return base;
   }
 
  private:
   platform::event_loop& loop_;
   timer_queue timers_;
   timeout_clock timeouts_;
-  std::array<std::uint64_t, 32> random_{};
-  std::size_t random_left_ = 0;
   core::jitter jitter_;
 };
 
