@@ -37,8 +37,7 @@ std::optional<protocol::topology_report> read_sentinel_poll(const endpoint& of,
     }
   }
   for (const reply& row : poll.replicas.items) {
-    const protocol::sentinel_peer replica = protocol::read_sentinel_peer(fields_of(row));
-    report->replicas.push_back({replica.id, replica.address});
+    report->replicas.push_back(protocol::read_sentinel_replica(fields_of(row)));
   }
   report->set_sentinel(core::hash_of(poll.sentinel_id), poll.asked, of);
   report->map_addresses(of);
@@ -89,6 +88,27 @@ std::set<std::size_t> read_roster(const endpoint& of, const std::vector<witness_
   return ignored;
 }
 
+// Finds the witnesses that have yet to see the result of the latest change.
+void compare_replies(const std::map<std::size_t, core::witness_reply>& by_poll,
+                     const core::directory& owners, owner_table& table) {
+  std::vector<core::term> latest;
+  for (core::vote_id v = 0; v < table.owners.size(); ++v) {
+    const core::term owner = owners.owner(v).of;
+    core::term& newest = latest.emplace_back(owner);
+    for (const auto& [poll, said] : by_poll) {
+      if (said.terms[v].epoch > newest.epoch) newest = said.terms[v];
+    }
+    table.is_failing_over |= owner.server != 0 && newest != owner;
+  }
+  for (const auto& [poll, said] : by_poll) {
+    if (said.is_failing_over) {
+      table.leaders.push_back(poll);
+    } else if (said.terms != latest || said.masters != table.masters_id) {
+      table.lagging.push_back(poll);
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<voting_slot> voting_slots(std::size_t votes) {
@@ -122,7 +142,7 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   std::vector<std::uint64_t> servers(polls.size());  // that have answered them
   std::vector<std::uint64_t> masters;
   std::map<std::uint64_t, std::size_t> replies_with_list;
-  std::vector<std::uint64_t> latest_epochs(votes);
+  std::map<std::size_t, core::witness_reply> counted;  // by poll
   owner_table table;
   const std::set<std::size_t> ignored = read_roster(of, polls, table);
   for (std::size_t i = 0; i < polls.size(); ++i) {
@@ -139,8 +159,10 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
     replicas.on_report(*report, polls[i].asked, {});
     for (const protocol::announced_server& r : report->masters) replica_ids.insert(r.id);
     table.is_failing_over |= report->reply.is_failing_over || report->is_master_down;
-    for (core::vote_id v = 0; v < votes; ++v) {
-      latest_epochs[v] = std::max(latest_epochs[v], report->reply.terms[v].epoch);
+    counted.emplace(i, report->reply);
+    for (const protocol::announced_server& m : report->slotless_masters) {
+      std::vector<server_address>& all = table.slotless_masters;
+      if (std::ranges::count(all, m.address) == 0) all.push_back(m.address);
     }
     if (!is_cluster) continue;
     const std::size_t most = replies_with_list[table.masters_id];
@@ -169,8 +191,8 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
     // After a failover, Sentinels name the address some seconds before the run ID.
     table.owners.push_back(addresses.address_of(owner.server));
     table.epochs.push_back(owner.epoch);
-    table.is_failing_over |= owner.server != 0 && latest_epochs[v] > owner.epoch;
   }
+  compare_replies(counted, directory, table);
   return table;
 }
 

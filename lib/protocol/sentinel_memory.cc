@@ -13,19 +13,16 @@ constexpr core::milliseconds info_poll_every{20};
 
 }  // namespace
 
-void sentinel_memory::complete(topology_report& report,
-                               const std::optional<announced_server>& promoted,
-                               core::time_point sent, core::time_point now) {
+void sentinel_memory::complete(topology_report& report, core::time_point sent,
+                               core::time_point now) {
+  // The leader of a failover names nobody (V15), and leaves nothing to repeat.
+  if (report.reply.is_failing_over) return last_.reset();
   announced_server& master = report.masters.front();
   core::term& named = report.reply.terms.front();
-  reply next{master, named.epoch, report.info_age, report.has_promoted, sent, now};
-  if (next.has_promoted) {
-    next.master.id = 0;
-    if (promoted && has_promoted() && last_->epoch == next.epoch) master = *promoted;
-  } else if (master.id == 0 && may_repeat(next)) {
-    master.id = next.master.id = last_->master.id;
+  reply next{master, named.epoch, report.info_age, sent, now};
+  if (master.id == 0 && may_repeat(next)) {
+    named.server = master.id = next.master.id = last_->master.id;
   }
-  named.server = master.id;
   last_ = std::move(next);
 }
 
@@ -34,9 +31,11 @@ bool sentinel_memory::may_repeat(const reply& blank) const noexcept {
   if (!last_ || !last_->info_age || !blank.info_age) return false;
   const core::nanoseconds least_elapsed = blank.sent - last_->received;
   const core::nanoseconds most_elapsed = blank.received - last_->sent;
-  // The Sentinel counts whole milliseconds, on a clock of its own.
-  const core::nanoseconds least_age = *last_->info_age + least_elapsed * 9 / 10;
-  const bool had_no_info = *blank.info_age + core::milliseconds{1} >= least_age;
+  // The Sentinel counts whole milliseconds, on a wall clock of its own. An age that has grown too
+  // fast shows a step of that clock, which can hide an INFO.
+  const core::nanoseconds growth = *blank.info_age - *last_->info_age;
+  const bool had_no_info = growth + core::milliseconds{1} >= least_elapsed * 9 / 10 &&
+                           growth - core::milliseconds{1} <= most_elapsed * 11 / 10;
   return had_no_info && most_elapsed < window_ && blank.epoch == last_->epoch &&
          blank.master.address == last_->master.address;
 }

@@ -1,6 +1,5 @@
-// sentinel_memory: completes the replies of one Sentinel on one connection with what it knows, but
-// does not show: the run ID after a reset (V13), and the new master while it leads a failover
-// (V14). No I/O.
+// sentinel_memory: remembers the last reply of one Sentinel on one connection, to supply the run ID
+// that it hides after a reset (V13). No I/O.
 
 #ifndef REDLOCK_LIB_PROTOCOL_SENTINEL_MEMORY_H
 #define REDLOCK_LIB_PROTOCOL_SENTINEL_MEMORY_H
@@ -16,12 +15,8 @@ class sentinel_memory {
   // Polls that are further apart than `window` are not unbroken.
   explicit sentinel_memory(core::nanoseconds window) noexcept : window_(window) {}
 
-  // True if the last reply shows that this Sentinel has promoted a replica.
-  [[nodiscard]] bool has_promoted() const noexcept { return last_ && last_->has_promoted; }
-
-  // `promoted` is from a reply to SENTINEL REPLICAS between the previous report and this one.
-  void complete(topology_report& report, const std::optional<announced_server>& promoted,
-                core::time_point sent, core::time_point now);
+  // Adds the run ID to a report that lacks it, if that is provably the one of the previous report.
+  void complete(topology_report& report, core::time_point sent, core::time_point now);
 
   // When to poll so as to see the Sentinel's next INFO before a reset can hide it; `never` if that
   // INFO is overdue.
@@ -32,7 +27,6 @@ class sentinel_memory {
     announced_server master;  // the ID is 0 if it must not be repeated
     std::uint64_t epoch = 0;
     std::optional<core::milliseconds> info_age;
-    bool has_promoted = false;
     core::time_point sent{};
     core::time_point received{};
   };

@@ -114,7 +114,7 @@ void topology_report::set_sentinel(std::uint64_t id, const server_address& asked
 
 void topology_report::map_addresses(const endpoint& entry) {
   if (entry.address_map.empty()) return;
-  for (std::vector<announced_server>* const all : {&masters, &replicas}) {
+  for (std::vector<announced_server>* const all : {&masters, &replicas, &slotless_masters}) {
     for (announced_server& s : *all) {
       const server_address announced = s.alternative;
       s.address = reachable_address(s.address, entry);
@@ -152,17 +152,18 @@ std::optional<topology_report> read_sentinel_master(std::span<const std::string_
   const auto epoch = util::number_in<std::uint64_t>(field("config-epoch"));
   if (!epoch) return {};
   const std::string_view run_id = field("runid");
-  const core::term owner{run_id.empty() ? 0 : core::hash_of(run_id), *epoch};
+  const std::uint64_t master = run_id.empty() ? 0 : core::hash_of(run_id);
   topology_report report;
-  report.reply.terms = {owner};
+  // Until its failover is over, a Sentinel shows the old master under an epoch that may belong to
+  // another server, and may fall again. Such a reply names nobody (V15).
+  report.reply.is_failing_over = has_flag(field("flags"), "failover_in_progress");
+  report.reply.terms = {report.reply.is_failing_over ? core::term{} : core::term{master, *epoch}};
   report.sentinels =
       std::size_t{1} + util::number_in<std::uint16_t>(field("num-other-sentinels")).value_or(0);
-  report.masters = {{owner.server, announced_address(field("ip"), field("port"))}};
+  report.masters = {{master, announced_address(field("ip"), field("port"))}};
   if (const auto age = util::number_in<std::uint32_t>(field("info-refresh"))) {
     report.info_age = core::milliseconds{*age};
   }
-  report.reply.is_failing_over = has_flag(field("flags"), "failover_in_progress");
-  report.has_promoted = report.reply.is_failing_over && field("failover-state") == "reconf_slaves";
   report.is_master_down = has_flag(field("flags"), "o_down");
   return report;
 }
@@ -184,15 +185,10 @@ sentinel_peer read_sentinel_peer(std::span<const std::string_view> words) {
           .is_down = has_flag(field_in(words, "flags"), "s_down")};
 }
 
-std::optional<announced_server> read_promoted_replica(const redisReply& reply) {
-  for (std::size_t i = 0; i < reply.elements; ++i) {
-    const std::vector<std::string_view> words = words_of(*reply.element[i]);
-    const std::string_view run_id = field_in(words, "runid");
-    if (!has_flag(field_in(words, "flags"), "promoted") || run_id.empty()) continue;
-    return announced_server{core::hash_of(run_id),
-                            announced_address(field_in(words, "ip"), field_in(words, "port"))};
-  }
-  return {};
+announced_server read_sentinel_replica(std::span<const std::string_view> words) {
+  server_address at = announced_address(field_in(words, "ip"), field_in(words, "port"));
+  const std::string_view run_id = field_in(words, "runid");
+  return {run_id.empty() ? core::hash_of(at.name()) : core::hash_of(run_id), std::move(at)};
 }
 
 std::optional<topology_report> read_cluster_nodes(std::string_view text,
@@ -224,9 +220,9 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
       masters.push_back(line.id);
       reply.master_ids.push_back(owner.server);
       report.masters.push_back(std::move(server));
-    } else if (has_flag(line.flags, "slave") && !server.address.host.empty() &&
-               report.replicas.size() < cluster_replicas_max) {
-      report.replicas.push_back(std::move(server));
+    } else if (!server.address.host.empty()) {
+      auto& others = has_flag(line.flags, "slave") ? report.replicas : report.slotless_masters;
+      if (others.size() < cluster_replicas_max) others.push_back(std::move(server));
     }
   }
   std::ranges::sort(reply.node_ids);

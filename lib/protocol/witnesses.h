@@ -37,10 +37,10 @@ struct topology_report {
   core::witness_reply reply;
   std::vector<announced_server> masters;            // those with slots, or the group's master
   std::vector<announced_server> replicas;           // of a cluster
+  std::vector<announced_server> slotless_masters;   // new nodes, and replaced masters
   std::size_t sentinels = 0;                        // that a Sentinel knows, with itself
   std::optional<std::vector<sentinel_peer>> peers;  // if it has listed them
   std::optional<core::milliseconds> info_age;       // of a Sentinel's last INFO from the master
-  bool has_promoted = false;    // it leads a failover, and has its epoch but the old master (V14)
   bool is_master_down = false;  // by the Sentinels' quorum, so a failover is about to begin
 
   // Completes `reply` for the Sentinel `id` at `asked`, but for `sent`. Set `peers` first.
@@ -57,7 +57,7 @@ struct topology_report {
 [[nodiscard]] bool is_listed(const server_address& at, const endpoint& entry);
 
 // Reads the reply to SENTINEL MASTER. Returns nullopt if it is none. Sets only the term of `reply`,
-// which names no server while the Sentinel has not reached the master.
+// which names no server while the Sentinel has not reached the master, or leads a failover.
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(const redisReply& reply);
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(
     std::span<const std::string_view> words);
@@ -66,9 +66,9 @@ struct topology_report {
 [[nodiscard]] std::vector<sentinel_peer> read_sentinel_peers(const redisReply& reply);
 [[nodiscard]] sentinel_peer read_sentinel_peer(std::span<const std::string_view> words);
 
-// Reads the reply to SENTINEL REPLICAS. Returns the replica that this Sentinel has promoted, if
-// any.
-[[nodiscard]] std::optional<announced_server> read_promoted_replica(const redisReply& reply);
+// Reads one row of SENTINEL REPLICAS. If the Sentinel has never reached that server, the address
+// stands in for the run ID.
+[[nodiscard]] announced_server read_sentinel_replica(std::span<const std::string_view> words);
 
 // Reads the reply to CLUSTER NODES. Returns nullopt if it is malformed, or lists too many masters.
 // Leaves `sent` and `is_listed` unset. `asked` stands in if the node does not know its own address.

@@ -21,6 +21,9 @@
    - assume_client_clock: If one server can be a quorum, the client's wall clock has not stepped
      together with that server's.
    - assume_listed_addresses: No listed address leads to another cluster that accepts the login.
+   - assume_changes_apart: A failover begins only when every Sentinel has seen the result of the
+     last one, and no leader is reset. A Sentinel that misses a failover and its fail-back does not
+     save the new epoch, and goes back to an earlier term when it restarts.
    - assume_witnesses_keep_state: A witness never goes back to an earlier term.
    - assume_same_sentinels: Clients list the same Sentinels, or lists that differ by one added or
      removed Sentinel.

@@ -14,7 +14,7 @@
 
 mtype:rule = {
   V13_no_info_between, /* off: a blank reply repeats a run ID that the Sentinel has since replaced */
-  V13_unbroken_polls,  /* off: the run ID is remembered over a gap, which can hide an INFO */
+  V13_unbroken_polls,  /* off: a gap in the polls, or a step of the clock, can hide an INFO */
   V13_same_term        /* off: a blank reply repeats it although address and epoch have changed */
 };
 mtype:goal = { blank_reply_counts };
@@ -58,7 +58,7 @@ proctype poll(byte c, n) {
        reach(blank_reply_counts, is_asking && names_wanted && has(is_blank, n));
        if :: is_asking && names_wanted -> add(replies[c], n) :: else fi;
        if :: c == VOTER -> put(shown, n, names_wanted) :: else fi }
-  /* After a gap in the polls, info-refresh no longer shows whether there was an INFO. */
+  /* After such a gap or step, info-refresh no longer shows whether there was an INFO. */
   :: d_step { c == VOTER && has(shown, n) && !on(V13_unbroken_polls) ->
        server[n] = 2 * has(has_switched, n) + 1 }
   od

@@ -27,6 +27,10 @@ class Verdicts(unittest.TestCase):
     def test_a_mutant_that_passes_survives(self) -> None:
         self.assertEqual(first_finding([PASSES]), "")
 
+    def test_a_mutant_that_all_must_notice_survives_one_pass(self) -> None:
+        self.assertEqual(RUN["all_findings"]([FAILS, PASSES]), "")
+        self.assertEqual(RUN["all_findings"]([FAILS, FAILS]), "sh: suite.name; sh: suite.name")
+
     def test_a_slow_mutant_is_not_killed(self) -> None:
         self.assertRaisesRegex(Stopped, "SIGXCPU", first_finding, [SPINS, PASSES])
 

@@ -4,10 +4,13 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "core/safety/hash.h"
 #include "protocol/errors.h"
 #include "protocol/markers.h"
 #include "protocol/parsed.h"
+#include "protocol/sentinel_memory.h"
 #include "protocol/wire.h"
 
 namespace redlock::protocol {
@@ -101,6 +104,43 @@ TEST(SentinelMaster, NamesATermOnlyWithARunId) {
   EXPECT_EQ(reply_with("", "4")->reply.terms[0].server, 0U);
   EXPECT_FALSE(reply_with("abc", "-1"));
   EXPECT_FALSE(read_sentinel_master(*parsed(":1\r\n")));
+}
+
+// A Sentinel with INFOs, resets, switches and failovers at random, and clients that poll it at
+// their own times. All of them then get the same reply.
+TEST(SentinelMaster, NamesOneServerToAllClientsOrNobody) {  // V13, V15
+  using core::milliseconds;
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test must be repeatable
+  int repeated = 0;
+  for (int history = 0; history < 300; ++history) {
+    std::vector<sentinel_memory> clients(4, sentinel_memory(std::chrono::seconds{3}));
+    std::string run_id = "0";
+    int epoch = 0;
+    bool is_blank = false;
+    bool leads = false;
+    int info_age = 0;
+    for (core::time_point now{}; now < core::time_point{} + std::chrono::seconds{40};) {
+      now += milliseconds{200};
+      info_age += 200;
+      if (info_age > 10'000) run_id = std::to_string(random()), info_age = 0, is_blank = false;
+      if (random() % 20 == 0) is_blank = true;
+      if (random() % 30 == 0) leads = !leads;
+      if (random() % 60 == 0) ++epoch;
+      const auto reply =
+          parsed(bulks({"ip", "m", "port", "7", "runid", is_blank ? "" : run_id, "config-epoch",
+                        std::to_string(epoch), "info-refresh", std::to_string(info_age), "flags",
+                        leads ? "master,failover_in_progress" : "master"}));
+      for (sentinel_memory& client : clients) {
+        if (random() % 4 != 0) continue;
+        topology_report report = read_sentinel_master(*reply).value();
+        client.complete(report, now, now);
+        const std::uint64_t named = report.reply.terms[0].server;
+        ASSERT_TRUE(named == 0 || (!leads && named == hash_of(run_id))) << history;
+        repeated += is_blank && named != 0 ? 1 : 0;
+      }
+    }
+  }
+  EXPECT_GT(repeated, 1000);
 }
 
 TEST(KeysOfAVote, AreAFrozenFormat) {

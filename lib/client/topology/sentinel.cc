@@ -1,5 +1,5 @@
 // A Sentinel group: one vote, which belongs to the master that the Sentinels name (V3, V10,
-// V13, V14).
+// V13, V15).
 
 #include <hiredis/hiredis.h>
 
@@ -40,15 +40,11 @@ class sentinel_witness final : public witness_session {
       id_.reset();
       memory_ = protocol::sentinel_memory(guard_.witness_window);
       asks_for_peers_ = needs_peers_ && protocol::is_listed(address(), listed());
-      may_ask_for_replicas_ = !protocol::lists_few_sentinels(listed());  // V14
       to.allow_rows();
     }
     peers_.reset();
-    promoted_.reset();
-    awaits_replicas_ = may_ask_for_replicas_ && memory_.has_promoted();
     const std::string& group = listed().master_name;
     if (asks_for_peers_) protocol::append_command(to.out(), {"SENTINEL", "SENTINELS", group});
-    if (awaits_replicas_) protocol::append_command(to.out(), {"SENTINEL", "REPLICAS", group});
     protocol::append_command(to.out(), {"SENTINEL", "MASTER", group});
   }
 
@@ -58,13 +54,10 @@ class sentinel_witness final : public witness_session {
       id_ = core::hash_of(protocol::text_of(reply));
     } else if (asks_for_peers_ && !peers_) {
       on_peers(reply, now);
-    } else if (std::exchange(awaits_replicas_, false)) {
-      promoted_ = protocol::read_promoted_replica(reply);
-      may_ask_for_replicas_ = !is_refused(reply);
     } else if (auto report = protocol::read_sentinel_master(reply)) {
       report->peers = std::move(peers_);
       report->set_sentinel(*id_, address(), listed());
-      memory_.complete(*report, promoted_, polled_at(), now);
+      memory_.complete(*report, polled_at(), now);
       scheduler_.timers().set(info_timer_, memory_.next_info());
       on_report(*std::move(report), now);
     } else {
@@ -98,14 +91,11 @@ class sentinel_witness final : public witness_session {
 
   // On this connection.
   bool asks_for_peers_ = false;
-  bool may_ask_for_replicas_ = false;
   std::optional<std::uint64_t> id_;
   protocol::sentinel_memory memory_{guard_.witness_window};
 
   // Of the current poll.
   std::optional<std::vector<protocol::sentinel_peer>> peers_;
-  bool awaits_replicas_ = false;
-  std::optional<protocol::announced_server> promoted_;
 };
 
 class sentinel final : public replicated {

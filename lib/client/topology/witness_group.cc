@@ -169,12 +169,19 @@ protocol::refusal witness_group::failures() const {
   std::stable_partition(all.begin(), all.end(), is_denied);
   protocol::refusal result;
   if (denied > 0 && polled - denied <= polled / 2) result = *all.front();
-  result.why.clear();
-  for (std::size_t i = 0; i < std::min(all.size(), failures_named_max); ++i) {
-    result.why.append(i > 0 ? "; " : "").append(all[i]->why);
+  std::vector<std::string> reasons;
+  for (const auto& s : sessions_) {
+    if (!s->leads_failover()) continue;
+    reasons.push_back("Sentinel " + s->address().name() +
+                      " leads a failover, and names no master until that is over");
   }
-  if (all.size() > failures_named_max) {
-    result.why += "; and " + std::to_string(all.size() - failures_named_max) + " more";
+  for (const protocol::refusal* const r : all) reasons.push_back(r->why);
+  result.why.clear();
+  for (std::size_t i = 0; i < std::min(reasons.size(), failures_named_max); ++i) {
+    result.why.append(i > 0 ? "; " : "").append(reasons[i]);
+  }
+  if (reasons.size() > failures_named_max) {
+    result.why += "; and " + std::to_string(reasons.size() - failures_named_max) + " more";
   }
   return result;
 }

@@ -69,7 +69,8 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] const protocol::address_book& addresses() const noexcept { return addresses_; }
   // Whether a witness has neither replied nor failed yet.
   [[nodiscard]] bool has_fresh() const noexcept;
-  // Why witnesses do not reply. It is a denial if the others are no majority. `why` may be empty.
+  // Why witnesses do not reply, or name nobody. It is a denial if the others are no majority.
+  // `why` may be empty.
   [[nodiscard]] protocol::refusal failures() const;
   // The masters. If no witness replies, also some replicas, which can name new masters.
   [[nodiscard]] std::vector<server_address> announced_servers() const;

@@ -99,6 +99,7 @@ void witness_session::on_report(protocol::topology_report report, core::time_poi
   report.reply.is_listed = protocol::is_listed(address_, listed());
   report.map_addresses(listed());
   const std::uint64_t id = report.reply.from;
+  leads_failover_ = report.reply.is_failing_over;
   if (const char* const why = listener_.on_report(*this, std::move(report), now)) {
     return on_failed({why}, now);
   }

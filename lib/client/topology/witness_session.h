@@ -61,6 +61,8 @@ class witness_session : private connector::handler {
   [[nodiscard]] bool is_fresh() const noexcept { return is_fresh_; }
   // The ID in the latest reply on this connection; 0 before that.
   [[nodiscard]] std::uint64_t server() const noexcept { return server_; }
+  // True if the latest reply on this connection is that of a Sentinel in a failover.
+  [[nodiscard]] bool leads_failover() const noexcept { return server_ != 0 && leads_failover_; }
   // From when on the first connection is overdue; `never` once it has been made, or has failed.
   [[nodiscard]] core::time_point slow_at() const noexcept { return slow_at_; }
   // Why it has not answered the latest poll; empty if it has.
@@ -118,6 +120,7 @@ class witness_session : private connector::handler {
   step expects_ = step::none;
   bool is_fresh_ = false;
   bool has_replied_ = false;
+  bool leads_failover_ = false;
   std::uint64_t server_ = 0;
   core::time_point slow_at_ = core::never;
   core::time_point polled_at_{};

@@ -1,4 +1,4 @@
-// Sentinels that show no run ID, or the old one. Rules V13 and V14.
+// Sentinels that show no run ID, or the old one. Rules V13 and V15.
 
 #include "sim/owners/scripted_world.h"
 
@@ -18,8 +18,6 @@ class sentinels : public scripted_world {
     real info_at = 0;
     bool is_blank = false;
     std::string failover_state = {};
-    std::string promoted_id = {};
-    int replicas_asked = 0;
   };
 
   sentinels() {
@@ -40,17 +38,9 @@ class sentinels : public scripted_world {
   std::string run_id(std::size_t i) { return std::to_string(servers_[i].run_id()); }
 
   resp_value answer(std::size_t i, std::string_view command) {
-    sentinel& s = all_.at(i);
+    const sentinel& s = all_.at(i);
     if (command == "MYID") return resp_value::bulk("id" + std::to_string(i));
     if (command == "SENTINELS") return resp_value::error("NOPERM");
-    if (command == "REPLICAS") {
-      ++s.replicas_asked;
-      if (s.promoted_id.empty()) return resp_value::error("NOPERM");
-      return resp_value::array(
-          {fields({"ip", "4.invalid", "port", "1", "runid", "other", "flags", "slave"}),
-           fields({"ip", "1.invalid", "port", "1", "runid", s.promoted_id, "flags",
-                   "slave,promoted"})});
-    }
     return fields({"ip", std::to_string(s.master) + ".invalid", "port", "1", "runid",
                    s.is_blank ? "" : run_id(s.master), "config-epoch", std::to_string(s.epoch),
                    "info-refresh", std::to_string((run_.now() - s.info_at) / ms), "flags",
@@ -64,11 +54,7 @@ class sentinels : public scripted_world {
   void reset() {
     for (sentinel& s : all_) s.is_blank = true;
   }
-  // Sentinel 2 leads it, 3 has switched, and 4 is down.
-  void begin_failover(std::string promoted_id) {
-    all_[2] = {
-        .epoch = 2, .failover_state = "reconf_slaves", .promoted_id = std::move(promoted_id)};
-    all_[3] = {.master = 1, .epoch = 2};
+  void stop_third_sentinel() {
     servers_[4].down = run_.now() + 3'600'000 * ms;
     host().paths[4].sever_all();
   }
@@ -119,31 +105,50 @@ TEST_F(sentinels, that_have_switched_do_not_confirm_the_old_master) {
   EXPECT_NE(later_try(), "granted");
 }
 
-TEST_F(sentinels, count_the_leader_of_a_failover_for_the_replica_that_it_has_promoted) {
-  begin_failover(run_id(1));
+TEST_F(sentinels, whose_clock_has_stepped_before_a_reset_confirm_nothing) {
+  for (sentinel& s : all_) s.info_at -= 2'000 * ms;
+  reset();
+  EXPECT_TRUE(mentions(later_try(), "unconfirmed"));
+}
+
+TEST_F(sentinels, name_nobody_in_any_state_of_a_failover_to_running_and_new_clients) {
+  stop_third_sentinel();
+  for (const char* const state : {"wait_start", "select_slave", "send_slaveof_noone",
+                                  "wait_promotion", "reconf_slaves", "update_config", "unknown"}) {
+    for (const std::string& uri : {three_, std::string(two)}) {
+      all_[2].failover_state.clear();
+      start(uri);
+      ASSERT_EQ(later_try(), "granted");
+      all_[2].failover_state = state;
+      EXPECT_TRUE(mentions(later_try(), "Sentinel 2.invalid:1 leads a failover")) << state;
+      start(uri);
+      EXPECT_TRUE(mentions(try_lock(), "Sentinel 2.invalid:1 leads a failover")) << state;
+    }
+  }
+}
+
+TEST_F(sentinels, that_lead_a_failover_have_no_blank_reply_completed) {
+  stop_third_sentinel();
+  all_[2].failover_state = "wait_start";
+  reset();
+  EXPECT_TRUE(mentions(later_try(), "leads a failover"));
+}
+
+TEST_F(sentinels, that_all_lead_a_failover_are_named_to_a_new_client) {
+  for (sentinel& s : all_) s.failover_state = "reconf_slaves";
+  start(three_);
+  EXPECT_TRUE(mentions(try_lock(), "Sentinel 4.invalid:1 leads a failover"));
+}
+
+TEST_F(sentinels, confirm_the_new_master_without_the_leader_or_once_it_has_switched) {
+  all_[2] = {.epoch = 2, .failover_state = "reconf_slaves"};
+  all_[3] = all_[4] = {.master = 1, .epoch = 2};
   EXPECT_EQ(later_try(), "granted");
-  EXPECT_EQ(locks_->nodes().at(0).address, "1.invalid:1");
-  EXPECT_EQ(all_[3].replicas_asked, 0);
-}
-
-TEST_F(sentinels, do_not_count_the_leader_for_another_server_at_that_address) {
-  begin_failover("replaced");
-  EXPECT_NE(later_try(), "granted");
-}
-
-TEST_F(sentinels, do_not_count_the_leader_if_only_two_are_listed) {
-  start(two);
-  begin_failover(run_id(1));
-  EXPECT_NE(later_try(), "granted");
-}
-
-TEST_F(sentinels,
-       that_deny_their_replicas_are_asked_once_for_each_connection_and_work_after_the_failover) {
-  begin_failover("");
-  EXPECT_NE(later_try(), "granted");
-  EXPECT_EQ(all_[2].replicas_asked, std::ssize(host().paths[2].links));
+  stop_third_sentinel();
+  EXPECT_TRUE(mentions(later_try(), "leads a failover"));
   all_[2] = all_[3];
   EXPECT_EQ(later_try(), "granted");
+  EXPECT_EQ(locks_->nodes().at(0).address, "1.invalid:1");
 }
 
 TEST_F(sentinels, that_monitor_the_master_anew_cause_no_guard) {
