@@ -21,6 +21,7 @@ add_executable(redlock_tool
   redlock/commands/waiting.cc
   redlock/diagnostics/behaviours.cc
   redlock/diagnostics/census.cc
+  redlock/diagnostics/change_report.cc
   redlock/diagnostics/client_view.cc
   redlock/diagnostics/deployment_diagnosis.cc
   redlock/diagnostics/diagnosis.cc

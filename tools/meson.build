@@ -40,6 +40,7 @@ if cli11.found() and fmt.found() and json.found()
     'redlock/commands/waiting.cc',
     'redlock/diagnostics/behaviours.cc',
     'redlock/diagnostics/census.cc',
+    'redlock/diagnostics/change_report.cc',
     'redlock/diagnostics/client_view.cc',
     'redlock/diagnostics/deployment_diagnosis.cc',
     'redlock/diagnostics/diagnosis.cc',

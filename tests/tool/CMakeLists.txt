@@ -13,7 +13,7 @@ redlock_test(diagnosis_test
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 
-set(subjects doctor_servers)
+set(subjects change_gate doctor_servers)
 if(REDLOCK_TLS)
   list(APPEND subjects deployment replicas tls)
 endif()

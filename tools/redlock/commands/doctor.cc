@@ -71,9 +71,23 @@ std::string as_json(const std::vector<finding>& all) {
   return as_line(out);
 }
 
-std::vector<finding> examine_nodes(const options& o) {
+struct examination {
+  std::vector<finding> findings;
+  std::string remark;  // follows them in the text
+};
+
+// It is a choice and no fault, so it is no finding.
+std::string failover_note(const endpoint& cluster) {
+  return fmt::format(
+      "Note: automatic failovers in {} can overlap in a partition, and give a lock two holders. "
+      "With votes=3, locks need none: set cluster-replica-no-failover yes on all its nodes. Other "
+      "data on a failed master is then unavailable until you run CLUSTER FAILOVER FORCE.\n",
+      printable(cluster.name()));
+}
+
+examination examine_nodes(const options& o) {
   auto trial = std::async(std::launch::async, try_as_new_client, o);
-  const std::vector<survey> surveys = survey_entries(o, /*finds_replicas=*/true);
+  const std::vector<survey> surveys = survey_entries(o, survey_scope::replicas);
   const vote_map map = map_votes(o.nodes, surveys);
   const std::vector<node_report> all = ask_nodes(o, map);
   client_view client = trial.get();
@@ -82,16 +96,27 @@ std::vector<finding> examine_nodes(const options& o) {
   client.nodes = map.align(client.nodes);
   delete_from_sharded_nodes(o, map, all, client.resource);
   std::vector<finding> found;
+  std::string remark;
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
     std::ranges::move(diagnose_deployment(o.nodes[entry], surveys[entry]),
                       std::back_inserter(found));
-    std::ranges::move(diagnose_replicas(o, entry, surveys[entry]), std::back_inserter(found));
+    replica_diagnosis replicas = diagnose_replicas(o, entry, surveys[entry]);
+    std::ranges::move(replicas.findings, std::back_inserter(found));
+    if (votes_of(o.nodes[entry]) > 1 && replicas.may_fail_over) {
+      remark += failover_note(o.nodes[entry]);
+    }
   }
   std::ranges::move(diagnose(all, map, client, o), std::back_inserter(found));
-  return found;
+  remark +=
+      "doctor cannot see other clients' node lists: compare a different one with --change-to.";
+  return {std::move(found), std::move(remark)};
 }
 
-std::vector<finding> examine_change(const doctor_request& r) {
+bool has_unsafe(const std::vector<finding>& all) {
+  return std::ranges::count(all, severity::unsafe, &finding::severity) > 0;
+}
+
+examination examine_change(const doctor_request& r) {
   options next = r.nodes;
   next.nodes = r.change_to;
   next.quorum = 0;  // the current one may be no majority of these
@@ -100,24 +125,18 @@ std::vector<finding> examine_change(const doctor_request& r) {
   const listed_nodes changed = to.get();
   std::vector<finding> found = diagnose_limits(from, changed, r.nodes.max_ttl);
   std::ranges::move(diagnose_change(from, changed, r.nodes.quorum), std::back_inserter(found));
-  return found;
+  std::string remark = fmt::format("Clients with the two lists {} run side by side.",
+                                   has_unsafe(found) ? "cannot" : "can");
+  return {std::move(found), std::move(remark)};
 }
 
 }  // namespace
 
 int doctor(const doctor_request& r) {
-  const bool is_change = !r.change_to.empty();
-  const std::vector<finding> all = is_change ? examine_change(r) : examine_nodes(r.nodes);
-  const bool unsafe =
-      std::ranges::any_of(all, [](const finding& f) { return f.severity == severity::unsafe; });
-  const std::string remark = is_change
-                                 ? fmt::format("Clients with the two lists {} run side by side.",
-                                               unsafe ? "cannot" : "can")
-                                 : "doctor cannot see other clients' node lists: compare a "
-                                   "different one with --change-to.";
+  const auto [all, remark] = r.change_to.empty() ? examine_nodes(r.nodes) : examine_change(r);
   const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
   print(r.json ? as_json(all) : as_text(all, remark, colours));
-  return unsafe ? exit_code::unsafe : exit_code::ok;
+  return has_unsafe(all) ? exit_code::unsafe : exit_code::ok;
 }
 
 }  // namespace redlock::tool

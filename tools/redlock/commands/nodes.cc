@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "arguments/request.h"
+#include "diagnostics/change_report.h"
 #include "diagnostics/client_view.h"
 #include "diagnostics/each_node.h"
 #include "exit_code.h"
@@ -25,26 +26,13 @@ constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
 struct node_look {
   vote_map map;
   std::vector<node_status> nodes;
-  std::string change =
-      {};  // why the nodes may be about to lose a vote; empty if nothing shows that
+  change_report change = {};
 };
 
 node_look look_once(const options& o) {
   auto map = std::async(std::launch::async, find_votes, o);
   std::vector<node_status> all = look_at_nodes(o);
   return {map.get(), std::move(all)};
-}
-
-// A cluster shows a failover only by its result, so the witnesses are asked again after a moment.
-std::string change_since(const vote_map& before, const options& o) {
-  if (before.epochs.empty()) return {};
-  const auto is_cluster = [](const endpoint& e) { return e.topology == topology::cluster; };
-  if (before.failovers.empty() && std::ranges::any_of(o.nodes, is_cluster)) {
-    std::this_thread::sleep_for(look_every);
-  }
-  const vote_map after = before.failovers.empty() ? find_votes(o) : before;
-  if (!after.failovers.empty()) return "a failover has begun in " + printable(after.failovers[0]);
-  return after.epochs != before.epochs ? "a master has just changed" : "";
 }
 
 // Each look is that of a new client, as the job behind the gate will be.
@@ -55,9 +43,9 @@ node_look await_voters(const nodes_request& r, std::size_t needed) {
     seen.nodes = try_each_node(r.nodes, seen.map, needed);
     const bool has_voters = voters(seen.map, seen.nodes) >= needed;
     if (has_voters && r.required == nodes_request::voters::all) {
-      seen.change = change_since(seen.map, r.nodes);
+      seen.change = look_for_change(r.nodes, seen.map);
     }
-    if ((has_voters && seen.change.empty()) || left().count() <= 0) return seen;
+    if ((has_voters && seen.change.unfinished.empty()) || left().count() <= 0) return seen;
     std::this_thread::sleep_for(std::min(look_every, left()));
   }
 }
@@ -93,6 +81,13 @@ std::string as_table(const node_look& seen, const options& o) {
     if (!n.last_error.empty()) {
       notes += fmt::format("{}: {}\n", printable(n.node), printable(n.last_error));
     }
+    // Without a confirmed master, the error above has named them.
+    if (n.state == node_state::up && n.ownership != owner_guard::unconfirmed) {
+      for (const std::string& leader : seen.map.leaders[n.entry]) {
+        notes += fmt::format("{}: Sentinel {} {}\n", printable(n.node), printable(leader),
+                             leads_failover_text);
+      }
+    }
     if (n.latency > o.node_timeout) {
       notes += fmt::format("{}: its round trip is above --node-timeout\n", printable(n.node));
     }
@@ -112,9 +107,9 @@ std::string as_table(const node_look& seen, const options& o) {
   return layout(rows) + notes;
 }
 
-std::string as_json(const std::vector<node_status>& all) {
+std::string as_json(const node_look& seen) {
   json out = json::array();
-  for (const node_status& n : all) {
+  for (const node_status& n : seen.nodes) {
     json one;
     one["node"] = n.node;
     one["state"] = std::string(to_string(n.state));
@@ -133,6 +128,8 @@ std::string as_json(const std::vector<node_status>& all) {
     for (const node_warning& w : n.warnings) {
       one["warnings"].push_back(json::object({{"code", w.code}, {"text", w.text}}));
     }
+    json& leaders = one["failover_leaders"] = json::array();
+    for (const std::string& leader : seen.map.leaders[n.entry]) leaders.push_back(leader);
     out.push_back(std::move(one));
   }
   return as_line(out);
@@ -146,10 +143,12 @@ int nodes(const nodes_request& r) {
   const std::size_t count = node_count(r.nodes);
   const std::size_t needed = needs_all ? count : quorum_of(r.nodes);
   const node_look seen = is_gate ? await_voters(r, needed) : look_once(r.nodes);
-  print(r.json ? as_json(seen.nodes) : as_table(seen, r.nodes));
+  print(r.json ? as_json(seen) : as_table(seen, r.nodes));
   const std::size_t able = voters(seen.map, seen.nodes);
-  if (!seen.change.empty())
-    throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change);
+  for (const std::string& warning : seen.change.warnings) warn(warning);
+  if (!seen.change.unfinished.empty()) {
+    throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change.unfinished);
+  }
   if (able >= needed) return exit_code::ok;
   if (needs_all) {
     warn(fmt::format("{} of {} nodes vote{}, and all are required", able, count,

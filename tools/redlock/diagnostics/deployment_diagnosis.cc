@@ -32,6 +32,7 @@ class deployment_diagnosis {
       check_master_count();
       check_shared_lanes();
     } else {
+      for (const witness_report& w : leaders_of(survey_)) add_leader(w);
       check_sentinel_count();
     }
     return std::move(found_);
@@ -63,6 +64,14 @@ class deployment_diagnosis {
               ": it counts once, but raises the majority",
           "list each Sentinel once, on all clients");
     }
+  }
+
+  void add_leader(const witness_report& w) {
+    add(severity::weak, "failover_leader", w.at.name(),
+        fmt::format("{}: locks need a majority of the group without it", leads_failover_text),
+        fmt::format("if this lasts, look for a replica that is down or cannot sync: {} SENTINEL "
+                    "REPLICAS {}; five Sentinels can spare a leader and one more",
+                    cli_for(w), shell_word(entry_.master_name)));
   }
 
   std::string fix_for(const witness_report& w) const {

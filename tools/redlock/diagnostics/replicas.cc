@@ -19,11 +19,13 @@ std::string cli_for_replica(endpoint e, const server_address& at) {
   return redis_cli_for(e);
 }
 
-// Throws std::runtime_error if it cannot be asked.
-std::optional<finding> ask_replica(const options& o, std::size_t entry, const server_address& at,
-                                   const std::string& name) {
-  detail::node_connection to(o, entry, detail::server_role::master, at, name);
-  const reply info = to.ask({words{"INFO", "memory"}}).front();
+struct replica_report {
+  std::optional<finding> fault;
+  bool may_fail_over = true;
+};
+
+// Throws std::runtime_error if the reply shows that it cannot be asked.
+std::optional<finding> judge_memory(const reply& info, const std::string& client) {
   if (info.is == reply::type::error) {
     if (!info.text.starts_with("NOPERM")) throw std::runtime_error(info.text);
     return finding{severity::unsafe, "rights", "", "denies INFO: " + info.text,
@@ -33,11 +35,26 @@ std::optional<finding> ask_replica(const options& o, std::size_t entry, const se
   if (policy.empty() || policy == "noeviction") return {};
   return finding{severity::unsafe, "eviction", "",
                  "may drop locks when memory is short: maxmemory-policy is " + policy,
-                 cli_for_replica(o.nodes[entry], at) + " CONFIG SET maxmemory-policy noeviction"};
+                 client + " CONFIG SET maxmemory-policy noeviction"};
 }
 
-std::optional<finding> check_replica(const options& o, std::size_t entry,
-                                     const detail::announcement& replica) {
+// Throws std::runtime_error if it cannot be asked.
+replica_report ask_replica(const options& o, std::size_t entry, const server_address& at,
+                           const std::string& name) {
+  constexpr const char* no_failover = "cluster-replica-no-failover";
+  const endpoint& e = o.nodes[entry];
+  detail::node_connection to(o, entry, detail::server_role::master, at, name);
+  replica_report report{
+      judge_memory(to.ask({words{"INFO", "memory"}}).front(), cli_for_replica(e, at))};
+  if (votes_of(e) > 1) {
+    const reply setting = to.ask({words{"CONFIG", "GET", no_failover}}).front();
+    report.may_fail_over = pairs_of(setting)[no_failover] != "yes";
+  }
+  return report;
+}
+
+replica_report check_replica(const options& o, std::size_t entry,
+                             const detail::announcement& replica) {
   std::string error;
   for (const server_address& at : replica.addresses) {
     try {
@@ -49,24 +66,24 @@ std::optional<finding> check_replica(const options& o, std::size_t entry,
   finding f = connection_finding(error, cli_for_replica(o.nodes[entry], replica.addresses.front()),
                                  &replica);
   if (!is_refusal(error)) f.severity = severity::weak;
-  return f;
+  return {std::move(f)};
 }
 
 }  // namespace
 
-std::vector<finding> diagnose_replicas(const options& o, std::size_t entry, const survey& s) {
+replica_diagnosis diagnose_replicas(const options& o, std::size_t entry, const survey& s) {
   const std::vector<detail::announcement>& all = s.table.replicas;
-  std::vector<std::optional<finding>> results(all.size());
+  std::vector<replica_report> results(all.size());
   in_parallel(all.size(), [&](std::size_t i) { results[i] = check_replica(o, entry, all[i]); });
   std::vector<finding> found;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    std::optional<finding>& f = results[i];
+    std::optional<finding>& f = results[i].fault;
     if (!f) continue;
     found.push_back({f->severity, "replica_" + f->name, all[i].name.name(),
                      "is a replica that a failover may promote, and " + f->what, f->fix});
   }
   std::ranges::sort(found, {}, &finding::node);
-  return found;
+  return {std::move(found), std::ranges::any_of(results, &replica_report::may_fail_over)};
 }
 
 }  // namespace redlock::tool

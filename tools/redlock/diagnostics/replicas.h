@@ -9,9 +9,15 @@
 
 namespace redlock::tool {
 
+struct replica_diagnosis {
+  std::vector<finding> findings;
+  // Some replica of a cluster does not show cluster-replica-no-failover yes.
+  bool may_fail_over = false;
+};
+
 // Connects to each replica of `o.nodes[entry]` as to a master, and writes nothing.
-[[nodiscard]] std::vector<finding> diagnose_replicas(const options& o, std::size_t entry,
-                                                     const survey& s);
+[[nodiscard]] replica_diagnosis diagnose_replicas(const options& o, std::size_t entry,
+                                                  const survey& s);
 
 }  // namespace redlock::tool
 

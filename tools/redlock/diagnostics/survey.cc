@@ -122,7 +122,18 @@ bool add_witnesses(survey& s, const std::vector<server_address>& addresses) {
   return s.witnesses.size() > before;
 }
 
-survey survey_entry(const options& o, std::size_t entry, bool finds_replicas) {
+// The unlisted addresses to poll, as far as the replies so far name them.
+std::vector<server_address> named_addresses(const endpoint& e, const detail::owner_table& table,
+                                            survey_scope scope) {
+  if (e.topology != topology::cluster) return table.sentinels;
+  std::vector<server_address> all = table.masters;
+  if (scope != survey_scope::all_nodes) return all;
+  all.insert(all.end(), table.slotless_masters.begin(), table.slotless_masters.end());
+  for (const detail::announcement& r : table.replicas) all.push_back(r.addresses.front());
+  return all;
+}
+
+survey survey_entry(const options& o, std::size_t entry, survey_scope scope) {
   const endpoint& e = o.nodes[entry];
   survey s;
   std::vector<detail::witness_poll> polls;  // one for each witness
@@ -130,8 +141,9 @@ survey survey_entry(const options& o, std::size_t entry, bool finds_replicas) {
   const bool finds_peers = o.restart_guard && e.restart_guard && detail::may_hide_sentinels(e);
   std::size_t listed = 0;
   for (int round = 0; round < poll_rounds_max; ++round) {
-    const std::vector<server_address>& named = is_cluster ? s.table.masters : s.table.sentinels;
-    if (!add_witnesses(s, round == 0 ? listed_addresses(e) : named)) break;
+    if (!add_witnesses(s, round == 0 ? listed_addresses(e) : named_addresses(e, s.table, scope))) {
+      break;
+    }
     if (round == 0) listed = s.witnesses.size();
     const std::size_t first = polls.size();
     polls.resize(s.witnesses.size());
@@ -154,12 +166,14 @@ survey survey_entry(const options& o, std::size_t entry, bool finds_replicas) {
   for (const std::size_t i : s.table.outsiders) {
     s.witnesses[i].error = "its ID is unknown to the listed Sentinels";
   }
+  for (const std::size_t i : s.table.leaders) s.witnesses[i].leads_failover = true;
+  for (const std::size_t i : s.table.lagging) s.witnesses[i].is_lagging = true;
   if (!is_cluster) {
     s.discovered.assign(s.witnesses.begin() + static_cast<std::ptrdiff_t>(listed),
                         s.witnesses.end());
     s.witnesses.resize(listed);
     choose_master_address(o, entry, s, polls);
-    if (finds_replicas) {
+    if (scope != survey_scope::witnesses) {
       ask_for_replicas(o, entry, s, polls);
       s.table.replicas = detail::read_polls(e, polls).replicas;
     }
@@ -178,11 +192,10 @@ survey survey_entry(const options& o, std::size_t entry, bool finds_replicas) {
 
 }  // namespace
 
-std::vector<survey> survey_entries(const options& o, bool finds_replicas) {
+std::vector<survey> survey_entries(const options& o, survey_scope scope) {
   std::vector<survey> all(o.nodes.size());
   in_parallel(all.size(), [&](std::size_t entry) {
-    if (o.nodes[entry].topology != topology::standalone)
-      all[entry] = survey_entry(o, entry, finds_replicas);
+    if (o.nodes[entry].topology != topology::standalone) all[entry] = survey_entry(o, entry, scope);
   });
   return all;
 }

@@ -4,6 +4,8 @@
 #define REDLOCK_TOOLS_SURVEY_H
 
 #include <algorithm>
+#include <cstdint>
+#include <iterator>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,8 @@ struct witness_report {
   std::string sentinel_id = {};
   std::size_t sentinels_known = 0;  // by this Sentinel, including itself
   bool denies_peers = false;        // it refuses SENTINEL SENTINELS
+  bool leads_failover = false;      // so this Sentinel names no master (V15)
+  bool is_lagging = false;          // it answers, but does not show the latest masters
 };
 
 // Empty for a standalone node.
@@ -31,10 +35,12 @@ struct survey {
 // How the witnesses announce the server that is reached at `at`; null if they do not.
 [[nodiscard]] inline const detail::announcement* announcement_at(const survey& s,
                                                                  const server_address& at) {
-  const auto found = std::ranges::find_if(s.table.announced, [&at](const detail::announcement& a) {
-    return a.addresses.front() == at;
-  });
-  return found != s.table.announced.end() && !at.host.empty() ? &*found : nullptr;
+  for (const auto* const some : {&s.table.announced, &s.table.replicas}) {
+    for (const detail::announcement& a : *some) {
+      if (!at.host.empty() && a.addresses.front() == at) return &a;
+    }
+  }
+  return nullptr;
 }
 
 // The first address of the entry, and its `addr` parameters.
@@ -44,9 +50,29 @@ struct survey {
   return all;
 }
 
+// Each includes the one before it.
+enum class survey_scope : std::uint8_t {
+  witnesses,
+  replicas,  // one Sentinel of a group is asked for them; a cluster always names them
+  all_nodes  // a cluster's nodes without slots are polled too, since they can become witnesses
+};
+
 // One for each entry of the node list. Polls each witness once, and writes nothing. Throws
-// lock_error(invalid_argument). A Sentinel is asked for its replicas only with `finds_replicas`.
-[[nodiscard]] std::vector<survey> survey_entries(const options& o, bool finds_replicas = false);
+// lock_error(invalid_argument).
+[[nodiscard]] std::vector<survey> survey_entries(const options& o,
+                                                 survey_scope scope = survey_scope::witnesses);
+
+// The Sentinels that lead a failover, whether they are listed or not.
+[[nodiscard]] inline std::vector<witness_report> leaders_of(const survey& s) {
+  std::vector<witness_report> leaders;
+  for (const auto* const some : {&s.witnesses, &s.discovered}) {
+    std::ranges::copy_if(*some, std::back_inserter(leaders), &witness_report::leads_failover);
+  }
+  return leaders;
+}
+
+inline constexpr const char* leads_failover_text =
+    "leads a failover, and names no master until that is over";
 
 }  // namespace redlock::tool
 

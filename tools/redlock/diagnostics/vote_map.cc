@@ -14,6 +14,9 @@ namespace {
 
 std::string why_no_owner(const endpoint& e, const survey& s) {
   const bool is_cluster = e.topology == topology::cluster;
+  if (const std::vector<witness_report> leaders = leaders_of(s); !leaders.empty()) {
+    return fmt::format("Sentinel {} {}", leaders.front().at.name(), leads_failover_text);
+  }
   const auto has_replied = [](const witness_report& w) { return w.error.empty(); };
   if (s.witnesses.empty() || std::ranges::any_of(s.witnesses, has_replied)) {
     return is_cluster ? "some voting slots have no master with a known address"
@@ -101,7 +104,8 @@ vote_map map_votes(const std::vector<endpoint>& entries, const std::vector<surve
     const endpoint& e = entries[entry];
     const survey& s = surveys[entry];
     map.epochs.insert(map.epochs.end(), s.table.epochs.begin(), s.table.epochs.end());
-    if (s.table.is_failing_over) map.failovers.push_back(e.name());
+    std::vector<std::string>& leaders = map.leaders.emplace_back();
+    for (const witness_report& w : leaders_of(s)) leaders.push_back(w.at.name());
     if (e.topology == topology::cluster) {
       add_cluster(map, e, entry, s);
       continue;

@@ -54,10 +54,11 @@ struct vote {
 using lane = std::vector<vote>;
 
 struct vote_map {
-  std::vector<voting_server> servers;       // by entry, then by name
-  std::vector<lane> lanes;                  // only one, unless the list has a cluster
-  std::vector<std::uint64_t> epochs = {};   // of all votes of Sentinel groups and clusters
-  std::vector<std::string> failovers = {};  // the entries in which one has begun
+  std::vector<voting_server> servers;      // by entry, then by name
+  std::vector<lane> lanes;                 // only one, unless the list has a cluster
+  std::vector<std::uint64_t> epochs = {};  // of all votes of Sentinel groups and clusters
+  // By entry: the Sentinels that lead a failover, and so name no master.
+  std::vector<std::vector<std::string>> leaders = {};
 
   [[nodiscard]] const lane& lane_of(std::string_view resource) const;
 

@@ -1,0 +1,91 @@
+// A server that does not answer may be stopped or only cut off, so it causes a warning and no wait.
+
+#include "diagnostics/change_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <stdexcept>
+#include <thread>
+
+#include "diagnostics/each_node.h"
+#include "output/text.h"
+
+namespace redlock::tool {
+namespace {
+
+// A cluster shows a failover only by its result, and one that was just requested takes this long.
+constexpr std::chrono::milliseconds cluster_failover_time{500};
+
+void note_unfinished(change_report& report, const std::string& sign) {
+  if (report.unfinished.empty()) report.unfinished = printable(sign);
+}
+
+void note_silent(change_report& report, const std::string& server, const std::string& error) {
+  report.warnings.push_back(printable(fmt::format(
+      "warning: {} does not answer ({}), and may have missed a change; make sure that it is "
+      "stopped before the next one",
+      server, error)));
+}
+
+void check_witnesses(const endpoint& e, const survey& s, change_report& report) {
+  const char* const kind = e.topology == topology::cluster ? "cluster node" : "Sentinel";
+  for (const witness_report& w : leaders_of(s)) {
+    note_unfinished(report, fmt::format("a failover has begun in {}, led by Sentinel {}", e.name(),
+                                        w.at.name()));
+  }
+  if (s.table.is_failing_over) note_unfinished(report, "a failover has begun in " + e.name());
+  for (const auto* const some : {&s.witnesses, &s.discovered}) {
+    for (const witness_report& w : *some) {
+      const std::string name = fmt::format("{} {}", kind, w.at.name());
+      if (!w.error.empty()) note_silent(report, name, w.error);
+      if (w.is_lagging) note_unfinished(report, name + " does not show the latest master yet");
+    }
+  }
+}
+
+// Sentinels list a replaced master as a replica at once, and demote it when they reach it.
+void check_replica_roles(const options& o, std::size_t entry, const survey& s,
+                         change_report& report) {
+  const std::vector<detail::announcement>& all = s.table.replicas;
+  std::vector<change_report> parts(all.size());
+  in_parallel(all.size(), [&](std::size_t i) {
+    const std::string name = all[i].name.name();
+    try {
+      detail::node_connection to(o, entry, detail::server_role::master, all[i].addresses.front(),
+                                 all[i].name.host);
+      const reply info = to.ask({words{"INFO", "replication"}}).front();
+      if (info.is == reply::type::error) throw std::runtime_error(info.text);
+      if (fields_of(info)["role"] != "master") return;
+      note_unfinished(parts[i], "the old master " + name + " has not become a replica yet");
+    } catch (const std::runtime_error& why) {
+      note_silent(parts[i], "replica " + name, why.what());
+    }
+  });
+  for (const change_report& part : parts) {
+    if (report.unfinished.empty()) report.unfinished = part.unfinished;
+    report.warnings.insert(report.warnings.end(), part.warnings.begin(), part.warnings.end());
+  }
+}
+
+}  // namespace
+
+change_report look_for_change(const options& o, const vote_map& before) {
+  if (std::ranges::count(o.nodes, topology::cluster, &endpoint::topology) > 0) {
+    std::this_thread::sleep_for(cluster_failover_time);
+  }
+  const std::vector<survey> surveys = survey_entries(o, survey_scope::all_nodes);
+  change_report report;
+  for (std::size_t entry = 0; entry < surveys.size(); ++entry) {
+    check_witnesses(o.nodes[entry], surveys[entry], report);
+    if (o.nodes[entry].topology == topology::sentinel) {
+      check_replica_roles(o, entry, surveys[entry], report);
+    }
+  }
+  if (map_votes(o.nodes, surveys).epochs != before.epochs) {
+    note_unfinished(report, "a master has just changed");
+  }
+  return report;
+}
+
+}  // namespace redlock::tool
