@@ -51,9 +51,10 @@ TEST(the_gate, waits_for_a_sentinel_and_an_old_master_that_have_missed_a_failove
   EXPECT_TRUE(gate_waits_because(group.uri(), "the old master " + old_master.address()));
 
   old_master->kill();
-  EXPECT_TRUE(gate(group.uri(), "1m")
-                  .is(0, {"warning: Sentinel " + lagging.address() + " does not answer",
-                          "warning: replica " + old_master.address() + " does not answer"}));
+  EXPECT_TRUE(
+      gate(group.uri(), "1m")
+          .is(0, {"warning: Sentinel " + lagging.address() + " does not answer", "bring it back",
+                  "warning: replica " + old_master.address() + " does not answer", "is stopped"}));
 }
 
 TEST(the_gate, waits_for_a_replaced_cluster_master_that_is_not_listed) {
@@ -75,7 +76,8 @@ TEST(the_gate, waits_for_a_replaced_cluster_master_that_is_not_listed) {
   EXPECT_TRUE(gate_waits_because(uri, old_master.address() + " does not show the latest"));
 
   old_master->kill();
-  EXPECT_TRUE(gate(uri, "1m").is(0, {"warning: cluster node " + old_master.address()}));
+  EXPECT_TRUE(
+      gate(uri, "1m").is(0, {"warning: cluster node " + old_master.address(), "is stopped"}));
 }
 
 TEST(a_failover_leader, is_named_by_nodes_and_doctor) {

@@ -1,4 +1,4 @@
-// A server that does not answer may be stopped or only cut off, so it causes a warning and no wait.
+// A server that does not answer may be gone for good, so it causes a warning and no wait.
 
 #include "diagnostics/change_report.h"
 
@@ -21,15 +21,17 @@ void note_unfinished(change_report& report, const std::string& sign) {
   if (report.unfinished.empty()) report.unfinished = printable(sign);
 }
 
-void note_silent(change_report& report, const std::string& server, const std::string& error) {
-  report.warnings.push_back(printable(fmt::format(
-      "warning: {} does not answer ({}), and may have missed a change; make sure that it is "
-      "stopped before the next one",
-      server, error)));
+// A stopped server cannot act as a master. But a stopped witness returns with what it knew before.
+void note_silent(change_report& report, const std::string& server, const std::string& error,
+                 bool is_witness) {
+  report.warnings.push_back(printable(
+      fmt::format("warning: {} does not answer ({}); before the next change, {}", server, error,
+                  is_witness ? "bring it back, since every witness must have seen the last one"
+                             : "make sure that it has rejoined or is stopped")));
 }
 
 void check_witnesses(const endpoint& e, const survey& s, change_report& report) {
-  const char* const kind = e.topology == topology::cluster ? "cluster node" : "Sentinel";
+  const bool is_cluster = e.topology == topology::cluster;
   for (const witness_report& w : leaders_of(s)) {
     note_unfinished(report, fmt::format("a failover has begun in {}, led by Sentinel {}", e.name(),
                                         w.at.name()));
@@ -37,8 +39,9 @@ void check_witnesses(const endpoint& e, const survey& s, change_report& report) 
   if (s.table.is_failing_over) note_unfinished(report, "a failover has begun in " + e.name());
   for (const auto* const some : {&s.witnesses, &s.discovered}) {
     for (const witness_report& w : *some) {
-      const std::string name = fmt::format("{} {}", kind, w.at.name());
-      if (!w.error.empty()) note_silent(report, name, w.error);
+      const std::string name = (is_cluster ? "cluster node " : "Sentinel ") + w.at.name();
+      const bool is_witness = !is_cluster || std::ranges::count(s.table.masters, w.at) > 0;
+      if (!w.error.empty()) note_silent(report, name, w.error, is_witness);
       if (w.is_lagging) note_unfinished(report, name + " does not show the latest master yet");
     }
   }
@@ -59,7 +62,7 @@ void check_replica_roles(const options& o, std::size_t entry, const survey& s,
       if (fields_of(info)["role"] != "master") return;
       note_unfinished(parts[i], "the old master " + name + " has not become a replica yet");
     } catch (const std::runtime_error& why) {
-      note_silent(parts[i], "replica " + name, why.what());
+      note_silent(parts[i], "replica " + name, why.what(), /*is_witness=*/false);
     }
   });
   for (const change_report& part : parts) {
