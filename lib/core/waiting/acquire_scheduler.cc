@@ -46,15 +46,18 @@ acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& 
 template <class Input>
 void acquire_scheduler::advise(request_port& port, Input input) noexcept {
   const node_view view = nodes();
-  retry_at_ = input(waiter_fsm::context{.port = port,
-                                        .nodes = view,
-                                        .last_votes = log_.last_votes(),
-                                        .retry_at = retry_at_,
-                                        .retry_limit = limits().pause_until(port.now()),
-                                        .is_pausing = is_between_tries(),
-                                        .may_queue = may_queue(),
-                                        .has_limit = is_limited(),
-                                        .has_flag = !flagged_.empty()});
+  const time_point advised =
+      input(waiter_fsm::context{.port = port,
+                                .nodes = view,
+                                .last_votes = log_.last_votes(),
+                                .retry_at = retry_at_,
+                                .retry_limit = limits().pause_until(port.now()),
+                                .is_pausing = is_between_tries(),
+                                .may_queue = may_queue(),
+                                .has_limit = is_limited(),
+                                .has_flag = !flagged_.empty()});
+  // W15: the wait is over, so nothing limits the advice. It must not put off the last attempt.
+  retry_at_ = is_ending() ? std::min(retry_at_, advised) : advised;
 }
 
 // ---- Before the first attempt ----
