@@ -6,14 +6,17 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
 endif()
 
 add_library(sim_world STATIC
+  broken_clients.cc
   broken_scripts.cc
-  operation_checker.cc
   contention_checker.cc
   contract_checker.cc
+  corner_finder.cc
   coverage.cc
   extreme_options.cc
   fault_injector.cc
   fault_profile.cc
+  fence_checker.cc
+  guard_checker.cc
   invariant_checker.cc
   layout.cc
   link.cc
@@ -25,11 +28,13 @@ add_library(sim_world STATIC
   place_checker.cc
   refill_checker.cc
   release_checker.cc
+  safety_checker.cc
   server.cc
   service.cc
   shrink.cc
   stored_lock.cc
   tie_checker.cc
+  timing_checker.cc
   traced_platform.cc
   user.cc
   world.cc)
@@ -55,7 +60,8 @@ else()
   set(fresh_seeds 1500)
 endif()
 
-redlock_test(sim_test SOURCES sim_test.cc LINK sim_world LABEL sim)
+redlock_test(sim_test SOURCES sim_test.cc checker_test.cc must_fail_test.cc
+  LINK sim_world LABEL sim)
 if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")
 else()  # these test the simulator itself, and search long

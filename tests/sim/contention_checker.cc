@@ -97,25 +97,39 @@ bool contention_checker::has_room(const traced_operation& waiter) const {
 }
 
 void contention_checker::check_order(const traced_operation& granted) {
-  if (granted.may_overtake) return;
+  const auto exempts = [this](exemption why, bool applies) {
+    return run_.exempts(check::overtaking, why, applies);
+  };
   const real start = granted.host.clock.when(granted.op.attempt_start().time_since_epoch().count());
+  const std::optional<core::node_id> lead = granted.op.scheduler().nodes().lead;
+  const bool lacks_lead = lead && granted.safety.vote_of(*lead) == nullptr;
   const ns round_trip = 2 * run_.profile.delay_max();
   for (traced_operation& c : operations_) {
-    if (!c.is_waiting() || c.key != granted.key || c.queued_since < opened_at_ + round_trip)
-      continue;
+    if (!c.is_waiting() || c.key != granted.key) continue;
+    if (lacks_lead && &c.host != &granted.host && c.placed_since < run_.now()) {
+      run_.seen.saw(corner::overtaken_without_lead);
+    }
+    if (c.queued_since < opened_at_ + round_trip) continue;
     const real since = std::max(c.queued_since, c.placed_since);
     if (since >= std::min(start, granted.joined)) continue;
+    if (exempts(exemption::holding_owner, granted.may_overtake)) continue;
     // Any number of readers may join those that hold the lock, until a flag stops them (E3).
     const bool is_before_flag = start < since + poll_interval;
-    if (granted.kind.mode == core::lock_mode::shared && has_other_holder(granted) &&
-        (granted.op.scheduler().is_early() || is_before_flag))
+    const bool joins_readers = granted.kind.mode == core::lock_mode::shared &&
+                               has_other_holder(granted) &&
+                               (granted.op.scheduler().is_early() || is_before_flag);
+    if (exempts(exemption::joining_readers, joins_readers)) continue;
+    if (exempts(exemption::readers_on_a_node, granted.joined_readers >= start && is_before_flag))
       continue;
-    if (granted.joined_readers >= start && is_before_flag) continue;
     // Beside a waiter that is on its way, the rest of the lock is free for others.
-    if (c.kind.may_share_with(granted.kind) && has_room(c)) continue;
+    if (exempts(exemption::room_for_both, c.kind.may_share_with(granted.kind) && has_room(c)))
+      continue;
     // A client that is granted without a distant lead learns of the waiter a round trip later.
     const ns to_learn = 2 * run_.profile.zone_us * us;
-    if (to_learn > 0 && c.overtaken > 0 && start < c.overtaken_at + to_learn) continue;
+    if (exempts(exemption::distant_lead,
+                to_learn > 0 && c.overtaken > 0 && start < c.overtaken_at + to_learn))
+      continue;
+    run_.seen.saw_judged(check::overtaking);
     c.overtaken_at = run_.now();
     run_.seen.saw_overtaken(++c.overtaken);
     // Each manager may get in before it has learned of the waiter, and once more while the reply

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "protocol/token.h"
+
 namespace redlock::sim {
 namespace {
 
@@ -52,6 +54,13 @@ void contract_checker::on_new_manager(const node_list& nodes, std::size_t quorum
 public_call& contract_checker::begin(public_call call) {
   call.start = run_.now();
   call.manager = managers_.size() - 1;
+  call.bases = {call.token.substr(0, protocol::base_digits)};
+  if (call.is_set)
+    call.bases.assign(host_.last_exclusive_base.begin(), host_.last_exclusive_base.end());
+  if (!run_.skips(check::call_deadline, exemption::overload, run_.profile.is_overloaded()) &&
+      deadline_of(call) != no_time) {
+    run_.seen.saw_judged(check::call_deadline);
+  }
   calls_.push_back(std::move(call));
   watch(calls_.back());
   return calls_.back();
@@ -61,18 +70,26 @@ void contract_checker::expect(bool holds, const public_call& call, const std::st
   constexpr std::array names{"acquire",          "adopt",   "renew", "release", "release_after",
                              "release by token", "inspect", "close"};
   const fault_profile& p = run_.profile;
-  if (holds || p.any_scheduler != 0 || p.holders_only != 0 || p.has_planted_bug()) return;
+  if (holds || p.any_scheduler != 0 || !p.reports_all() || p.has_planted_bug()) return;
   run_.note([&] { return host_.name + " called at " + std::to_string(call.start / ms) + " ms"; });
   run_.violated("contract", names.at(static_cast<std::size_t>(call.kind)) + (' ' + what));
 }
 
 // ---- Deadlines ----
 
-void contract_checker::watch(const public_call& call) {
+void contract_checker::watch(public_call& call) {
   if (call.end != no_time || run_.is_over || !host_.is_alive()) return;
   real deadline = deadline_of(call);
-  if (deadline <= run_.now()) deadline += late_start_of(call);
-  if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
+  if (deadline <= run_.now()) {
+    deadline += late_start_of(call);
+    if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
+    if (!std::exchange(call.was_extended, true)) {
+      run_.seen.saw_exempt(check::call_deadline,
+                           call.kind == call_kind::acquire ? exemption::late_start
+                           : delay_of(call).is_unwritten   ? exemption::unwritten_renewal
+                                                           : exemption::late_renewal_write);
+    }
+  }
   if (deadline != no_time) run_.at(deadline, [this, &call] { watch(call); });
 }
 
@@ -106,9 +123,22 @@ ns contract_checker::late_start_of(const public_call& call) const {
   // A5: a wait counts from when the loop takes the call.
   if (call.kind == call_kind::acquire) return host_.first_runs_from(call.start) - call.start;
   // A2: a timeout counts from the write, which waits for a node's reply to the previous command.
-  const bool renews = call.kind == call_kind::renew || call.kind == call_kind::release_after;
-  const real written = host_.unwritten_renewals.empty() ? host_.wrote_late_at : run_.now();
-  return renews ? std::clamp<ns>(written - call.start, 0, 2 * options_.node_timeout.count()) : 0;
+  if (call.kind != call_kind::renew && call.kind != call_kind::release_after) return 0;
+  const renewal_delay delay = delay_of(call);
+  const real written = delay.is_unwritten ? run_.now() : delay.written_late_at;
+  return std::clamp<ns>(written - call.start, 0, 2 * options_.node_timeout.count());
+}
+
+// Only the operations of the call's own lease count.
+renewal_delay contract_checker::delay_of(const public_call& call) const {
+  renewal_delay worst;
+  for (const std::string& base : call.bases) {
+    const auto own = host_.renewal_delays.find(base);
+    if (own == host_.renewal_delays.end()) continue;
+    worst.written_late_at = std::max(worst.written_late_at, own->second.written_late_at);
+    worst.is_unwritten = worst.is_unwritten || own->second.is_unwritten;
+  }
+  return worst;
 }
 
 // ---- Successes ----
@@ -134,8 +164,7 @@ void contract_checker::end(public_call& call, const result<lock_status>& r) {
   expect(r->nodes.size() == managers_[call.manager].nodes.size(), call, "leaves nodes out");
   for (const node_lock_status& one : r->nodes) {
     const answer said = one.answer == answer::yes ? answer::refused : one.answer;
-    expect(is_true(call, call.key, one.node, said), call,
-           "wrongly shows a node as " + std::string(to_string(one.answer)));
+    check_answer(call, call.key, one.node, said, false);
   }
 }
 
@@ -150,13 +179,21 @@ void contract_checker::end(public_call& call, const result<void>& r, const lease
   }
   expect(!call.is_invalid, call, "accepts an invalid argument");
   expect(!is_held || held->expires_at() >= call.lasts_until, call, "gives less than its TTL");
-  if (call.token.empty() || !run_.profile.cleans_up() || run_.profile.rollouts != 0) return;
+  if (call.token.empty() || run_.profile.rollouts != 0) return;
+  if (call.kind != call_kind::release && call.kind != call_kind::release_after) return;
+  if (run_.skips(check::call_effect, exemption::lost_keys, !run_.profile.keys_stand()) ||
+      run_.skips(check::call_effect, exemption::late_commands, !run_.profile.cleans_up())) {
+    return;
+  }
   const manager& m = managers_[call.manager];
   if (call.kind == call_kind::release_after) {
     const real until = host_.clock.when(local(call.lasts_until));
+    run_.seen.saw_judged(check::call_effect);
     expect(until <= run_.now() || keys_lasting(call, until) >= m.quorum, call,
            "leaves too few keys");
-  } else if (call.kind == call_kind::release && !call.has_owner && run_.profile.after_cut == 0) {
+  } else if (!call.has_owner && !run_.skips(check::call_effect, exemption::late_commands,
+                                            run_.profile.after_cut != 0)) {
+    run_.seen.saw_judged(check::call_effect);
     expect(keys_lasting(call, run_.now()) < m.quorum, call, "leaves a quorum of keys");
   }
 }
@@ -179,10 +216,60 @@ void contract_checker::check_failure(const public_call& call, const failure& why
   const std::string code(to_string(why.code()));
   expect(is_documented(call, why.code()), call, "fails with the undocumented " + code);
   expect(is_true(call, why), call, "wrongly reports " + code);
-  for (const node_answer& one : why.nodes()) {
-    expect(is_true(call, key_of_failure(call, why), one.node, one.answer), call,
-           "wrongly shows a node as " + std::string(to_string(one.answer)));
+  const std::size_t key = key_of_failure(call, why);
+  for (std::size_t i = 0; i < why.nodes().size(); ++i) {
+    const node_answer& one = why.nodes()[i];
+    const bool is_reentry = one.answer == answer::refused && refused_reentry(call, why, i);
+    check_answer(call, key, one.node, one.answer, is_reentry);
+    if (is_reentry && why.code() == errc::no_quorum && !is_true(call, key, one.node, one.answer)) {
+      run_.seen.saw(corner::outage_shows_refused_reentry);
+    }
   }
+}
+
+// E6: a free lock refuses the attempt that only looks for a re-entry.
+bool contract_checker::refused_reentry(const public_call& call, const failure& why,
+                                       std::size_t position) const {
+  if (call.kind != call_kind::acquire || !call.has_owner) return false;
+  const auto has_refused = [&](std::size_t vote) {
+    return host_.reentry_refused_at.at(call.key).at(vote) >= call.start;
+  };
+  if (run_.profile.deployment() != deployment_kind::whole_cluster) {
+    return has_refused(server_named(why.nodes()[position].node).first_vote());
+  }
+  // A cluster's votes can share a name. A failure lists them in order, without the pending ones.
+  const std::size_t pending = managers_[call.manager].nodes.size() - why.nodes().size();
+  for (std::size_t vote = position; vote <= position + pending; ++vote) {
+    if (has_refused(vote)) return true;
+  }
+  return false;
+}
+
+void contract_checker::check_answer(const public_call& call, std::size_t key,
+                                    const std::string& node, answer said, bool refused_reentry) {
+  const fault_profile& p = run_.profile;
+  const auto exempts = [this](exemption why, bool applies) {
+    return run_.exempts(check::node_answer, why, applies);
+  };
+  const bool holds = is_true(call, key, node, said);
+  const bool is_taken = said == answer::refused || said == answer::foreign;
+  const bool is_slow = said == answer::timed_out || said == answer::unsent;
+  // Each node may add a round trip to a fenced attempt, by showing a higher fence (F2).
+  const bool may_raise_too_long =
+      call.options.fenced && 2 * (p.nodes + 1) * p.delay_max() > p.node_timeout_ms * ms;
+  if (!holds &&
+      (exempts(exemption::refused_reentry, refused_reentry) ||
+       exempts(exemption::wrong_clocks, is_taken && p.clock_back != 0) ||
+       exempts(exemption::new_master, said == answer::unreachable && p.changes_masters()) ||
+       exempts(exemption::fence_raises, is_slow && may_raise_too_long))) {
+    return;
+  }
+  run_.seen.saw_judged(check::node_answer);
+  expect(holds, call, "wrongly shows a node as " + std::string(to_string(said)));
+}
+
+const server& contract_checker::server_named(const std::string& node) const {
+  return host_.paths.at(std::stoul(node.substr(node.find_first_of("0123456789")))).to;
 }
 
 // An acquire in a local queue may report what the waiter ahead of it has last seen (W15).
@@ -218,15 +305,14 @@ bool contract_checker::is_true(const public_call& call, const failure& why) cons
     case errc::limit_reached:
       return options_.max_locks < options{}.max_locks;
     default:
-      return true;  // operation_checker has the conditions for too_slow and lost
+      return true;  // timing_checker has the conditions for too_slow and lost
   }
 }
 
 bool contract_checker::is_true(const public_call& call, std::size_t key, const std::string& node,
                                answer said) const {
   // A name can stand for a whole Sentinel group or cluster, and its witnesses' faults count too.
-  const server& named =
-      host_.paths.at(std::stoul(node.substr(node.find_first_of("0123456789")))).to;
+  const server& named = server_named(node);
   return std::ranges::any_of(host_.paths, [&](const path& over) {
     return over.to.first_vote() == named.first_vote() && is_true(call, key, over, said);
   });
@@ -238,11 +324,8 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
   const real since = oldest_evidence(call);
   switch (said) {
     case answer::refused:
-      // A free lock refuses the attempt that only looks for a re-entry (E6).
-      if (call.has_owner && host_.reentry_refused_at.at(key) >= call.start) return true;
-      [[fallthrough]];
     case answer::foreign:
-      return over.to.was_taken_since(key, since) || p.clock_back != 0;
+      return over.to.was_taken_since(key, since);
     case answer::absent:
       // A set renews before its grant (S2), and a fence may have to be raised (F2).
       return call.kind != call_kind::acquire || call.is_set || call.options.fenced;
@@ -257,14 +340,9 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
-      if (p.changes_masters()) return true;  // V8: a new master may not be connected yet
       return std::ranges::any_of(over.links, [](const auto& one) { return !one->is_open(); });
     case answer::timed_out:
     case answer::unsent:
-      // Each node may add a round trip to a fenced attempt, by showing a higher fence (F2).
-      if (call.options.fenced && 2 * (p.nodes + 1) * p.delay_max() > p.node_timeout_ms * ms) {
-        return true;
-      }
       // A wait cuts its last attempts, and the attempts for a permit share one timeout (E7).
       return !p.is_orderly() || call.options.wait.count() > 0 || call.options.permits > 1;
     case answer::yes:

@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <string>
+#include <vector>
 
 #include "redlock/lock_manager.h"
 #include "sim/traced_operation.h"
@@ -39,6 +40,8 @@ struct public_call {
   real start = 0;
   std::size_t manager = 0;
   real end = no_time;
+  std::vector<std::string> bases = {};  // of the lease's operations
+  bool was_extended = false;            // its deadline
 };
 
 class contract_checker {
@@ -64,11 +67,18 @@ class contract_checker {
     real start;
   };
 
-  void watch(const public_call& call);
+  void watch(public_call& call);
   [[nodiscard]] real deadline_of(const public_call& call) const;
   [[nodiscard]] ns late_start_of(const public_call& call) const;
+  [[nodiscard]] renewal_delay delay_of(const public_call& call) const;
   void check_failure(const public_call& call, const failure& why);
   [[nodiscard]] bool is_true(const public_call& call, const failure& why) const;
+  // `refused_reentry`: the node has refused this call's attempt to re-enter.
+  void check_answer(const public_call& call, std::size_t key, const std::string& node, answer said,
+                    bool refused_reentry);
+  [[nodiscard]] bool refused_reentry(const public_call& call, const failure& why,
+                                     std::size_t position) const;
+  [[nodiscard]] const server& server_named(const std::string& node) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const std::string& node,
                              answer said) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const path& over,

@@ -72,12 +72,43 @@ coverage& coverage::operator+=(const coverage& o) noexcept {
   add(turns_, o.turns_);
   add(sharings_, o.sharings_);
   add(batches_, o.batches_);
+  add(corners_, o.corners_);
+  add(judged_, o.judged_);
+  for (std::size_t i = 0; i < exempt_.size(); ++i) add(exempt_[i], o.exempt_[i]);
   saw_free(o.free_);
   saw_overtaken(o.overtaken_);
   add(news_, o.news_);
   for (std::size_t i = 0; i < moves_.size(); ++i) add(moves_[i], o.moves_[i]);
   for (std::size_t i = 0; i < answers_.size(); ++i) add(answers_[i], o.answers_[i]);
   return *this;
+}
+
+coverage::count coverage::of(exemption why) const noexcept {
+  count sum = 0;
+  for (const auto& of_check : exempt_) sum += of_check[static_cast<std::size_t>(why)];
+  return sum;
+}
+
+std::string coverage::check_summary() const {
+  std::string text = "\nsafety checks, with the cases judged and those skipped or exempt:";
+  for (std::size_t c = 0; c < check_count; ++c) {
+    if (c == safety_checks.size()) text += "\ntiming checks:";
+    text += "\n  ";
+    if (c < safety_checks.size()) {
+      text.append(safety_checks[c].name).append(" (").append(safety_checks[c].rule).append("):");
+    } else {
+      text.append(timing_check_words[c - safety_checks.size()]).append(":");
+    }
+    append(text, "judged", judged_[c]);
+    for (std::size_t e = 0; e < exemption_words.size(); ++e) {
+      if (exempt_[c][e] != 0) append(text, exemption_words[e], exempt_[c][e]);
+    }
+  }
+  text += "\nunused exemptions:";
+  for (std::size_t e = 0; e < exemption_words.size(); ++e) {
+    if (of(static_cast<exemption>(e)) == 0) text.append(" ").append(exemption_words[e]);
+  }
+  return text;
 }
 
 std::string coverage::summary() const {
@@ -109,6 +140,9 @@ std::string coverage::summary() const {
       if (answers_[v][a] != 0) append(text, answer_words[a], answers_[v][a]);
     }
   }
+  text += "\ncorners:";
+  for (std::size_t i = 0; i < corners_.size(); ++i) append(text, corner_words[i], corners_[i]);
+  text += check_summary();
   text += "\nnever reached:";
   const auto absent = missing();
   if (absent.empty()) text += " nothing";
@@ -139,6 +173,9 @@ std::vector<std::string> coverage::missing() const {
   for (const auto& [from, to] : arrows) {
     if (moves_[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)] != 0) continue;
     none.push_back("move " + std::string(word(from)) + " -> " + std::string(word(to)));
+  }
+  for (std::size_t i = 0; i < safety_checks.size(); ++i) {
+    if (judged_[i] == 0) none.push_back("check " + std::string(safety_checks[i].name));
   }
   for (const auto& [v, a] : replies) {
     if (answers_[static_cast<std::size_t>(v)][static_cast<std::size_t>(a)] != 0) continue;

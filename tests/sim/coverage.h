@@ -13,6 +13,7 @@
 
 #include "core/lock_operation.h"
 #include "core/words.h"
+#include "sim/checks.h"
 
 namespace redlock::sim {
 
@@ -61,6 +62,32 @@ inline constexpr std::array<std::string_view, 6> sharing_words{"readers", "one_o
 enum class batching : std::uint8_t { acquires, renewals, releases, rejected, item_failed };
 inline constexpr std::array<std::string_view, 5> batching_words{"acquires", "renewals", "releases",
                                                                 "rejected", "item_failed"};
+
+// Rare cases in which a bug was once found. regression_test.cc must reach each. The names are
+// printed.
+enum class corner : std::uint8_t {
+  overtaken_without_lead,             // by a grant whose quorum lacks the lead (W13)
+  look_before_join,                   // a subscribed waiter looks at another node first (W10)
+  late_yes_to_reopened_attempt,       // and the next attempt is refused without a yes (G7, A4)
+  wait_ends_unsent_reopened_attempt,  // G4, A4
+  outage_ends_before_admission,       // in the instant in which its wait is seen to be over (A3)
+  holder_presumed_after_slow_win,     // the last attempt had a quorum, but too late (W15)
+  join_reply_after_the_wait,          // while the last attempt has yet to start (W15)
+  yes_released_a_ttl_late,            // the release had been given up (R2)
+  acquire_unsent_on_fresh_node,       // after a pause, and the failure shows it (A4)
+  outage_shows_refused_reentry,       // on a node where the lock was free (E6)
+  release_waits_for_window,           // A2
+  release_lost_while_vote_is_up,      // on another server (R2, V8)
+  step_after_shorter_renewal,         // the lease stays held on its earlier validity (D4)
+};
+inline constexpr auto corner_words = std::to_array<std::string_view>(
+    {"overtaken_without_lead", "look_before_join", "late_yes_to_reopened_attempt",
+     "wait_ends_unsent_reopened_attempt", "outage_ends_before_admission",
+     "holder_presumed_after_slow_win", "join_reply_after_the_wait", "yes_released_a_ttl_late",
+     "acquire_unsent_on_fresh_node", "outage_shows_refused_reentry", "release_waits_for_window",
+     "release_lost_while_vote_is_up", "step_after_shorter_renewal"});
+static_assert(static_cast<std::size_t>(corner::step_after_shorter_renewal) + 1 ==
+              corner_words.size());
 
 // What befalls a world. The names are printed.
 enum class fault : std::uint8_t {
@@ -163,6 +190,11 @@ class coverage {
   void saw(queueing_event t) noexcept { ++turns_[static_cast<std::size_t>(t)]; }
   void saw(sharing s) noexcept { ++sharings_[static_cast<std::size_t>(s)]; }
   void saw(batching b) noexcept { ++batches_[static_cast<std::size_t>(b)]; }
+  void saw(corner c) noexcept { ++corners_[static_cast<std::size_t>(c)]; }
+  void saw_judged(check c) noexcept { ++judged_[static_cast<std::size_t>(c)]; }
+  void saw_exempt(check c, exemption why) noexcept {
+    ++exempt_[static_cast<std::size_t>(c)][static_cast<std::size_t>(why)];
+  }
   void saw_free(std::int64_t span) noexcept { free_ = std::max(free_, span); }
   void saw_overtaken(std::uint64_t by) noexcept { overtaken_ = std::max(overtaken_, by); }
   void saw(core::event n) noexcept { ++news_[static_cast<std::size_t>(n)]; }
@@ -184,6 +216,11 @@ class coverage {
   [[nodiscard]] count of(core::event n) const noexcept {
     return news_[static_cast<std::size_t>(n)];
   }
+  [[nodiscard]] count of(corner c) const noexcept { return corners_[static_cast<std::size_t>(c)]; }
+  [[nodiscard]] count judged(check c) const noexcept {
+    return judged_[static_cast<std::size_t>(c)];
+  }
+  [[nodiscard]] count of(exemption why) const noexcept;  // in all checks
 
   // For people, several lines.
   [[nodiscard]] std::string summary() const;
@@ -192,12 +229,17 @@ class coverage {
   [[nodiscard]] std::vector<std::string> missing() const;
 
  private:
+  [[nodiscard]] std::string check_summary() const;
+
   count worlds_ = 0, events_ = 0;
   std::array<count, fault_words.size()> faults_{};
   std::array<count, watched_words.size()> watched_{};
   std::array<count, turn_words.size()> turns_{};
   std::array<count, sharing_words.size()> sharings_{};
   std::array<count, batching_words.size()> batches_{};
+  std::array<count, corner_words.size()> corners_{};
+  std::array<count, check_count> judged_{};
+  std::array<std::array<count, exemption_words.size()>, check_count> exempt_{};
   std::int64_t free_ = 0;  // the longest that it was free while somebody waited, after all faults
   count overtaken_ = 0;    // how often one of an orderly queue was, at most
   std::array<count, 9> news_{};

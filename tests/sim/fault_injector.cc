@@ -297,6 +297,7 @@ void fault_injector::step_clock_forward(server& s) {
 }
 
 void fault_injector::forget(server& s) {
+  s.forgot = run_.now();
   lose_keys(s, run_.profile.notices_restarts());
   if (run_.strikes(fault::snapshot, run_.profile.snapshots)) s.restore_snapshot();
 }

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "core/lock_operation.h"
+#include "sim/checks.h"
 #include "sim/skewed_clock.h"
 
 namespace redlock::sim {
@@ -174,6 +175,7 @@ struct fault_profile {
   knob_value strict = 0;         // judge it as if it were inside
   knob_value any_scheduler = 0;  // check nothing that depends on when attempts are made
   knob_value holders_only = 0;   // look for two holders, and at nothing that leads to them
+  knob_value only_check = 0;     // knob_for() a safety check: report only that, and skip no world
 
   // Bugs planted in the scripts (broken_scripts.h), which the checkers must find.
   knob_value blind_release = 0;    // delete whatever key there is
@@ -183,6 +185,10 @@ struct fault_profile {
   knob_value shortening = 0;       // renew sets half the ttl
   knob_value blind_reading = 0;    // a reader is let in, whoever has it (E3)
   knob_value counts_permits = 0;   // each counts permits for itself (E7)
+  knob_value idle_writes = 0;      // acquire and renew say yes, and leave no key
+  knob_value lengthening = 0;      // renew sets twice the ttl (G6)
+  knob_value stuck_counter = 0;    // every fence is 1 (F1)
+  knob_value broken_client = 0;    // plant a bug in the client that `only_check` must find
 
   // Every third seed has Sentinel groups or a cluster.
   static fault_profile drawn(std::uint64_t seed);
@@ -262,9 +268,15 @@ struct fault_profile {
   [[nodiscard]] bool is_overloaded() const noexcept { return window < 256 || script_us != 0; }
   // Whether the checks of single operations and of waiting apply. They assume usual options.
   [[nodiscard]] bool checks_operations() const noexcept { return any_scheduler + extremes == 0; }
+  [[nodiscard]] bool reports_all() const noexcept { return holders_only + only_check == 0; }
+  [[nodiscard]] bool reports(check c) const noexcept {
+    return reports_all() || only_check == knob_for(c) ||
+           (holders_only != 0 && (c == check::exclusion || c == check::lease));
+  }
   [[nodiscard]] bool has_planted_bug() const noexcept {
     return strict + blind_release + idle_release + any_own_attempt + any_takeover + shortening +
-               blind_reading + counts_permits >
+               blind_reading + counts_permits + idle_writes + lengthening + stuck_counter +
+               broken_client >
            0;
   }
   // Whether several may hold it.

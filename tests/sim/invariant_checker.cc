@@ -10,71 +10,83 @@
 namespace redlock::sim {
 
 void invariant_checker::on_script(const server& on, const script_run& script) {
-  const fault_profile& p = run_.profile;
+  using enum protocol::script;
+  // The reply alone does not prove it.
+  const bool has_set_key =
+      script.has_set_key &&
+      std::ranges::any_of(on.holders(script.key), [&](const stored_holder& h) {
+        return h.is_lease() && h.vote == script.vote && h.token == script.token;
+      });
   for (traced_operation& c : operations_) {
-    if (script.has_set_key && script.token.starts_with(c.base) &&
+    if (has_set_key && script.token.starts_with(c.base) &&
         script.token.starts_with(c.token_start())) {
-      using enum protocol::script;
-      c.key_set.at(script.vote) = run_.now();
-      if (!p.is_standalone()) c.set_by.at(script.vote).insert(on.id);
-      if (script.what != renew && script.what != renew_fenced && script.what != renew_entry) {
-        c.key_written.at(script.vote) = run_.now();
-      }
+      c.safety.on_key_set(
+          on, script.vote,
+          script.what != renew && script.what != renew_fenced && script.what != renew_entry);
     }
     if (c.key == script.key) check_backing(c);
   }
-  const knob_value ttl_ms = p.renews != 0 ? p.ttl_ms : p.longest_ttl().count();
-  for (const stored_holder& h : on.holders(script.key)) {
-    if (h.as == stored_holder::role::flag) run_.seen.saw(sharing::flagged);
-    if (h.is_lease() && p.clock_back == 0 && h.until > on.local_time() + (ttl_ms + 1) * ms &&
-        h.until > on.inherited_until &&
-        !extended_.contains(h.token.substr(0, protocol::base_digits))) {
-      run_.violated("G6", "a key that outlives its ttl");
-    }
-  }
-  if (script.has_set_key && finished_.contains(script.token.substr(0, protocol::base_digits))) {
-    run_.violated("R2", "a key of an operation that owes nothing");
+  check_key_ttls(on, script.key);
+  if (!script.has_set_key) return;
+  const std::string_view base = script.token.substr(0, protocol::base_digits);
+  if (skips_cleanup(check::late_key)) return;
+  if (finished_.contains(base) || !may_leave_keys(check::late_key, base)) {
+    run_.judge(check::late_key, !finished_.contains(base));
   }
 }
 
-void invariant_checker::on_vote(traced_operation& c, const core::reply& yes) {
-  if (yes.to.attempt != c.op.attempt()) return;
-  const core::node_id n = yes.to.node;
-  c.voted.at(n) = c.key_set.at(c.nodes[n]);
-  const std::set<core::node_id>& set_by = c.set_by.at(c.nodes[n]);
-  c.voter.at(n) = run_.profile.is_standalone() ? &servers_[c.nodes[n]]
-                  : set_by.size() == 1         ? &servers_[*set_by.begin()]
-                                               : nullptr;
-  // Any node may be the only one that two quorums share, so each must count up by itself.
-  if (yes.to.what == core::verb::acquire && yes.to.fenced && repeats_a_fence(c, n, yes.fence)) {
-    run_.violated("F1", "a node repeats the fence of an earlier holder");
+void invariant_checker::check_key_ttls(const server& on, std::size_t key) {
+  const fault_profile& p = run_.profile;
+  const knob_value ttl_ms = p.renews != 0 ? p.ttl_ms : p.longest_ttl().count();
+  for (const stored_holder& h : on.holders(key)) {
+    if (h.as == stored_holder::role::flag) run_.seen.saw(sharing::flagged);
+    if (!h.is_lease()) continue;
+    const bool is_too_long = h.until > on.local_time() + (ttl_ms + 1) * ms;
+    const auto exempts = [this](exemption why, bool applies) {
+      return run_.exempts(check::key_ttl, why, applies);
+    };
+    const bool is_exempt =
+        is_too_long && (exempts(exemption::last_extension,
+                                extended_.contains(h.token.substr(0, protocol::base_digits))) ||
+                        exempts(exemption::inherited_key, h.until <= on.inherited_until) ||
+                        exempts(exemption::wrong_clocks, p.clock_back != 0));
+    if (!is_exempt) run_.judge(check::key_ttl, !is_too_long);
   }
+}
+
+void invariant_checker::on_vote(const traced_operation& c, const core::reply& yes) {
+  if (yes.to.what != core::verb::acquire || !yes.to.fenced) return;
+  if (const cast_vote* const v = c.safety.vote_of(yes.to.node)) fences_.on_vote(c, *v);
 }
 
 void invariant_checker::on_success(traced_operation& c, core::event what) {
-  c.confirmed_since = c.host.clock.when(c.op.attempt_start().time_since_epoch().count());
-  c.confirmed_on = static_cast<std::size_t>(
-      std::ranges::count_if(c.key_set, [&c](real at) { return at >= c.confirmed_since; }));
   check_exclusion(c);
   check_backing(c);
-  if (run_.profile.holders_only == 0) {
-    what == core::event::acquired ? check_guards(c) : check_renewal_votes(c);
-    check_succession(c, what);
-  }
-  if (c.config().fenced) check_fence(c);
+  guards_.on_success(c, what);
+  if (std::exchange(c.fence, c.op.fence()) != c.op.fence()) fences_.on_new_fence(c, c.fence);
+}
+
+bool invariant_checker::skips_cleanup(check which) {
+  const fault_profile& p = run_.profile;
+  return run_.skips(which, exemption::wrong_clocks, p.clock_back + p.clock_forward != 0) ||
+         run_.skips(which, exemption::lost_keys, !p.keys_stand()) ||
+         run_.skips(which, exemption::late_commands, !p.cleans_up());
+}
+
+bool invariant_checker::may_leave_keys(check which, std::string_view base) {
+  const auto allowed = may_leave_keys_.find(base);
+  return allowed != may_leave_keys_.end() && run_.exempts(which, allowed->second, true);
 }
 
 // R1, R2, R4.
 void invariant_checker::on_finished(const traced_operation& c) {
-  if (!run_.profile.cleans_up() || may_leave_keys_.contains(c.base)) return;
-  finished_.insert(c.base);
-  for (const server& s : servers_) {
-    for (const stored_holder& h : s.holders(c.key)) {
-      if (h.is_lease() && h.token.starts_with(c.base) && h.until > s.local_time()) {
-        run_.violated("R2", "a key left behind");
-      }
-    }
-  }
+  if (!may_leave_keys_.contains(c.base)) finished_.insert(c.base);
+  if (skips_cleanup(check::leftover) || may_leave_keys(check::leftover, c.base)) return;
+  run_.judge(check::leftover, std::ranges::none_of(servers_, [&c](const server& s) {
+               return std::ranges::any_of(s.holders(c.key), [&](const stored_holder& h) {
+                 return h.is_lease() && h.token.starts_with(c.base) && h.until > s.local_time();
+               });
+             }));
 }
 
 // The promise. Where nodes lose keys unnoticed, it holds until a holder has lost more of them than
@@ -86,9 +98,10 @@ void invariant_checker::check_exclusion(traced_operation& c) {
     holders.push_back(&other);
     if (!c.kind.may_share_with(other.kind)) in_conflict.push_back(&other);
   }
-  if (holders.empty()) return;
   if (c.kind.permits != 0 && holders.size() >= c.kind.permits) in_conflict = holders;
   if (in_conflict.empty()) {
+    run_.judge(check::exclusion, true);
+    if (holders.empty()) return;
     if (core::is_writer(c.kind.mode)) return run_.seen.saw(sharing::one_owner);
     return run_.seen.saw(c.kind.permits != 0 ? sharing::permits : sharing::readers);
   }
@@ -97,24 +110,34 @@ void invariant_checker::check_exclusion(traced_operation& c) {
     return one->is_excused || !withstands_losses(*one);
   });
   for (traced_operation* const one : in_conflict) one->is_excused = is_excused;
-  if (run_.profile.within_promise() || (!run_.profile.clocks_go_wrong() && !is_excused)) {
-    run_.violated("promise", "two holders");
-  }
+  const bool is_exempt =
+      !run_.profile.within_promise() &&
+      (run_.exempts(check::exclusion, exemption::wrong_clocks, run_.profile.clocks_go_wrong()) ||
+       run_.exempts(check::exclusion, exemption::lost_keys, is_excused));
+  if (!is_exempt) run_.judge(check::exclusion, false);
 }
 
 bool invariant_checker::withstands_losses(const traced_operation& c) const {
+  const success& last = c.safety.last_success();
+  const nanoseconds timeout = std::min(c.config().node_timeout, nanoseconds{c.config().ttl} / 2);
   // A rival's lost keys count, too: it may still have their votes.
-  const real since = c.confirmed_since - c.config().effective_timeout().count() - ms;
+  const real since = last.asked - timeout.count() - ms;
   const auto losses = std::ranges::count_if(losses_, [since](real at) { return at >= since; });
-  return c.confirmed_on + c.config().quorum > c.config().nodes + static_cast<std::size_t>(losses);
+  return last.keys + c.safety.quorum() > c.nodes.size() + static_cast<std::size_t>(losses);
 }
 
 // A holder has a quorum of keys that outlive its validity (G2, G3, N1).
 void invariant_checker::check_backing(const traced_operation& c) {
   const fault_profile& p = run_.profile;
-  if (!c.is_held() || p.holders_only != 0 || !p.keys_stand()) return;
-  // No client can know that a restarted server is the one that it knew as another node.
-  if (p.has_duplicate_node() && p.crash_node != 0) return;
+  if (!c.is_held()) return;
+  const auto skips = [&](check which) {
+    // No client can know that a restarted server is the one that it knew as another node.
+    return run_.skips(which, exemption::lost_keys, !p.keys_stand()) ||
+           run_.skips(which, exemption::restarted_twin,
+                      p.has_duplicate_node() && p.crash_node != 0);
+  };
+  const bool skips_backing = skips(check::backing), skips_count = skips(check::nodes_held);
+  if (skips_backing && skips_count) return;
   const real end = c.host.clock.when(c.op.valid_until().time_since_epoch().count());
   const std::string token = c.token_start();
   core::node_set votes;
@@ -124,71 +147,8 @@ void invariant_checker::check_backing(const traced_operation& c) {
         votes.insert(h.vote);
     }
   }
-  const std::size_t keys = votes.size();
-  if (keys < c.config().quorum) run_.violated("promise", "a holder without a quorum of keys");
-  if (keys < c.op.nodes_held()) run_.violated("N2", "nodes_held() counts nodes that do not hold");
-}
-
-void invariant_checker::check_guards(const traced_operation& c) {
-  const fault_profile& p = run_.profile;
-  for (const core::node_id n : c.rules.counted()) {
-    const auto is_recent = [&](real fault_at) {
-      return c.voted.at(n) >= fault_at &&
-             nanoseconds{c.voted.at(n) - fault_at} < p.longest_ttl() + p.succession_wait();
-    };
-    if (c.voter.at(n) == nullptr) continue;
-    const server& s = *c.voter.at(n);
-    const bool is_exempt = c.rules.is_adoption() && !c.host.paths[s.id].user.may_use_info;  // T3
-    if (p.notices_restarts() && !p.clocks_go_wrong() && !is_exempt && is_recent(s.forgot)) {
-      run_.violated(p.is_standalone() ? "D3" : "V7",
-                    "a vote of a node that may have forgotten a lock");
-    }
-    if (p.notices_steps() && is_recent(s.stepped)) {
-      run_.violated("D4", "a vote of a node whose clock has just gone forward");
-    }
-  }
-}
-
-// N9: a rival may have a vote from before the fault, and be granted until the attempt limit.
-void invariant_checker::check_renewal_votes(const traced_operation& c) {
-  const fault_profile& p = run_.profile;
-  const nanoseconds limit =
-      std::min(c.config().attempt_limit, p.longest_ttl()) + p.succession_wait();
-  for (const core::node_id n : c.rules.counted()) {
-    if (c.voter.at(n) == nullptr) continue;
-    const server& s = *c.voter.at(n);
-    const auto is_early = [&](real fault_at) {
-      return c.voted.at(n) >= fault_at && nanoseconds{c.confirmed_since - fault_at} < limit;
-    };
-    const bool is_kept =
-        !c.host.paths[s.id].user.may_use_info && c.key_written.at(c.nodes[n]) < s.forgot;
-    if ((p.notices_restarts() && !p.clocks_go_wrong() && !is_kept && is_early(s.forgot)) ||
-        (p.notices_steps() && is_early(s.stepped))) {
-      run_.violated("N9", "a renewal counts a node whose forgotten vote may still win");
-    }
-  }
-}
-
-// V4 to V7: a master's yes counts only when those of the vote's other masters can back no lease, or
-// for a renewal, win no attempt.
-void invariant_checker::check_succession(const traced_operation& c, core::event what) {
-  const fault_profile& p = run_.profile;
-  if (!p.changes_masters() || !p.notices_restarts() || p.clocks_go_wrong()) return;
-  const nanoseconds wait = what == core::event::acquired
-                               ? p.longest_ttl()
-                               : std::min(c.config().attempt_limit, p.longest_ttl());
-  for (const core::node_id n : c.rules.counted()) {
-    if (c.voter.at(n) == nullptr) continue;
-    for (const auto& [master, start] : last_counted_) {
-      const auto [key, vote, id] = master;
-      const bool is_rival = key == c.key && vote == c.nodes[n] && id != c.voter.at(n)->id;
-      if (is_rival && start <= c.voted.at(n) && nanoseconds{c.voted.at(n) - start} < wait) {
-        run_.violated("V7", "two masters of one vote count at the same time");
-      }
-    }
-    real& last = last_counted_[{c.key, c.nodes[n], c.voter.at(n)->id}];
-    last = std::max(last, c.confirmed_since);
-  }
+  if (!skips_backing) run_.judge(check::backing, votes.size() >= c.safety.quorum());
+  if (!skips_count) run_.judge(check::nodes_held, votes.size() >= c.op.nodes_held());
 }
 
 bool invariant_checker::may_come_back(std::string_view token) const {
@@ -204,10 +164,12 @@ bool invariant_checker::may_come_back(std::string_view token) const {
 
 void invariant_checker::check_guard_after_failover(const node_status& seen) {
   const fault_profile& p = run_.profile;
-  if (seen.no_vote != no_vote_reason::promoted || p.crash_node + p.amnesia + p.twins != 0) return;
-  if (seen.no_vote_for < nanoseconds{p.longest_ttl()} * 101 / 100) {
-    run_.violated("D7", "a client that saw the failover does not wait for the whole guard");
+  if (seen.no_vote != no_vote_reason::promoted ||
+      run_.skips(check::promotion_guard, exemption::other_restarts,
+                 p.crash_node + p.amnesia + p.twins != 0)) {
+    return;
   }
+  run_.judge(check::promotion_guard, seen.no_vote_for >= nanoseconds{p.longest_ttl()} * 101 / 100);
 }
 
 // D7. `at`: when the status was taken.
@@ -222,48 +184,6 @@ void invariant_checker::check_first_guard(const server& of, const node_status& s
   }
 }
 
-// F2, F3, E4. A set may raise its fence with a renewal.
-void invariant_checker::check_fence(traced_operation& c) {
-  if (c.op.fence() == 0) run_.violated("F3", "a fenced grant without a number");
-  if (std::exchange(c.fence, c.op.fence()) == c.op.fence()) return;
-  granted_fence granted{c.key, c.kind, c.fence};
-  for (const core::node_id n : c.rules.counted()) {
-    granted.accepted.at(c.nodes[n]) = c.voted.at(n);
-    granted.accepted_by.at(c.nodes[n]) = c.voter.at(n);
-    if (repeats_a_fence(c, n, c.fence))
-      run_.violated("F2", "a fence is no greater than an earlier one");
-  }
-  check_fence_order(c);
-  fences_.push_back(std::move(granted));
-}
-
-// F1: the hint keeps fences growing when a new master lacks the counter, if the clocks are right.
-void invariant_checker::check_fence_order(const traced_operation& c) {
-  const fault_profile& p = run_.profile;
-  if (!p.changes_masters() || !p.within_promise() || p.holders_only != 0) return;
-  if (p.clock_forward + p.clock_back + p.wrong_walls != 0) return;
-  for (const granted_fence& earlier : fences_) {
-    if (earlier.key == c.key && c.fence <= earlier.number && !earlier.kind.may_share_with(c.kind)) {
-      run_.violated("F1", "a fence falls");
-    }
-  }
-}
-
-// A node knows an earlier fence if it accepted that before this vote, and has kept its counter.
-// Holders that may share the lock can come in any order.
-bool invariant_checker::repeats_a_fence(const traced_operation& c, core::node_id n,
-                                        std::uint64_t number) const {
-  if (c.voter.at(n) == nullptr) return false;
-  const server& s = *c.voter.at(n);
-  return std::ranges::any_of(fences_, [&](const granted_fence& earlier) {
-    const real at = earlier.accepted_by.at(c.nodes[n]) == &s ? earlier.accepted.at(c.nodes[n]) : 0;
-    const bool knows =
-        at != 0 && at < c.voted.at(n) && (s.lost_counter == no_time || s.lost_counter < at);
-    return knows && earlier.key == c.key && number <= earlier.number &&
-           !earlier.kind.may_share_with(c.kind);
-  });
-}
-
 // S2, S3, E6.
 void invariant_checker::check_lease(const machine& host, const lease& l,
                                     const lock_kind& asked_for) {
@@ -276,7 +196,7 @@ void invariant_checker::check_lease(const machine& host, const lease& l,
              c.kind.owner == asked_for.owner &&
              (c.kind.mode == asked_for.mode || core::is_writer(c.kind.mode));
     });
-    if (!is_backed) run_.violated("promise", "a held lease without an operation for each resource");
+    run_.judge(check::lease, is_backed);
   }
 }
 

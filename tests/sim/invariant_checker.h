@@ -1,5 +1,5 @@
 // invariant_checker: the safety rules that concern several operations, or operations and servers
-// together. operation_checker.h has the rules of one operation.
+// together. safety_checker.h has the rules of one operation.
 
 #ifndef REDLOCK_TESTS_SIM_INVARIANT_CHECKER_H
 #define REDLOCK_TESTS_SIM_INVARIANT_CHECKER_H
@@ -7,11 +7,12 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "redlock/lease.h"
 #include "redlock/status.h"
+#include "sim/fence_checker.h"
+#include "sim/guard_checker.h"
 #include "sim/traced_operation.h"
 
 namespace redlock::sim {
@@ -22,13 +23,14 @@ class invariant_checker {
       : run_(run), servers_(servers), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
-  void on_vote(traced_operation& c, const core::reply& yes);
+  void on_vote(const traced_operation& c, const core::reply& yes);
   void on_success(traced_operation& c, core::event what);  // acquired or renewed
   void on_finished(const traced_operation& c);
-  // Its token changes hands, or max_locks has made it give up its releases.
-  void allow_leftovers(const traced_operation& c) { may_leave_keys_.insert(c.base); }
+  void allow_leftovers(const traced_operation& c, exemption why) {
+    may_leave_keys_.emplace(c.base, why);
+  }
   void allow_last_extension(const traced_operation& c) {
-    allow_leftovers(c);
+    allow_leftovers(c, exemption::last_extension);
     extended_.insert(c.base);
   }
   void on_unnoticed_loss(std::size_t votes) { losses_.insert(losses_.end(), votes, run_.now()); }
@@ -44,34 +46,22 @@ class invariant_checker {
   void check_first_guard(const server& of, const node_status& seen, real at, real started);
 
  private:
-  struct granted_fence {
-    std::size_t key = 0;
-    lock_kind kind;
-    std::uint64_t number = 0;
-    std::array<real, nodes_max> accepted{};  // by vote; 0: it was not counted
-    std::array<const server*, nodes_max> accepted_by{};
-  };
-  // A key, a vote, and a server whose yes has counted for them.
-  using counted_master = std::tuple<std::size_t, core::node_id, core::node_id>;
-
   void check_exclusion(traced_operation& c);
   [[nodiscard]] bool withstands_losses(const traced_operation& c) const;
   void check_backing(const traced_operation& c);
-  void check_guards(const traced_operation& c);
-  void check_renewal_votes(const traced_operation& c);
-  void check_succession(const traced_operation& c, core::event what);
-  void check_fence(traced_operation& c);
-  void check_fence_order(const traced_operation& c);
-  [[nodiscard]] bool repeats_a_fence(const traced_operation& c, core::node_id n,
-                                     std::uint64_t number) const;
+  void check_key_ttls(const server& on, std::size_t key);
+  [[nodiscard]] bool skips_cleanup(check which);
+  [[nodiscard]] bool may_leave_keys(check which, std::string_view base);
 
   run_state& run_;
   const server_list& servers_;
   operation_list& operations_;
-  std::vector<granted_fence> fences_;
-  std::map<counted_master, real> last_counted_;  // the start of that round
-  std::vector<real> losses_;                     // of keys, that no guard notices
-  std::set<std::string, std::less<>> finished_, may_leave_keys_, extended_;  // bases
+  guard_checker guards_{run_};
+  fence_checker fences_{run_};
+  std::vector<real> losses_;  // of keys, that no guard notices
+  // By base.
+  std::set<std::string, std::less<>> finished_, extended_;
+  std::map<std::string, exemption, std::less<>> may_leave_keys_;
 };
 
 }  // namespace redlock::sim

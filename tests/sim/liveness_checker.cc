@@ -19,6 +19,9 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
   for (traced_operation& c : operations_) {
     if (!script.token.starts_with(c.base)) continue;
     c.joined = std::min(c.joined, run_.now());
+    if (script.is_look && c.queued_since == no_time && c.host.paths[on.id].has_subscriber()) {
+      run_.seen.saw(corner::look_before_join);
+    }
     if (!script.is_look && c.host.paths[on.id].has_subscriber()) {
       c.queued_since = std::min(c.queued_since, run_.now());
     }

@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +17,12 @@ namespace redlock::sim {
 
 // The address of a server. The port tells two addresses of one server apart.
 [[nodiscard]] endpoint endpoint_of(core::node_id server, std::size_t position);
+
+// How late the renewals of one operation were written (A2).
+struct renewal_delay {
+  real written_late_at = 0;   // its last write after the start of a round
+  bool is_unwritten = false;  // its open round has yet to be written to some node
+};
 
 class machine {
  public:
@@ -55,13 +60,14 @@ class machine {
 
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped
-  real wrote_late_at = 0;  // when it last wrote a renewal after the start of its round
-  // The operations whose open renewal is still unwritten on some node.
-  std::set<const void*> unwritten_renewals;
+  std::map<std::string, renewal_delay, std::less<>> renewal_delays;  // by the base of the token
+  // By key: the base of the last exclusive grant. A lease shows the token of only one resource.
+  std::array<std::string, lock_keys.size()> last_exclusive_base;
+  real slow_reply_at = -1;  // its last reply that took long enough to stall its queue (A3)
   // By key: its last refusal, or the end of the longest validity that it was granted.
   std::array<real, lock_keys.size()> saw_holder_until{};
-  // By key: the last refusal of an attempt that only looks for a re-entry (E6).
-  std::array<std::optional<real>, lock_keys.size()> reentry_refused_at{};
+  // By key and vote: the last refusal of an attempt that only looks for a re-entry (E6).
+  std::array<std::array<std::optional<real>, nodes_max>, lock_keys.size()> reentry_refused_at{};
 
  private:
   class loop;

@@ -21,15 +21,22 @@ inline bool is_no(answer a) noexcept {
   return a == answer::refused || a == answer::absent || a == answer::foreign;
 }
 
-// Keeps the first rule that was broken.
+// Keeps the first timing rule that was broken.
 class findings {
  public:
+  explicit findings(run_state& run) noexcept : run_(run) {}
+
+  // Returns `applies`, and counts it.
+  [[nodiscard]] bool exempts(exemption e, bool applies) {
+    return run_.exempts(check::operation_timing, e, applies);
+  }
   void expect(bool holds, const char* rule, const char* what) {
     if (!holds && !first_) first_ = breach{rule, what};
   }
   [[nodiscard]] const std::optional<breach>& first() const noexcept { return first_; }
 
  private:
+  run_state& run_;
   std::optional<breach> first_;
 };
 

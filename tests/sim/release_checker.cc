@@ -57,8 +57,9 @@ void release_checker::judge_owed(const core::outbox& out, const load_checker& lo
   for (const core::node_id n : release_lost_ - maybe_free_) {
     if (!nodes.up.contains(n) || before.up.contains(n) || now >= owed_until_[n]) continue;
     // A vote can come up again while the resent release is still on its way (A4, V8).
-    found.expect(released.contains(n) || load.owes_release(n), "R2",
-                 "an owed release is not sent on the next connection");
+    found.expect(
+        released.contains(n) || found.exempts(exemption::resend_under_way, load.owes_release(n)),
+        "R2", "an owed release is not sent on the next connection");
   }
 }
 

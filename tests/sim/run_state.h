@@ -70,6 +70,26 @@ struct run_state {
     if (!is_over) log.note(now(), text);
   }
 
+  // Counts a case of a safety check, and reports it if the check fails.
+  void judge(check c, bool holds) {
+    if (is_over) return;
+    seen.saw_judged(c);
+    if (holds || !profile.reports(c)) return;
+    const safety_check& broken = safety_checks.at(static_cast<std::size_t>(c));
+    violated(std::string(broken.rule), std::string(broken.violation));
+  }
+
+  // Returns `applies`, and counts it as a case that the check has let pass for this reason.
+  [[nodiscard]] bool exempts(check c, exemption why, bool applies) noexcept {
+    if (applies && !is_over) seen.saw_exempt(c, why);
+    return applies;
+  }
+
+  // The same for a reason that covers the whole world. The knob `only_check` overrides it.
+  [[nodiscard]] bool skips(check c, exemption why, bool applies) noexcept {
+    return exempts(c, why, applies && profile.only_check != knob_for(c));
+  }
+
   // For a client that never returns to the simulator, or never shuts down.
   [[noreturn]] void abandon(const char* why) const {
     std::fprintf(stderr, "seed %s: %s; first violation: %s\n", std::to_string(seed).c_str(), why,

@@ -93,7 +93,7 @@ class server {
   skewed_clock clock;
   // The ends of the faults that last.
   real down = 0, stopped = 0, slow = 0, out_of_memory = 0, errors = 0;
-  // When it last forgot keys or stepped its clock in a way that guards notice.
+  // When it last forgot keys or stepped its clock in a way that a guard can notice.
   real forgot = no_time, stepped = no_time;
   real busy = 0;  // when it will have run the commands that have arrived
   real restarted = no_time;

@@ -14,7 +14,8 @@ constexpr std::uint64_t seeds_tried = 60;
 constexpr std::uint64_t seeds_tried_last = 1'000;
 
 bool says_what_is_looked_for(const knob& k) {
-  return k.field == &fault_profile::strict || k.field == &fault_profile::holders_only;
+  return k.field == &fault_profile::strict || k.field == &fault_profile::holders_only ||
+         k.field == &fault_profile::only_check;
 }
 
 // The shortest history among the first `most` seeds in which this profile breaks the same rule.

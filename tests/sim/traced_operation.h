@@ -5,12 +5,13 @@
 
 #include <array>
 #include <list>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "sim/corner_finder.h"
 #include "sim/machine.h"
-#include "sim/operation_checker.h"
+#include "sim/safety_checker.h"
+#include "sim/timing_checker.h"
 
 namespace redlock::sim {
 
@@ -29,32 +30,24 @@ struct lock_kind {
 struct traced_operation {
   using state = core::lock_operation::state;
 
+  run_state& run;
   const core::lock_operation& op;
-  const machine& host;
+  machine& host;
   const node_list& nodes;  // also identifies its lock_manager
   const std::size_t key;
   const lock_kind kind;
   const std::string base;  // in hexadecimal
   const real asked;
-  operation_checker rules{op.config()};
+  safety_checker safety{run, host.clock, nodes, op.config()};
+  timing_checker timing{run, op.config()};
+  corner_finder corners{run, host};
   state was = state::idle;
 
-  std::array<real, nodes_max> key_set{};      // by vote: when it last set or extended the key
-  std::array<real, nodes_max> key_written{};  // the same, by an acquire or refill that may set it
-  std::array<real, nodes_max> voted{};        // by node: the same, for the last yes received
   std::array<core::round_id, nodes_max> renewal_written{};  // by node: the round of the last one
-  real confirmed_since = 0;      // the start of its last successful round
-  std::size_t confirmed_on = 0;  // votes
-  bool is_excused = false;       // it lost more keys than it can withstand, and has a rival holder
-  bool is_passed_on =
-      false;  // detached, although a paused client may not have told the operation yet
+  bool is_excused = false;  // it lost more keys than it can withstand, and has a rival holder
+  // It was detached, although a paused client may not have told the operation yet.
+  bool is_passed_on = false;
   std::uint64_t fence = 0;  // as last checked
-
-  // By vote: the servers that have set or extended the key since its last command was written.
-  std::array<std::set<core::node_id>, nodes_max> set_by{};
-  // By node: the server of the last yes received. Null if a late command on another master makes
-  // that ambiguous.
-  std::array<const server*, nodes_max> voter{};
 
   real written = no_time;       // its last command, if it has had no input since
   real joined = no_time;        // a queue, for the first time

@@ -7,6 +7,7 @@
 
 #include "core/words.h"
 #include "protocol/token.h"
+#include "sim/broken_clients.h"
 
 namespace redlock::sim {
 namespace {
@@ -58,7 +59,8 @@ void record(history& log, const core::lock_operation& c, const core::outbox& out
 
 client::internal_limits traced_platform::limits() const noexcept {
   const fault_profile& p = run_.profile;
-  return {.attempt = core::milliseconds{p.attempt_limit_ms},
+  const bool ignores_limit = p.broken_client != 0 && p.only_check == knob_for(check::attempt_limit);
+  return {.attempt = core::milliseconds{p.attempt_limit_ms * (ignores_limit ? 2 : 1)},
           .witness_window = core::milliseconds{p.witness_window_ms},
           .slice = static_cast<std::size_t>(p.watchers),
           .window = static_cast<std::size_t>(p.window),
@@ -75,7 +77,8 @@ traced_operation& traced_platform::find(const core::lock_operation& c) noexcept 
 void traced_platform::on_open(const core::lock_operation& c, std::string_view key,
                               std::string_view owner, std::string_view token) noexcept {
   const core::lock_config& config = c.config();
-  checkers_.operations.push_back({.op = c,
+  checkers_.operations.push_back({.run = run_,
+                                  .op = c,
                                   .host = host_,
                                   .nodes = nodes_,
                                   .key = index_of_key(key),
@@ -85,7 +88,7 @@ void traced_platform::on_open(const core::lock_operation& c, std::string_view ke
                                               : std::string(token.substr(0, protocol::base_digits)),
                                   .asked = run_.now()});
   if (token.empty()) return;
-  checkers_.safety.allow_leftovers(checkers_.operations.back());
+  checkers_.safety.allow_leftovers(checkers_.operations.back(), exemption::handed_token);
   for (traced_operation& earlier : checkers_.operations) {
     if (&earlier.op != &c && token.starts_with(earlier.base)) earlier.is_passed_on = true;
   }
@@ -103,8 +106,10 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   const real written = std::exchange(traced.written, no_time);
   if (run_.profile.pause != 0 && written != no_time &&
       nanoseconds{run_.now() - written} > traced.config().ttl) {
-    checkers_.safety.allow_leftovers(traced);
+    checkers_.safety.allow_leftovers(traced, exemption::delayed_command);
   }
+  check_safety(traced, input, out);
+  traced.corners.on_input(c, input, out);
   pass_on(traced, input, local_now);
   // These change no state, and leave the deadlines to the timer.
   using enum client::operation_input::kind;
@@ -113,15 +118,15 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (is_ignored || input.what == set_config || input.what == on_reconnected ||
       input.what == forget_releases)
     return;
-  traced.rules.judge(c, out, c.scheduler().nodes(), local_now);
+  traced.timing.judge(c, out, c.scheduler().nodes(), local_now);
   // After an event, or the end of an attempt, more work may be due at once.
   if (input.what == on_timer && !out.has_event() && !out.defers_attempt())
-    traced.rules.judge_wake(c, local_now);
-  report(traced);
+    traced.timing.judge_wake(c, local_now);
+  report_timing(traced);
   note_holder(traced, input);
+  if (out.told() == core::event::acquired && traced.kind.mode == core::lock_mode::exclusive)
+    host_.last_exclusive_base.at(traced.key) = traced.base;
   note_unwritten_renewal(traced);
-  if (out.told() == core::event::acquired || out.told() == core::event::renewed)
-    checkers_.safety.on_success(traced, out.told());
   if (run_.profile.checks_operations()) {
     checkers_.liveness.on_input(traced, out.told());
     checkers_.contention.on_input(traced, out);
@@ -133,14 +138,38 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   count_nodes(c.scheduler().nodes());
 }
 
+void traced_platform::check_safety(traced_operation& c, const client::operation_input& input,
+                                   const core::outbox& out) {
+  const fault_profile& p = run_.profile;
+  operation_output claimed{.told = out.told(),
+                           .commands = {out.commands().begin(), out.commands().end()},
+                           .is_held = c.op.where() == traced_operation::state::held,
+                           .valid_until = local(c.op.valid_until()),
+                           .fence = c.op.fence(),
+                           .round_start = local(c.op.attempt_start())};
+  if (p.broken_client != 0) {
+    break_output(p, claimed);
+    // The operation gives up its token, and its lease stays held.
+    if (p.only_check == knob_for(check::lease) && out.told() == core::event::renewed)
+      c.is_passed_on = true;
+  }
+  if (input.what == client::operation_input::kind::set_config) c.safety.on_new_terms(c.config());
+  c.safety.judge(input, claimed);
+  if (input.reply != nullptr && input.reply->answer == answer::yes)
+    checkers_.safety.on_vote(c, *input.reply);
+  if (out.told() == core::event::acquired || out.told() == core::event::renewed)
+    checkers_.safety.on_success(c, out.told());
+}
+
 void traced_platform::note_unwritten_renewal(const traced_operation& c) {
   const core::quorum_round& round = c.op.lock().round();
-  host_.unwritten_renewals.erase(&c.op);
+  bool& is_unwritten = host_.renewal_delays[c.base].is_unwritten;
+  is_unwritten = false;
   if (!round.is_open() || round.is_late() ||
       (round.kind() != core::round_kind::renew && round.kind() != core::round_kind::last_extension))
     return;
   for (const core::node_id n : round.votes().pending()) {
-    if (c.renewal_written.at(n) != round.id()) host_.unwritten_renewals.insert(&c.op);
+    if (c.renewal_written.at(n) != round.id()) is_unwritten = true;
   }
 }
 
@@ -150,7 +179,9 @@ void traced_platform::note_holder(const traced_operation& c, const client::opera
   const core::reply* const r = input.reply;
   if (r != nullptr && (r->answer == answer::refused || r->answer == answer::foreign)) {
     until = std::max(until, run_.now() + 1);
-    if (r->to.options.reenters_only) host_.reentry_refused_at.at(c.key) = run_.now();
+    if (r->to.options.reenters_only) {
+      host_.reentry_refused_at.at(c.key).at(nodes_[r->to.node]) = run_.now();
+    }
   }
 }
 
@@ -174,74 +205,72 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
   const auto node = static_cast<core::node_id>(input.number);
   switch (input.what) {
     case kind::acquire:
-      return c.rules.on_acquire(now);
+      return c.timing.on_acquire(now);
     case kind::queue:
-      return c.rules.on_queue(now);
+      return c.timing.on_queue(now);
     case kind::attempt_early:
-      return c.rules.on_early_attempt(now);
+      return c.timing.on_early_attempt(now);
     case kind::reach_head:
-      return c.rules.on_admit(now);
+      return c.timing.on_admit(now);
     case kind::adopt:
-      return c.rules.on_adopt(attempt, now);
+      return c.timing.on_adopt(attempt, now);
     case kind::release_by_token:
-      return c.rules.on_take_back(attempt, now);
+      return c.timing.on_take_back(attempt, now);
     case kind::detach:
-      checkers_.safety.allow_leftovers(c);
-      return c.rules.on_detach();
+      checkers_.safety.allow_leftovers(c, exemption::handed_token);
+      return c.timing.on_detach();
     case kind::cancel:
-      return c.rules.on_cancel();
+      return c.timing.on_cancel();
     case kind::renew:
-      return c.rules.on_renew(input.number);
+      return c.timing.on_renew(input.number);
     case kind::renew_for:
-      return c.rules.on_renew_for(core::milliseconds{input.number});
+      return c.timing.on_renew_for(core::milliseconds{input.number});
     case kind::set_config:
-      return c.rules.on_keep_under(c.config(), now);
+      return c.timing.on_keep_under(c.config(), now);
     case kind::release:
-      return c.rules.on_release(now);
+      return c.timing.on_release(now);
     case kind::release_after:
       checkers_.safety.allow_last_extension(c);
-      return c.rules.on_release_after(core::milliseconds{input.number}, now);
+      return c.timing.on_release_after(core::milliseconds{input.number}, now);
     case kind::holder_saw_expiry:
-      return c.rules.on_owner_saw_expiry();
-    case kind::stop_signalled:
-      return c.rules.on_stop_signalled();
+      return c.timing.on_owner_saw_expiry();
     case kind::on_clock_step:
       run_.seen.saw(watched::stepped);
-      return c.rules.on_clock_step(node);
+      return c.timing.on_clock_step(node);
     case kind::on_reconnected:
-      return c.rules.on_reconnected(node, now);
+      return c.timing.on_reconnected(node, now);
     case kind::on_wakeup:
       run_.seen.saw(queueing_event::told);
-      return c.rules.on_wakeup(node);
+      return c.timing.on_wakeup(node);
     case kind::on_reply:
       if (input.number == 0) return on_reply(c, *input.reply, now);
       run_.seen.saw(watched::discounted);
       return on_reply(c, {.to = input.reply->to, .answer = answer::guarded}, now);
     case kind::forget_releases:
-      checkers_.safety.allow_leftovers(c);
-      return c.rules.on_forget_releases();
+      checkers_.safety.allow_leftovers(c, exemption::forgotten_releases);
+      return c.timing.on_forget_releases();
+    case kind::stop_signalled:
     case kind::on_nodes_changed:
     case kind::on_prompt:
     case kind::on_admitted:
       return;
     case kind::on_timer:
-      return c.rules.on_timer(static_cast<ns>(input.number));
+      return c.timing.on_timer(static_cast<ns>(input.number));
   }
 }
 
 void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now) {
   const core::node_set guarded = c.op.scheduler().nodes().guarded;
-  c.rules.on_reply(r, guarded, now);
+  c.timing.on_reply(r, guarded, now);
   run_.seen.saw(r.to.what, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
   // R2's limit: an aimed fault can hold a command back for a TTL, and its reply can be lost.
   if (run_.profile.aimed != 0 && r.answer == answer::unreachable &&
       r.to.what < core::verb::release && nanoseconds{run_.now() - c.asked} > c.config().ttl) {
-    checkers_.safety.allow_leftovers(c);
+    checkers_.safety.allow_leftovers(c, exemption::delayed_command);
   }
   if (r.answer != answer::yes) return;
-  checkers_.safety.on_vote(c, r);
   if (r.to.options.extends_only) run_.seen.saw(watched::extended);
   if (r.to.what != core::verb::acquire) return;
   if (guarded.contains(r.to.node)) run_.seen.saw(watched::vote_refused);
@@ -260,24 +289,29 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
   traced_operation& traced = find(c);
   traced.written = run_.now();
   if (command.what == core::verb::renew) {
-    if (now > c.attempt_start()) host_.wrote_late_at = run_.now();
+    if (now > c.attempt_start()) host_.renewal_delays[traced.base].written_late_at = run_.now();
     traced.renewal_written.at(command.node) = command.round;
     note_unwritten_renewal(traced);
   }
-  if (command.what < core::verb::release) traced.set_by.at(nodes_[command.node]).clear();
-  traced.rules.judge_write(command, now.time_since_epoch().count());
-  report(traced);
+  traced.safety.judge_write(command);
+  traced.corners.on_write(command);
+  traced.timing.judge_write(command, now.time_since_epoch().count());
+  report_timing(traced);
 }
 
 void traced_platform::on_close(const core::lock_operation& c) noexcept {
   if (c.finished()) checkers_.safety.on_finished(find(c));
-  host_.unwritten_renewals.erase(&c);
+  host_.renewal_delays[find(c).base].is_unwritten = false;
   checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });
 }
 
-void traced_platform::report(const traced_operation& c) {
-  if (run_.profile.holders_only != 0 || !run_.profile.checks_operations()) return;
-  if (const auto& found = c.rules.found()) run_.violated(found->rule, found->what);
+void traced_platform::report_timing(const traced_operation& c) {
+  const fault_profile& p = run_.profile;
+  if (!p.reports_all() ||
+      run_.skips(check::operation_timing, exemption::odd_options, !p.checks_operations()))
+    return;
+  run_.seen.saw_judged(check::operation_timing);
+  if (const auto& found = c.timing.found()) run_.violated(found->rule, found->what);
 }
 
 }  // namespace redlock::sim

@@ -43,13 +43,15 @@ class traced_platform final : public detail::virtual_platform, private client::o
   void on_close(const core::lock_operation& c) noexcept override;
 
   [[nodiscard]] traced_operation& find(const core::lock_operation& c) noexcept;
+  void check_safety(traced_operation& c, const client::operation_input& input,
+                    const core::outbox& out);
   void pass_on(traced_operation& c, const client::operation_input& input, ns now);
   void on_reply(traced_operation& c, const core::reply& r, ns now);
   void note_unwritten_renewal(const traced_operation& c);
   void note_holder(const traced_operation& c, const client::operation_input& input);
   void check_burst(const core::lock_operation& c, core::event told);
   void count_nodes(const core::node_view& known);
-  void report(const traced_operation& c);
+  void report_timing(const traced_operation& c);
 
   run_state& run_;
   machine& host_;

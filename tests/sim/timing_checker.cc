@@ -1,64 +1,64 @@
 // Follows the states and rounds of an operation, and passes the rest on to the other checkers.
 
-#include "sim/operation_checker.h"
+#include "sim/timing_checker.h"
 
 #include <algorithm>
 
 namespace redlock::sim {
 
-operation_checker::operation_checker(const core::lock_config& t) noexcept
-    : config_(t), ties_(t), refills_(t) {}
+timing_checker::timing_checker(run_state& run, const core::lock_config& t) noexcept
+    : run_(run), config_(t), ties_(t), refills_(t) {}
 
-ns operation_checker::timeout() const noexcept {
+ns timing_checker::timeout() const noexcept {
   return std::min<ns>(config_.node_timeout.count(), core::nanoseconds{config_.ttl}.count() / 2);
 }
 
-ns operation_checker::budget_end() const noexcept {
+ns timing_checker::budget_end() const noexcept {
   if (ties_.is_active()) return ties_.deadline();
   return std::max(started_ + config_.wait.count(), repeats_until_);
 }
 
-bool operation_checker::limited() const noexcept {
+bool timing_checker::limited() const noexcept {
   if (ties_.is_active()) return true;
   if (is_ending_) return false;
   return config_.wait > core::nanoseconds{0} && config_.wait != wait_forever && !adopts_ &&
          !takes_back_;
 }
 
-ns operation_checker::signal_at() const noexcept {
+ns timing_checker::signal_at() const noexcept {
   return hold_.valid_until - config_.stop_margin.count();
 }
 
 // Inputs.
 
-void operation_checker::on_acquire(ns now) noexcept { started_ = contacted_ = now; }
+void timing_checker::on_acquire(ns now) noexcept { started_ = contacted_ = now; }
 
-void operation_checker::on_queue(ns now) noexcept { started_ = now; }
+void timing_checker::on_queue(ns now) noexcept { started_ = now; }
 
-void operation_checker::on_early_attempt(ns now) noexcept {
+void timing_checker::on_early_attempt(ns now) noexcept {
   if (was_ == state::idle) started_ = now;
   contacted_ = now;
   is_early_ = true;
 }
 
-void operation_checker::on_admit(ns now) noexcept {
+void timing_checker::on_admit(ns now) noexcept {
   if (was_ == state::queued) contacted_ = now;
   is_early_ = is_ending_;
 }
 
-void operation_checker::on_adopt(core::attempt_id k, ns now) noexcept {
+void timing_checker::on_adopt(core::attempt_id k, ns now) noexcept {
   started_ = contacted_ = now;
   last_attempt_ = k;
   adopts_ = true;
 }
 
-void operation_checker::on_take_back(core::attempt_id k, ns now) noexcept {
+void timing_checker::on_take_back(core::attempt_id k, ns now) noexcept {
   started_ = contacted_ = now;
   last_attempt_ = k;
   takes_back_ = true;
 }
 
-void operation_checker::on_renew_for(core::milliseconds ttl) noexcept {
+void timing_checker::on_renew_for(core::milliseconds ttl) noexcept {
   asked_to_renew_ = true;
   longest_ttl_ = std::max(longest_ttl_, ttl);
   if (std::exchange(renewal_ttl_, ttl) == ttl) return;
@@ -67,27 +67,25 @@ void operation_checker::on_renew_for(core::milliseconds ttl) noexcept {
   renewal_waits_ = false;
 }
 
-void operation_checker::on_detach() noexcept {
+void timing_checker::on_detach() noexcept {
   detached_ = true;
   round_.open = false;
 }
 
 // D4: what the node said before is void.
-void operation_checker::on_clock_step(core::node_id n) noexcept {
+void timing_checker::on_clock_step(core::node_id n) noexcept {
   stepped_ = true;
   round_.yes.erase(n);
   hold_.confirmed.erase(n);
-  outlasting_.erase(n);
   hold_.success_confirmed.erase(n);
 }
 
-void operation_checker::on_release(ns now) noexcept {
+void timing_checker::on_release(ns now) noexcept {
   released_at_ = now;
   round_.open = false;
-  if (was_ == state::lost) signalled_ = true;  // whoever releases has stopped
 }
 
-void operation_checker::on_timer(ns read_until) noexcept {
+void timing_checker::on_timer(ns read_until) noexcept {
   read_until_ = read_until;
   if (read_until >= deadline()) round_.timed_out = true;
   if (read_until >= round_.start + timeout()) round_.is_late = true;
@@ -95,8 +93,8 @@ void operation_checker::on_timer(ns read_until) noexcept {
 
 // States, news and timers.
 
-void operation_checker::judge(const core::lock_operation& c, const core::outbox& out,
-                              const core::node_view& nodes, ns now) {
+void timing_checker::judge(const core::lock_operation& c, const core::outbox& out,
+                           const core::node_view& nodes, ns now) {
   if (last_extension_) return last_extension_->judge(c, out, read_until_, found_);
   const std::size_t replies = std::max((round_.yes | round_.no).size(), release_answered_.size());
   expect(read_until_ <= now || replies >= config_.quorum, "A6",
@@ -110,7 +108,6 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
   }
   // From then on it counts under the other name (D1).
   hold_.confirmed = hold_.confirmed - nodes.duplicate;
-  outlasting_ = outlasting_ - nodes.duplicate;
   hold_.success_confirmed = hold_.success_confirmed - nodes.duplicate;
   expect(!disowned_before_ || is != state::held, "N3",
          "so many nodes disown the lease that no quorum can be, and it is not lost");
@@ -156,13 +153,11 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
     expect(expiring_ || now < signal_at(), "N5", "the stop signal is late");
     judge_refilled(nodes, now);
     if (!expiring_) refills_.judge_extra_due(c, hold_, load_, nodes, now, found_);
-    expect(!stepped_ || (hold_.confirmed | outlasting_).size() >= config_.quorum, "D4",
-           "held without a quorum of nodes whose clocks did not go forward");
   }
   if (is == state::releasing) {
-    // A step is no input of a release.
-    expect(stepped_ || read_until_ < released_at_ + timeout(), "R4",
-           "a release outlives its time-out");
+    expect(
+        read_until_ < released_at_ + timeout() || found_.exempts(exemption::clock_step, stepped_),
+        "R4", "a release outlives its time-out");
   }
   if (c.scheduler().is_reopening() && std::exchange(last_reopened_, c.attempt()) != c.attempt())
     ++reopened_;
@@ -185,7 +180,7 @@ void operation_checker::judge(const core::lock_operation& c, const core::outbox&
 }
 
 // No path leads back (N4), and nothing but the picture of lock_operation.h.
-void operation_checker::judge_state(state is) {
+void timing_checker::judge_state(state is) {
   const auto rank = [](state s) { return s == state::pausing ? state::acquiring : s; };
   switch (was_) {
     case state::idle:
@@ -221,14 +216,14 @@ void operation_checker::judge_state(state is) {
   }
 }
 
-void operation_checker::judge_news(const core::lock_operation& c, core::event told, ns now) {
+void timing_checker::judge_news(const core::lock_operation& c, core::event told, ns now) {
   switch (told) {
     case core::event::none:
       break;
     case core::event::acquired:
       expect(!ended_acquire_, "H1", "an acquire ends twice");
       ended_acquire_ = true;
-      judge_grant(c, now);
+      judge_grant(c);
       break;
     case core::event::gave_up:
       expect(!ended_acquire_, "H1", "an acquire ends twice");
@@ -236,7 +231,7 @@ void operation_checker::judge_news(const core::lock_operation& c, core::event to
       judge_giving_up(c, now);
       break;
     case core::event::renewed:
-      judge_renewed(c, now);
+      judge_renewed(c);
       break;
     case core::event::renew_failed:
       judge_renew_failed(c, now);
@@ -262,7 +257,7 @@ void operation_checker::judge_news(const core::lock_operation& c, core::event to
          "a grant that nobody was told of");
 }
 
-void operation_checker::judge_giving_up(const core::lock_operation& c, ns now) {
+void timing_checker::judge_giving_up(const core::lock_operation& c, ns now) {
   const bool may_pass = c.why() == errc::held_by_other || c.why() == errc::no_quorum;
   const bool counts_attempts =
       config_.max_attempts != 0 || config_.retry.policy == retry_policy::spin;
@@ -270,10 +265,9 @@ void operation_checker::judge_giving_up(const core::lock_operation& c, ns now) {
   expect(now - started_ >= config_.wait.count(), "G4", "a wait ends early");
 }
 
-void operation_checker::judge_loss(const core::lock_operation& c, ns now) {
+void timing_checker::judge_loss(const core::lock_operation& c, ns now) {
   expect(!was_lost_, "N5", "loss is signalled twice");
   was_lost_ = true;
-  lost_at_ = now;
   const bool in_time = now >= hold_.valid_until;
   const bool voided = stepped_ && (hold_.capped || hold_.success_confirmed.size() < config_.quorum);
   expect(in_time || disowned_before_ || is_disowned() || owner_saw_expiry_ || voided, "N3",
@@ -283,7 +277,7 @@ void operation_checker::judge_loss(const core::lock_operation& c, ns now) {
 }
 
 // The end of validity moves by a grant or a renewal only, and never back (N3).
-void operation_checker::judge_validity(const core::lock_operation& c, core::event told) {
+void timing_checker::judge_validity(const core::lock_operation& c, core::event told) {
   const ns until = local(c.valid_until());
   if (told != core::event::acquired && told != core::event::renewed) {
     expect(until == hold_.valid_until, "N3", "the validity changes by itself");
@@ -293,7 +287,7 @@ void operation_checker::judge_validity(const core::lock_operation& c, core::even
 }
 
 // Deadlines that no peer can put off. A client that stood still settles with its first input.
-void operation_checker::judge_patience(const core::lock_operation& c, ns now) {
+void timing_checker::judge_patience(const core::lock_operation& c, ns now) {
   const state is = c.where();
   if (is != state::queued && is != state::contacting && is != state::acquiring &&
       is != state::pausing) {
@@ -313,7 +307,7 @@ void operation_checker::judge_patience(const core::lock_operation& c, ns now) {
          "first contact outlives its time-out");
 }
 
-void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
+void timing_checker::judge_timer(const core::lock_operation& c, ns now) {
   const core::time_point wake = c.next_timer();
   const ns at = wake == core::never ? no_time : local(wake);
   if (c.scheduler().awaits_admission()) {
@@ -370,12 +364,12 @@ void operation_checker::judge_timer(const core::lock_operation& c, ns now) {
   }
 }
 
-void operation_checker::judge_wake(const core::lock_operation& c, ns now) {
+void timing_checker::judge_wake(const core::lock_operation& c, ns now) {
   expect(local(c.next_deadline()) > now && local(c.next_timeout()) > read_until_, "H1",
          "a busy loop");
 }
 
-void operation_checker::judge_write(const core::command& cmd, ns now) {
+void timing_checker::judge_write(const core::command& cmd, ns now) {
   if (last_extension_) return last_extension_->judge_write(cmd, found_);
   const bool current = cmd.round == round_.id && round_.open && was_ != state::ended;
   switch (cmd.what) {
@@ -397,9 +391,6 @@ void operation_checker::judge_write(const core::command& cmd, ns now) {
              "an adoption is written to a guarded node");
       break;
     case core::verb::refill:
-      expect(was_ == state::held && released_at_ == 0, "R5",
-             "a refill is written for what is not held");
-      expect(!expiring_ && now < signal_at(), "N5", "a refill is written after the stop signal");
       refills_.judge_write(cmd, hold_, found_);
       break;
     case core::verb::release:
@@ -411,7 +402,7 @@ void operation_checker::judge_write(const core::command& cmd, ns now) {
 
 // Votes.
 
-void operation_checker::on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept {
+void timing_checker::on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept {
   if (last_extension_) return last_extension_->on_reply(r);
   const core::node_id n = r.to.node;
   if (r.to.what == core::verb::join) places_.on_join_reply(r);
@@ -457,7 +448,7 @@ void operation_checker::on_reply(const core::reply& r, core::node_set guarded, n
   if (is_no(r.answer) && !no_vote) round_.no.insert(n);
 }
 
-void operation_checker::note_number(core::node_id n, std::uint64_t number) noexcept {
+void timing_checker::note_number(core::node_id n, std::uint64_t number) noexcept {
   // It had something else to tell when a quorum had accepted its number: a greater one is too late.
   if (won_before_) number = std::min(number, round_.greatest);
   round_.numbers[n] = number;
@@ -465,11 +456,11 @@ void operation_checker::note_number(core::node_id n, std::uint64_t number) noexc
   if (raises_ && round_.open) number_ = round_.greatest;  // else it is heard of too late
 }
 
-bool operation_checker::is_numbered() const noexcept {
+bool timing_checker::is_numbered() const noexcept {
   return config_.fenced && (round_.what == core::verb::acquire || raises_);
 }
 
-core::node_set operation_checker::acks() const noexcept {
+core::node_set timing_checker::acks() const noexcept {
   if (!is_numbered()) return round_.yes;
   core::node_set who;
   for (const core::node_id n : round_.yes) {
@@ -479,7 +470,7 @@ core::node_set operation_checker::acks() const noexcept {
 }
 
 // From then on what a node says changes nothing (G4, D5, N1).
-ns operation_checker::deadline() const noexcept {
+ns timing_checker::deadline() const noexcept {
   const ns late = round_.start + timeout();
   if (adopts_ && !held_once_) return try_end_;
   if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
@@ -490,29 +481,29 @@ ns operation_checker::deadline() const noexcept {
   return limited() && !first ? std::min(last, budget_end()) : last;
 }
 
-bool operation_checker::is_past(ns now) const noexcept {
+bool timing_checker::is_past(ns now) const noexcept {
   return held_once_ ? now >= deadline() : round_.timed_out;
 }
 
 // So many nodes have not said yes that no quorum can (G4).
-bool operation_checker::is_lost(core::node_set to_ask) const noexcept {
+bool timing_checker::is_lost(core::node_set to_ask) const noexcept {
   const core::node_set open = (round_.asked - round_.answered) | to_ask;
   return round_.yes.size() + open.size() < config_.quorum;
 }
 
 // So many do not have the key that no quorum can, in whichever renewal they said so.
-bool operation_checker::is_disowned() const noexcept {
+bool timing_checker::is_disowned() const noexcept {
   return disowned_by_.size() > config_.nodes - config_.quorum;
 }
 
 // The replies that a renewal or adoption lacks could still show that it is disowned.
-bool operation_checker::may_prove_loss() const noexcept {
+bool timing_checker::may_prove_loss() const noexcept {
   const core::node_set open = (round_.asked - round_.answered) | round_.to_ask;
   return !is_disowned() && (disowned_by_ | open).size() > config_.nodes - config_.quorum;
 }
 
 // The replies that a failed attempt lacks decide between contention and an outage.
-bool operation_checker::may_prove_outage() const noexcept {
+bool timing_checker::may_prove_outage() const noexcept {
   const core::node_set replied = round_.yes | round_.no;
   const core::node_set open = (round_.asked - round_.answered) | round_.to_ask;
   return round_.no.size() <= config_.nodes - config_.quorum && replied.size() < config_.quorum &&
@@ -520,14 +511,14 @@ bool operation_checker::may_prove_outage() const noexcept {
 }
 
 // A node that has not been asked yet does not count once it is disconnected.
-bool operation_checker::is_surely_lost() const noexcept {
+bool timing_checker::is_surely_lost() const noexcept {
   return is_lost(round_.to_ask & (seen_.up | seen_.fresh));
 }
 
 // Commands.
 
-void operation_checker::judge_commands(const core::lock_operation& c, const core::outbox& out,
-                                       const core::node_view& nodes, ns now) {
+void timing_checker::judge_commands(const core::lock_operation& c, const core::outbox& out,
+                                    const core::node_view& nodes, ns now) {
   const state is = c.where();
   const bool may_join = is == state::pausing && config_.fair && config_.wait > core::nanoseconds{0};
   for (const core::command& cmd : out.commands()) {
@@ -535,11 +526,7 @@ void operation_checker::judge_commands(const core::lock_operation& c, const core
            "a command for a node without a connection");
     places_.judge_command(cmd, may_join, released_at_ != 0 && !was_lost_, found_);
     if (cmd.what == core::verb::join || cmd.what == core::verb::leave) continue;
-    if (cmd.what != core::verb::release) {
-      expect(cmd.ttl > core::milliseconds{0}, "G6", "a key without a TTL");
-      expect(cmd.ttl <= longest_ttl_, "D6", "a TTL above what was asked for");
-      releases_.on_key_command(cmd, now);
-    }
+    if (cmd.what != core::verb::release) releases_.on_key_command(cmd, now);
     load_.judge_command(cmd, found_);
     switch (cmd.what) {
       case core::verb::acquire:
@@ -552,10 +539,10 @@ void operation_checker::judge_commands(const core::lock_operation& c, const core
         judge_renew(cmd, nodes, is, local(c.attempt_start()), now);
         break;
       case core::verb::refill:
-        judge_refill(cmd, is, now);
+        judge_refill(cmd, now);
         break;
       case core::verb::release:
-        judge_release(cmd, is, now);
+        judge_release(cmd, is);
         break;
       case core::verb::join:
       case core::verb::leave:
@@ -571,7 +558,7 @@ void operation_checker::judge_commands(const core::lock_operation& c, const core
 }
 
 // Its first command may come later, if all nodes owe an answer.
-void operation_checker::begin_attempt(const core::node_view& nodes, ns now) noexcept {
+void timing_checker::begin_attempt(const core::node_view& nodes, ns now) noexcept {
   ++attempts_;
   began_early_ = is_early_;
   const bool is_another = !goes_on_ || now >= try_end_;
@@ -585,15 +572,14 @@ void operation_checker::begin_attempt(const core::node_view& nodes, ns now) noex
 }
 
 // An attempt may only skip a node that still owes an answer.
-void operation_checker::judge_asked(const core::node_view& nodes) {
+void timing_checker::judge_asked(const core::node_view& nodes) {
   if (!round_.open || round_.what != core::verb::acquire) return;
   for (const core::node_id n : (round_.to_ask - round_.gone) & (nodes.up | nodes.fresh)) {
     expect(is_busy(n), "G4", "a node is not asked");
   }
 }
 
-void operation_checker::open(const core::command& cmd, const core::node_view& nodes,
-                             ns now) noexcept {
+void timing_checker::open(const core::command& cmd, const core::node_view& nodes, ns now) noexcept {
   round_ = {.what = cmd.what,
             .id = cmd.round,
             .attempt = cmd.attempt,
@@ -608,15 +594,13 @@ void operation_checker::open(const core::command& cmd, const core::node_view& no
             .greatest = raises_ ? number_ : 0};
 }
 
-void operation_checker::judge_acquire(const core::command& cmd, const core::node_view& nodes,
-                                      ns now) {
+void timing_checker::judge_acquire(const core::command& cmd, const core::node_view& nodes, ns now) {
   expect(!nodes.guarded.contains(cmd.node), "D3", "a guarded node is asked");
   expect(was_ > state::contacting || (nodes.up - nodes.guarded).size() >= config_.quorum ||
              nodes.fresh.empty() || now >= contact_end(),
          "D1", "nodes are asked before first contact is over");
   if (cmd.round != round_.id) {
     expect(round_.open && round_.id == 0, "G5", "two attempts at a time");
-    expect(cmd.attempt > last_attempt_, "T1", "a token is used again");
     round_.id = cmd.round;
     round_.attempt = last_attempt_ = cmd.attempt;
   }
@@ -627,7 +611,7 @@ void operation_checker::judge_acquire(const core::command& cmd, const core::node
   round_.to_ask.erase(cmd.node);
 }
 
-void operation_checker::judge_raise(const core::command& cmd, state is, ns now) {
+void timing_checker::judge_raise(const core::command& cmd, state is, ns now) {
   expect(is_numbered() && round_.open && (is == state::acquiring || is == state::held), "F2",
          "a raise outside of what is to give a number");
   expect(round_.yes.contains(cmd.node), "F2", "a raise of who has not the key");
@@ -638,14 +622,9 @@ void operation_checker::judge_raise(const core::command& cmd, state is, ns now) 
 }
 
 // A round whose nodes all owed an answer began before its first command.
-void operation_checker::judge_renew(const core::command& cmd, const core::node_view& nodes,
-                                    state is, ns start, ns now) {
+void timing_checker::judge_renew(const core::command& cmd, const core::node_view& nodes, state is,
+                                 ns start, ns now) {
   const bool adopting = adopts_ && is == state::adopting;
-  expect(adopting || (is == state::held && released_at_ == 0), "R5",
-         "a renewal of what is not held");
-  expect(!expiring_, "N5", "a renewal after the stop signal");
-  expect(adopting || now < hold_.valid_until, "N1", "a renewal after the end of validity");
-  expect(cmd.attempt == last_attempt_, "T1", "a renewal of another attempt's token");
   if (cmd.round != round_.id) {
     expect(round_.what != core::verb::renew || !round_.open || may_begin_anew(now), "N6",
            "two renewals under way");
@@ -660,10 +639,7 @@ void operation_checker::judge_renew(const core::command& cmd, const core::node_v
   round_.to_ask.erase(cmd.node);
 }
 
-void operation_checker::judge_refill(const core::command& cmd, state is, ns now) {
-  expect(is == state::held && released_at_ == 0, "R5", "a refill of what is not held");
-  expect(!expiring_ && now < signal_at(), "N5", "a refill after the stop signal");
-  expect(cmd.attempt == last_attempt_, "T1", "a refill with another attempt's token");
+void timing_checker::judge_refill(const core::command& cmd, ns now) {
   expect(!round_.open || may_begin_anew(now), "N2", "a refill within a round");
   expect(now + length(cmd.ttl) - drift(length(cmd.ttl)) >= hold_.valid_until - us, "N2",
          "a refill that ends before the lease");
@@ -672,26 +648,18 @@ void operation_checker::judge_refill(const core::command& cmd, state is, ns now)
 }
 
 // Another may begin, whatever the silent would still say; and before it what the nodes missed.
-bool operation_checker::may_begin_anew(ns now) const noexcept {
+bool timing_checker::may_begin_anew(ns now) const noexcept {
   return hold_.renew_failed && (may_be_lost() || is_late(now));
 }
 
-void operation_checker::judge_release(const core::command& cmd, state is, ns now) {
-  // Of an earlier attempt: any time.
-  if (cmd.attempt != last_attempt_ || (round_.open && round_.id == 0)) return;
-  expect(!detached_, "R5", "a release of what was detached");
-  expect(!adopts_ || held_once_, "N3", "an adoption that failed takes keys back");
-  expect(is != state::held, "R5", "a release of a held lease");
+void timing_checker::judge_release(const core::command& cmd, state is) {
+  // An earlier attempt may be released at any time.
+  if (cmd.attempt != last_attempt_ || round_.id == 0) return;
   expect(is != state::acquiring || !round_.open, "R1", "a release within its attempt");
-  // A signal that nobody lets through holds nobody up once the key must have expired.
-  const ns expired =
-      std::max(lost_at_, hold_.valid_until) + length(longest_ttl_) + drift(length(longest_ttl_));
-  expect(!was_lost_ || signalled_ || now >= expired, "N5",
-         "a release before the loss was signalled");
 }
 
 // What was asked for, or less where max_hold ends it (N7).
-ns operation_checker::renewal_ttl(ns now) const noexcept {
+ns timing_checker::renewal_ttl(ns now) const noexcept {
   const ns ttl = length(renewal_ttl_);
   if (config_.max_hold == core::nanoseconds{0} || grant_start_ == 0) return ttl;
   const ns left = grant_start_ + config_.max_hold.count() - now;
@@ -701,8 +669,8 @@ ns operation_checker::renewal_ttl(ns now) const noexcept {
 // How rounds end.
 
 // The attempt was under way before this input: is it still, and should it be?
-void operation_checker::judge_attempt(const core::lock_operation& c, const core::outbox& out,
-                                      const core::node_view& nodes, ns now) {
+void timing_checker::judge_attempt(const core::lock_operation& c, const core::outbox& out,
+                                   const core::node_view& nodes, ns now) {
   const bool won = acks().size() >= config_.quorum;
   const bool late = round_.timed_out;
   bool newer = false;
@@ -718,6 +686,10 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
     return;
   }
   round_.open = false;
+  if (late && round_.id == 0 && reopened_ > 0 && deadline() < round_.start + timeout() &&
+      limited() && deadline() == budget_end()) {
+    run_.seen.saw(corner::wait_ends_unsent_reopened_attempt);
+  }
   const bool is_overdue_win = won && is_overdue(now);
   // G8: a repetition that is cut short may be repeated too, within the same deadline.
   const bool repeats_again = repeats_until_ != 0 && c.lock().was_overdue();
@@ -736,7 +708,7 @@ void operation_checker::judge_attempt(const core::lock_operation& c, const core:
 }
 
 // One renewal round under a token that came from elsewhere. If it fails, nothing is taken back.
-void operation_checker::judge_adoption(state is, ns now) {
+void timing_checker::judge_adoption(state is, ns now) {
   const bool won = round_.yes.size() >= config_.quorum;
   const bool late = round_.timed_out;
   if (won && is_overdue(now)) {  // the next round begins, if it can
@@ -759,15 +731,11 @@ void operation_checker::judge_adoption(state is, ns now) {
          "an adoption fails before its reason is known");
 }
 
-void operation_checker::judge_grant(const core::lock_operation& c, ns now) {
+void timing_checker::judge_grant(const core::lock_operation& c) {
   const ns until = local(c.valid_until());
-  expect(acks().size() >= config_.quorum, "G1", "a grant without a quorum of yes");
+  expect(acks().size() >= config_.quorum, "G4", "a grant counts a late or void vote");
   expect(until == round_.start + round_.ttl - drift(round_.ttl), "G2",
          "a validity that is not start + ttl - drift");
-  expect(until - now > std::max(config_.min_validity, config_.stop_margin).count(), "G3",
-         "a grant that came too late");
-  expect(!is_overdue(now), "G8", "a grant after the attempt limit");
-  expect(!cancelled_, "G3", "a grant after it was cancelled");
   number_ = c.fence();
   hold_.confirmed = hold_.confirmed | round_.yes;
   hold_.has_key = hold_.has_key - (round_.yes - acks());  // they have missed the number (F2)
@@ -782,19 +750,13 @@ void operation_checker::judge_grant(const core::lock_operation& c, ns now) {
   hold_.valid_until = until;
 }
 
-void operation_checker::judge_renewed(const core::lock_operation& c, ns now) {
+void timing_checker::judge_renewed(const core::lock_operation& c) {
   expect(round_.what == core::verb::renew && round_.open, "N1", "renewed, and no round under way");
-  expect(acks().size() >= config_.quorum, "N1", "renewed without a quorum of yes");
-  expect(c.fence() == number_, "F3", "a renewal changes the number");
-  expect(now < deadline(), "N1", "renewed after the stop signal, or the round's deadline");
+  expect(acks().size() >= config_.quorum, "N1", "a renewal counts a late or void vote");
   const ns until = round_.start + round_.ttl - drift(round_.ttl);
   expect(local(c.valid_until()) == std::max(hold_.valid_until, until), "N1",
          "a validity that is not start + ttl - drift of the renewal");
-  if (config_.max_hold > core::nanoseconds{0}) {
-    expect(until <= grant_start_ + config_.max_hold.count(), "N7", "held beyond max_hold");
-  }
   hold_.capped = round_.ttl < length(longest_ttl_);
-  outlasting_ = until > hold_.valid_until ? core::node_set{} : outlasting_ | hold_.confirmed;
   hold_.confirmed = round_.yes;
   round_.yes = acks();
   hold_.success = round_;
@@ -806,7 +768,7 @@ void operation_checker::judge_renewed(const core::lock_operation& c, ns now) {
   hold_.valid_until = local(c.valid_until());
 }
 
-void operation_checker::judge_renew_failed(const core::lock_operation& c, ns now) {
+void timing_checker::judge_renew_failed(const core::lock_operation& c, ns now) {
   expect(c.where() == state::held, "N3", "a failed renewal ends the lease");
   const bool late = is_late(now);
   const bool asked = round_.what == core::verb::renew && round_.open;
@@ -817,7 +779,7 @@ void operation_checker::judge_renew_failed(const core::lock_operation& c, ns now
   hold_.renew_failed = true;
 }
 
-void operation_checker::judge_refilled(const core::node_view& nodes, ns now) {
+void timing_checker::judge_refilled(const core::node_view& nodes, ns now) {
   // After a failure another round may be open, and all its nodes owe an answer.
   if (expiring_ || now >= signal_at() || round_.open || hold_.renew_failed || raises_) return;
   refills_.judge_first_due(hold_, load_, nodes, found_);

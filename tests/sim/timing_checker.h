@@ -1,13 +1,12 @@
-// operation_checker: watches one operation from outside and knows the rules by name. It sees
-// what goes in and what comes out, keeps its own count of votes and deadlines, and never asks the
-// operation what it thinks of itself but for its state, its validity and its timer.
+// timing_checker: checks that one operation acts when it should: it decides rounds as soon as it
+// can, keeps its deadlines and timers, and follows its client's view of the nodes. It has a checker
+// each for split votes, queue places, refills, releases and load.
 //
-// It checks states, timers and rounds itself, and has a checker each for split votes, queue places,
-// refills, releases and load. What needs more than one operation, or the masters, is in
-// invariant_checker.h.
+// These checks read the operation's state and guards, so no safety rule rests on them. See
+// safety_checker.h for those.
 
-#ifndef REDLOCK_TESTS_SIM_OPERATION_CHECKER_H
-#define REDLOCK_TESTS_SIM_OPERATION_CHECKER_H
+#ifndef REDLOCK_TESTS_SIM_TIMING_CHECKER_H
+#define REDLOCK_TESTS_SIM_TIMING_CHECKER_H
 
 #include <optional>
 
@@ -22,9 +21,9 @@
 
 namespace redlock::sim {
 
-class operation_checker {
+class timing_checker {
  public:
-  explicit operation_checker(const core::lock_config& t) noexcept;
+  timing_checker(run_state& run, const core::lock_config& t) noexcept;
 
   // Inputs, each told before judge(). Local times of the client.
   void on_acquire(ns now) noexcept;
@@ -51,7 +50,6 @@ class operation_checker {
   }
   void on_renew_for(core::milliseconds ttl) noexcept;
   void on_owner_saw_expiry() noexcept { owner_saw_expiry_ = true; }
-  void on_stop_signalled() noexcept { signalled_ = true; }
   void on_clock_step(core::node_id n) noexcept;
   void on_reconnected(core::node_id n, ns now) noexcept { refills_.on_reconnected(n, now); }
   void on_timer(ns read_until) noexcept;
@@ -67,10 +65,6 @@ class operation_checker {
 
   // The driver is about to write a command.
   void judge_write(const core::command& cmd, ns now);
-
-  [[nodiscard]] bool is_adoption() const noexcept { return adopts_; }
-  // Whose votes made the last success.
-  [[nodiscard]] core::node_set counted() const noexcept { return hold_.success.yes; }
 
   [[nodiscard]] const std::optional<breach>& found() const noexcept { return found_.first(); }
 
@@ -90,8 +84,8 @@ class operation_checker {
   void judge_asked(const core::node_view& nodes);
   void judge_renew(const core::command& cmd, const core::node_view& nodes, state is, ns start,
                    ns now);
-  void judge_refill(const core::command& cmd, state is, ns now);
-  void judge_release(const core::command& cmd, state is, ns now);
+  void judge_refill(const core::command& cmd, ns now);
+  void judge_release(const core::command& cmd, state is);
   void begin_attempt(const core::node_view& nodes, ns now) noexcept;
   void open(const core::command& cmd, const core::node_view& nodes, ns now) noexcept;
   [[nodiscard]] bool is_busy(core::node_id n) const noexcept {
@@ -100,8 +94,8 @@ class operation_checker {
   void judge_attempt(const core::lock_operation& c, const core::outbox& out,
                      const core::node_view& nodes, ns now);
   void judge_adoption(state is, ns now);
-  void judge_grant(const core::lock_operation& c, ns now);
-  void judge_renewed(const core::lock_operation& c, ns now);
+  void judge_grant(const core::lock_operation& c);
+  void judge_renewed(const core::lock_operation& c);
   void judge_renew_failed(const core::lock_operation& c, ns now);
   void judge_loss(const core::lock_operation& c, ns now);
   void judge_news(const core::lock_operation& c, core::event told, ns now);
@@ -139,8 +133,9 @@ class operation_checker {
   }
   void expect(bool holds, const char* rule, const char* what) { found_.expect(holds, rule, what); }
 
+  run_state& run_;
   core::lock_config config_;
-  findings found_;
+  findings found_{run_};
   tie_checker ties_;
   place_checker places_;
   refill_checker refills_;
@@ -154,7 +149,6 @@ class operation_checker {
   ns contacted_ = 0;   // when it could first ask
   ns read_until_ = 0;  // as of its last timer
   ns released_at_ = 0;
-  ns lost_at_ = 0;
   core::node_view nodes_;  // before this input
   core::node_view seen_;   // with it
   bool goes_on_ = false;   // the next attempt belongs to the same try (E7)
@@ -166,7 +160,6 @@ class operation_checker {
   core::attempt_id last_reopened_ = 0;
   round_record round_;  // the last acquire or renew round
   hold_record hold_;
-  core::node_set outlasting_;  // confirmed a longer renewal, on which the validity still rests
   ns grant_start_ = 0;
   core::milliseconds renewal_ttl_ = config_.ttl, longest_ttl_ = config_.ttl;
   std::uint64_t number_ = 0;         // of the grant, or what it is raised to
@@ -174,7 +167,7 @@ class operation_checker {
   bool raises_ = false;              // no quorum has accepted the number yet
   core::node_set disowned_by_;       // said so last, and were not refilled since
   core::node_set release_answered_;  // finally, of the held attempt
-  bool cancelled_ = false, signalled_ = false, asked_to_renew_ = false, owner_saw_expiry_ = false;
+  bool cancelled_ = false, asked_to_renew_ = false, owner_saw_expiry_ = false;
   bool is_early_ = false;                                        // in an attempt from a local queue
   bool adopts_ = false, takes_back_ = false, detached_ = false;  // tokens that change hands
   bool began_early_ = false;  // the latest attempt, even if the operation has left the queue since
@@ -190,4 +183,4 @@ class operation_checker {
 
 }  // namespace redlock::sim
 
-#endif  // REDLOCK_TESTS_SIM_OPERATION_CHECKER_H
+#endif  // REDLOCK_TESTS_SIM_TIMING_CHECKER_H

@@ -1,0 +1,39 @@
+// corner_finder: recognises the rare cases of one operation that regression tests must reach. It
+// judges nothing, so it may read the operation's state.
+
+#ifndef REDLOCK_TESTS_SIM_CORNER_FINDER_H
+#define REDLOCK_TESTS_SIM_CORNER_FINDER_H
+
+#include <array>
+
+#include "client/operations/operation_tracer.h"
+#include "sim/machine.h"
+
+namespace redlock::sim {
+
+class corner_finder {
+ public:
+  corner_finder(run_state& run, machine& host) noexcept : run_(run), host_(host) {}
+
+  void on_input(const core::lock_operation& c, const client::operation_input& input,
+                const core::outbox& out);
+  void on_write(const core::command& cmd);
+
+ private:
+  void on_reply(const core::lock_operation& c, const core::reply& r);
+  void on_failure(const core::lock_operation& c);
+
+  run_state& run_;
+  machine& host_;
+  std::array<real, nodes_max> written_{}, acquire_written_{}, release_issued_{};
+  core::attempt_id reopened_ = 0;          // the last such attempt (A4)
+  core::attempt_id follows_late_yes_ = 0;  // the attempt during which its yes arrived
+  core::node_set unsent_while_fresh_;      // in the open attempt
+  // Before this input.
+  core::node_set up_, owing_;
+  bool awaited_admission_ = false;
+};
+
+}  // namespace redlock::sim
+
+#endif  // REDLOCK_TESTS_SIM_CORNER_FINDER_H

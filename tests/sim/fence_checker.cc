@@ -1,0 +1,51 @@
+// Compares each fence with all earlier ones.
+
+#include "sim/fence_checker.h"
+
+#include <algorithm>
+
+namespace redlock::sim {
+
+// Any node may be the only one that two quorums share, so each must count up by itself.
+void fence_checker::on_vote(const traced_operation& c, const cast_vote& v) {
+  check_vote(check::node_fence, c, v);
+}
+
+void fence_checker::on_new_fence(const traced_operation& c, std::uint64_t fence) {
+  const std::vector<cast_vote>& votes = c.safety.last_success().votes;
+  for (const cast_vote& v : votes) check_vote(check::known_fence, c, v);
+  check_order(c, fence);
+  fences_.push_back({c.key, c.kind, fence, votes});
+}
+
+// A server knows an earlier fence if it accepted that before this vote, and has kept its counter.
+void fence_checker::check_vote(check which, const traced_operation& c, const cast_vote& v) {
+  if (run_.exempts(which, exemption::several_servers, v.by == nullptr)) return;
+  bool is_known = false, was_known = false;
+  for (const granted_fence& earlier : fences_) {
+    if (!earlier.forbids(c, v.fence)) continue;
+    for (const cast_vote& then : earlier.accepted_by) {
+      if (then.by != v.by || then.vote != v.vote || then.at >= v.at) continue;
+      was_known = true;
+      is_known = is_known || v.by->lost_counter == no_time || v.by->lost_counter < then.at;
+    }
+  }
+  if (run_.exempts(which, exemption::lost_keys, was_known && !is_known)) return;
+  run_.judge(which, !is_known);
+}
+
+// F1: the hint keeps fences growing when counters are lost, if the clocks are right.
+void fence_checker::check_order(const traced_operation& c, std::uint64_t fence) {
+  const fault_profile& p = run_.profile;
+  const bool clocks_are_right =
+      p.clock_forward + p.clock_back + p.wrong_walls + p.fast_nodes_ppm == 0;
+  if (run_.skips(check::fence_order, exemption::wrong_clocks, !clocks_are_right) ||
+      run_.skips(check::fence_order, exemption::lost_keys, !p.within_promise())) {
+    return;
+  }
+  run_.judge(check::fence_order, std::ranges::none_of(fences_, [&](const granted_fence& earlier) {
+               return earlier.forbids(c, fence);
+             }));
+}
+
+}  // namespace redlock::sim
