@@ -60,7 +60,7 @@ else()
   set(fresh_seeds 1500)
 endif()
 
-redlock_test(sim_test SOURCES sim_test.cc checker_test.cc must_fail_test.cc
+redlock_test(sim_test SOURCES sim_test.cc checker_test.cc must_fail_test.cc regression_test.cc
   LINK sim_world LABEL sim)
 if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")
