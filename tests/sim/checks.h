@@ -117,6 +117,7 @@ enum class exemption : std::uint8_t {
   last_extension,       // R6
   handed_token,         // another operation may use the keys
   forgotten_releases,   // max_locks made the client give them up
+  closed_unfinished,    // the operation was destroyed while it owed a release
   delayed_command,      // a pause or an aimed fault held a command back for a TTL (R2)
   // One case of a timing check is excused.
   clock_step,          // the input was a step, which a release ignores
@@ -139,11 +140,12 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "overload",           "several_servers",     "surplus_votes",
     "restarted_twin",     "unverified_adoption", "kept_key",
     "inherited_key",      "last_extension",      "handed_token",
-    "forgotten_releases", "delayed_command",     "clock_step",
-    "resend_under_way",   "late_start",          "late_renewal_write",
-    "unwritten_renewal",  "refused_reentry",     "new_master",
-    "fence_raises",       "holding_owner",       "joining_readers",
-    "readers_on_a_node",  "room_for_both",       "distant_lead",
+    "forgotten_releases", "closed_unfinished",   "delayed_command",
+    "clock_step",         "resend_under_way",    "late_start",
+    "late_renewal_write", "unwritten_renewal",   "refused_reentry",
+    "new_master",         "fence_raises",        "holding_owner",
+    "joining_readers",    "readers_on_a_node",   "room_for_both",
+    "distant_lead",
 });
 static_assert(static_cast<std::size_t>(exemption::distant_lead) + 1 == exemption_words.size());
 

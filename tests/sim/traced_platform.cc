@@ -247,7 +247,10 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
       run_.seen.saw(watched::discounted);
       return on_reply(c, {.to = input.reply->to, .answer = answer::guarded}, now);
     case kind::forget_releases:
-      checkers_.safety.allow_leftovers(c, exemption::forgotten_releases);
+      // Only these knobs make max_locks small enough.
+      if (run_.profile.odd_options + run_.profile.extremes != 0) {
+        checkers_.safety.allow_leftovers(c, exemption::forgotten_releases);
+      }
       return c.timing.on_forget_releases();
     case kind::stop_signalled:
     case kind::on_nodes_changed:
@@ -300,7 +303,9 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
 }
 
 void traced_platform::on_close(const core::lock_operation& c) noexcept {
-  if (c.finished()) checkers_.safety.on_finished(find(c));
+  if (!run_.exempts(check::leftover, exemption::closed_unfinished, !c.finished())) {
+    checkers_.safety.on_finished(find(c));
+  }
   host_.renewal_delays[find(c).base].is_unwritten = false;
   checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });
 }
