@@ -41,8 +41,10 @@ TEST(a_waiter, is_not_queued_by_a_look_at_another_node) {  // W10, W13
 }
 
 TEST(a_late_yes_to_a_reopened_attempt, counts_as_a_won_vote) {  // G7, A4
-  expect_no_violation_in(corner::late_yes_to_reopened_attempt, 2,
-                         "nodes=3 clients=4 claims=2 users=3 delay_us=14999 slow=10 fresh=23");
+  expect_no_violation_in(corner::late_yes_to_reopened_attempt, 5,
+                         "nodes=3 clients=5 claims=20 delay_us=15000 hold_ms=10 cancels=0 "
+                         "ttl_ms=1000 fresh=300 pause=50 pause_ms=30 chaos_ms=2000 spread_us=500 "
+                         "fault_gap_ms=20 fault_ms=1 flush_scripts=1");
 }
 
 TEST(a_later_attempt_that_is_reopened, ends_with_the_wait_although_it_sent_nothing) {  // G4, A4
