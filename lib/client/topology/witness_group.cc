@@ -24,7 +24,7 @@ void witness_group::stop() noexcept {
 }
 
 void witness_group::on_time(core::time_point now) noexcept {
-  if (now - guard_.poll_every() > next_poll_) {
+  if (has_paused(now)) {
     for (const auto& s : sessions_) s->refresh(now);
     listener_.on_paused(now);
   }
@@ -104,6 +104,9 @@ bool witness_group::has_tried(const server_address& at) const noexcept {
 }
 
 void witness_group::review(core::time_point now) noexcept {
+  // A review can come due before the poll timer. It must not blame the witnesses for replies that
+  // expired during the client's own pause (A4).
+  if (has_paused(now)) on_time(now);
   const auto was_tried = [this](const server_address& at) { return has_tried(at); };
   if (!listener_.is_probing() || std::ranges::all_of(listener_.unlisted_witnesses(), was_tried)) {
     listener_.end_probe();

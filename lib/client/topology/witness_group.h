@@ -76,6 +76,10 @@ class witness_group final : private timer, private witness_session::listener {
   [[nodiscard]] std::vector<server_address> announced_servers() const;
 
  private:
+  // True if the client has missed a whole poll.
+  [[nodiscard]] bool has_paused(core::time_point now) const noexcept {
+    return now - guard_.poll_every() > next_poll_;
+  }
   [[nodiscard]] bool has_tried(const server_address& at) const noexcept;
   [[nodiscard]] protocol::reachability reachability_of(std::uint64_t master,
                                                        const server_address& at,

@@ -1,4 +1,4 @@
-// Sentinels that show no run ID, or the old one. Rules V13 and V15.
+// When a Sentinel's reply counts: without a run ID (V13), in a failover (V15), and after a pause.
 
 #include "sim/owners/scripted_world.h"
 
@@ -149,6 +149,25 @@ TEST_F(sentinels, confirm_the_new_master_without_the_leader_or_once_it_has_switc
   all_[2] = all_[3];
   EXPECT_EQ(later_try(), "granted");
   EXPECT_EQ(locks_->nodes().at(0).address, "1.invalid:1");
+}
+
+TEST_F(sentinels, are_not_blamed_if_a_new_client_pauses_after_any_event) {  // A4
+  std::string outages;
+  options_.on_event = [&outages](const event& e) {
+    if (e.kind == event_kind::node_down) outages += e.message() + "\n";
+  };
+  options_.connect_timeout = options_.hung_timeout = 10s;
+  for (int events = 0; events < 100; ++events) {
+    locks_.reset();
+    outages.clear();
+    start(three_);
+    for (int i = 0; i < events; ++i) run_.step();
+    host().pause_until(run_.now() + 4'000 * ms);  // the replies so far expire
+    pass(4'500 * ms);
+    EXPECT_EQ(outages, "") << events;
+    EXPECT_EQ(try_lock(), "granted") << events;
+  }
+  locks_.reset();
 }
 
 TEST_F(sentinels, that_monitor_the_master_anew_cause_no_guard) {
