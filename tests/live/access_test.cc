@@ -183,7 +183,7 @@ TEST(a_user_without_the_right_to_read_keys, is_denied_the_release) {
   options o = nodes.options();
   o.nodes = {as_user(nodes[0], {"~*", "&*", "+@all", "-get"})};
   lock_manager locks(std::move(o));
-  lease held = must(locks.acquire("r", {.ttl = 1s}));
+  lease held = must(locks.acquire("r"));
   const result<void> kept = held.release();
   ASSERT_TRUE(failed_with(errc::no_quorum, kept));
   EXPECT_EQ(count(kept.error(), answer::denied), 1U) << kept.error().message();

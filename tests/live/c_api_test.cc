@@ -61,7 +61,8 @@ class the_c_api : public testing::Test {
  public:
   the_c_api() {
     const auto o =
-        c_options({{"restart_guard", 0}, {"node_timeout_ms", 5000}}, "nodes", uris_of(nodes));
+        c_options({{"restart_guard", 0}, {"node_timeout_ms", 5000}, {"connect_timeout_ms", 10000}},
+                  "nodes", uris_of(nodes));
     EXPECT_EQ(redlock_manager_new(o.get(), &locks, nullptr), REDLOCK_OK);
   }
   ~the_c_api() override { redlock_manager_free(locks); }
@@ -224,7 +225,10 @@ TEST_F(the_c_api, reports_events_and_marks_the_warnings) {
   } seen;
   nodes[0].command({"CONFIG", "SET", "maxmemory", "1gb"});
   nodes[0].command({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"});
-  auto o = c_options({{"restart_guard", 0}, {"node_timeout_ms", 5000}, {"long_wait_ms", 1}},
+  auto o = c_options({{"restart_guard", 0},
+                      {"node_timeout_ms", 5000},
+                      {"connect_timeout_ms", 10000},
+                      {"long_wait_ms", 1}},
                      "nodes", uris_of(nodes));
   ASSERT_EQ(redlock_options_set_event_callback(o.get(), seen.add, &seen, nullptr), REDLOCK_OK);
   redlock_manager_free(locks);

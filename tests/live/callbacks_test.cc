@@ -116,11 +116,11 @@ TEST_F(a_stop_callback, at_an_explicit_release_runs_on_the_thread_that_releases)
 
 TEST_F(a_stop_callback, that_takes_its_time_delays_no_renewal_of_others) {
   lock_manager locks(nodes.options());
-  const lease doomed = must(locks.acquire("doomed", {.ttl = 200ms, .renewal = renewal::manual()}));
-  const lease other = must(locks.acquire("other", {.ttl = 600ms}));
+  const lease other = must(locks.acquire("other", watchful()));
+  const lease doomed = must(locks.acquire("doomed", expiring()));
   std::atomic<bool> done = false;
   signal_log signal(doomed, [&] {
-    EXPECT_TRUE(throughout(1500ms, [&] { return other.held(); }));
+    EXPECT_TRUE(keeps_being_renewed(other));
     done = true;
   });
   EXPECT_TRUE(eventually([&] { return done.load(); }));
@@ -129,14 +129,14 @@ TEST_F(a_stop_callback, that_takes_its_time_delays_no_renewal_of_others) {
 TEST(a_completion, that_takes_its_time_delays_no_renewal_and_no_signal) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const lease doomed = must(locks.acquire("doomed", {.ttl = 500ms, .renewal = renewal::manual()}));
-  const lease other = must(locks.acquire("other", {.ttl = 600ms}));
+  const lease other = must(locks.acquire("other", watchful()));
+  const lease doomed = must(locks.acquire("doomed", expiring(500ms)));
   signal_log signal(doomed);
   std::atomic<bool> done = false;
   locks.acquire_async("third").then([&](result<lease> r) {
     EXPECT_TRUE(succeeded(r));
-    EXPECT_TRUE(throughout(1500ms, [&] { return other.held(); }));
-    EXPECT_EQ(signal.count(), 1);
+    EXPECT_TRUE(keeps_being_renewed(other));
+    EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
     done = true;
   });
   EXPECT_TRUE(eventually([&] { return done.load(); }));
@@ -178,7 +178,7 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   lock_manager others(nodes.options());
-  const lease mine = must(locks.acquire("mine", {.ttl = 600ms}));
+  const lease mine = must(locks.acquire("mine", watchful()));
   const lease theirs = must(others.acquire("theirs"));
   std::atomic<pid_t> child = 0;
   std::stop_source enough;
@@ -190,7 +190,9 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
     if (forked != 0) child = forked;
   });
   ASSERT_TRUE(eventually([&] { return child != 0; }));
-  EXPECT_TRUE(throughout(1500ms, [&] { return mine.held(); }));
+  EXPECT_TRUE(keeps_being_renewed(mine));
+  EXPECT_EQ(locks.metrics().failed_renewals, 0U);
+  for (const node_status& n : locks.nodes()) EXPECT_EQ(n.connects, 1U);
   enough.request_stop();
   ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);

@@ -107,7 +107,7 @@ TEST_F(a_lock_manager, takes_one_node_timeout_at_most_to_be_destroyed) {
   options o = nodes.options({.node_timeout = 200ms});
   auto locks = std::make_unique<lock_manager>(std::move(o));
   ASSERT_TRUE(all_up(*locks));
-  const lease held = must(locks->acquire("r", {.ttl = 60s}));
+  const lease held = must(locks->acquire("r", {.ttl = 60s, .wait = patience}));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   locks.reset();
@@ -172,7 +172,7 @@ TEST(closing, may_be_done_by_a_completion) {
 TEST(closing, says_no_quorum_if_a_release_is_not_confirmed) {
   masters nodes(3);
   connected_manager locks(nodes.options({.node_timeout = 200ms}));
-  const lease held = must(locks.acquire("r"));
+  const lease held = must(locks.acquire("r", {.wait = patience}));
   for (redis_server& node : nodes) node.stop();
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.close().get()));
 }

@@ -55,13 +55,12 @@ TEST_F(an_executor_of_the_users, runs_the_completions_and_not_the_stop_callbacks
   o.executor = [&](std::function<void()> f) { executor.post(std::move(f)); };
   lock_manager locks(std::move(o));
   std::atomic<std::thread::id> ran_on;
-  pending<lease> acquiring(
-      locks.acquire_async("r", {.ttl = 300ms, .wait = 10s, .renewal = renewal::manual()}));
+  pending<lease> acquiring(locks.acquire_async("r", expiring()));
   const lease held = must(acquiring.take());
   const std::stop_callback signal(held.stop_token(), [&] { ran_on = std::this_thread::get_id(); });
   EXPECT_TRUE(eventually([&] { return ran_on.load() != std::thread::id(); }));
   EXPECT_NE(ran_on.load(), executor.id());
-  EXPECT_EQ(executor.ran(), 1);
+  EXPECT_TRUE(eventually([&] { return executor.ran() == 1; }));
   pending<lease> refused(locks.acquire_async(""));
   EXPECT_TRUE(failed_with(errc::invalid_argument, refused.take()));
   EXPECT_TRUE(eventually([&] { return executor.ran() == 2; }));

@@ -128,9 +128,8 @@ TEST(with, says_lost_if_the_lock_was_lost_although_the_function_returned) {
 TEST(with, says_lost_if_the_lease_ran_out_while_the_function_ran) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const auto r = locks.with("r", {.ttl = 200ms, .renewal = renewal::manual()}, [](const lease& l) {
-    EXPECT_TRUE(eventually([&] { return !l.held(); }));
-  });
+  const auto r = locks.with(
+      "r", expiring(), [](const lease& l) { EXPECT_TRUE(eventually([&] { return !l.held(); })); });
   EXPECT_TRUE(failed_with(errc::lost, r));
 }
 

@@ -30,7 +30,8 @@ TEST(a_detached_lease, is_not_held_while_its_keys_stay_until_their_ttl) {
   EXPECT_TRUE(failed_with(errc::not_held, held.detach()));
   held = {};
   EXPECT_GE(nodes.count(key_of("r"), *token), 2U);
-  // No renewal: the time that is left only shrinks.
+  // No renewal: the time that is left only shrinks. The inspection follows any that was in flight.
+  ASSERT_TRUE(succeeded(locks.inspect("r")));
   const auto left = nodes.pttl(0, key_of("r"));
   EXPECT_TRUE(throughout(100ms, [&] { return nodes.pttl(0, key_of("r")) <= left; }));
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r")));
@@ -52,7 +53,7 @@ TEST(a_lease_that_is_not_held, cannot_be_detached) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   EXPECT_TRUE(failed_with(errc::not_held, lease().detach()));
-  lease held = must(locks.acquire("r", {.ttl = 100ms, .wait = 10s, .renewal = renewal::manual()}));
+  lease held = must(locks.acquire("r", expiring()));
   EXPECT_TRUE(eventually([&] { return !held.held(); }));
   EXPECT_TRUE(failed_with(errc::lost, held.detach()));
 }

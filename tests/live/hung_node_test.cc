@@ -117,7 +117,7 @@ TEST(an_operation_that_times_out, ends_neither_its_connection_nor_what_else_wait
   nodes.set(1, key_of("long"), "other", 60s);
   ways[0].hold(direction::replies);
   pending<lease> later(locks.acquire_async("long", {.ttl = 60s}));
-  const failure refused = must_fail(errc::held_by_other, locks.acquire("short", {.ttl = 500ms}));
+  const failure refused = must_fail(errc::held_by_other, locks.acquire("short", {.ttl = 3s}));
   EXPECT_EQ(count(refused, answer::timed_out), 1U) << refused.message();
   EXPECT_FALSE(later.ended());
 

@@ -8,7 +8,7 @@ namespace {
 
 options quick_to_reconnect(const paths& ways) {
   options o = ways.options();
-  o.node_timeout = 300ms;
+  o.node_timeout = 1s;
   o.hung_timeout = 100ms;
   return o;
 }

@@ -103,7 +103,7 @@ class without_a_majority_that : public testing::TestWithParam<bool> {};
 TEST_P(without_a_majority_that, answers_the_signal_comes_when_validity_ends) {
   masters nodes(5);
   connected_manager locks(nodes.options({.node_timeout = 100ms}));
-  const lease held = must(locks.acquire("r", {.ttl = 1s}));
+  const lease held = must(locks.acquire("r", {.ttl = 2s, .wait = patience}));
   signal_log signal(held);
   for (std::size_t i = 0; i < 3; ++i) {
     if (GetParam()) {
@@ -133,7 +133,7 @@ TEST(a_client_cut_off_from_all_nodes, has_lost_its_lease_before_another_is_grant
   cut_off.node_timeout = 100ms;
   connected_manager a(std::move(cut_off));
   connected_manager b(nodes.options());
-  const lease first = must(a.acquire("r", {.ttl = 1s}));
+  const lease first = must(a.acquire("r", {.ttl = 2s, .wait = patience}));
   signal_log signal(first);
   pending<lease> second(b.acquire_async("r", {.wait = 15s}));
   EXPECT_TRUE(throughout(200ms, [&] { return !second.ended(); }));

@@ -106,7 +106,7 @@ TEST(metrics, tell_a_lease_that_its_nodes_disown_from_one_that_ran_out) {
   EXPECT_TRUE(eventually([&] { return locks.metrics().disowned == 1; }));
   EXPECT_EQ(locks.metrics().ran_out, 0U);
 
-  lease short_one = must(locks.acquire("s", {.ttl = 100ms, .renewal = renewal::manual()}));
+  lease short_one = must(locks.acquire("s", expiring()));
   EXPECT_TRUE(eventually([&] { return locks.metrics().ran_out == 1; }));
 
   // An end counts once, however often it is noticed.

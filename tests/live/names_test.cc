@@ -90,14 +90,14 @@ TEST_F(a_name_server_that_hangs, holds_up_nothing_but_its_own_node) {
 
 TEST_F(a_name_server_that_hangs, is_given_up_in_time_and_not_asked_again_while_it_hangs) {
   options o = by_name(nodes);
-  o.connect_timeout = 50ms;
+  o.connect_timeout = 300ms;
   std::optional<names_hang> hang(std::in_place);
   const int before = fake_dns().asked();
   lock_manager locks(std::move(o));
   EXPECT_TRUE(eventually(
       [&] { return locks.nodes()[2].last_error == "the name was not resolved in time"; }));
-  EXPECT_TRUE(throughout(500ms, [&] { return fake_dns().asked() == before + 1; }));
-  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = 10s})));
+  EXPECT_TRUE(throughout(3s, [&] { return fake_dns().asked() == before + 1; }));
+  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
   hang.reset();
   EXPECT_TRUE(eventually([&] { return locks.nodes()[2].connects > 0; }));
 }

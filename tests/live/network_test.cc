@@ -82,7 +82,8 @@ TEST(a_release, does_not_wait_for_a_renewal_under_way_and_ends_after_it_on_each_
   masters nodes(3);
   paths ways(nodes);
   connected_manager locks(ways.options({.node_timeout = 500ms}));
-  lease held = must(locks.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
+  lease held =
+      must(locks.acquire("r", {.ttl = 60s, .wait = patience, .renewal = renewal::manual()}));
   ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   for (proxy& way : ways) way.hold(direction::replies);
   pending<void> renewing(held.renew_async());
@@ -122,7 +123,8 @@ TEST(renewals_that_fail_for_a_part_of_the_ttl, harm_nothing) {
   masters nodes(3);
   paths ways(nodes);
   connected_manager locks(ways.options({.node_timeout = 200ms, .hung_timeout = 400ms}));
-  const lease held = must(locks.acquire("r", {.ttl = 4s, .renewal = renewal::every(100ms)}));
+  const lease held =
+      must(locks.acquire("r", {.ttl = 4s, .wait = patience, .renewal = renewal::every(100ms)}));
   const std::string token(held.token());
   signal_log signal(held);
   ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
@@ -169,18 +171,19 @@ TEST(connections_cut_at_any_moment, leave_no_key_and_no_call_without_an_end) {
   EXPECT_TRUE(succeeded(locks.acquire("last", {.wait = 10s})));
 }
 
-// All nodes are asked at once; one after the other would take five delays.
+// All nodes are asked before any reply arrives, and the grant needs no further request.
 TEST(an_acquire, takes_one_round_trip_and_not_one_per_node) {
   masters nodes(5);
   paths ways(nodes);
-  connected_manager locks(ways.options());
-  for (proxy& way : ways) way.delay(direction::replies, 300ms);
-  const auto start = clock::now();
-  const result<lease> held = locks.acquire("r");
-  const auto took = clock::now() - start;
-  ASSERT_TRUE(succeeded(held));
-  EXPECT_GE(took, 300ms);
-  EXPECT_LT(took, 900ms);
+  connected_manager locks(ways.options({.node_timeout = 30s}));
+  for (proxy& way : ways) way.hold(direction::replies);
+  pending<lease> acquiring(locks.acquire_async("r", {.ttl = 60s}));
+  EXPECT_TRUE(nodes.reach_count(key_of("r"), 5));
+  EXPECT_FALSE(acquiring.ended());
+  for (proxy& way : ways) way.hold(direction::requests);
+  for (proxy& way : ways) way.pass(direction::replies);
+  EXPECT_TRUE(succeeded(acquiring.take()));
+  for (proxy& way : ways) way.pass(direction::requests);
 }
 
 TEST(a_node_that_refuses_connections, is_not_stormed) {

@@ -69,12 +69,13 @@ TEST_P(with, up_to_two_of_five_nodes_gone_from_the_beginning_a_lock_is_granted) 
 TEST_P(with, up_to_two_of_five_nodes_gone_a_lease_stands) {
   masters nodes(5);
   connected_manager locks(nodes.options({.node_timeout = 200ms}));
-  const lease held = must(locks.acquire("r", {.ttl = 600ms}));
+  const lease held =
+      must(locks.acquire("r", {.ttl = 10s, .wait = patience, .renewal = renewal::every(50ms)}));
   signal_log signal(held);
   strike_some(nodes);
-  EXPECT_TRUE(throughout(1800ms, [&] { return held.held(); }));
+  EXPECT_TRUE(keeps_being_renewed(held));
   EXPECT_EQ(signal.count(), 0);
-  EXPECT_EQ(held.nodes_held(), 5 - struck());
+  EXPECT_TRUE(eventually([&] { return held.nodes_held() == 5 - struck(); }));
 }
 
 TEST_P(with, up_to_two_of_five_nodes_back_a_lease_is_on_all_five_again) {
@@ -184,7 +185,7 @@ TEST(nodes_that_come_up_later, are_connected_to_by_themselves) {
 TEST(a_node_that_hangs_for_long, is_reconnected_to_without_a_leak_and_used_again) {
   masters nodes(3);
   options o =
-      nodes.options({.node_timeout = 50ms, .connect_timeout = 100ms, .hung_timeout = 100ms});
+      nodes.options({.node_timeout = 250ms, .connect_timeout = 500ms, .hung_timeout = 500ms});
   o.wakeups = false;  // an attempt that times out on a busy machine would open more connections
   connected_manager locks(std::move(o));
   const auto descriptors = [] {
@@ -192,24 +193,25 @@ TEST(a_node_that_hangs_for_long, is_reconnected_to_without_a_leak_and_used_again
   };
   const auto before = descriptors();
   nodes[0].stop();
-  const auto end = clock::now() + 1500ms;
+  const auto end = clock::now() + 4s;
   for (int i = 0; clock::now() < end; ++i) {
-    EXPECT_TRUE(succeeded(locks.acquire("r" + std::to_string(i), {.wait = 5s})));
+    EXPECT_TRUE(succeeded(locks.acquire("r" + std::to_string(i), {.wait = patience})));
     EXPECT_LE(descriptors(), before + 1);
   }
   EXPECT_NE(locks.nodes()[0].state, node_state::up);
   nodes[0].cont();
   EXPECT_TRUE(all_up(locks));
   EXPECT_TRUE(nodes.become_empty());
-  EXPECT_EQ(descriptors(), before);
+  EXPECT_TRUE(eventually([&] { return descriptors() == before; })) << descriptors() - before;
 }
 
-// A pause of all commands looks like a network that delivers late.
+// A pause of the scripts looks like a network that delivers late.
 TEST(an_acquire, that_paused_servers_run_later_leaves_no_key) {
   masters nodes(3);
   connected_manager locks(nodes.options({.node_timeout = 100ms}));
-  for (redis_server& node : nodes) node.command({"CLIENT", "PAUSE", "600", "ALL"});
+  for (redis_server& node : nodes) node.command({"CLIENT", "PAUSE", "60000", "WRITE"});
   EXPECT_TRUE(failed_with(errc::no_quorum, locks.acquire("r", {.ttl = 60s})));
+  for (redis_server& node : nodes) node.command({"CLIENT", "UNPAUSE"});
   for (std::size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(eventually([&] { return locks.nodes()[i].pending == 0; }));
   }

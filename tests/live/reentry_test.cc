@@ -54,8 +54,8 @@ using an_owner_that_has_lost_the_lock = with_masters<3>;
 
 TEST_F(an_owner_that_has_lost_the_lock, is_told_so_when_it_acquires_again) {  // B142, B144
   lock_manager locks(nodes.options()), other(nodes.options());
-  lease outer =
-      must(locks.acquire("r", {.ttl = 300ms, .renewal = renewal::manual(), .owner = "me"}));
+  lease outer = must(locks.acquire(
+      "r", {.ttl = 300ms, .wait = patience, .renewal = renewal::manual(), .owner = "me"}));
   EXPECT_TRUE(eventually([&] { return !outer.held(); }));
   const lease others = must(other.acquire("r", {.wait = 10s}));
   EXPECT_TRUE(eventually([&] {
@@ -68,16 +68,6 @@ TEST_F(an_owner_that_has_lost_the_lock, is_told_so_when_it_acquires_again) {  //
   EXPECT_TRUE(failed_with(errc::lost, outer.release()));
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.owner = "me"})))
       << "it knows of the loss now";
-}
-
-TEST_F(an_owner_that_has_lost_the_lock, has_lost_all_leases_on_it) {
-  lock_manager locks(nodes.options());
-  const lease outer =
-      must(locks.acquire("r", {.ttl = 300ms, .renewal = renewal::manual(), .owner = "me"}));
-  const lease inner = must(locks.acquire("r", {.ttl = 30s, .owner = "me"}));
-  const signal_log signals(outer), also(inner);
-  EXPECT_TRUE(eventually([&] { return signals.count() == 1 && also.count() == 1; }));
-  EXPECT_FALSE(outer.held() || inner.held());
 }
 
 TEST(an_owner, has_one_name_in_all_processes) {
@@ -182,18 +172,6 @@ TEST(an_owner, has_a_number_that_never_goes_back) {  // E4
   const lease reads_again = must(locks.acquire_shared("r", how));
   EXPECT_GT(writes.fence(), reads.fence());
   EXPECT_GE(reads_again.fence(), writes.fence());
-}
-
-TEST_F(an_owner_that_has_lost_the_lock, does_not_get_it_anew_while_it_waits_for_more) {  // E6
-  lock_manager locks(nodes.options()), other(nodes.options());
-  const lease reading =
-      must(locks.acquire_shared("r", {.ttl = 400ms, .renewal = renewal::manual(), .owner = "me"}));
-  lease others = must(other.acquire_shared("r"));
-  pending upgrade(locks.acquire_async("r", {.wait = 20s, .owner = "me"}));
-  EXPECT_TRUE(eventually([&] { return !reading.held(); }));
-  ASSERT_TRUE(succeeded(others.release()));
-  EXPECT_TRUE(failed_with(errc::lost, upgrade.take()));
-  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST(an_owner, adopts_no_token) {

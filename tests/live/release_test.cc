@@ -111,7 +111,7 @@ TEST(releasing_a_lost_lease, says_lost_and_leaves_the_next_owner_alone) {
   masters nodes(5);
   connected_manager a(nodes.options());
   connected_manager b(nodes.options());
-  lease first = must(a.acquire("r", {.ttl = 200ms, .renewal = renewal::manual()}));
+  lease first = must(a.acquire("r", expiring()));
   const lease second = must(b.acquire("r", {.ttl = 30s, .wait = 10s}));
   EXPECT_TRUE(eventually([&] { return nodes.count(key_of("r"), second.token()) == 5; }));
   EXPECT_TRUE(failed_with(errc::lost, first.release()));
@@ -143,7 +143,7 @@ TEST(a_release, succeeds_with_a_minority_of_nodes_dead) {
 TEST(a_release, is_unconfirmed_with_a_majority_of_nodes_dead) {
   masters nodes(5);
   connected_manager locks(nodes.options({.node_timeout = 300ms}));
-  lease held = must(locks.acquire("r"));
+  lease held = must(locks.acquire("r", {.wait = patience}));
   for (std::size_t i = 0; i < 3; ++i) nodes[i].kill();
   EXPECT_TRUE(failed_with(errc::no_quorum, held.release()));
   EXPECT_FALSE(held.held());

@@ -50,7 +50,7 @@ TEST(a_renewal, takes_the_nodes_that_another_client_let_go) {
 TEST(manual_renewal, lets_the_lease_end_unless_renewed) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const lease held = must(locks.acquire("r", {.ttl = 300ms, .renewal = renewal::manual()}));
+  const lease held = must(locks.acquire("r", expiring()));
   const auto end = held.expires_at();
   signal_log signal(held);
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
@@ -67,10 +67,14 @@ TEST(manual_renewal, starts_the_ttl_anew_when_asked_to) {
   lease held = must(locks.acquire("r", {.ttl = 5s, .renewal = renewal::manual()}));
   ASSERT_TRUE(eventually([&] { return nodes.pttl(0, key_of("r")) < 4900ms; }));
   const auto before = held.expires_at();
+  const auto asked = clock::now();
   ASSERT_TRUE(succeeded(held.renew()));
   EXPECT_GT(held.expires_at(), before);
   EXPECT_LE(held.expires_at(), clock::now() + 5s - 52ms);
-  EXPECT_TRUE(eventually([&] { return nodes.pttl(0, key_of("r")) > 4900ms - 500ms; }));
+  EXPECT_TRUE(eventually([&] {
+    const auto left = nodes.pttl(0, key_of("r"));
+    return left > 0ms && clock::now() + left > asked + 5s - 10ms;
+  }));
 }
 
 TEST(renewals, asked_for_from_many_threads_at_once_all_succeed) {
@@ -93,7 +97,7 @@ TEST(a_renewal, of_what_is_not_held_says_so) {
   lock_manager locks(nodes.options());
   lease empty;
   EXPECT_TRUE(failed_with(errc::not_held, empty.renew()));
-  lease held = must(locks.acquire("r", {.ttl = 300ms, .renewal = renewal::manual()}));
+  lease held = must(locks.acquire("r", expiring()));
   lease moved = std::move(held);
   EXPECT_TRUE(failed_with(errc::not_held, held.renew()));
   EXPECT_TRUE(eventually([&] { return !moved.held(); }));
@@ -107,7 +111,8 @@ TEST(a_renewal, of_what_is_not_held_says_so) {
 TEST(the_stop_margin, signals_while_the_lease_is_still_held) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const lock_options o{.ttl = 3s, .renewal = renewal::manual(), .stop_margin = 2500ms};
+  const lock_options o{
+      .ttl = 3s, .wait = patience, .renewal = renewal::manual(), .stop_margin = 2500ms};
   const lease held = must(locks.acquire("r", o));
   const auto end = held.expires_at();
   std::atomic<bool> held_at_signal = false;
@@ -121,7 +126,8 @@ TEST(the_stop_margin, signals_while_the_lease_is_still_held) {
 TEST(a_lease_within_its_stop_margin, is_no_longer_renewed_but_can_be_released) {
   masters nodes(3);
   connected_manager locks(nodes.options());
-  const lock_options o{.ttl = 20s, .renewal = renewal::manual(), .stop_margin = 19700ms};
+  const lock_options o{
+      .ttl = 20s, .wait = patience, .renewal = renewal::manual(), .stop_margin = 19700ms};
   lease held = must(locks.acquire("r", o));
   signal_log signal(held);
   ASSERT_TRUE(eventually([&] { return signal.count() == 1; }));
@@ -137,7 +143,7 @@ TEST(a_lease_within_its_stop_margin, is_no_longer_renewed_but_can_be_released) {
 TEST(a_stop_token, that_is_asked_for_late_is_stopped_if_the_signal_was_due) {
   masters nodes(3);
   lock_manager locks(nodes.options());
-  const lease held = must(locks.acquire("r", {.ttl = 300ms, .renewal = renewal::manual()}));
+  const lease held = must(locks.acquire("r", expiring()));
   EXPECT_TRUE(eventually([&] { return !held.held(); }));
   EXPECT_TRUE(eventually([&] { return held.stop_token().stop_requested(); }));
   const lease empty;

@@ -118,8 +118,8 @@ TEST(a_semaphore, has_all_its_permits_while_a_node_is_down) {
 TEST(a_holder_that_never_comes_back, keeps_its_permit_for_its_ttl_at_most) {  // E2
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  const lease gone =
-      must(other.acquire("r", {.ttl = 300ms, .renewal = renewal::manual(), .permits = 2}));
+  const lease gone = must(other.acquire(
+      "r", {.ttl = 300ms, .wait = patience, .renewal = renewal::manual(), .permits = 2}));
   const lease stays = must(locks.acquire("r", one_of(2)));
   EXPECT_TRUE(succeeded(locks.acquire("r", one_of(2, 10s))));
   EXPECT_TRUE(stays.held());

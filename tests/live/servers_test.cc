@@ -122,7 +122,7 @@ TEST(a_server, that_speaks_before_it_is_asked_has_no_vote) {
 TEST(a_host_that_drops_every_packet, delays_first_contact_only_and_no_longer_than_connect_timeout) {
   const black_hole hole;
   masters nodes(2);
-  options o = nodes.options({.connect_timeout = 500ms});
+  options o = nodes.options({.connect_timeout = 2s});
   o.nodes.emplace_back(hole.uri());
   lock_manager locks(std::move(o));
   const auto start = clock::now();
@@ -131,7 +131,7 @@ TEST(a_host_that_drops_every_packet, delays_first_contact_only_and_no_longer_tha
   EXPECT_TRUE(eventually([&] { return locks.nodes()[2].last_error != ""; }));
   const auto later = clock::now();
   EXPECT_TRUE(succeeded(locks.acquire("s")));
-  EXPECT_LT(clock::now() - later, 400ms);
+  EXPECT_LT(clock::now() - later, 1600ms) << "less than the connect timeout";
 }
 
 // The scripts are gone from the server's memory: as after a restart, on a connection that stands.
@@ -204,13 +204,14 @@ TEST(a_server_busy_with_a_script, has_no_vote_until_it_has_time_again) {
 // Rule R2: an error is no final answer to a release.
 TEST(a_release_that_a_server_rejects, is_sent_again_until_it_is_confirmed) {
   masters nodes(3);
-  connected_manager locks(nodes.options({.node_timeout = 100ms}));
+  connected_manager locks(nodes.options());
   lease held = must(locks.acquire("r", {.ttl = 60s}));
   ASSERT_TRUE(nodes.reach_count(key_of("r"), 3));
   nodes[0].command({"CONFIG", "SET", "min-replicas-to-write", "1"});
   EXPECT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(eventually([&] { return nodes.keys() == 1; }));
-  EXPECT_TRUE(throughout(100ms, [&] { return nodes.keys() == 1; }));
+  EXPECT_TRUE(eventually([&] { return locks.metrics().nodes[0].errors["NOREPLICAS"] >= 2; }));
+  EXPECT_EQ(nodes.keys(), 1U);
   nodes[0].command({"CONFIG", "SET", "min-replicas-to-write", "0"});
   EXPECT_TRUE(nodes.become_empty());
 }

@@ -28,6 +28,14 @@ struct a_new_client : testing::Test {
     lock_once(locks);
     return path.passed(direction::requests) - before;
   }
+  // A busy machine can make the node look distant, and a client then loads no scripts, unless its
+  // node timeout is too short for four round trips.
+  void load_scripts() {
+    options hasty = o;
+    hasty.node_timeout = 50ms;
+    const connected_manager locks(hasty);
+  }
+
   void log_in_with(const std::vector<std::string>& rights) {
     const endpoint user = as_user(nodes[0], rights);
     o.nodes[0].username = user.username;
@@ -41,7 +49,7 @@ struct a_new_client : testing::Test {
 };
 
 TEST_F(a_new_client, sends_no_text_to_a_node_that_has_the_scripts) {
-  connect_and_lock();
+  load_scripts();
   nodes[0].command({"CONFIG", "RESETSTAT"});
   EXPECT_LT(connect_and_lock(), small);
   EXPECT_EQ(nodes[0].calls("eval"), 1U) << "only the probe for queues";
@@ -49,7 +57,7 @@ TEST_F(a_new_client, sends_no_text_to_a_node_that_has_the_scripts) {
 
 TEST_F(a_new_client, needs_only_the_documented_rights_for_that) {
   log_in_with(documented_rights());
-  connect_and_lock();
+  load_scripts();
   EXPECT_LT(connect_and_lock(), small);
   EXPECT_TRUE(nodes[0].command({"ACL", "LOG"}).items.empty());
 }

@@ -118,7 +118,8 @@ TEST(a_set, says_which_was_not_renewed_though_others_were) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   const lease held = must(locks.acquire(
-      {"a", "b"}, {.ttl = 1s, .renewal = renewal::every(20ms), .stop_margin = 100ms}));
+      {"a", "b"},
+      {.ttl = 2s, .wait = patience, .renewal = renewal::every(20ms), .stop_margin = 100ms}));
   signal_log signal(held);
   for (redis_server& node : nodes) node.command({"ACL", "SETUSER", "default", "resetkeys", "~*:b"});
   ASSERT_TRUE(eventually([&] { return signal.count() == 1; }));

@@ -42,7 +42,7 @@ TEST_F(a_shared_lock, excludes_writers_and_is_excluded_by_them) {  // E3
 TEST(a_reader_that_never_comes_back, keeps_writers_out_for_its_ttl_at_most) {  // E2
   masters nodes(3);
   lock_manager locks(nodes.options()), other(nodes.options());
-  const lease gone = must(other.acquire_shared("r", {.ttl = 300ms, .renewal = renewal::manual()}));
+  const lease gone = must(other.acquire_shared("r", expiring()));
   lease reader = must(locks.acquire_shared("r", {.ttl = 30s}));
   ASSERT_TRUE(succeeded(reader.release()));
   EXPECT_TRUE(succeeded(locks.acquire("r", {.ttl = 1s, .wait = 10s})));

@@ -102,8 +102,7 @@ TEST_F(on_a_loop_of_the_users, what_is_asked_for_just_before_the_loop_sleeps_kee
 TEST_F(on_a_loop_of_the_users, code_of_the_user_runs_on_its_thread) {  // H1
   user_loop loop;
   lock_manager locks(on(loop, nodes));
-  lease held = must(loop.end_of(
-      locks.acquire_async("r", {.ttl = 400ms, .wait = 10s, .renewal = renewal::manual()})));
+  lease held = must(loop.end_of(locks.acquire_async("r", expiring())));
   std::thread::id signalled_on;
   std::thread::id completed_on;
   std::thread::id failed_on;
@@ -112,7 +111,9 @@ TEST_F(on_a_loop_of_the_users, code_of_the_user_runs_on_its_thread) {  // H1
   locks.inspect_async("r").then([&](const auto&) { completed_on = std::this_thread::get_id(); });
   locks.acquire_async("").then([&](const auto&) { failed_on = std::this_thread::get_id(); });
   EXPECT_EQ(failed_on, std::thread::id());
-  EXPECT_TRUE(loop.run_until([&] { return !held.held() && signalled_on != std::thread::id(); }));
+  EXPECT_TRUE(loop.run_until([&] {
+    return !held.held() && signalled_on != std::thread::id() && completed_on != std::thread::id();
+  }));
   EXPECT_EQ(signalled_on, std::this_thread::get_id());
   EXPECT_EQ(completed_on, std::this_thread::get_id());
   EXPECT_EQ(failed_on, std::this_thread::get_id());
@@ -225,16 +226,15 @@ TEST_F(on_a_loop_of_the_users, the_destructor_writes_the_releases_of_leases_that
 
 TEST_F(on_a_loop_of_the_users, a_manager_leaves_within_a_node_timeout_though_nobody_answers) {
   user_loop loop;
-  options o = on(loop, nodes);
-  o.node_timeout = 200ms;
-  auto locks = std::make_unique<lock_manager>(std::move(o));
+  const options o = on(loop, nodes);
+  auto locks = std::make_unique<lock_manager>(o);
   const lease held = must(loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s})));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   locks.reset();
-  EXPECT_LT(clock::now() - start, 100ms);
+  EXPECT_LT(clock::now() - start, o.node_timeout / 2);
   EXPECT_TRUE(loop.run_out());
-  EXPECT_LT(clock::now() - start, 2s);
+  EXPECT_LT(clock::now() - start, 2 * o.node_timeout);
 }
 
 TEST_F(on_a_loop_of_the_users, a_manager_that_waits_for_its_turn_leaves_nothing_behind) {

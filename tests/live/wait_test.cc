@@ -65,7 +65,7 @@ TEST(a_wait, that_a_signal_interrupts_for_long_delays_no_renewal_of_others) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   lock_manager others(nodes.options());
-  const lease mine = must(locks.acquire("mine", {.ttl = 600ms}));
+  const lease mine = must(locks.acquire("mine", watchful()));
   const lease theirs = must(others.acquire("theirs"));
   struct sigaction before {};
   struct sigaction handler {};
@@ -78,9 +78,10 @@ TEST(a_wait, that_a_signal_interrupts_for_long_delays_no_renewal_of_others) {
   std::thread waiter([&] {
     static_cast<void>(locks.acquire("theirs", {.wait = wait_forever, .stop = enough.get_token()}));
   });
+  EXPECT_TRUE(eventually([&] { return locks.metrics().acquiring == 1; }));
   std::this_thread::sleep_for(300ms);  // it may run the loop for the first 50
   ::pthread_kill(waiter.native_handle(), SIGUSR1);
-  EXPECT_TRUE(throughout(1500ms, [&] { return mine.held(); }));
+  EXPECT_TRUE(keeps_being_renewed(mine));
   handler_may_return = true;
   enough.request_stop();
   waiter.join();

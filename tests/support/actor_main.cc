@@ -24,6 +24,7 @@ using namespace std::chrono_literals;
 options options_for(const std::vector<std::string>& uris) {
   options o;
   for (const std::string& uri : uris) o.nodes.emplace_back(uri);
+  o.node_timeout = 2s;
   o.connect_timeout = 10s;
   o.restart_guard = false;
   return o;

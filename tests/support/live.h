@@ -38,6 +38,24 @@ inline constexpr auto at_once = 5s;  // for what must not wait for anything
   return o;
 }
 
+// A lease that soon runs out. A node has only half the TTL to reply, which a busy machine can miss,
+// so the acquire retries. The lease may be over when the acquire returns: a test that must act
+// before that belongs in virtual time.
+[[nodiscard]] inline lock_options expiring(nanoseconds ttl = 300ms) {
+  return {.ttl = ttl, .wait = patience, .renewal = renewal::manual()};
+}
+
+// True once a watchful() lease has been extended twenty times.
+[[nodiscard]] inline bool keeps_being_renewed(const lease& l) {
+  int renewals = 0;
+  clock::time_point end = l.expires_at();
+  return eventually([&] {
+    const clock::time_point before = std::exchange(end, l.expires_at());
+    if (end > before) ++renewals;
+    return renewals == 20;
+  });
+}
+
 template <class T>
 [[nodiscard]] testing::AssertionResult succeeded(const result<T>& r) {
   if (r) return testing::AssertionSuccess();

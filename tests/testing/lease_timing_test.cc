@@ -12,6 +12,7 @@ namespace {
 using a_lease = on_cluster;
 using a_set = on_cluster;
 using a_wait = on_cluster;
+using an_owner_whose_lease_runs_out = on_cluster;
 using the_stop_margin = on_cluster;
 
 TEST_F(a_lease, is_held_over_many_ttls) {
@@ -89,6 +90,35 @@ TEST_F(a_lease, is_reported_as_unrenewed_then_expiring_then_lost) {
   EXPECT_EQ(last[lost].why.value().code(), errc::lost);
   EXPECT_EQ(observed.metrics().ran_out, 1U);
   EXPECT_EQ(observed.metrics().leases, 0U);
+}
+
+TEST_F(an_owner_whose_lease_runs_out, has_lost_all_leases_on_the_lock) {
+  const lease outer =
+      locks.acquire("r", {.ttl = 300ms, .renewal = renewal::manual(), .owner = "me"}).value();
+  const lease inner = locks.acquire("r", {.ttl = 30s, .owner = "me"}).value();
+  int outer_signals = 0;
+  int inner_signals = 0;
+  const std::stop_callback on_outer(outer.stop_token(), [&] { ++outer_signals; });
+  const std::stop_callback on_inner(inner.stop_token(), [&] { ++inner_signals; });
+  nodes.advance(300ms);
+  EXPECT_EQ(outer_signals, 1);
+  EXPECT_EQ(inner_signals, 1);
+  EXPECT_FALSE(outer.held() || inner.held());
+}
+
+TEST_F(an_owner_whose_lease_runs_out, does_not_get_the_lock_anew_while_it_waits_for_more) {  // E6
+  const lock_options briefly{.ttl = 400ms, .renewal = renewal::manual(), .owner = "me"};
+  const lease reading = locks.acquire_shared("r", briefly).value();
+  lease others = rival.acquire_shared("r").value();
+  const started upgrade(locks.acquire_async("r", {.wait = 20s, .owner = "me"}));
+  nodes.advance(400ms);
+  EXPECT_FALSE(reading.held());
+  ASSERT_TRUE(others.release());
+  nodes.advance(1s);
+  EXPECT_EQ(error_of(upgrade.outcome()), errc::lost);
+  const lock_status seen = rival.inspect("r").value();
+  for (const node_lock_status& n : seen.nodes) EXPECT_FALSE(n.taken);
+  EXPECT_EQ(seen.waiting, 0U);
 }
 
 TEST_F(the_stop_margin, gives_no_signal_while_renewals_succeed) {
