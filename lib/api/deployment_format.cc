@@ -160,6 +160,7 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
     for (const protocol::announced_server& r : report->masters) replica_ids.insert(r.id);
     table.is_failing_over |= report->reply.is_failing_over || report->is_master_down;
     counted.emplace(i, report->reply);
+    if (report->is_migrating) table.migrating.push_back(i);
     for (const protocol::announced_server& m : report->slotless_masters) {
       std::vector<server_address>& all = table.slotless_masters;
       if (std::ranges::count(all, m.address) == 0) all.push_back(m.address);

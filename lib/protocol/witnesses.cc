@@ -56,7 +56,8 @@ struct cluster_line {
     for (int skipped = 0; skipped < 3; ++skipped) take_word(line, ' ');
     epoch = util::number_in<std::uint64_t>(take_word(line, ' '));
     take_word(line, ' ');
-    slots = line.substr(0, line.find('['));  // the rest names the slots that are being migrated
+    slots = line.substr(0, line.find('['));
+    is_migrating = slots.size() < line.size();  // the rest is "[slot->-to]" or "[slot-<-from]"
   }
 
   [[nodiscard]] announced_server server(std::string_view default_host) const {
@@ -76,6 +77,7 @@ struct cluster_line {
 
   std::string_view id, where, flags, slots;
   std::optional<std::uint64_t> epoch;
+  bool is_migrating = false;
 };
 
 // Gives the owner's term to the votes in these ranges. False if a range is malformed, or if a vote
@@ -213,6 +215,7 @@ std::optional<topology_report> read_cluster_nodes(std::string_view text,
     if (is_self) {
       reply.from = owner.server;
       reply.is_witness = has_slots;
+      report.is_migrating = line.is_migrating;
     }
     if (has_slots) {
       if (masters.size() == cluster_masters_max) return {};

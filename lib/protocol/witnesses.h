@@ -42,6 +42,7 @@ struct topology_report {
   std::optional<std::vector<sentinel_peer>> peers;  // if it has listed them
   std::optional<core::milliseconds> info_age;       // of a Sentinel's last INFO from the master
   bool is_master_down = false;  // by the Sentinels' quorum, so a failover is about to begin
+  bool is_migrating = false;    // this cluster node is giving or taking a slot
 
   // Completes `reply` for the Sentinel `id` at `asked`, but for `sent`. Set `peers` first.
   void set_sentinel(std::uint64_t id, const server_address& asked, const endpoint& entry);

@@ -49,12 +49,14 @@ TEST(the_gate, waits_for_a_sentinel_and_an_old_master_that_have_missed_a_failove
 
   lagging->kill();
   EXPECT_TRUE(gate_waits_because(group.uri(), "the old master " + old_master.address()));
+  EXPECT_TRUE(run_patiently(group.uri(), "doctor").says("still acts as a master"));
 
   old_master->kill();
   EXPECT_TRUE(
       gate(group.uri(), "1m")
           .is(0, {"warning: Sentinel " + lagging.address() + " does not answer", "bring it back",
-                  "warning: replica " + old_master.address() + " does not answer", "is stopped"}));
+                  "warning: replica or old master " + old_master.address() + " does not answer",
+                  "is stopped"}));
 }
 
 TEST(the_gate, waits_for_a_replaced_cluster_master_that_is_not_listed) {
@@ -80,6 +82,26 @@ TEST(the_gate, waits_for_a_replaced_cluster_master_that_is_not_listed) {
       gate(uri, "1m").is(0, {"warning: cluster node " + old_master.address(), "is stopped"}));
 }
 
+TEST(the_gate, waits_while_either_side_of_a_slot_migration_is_open) {
+  cluster nodes;
+  for (const auto& [side, state] : {std::pair{0U, "MIGRATING"}, std::pair{1U, "IMPORTING"}}) {
+    ASSERT_TRUE(gate(nodes.uri(), "1m").is(0));
+    nodes[side]->require({"CLUSTER", "SETSLOT", "0", state, cluster_id(nodes[1 - side])});
+    EXPECT_TRUE(gate_waits_because(nodes.uri(), nodes[side].address() + " has an unfinished slot"));
+    nodes[side]->require({"CLUSTER", "SETSLOT", "0", "STABLE"});
+  }
+}
+
+TEST(a_replica_that_cannot_sync, is_named_before_it_holds_up_a_failover) {
+  sentinel_group group;
+  group.await_discovery();
+  member& replica = group.servers()[1];
+  replica->configure("masterauth", "wrong");
+  replica->require({"CLIENT", "KILL", "TYPE", "master"});
+  EXPECT_TRUE(gate(group.uri(), "1m").is(0, {replica.address() + " is not in sync"}));
+  EXPECT_TRUE(run_patiently(group.uri(), "doctor --json").says("replica_sync"));
+}
+
 TEST(a_failover_leader, is_named_by_nodes_and_doctor) {
   sentinel_group group({.replicas = 2});
   group.await_discovery();
@@ -88,6 +110,13 @@ TEST(a_failover_leader, is_named_by_nodes_and_doctor) {
   group.sentinels()[0]->require(
       {"SENTINEL", "SET", sentinel_group::name, "failover-timeout", "600000"});
   ASSERT_TRUE(group.begin_failover(0));
+  for (std::size_t other = 1; other < 3; ++other) {
+    ASSERT_TRUE(eventually(
+        [&] {
+          return group.shown(other, "config-epoch") != "0" && !group.shown(other, "runid").empty();
+        },
+        2min));
+  }
   const std::string leader = group.sentinels()[0].address();
   const std::string uri = group.uri() + "&restart_guard=0";
 
@@ -108,9 +137,9 @@ TEST(doctor, notes_that_three_votes_need_no_automatic_failover) {
   nodes.skip_guard();
   const std::string advice = "cluster-replica-no-failover yes";
   EXPECT_FALSE(run_patiently(nodes.uri(1), "doctor").says(advice));
-  for (std::size_t replica = 3; replica < nodes.size(); ++replica) {
+  for (std::size_t left = nodes.size(); left > 0; --left) {  // the replicas first
     EXPECT_TRUE(run_patiently(nodes.uri(3), "doctor").is(0, {advice, "Other data"}));
-    nodes[replica]->configure("cluster-replica-no-failover", "yes");
+    nodes[left - 1]->configure("cluster-replica-no-failover", "yes");
   }
   EXPECT_FALSE(run_patiently(nodes.uri(3), "doctor").says(advice));
 }

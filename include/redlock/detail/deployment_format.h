@@ -63,8 +63,9 @@ struct owner_table {
   std::vector<std::size_t> malformed;   // the polls that were left out
   std::vector<std::uint64_t> epochs = {};  // by vote
   bool is_failing_over = false;  // a witness shows a failover, or a later term than the majority
-  std::vector<std::size_t> leaders = {};  // the polls of Sentinels that lead a failover
-  std::vector<std::size_t> lagging = {};  // other polls that lack a latest term, or a master
+  std::vector<std::size_t> leaders = {};    // the polls of Sentinels that lead a failover
+  std::vector<std::size_t> lagging = {};    // other polls that lack a latest term, or a master
+  std::vector<std::size_t> migrating = {};  // the polls of cluster nodes that give or take a slot
 
   std::vector<announcement> announced = {};  // all masters, and the Sentinels that were discovered
   std::vector<announcement> replicas = {};

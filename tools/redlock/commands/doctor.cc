@@ -80,9 +80,22 @@ struct examination {
 std::string failover_note(const endpoint& cluster) {
   return fmt::format(
       "Note: automatic failovers in {} can overlap in a partition, and give a lock two holders. "
-      "With votes=3, locks need none: set cluster-replica-no-failover yes on all its nodes. Other "
-      "data on a failed master is then unavailable until you run CLUSTER FAILOVER FORCE.\n",
+      "With votes=3, locks need none: put cluster-replica-no-failover yes into the configuration "
+      "of all its nodes. Other "
+      "data on a failed master is then unavailable until you run CLUSTER FAILOVER FORCE on its "
+      "replica.\n",
       printable(cluster.name()));
+}
+
+// The setting matters on a master too, since it becomes a replica in the next failover.
+bool any_allows_failover(const vote_map& map, const std::vector<node_report>& masters,
+                         std::size_t entry) {
+  for (std::size_t i = 0; i < masters.size(); ++i) {
+    const auto setting = masters[i].config.find(no_failover_setting);
+    const bool allows = setting != masters[i].config.end() && setting->second != "yes";
+    if (allows && map.servers[i].entry == entry) return true;
+  }
+  return false;
 }
 
 examination examine_nodes(const options& o) {
@@ -102,7 +115,9 @@ examination examine_nodes(const options& o) {
                       std::back_inserter(found));
     replica_diagnosis replicas = diagnose_replicas(o, entry, surveys[entry]);
     std::ranges::move(replicas.findings, std::back_inserter(found));
-    if (votes_of(o.nodes[entry]) > 1 && replicas.may_fail_over) {
+    const bool may_fail_over = replicas.may_fail_over || (!surveys[entry].table.replicas.empty() &&
+                                                          any_allows_failover(map, all, entry));
+    if (votes_of(o.nodes[entry]) > 1 && may_fail_over) {
       remark += failover_note(o.nodes[entry]);
     }
   }

@@ -128,8 +128,10 @@ std::string as_json(const node_look& seen) {
     for (const node_warning& w : n.warnings) {
       one["warnings"].push_back(json::object({{"code", w.code}, {"text", w.text}}));
     }
-    json& leaders = one["failover_leaders"] = json::array();
-    for (const std::string& leader : seen.map.leaders[n.entry]) leaders.push_back(leader);
+    if (!seen.map.leaders[n.entry].empty()) {
+      json& leaders = one["failover_leaders"] = json::array();
+      for (const std::string& leader : seen.map.leaders[n.entry]) leaders.push_back(leader);
+    }
     out.push_back(std::move(one));
   }
   return as_line(out);

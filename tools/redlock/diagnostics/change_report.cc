@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "diagnostics/each_node.h"
+#include "diagnostics/replicas.h"
 #include "output/text.h"
 
 namespace redlock::tool {
@@ -42,6 +43,7 @@ void check_witnesses(const endpoint& e, const survey& s, change_report& report) 
       const std::string name = (is_cluster ? "cluster node " : "Sentinel ") + w.at.name();
       const bool is_witness = !is_cluster || std::ranges::count(s.table.masters, w.at) > 0;
       if (!w.error.empty()) note_silent(report, name, w.error, is_witness);
+      if (w.is_migrating) note_unfinished(report, name + " has an unfinished slot migration");
       if (w.is_lagging) note_unfinished(report, name + " does not show the latest master yet");
     }
   }
@@ -59,10 +61,15 @@ void check_replica_roles(const options& o, std::size_t entry, const survey& s,
                                  all[i].name.host);
       const reply info = to.ask({words{"INFO", "replication"}}).front();
       if (info.is == reply::type::error) throw std::runtime_error(info.text);
-      if (fields_of(info)["role"] != "master") return;
-      note_unfinished(parts[i], "the old master " + name + " has not become a replica yet");
+      auto fields = fields_of(info);
+      if (fields["role"] == "master") {
+        note_unfinished(parts[i], "the old master " + name + " has not become a replica yet");
+      } else if (fields["master_link_status"] != "up") {
+        parts[i].warnings.push_back(
+            printable(fmt::format("warning: replica {} {}", name, unsynced_replica_text)));
+      }
     } catch (const std::runtime_error& why) {
-      note_silent(parts[i], "replica " + name, why.what(), /*is_witness=*/false);
+      note_silent(parts[i], "replica or old master " + name, why.what(), /*is_witness=*/false);
     }
   });
   for (const change_report& part : parts) {

@@ -27,6 +27,7 @@ inline constexpr const char* queue = "wait in turn";
 }  // namespace purpose
 
 inline constexpr const char* full_coverage_setting = "cluster-require-full-coverage";
+inline constexpr const char* no_failover_setting = "cluster-replica-no-failover";
 
 // Empty where the node did not tell, or did not let us ask.
 struct node_report {

@@ -117,7 +117,7 @@ std::vector<question> reading_questions(topology of) {
                    read_config});
   } else if (of == topology::cluster) {
     all.push_back({{"CLUSTER", "MYID"}, "+cluster|myid", ""});
-    all.push_back({{"CONFIG", "GET", full_coverage_setting},
+    all.push_back({{"CONFIG", "GET", full_coverage_setting, no_failover_setting},
                    "+config|get",
                    "see whether it needs full coverage",
                    "",

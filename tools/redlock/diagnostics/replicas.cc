@@ -38,17 +38,31 @@ std::optional<finding> judge_memory(const reply& info, const std::string& client
                  client + " CONFIG SET maxmemory-policy noeviction"};
 }
 
+std::optional<finding> judge_sync(const reply& info, const std::string& client) {
+  auto fields = fields_of(info);
+  if (fields["role"] == "master") {
+    return finding{severity::weak, "role", "", "still acts as a master",
+                   "begin no failover until the Sentinels have demoted it, or stop it"};
+  }
+  if (fields["master_link_status"] != "down") return {};
+  return finding{severity::weak, "sync", "", unsynced_replica_text,
+                 "if this lasts, check its log, masteruser and masterauth: " + client + " ROLE"};
+}
+
 // Throws std::runtime_error if it cannot be asked.
 replica_report ask_replica(const options& o, std::size_t entry, const server_address& at,
                            const std::string& name) {
-  constexpr const char* no_failover = "cluster-replica-no-failover";
   const endpoint& e = o.nodes[entry];
   detail::node_connection to(o, entry, detail::server_role::master, at, name);
   replica_report report{
       judge_memory(to.ask({words{"INFO", "memory"}}).front(), cli_for_replica(e, at))};
+  if (e.topology == topology::sentinel && !report.fault) {
+    report.fault =
+        judge_sync(to.ask({words{"INFO", "replication"}}).front(), cli_for_replica(e, at));
+  }
   if (votes_of(e) > 1) {
-    const reply setting = to.ask({words{"CONFIG", "GET", no_failover}}).front();
-    report.may_fail_over = pairs_of(setting)[no_failover] != "yes";
+    const reply setting = to.ask({words{"CONFIG", "GET", no_failover_setting}}).front();
+    report.may_fail_over = pairs_of(setting)[no_failover_setting] != "yes";
   }
   return report;
 }

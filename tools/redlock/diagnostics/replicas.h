@@ -9,6 +9,9 @@
 
 namespace redlock::tool {
 
+inline constexpr const char* unsynced_replica_text =
+    "is not in sync with the master, which can hold up a failover for failover-timeout";
+
 struct replica_diagnosis {
   std::vector<finding> findings;
   // Some replica of a cluster does not show cluster-replica-no-failover yes.

@@ -168,6 +168,7 @@ survey survey_entry(const options& o, std::size_t entry, survey_scope scope) {
   }
   for (const std::size_t i : s.table.leaders) s.witnesses[i].leads_failover = true;
   for (const std::size_t i : s.table.lagging) s.witnesses[i].is_lagging = true;
+  for (const std::size_t i : s.table.migrating) s.witnesses[i].is_migrating = true;
   if (!is_cluster) {
     s.discovered.assign(s.witnesses.begin() + static_cast<std::ptrdiff_t>(listed),
                         s.witnesses.end());

@@ -23,6 +23,7 @@ struct witness_report {
   bool denies_peers = false;        // it refuses SENTINEL SENTINELS
   bool leads_failover = false;      // so this Sentinel names no master (V15)
   bool is_lagging = false;          // it answers, but does not show the latest masters
+  bool is_migrating = false;        // this cluster node is giving or taking a slot
 };
 
 // Empty for a standalone node.
