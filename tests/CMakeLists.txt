@@ -20,7 +20,9 @@ else()
 endif()
 add_library(redlock_test_headers OBJECT headers.cc)
 target_link_libraries(redlock_test_headers PRIVATE redlock::redlock redlock_test_flags)
-target_precompile_headers(redlock_test_headers PRIVATE headers.h)
+# The name is looked up, because an absolute path would keep ccache from sharing it between clones.
+target_include_directories(redlock_test_flags INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
+target_precompile_headers(redlock_test_headers PRIVATE <headers.h>)
 
 # The label of unit tests that the sanitizers slow down much, and in which they have little to find.
 if(REDLOCK_SANITIZE)

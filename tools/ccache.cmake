@@ -11,6 +11,18 @@ set(redlock_launcher ${PROJECT_BINARY_DIR}/with-ccache)
 file(CONFIGURE OUTPUT ${redlock_launcher} @ONLY CONTENT [[
 #!/bin/sh
 export CCACHE_BASEDIR="@PROJECT_SOURCE_DIR@" CCACHE_SLOPPINESS=pch_defines,time_macros
+# A precompiled header must be looked up by the contents of its files (depend mode), since the
+# preprocessor's output omits changed macros. Its previous version must not count as an input.
+previous=
+for word; do
+  case "$previous $word" in
+    "-o "*.[gp]ch)
+      export CCACHE_DEPEND=1
+      rm -f "$word"
+      ;;
+  esac
+  previous=$word
+done
 exec "@REDLOCK_CCACHE_PROGRAM@" "$@"
 ]])
 file(CHMOD ${redlock_launcher} PERMISSIONS
