@@ -336,8 +336,8 @@ struct options {
 
   /// The prefix of lock keys: a lock's key is `key_prefix + resource`.
   ///
-  /// It has at most 4,096 bytes. No key may start with "redlock-fence:" or "redlock-queue:". In a
-  /// cluster, a hash tag stands between the two, so no prefix shares a lock with another library.
+  /// In a cluster, a hash tag follows the prefix, so no prefix shares a lock with another library.
+  /// It has at most 4,096 bytes. No key may start with "redlock-fence:" or "redlock-queue:".
   std::string key_prefix = "redlock:";
 
   /// The name in this client's tokens, which shows people who holds a lock.

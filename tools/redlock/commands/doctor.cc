@@ -81,9 +81,8 @@ std::string failover_note(const endpoint& cluster) {
   return fmt::format(
       "Note: automatic failovers in {} can overlap in a partition, and give a lock two holders. "
       "With votes=3, locks need none: put cluster-replica-no-failover yes into the configuration "
-      "of all its nodes. Other "
-      "data on a failed master is then unavailable until you run CLUSTER FAILOVER FORCE on its "
-      "replica.\n",
+      "of all its nodes. Other data on a failed master is then unavailable until you run CLUSTER "
+      "FAILOVER FORCE on its replica.\n",
       printable(cluster.name()));
 }
 
