@@ -106,6 +106,15 @@ class an_exemption : public quiet_world {
     pass_until(3'600'000 * ms);  // the first contact extends deadlines
   }
 
+  // Sends node 0 a command that it never answers.
+  const path& owe_a_reply() {
+    path& over = host_.paths.at(0);
+    over.blocked_out = run_.now() + 3'600'000 * ms;
+    over.links.push_back(std::make_shared<link>(run_, over, nullptr));
+    over.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+    return over;
+  }
+
   // The renewal of the lease with the base `a` lasts for one and a half node timeouts.
   void renew_slowly() {
     public_call& call =
@@ -138,7 +147,25 @@ TEST_F(an_exemption, extends_the_deadline_of_a_renewal_that_was_written_late) { 
 }
 
 TEST_F(an_exemption, does_not_extend_it_for_the_renewal_of_another_lease) {  // A2
-  host_.renewal_delays[std::string(32, 'b')] = {run_.now() + timeout, true};
+  host_.renewal_delays[std::string(32, 'b')] = {run_.now() + timeout, {&owe_a_reply()}};
+
+  renew_slowly();
+
+  EXPECT_EQ(verdict(), "renew outlives its deadline");
+}
+
+TEST_F(an_exemption, extends_it_while_the_renewal_is_unwritten_on_a_node_that_answers) {  // A2
+  host_.renewal_delays[std::string(32, 'a')].unwritten_on = {&owe_a_reply()};
+
+  renew_slowly();
+
+  EXPECT_EQ(verdict(), "");
+  EXPECT_EQ(seen_.of(exemption::unwritten_renewal), 1U);
+}
+
+TEST_F(an_exemption, does_not_extend_it_for_a_node_that_has_been_silent_for_a_timeout) {  // A2
+  host_.renewal_delays[std::string(32, 'a')].unwritten_on = {&owe_a_reply()};
+  pass_until(run_.now() + timeout);
 
   renew_slowly();
 

@@ -84,10 +84,11 @@ void contract_checker::watch(public_call& call) {
     deadline += late_start_of(call);
     if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
     if (!std::exchange(call.was_extended, true)) {
-      run_.seen.saw_exempt(check::call_deadline,
-                           call.kind == call_kind::acquire ? exemption::late_start
-                           : delay_of(call).is_unwritten   ? exemption::unwritten_renewal
-                                                           : exemption::late_renewal_write);
+      const bool is_unwritten = !delay_of(call).unwritten_on.empty();
+      run_.seen.saw_exempt(check::call_deadline, call.kind == call_kind::acquire
+                                                     ? exemption::late_start
+                                                 : is_unwritten ? exemption::unwritten_renewal
+                                                                : exemption::late_renewal_write);
     }
   }
   if (deadline != no_time) run_.at(deadline, [this, &call] { watch(call); });
@@ -125,8 +126,13 @@ ns contract_checker::late_start_of(const public_call& call) const {
   // A2: a timeout counts from the write, which waits for a node's reply to the previous command.
   if (call.kind != call_kind::renew && call.kind != call_kind::release_after) return 0;
   const renewal_delay delay = delay_of(call);
-  const real written = delay.is_unwritten ? run_.now() : delay.written_late_at;
-  return std::clamp<ns>(written - call.start, 0, 2 * options_.node_timeout.count());
+  const ns timeout = options_.node_timeout.count();
+  real written = delay.written_late_at;
+  // The client waits for the write only until the node has been silent for a timeout.
+  for (const path* const node : delay.unwritten_on) {
+    written = std::max(written, std::min(run_.now() - timeout, node->silent_since()) + timeout);
+  }
+  return std::clamp<ns>(written - call.start, 0, 2 * timeout);
 }
 
 // Only the operations of the call's own lease count.
@@ -136,7 +142,7 @@ renewal_delay contract_checker::delay_of(const public_call& call) const {
     const auto own = host_.renewal_delays.find(base);
     if (own == host_.renewal_delays.end()) continue;
     worst.written_late_at = std::max(worst.written_late_at, own->second.written_late_at);
-    worst.is_unwritten = worst.is_unwritten || own->second.is_unwritten;
+    std::ranges::copy(own->second.unwritten_on, std::back_inserter(worst.unwritten_on));
   }
   return worst;
 }

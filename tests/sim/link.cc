@@ -40,6 +40,12 @@ bool path::has_subscriber() const {
   return std::ranges::any_of(links, [](const auto& one) { return one->is_subscribed(); });
 }
 
+real path::silent_since() const {
+  const auto latest = std::find_if(links.rbegin(), links.rend(),
+                                   [](const auto& one) { return one->carries_locks(); });
+  return latest == links.rend() ? 0 : (*latest)->silent_since();
+}
+
 link::link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port)
     : run_(run), path_(over), port_(std::move(port)) {
   const bool is_slow = over.links.empty() && run.random.of_1000(run.profile.fresh);
@@ -65,6 +71,7 @@ ns link::travel_time() {
 std::size_t link::send(std::string_view bytes) {
   if (!is_open_) return bytes.size();
   if (!std::exchange(has_sent_, true)) {  // the handshake, as one piece for speed
+    carries_locks_ = bytes.find("\r\nINFO\r\n") != bytes.npos;
     transmit(std::string(bytes));
     return bytes.size();
   }
@@ -90,6 +97,7 @@ std::size_t link::send(std::string_view bytes) {
 
 void link::transmit(std::string commands) {
   const ns cost = commands.find("EVAL") < 16 ? run_.profile.script_us * us : 0;
+  if (unanswered_++ == 0) silent_since_ = run_.now();
   in_transit_.push_back(std::move(commands));
   last_request_ = std::max(last_request_, run_.now() + travel_time());
   run_.at(last_request_, [this, cost] {
@@ -111,10 +119,10 @@ void link::deliver_next() {
   if (run_.strikes(fault::cut_reply, run_.profile.cut_reply)) return sever();
   if (run_.strikes(fault::fragment, run_.profile.fragment)) {
     const auto first = static_cast<std::size_t>(run_.random.between(1, std::ssize(replies) - 1));
-    reply(replies.substr(0, first));
+    reply(replies.substr(0, first), false);
     replies.erase(0, first);
   }
-  reply(std::move(replies));
+  reply(std::move(replies), true);
 }
 
 std::string link::execute(std::string_view commands) {
@@ -147,10 +155,13 @@ void link::check_texts(const testing::resp_value& reply) {
   }
 }
 
-void link::reply(std::string bytes) {
+void link::reply(std::string bytes, bool completes_answer) {
   last_reply_ = std::max({last_reply_, run_.now() + travel_time(), path_.blocked_back});
-  run_.at(last_reply_,
-          [this, bytes = std::move(bytes)]() mutable { port_->receive(std::move(bytes)); });
+  run_.at(last_reply_, [this, bytes = std::move(bytes), completes_answer]() mutable {
+    if (completes_answer) --unanswered_;
+    silent_since_ = run_.now();
+    port_->receive(std::move(bytes));
+  });
 }
 
 void link::push(std::string bytes) {
@@ -158,7 +169,7 @@ void link::push(std::string bytes) {
       run_.strikes(fault::lose_wakeups, run_.profile.lose_wakeups)) {
     return run_.seen.saw(queueing_event::in_vain);
   }
-  reply(std::move(bytes));
+  reply(std::move(bytes), false);
 }
 
 void link::close() {

@@ -29,6 +29,9 @@ struct path {
 
   void sever_all() const;
   [[nodiscard]] bool has_subscriber() const;
+  // Since when the latest connection for lock commands has owed a reply and delivered nothing.
+  // no_time if it owes none.
+  [[nodiscard]] real silent_since() const;
 };
 
 // Owned by its path, which outlives all events.
@@ -46,6 +49,10 @@ class link final : public testing::transport, private testing::memory_node::peer
   void unsubscribe();
   [[nodiscard]] bool is_open() const noexcept { return is_open_; }
   [[nodiscard]] bool is_subscribed() const noexcept { return is_subscribed_; }
+  [[nodiscard]] bool carries_locks() const noexcept { return carries_locks_; }
+  [[nodiscard]] real silent_since() const noexcept {
+    return unanswered_ == 0 ? no_time : silent_since_;
+  }
 
  private:
   void finish_connecting();
@@ -54,7 +61,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   void deliver_late(const std::string& commands);
   [[nodiscard]] std::string execute(std::string_view commands);
   void check_texts(const testing::resp_value& reply);
-  void reply(std::string bytes);
+  void reply(std::string bytes, bool completes_answer);
   void push(std::string bytes) override;
   [[nodiscard]] ns travel_time();
 
@@ -70,6 +77,9 @@ class link final : public testing::transport, private testing::memory_node::peer
   std::set<std::size_t> texts_;    // hashes of the scripts sent since the last NOSCRIPT
   std::size_t known_scripts_ = 0;  // for which the client has learned whether the server has them
   real last_request_ = 0, last_reply_ = 0;  // arrival times
+  std::size_t unanswered_ = 0;              // pieces whose replies have not reached the client
+  real silent_since_ = 0;
+  bool carries_locks_ = false;
   bool is_open_ = true;
   bool has_sent_ = false;
   bool is_subscribed_ = false;

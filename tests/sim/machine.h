@@ -20,8 +20,9 @@ namespace redlock::sim {
 
 // How late the renewals of one operation were written (A2).
 struct renewal_delay {
-  real written_late_at = 0;   // its last write after the start of a round
-  bool is_unwritten = false;  // its open round has yet to be written to some node
+  real written_late_at = 0;  // its last write after the start of a round
+  // The nodes to which its open round has yet to be written.
+  std::vector<const path*> unwritten_on = {};
 };
 
 class machine {

@@ -163,13 +163,19 @@ void traced_platform::check_safety(traced_operation& c, const client::operation_
 
 void traced_platform::note_unwritten_renewal(const traced_operation& c) {
   const core::quorum_round& round = c.op.lock().round();
-  bool& is_unwritten = host_.renewal_delays[c.base].is_unwritten;
-  is_unwritten = false;
+  std::vector<const path*>& unwritten_on = host_.renewal_delays[c.base].unwritten_on;
+  unwritten_on.clear();
   if (!round.is_open() || round.is_late() ||
       (round.kind() != core::round_kind::renew && round.kind() != core::round_kind::last_extension))
     return;
   for (const core::node_id n : round.votes().pending()) {
-    if (c.renewal_written.at(n) != round.id()) is_unwritten = true;
+    if (c.renewal_written.at(n) == round.id()) continue;
+    // During a failover, the client may still use any earlier master.
+    const bool is_settled = checkers_.nodes.is_settled(nodes_[n]);
+    const core::node_id master = checkers_.nodes.master_of(c.key, nodes_[n]);
+    for (const path& p : host_.paths) {
+      if (!is_settled || p.to.id == master) unwritten_on.push_back(&p);
+    }
   }
 }
 
@@ -306,7 +312,7 @@ void traced_platform::on_close(const core::lock_operation& c) noexcept {
   if (!run_.exempts(check::leftover, exemption::closed_unfinished, !c.finished())) {
     checkers_.safety.on_finished(find(c));
   }
-  host_.renewal_delays[find(c).base].is_unwritten = false;
+  host_.renewal_delays[find(c).base].unwritten_on.clear();
   checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });
 }
 

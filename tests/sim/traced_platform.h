@@ -12,10 +12,12 @@
 namespace redlock::sim {
 
 struct checkers {
-  checkers(run_state& run, layout& nodes)
-      : safety(run, nodes.servers(), operations),
+  checkers(run_state& run, layout& of)
+      : nodes(of),
+        safety(run, nodes.servers(), operations),
         liveness(run, nodes, operations),
         contention(run, nodes.servers(), operations) {}
+  layout& nodes;
   operation_list operations;
   invariant_checker safety;
   liveness_checker liveness;
