@@ -19,8 +19,8 @@ add_executable(redlock_tool
   redlock/commands/sandbox.cc
   redlock/commands/status.cc
   redlock/commands/waiting.cc
-  redlock/diagnostics/behaviours.cc
-  redlock/diagnostics/census.cc
+  redlock/diagnostics/server_probes.cc
+  redlock/diagnostics/lock_scan.cc
   redlock/diagnostics/change_report.cc
   redlock/diagnostics/client_view.cc
   redlock/diagnostics/deployment_diagnosis.cc
@@ -30,13 +30,14 @@ add_executable(redlock_tool
   redlock/diagnostics/node_reports.cc
   redlock/diagnostics/replicas.cc
   redlock/diagnostics/sharding.cc
-  redlock/diagnostics/survey.cc
+  redlock/diagnostics/topology_poll.cc
   redlock/diagnostics/vote_map.cc
   redlock/exit_code.cc
   redlock/main.cc
-  redlock/output/complaint.cc
+  redlock/output/error_text.cc
   redlock/output/json.cc
   redlock/output/status_text.cc
+  redlock/output/streams.cc
   redlock/output/table.cc
   redlock/output/text.cc
   redlock/output/token_text.cc

@@ -133,6 +133,13 @@ struct votes {
   }
 };
 
+class failure;
+
+namespace detail {
+// The `detail` that the failure was constructed with. Only for the library itself.
+[[nodiscard]] std::string_view explanation_of(const failure& why) noexcept;
+}  // namespace detail
+
 /// An error code, with the votes and answers that led to it. It is cheap to copy.
 ///
 /// Thread safety: as for std::string.
@@ -179,6 +186,8 @@ class REDLOCK_API failure {
   operator std::error_code() const noexcept { return make_error_code(code_); }  // NOLINT
 
  private:
+  friend std::string_view detail::explanation_of(const failure& why) noexcept;
+
   struct details;
   [[nodiscard]] const details& said() const noexcept;
 

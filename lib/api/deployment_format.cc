@@ -1,4 +1,4 @@
-// Gives the tool the library's own slot table, markers and directory.
+// Gives the tool the library's own stored format, slot table and directory.
 
 #include "redlock/detail/deployment_format.h"
 
@@ -8,12 +8,13 @@
 #include <set>
 
 #include "core/safety/directory.h"
-#include "core/safety/hash.h"
 #include "core/safety/lanes.h"
+#include "core/safety/types.h"
 #include "protocol/address_book.h"
-#include "protocol/markers.h"
-#include "protocol/sentinel_roster.h"
+#include "protocol/sentinel_members.h"
+#include "protocol/stored_format.h"
 #include "protocol/witnesses.h"
+#include "util/text.h"
 
 namespace redlock::detail {
 namespace {
@@ -60,31 +61,31 @@ announcement announcement_in(const protocol::address_book& book, std::uint64_t s
 }
 
 // Fills in what the table says about unlisted Sentinels. Returns the polls that do not count.
-std::set<std::size_t> read_roster(const endpoint& of, const std::vector<witness_poll>& polls,
-                                  owner_table& table) {
-  protocol::sentinel_roster roster;
+std::set<std::size_t> read_members(const endpoint& of, const std::vector<witness_poll>& polls,
+                                   owner_table& table) {
+  protocol::sentinel_members members;
   std::set<std::size_t> ignored;
   for (std::size_t i = 0; i < polls.size(); ++i) {
     const auto report = read_sentinel_poll(of, polls[i]);
     if (!report) continue;
     const core::witness_reply& r = report->reply;
     if (report->peers) {
-      roster.on_peers(polls[i].asked, r.from, *report->peers, 0);
-      roster.on_hosts(polls[i].asked, polls[i].hosts);
+      members.on_peers(polls[i].asked, r.from, *report->peers, 0);
+      members.on_hosts(polls[i].asked, polls[i].hosts);
       for (const protocol::sentinel_peer& p : *report->peers) {
         table.announced.push_back({p.address, {p.address}, polls[i].asked});
       }
     }
-    const bool is_duplicate = !r.is_listed && roster.is_listed(r.from);
-    const bool is_outsider = !r.is_listed && !is_duplicate && !roster.is_peer(r.from);
+    const bool is_duplicate = !r.is_listed && members.is_listed(r.from);
+    const bool is_outsider = !r.is_listed && !is_duplicate && !members.is_peer(r.from);
     if (is_duplicate || is_outsider) ignored.insert(i);
     if (is_outsider) table.outsiders.push_back(i);
     if (!is_outsider || table.group_size <= r.witnesses) {
       table.group_size = std::max(table.group_size, r.group_size);
     }
   }
-  table.sentinels = roster.candidates();
-  table.sentinels_down = roster.peers_down();
+  table.sentinels = members.candidates();
+  table.sentinels_down = members.peers_down();
   return ignored;
 }
 
@@ -92,7 +93,7 @@ std::set<std::size_t> read_roster(const endpoint& of, const std::vector<witness_
 void compare_replies(const std::map<std::size_t, core::witness_reply>& by_poll,
                      const core::directory& owners, owner_table& table) {
   std::vector<core::term> latest;
-  for (core::vote_id v = 0; v < table.owners.size(); ++v) {
+  for (core::voter_id v = 0; v < table.owners.size(); ++v) {
     const core::term owner = owners.owner(v).of;
     core::term& newest = latest.emplace_back(owner);
     for (const auto& [poll, said] : by_poll) {
@@ -110,6 +111,32 @@ void compare_replies(const std::map<std::size_t, core::witness_reply>& by_poll,
 }
 
 }  // namespace
+
+std::string queue_key(std::string_view lock_key) { return protocol::queue_key(lock_key); }
+std::string fence_key(std::string_view lock_key) { return protocol::fence_key(lock_key); }
+std::string wakeup_channel(std::string_view id) {
+  return std::string(protocol::wakeup_prefix).append(id);
+}
+bool is_reserved_key(std::string_view key) noexcept { return protocol::is_reserved_key(key); }
+bool has_token_form(std::string_view value) noexcept { return protocol::has_token_form(value); }
+bool is_reservation(std::string_view value) noexcept { return protocol::is_reservation(value); }
+
+stored_hash read_stored_hash(const reply& fields) {
+  stored_hash hash;
+  for (std::size_t i = 1; i < fields.items.size(); i += 2) {
+    if (fields.items[i - 1].text == protocol::summary_field) continue;
+    const auto entry = protocol::split_hash_entry(fields.items[i].text);
+    if (!entry) {
+      hash.has_foreign_field = true;
+      continue;
+    }
+    const std::chrono::milliseconds deadline{
+        util::number_in<std::int64_t>(entry->deadline).value_or(0)};
+    hash.entries.push_back(
+        {deadline, entry->is_holder() ? std::optional(std::string(entry->token)) : std::nullopt});
+  }
+  return hash;
+}
 
 std::vector<voting_slot> voting_slots(std::size_t votes) {
   std::vector<voting_slot> all;
@@ -144,7 +171,7 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   std::map<std::uint64_t, std::size_t> replies_with_list;
   std::map<std::size_t, core::witness_reply> counted;  // by poll
   owner_table table;
-  const std::set<std::size_t> ignored = read_roster(of, polls, table);
+  const std::set<std::size_t> ignored = read_members(of, polls, table);
   for (std::size_t i = 0; i < polls.size(); ++i) {
     auto report = (is_cluster ? read_cluster_poll : read_sentinel_poll)(of, polls[i]);
     if (!report) {
@@ -186,12 +213,13 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
     if (replicas.address_of(id).host.empty() || master_ids.contains(id)) continue;
     table.replicas.push_back(announcement_in(replicas, id));
   }
-  directory.review({});
-  for (core::vote_id v = 0; v < votes; ++v) {
+  directory.update({});
+  for (core::voter_id v = 0; v < votes; ++v) {
     const core::term owner = directory.owner(v).of;
     // After a failover, Sentinels name the address some seconds before the run ID.
     table.owners.push_back(addresses.address_of(owner.server));
     table.epochs.push_back(owner.epoch);
+    table.is_disputed |= directory.owner(v).is_disputed;
   }
   compare_replies(counted, directory, table);
   return table;

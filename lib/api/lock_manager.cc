@@ -6,19 +6,20 @@
 #include <utility>
 
 #include "api/config/bounds.h"
+#include "api/config/settings.h"
 #include "api/config/validate.h"
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
 #include "api/runtime/runtime.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock {
 namespace {
 
 using detail::lease_state;
 using detail::make_operation;
+using detail::recipient;
 using detail::runtime;
-using detail::waiter;
 
 // Owns the text that the options refer to, since an operation may start long after its call.
 class kept_options {
@@ -38,8 +39,8 @@ class kept_options {
 // Observes a release by token. It holds no lease, and only reports the outcome.
 class token_release_observer final : public client::lock_observer {
  public:
-  token_release_observer(std::shared_ptr<runtime> rt, waiter<void> w) noexcept
-      : runtime_(std::move(rt)), waiter_(w) {}
+  token_release_observer(std::shared_ptr<runtime> rt, recipient<void> w) noexcept
+      : runtime_(std::move(rt)), recipient_(w) {}
 
  private:
   void on_acquired(const client::grant&) noexcept override {}
@@ -51,7 +52,7 @@ class token_release_observer final : public client::lock_observer {
   void on_expiring() noexcept override {}
   bool on_lost(failure) noexcept override { return true; }
   bool on_closing() noexcept override { return true; }
-  void on_retired() noexcept override { end(errc::shut_down); }
+  void on_destroyed() noexcept override { end(errc::shut_down); }
 
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
     failure why = votes();
@@ -67,16 +68,17 @@ class token_release_observer final : public client::lock_observer {
   }
 
   void end(result<void> r) {
-    if (waiter_.target != nullptr) runtime_->deliver(std::exchange(waiter_, {}), std::move(r));
+    if (recipient_.target != nullptr)
+      runtime_->deliver(std::exchange(recipient_, {}), std::move(r));
   }
 
   const std::shared_ptr<runtime> runtime_;
-  waiter<void> waiter_;  // empty once it has its result
+  recipient<void> recipient_;  // empty once it has its result
 };
 
 // Starts an acquire, or an adoption if `from` has a token. REQUIRES: the resources are valid.
 void start_lease(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
-                 const lock_options& o, core::lock_mode mode, waiter<lease> w,
+                 const lock_options& o, core::lock_mode mode, recipient<lease> w,
                  lease_state::origin from = {}) {
   auto config = detail::config_of(rt->options(), o, mode, rt->driver().config().limits);
   if (!config) return lease_state::refuse(*rt, w, config.error());
@@ -87,7 +89,7 @@ void start_lease(const std::shared_ptr<runtime>& rt, std::vector<std::string> re
 operation<lease> acquire_one(const std::shared_ptr<runtime>& rt, std::string_view resource,
                              const lock_options& o, core::lock_mode mode) {
   return make_operation<lease>(
-      rt, [rt, resource = std::string(resource), o = kept_options(o), mode](waiter<lease> w) {
+      rt, [rt, resource = std::string(resource), o = kept_options(o), mode](recipient<lease> w) {
         if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
           return lease_state::refuse(*rt, w, ok.error());
         }
@@ -96,7 +98,7 @@ operation<lease> acquire_one(const std::shared_ptr<runtime>& rt, std::string_vie
 }
 
 void acquire_several(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
-                     const lock_options& o, waiter<lease> w) {
+                     const lock_options& o, recipient<lease> w) {
   auto in_order = detail::order_resources(rt->options().key_prefix, std::move(resources));
   if (!in_order) return lease_state::refuse(*rt, w, in_order.error());
   if (in_order->size() > 1 && (!o.owner.empty() || o.permits != 0)) {
@@ -109,7 +111,7 @@ void acquire_several(const std::shared_ptr<runtime>& rt, std::vector<std::string
 }
 
 void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource,
-                 const std::string& token, const lock_options& o, waiter<lease> w) {
+                 const std::string& token, const lock_options& o, recipient<lease> w) {
   if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
     return lease_state::refuse(*rt, w, ok.error());
   }
@@ -136,7 +138,7 @@ void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource
 
 // Calls f(driver, key) on the loop, or fails `w` if the manager is closed.
 template <class T, class F>
-void post_for_key(const std::shared_ptr<runtime>& rt, const std::string& resource, waiter<T> w,
+void post_for_key(const std::shared_ptr<runtime>& rt, const std::string& resource, recipient<T> w,
                   F f) {
   const bool taken =
       rt->post(w, [rt, key = rt->options().key_prefix + resource, w, f = std::move(f)] {
@@ -147,7 +149,7 @@ void post_for_key(const std::shared_ptr<runtime>& rt, const std::string& resourc
 }
 
 void release_token(const std::shared_ptr<runtime>& rt, const std::string& resource,
-                   const std::string& token, waiter<void> w) {
+                   const std::string& token, recipient<void> w) {
   if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
     return rt->deliver(w, ok.error());
   }
@@ -164,7 +166,7 @@ void release_token(const std::shared_ptr<runtime>& rt, const std::string& resour
 }
 
 void inspect_lock(const std::shared_ptr<runtime>& rt, const std::string& resource,
-                  waiter<lock_status> w) {
+                  recipient<lock_status> w) {
   if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
     return rt->deliver(w, ok.error());
   }
@@ -223,8 +225,9 @@ operation<lease> lock_manager::acquire_async(std::initializer_list<std::string_v
 operation<lease> lock_manager::acquire_async(std::span<const std::string> resources,
                                              const lock_options& o) {
   return make_operation<lease>(
-      runtime_, [rt = runtime_, all = std::vector(resources.begin(), resources.end()),
-                 o = kept_options(o)](waiter<lease> w) { acquire_several(rt, all, o.get(), w); });
+      runtime_,
+      [rt = runtime_, all = std::vector(resources.begin(), resources.end()),
+       o = kept_options(o)](recipient<lease> w) { acquire_several(rt, all, o.get(), w); });
 }
 
 result<lease> lock_manager::adopt(std::string_view resource, std::string_view token,
@@ -237,7 +240,7 @@ operation<lease> lock_manager::adopt_async(std::string_view resource, std::strin
   return make_operation<lease>(
       runtime_,
       [rt = runtime_, resource = std::string(resource), token = std::string(token),
-       o = kept_options(o)](waiter<lease> w) { adopt_token(rt, resource, token, o.get(), w); });
+       o = kept_options(o)](recipient<lease> w) { adopt_token(rt, resource, token, o.get(), w); });
 }
 
 result<void> lock_manager::release(std::string_view resource, std::string_view token) {
@@ -247,7 +250,7 @@ result<void> lock_manager::release(std::string_view resource, std::string_view t
 operation<void> lock_manager::release_async(std::string_view resource, std::string_view token) {
   return make_operation<void>(
       runtime_, [rt = runtime_, resource = std::string(resource), token = std::string(token)](
-                    waiter<void> w) { release_token(rt, resource, token, w); });
+                    recipient<void> w) { release_token(rt, resource, token, w); });
 }
 
 result<lock_status> lock_manager::inspect(std::string_view resource) {
@@ -256,7 +259,7 @@ result<lock_status> lock_manager::inspect(std::string_view resource) {
 
 operation<lock_status> lock_manager::inspect_async(std::string_view resource) {
   return make_operation<lock_status>(
-      runtime_, [rt = runtime_, resource = std::string(resource)](waiter<lock_status> w) {
+      runtime_, [rt = runtime_, resource = std::string(resource)](recipient<lock_status> w) {
         inspect_lock(rt, resource, w);
       });
 }
@@ -269,18 +272,18 @@ std::vector<node_status> lock_manager::nodes() const {
 metrics lock_manager::metrics() const {
   if (runtime_->in_child()) return {};
   const client::status_cache& others = runtime_->driver().status();
-  return runtime_->roster().metrics_with([&] { return others.metrics(); }, runtime_->now());
+  return runtime_->inventory().metrics_with([&] { return others.metrics(); }, runtime_->now());
 }
 
 std::vector<local_lock> lock_manager::locks() const {
   if (runtime_->in_child()) return {};
-  return runtime_->roster().snapshot(runtime_->now());
+  return runtime_->inventory().snapshot(runtime_->now());
 }
 
 bool lock_manager::is_called_on_its_loop() const noexcept { return runtime_->is_loop_thread(); }
 
 operation<void> lock_manager::close() {
-  return make_operation<void>(runtime_, [rt = runtime_](waiter<void> w) { rt->close(w); });
+  return make_operation<void>(runtime_, [rt = runtime_](recipient<void> w) { rt->close(w); });
 }
 
 }  // namespace redlock

@@ -6,13 +6,12 @@
 #include <stdexcept>
 #include <utility>
 
-#include "api/config/validate.h"
+#include "api/config/settings.h"
 #include "platform/uv/blocking_stream.h"
 #include "platform/uv/resolver.h"
-#include "protocol/copying_reader.h"
 #include "protocol/errors.h"
 #include "protocol/handshake.h"
-#include "protocol/hiredis_check.h"
+#include "protocol/reader.h"
 #include "protocol/wire.h"
 
 namespace redlock::detail {
@@ -32,12 +31,16 @@ struct node_connection::parts {
     if (selects) protocol::append_command(out, {"SELECT", std::to_string(request.to.database)});
     const std::vector<reply> said = exchange(out, selects ? 2 : 1);
     if (said[0].is == reply::type::error && !who.password.empty()) {
-      throw std::runtime_error(
+      throw connect_failure(
+          connect_cause::login,
           "authentication: " +
-          protocol::explain_auth(said[0].text, protocol::password_hint(who.password)));
+              protocol::explain_auth(said[0].text, protocol::password_hint(who.password)));
     }
     for (const reply& r : said) {
-      if (r.is == reply::type::error) throw std::runtime_error(r.text);
+      if (r.is != reply::type::error) continue;
+      throw connect_failure(
+          protocol::rejects_credentials(r.text) ? connect_cause::login : connect_cause::other,
+          r.text);
     }
   }
 

@@ -6,23 +6,22 @@ namespace redlock::client {
 
 driver::driver(platform::event_loop& loop, settings s, operation_tracer* tracer)
     : settings_(std::move(s)),
-      scheduler_(loop),
+      loop_(loop),
       status_(loop, settings_.nodes.size(), settings_.quorum),
-      nodes_(scheduler_, settings_, status_),
-      sessions_(scheduler_, settings_, nodes_, status_, tracer),
-      owned_locks_(scheduler_, sessions_) {}
+      nodes_(loop_, settings_, status_),
+      sessions_(loop_, settings_, nodes_, status_, tracer),
+      owned_locks_(loop_, sessions_) {}
 
 void driver::start() noexcept {
-  nodes_.start(sessions_, scheduler_.now());
-  scheduler_.loop().open(*this);
+  nodes_.start(sessions_, loop_.now());
+  loop_.event_loop().open(*this);
 }
 
-std::shared_ptr<multi_lock_session> driver::open_set(const core::lock_config& t,
+std::shared_ptr<multi_lock_session> driver::open_set(const core::lock_config& config,
                                                      std::vector<std::string> keys,
                                                      std::shared_ptr<lock_observer> observer) {
-  return std::make_shared<multi_lock_session>(scheduler_, sessions_, nodes_,
-                                              settings_.key_prefix.size(), t, std::move(keys),
-                                              std::move(observer));
+  return std::make_shared<multi_lock_session>(loop_, sessions_, nodes_, settings_.key_prefix.size(),
+                                              config, std::move(keys), std::move(observer));
 }
 
 inspection* driver::inspect(std::string_view key, inspection::scope what, inspection::callback then,
@@ -32,31 +31,31 @@ inspection* driver::inspect(std::string_view key, inspection::scope what, inspec
     then(failure(errc::limit_reached, "options::max_locks inspections at once"));
     return nullptr;
   }
-  auto made = std::make_unique<inspection>(scheduler_, settings_, nodes_, inspections_, key, what,
+  auto made = std::make_unique<inspection>(loop_, settings_, nodes_, inspections_, key, what,
                                            std::move(then));
   inspection& added = inspections_.add(std::move(made));
-  added.start(delay, scheduler_.now());
+  added.start(delay, loop_.now());
   return added.has_ended() ? nullptr : &added;
 }
 
 void driver::on_event(core::time_point now) noexcept {
-  while (scheduler_.timers().wake_one(timer_kind::deadline, now, now)) {
+  while (loop_.timers().wake_one(timer_kind::deadline, now, now)) {
   }
 }
 
 core::time_point driver::on_iteration_end(core::time_point read_until,
                                           core::time_point now) noexcept {
-  timer_queue& timers = scheduler_.timers();
-  timeout_clock& timeouts = scheduler_.timeouts();
-  const std::size_t slice = settings_.limits.slice;
+  timer_queue& timers = loop_.timers();
+  timeout_clock& timeouts = loop_.timeouts();
+  const std::size_t work_limit = settings_.limits.work_limit;
   sessions_.notify_watchers(now);
-  for (std::size_t i = 0; i < slice && timers.wake_one(timer_kind::wait, now, now); ++i) {
+  for (std::size_t i = 0; i < work_limit && timers.wake_one(timer_kind::wait, now, now); ++i) {
   }
   // Before the timeouts: this finds the commands that the client's own pause has left unsent (A4).
   flush(now);
   timeouts.on_read(read_until);
   if (timers.next(timer_kind::timeout) <= timeouts.now()) {
-    now = scheduler_.now();
+    now = loop_.now();
     on_event(now);  // C4
     // A timeout that is set in here lies after `now`, so this ends even if the clock went back.
     while (timers.wake_one(timer_kind::timeout, std::min(timeouts.now(), now), now)) {
@@ -65,7 +64,7 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   }
   const bool has_work = sessions_.end_iteration(now);
   inspections_.sweep();
-  if (is_closing() && !is_closed() && sessions_.is_quiet()) finish(now);
+  if (is_closing() && !is_closed() && sessions_.can_close()) finish(now);
   if (has_work) return now;
   return std::min({timers.next(timer_kind::deadline), timers.next(timer_kind::wait),
                    timeouts.reaches(timers.next(timer_kind::timeout))});
@@ -81,13 +80,13 @@ void driver::flush(core::time_point now) noexcept {
 
 void driver::close() {
   if (is_closing()) return;
-  const core::time_point now = scheduler_.now();
+  const core::time_point now = loop_.now();
   phase_ = phase::signalling;
   close_by_ = now + settings_.node_timeout;
   nodes_.on_closing();
   sessions_.close(now);
   inspections_.for_each([](inspection& one) { one.close(); });
-  scheduler_.timers().set(*this, now + settings_.node_timeout / 2);
+  loop_.timers().set(*this, now + settings_.node_timeout / 2);
 }
 
 void driver::on_time(core::time_point now) noexcept {
@@ -95,7 +94,7 @@ void driver::on_time(core::time_point now) noexcept {
     // A signal that has not got through by now is held up by the user's code.
     phase_ = phase::releasing;
     sessions_.release_unsignalled(now);
-    scheduler_.set_timeout(*this, close_by_);
+    loop_.set_timeout(*this, close_by_);
   } else if (phase_ == phase::releasing) {
     finish(now);
   }
@@ -107,8 +106,8 @@ void driver::finish(core::time_point now) noexcept {
   nodes_.stop(now);
   sessions_.clear();
   inspections_.clear();
-  scheduler_.timers().clear(*this);
-  scheduler_.loop().close();
+  loop_.timers().clear(*this);
+  loop_.event_loop().close();
 }
 
 }  // namespace redlock::client

@@ -23,7 +23,7 @@ class driver final : private timer, private platform::loop_handler {
   driver(platform::event_loop& loop, settings s, operation_tracer* tracer);
 
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
-  [[nodiscard]] scheduler& loop() noexcept { return scheduler_; }
+  [[nodiscard]] loop_context& loop() noexcept { return loop_; }
   [[nodiscard]] status_cache& status() noexcept { return status_; }
 
   void start() noexcept;
@@ -32,7 +32,7 @@ class driver final : private timer, private platform::loop_handler {
   [[nodiscard]] session_table& sessions() noexcept { return sessions_; }
   [[nodiscard]] owned_locks& reentrant_locks() noexcept { return owned_locks_; }
   [[nodiscard]] std::shared_ptr<multi_lock_session> open_set(
-      const core::lock_config& t, std::vector<std::string> keys,
+      const core::lock_config& config, std::vector<std::string> keys,
       std::shared_ptr<lock_observer> observer);
   // Returns the inspection, which is valid until it calls `then`, or null if it already has.
   inspection* inspect(std::string_view key, inspection::scope what, inspection::callback then,
@@ -57,12 +57,12 @@ class driver final : private timer, private platform::loop_handler {
   void finish(core::time_point now) noexcept;
 
   const settings settings_;
-  scheduler scheduler_;
+  loop_context loop_;
   status_cache status_;
   node_pool nodes_;
   session_table sessions_;
   owned_locks owned_locks_;
-  retiring_list<inspection> inspections_;
+  owning_list<inspection> inspections_;
   phase phase_ = phase::open;
   core::time_point close_by_{};
 };

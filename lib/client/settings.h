@@ -19,8 +19,8 @@ namespace redlock::client {
 struct internal_limits {
   core::milliseconds attempt = core::default_attempt_limit;          // G8
   core::milliseconds witness_window = core::default_witness_window;  // V4
-  std::size_t slice = 1000;  // of each kind of work in one iteration (A5)
-  std::size_t window = 256;  // at first; even a busy master answers so many commands in 10 ms
+  std::size_t work_limit = 1000;  // of each kind of work in one iteration (A5)
+  std::size_t window = 256;       // at first; even a busy master answers so many commands in 10 ms
   std::size_t batch_items = protocol::batch_items_max;
   // A6: with this node timeout, a node can be suspected after as little as `suspicion_min`.
   core::nanoseconds adaptive_timeout = core::milliseconds{500};
@@ -32,7 +32,7 @@ struct internal_limits {
 };
 
 // How many of the N nodes an entry of the node list stands for.
-[[nodiscard]] inline std::size_t votes_of(const endpoint& e) noexcept {
+[[nodiscard]] inline std::size_t voters_of(const endpoint& e) noexcept {
   return e.topology == topology::cluster ? e.votes : 1;
 }
 

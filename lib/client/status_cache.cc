@@ -50,7 +50,7 @@ status_cache::status_cache(const platform::clock_source& time, std::size_t nodes
   counts_.quorum = quorum;
 }
 
-node_status status_cache::status_of(const entry& e, core::time_point now) {
+node_status status_cache::status_of(const node_record& e, core::time_point now) {
   node_status s = e.last.status;
   s.latency = e.work.latency;
   s.pending = e.work.pending;
@@ -69,7 +69,7 @@ std::vector<node_status> status_cache::nodes() const {
   std::vector<node_status> all;
   const core::time_point now = time_.now();
   const std::lock_guard lock(mutex_);
-  for (const entry& e : nodes_) {
+  for (const node_record& e : nodes_) {
     if (e.last.is_listed) all.push_back(status_of(e, now));
   }
   std::ranges::sort(all, is_listed_before);
@@ -80,7 +80,7 @@ redlock::metrics status_cache::metrics() const {
   const core::time_point now = time_.now();
   const std::lock_guard lock(mutex_);
   redlock::metrics m = counts_;
-  for (const entry& e : nodes_) {
+  for (const node_record& e : nodes_) {
     if (!e.last.is_listed) continue;
     m.nodes.push_back({.status = status_of(e, now),
                        .reply_time = e.work.reply_time,
@@ -96,8 +96,8 @@ void status_cache::add_node() {
   nodes_.emplace_back().last.is_listed = false;
 }
 
-void status_cache::publish(std::size_t n, notice s) {
-  entry& e = nodes_[n];
+void status_cache::publish(std::size_t n, node_snapshot s) {
+  node_record& e = nodes_[n];
   {
     const std::lock_guard lock(mutex_);
     e.last = std::move(s);

@@ -17,7 +17,7 @@
 namespace redlock::client {
 
 // What is known of a node at its last change.
-struct notice {
+struct node_snapshot {
   node_status status;
   core::time_point guarded_until{};
   std::uint64_t process = 0;  // the server's; 0: it does not say
@@ -65,7 +65,7 @@ class status_cache {
   // f is called with each event, on the loop thread. Empty: there are none.
   void report_to(std::function<void(event)> f) { report_to_ = std::move(f); }
   void add_node();
-  void publish(std::size_t n, notice s);
+  void publish(std::size_t n, node_snapshot s);
   void publish(std::size_t n, const load& l) noexcept;
   // Updates load::pending alone, which is all that a write changes.
   void publish_pending(std::size_t n, std::size_t commands) noexcept {
@@ -78,17 +78,17 @@ class status_cache {
   void report(event e);  // REQUIRES: reports()
 
  private:
-  struct entry {
-    notice last;
+  struct node_record {
+    node_snapshot last;
     load work;
     std::map<std::string, std::uint64_t> errors;
     node_changes changes;  // only on the loop thread
   };
-  [[nodiscard]] static node_status status_of(const entry& e, core::time_point now);
+  [[nodiscard]] static node_status status_of(const node_record& e, core::time_point now);
 
   const platform::clock_source& time_;
   mutable std::mutex mutex_;
-  std::vector<entry> nodes_;
+  std::vector<node_record> nodes_;
   redlock::metrics counts_;
   std::function<void(event)> report_to_;
 };

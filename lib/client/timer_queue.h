@@ -33,7 +33,7 @@ class timer {
   friend class timer_queue;
   static constexpr std::uint32_t off = static_cast<std::uint32_t>(-1);
   core::time_point at_ = core::never;  // `never` unless it is set
-  std::uint32_t slot_ = off;
+  std::uint32_t heap_index_ = off;
   timer_kind kind_ = timer_kind::deadline;
 };
 
@@ -55,7 +55,7 @@ class timer_queue {
     if (at != t.at_ || kind != t.kind_) move(t, at, kind);
   }
   void clear(timer& t) noexcept;
-  [[nodiscard]] bool is_set(const timer& t) const noexcept { return t.slot_ != timer::off; }
+  [[nodiscard]] bool is_set(const timer& t) const noexcept { return t.heap_index_ != timer::off; }
 
   // The earliest; `never` if there is none.
   [[nodiscard]] core::time_point next(timer_kind kind = timer_kind::deadline) const noexcept {
@@ -80,8 +80,8 @@ class timer_queue {
     return heaps_[static_cast<std::size_t>(kind)];
   }
   void move(timer& t, core::time_point at, timer_kind kind);
-  static void rise(heap& timers, std::size_t slot) noexcept;
-  static void sink(heap& timers, std::size_t slot) noexcept;
+  static void rise(heap& timers, std::size_t index) noexcept;
+  static void sink(heap& timers, std::size_t index) noexcept;
   static void swap(heap& timers, std::size_t a, std::size_t b) noexcept;
 
   std::array<heap, 3> heaps_;

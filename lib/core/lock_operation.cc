@@ -49,11 +49,11 @@ void lock_operation::start_when_due(time_point now, outbox& out) noexcept {
 
 inline void lock_operation::advance_kernel(time_point now, outbox& out) noexcept {
   using enum lock_fsm::outcome;
-  const node_set touched = lock_.context().releases.touched();
+  const node_set possible_keys = lock_.context().releases.possible_keys();
   lock_fsm::outcome result = none;
   run_kernel(out, [&] {
     result = lock_.advance(now, out);
-    if (result == attempt_failed) scheduler_.on_rollback(touched);
+    if (result == attempt_failed) scheduler_.on_rollback(possible_keys);
   });
   if (result != none) on_outcome(result, now, out);
 }
@@ -70,7 +70,7 @@ void lock_operation::on_outcome(lock_fsm::outcome result, time_point now, outbox
     });
   } else if (result == released) {
     run_scheduler(now, out, [&](request_port& port) {
-      lock_.drop(scheduler_.on_release_settled(port), out);
+      lock_.drop(scheduler_.on_release_finished(port), out);
     });
   }
 }
@@ -78,7 +78,7 @@ void lock_operation::on_outcome(lock_fsm::outcome result, time_point now, outbox
 void lock_operation::abandon(errc why, time_point now, outbox& out) noexcept {
   if (!lock_.is_pending()) return;
   if (lock_.state() == lock_state::acquiring) {
-    scheduler_.on_rollback(lock_.context().releases.touched());
+    scheduler_.on_rollback(lock_.context().releases.possible_keys());
   }
   run_kernel(out, [&] { lock_.abandon(why, out); });
   // The flags go first, so that leaving the queue wakes the waiters that they kept out.
@@ -164,7 +164,7 @@ void lock_operation::catch_up(time_point now, outbox& out) noexcept {
 }
 
 void lock_operation::on_reply(reply r, time_point now, outbox& out) noexcept {
-  lock_.screen(r, now);
+  lock_.filter_reply(r, now);
   if (lock_.is_pending()) scheduler_.before_reply(r, now);
   advance(now, out);  // C4: deadlines that have passed come first
   run_scheduler(now, out, [&](request_port& port) { scheduler_.on_reply(r, port); });
@@ -174,7 +174,7 @@ void lock_operation::on_reply(reply r, time_point now, outbox& out) noexcept {
 
 void lock_operation::on_wakeup(const wakeup& w, time_point now, outbox& out,
                                std::string_view token) {
-  lock_.on_handed_over(token, w.handed);
+  lock_.on_handed_over(token, w.has_token);
   if (lock_.purpose() != lock_purpose::acquire || !scheduler_.accepts_wakeups()) return;
   run_scheduler(now, out, [&](request_port& port) { scheduler_.on_wakeup(w, port); });
   advance(now, out);

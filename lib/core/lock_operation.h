@@ -82,15 +82,15 @@ class lock_operation {
   }
   // Before an input between attempts. An attempt that is not admitted shows in awaits_admission().
   void set_admission(admission_state room) noexcept { scheduler_.set_admission(room); }
-  void set_local_slots(slot_set in_use) noexcept { scheduler_.set_local_slots(in_use); }
-  void set_obstacle(obstacle known) noexcept { scheduler_.log().set_obstacle(known); }
+  void set_local_permits(permit_set in_use) noexcept { scheduler_.set_local_permits(in_use); }
+  void set_blocker(blocker known) noexcept { scheduler_.log().set_blocker(known); }
   // Before its first input, if its wait began earlier.
   void set_start(time_point at) noexcept { scheduler_.set_start(at); }
   // Before acquire() and release().
   void set_lead(std::optional<node_id> n) noexcept { scheduler_.queues().set_lead(n); }
   void on_clock_step(node_id n, time_point now, outbox& out) noexcept;
   void on_reconnected(node_id n) noexcept { lock_.on_reconnected(n); }  // changes listens_for()
-  [[nodiscard]] contention& others() noexcept { return scheduler_.others(); }
+  [[nodiscard]] known_waiters& others() noexcept { return scheduler_.others(); }
 
   [[nodiscard]] bool wants(const command& c, time_point now) const noexcept;
   void on_written(const command& c, time_point now) noexcept { lock_.on_written(c, now); }
@@ -120,7 +120,7 @@ class lock_operation {
     return lock_.is_pending() && lock_.round().is_open();
   }
   [[nodiscard]] bool finished() const noexcept {
-    return lock_.is_over() && lock_.context().releases.owing().empty();
+    return lock_.is_over() && lock_.context().releases.unconfirmed().empty();
   }
 
   [[nodiscard]] time_point valid_until() const noexcept { return lock_.lease().valid_until(); }
@@ -131,8 +131,8 @@ class lock_operation {
     return lock_.is_held() ? lock_.lease().nodes_held() : 0;
   }
   // Why it gave up, was lost or was not renewed, and the votes that decided it.
-  [[nodiscard]] errc why() const noexcept {
-    return lock_.is_pending() ? scheduler_.log().why() : lock_.context().why;
+  [[nodiscard]] errc error() const noexcept {
+    return lock_.is_pending() ? scheduler_.log().error() : lock_.context().error;
   }
   [[nodiscard]] ballot votes() const noexcept;
 

@@ -8,28 +8,30 @@ namespace redlock::core {
 namespace {
 
 // Whether the error may go away by itself.
-bool may_pass(errc why) noexcept {
+bool is_transient(errc why) noexcept {
   return why == errc::held_by_other || why == errc::no_quorum || why == errc::too_slow;
 }
 
 // A set with time to wait resolves split votes in order.
-std::uint32_t attempts_to_break_tie(const lock_config& t) noexcept {
-  if (!needs_tie_break(t.wait, t.effective_timeout(), t.effective_timeout())) return 1;
-  return t.max_attempts == 0 ? 1 + tie_retries_max : std::min(t.max_attempts, 1 + tie_retries_max);
+std::uint32_t attempts_to_break_tie(const lock_config& config) noexcept {
+  if (!needs_tie_break(config.wait, config.effective_timeout(), config.effective_timeout()))
+    return 1;
+  return config.max_attempts == 0 ? 1 + tie_retries_max
+                                  : std::min(config.max_attempts, 1 + tie_retries_max);
 }
 
 }  // namespace
 
-multi_lock_fsm::multi_lock_fsm(std::size_t count, const lock_config& t, time_point now)
+multi_lock_fsm::multi_lock_fsm(std::size_t count, const lock_config& config, time_point now)
     : parts_(count),
-      ask_until_(count),
-      max_attempts_(t.max_attempts),
-      least_validity_(t.least_validity()),
-      round_time_(t.effective_timeout()),
-      give_up_at_(t.wait < never - now ? now + t.wait : never),
-      wait_(t.wait),
-      validity_(t.ttl - t.drift(t.ttl)),
-      tie_attempts_max_(attempts_to_break_tie(t)),
+      requests_end_(count),
+      max_attempts_(config.max_attempts),
+      least_validity_(config.least_validity()),
+      round_time_(config.effective_timeout()),
+      give_up_at_(config.wait < never - now ? now + config.wait : never),
+      wait_(config.wait),
+      validity_(config.ttl - config.drift(config.ttl)),
+      tie_attempts_max_(attempts_to_break_tie(config)),
       tie_attempts_(count) {}
 
 std::optional<multi_lock_fsm::step> multi_lock_fsm::next(time_point now) noexcept {
@@ -38,21 +40,21 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next(time_point now) noexcep
     case phase::at_once:
       return next_at_once();
     case phase::retrying:
-      if (const auto later = let_go_from(asked_)) return later;
+      if (const auto later = release_from(next_request_)) return later;
       return next_at_once();
     case phase::in_order:
       return next_in_order(now);
     case phase::complete:
       return {};
     case phase::failed:
-      return let_go_from(0);
+      return release_from(0);
   }
   return {};
 }
 
 std::optional<multi_lock_fsm::step> multi_lock_fsm::next_at_once() noexcept {
-  if (asked_ == ask_until_) return {};
-  std::optional<step> s = ask(asked_++, nanoseconds{0});
+  if (next_request_ == requests_end_) return {};
+  std::optional<step> s = request(next_request_++, nanoseconds{0});
   s->max_attempts = tie_attempts_max_ - tie_attempts_[s->resource];
   s->pause = std::exchange(pause_, {});
   return s;
@@ -61,34 +63,34 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_at_once() noexcept {
 // S4: every resource that was asked for has answered. True if some are to be asked for again.
 bool multi_lock_fsm::plan_retry(time_point now) noexcept {
   const std::size_t missing = first_missing();
-  const auto is_held = [](const part& p) { return p.is == part::state::held; };
+  const auto is_held = [](const part& p) { return p.where == part::state::held; };
   if (missing == parts_.size() || has_fault_ || std::ranges::none_of(parts_, is_held)) return false;
   if (!needs_tie_break(wait_, round_trip_, round_time_)) return false;
   if (std::ranges::max(std::span(tie_attempts_).subspan(missing)) >= tie_attempts_max_)
     return false;
-  ask_until_ = parts_.size();
+  requests_end_ = parts_.size();
   if (std::exchange(was_refused_, false)) {
     if (++retries_ >= tie_attempts_max_) return false;
     // A rival needs that long to learn of its own refusal, and to let go.
     const nanoseconds pause = 2 * retries_ * std::max(round_trip_, tie_round_trip_min);
     pause_ = std::min(pause, (retry_until_ - now) / 3);
-    ask_until_ = missing + 1;
+    requests_end_ = missing + 1;
   }
-  asked_ = missing;
+  next_request_ = missing;
   return now < retry_until_;
 }
 
 std::optional<multi_lock_fsm::step> multi_lock_fsm::next_in_order(time_point now) noexcept {
   const std::size_t i = first_missing();
   if (i < parts_.size()) {
-    const bool is_asked = parts_[i].is == part::state::asked;
-    if (const auto later = let_go_from(is_asked ? i + 1 : i)) return later;
-    if (is_asked) return {};
-    if (!may_ask_again(now)) {
+    const bool is_requested = parts_[i].where == part::state::requested;
+    if (const auto later = release_from(is_requested ? i + 1 : i)) return later;
+    if (is_requested) return {};
+    if (!may_request_again(now)) {
       cancel();
-      return let_go_from(0);
+      return release_from(0);
     }
-    return ask(i, give_up_at_ == never ? wait_forever : give_up_at_ - now);
+    return request(i, give_up_at_ == never ? wait_forever : give_up_at_ - now);
   }
   return next_renewal(now);
 }
@@ -100,13 +102,14 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_renewal(time_point now)
   }
   // If one was renewed and is too old again, all are renewed together. Otherwise they could take
   // turns at being too old.
-  if (std::ranges::any_of(parts_, [&](const part& p) { return p.is_fresh && is_short(p, now); })) {
-    for (part& p : parts_) p.is_fresh = false;
+  if (std::ranges::any_of(parts_,
+                          [&](const part& p) { return p.is_renewed && is_short(p, now); })) {
+    for (part& p : parts_) p.is_renewed = false;
   }
   for (std::size_t i = 0; i < parts_.size(); ++i) {
     part& p = parts_[i];
-    if (p.renews || is_ready(p, now)) continue;
-    p.renews = true;
+    if (p.is_renewing || is_ready(p, now)) continue;
+    p.is_renewing = true;
     return step{.what = step::kind::renew, .resource = i, .fence = fence()};
   }
   return {};
@@ -117,31 +120,32 @@ time_point multi_lock_fsm::next_timer() const noexcept {
   return phase_ == phase::in_order ? renewed_by_ : never;
 }
 
-std::optional<multi_lock_fsm::step> multi_lock_fsm::ask(std::size_t i, nanoseconds wait) noexcept {
-  parts_[i] = {.is = part::state::asked};
+std::optional<multi_lock_fsm::step> multi_lock_fsm::request(std::size_t i,
+                                                            nanoseconds wait) noexcept {
+  parts_[i] = {.where = part::state::requested};
   renewed_by_ = never;
-  return step{.what = step::kind::ask,
+  return step{.what = step::kind::acquire,
               .resource = i,
               .wait = wait,
               .max_attempts = max_attempts_ == 0 ? 0 : max_attempts_ - attempts_};
 }
 
 // The last ones first.
-std::optional<multi_lock_fsm::step> multi_lock_fsm::let_go_from(std::size_t first) noexcept {
+std::optional<multi_lock_fsm::step> multi_lock_fsm::release_from(std::size_t first) noexcept {
   for (std::size_t i = parts_.size(); i-- > first;) {
-    if (std::exchange(parts_[i].is, part::state::out) == part::state::out) continue;
-    return step{.what = step::kind::let_go, .resource = i};
+    if (std::exchange(parts_[i].where, part::state::absent) == part::state::absent) continue;
+    return step{.what = step::kind::release, .resource = i};
   }
   return {};
 }
 
-bool multi_lock_fsm::may_ask_again(time_point now) const noexcept {
+bool multi_lock_fsm::may_request_again(time_point now) const noexcept {
   return now < give_up_at_ && (max_attempts_ == 0 || attempts_ < max_attempts_);
 }
 
 std::size_t multi_lock_fsm::first_missing() const noexcept {
   const auto missing =
-      std::ranges::find_if(parts_, [](const part& p) { return p.is != part::state::held; });
+      std::ranges::find_if(parts_, [](const part& p) { return p.where != part::state::held; });
   return static_cast<std::size_t>(missing - parts_.begin());
 }
 
@@ -150,7 +154,7 @@ bool multi_lock_fsm::is_short(const part& p, time_point now) const noexcept {
 }
 
 bool multi_lock_fsm::is_ready(const part& p, time_point now) const noexcept {
-  return p.is == part::state::held && p.is_fresh && p.fence == fence() && !is_short(p, now);
+  return p.where == part::state::held && p.is_renewed && p.fence == fence() && !is_short(p, now);
 }
 
 std::uint64_t multi_lock_fsm::fence() const noexcept {
@@ -163,7 +167,7 @@ void multi_lock_fsm::on_granted(std::size_t i, std::uint32_t attempts, std::uint
                                 time_point valid_until, time_point now) noexcept {
   if (phase_ == phase::in_order) {
     attempts_ += attempts - 1;
-    for (part& p : parts_) p.is_fresh = false;
+    for (part& p : parts_) p.is_renewed = false;
   } else {
     const time_point start = valid_until - validity_;
     round_trip_ = std::max(round_trip_, now - start);
@@ -171,8 +175,8 @@ void multi_lock_fsm::on_granted(std::size_t i, std::uint32_t attempts, std::uint
     tie_attempts_[i] += attempts;
   }
   parts_[i] = {
-      .is = part::state::held, .is_fresh = true, .fence = fence, .valid_until = valid_until};
-  settle(now);
+      .where = part::state::held, .is_renewed = true, .fence = fence, .valid_until = valid_until};
+  update_phase(now);
 }
 
 void multi_lock_fsm::on_refused(std::size_t i, errc why, time_point now,
@@ -182,8 +186,8 @@ void multi_lock_fsm::on_refused(std::size_t i, errc why, time_point now,
   was_refused_ = true;
   has_fault_ = has_fault_ || why != errc::held_by_other;
   // In order, it has waited for as long as it may.
-  if (!may_pass(why) || phase_ == phase::in_order) cancel();
-  settle(now);
+  if (!is_transient(why) || phase_ == phase::in_order) cancel();
+  update_phase(now);
 }
 
 void multi_lock_fsm::on_renewed(std::size_t i, std::uint64_t fence, time_point valid_until,
@@ -191,35 +195,35 @@ void multi_lock_fsm::on_renewed(std::size_t i, std::uint64_t fence, time_point v
   part& p = parts_[i];
   p.fence = fence;
   p.valid_until = valid_until;
-  p.is_fresh = true;
-  p.renews = false;
-  settle(now);
+  p.is_renewed = true;
+  p.is_renewing = false;
+  update_phase(now);
 }
 
 // Those nodes are refilled only after a renewal has succeeded (N2), which may never happen. A new
 // acquire can use them at once (S2).
 void multi_lock_fsm::on_key_missing(std::size_t i, time_point now) noexcept {
-  if (may_ask_again(now)) on_expiring(i, now);
+  if (may_request_again(now)) on_expiring(i, now);
 }
 
 void multi_lock_fsm::on_expiring(std::size_t i, time_point now) noexcept {
-  parts_[i].is = part::state::expiring;
-  settle(now);
+  parts_[i].where = part::state::expiring;
+  update_phase(now);
 }
 
 void multi_lock_fsm::on_lost(std::size_t i, time_point now) noexcept {
   parts_[i] = {};
-  settle(now);
+  update_phase(now);
 }
 
 void multi_lock_fsm::cancel() noexcept {
   if (phase_ != phase::complete) phase_ = phase::failed;
 }
 
-void multi_lock_fsm::settle(time_point now) noexcept {
+void multi_lock_fsm::update_phase(time_point now) noexcept {
   if (phase_ == phase::at_once || phase_ == phase::retrying) {
-    const auto asked = [](const part& p) { return p.is == part::state::asked; };
-    if (asked_ < ask_until_ || std::ranges::any_of(parts_, asked)) return;
+    const auto requested = [](const part& p) { return p.where == part::state::requested; };
+    if (next_request_ < requests_end_ || std::ranges::any_of(parts_, requested)) return;
     phase_ = plan_retry(now) ? phase::retrying : phase::in_order;
     if (phase_ == phase::in_order) attempts_ = std::max(1U, std::ranges::max(tie_attempts_));
   }

@@ -29,11 +29,11 @@ namespace redlock::core {
 class multi_lock_fsm {
  public:
   // The resources are 0 to count - 1, in an order that all clients agree on.
-  multi_lock_fsm(std::size_t count, const lock_config& t, time_point now);
+  multi_lock_fsm(std::size_t count, const lock_config& config, time_point now);
 
   struct step {
-    enum class kind : std::uint8_t { ask, renew, let_go };
-    kind what = kind::ask;
+    enum class kind : std::uint8_t { acquire, renew, release };
+    kind what = kind::acquire;
     std::size_t resource = 0;
     nanoseconds wait{0};             // ask
     std::uint32_t max_attempts = 0;  // ask
@@ -64,22 +64,22 @@ class multi_lock_fsm {
 
  private:
   struct part {
-    enum class state : std::uint8_t { out, asked, held, expiring };
-    state is = state::out;
-    bool is_fresh = false;  // granted or renewed since all others were granted
-    bool renews = false;    // since next() has said so
+    enum class state : std::uint8_t { absent, requested, held, expiring };
+    state where = state::absent;
+    bool is_renewed = false;   // granted or renewed since all others were granted
+    bool is_renewing = false;  // since next() has said so
     std::uint64_t fence = 0;
     time_point valid_until{};
   };
 
-  void settle(time_point now) noexcept;
+  void update_phase(time_point now) noexcept;
   [[nodiscard]] bool plan_retry(time_point now) noexcept;
   [[nodiscard]] std::optional<step> next_at_once() noexcept;
   [[nodiscard]] std::optional<step> next_in_order(time_point now) noexcept;
   [[nodiscard]] std::optional<step> next_renewal(time_point now) noexcept;
-  [[nodiscard]] std::optional<step> ask(std::size_t i, nanoseconds wait) noexcept;
-  [[nodiscard]] std::optional<step> let_go_from(std::size_t first) noexcept;
-  [[nodiscard]] bool may_ask_again(time_point now) const noexcept;
+  [[nodiscard]] std::optional<step> request(std::size_t i, nanoseconds wait) noexcept;
+  [[nodiscard]] std::optional<step> release_from(std::size_t first) noexcept;
+  [[nodiscard]] bool may_request_again(time_point now) const noexcept;
   [[nodiscard]] std::size_t first_missing() const noexcept;
   [[nodiscard]] bool is_short(const part& p, time_point now) const noexcept;
   [[nodiscard]] bool is_ready(const part& p, time_point now) const noexcept;
@@ -87,8 +87,8 @@ class multi_lock_fsm {
   enum class phase : std::uint8_t { at_once, retrying, in_order, complete, failed };
   phase phase_ = phase::at_once;
   std::vector<part> parts_;
-  std::size_t asked_ = 0;          // at once, retrying: the next to ask for
-  std::size_t ask_until_;          // … and the first not to
+  std::size_t next_request_ = 0;   // at once, retrying: the next to ask for
+  std::size_t requests_end_;       // … and the first not to
   std::uint32_t attempts_ = 0;     // that were refused
   std::uint32_t max_attempts_;     // 0: no limit
   nanoseconds least_validity_;     // that each must have left in the end (G3)

@@ -39,11 +39,13 @@ struct route {
   std::string error = {};               // not empty: the lookup failed
   bool is_misconfigured = false;        // the error lasts until an operator acts
   std::vector<std::string> hosts = {};  // `addresses` as numeric text, if a name was looked up
+  bool is_about_certificate = false;    // the error concerns the TLS files
 };
 
 struct stream_error {
-  std::string why;
+  std::string message;
   bool is_misconfigured = false;
+  bool is_about_certificate = false;
 };
 
 // An ordered connection that can be closed and opened again. Thread safety: the loop thread.

@@ -38,8 +38,8 @@ void address_book::add(record& to, candidate named) {
     named.was_chosen = known->was_chosen;
     all.erase(known);
   }
-  const auto place = std::ranges::upper_bound(all, named.from, {}, &candidate::from);
-  all.insert(place, std::move(named));
+  const auto position = std::ranges::upper_bound(all, named.from, {}, &candidate::from);
+  all.insert(position, std::move(named));
   if (all.size() > candidates_max) all.pop_back();
 }
 

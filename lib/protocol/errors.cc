@@ -9,7 +9,7 @@
 #include <initializer_list>
 
 #include "protocol/reader.h"
-#include "util/typed_text.h"
+#include "util/user_input.h"
 
 namespace redlock::protocol {
 namespace {

@@ -8,17 +8,16 @@
 #include <utility>
 
 #include "protocol/errors.h"
-#include "protocol/eviction.h"
+#include "protocol/identity.h"
 #include "protocol/reader.h"
 #include "protocol/replies.h"
+#include "protocol/stored_format.h"
 #include "protocol/wire.h"
-#include "util/number.h"
+#include "util/text.h"
 
 namespace redlock::protocol {
 namespace {
 
-// The name of the queue of a reserved key: the documented ACL covers it, and no lock can use it.
-constexpr std::string_view promotion_record = "redlock-queue:redlock-queue:promotion";
 constexpr std::string_view not_ready = "the server is not ready";
 // Longer than any guard, and far from an overflow.
 constexpr core::milliseconds record_age_max = std::chrono::hours{24 * 365 * 10};
@@ -43,8 +42,13 @@ void append_auth(std::string& out, const credentials& who) {
   }
 }
 
-std::optional<refusal> read_auth(const redisReply& reply, bool has_password,
-                                 std::string_view hint) {
+void append_login(std::string& out, const credentials& who, std::string_view connection_name) {
+  append_auth(out, who);
+  append_command(out, {"CLIENT", "SETNAME", connection_name});
+}
+
+std::optional<connect_error> read_auth(const redisReply& reply, bool has_password,
+                                       std::string_view hint) {
   if (reply.type == REDIS_REPLY_STATUS) return {};
   std::string what = has_password ? "AUTH" : "PING";
   if (reply.type != REDIS_REPLY_ERROR) {
@@ -54,19 +58,19 @@ std::optional<refusal> read_auth(const redisReply& reply, bool has_password,
   } else if (has_password ? is_denied(reply) : rejects_credentials(text_of(reply))) {
     what = "authentication";
   }
-  refusal why = refused(what, reply);
-  if (has_password) why.why = what + ": " + explain_auth(text_of(reply), hint);
+  connect_error why = error_from_reply(what, reply);
+  if (has_password) why.message = what + ": " + explain_auth(text_of(reply), hint);
   return why;
 }
 
 void append_record_promotion(std::string& out, const identity& who) {
-  append_command(
-      out, {"EVAL", script_text::record_identity, "1", promotion_record, recorded_identity(who)});
+  append_command(out, {"EVAL", script_text::record_identity, "1", promotion_record_key(),
+                       recorded_identity(who)});
 }
 
-refusal refused(std::string_view what, const redisReply& reply) {
-  return {.why = std::string(what) + ": " + std::string(text_of(reply)),
-          .absence = is_denied(reply) ? answer::denied : answer::unreachable,
+connect_error error_from_reply(std::string_view what, const redisReply& reply) {
+  return {.message = std::string(what) + ": " + std::string(text_of(reply)),
+          .down_reason = is_denied(reply) ? answer::denied : answer::unreachable,
           .is_about_credentials = rejects_credentials(text_of(reply))};
 }
 
@@ -76,7 +80,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   server_ = {};
   server_.clock.sent = now;
   server_.durable = to.durable;
-  why_.reset();
+  error_.reset();
   due_.clear();
   read_ = 0;
   next_script_ = 0;
@@ -91,9 +95,9 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   checks_record_ = s.records_promotion;
   record_.clear();
 
-  append_auth(out, who);
+  append_login(out, who, s.connection_name);
   due_.push_back(&handshake::on_auth);
-  ask(out, {"CLIENT", "SETNAME", s.connection_name}, &handshake::on_name);
+  due_.push_back(&handshake::on_name);
   ask(out, {"INFO", "server"}, &handshake::on_server);
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
   ask(out, {"INFO", "memory"}, &handshake::on_memory);
@@ -107,10 +111,10 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
     }
     ask(out, {"SCRIPT", "LOAD", "return 1"}, &handshake::on_trial_load);
   }
-  if (checks_record_) ask(out, {"GET", promotion_record}, &handshake::on_record_read);
+  if (checks_record_) ask(out, {"GET", promotion_record_key()}, &handshake::on_record_read);
   ask(out, {"TIME"}, &handshake::on_time);
   if (!is_read_only_) {
-    const std::string queue = ("redlock-queue:" + s.key_prefix).append(s.tag);
+    const std::string queue = queue_key(s.key_prefix).append(s.tag);
     // A release names a lock and its queue, so the server must take keys of different slots.
     const std::string second = s.uses_queues ? queue + "lock" : queue;
     ask(out, {"EVAL", text_of(script::probe), "2", queue, second, s.tag}, &handshake::on_queue);
@@ -144,11 +148,11 @@ handshake::step handshake::on_reply(const redisReply& reply, core::time_point no
   const reading read = due_[read_++];
   // What such a server says, or leaves unsaid, must not last for the connection.
   if (is_not_ready(reply) && read != &handshake::on_auth) {
-    why_ = refused(not_ready, reply);
+    error_ = error_from_reply(not_ready, reply);
   } else {
     (this->*read)(reply, now);
   }
-  if (why_) return step::failed;
+  if (error_) return step::failed;
   if (is_known_) return step::known;
   if (read_ < due_.size()) return step::more;
   return !is_following_up_ && plan_follow_up() ? step::follow_up : step::done;
@@ -170,7 +174,7 @@ bool handshake::plan_follow_up() {
 
 void handshake::on_auth(const redisReply& reply, core::time_point now) {
   server_.round_trip = now - server_.clock.sent;
-  why_ = read_auth(reply, has_password_, password_hint_);
+  error_ = read_auth(reply, has_password_, password_hint_);
 }
 
 // Without a name the connection is as good.
@@ -180,8 +184,8 @@ void handshake::on_name(const redisReply& /*reply*/, core::time_point /*now*/) {
 void handshake::on_info(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type != REDIS_REPLY_ERROR) {
     server_.who.read(text_of(reply));
-  } else if (refusal r = refused("INFO", reply); r.absence != answer::denied) {
-    why_ = std::move(r);
+  } else if (connect_error r = error_from_reply("INFO", reply); r.down_reason != answer::denied) {
+    error_ = std::move(r);
   }
 }
 
@@ -192,12 +196,12 @@ void handshake::on_server(const redisReply& reply, core::time_point now) {
 
 void handshake::on_replication(const redisReply& reply, core::time_point now) {
   on_info(reply, now);
-  if (!why_) why_ = server_.who.objection(to_);
+  if (!error_) error_ = server_.who.objection(to_);
 }
 
 void handshake::on_memory(const redisReply& reply, core::time_point now) {
   on_info(reply, now);
-  if (!why_ && requires_noeviction_) why_ = eviction_refusal(server_.who);
+  if (!error_ && requires_noeviction_) error_ = eviction_error(server_.who);
 }
 
 // Only a warning's text depends on this section, so a server may refuse it.
@@ -207,11 +211,11 @@ void handshake::on_stats(const redisReply& reply, core::time_point /*now*/) {
 
 void handshake::on_node_id(const redisReply& reply, core::time_point /*now*/) {
   server_.who.node_id = text_of(reply);
-  if (reply.type != REDIS_REPLY_STRING) why_ = refused("CLUSTER MYID", reply);
+  if (reply.type != REDIS_REPLY_STRING) error_ = error_from_reply("CLUSTER MYID", reply);
 }
 
 void handshake::on_select(const redisReply& reply, core::time_point /*now*/) {
-  if (reply.type != REDIS_REPLY_STATUS) why_ = refused("SELECT", reply);
+  if (reply.type != REDIS_REPLY_STATUS) error_ = error_from_reply("SELECT", reply);
 }
 
 // A proxy may refuse any call without keys. Only SCRIPT LOAD can then show that digests work.
@@ -247,10 +251,10 @@ void handshake::on_time(const redisReply& reply, core::time_point now) {
     server_.clock.shown = *shown;
     server_.clock.received = now;
   } else {
-    why_ = refused("TIME", reply);
+    error_ = error_from_reply("TIME", reply);
     // A Sentinel has no TIME, and its users may lack the right to INFO.
     if (server_.who.mode.empty() && text_of(reply).starts_with("ERR unknown command")) {
-      why_->why += "; if it is a Sentinel, write redis+sentinel://HOST:PORT?master=GROUP";
+      error_->message += "; if it is a Sentinel, write redis+sentinel://HOST:PORT?master=GROUP";
     }
   }
 }
@@ -262,8 +266,8 @@ void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   if (classify_error(text_of(reply)) == answer::replica) return;
   if (to_.topology == topology::cluster && is_redirection(reply)) return;
   server_.allows_queues = false;
-  server_.complaint = "the fair queue: " + std::string(text_of(reply));
-  if (to_.topology == topology::cluster) server_.complaint += "; a cluster also needs +spublish";
+  server_.warning = "the fair queue: " + std::string(text_of(reply));
+  if (to_.topology == topology::cluster) server_.warning += "; a cluster also needs +spublish";
 }
 
 // The operator's word counts, unless the server says otherwise (D3); one that does not let us ask
@@ -282,7 +286,8 @@ void handshake::on_config(const redisReply& reply, core::time_point /*now*/) {
 // Managed services deny CONFIG, but INFO still shows whether there is an append-only file.
 void handshake::on_persistence(const redisReply& reply, core::time_point now) {
   on_info(reply, now);
-  if (server_.who.is_loading) why_.emplace().why.append(not_ready).append(": it is LOADING data");
+  if (server_.who.is_loading)
+    error_.emplace().message.append(not_ready).append(": it is LOADING data");
   const std::string& aof = server_.who.aof;
   if (!aof.empty() && aof != "1") disregard_durable("aof_enabled", aof);
 }
@@ -290,13 +295,13 @@ void handshake::on_persistence(const redisReply& reply, core::time_point now) {
 void handshake::disregard_durable(std::string_view setting, std::string_view value) {
   server_.durable = false;
   server_.not_durable = std::string(setting) + " is " + std::string(value);
-  server_.complaint = "it is not durable, as declared: " + server_.not_durable;
+  server_.warning = "it is not durable, as declared: " + server_.not_durable;
 }
 
 // A user without the right to read the record sees none. But a busy server may be hiding one.
 void handshake::on_record_read(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type == REDIS_REPLY_STRING) record_ = text_of(reply);
-  if (is_transient(reply)) why_ = refused("GET", reply);
+  if (is_transient(reply)) error_ = error_from_reply("GET", reply);
 }
 
 // D7. Returns true if the record must be written. A server can forget its promotion, and changes
@@ -317,11 +322,11 @@ bool handshake::apply_record() {
 
 // Without a record, the guard counts from now.
 void handshake::on_record(const redisReply& reply, core::time_point /*now*/) {
-  server_.refused_record = is_transient(reply);
+  server_.must_rewrite_record = is_transient(reply);
   if (reply.type == REDIS_REPLY_INTEGER) {
     server_.record_age = std::clamp(core::milliseconds{reply.integer}, {}, record_age_max);
-  } else if (server_.complaint.empty()) {
-    server_.complaint = "the promotion record: " + std::string(text_of(reply));
+  } else if (server_.warning.empty()) {
+    server_.warning = "the promotion record: " + std::string(text_of(reply));
   }
 }
 

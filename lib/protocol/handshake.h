@@ -38,15 +38,18 @@ struct handshake_options {
 // AUTH, or PING, which asks whether a password is needed.
 void append_auth(std::string& out, const credentials& who);
 
+// What each of the client's connections starts with: append_auth(), and CLIENT SETNAME.
+void append_login(std::string& out, const credentials& who, std::string_view connection_name);
+
 // Why the reply to append_auth() is a refusal, if it is one. `hint`: from password_hint().
-[[nodiscard]] std::optional<refusal> read_auth(const redisReply& reply, bool has_password,
-                                               std::string_view hint);
+[[nodiscard]] std::optional<connect_error> read_auth(const redisReply& reply, bool has_password,
+                                                     std::string_view hint);
 
 // Writes the promotion record, unless the server has it already (D7). REQUIRES: who.has_ids().
 void append_record_promotion(std::string& out, const identity& who);
 
 // A refusal in the server's own words. It is for good if only an operator can end it.
-[[nodiscard]] refusal refused(std::string_view what, const redisReply& reply);
+[[nodiscard]] connect_error error_from_reply(std::string_view what, const redisReply& reply);
 
 // What is known of a server after the set-up.
 struct server_info {
@@ -59,8 +62,8 @@ struct server_info {
   std::string not_durable;  // what it says instead: "appendfsync is everysec"
   // The least age of its promotion record, if that applies to this process (D7).
   std::optional<core::nanoseconds> record_age;
-  bool refused_record = false;  // with a transient error, so it is to be written again
-  std::string complaint;        // about a server that may be a node all the same; empty: none
+  bool must_rewrite_record = false;  // with a transient error, so it is to be written again
+  std::string warning;               // about a server that may be a node all the same; empty: none
 };
 
 class handshake {
@@ -79,7 +82,7 @@ class handshake {
   // Appends the commands that write the promotion record (D7) and load scripts, as needed.
   void follow_up(std::string& out);
 
-  [[nodiscard]] const refusal& why() const noexcept { return *why_; }
+  [[nodiscard]] const connect_error& error() const noexcept { return *error_; }
 
   [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
   [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }  // in that
@@ -112,7 +115,7 @@ class handshake {
 
   server_info& server_;
   endpoint to_;
-  std::optional<refusal> why_;
+  std::optional<connect_error> error_;
   std::string_view password_hint_;
   std::vector<reading> due_;     // one for each command
   std::size_t read_ = 0;         // of these

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/safety/hash.h"
-#include "util/number.h"
+#include "core/safety/types.h"
+#include "util/text.h"
 
 namespace redlock::protocol {
 namespace {
@@ -16,35 +16,40 @@ constexpr std::int64_t uptime_max = std::int64_t{100} * 365 * 24 * 3600;
 constexpr int cluster_version_min = 7;  // for SPUBLISH
 
 // `who` has said that it is a Sentinel or a cluster node, although `to` names something else.
-refusal wrong_kind(const identity& who, const endpoint& to) {
+connect_error wrong_kind(const identity& who, const endpoint& to) {
   const bool is_sentinel = who.mode == "sentinel";
-  const std::string what = is_sentinel ? "it is a Sentinel" : "it runs in cluster mode";
+  const topology kind = is_sentinel ? topology::sentinel : topology::cluster;
+  const std::string what(describe_member(kind));
   if (to.topology != topology::standalone) return {what, answer::denied};
   const bool has_host = to.unix_path.empty() && !to.host.empty();
-  const topology kind = is_sentinel ? topology::sentinel : topology::cluster;
   const std::string uri = std::string(to.tls ? "rediss" : "redis")
                               .append(scheme_suffix(kind))
                               .append(has_host ? to.name() : "HOST:PORT");
-  return {.why = what + ": write " + uri +
-                 (is_sentinel ? "?addr=SENTINEL2:PORT&addr=SENTINEL3:PORT&master=GROUP"
-                              : "?votes=3 as the only node"),
-          .absence = answer::denied,
+  return {.message = what + ": write " + uri +
+                     (is_sentinel ? "?addr=SENTINEL2:PORT&addr=SENTINEL3:PORT&master=GROUP"
+                                  : "?votes=3 as the only node"),
+          .down_reason = answer::denied,
           .is_member_of = kind};
 }
 
 // What a Sentinel group or a cluster needs of a master.
-std::optional<refusal> lacks_for_markers(const identity& who, topology of) {
+std::optional<connect_error> lacks_for_markers(const identity& who, topology of) {
   if (!who.has_ids()) {
-    return refusal{"it does not show run_id, role and master_replid: the user needs INFO",
-                   answer::denied};
+    return connect_error{"it does not show run_id, role and master_replid: the user needs INFO",
+                         answer::denied};
   }
   if (of != topology::cluster) return {};
-  if (who.mode != "cluster") return refusal{"it does not run in cluster mode", answer::denied};
+  if (who.mode != "cluster")
+    return connect_error{"it does not run in cluster mode", answer::denied};
   if (who.major_version >= cluster_version_min) return {};
-  return refusal{"it is too old: a cluster needs Redis 7.0 or later", answer::denied};
+  return connect_error{"it is too old: a cluster needs Redis 7.0 or later", answer::denied};
 }
 
 }  // namespace
+
+std::string_view describe_member(topology of) noexcept {
+  return of == topology::sentinel ? "it is a Sentinel" : "it runs in cluster mode";
+}
 
 std::string_view scheme_suffix(topology of) noexcept {
   if (of == topology::standalone) return "://";
@@ -115,20 +120,40 @@ std::uint64_t identity::replication() const noexcept {
   return replid.empty() ? 0 : core::hash_of(replid);
 }
 
-std::optional<refusal> identity::objection(const endpoint& to) const {
+std::optional<connect_error> identity::objection(const endpoint& to) const {
   const bool is_standalone = to.topology == topology::standalone;
   if (mode == "sentinel" || (mode == "cluster" && to.topology != topology::cluster)) {
     return wrong_kind(*this, to);
   }
   if (role == "slave" || role == "replica") {
-    return refusal{
+    return connect_error{
         "it is a replica of " + master + (is_standalone ? ": name the master itself" : ""),
         answer::replica};
   }
   if (!role.empty() && role != "master") {
-    return refusal{"its role is " + role + ": a node must be a master", answer::replica};
+    return connect_error{"its role is " + role + ": a node must be a master", answer::replica};
   }
   return is_standalone ? std::nullopt : lacks_for_markers(*this, to.topology);
+}
+
+bool can_evict(const identity& who) noexcept {
+  return !who.eviction.empty() && who.eviction != "noeviction" && !who.has_unlimited_memory;
+}
+
+// The text has no count of keys, because each new text causes an event.
+std::optional<node_warning> eviction_warning(const identity& who) {
+  if (!can_evict(who)) return {};
+  const std::string what = who.has_evicted ? "it has evicted keys" : "it can evict keys";
+  return node_warning{"eviction",
+                      what + ", so a lock can get two holders: change maxmemory-policy from " +
+                          who.eviction + " to noeviction"};
+}
+
+std::optional<connect_error> eviction_error(const identity& who) {
+  if (!who.eviction.empty() && !can_evict(who)) return {};
+  const std::string what = who.eviction.empty() ? "it does not show its maxmemory-policy in INFO"
+                                                : "its maxmemory-policy is " + who.eviction;
+  return connect_error{what + ", and options::require_noeviction is set", answer::denied};
 }
 
 }  // namespace redlock::protocol

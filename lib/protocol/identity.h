@@ -11,18 +11,22 @@
 
 #include "redlock/failure.h"
 #include "redlock/options.h"
+#include "redlock/status.h"
 
 namespace redlock::protocol {
 
 // Why a server cannot be a node: a text for people, and the answer that operations get.
-struct refusal {
-  std::string why;
-  redlock::answer absence = redlock::answer::unreachable;
+struct connect_error {
+  std::string message;
+  redlock::answer down_reason = redlock::answer::unreachable;
   bool is_about_credentials = false;             // the server rejected the password or token
   bool is_about_file = false;                    // a password or certificate file cannot be used
-  bool may_pass = false;                         // a Sentinel may accept its next credentials
+  bool is_transient = false;                     // a Sentinel may accept its next credentials
   topology is_member_of = topology::standalone;  // if a standalone node turns out to be none
 };
+
+// Says that a server belongs to a Sentinel group or a cluster, such as "it is a Sentinel".
+[[nodiscard]] std::string_view describe_member(topology of) noexcept;
 
 // What follows "redis" or "rediss" in the URI of such a node, such as "+cluster://".
 [[nodiscard]] std::string_view scheme_suffix(topology of) noexcept;
@@ -64,8 +68,16 @@ struct identity {
 
   // Why the server at `to` may not be a node, and what to do (D2). `nullopt` if it may; so may a
   // standalone server that does not say who it is, as unverified.
-  [[nodiscard]] std::optional<refusal> objection(const endpoint& to = {}) const;
+  [[nodiscard]] std::optional<connect_error> objection(const endpoint& to = {}) const;
 };
+
+// False if the server hides its policy.
+[[nodiscard]] bool can_evict(const identity& who) noexcept;
+
+[[nodiscard]] std::optional<node_warning> eviction_warning(const identity& who);
+
+// Why the server does not meet options::require_noeviction; empty if it does.
+[[nodiscard]] std::optional<connect_error> eviction_error(const identity& who);
 
 }  // namespace redlock::protocol
 

@@ -6,9 +6,16 @@
 
 #include <array>
 #include <cstring>
+#include <memory>
+#include <new>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "redlock/detail/node_connection.h"
 #include "util/check.h"
 
 namespace redlock::protocol {
@@ -27,6 +34,57 @@ constexpr std::size_t cells_max = 32'768;
 [[gnu::cold, gnu::noinline]] void describe_error(const redisReader& failed, std::string& out) {
   out = failed.err == REDIS_ERR_OOM ? "the server's reply is too long"
                                     : std::string("this is not a Redis server: ") + failed.errstr;
+}
+
+detail::reply copy_of(const redisReply& r) {
+  detail::reply made;
+  switch (r.type) {
+    case REDIS_REPLY_STRING:
+    case REDIS_REPLY_STATUS:
+      made.is = detail::reply::type::text;
+      made.text = text_of(r);
+      break;
+    case REDIS_REPLY_ERROR:
+      made.is = detail::reply::type::error;
+      made.text = text_of(r);
+      break;
+    case REDIS_REPLY_INTEGER:
+      made.is = detail::reply::type::number;
+      made.number = r.integer;
+      break;
+    case REDIS_REPLY_ARRAY:
+      made.is = detail::reply::type::list;
+      for (std::size_t i = 0; i < r.elements; ++i) made.items.push_back(copy_of(*r.element[i]));
+      break;
+    default:
+      break;
+  }
+  return made;
+}
+
+using owned_reader = std::unique_ptr<redisReader, void (*)(redisReader*)>;
+
+owned_reader reader_with(redisReplyObjectFunctions* functions) {
+  owned_reader made(redisReaderCreateWithFunctions(functions), redisReaderFree);
+  if (made == nullptr) throw std::bad_alloc();
+  return made;
+}
+
+// hiredis has no call that returns its version, but it parses RESP3 since 1.0. A reader without
+// functions builds no reply, so this depends on the layout of no structure.
+bool parses_resp3() {
+  constexpr std::string_view null = "_\r\n";
+  const owned_reader probe = reader_with(nullptr);
+  if (redisReaderFeed(probe.get(), null.data(), null.size()) != REDIS_OK) throw std::bad_alloc();
+  void* reply = nullptr;
+  return redisReaderGetReply(probe.get(), &reply) == REDIS_OK;
+}
+
+// For later versions: the last members are where our header says.
+bool has_our_layout() {
+  redisReplyObjectFunctions functions{};
+  const owned_reader probe = reader_with(&functions);
+  return probe->ridx == -1 && probe->fn == &functions;
 }
 
 }  // namespace
@@ -194,6 +252,31 @@ const redisReply* reader::next() {
 std::string_view text_of(const redisReply& reply) noexcept {
   if (reply.str == nullptr) return {};
   return {reply.str, static_cast<std::size_t>(reply.len)};
+}
+
+copying_reader::copying_reader() : reader_(redisReaderCreate(), redisReaderFree) {
+  util::check(reader_ != nullptr);
+}
+
+void copying_reader::feed(std::string_view bytes, std::vector<detail::reply>& into) {
+  redisReaderFeed(reader_.get(), bytes.data(), bytes.size());
+  for (;;) {
+    void* parsed = nullptr;
+    if (redisReaderGetReply(reader_.get(), &parsed) != REDIS_OK) {
+      throw std::runtime_error("this is not a Redis server");
+    }
+    if (parsed == nullptr) return;
+    into.push_back(copy_of(*static_cast<redisReply*>(parsed)));
+    freeReplyObject(parsed);
+  }
+}
+
+void check_hiredis() {
+  if (parses_resp3() == (HIREDIS_MAJOR >= 1) && has_our_layout()) return;
+  std::string why = "redlock was built with hiredis ";
+  why.append(std::to_string(HIREDIS_MAJOR)).append(".").append(std::to_string(HIREDIS_MINOR));
+  why.append(", but this process uses an incompatible one: build redlock with the same hiredis");
+  throw std::system_error(std::make_error_code(std::errc::not_supported), why + " as the program");
 }
 
 }  // namespace redlock::protocol

@@ -8,11 +8,16 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "redlock/status.h"
 
 struct redisReader;
 struct redisReply;
+
+namespace redlock::detail {
+struct reply;
+}  // namespace redlock::detail
 
 namespace redlock::protocol {
 
@@ -50,6 +55,24 @@ class reader {
 
 // Of a string, a status or an error; else empty. Valid as long as the reply.
 [[nodiscard]] std::string_view text_of(const redisReply& reply) noexcept;
+
+// copying_reader: parses replies of any size into values. The lock itself uses reader.h.
+class copying_reader {
+ public:
+  copying_reader();
+
+  // Appends the replies that these bytes complete. Throws std::runtime_error if they are not RESP.
+  void feed(std::string_view bytes, std::vector<detail::reply>& into);
+
+ private:
+  std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
+};
+
+// Detects that the process has bound our calls to an incompatible hiredis. Its symbols have no
+// versions, so the first hiredis in a process serves everyone, and its structures changed in 1.0.
+//
+// Throws std::system_error if using a reader would corrupt memory.
+void check_hiredis();
 
 }  // namespace redlock::protocol
 

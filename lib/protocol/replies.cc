@@ -4,12 +4,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "protocol/errors.h"
 #include "protocol/reader.h"
-#include "protocol/token.h"
-#include "util/number.h"
+#include "protocol/stored_format.h"
+#include "util/text.h"
 
 namespace redlock::protocol {
 namespace {
@@ -23,9 +22,6 @@ std::uint32_t count_of(std::int64_t waiting) noexcept {
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(waiting, 0, 1'000'000));
 }
 
-// A key that is kept for whoever is called is nobody's.
-bool is_kept(std::string_view value) noexcept { return value.starts_with('~'); }
-
 // Holder, and ms left of the key.
 std::optional<node_reply> read_holder(const redisReply& holder, const redisReply& left) noexcept {
   if (holder.type != REDIS_REPLY_STRING || left.type != REDIS_REPLY_INTEGER) return {};
@@ -33,19 +29,20 @@ std::optional<node_reply> read_holder(const redisReply& holder, const redisReply
     return node_reply{.answer = answer::foreign, .text = "a key without expiry"};
   }
   if (left.integer < 0) return {};
-  if (is_kept(text_of(holder))) return node_reply{.answer = answer::refused, .is_reserved = true};
+  if (is_reservation(text_of(holder)))
+    return node_reply{.answer = answer::refused, .is_reserved = true};
   return node_reply{.answer = answer::refused,
                     .text = text_of(holder),
                     .key_left = core::milliseconds{std::min<std::int64_t>(left.integer, left_max)}};
 }
 
 // A 1 or a 0 for each slot.
-std::optional<core::slot_set> read_slots(const redisReply& list) noexcept {
+std::optional<core::permit_set> read_free_permits(const redisReply& list) noexcept {
   const std::string_view text = text_of(list);
   if (list.type != REDIS_REPLY_STRING || text.size() > permits_max) return {};
-  core::slot_set free = 0;
+  core::permit_set free = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '1') free |= core::bit_of(static_cast<core::slot_id>(i + 1));
+    if (text[i] == '1') free |= core::bit_of(static_cast<core::permit_id>(i + 1));
   }
   return free;
 }
@@ -70,14 +67,14 @@ std::optional<node_reply> read_acquired(const redisReply& reply) noexcept {
   read->is_shared = how.integer > 0;
   read->would_deadlock = how.integer == 2;
   if (reply.elements >= 4) {
-    const auto free = read_slots(*reply.element[3]);
+    const auto free = read_free_permits(*reply.element[3]);
     if (!free) return {};
-    read->free_slots = *free;
+    read->free_permits = *free;
   }
   if (reply.elements >= 5) {
     if (reply.element[4]->type != REDIS_REPLY_STRING) return {};
-    read->slot_holder = text_of(*reply.element[4]);
-    read->is_reserved = read->is_reserved || is_kept(read->slot_holder);
+    read->permit_holder = text_of(*reply.element[4]);
+    read->is_reserved = read->is_reserved || is_reservation(read->permit_holder);
   }
   return read_owners(reply, *read) ? read : std::nullopt;
 }
@@ -130,29 +127,24 @@ std::optional<node_reply> read_joined(const redisReply& reply) noexcept {
   read->is_shared = held && (bits.integer & 1) != 0;
   read->was_queued = (bits.integer & 2) != 0;
   if (reply.elements == 4) return read;
-  const auto free = read_slots(*reply.element[4]);
-  read->free_slots = free.value_or(0);
+  const auto free = read_free_permits(*reply.element[4]);
+  read->free_permits = free.value_or(0);
   return free && read_owners(reply, *read) ? read : std::nullopt;
 }
 
 // "deadline mode token"; see docs/internals/storage.md. A flag or reservation gets no token.
 std::optional<lock_holder> read_hash_entry(std::string_view field, std::string_view value,
                                            core::milliseconds node_time) {
-  std::int64_t deadline = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), deadline);
-  value.remove_prefix(static_cast<std::size_t>(end - value.data()));
-  if (error != std::errc{} || deadline < 0 || value.size() < 3 || value[0] != ' ') return {};
-  const char mode = value[1];
-  std::uint32_t permits = 0;
-  const char* const after =
-      std::from_chars(value.data() + 2, value.data() + value.size(), permits).ptr;
-  value.remove_prefix(static_cast<std::size_t>(after - value.data()));
-  if (!value.starts_with(' ')) return {};
-  return lock_holder{.token = mode == 'f' ? std::string() : std::string(value.substr(1)),
+  const std::optional<hash_entry> entry = split_hash_entry(value);
+  if (!entry) return {};
+  const auto deadline = util::number_in<std::int64_t>(entry->deadline);
+  const std::string_view permits = entry->mode.substr(1);  // "10" of "p10"
+  if (!deadline || permits.find_first_not_of("0123456789") != permits.npos) return {};
+  return lock_holder{.token = entry->is_holder() ? std::string(entry->token) : std::string(),
                      .owner = std::string(field.substr(std::min(base_digits, field.size()))),
-                     .shared = mode == 'r',
-                     .permits = permits,
-                     .ttl = core::milliseconds{deadline} - node_time};
+                     .shared = entry->mode.starts_with('r'),
+                     .permits = util::number_in<std::uint32_t>(permits).value_or(0),
+                     .ttl = core::milliseconds{*deadline} - node_time};
 }
 
 }  // namespace
@@ -213,7 +205,7 @@ std::optional<node_reply> read_inspect(std::int64_t left, const redisReply& valu
     return node_reply{
         .answer = answer::foreign, .text = "a key without expiry", .key_left = key_left};
   }
-  if (is_kept(text)) {
+  if (is_reservation(text)) {
     return node_reply{.answer = answer::absent, .key_left = key_left, .is_reserved = true};
   }
   return node_reply{.answer = answer::yes, .text = text, .key_left = key_left};
@@ -255,7 +247,7 @@ hash_contents read_hash(const redisReply& reply, core::milliseconds node_time) {
   std::vector<lock_holder>& all = found.holders;
   for (std::size_t i = 0; i + 1 < reply.elements; i += 2) {
     const std::string_view field = text_of(*reply.element[i]);
-    if (field == "!") continue;
+    if (field == summary_field) continue;
     auto one = read_hash_entry(field, text_of(*reply.element[i + 1]), node_time);
     found.has_foreign = found.has_foreign || !one;
     if (!one || one->ttl <= core::milliseconds{0}) continue;
@@ -275,7 +267,7 @@ std::optional<core::nanoseconds> read_time(const redisReply& reply) noexcept {
   return std::chrono::microseconds{static_cast<std::int64_t>(*seconds * 1'000'000 + *micros)};
 }
 
-std::optional<call_message> read_call(std::string_view message) noexcept {
+std::optional<wakeup_message> read_wakeup(std::string_view message) noexcept {
   const bool is_prompt = message.starts_with('?');
   if (is_prompt) message.remove_prefix(1);
   std::array<std::string_view, 5> words;
@@ -287,19 +279,20 @@ std::optional<call_message> read_call(std::string_view message) noexcept {
   }
   const auto free = util::number_in<std::uint64_t>(words[1]);
   const auto contested = util::number_in<std::uint64_t>(words[2]);
-  const auto handed_for = util::number_in<std::uint64_t>(words[3]);
+  const auto streak = util::number_in<std::uint64_t>(words[3]);
   const auto length = util::number_in<std::uint64_t>(words[4]);
-  if (!free || !contested || !handed_for || !length || *length > message.size()) return {};
-  const auto at_most = std::min<std::uint64_t>(*handed_for, left_max);
+  if (!free || !contested || !streak || !length || *length > message.size()) return {};
+  const auto at_most = std::min<std::uint64_t>(*streak, left_max);
   // The scripts of earlier versions take the hints in a queue entry for a part of its base.
-  return call_message{.base = words[0].substr(0, base_digits),
-                      .handed = message.substr(0, *length),
-                      .key = message.substr(*length),
-                      .handed_for = core::milliseconds{static_cast<std::int64_t>(at_most)},
-                      .free_slot = static_cast<core::slot_id>(*free > permits_max ? 0 : *free),
-                      .is_contested = *contested == 1,
-                      .is_other_mode_next = *contested == 2,
-                      .is_prompt = is_prompt};
+  return wakeup_message{
+      .base = words[0].substr(0, base_digits),
+      .handed = message.substr(0, *length),
+      .key = message.substr(*length),
+      .streak = core::milliseconds{static_cast<std::int64_t>(at_most)},
+      .free_permit = static_cast<core::permit_id>(*free > permits_max ? 0 : *free),
+      .is_contested = *contested == 1,
+      .is_other_mode_next = *contested == 2,
+      .is_prompt = is_prompt};
 }
 
 }  // namespace redlock::protocol

@@ -28,11 +28,27 @@ struct node_reply {
   bool is_reserved = false;  // refused, inspected: the lock or slot is reserved for a woken waiter
   bool was_queued = false;   // join: its entry was still there
   bool would_deadlock = false;               // refused: the holder waits for us to release
-  core::slot_set free_slots = 0;             // refused, or a join: of a semaphore
+  core::permit_set free_permits = 0;         // refused, or a join: of a semaphore
   std::span<redisReply* const> owners = {};  // refused: strings, the owners of some holders
-  std::string_view slot_holder = {};         // refused: the token in our slot, if `text` is none
+  std::string_view permit_holder = {};       // refused: the token in our slot, if `text` is none
   bool is_other_type = false;                // inspected: the key is no string
   const redisReply* holders = nullptr;  // inspected, and several may have it: what HGETALL says
+
+  // The part of this reply that the core needs, as the result of the command `to`.
+  [[nodiscard]] core::reply for_core(const core::command& to,
+                                     core::renewal_guard guard) const noexcept {
+    return {.to = to,
+            .answer = answer,
+            .key_left = key_left,
+            .waiting = waiting,
+            .fence = fence,
+            .is_shared = is_shared,
+            .is_reserved = is_reserved,
+            .was_queued = was_queued,
+            .would_deadlock = would_deadlock,
+            .free_permits = free_permits,
+            .guard = guard};
+  }
 };
 
 // What the reply to a script means. `nullopt` if that script cannot reply so: then the connection
@@ -77,17 +93,17 @@ struct hash_contents {
 
 // A message of scripts/modules/queue.lua: who is called, for which lock, the token that is
 // handed on (may be empty), and the rest as in core::wakeup. The views point into the message.
-struct call_message {
+struct wakeup_message {
   std::string_view base;
   std::string_view handed;
   std::string_view key;
-  core::milliseconds handed_for{0};
-  core::slot_id free_slot = 0;
+  core::milliseconds streak{0};
+  core::permit_id free_permit = 0;
   bool is_contested = false;
   bool is_other_mode_next = false;
   bool is_prompt = false;  // no wake-up: the waiter keeps its place, and is to poll (W9)
 };
-[[nodiscard]] std::optional<call_message> read_call(std::string_view message) noexcept;
+[[nodiscard]] std::optional<wakeup_message> read_wakeup(std::string_view message) noexcept;
 
 }  // namespace redlock::protocol
 

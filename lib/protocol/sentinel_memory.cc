@@ -36,7 +36,7 @@ bool sentinel_memory::may_repeat(const reply& blank) const noexcept {
   const core::nanoseconds growth = *blank.info_age - *last_->info_age;
   const bool had_no_info = growth + core::milliseconds{1} >= least_elapsed * 9 / 10 &&
                            growth - core::milliseconds{1} <= most_elapsed * 11 / 10;
-  return had_no_info && most_elapsed < window_ && blank.epoch == last_->epoch &&
+  return had_no_info && most_elapsed < witness_window_ && blank.epoch == last_->epoch &&
          blank.master.address == last_->master.address;
 }
 

@@ -13,7 +13,8 @@ namespace redlock::protocol {
 class sentinel_memory {
  public:
   // Polls that are further apart than `window` are not unbroken.
-  explicit sentinel_memory(core::nanoseconds window) noexcept : window_(window) {}
+  explicit sentinel_memory(core::nanoseconds witness_window) noexcept
+      : witness_window_(witness_window) {}
 
   // Adds the run ID to a report that lacks it, if that is provably the one of the previous report.
   void complete(topology_report& report, core::time_point sent, core::time_point now);
@@ -33,7 +34,7 @@ class sentinel_memory {
 
   [[nodiscard]] bool may_repeat(const reply& blank) const noexcept;
 
-  core::nanoseconds window_;
+  core::nanoseconds witness_window_;
   std::optional<reply> last_;
 };
 

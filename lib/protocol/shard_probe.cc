@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <array>
 
-#include "core/safety/jitter.h"
+#include "core/safety/types.h"
 #include "protocol/errors.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 #include "protocol/wire.h"
 
 namespace redlock::protocol {
@@ -19,11 +19,10 @@ void shard_probe::begin(std::string& out, std::uint64_t seed, core::time_point n
   not_before_ = now + pause_;
   pause_ = std::min<core::nanoseconds>(2 * pause_, std::chrono::hours{1});
 
-  // The documented ACL covers these names, and no lock or queue can have them.
   core::jitter random(seed);
   std::array<std::string, keys> names;
   for (std::string& name : names) {
-    name = "redlock-queue:redlock-queue:probe:" + hexadecimal({random(), random()});
+    name = probe_key({random(), random()});
   }
   append_length(out, 3 + keys);
   append_word(out, "EVAL");

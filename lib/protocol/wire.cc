@@ -6,9 +6,9 @@
 #include <array>
 #include <charconv>
 
-#include "core/waiting/lead.h"
+#include "core/waiting/handover.h"
 #include "protocol/reader.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::protocol {
 namespace {
@@ -76,14 +76,14 @@ std::string option_letters(core::command_options o) {
   if (o == core::command_options{}) return letters;
   if (o.sets_flag) letters += 'f';
   if (o.ignores_flags) letters += 'i';
-  if (o.has_turn) letters += 't';
+  if (o.has_turn || o.passes_no_turn) letters += 't';
   if (o.flags_for_next) letters += 'n';
   if (o.reenters_only) letters += 'o';
   if (o.is_unqueued) letters += 'u';
   if (o.is_by_token) letters += 'a';
   if (o.ignores_stale_key) letters += 's';
   if (o.overtook) letters += 'v';
-  if (o.is_rollback) letters += 'b';
+  if (o.prompts_waiter) letters += 'b';
   if (o.keeps_flag) letters += 'k';
   return letters;
 }
@@ -98,7 +98,7 @@ void append_length(std::string& out, std::size_t words) {
 
 void append_word(std::string& out, std::string_view word) { append_words(out, {&word, 1}); }
 
-std::string word_of(core::lock_mode mode, core::slot_id permits) {
+std::string word_of(core::lock_mode mode, core::permit_count permits) {
   if (mode == core::lock_mode::permit) return std::string("p").append(std::to_string(permits));
   return mode == core::lock_mode::shared ? "r" : "w";
 }
@@ -114,8 +114,8 @@ void append_command(std::string& out, std::initializer_list<std::string_view> ar
 
 void call_words::write(const script_call& call) {
   digits ttl(static_cast<std::uint64_t>(call.ttl.count()));
-  digits kept(static_cast<std::uint64_t>(core::milliseconds{core::reserved_for}.count()));
-  digits handed_for(static_cast<std::uint64_t>(call.handed_for.count()));
+  digits reservation_ms(static_cast<std::uint64_t>(core::milliseconds{core::reserved_for}.count()));
+  digits streak(static_cast<std::uint64_t>(call.streak.count()));
   digits shown(call.time);
   digits number(call.fence);
   const std::string_view time = call.counter.empty() ? "" : shown.view();
@@ -140,13 +140,16 @@ void call_words::write(const script_call& call) {
       return put(call.key, call.counter, {call.token, ttl.view(), call.field, time, fence});
     case script::release:
     case script::release_entry: {
-      const std::string_view window = how == core::queueing::keep || how == core::queueing::call
-                                          ? kept.view()
-                                      : how == core::queueing::free ? "0"
-                                                                    : "";
-      const bool wakes = how == core::queueing::call || how == core::queueing::free;
-      return put(call.key, how == core::queueing::look || !window.empty() ? call.queue : "",
-                 {call.token, window, wakes ? handed_for.view() : "", options,
+      const std::string_view reserve_ms =
+          how == core::queueing::reserve || how == core::queueing::wake_and_reserve
+              ? reservation_ms.view()
+          : how == core::queueing::wake_only ? "0"
+                                             : "";
+      const bool wakes =
+          how == core::queueing::wake_and_reserve || how == core::queueing::wake_only;
+      return put(call.key,
+                 how == core::queueing::count_waiters || !reserve_ms.empty() ? call.queue : "",
+                 {call.token, reserve_ms, wakes ? streak.view() : "", options,
                   call.what == script::release_entry ? call.field : "",
                   call.options.ignores_stale_key ? ttl.view() : ""});
     }
@@ -155,13 +158,13 @@ void call_words::write(const script_call& call) {
       const std::string_view front = call.options.returns_turn ? "1" : "2";
       return put(call.key, call.queue,
                  {call.waiter,
-                  how == core::queueing::first  ? front
-                  : how == core::queueing::look ? "0"
-                                                : "",
+                  how == core::queueing::join_front        ? front
+                  : how == core::queueing::join_if_waiters ? "0"
+                                                           : "",
                   has_owner ? call.token : "", has_owner ? call.field : ""});
     }
     case script::leave:
-      return put(call.key, call.queue, {call.waiter, kept.view(), call.handed, options});
+      return put(call.key, call.queue, {call.waiter, reservation_ms.view(), call.handed, options});
     case script::probe:
       return put(call.queue, {}, {});
   }
@@ -198,7 +201,7 @@ void append_call(std::string& out, std::string_view name, const call_words& word
 void append_inspect(std::string& out, std::string_view key) {
   append_command(out, {"PTTL", key});
   append_command(out, {"GETRANGE", key, "0", "511"});  // a value that is no token may be longer
-  append_command(out, {"GETRANGE", std::string("redlock-fence:").append(key), "0", "31"});
+  append_command(out, {"GETRANGE", fence_key(key), "0", "31"});
   append_command(out, {"GETRANGE", key, "0", "511"});
 }
 

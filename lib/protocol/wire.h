@@ -23,19 +23,19 @@ struct script_call {
   core::milliseconds ttl{0};     // acquire, renew; release: the lease's
   std::string_view handed = {};  // acquire, leave: the token that was handed on to us
   core::queueing queueing = core::queueing::none;
-  std::string_view queue = {};       // the queue's key; also probe's only one
-  std::string_view waiter = {};      // join, leave: our name in the queue
-  core::milliseconds handed_for{0};  // release that calls: how long handed on, unbroken
-  std::string_view counter = {};     // fenced: the counter's key
-  std::uint64_t time = 0;            // fenced: in microseconds since 1970
-  std::uint64_t fence = 0;           // fenced: the lease's number; 0: it is to get one
+  std::string_view queue = {};    // the queue's key; also probe's only one
+  std::string_view waiter = {};   // join, leave: our name in the queue
+  core::milliseconds streak{0};   // release that calls: how long handed on, unbroken
+  std::string_view counter = {};  // fenced: the counter's key
+  std::uint64_t time = 0;         // fenced: in microseconds since 1970
+  std::uint64_t fence = 0;        // fenced: the lease's number; 0: it is to get one
   core::command_options options = {};
   std::string_view field = {};  // of a lock that several may hold: our field
   std::string_view mode = {};   // … and how we hold it: word_of()
 };
 
 // A mode, as the scripts know it: "w", "r", or "p10" for one of 10 permits.
-[[nodiscard]] std::string word_of(core::lock_mode mode, core::slot_id permits);
+[[nodiscard]] std::string word_of(core::lock_mode mode, core::permit_count permits);
 
 // Sets `out` to the key that a cluster stores: the prefix, the hash tag, and the resource (V2).
 inline void assign_tagged(std::string& out, std::string_view key, std::size_t prefix_size,

@@ -5,11 +5,10 @@
 #include <algorithm>
 #include <string>
 
-#include "core/safety/hash.h"
+#include "core/safety/types.h"
 #include "protocol/reader.h"
-#include "util/number.h"
-#include "util/typed_text.h"
-#include "util/words.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock::protocol {
 namespace {

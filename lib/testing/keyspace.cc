@@ -6,7 +6,7 @@
 #include <array>
 #include <iterator>
 
-#include "util/number.h"
+#include "util/text.h"
 
 namespace redlock::testing {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "util/check.h"
-#include "util/number.h"
+#include "util/text.h"
 
 namespace redlock::testing {
 namespace {

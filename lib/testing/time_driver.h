@@ -4,7 +4,9 @@
 #ifndef REDLOCK_LIB_TESTING_TIME_DRIVER_H
 #define REDLOCK_LIB_TESTING_TIME_DRIVER_H
 
+#include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -12,11 +14,46 @@
 #include <memory>
 #include <mutex>
 #include <thread>
+#include <utility>
 
-#include "testing/poll_detector.h"
 #include "testing/timeline.h"
 
 namespace redlock::testing {
+
+// poll_detector: recognizes a test that polls with real sleeps, and converts them to virtual time.
+//
+// A pause only counts after a failed acquire or while a future is pending, so that a test which is
+// merely slow stays deterministic. Thread safety: one thread at a time.
+class poll_detector {
+ public:
+  using duration = std::chrono::nanoseconds;
+
+  void on_acquire_failed() noexcept { has_failed_ = true; }
+
+  // `pause` is the real time between two calls.
+  void on_pause(duration pause, bool is_future_pending) noexcept {
+    if (pause < pause_min) return;
+    if (!std::exchange(has_failed_, false) && !is_future_pending) return;
+    if (polled_ >= patience) owed_ = std::min(owed_ + pause, step_max);
+    polled_ += std::min(pause, patience / pauses_min);
+  }
+
+  // The virtual time that should pass after a call. It is 0 if the call has ended the polling.
+  [[nodiscard]] duration take_step(bool is_future_pending) noexcept {
+    return has_failed_ || is_future_pending ? std::exchange(owed_, {}) : duration{0};
+  }
+
+ private:
+  static constexpr duration pause_min = std::chrono::milliseconds{1};
+  static constexpr duration patience = std::chrono::seconds{2};
+  // These two limit the effect of a stop in a debugger.
+  static constexpr int pauses_min = 8;
+  static constexpr duration step_max = std::chrono::seconds{1};
+
+  bool has_failed_ = false;  // since the last pause
+  duration polled_{0};
+  duration owed_{0};
+};
 
 // Events are library code: they run one at a time and never block. Callbacks are user code: they
 // run between events with no mutex locked, and may call any member.

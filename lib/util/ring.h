@@ -17,24 +17,24 @@ class ring {
  public:
   [[nodiscard]] bool empty() const noexcept { return count_ == 0; }
   [[nodiscard]] std::size_t size() const noexcept { return count_; }
-  [[nodiscard]] std::size_t capacity() const noexcept { return slots_.size(); }
+  [[nodiscard]] std::size_t capacity() const noexcept { return cells_.size(); }
 
   // REQUIRES: not empty.
   [[nodiscard]] T& front() noexcept {
     check(count_ > 0);
-    return slots_[first_];
+    return cells_[first_];
   }
 
   // The element that has `i` others before it. REQUIRES: there is one.
   [[nodiscard]] T& operator[](std::size_t i) noexcept {
     check(i < count_);
-    return slots_[at(i)];
+    return cells_[at(i)];
   }
 
   template <class From = T>
   void push(From&& value) {
     if (count_ == capacity_) grow();
-    slots_[at(count_)] = std::forward<From>(value);
+    cells_[at(count_)] = std::forward<From>(value);
     ++count_;
   }
 
@@ -44,13 +44,13 @@ class ring {
     first_ = at(1);
     if (--count_ == 0) {
       first_ = 0;  // the same few slots each time: they are still in the cache
-      if (capacity_ > kept_max) shrink();
+      if (capacity_ > retained_max) shrink();
     }
     return value;
   }
 
  private:
-  static constexpr std::size_t kept_max = 1024;
+  static constexpr std::size_t retained_max = 1024;
 
   // The slot of the element that has `i` others before it. The number of slots is a power of 2.
   [[nodiscard]] std::size_t at(std::size_t i) const noexcept {
@@ -58,21 +58,21 @@ class ring {
   }
 
   [[gnu::noinline]] void shrink() noexcept {
-    std::vector<T>().swap(slots_);
+    std::vector<T>().swap(cells_);
     capacity_ = 0;
   }
 
   [[gnu::noinline]] void grow() {
-    std::vector<T> larger(slots_.empty() ? 16 : 2 * slots_.size());
+    std::vector<T> larger(cells_.empty() ? 16 : 2 * cells_.size());
     for (std::size_t i = 0; i < count_; ++i) {
-      larger[i] = std::move(slots_[at(i)]);
+      larger[i] = std::move(cells_[at(i)]);
     }
-    slots_ = std::move(larger);
-    capacity_ = slots_.size();
+    cells_ = std::move(larger);
+    capacity_ = cells_.size();
     first_ = 0;
   }
 
-  std::vector<T> slots_;
+  std::vector<T> cells_;
   std::size_t capacity_ = 0;  // of slots_, whose size() needs a division
   std::size_t first_ = 0;
   std::size_t count_ = 0;

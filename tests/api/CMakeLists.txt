@@ -47,7 +47,7 @@ endif()
 get_target_property(kind redlock TYPE)
 if(kind STREQUAL "STATIC_LIBRARY")
   redlock_test(api_parts_test
-    SOURCES lease_validity_test.cc lock_roster_test.cc password_file_test.cc stop_signal_test.cc
+    SOURCES lease_validity_test.cc lock_inventory_test.cc password_file_test.cc stop_signal_test.cc
             validate_lock_test.cc validate_options_test.cc worker_test.cc
     LINK redlock::redlock LABEL unit)
   set_source_files_properties(validate_options_test.cc PROPERTIES

@@ -1,6 +1,6 @@
 // lease_validity: its transitions, and the races between them.
 
-#include "api/runtime/lease_validity.h"
+#include "api/lease/lease_validity.h"
 
 #include <gtest/gtest.h>
 

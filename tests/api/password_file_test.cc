@@ -1,7 +1,5 @@
 // Passwords that stand in a file.
 
-#include "api/config/password_file.h"
-
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -11,6 +9,8 @@
 #include <fstream>
 #include <stdexcept>
 #include <string>
+
+#include "api/config/access.h"
 
 namespace redlock::detail {
 namespace {

@@ -1,6 +1,6 @@
 // stop_signal: when the token stops, and which reason it gives.
 
-#include "api/runtime/stop_signal.h"
+#include "api/lease/stop_signal.h"
 
 #include <gtest/gtest.h>
 

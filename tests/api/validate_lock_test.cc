@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/config/validate.h"
+#include "api/config/settings.h"
 
 namespace redlock::detail {
 namespace {

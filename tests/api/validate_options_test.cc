@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/config/settings.h"
 #include "api/config/validate.h"
 #include "platform/uv/tls.h"
 

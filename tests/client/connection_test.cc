@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/transport/reconnect_backoff.h"
+#include "client/transport/connector.h"
 #include "platform/uv/loop.h"
 #include "platform/uv/socket.h"
 #include "protocol/reader.h"
@@ -21,7 +21,9 @@
 namespace redlock::client {
 namespace {
 
-class a_connection : public testing::Test, public connection::user, public platform::loop_handler {
+class a_connection : public testing::Test,
+                     public connection::listener,
+                     public platform::loop_handler {
  public:
   a_connection() {
     uv_loop_init(&uv_);
@@ -58,8 +60,8 @@ class a_connection : public testing::Test, public connection::user, public platf
     if (replies_.back() == "close") line_->close();
   }
   void on_event_end(core::time_point /*now*/) noexcept override { ++events_; }
-  void on_broken(protocol::refusal why, core::time_point /*now*/) noexcept override {
-    broken_.push_back(std::move(why.why));
+  void on_broken(protocol::connect_error why, core::time_point /*now*/) noexcept override {
+    broken_.push_back(std::move(why.message));
   }
   core::time_point on_iteration_end(core::time_point /*read_until*/,
                                     core::time_point /*now*/) noexcept override {

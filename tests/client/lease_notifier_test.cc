@@ -1,7 +1,6 @@
-#include "client/operations/lease_notifier.h"
-
 #include <gtest/gtest.h>
 
+#include "client/operations/lock_session.h"
 #include "core/conversation.h"
 
 namespace redlock::client {
@@ -27,7 +26,7 @@ struct recorder final : lock_observer {
   bool on_lost(failure /*why*/) noexcept override { return !has_listener; }
   void on_released(bool /*confirmed*/, const std::function<failure()>& /*f*/) noexcept override {}
   bool on_closing() noexcept override { return true; }
-  void on_retired() noexcept override {}
+  void on_destroyed() noexcept override {}
 };
 
 class a_lease_notifier : public ::testing::Test {

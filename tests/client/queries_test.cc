@@ -2,8 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "client/topology/health_check.h"
-#include "client/topology/inspect_reader.h"
+#include "client/topology/node_queries.h"
 #include "client/topology/vote_checker.h"
 #include "scripted_connection.h"
 
@@ -18,8 +17,8 @@ struct recording_sender final : sender {
                                        core::time_point /*now*/) noexcept override {
     return words;
   }
-  void on_settled(const core::command& /*c*/, const protocol::node_reply& r,
-                  core::time_point /*now*/) noexcept override {
+  void on_result(const core::command& /*c*/, const protocol::node_reply& r,
+                 core::time_point /*now*/) noexcept override {
     answers.push_back(r.answer);
   }
 
@@ -29,10 +28,9 @@ struct recording_sender final : sender {
 
 // A server with two hash slots, of which only the first has a valid marker.
 struct a_pipeline : testing::Test,
-                    connection::user,
-                    command_pipeline::handler,
-                    vote_checker::handler,
-                    health_check::handler {
+                    connection::listener,
+                    command_pipeline::listener,
+                    query_listener {
   using at = core::time_point;
   static constexpr const char* time_reply = "*2\r\n$1\r\n9\r\n$1\r\n0\r\n";
 
@@ -41,9 +39,9 @@ struct a_pipeline : testing::Test,
     pipeline.flush({});
     return server.take_commands();
   }
-  void acquire(core::vote_id v) {
+  void acquire(core::voter_id v) {
     lock.words.write({.key = "k", .token = "t"});
-    pipeline.enqueue({.from = &lock, .rank = rank::acquires, .group = v});
+    pipeline.enqueue({.from = &lock, .priority = send_priority::acquires, .voter = v});
   }
   void reply_text(const std::string& text) {
     server.reply("$" + std::to_string(text.size()) + "\r\n" + text + "\r\n");
@@ -52,7 +50,7 @@ struct a_pipeline : testing::Test,
   void on_connected(at /*now*/) noexcept override { pipeline.open(); }
   void on_reply(const redisReply& r, at now) noexcept override { pipeline.on_reply(r, now); }
   void on_event_end(at /*now*/) noexcept override {}
-  void on_broken(protocol::refusal why, at now) noexcept override { fail(why, now); }
+  void on_broken(protocol::connect_error why, at now) noexcept override { fail(why, now); }
   void on_script_write(request& r) noexcept override { checker.on_script_write(r); }
   void on_write_end(at now) noexcept override { checker.on_write_end(now); }
   bool on_script_error(request& /*r*/, const redisReply& /*e*/, at /*now*/) noexcept override {
@@ -70,31 +68,32 @@ struct a_pipeline : testing::Test,
   bool on_clock(const std::optional<core::clock_sample>& /*s*/, at /*now*/) noexcept override {
     return false;
   }
-  bool on_marker(core::vote_id v, const std::optional<core::marker>& /*read*/,
+  bool on_marker(core::voter_id v, const std::optional<core::marker>& /*read*/,
                  const core::clock_sample& /*s*/) noexcept override {
     return v == 0;
   }
-  void on_marker_error(core::vote_id /*v*/, const redisReply& /*e*/, at /*now*/) noexcept override {
+  void on_marker_error(core::voter_id /*v*/, const redisReply& /*e*/,
+                       at /*now*/) noexcept override {
     events += "marker error;";
   }
   void on_replication(const protocol::identity& seen, at /*sent*/, at /*now*/) noexcept override {
     events += seen.role + ';';
   }
   void on_warnings_changed() noexcept override {}
-  void fail(protocol::refusal why, at now) noexcept override {
+  void fail(protocol::connect_error why, at now) noexcept override {
     events += "failed;";
     pipeline.close();
-    checker.on_disconnected(why.why, now);
-    pipeline.fail_all(why.why, now);
+    checker.on_disconnected(why.message, now);
+    pipeline.fail_all(why.message, now);
   }
 
   std::string events;
   recording_sender lock;
   scripted_connection server{*this};
-  scheduler loop{server};
+  loop_context loop{server};
   settings config;
   protocol::server_info info;
-  const std::array<vote_names, 2> names{vote_names("{a}"), vote_names("{b}")};
+  const std::array<voter_names, 2> names{voter_names("{a}"), voter_names("{b}")};
   command_pipeline pipeline{loop, config, server.link(), info, *this, true};
   vote_checker checker{pipeline, *this, info.who, true, names};
   health_check health{pipeline, *this, info, true};
@@ -152,7 +151,7 @@ TEST_F(a_pipeline, repeats_a_promotion_record_until_it_is_written) {  // D7
 
 TEST_F(a_pipeline, gives_each_inspection_one_answer) {
   protocol::append_inspect(lock.words.bytes, "k");
-  for (int i = 0; i < 3; ++i) inspector.enqueue(lock, {}, 0);
+  for (int i = 0; i < 3; ++i) inspector.enqueue(lock, 0, inspect_kind::key, 0);
   flush();
   server.reply(":5\r\n$1\r\nt\r\n$0\r\n\r\n$1\r\nt\r\n");
   for (int i = 0; i < 4; ++i) server.reply("-MOVED 1 127.0.0.1:1\r\n");

@@ -1,13 +1,12 @@
 // scheduler: rule T1, as far as a test can see it.
 
-#include "client/scheduler.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 
 #include "client/idle_loop.h"
+#include "client/loop_context.h"
 #include "platform/uv/loop.h"
 
 namespace redlock::client {
@@ -16,7 +15,7 @@ namespace {
 TEST(Random, DrawsAnotherBaseEveryTime) {  // T1
   std::set<core::operation_id> seen;
   platform::uv::loop loop(nullptr);
-  scheduler source(loop), other(loop);
+  loop_context source(loop), other(loop);
   for (int i = 0; i < 1000; ++i) {
     seen.insert(source.draw_base());
     seen.insert(other.draw_base());
@@ -26,7 +25,7 @@ TEST(Random, DrawsAnotherBaseEveryTime) {  // T1
 
 TEST(Random, FillsEveryBitOfTheBase) {  // T1: a bit that stays the same misses with 1 in 2^99
   platform::uv::loop loop(nullptr);
-  scheduler source(loop);
+  loop_context source(loop);
   core::operation_id ones{};
   core::operation_id zeros{};
   for (int i = 0; i < 100; ++i) {
@@ -49,7 +48,7 @@ TEST(Random, TakesNoBaseFromBytesThatWereReadEarlier) {  // T1
     }
     std::uint64_t moment = 0;
   } loop;
-  scheduler source(loop);
+  loop_context source(loop);
   while (++loop.moment <= 100) {
     ASSERT_EQ(source.draw_base(), (core::operation_id{loop.moment, loop.moment}));
   }

@@ -12,7 +12,7 @@ namespace redlock::client {
 
 class scripted_connection final : public idle_loop {
  public:
-  explicit scripted_connection(connection::user& user) : link_(*this, user) {}
+  explicit scripted_connection(connection::listener& user) : link_(*this, user) {}
 
   connection& link() { return link_; }
   void connect() { reader_->on_connected({}); }

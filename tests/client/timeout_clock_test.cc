@@ -1,6 +1,6 @@
-#include "client/timeout_clock.h"
-
 #include <gtest/gtest.h>
+
+#include "client/loop_context.h"
 
 namespace redlock::client {
 namespace {

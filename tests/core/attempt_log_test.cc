@@ -28,7 +28,7 @@ TEST(attempt_log, ignores_an_attempt_that_was_cut_short) {  // G4
 
   log.on_refusal({.to = {}, .would_deadlock = true});
   log.on_failed(errc::held_by_other, refused.op().lock().round(), true);
-  EXPECT_EQ(log.why(), errc::would_deadlock);
+  EXPECT_EQ(log.error(), errc::would_deadlock);
 }
 
 TEST(attempt_log, keeps_the_votes_that_justify_its_reason_when_a_clock_steps) {
@@ -51,9 +51,9 @@ TEST(attempt_log, reports_a_presumed_holder_only_with_evidence) {  // W15
   attempt_log log(3, 2);
   log.presume_holder();
   EXPECT_EQ(log.end_wait(), errc::held_by_other);
-  log.set_obstacle(obstacle::unknown);
+  log.set_blocker(blocker::unknown);
   EXPECT_EQ(log.end_wait(), std::nullopt);
-  log.set_obstacle(obstacle::outage);
+  log.set_blocker(blocker::outage);
   EXPECT_EQ(log.end_wait(), errc::no_quorum);
   EXPECT_EQ(log.basis(), attempt_log::evidence::outage);
 }

@@ -8,8 +8,6 @@
 #include <set>
 #include <vector>
 
-#include "core/waiting/hold_times.h"
-
 namespace redlock::core {
 namespace {
 

@@ -43,7 +43,7 @@ inline lock_config one_attempt(lock_config t) {
 }
 
 inline node_view all_up(std::size_t nodes) {
-  return {{.up = node_set::first(nodes), .fresh = {}, .denied = {}}};
+  return {{.up = node_set::first(nodes), .connecting = {}, .denied = {}}};
 }
 
 // Three nodes, of which that one keeps the queue.
@@ -148,7 +148,7 @@ class conversation {
     });
   }
   // Others have the slot there that it asked for, and these are free.
-  void refuse_slot(node_id n, slot_set free) {
+  void refuse_slot(node_id n, permit_set free) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     say([&] {
@@ -156,7 +156,7 @@ class conversation {
                     .answer = answer::refused,
                     .key_left = 900ms,
                     .is_shared = true,
-                    .free_slots = free},
+                    .free_permits = free},
                    now_, out_);
     });
   }
@@ -175,9 +175,9 @@ class conversation {
     say([&] { op_.on_reply({.to = c, .answer = answer::yes, .fence = number}, now_, out_); });
   }
   void expect_others(node_set at) { op_.others().expect_others(at); }
-  void call(node_id from, bool handed = true, nanoseconds handed_for = 0ns, slot_id free = 0) {
+  void call(node_id from, bool handed = true, nanoseconds streak = 0ns, permit_id free = 0) {
     say([&] {
-      op_.on_wakeup({.from = from, .handed = handed, .handed_for = handed_for, .free_slot = free},
+      op_.on_wakeup({.from = from, .has_token = handed, .streak = streak, .free_permit = free},
                     now_, out_);
     });
   }
@@ -274,7 +274,7 @@ class conversation {
   void connect(node_id n) {
     node_view r = reach_;
     r.up.insert(n);
-    r.fresh.erase(n);
+    r.connecting.erase(n);
     op_.on_reconnected(n);
     set_reach(r);
   }
@@ -329,7 +329,7 @@ class conversation {
   [[nodiscard]] const core::node_view& nodes() const { return reach_; }
 
   // What the last word led to, and what was ever told.
-  [[nodiscard]] event told() const { return out_.told(); }
+  [[nodiscard]] event emitted() const { return out_.emitted(); }
   [[nodiscard]] std::span<const command> sent() const { return out_.commands(); }
   [[nodiscard]] std::vector<node_id> sent(verb v) const {
     std::vector<node_id> to;
@@ -347,7 +347,7 @@ class conversation {
   void say(Word word) {
     out_.clear();
     word();
-    ++told_.at(static_cast<std::size_t>(out_.told()));
+    ++told_.at(static_cast<std::size_t>(out_.emitted()));
     for (const command& c : out_.commands()) {
       check_command(c);
       unanswered_[c.node].push_back(c);
@@ -373,7 +373,7 @@ class conversation {
 
   void check_command(const command& c) {
     const bool is_held = op_.where() == lock_operation::state::held;
-    EXPECT_TRUE(reach_.up.contains(c.node) || reach_.fresh.contains(c.node)) << "node is down";
+    EXPECT_TRUE(reach_.up.contains(c.node) || reach_.connecting.contains(c.node)) << "node is down";
     if (c.what == verb::join || c.what == verb::leave) return;
     EXPECT_FALSE(c.what == verb::acquire && reach_.guarded.contains(c.node)) << "D3, D4";
     if (c.what == verb::release) {

@@ -26,9 +26,9 @@ class witness_set {
   void name(std::uint64_t from, term owner, nanoseconds sent_ago = 0s, std::uint64_t masters = 0,
             bool is_witness = true) {
     directory_.on_reply({from, now - sent_ago, is_witness, count_, masters, {owner}});
-    directory_.review(now);
+    directory_.update(now);
   }
-  void wait(nanoseconds time) { directory_.review(now += time); }
+  void wait(nanoseconds time) { directory_.update(now += time); }
   [[nodiscard]] const ownership& owner() const { return directory_.owner(0); }
   [[nodiscard]] bool confirm(term t) const {
     return owner().of == t && now < owner().confirmed_until;
@@ -48,7 +48,7 @@ TEST(Directory, NeedsAMajorityOfTheListedSentinels) {
       w.name(100 + replies, old_term);
       EXPECT_EQ(w.owner().of, old_term) << "even a guess is where releases go";
       EXPECT_EQ(w.confirm(old_term), 2 * replies > count) << replies << " of " << count;
-      EXPECT_EQ(w.owner().attested_since.has_value(), 2 * replies > count);
+      EXPECT_EQ(w.owner().named_by_others_since.has_value(), 2 * replies > count);
     }
   }
 }
@@ -67,9 +67,9 @@ TEST(Directory, DatesATermByTheOlderOfTheListedAndTheWholeMajority) {  // V10
     r.sent += 1s;
     r.is_listed = !is_listed_older;
     d.on_reply(r);
-    d.review(r.sent);
+    d.update(r.sent);
     EXPECT_EQ(d.owner(0).confirmed_until, start + witness_window);
-    EXPECT_EQ(d.owner(0).attested_since, start);
+    EXPECT_EQ(d.owner(0).named_by_others_since, start);
   }
 }
 
@@ -90,7 +90,7 @@ TEST(Directory, ConfirmsForOneWindowFromWhenTheDecidingPollWasSent) {
   EXPECT_EQ(w.owner().confirmed_until, w.now + 1s);
   w.name(103, old_term);
   EXPECT_EQ(w.owner().confirmed_until, w.now + 2s);
-  EXPECT_EQ(w.owner().attested_since, w.now - 1s);
+  EXPECT_EQ(w.owner().named_by_others_since, w.now - 1s);
   w.wait(2s);
   EXPECT_FALSE(w.confirm(old_term));
   EXPECT_EQ(w.owner().of, old_term);
@@ -114,7 +114,7 @@ TEST(Directory, KeepsAConfirmationWhileNewsSpreadsAndGivesNoneToTheNextOwner) {
   w.name(102, old_term);
   w.name(101, new_term);
   EXPECT_TRUE(w.confirm(old_term));
-  EXPECT_FALSE(w.owner().attested_since);
+  EXPECT_FALSE(w.owner().named_by_others_since);
   w.name(103, new_term, 2s);
   EXPECT_TRUE(w.confirm(new_term));
   EXPECT_EQ(w.owner().confirmed_until, w.now + 1s);
@@ -147,7 +147,7 @@ TEST(Directory, AllowsAMarkerOnlyWithoutTheOwnersOwnReply) {
     for (std::uint64_t others = 0; others < masters; ++others) {
       w.name(1 + others, old_term);
       EXPECT_EQ(w.confirm(old_term), 2 * (others + 1) > masters);
-      EXPECT_EQ(w.owner().attested_since.has_value(), others >= needed)
+      EXPECT_EQ(w.owner().named_by_others_since.has_value(), others >= needed)
           << others << " others of " << masters;
     }
   }
@@ -180,7 +180,7 @@ class directory_of_a_cluster : public ::testing::Test {
     r.master_ids = r.node_ids = masters;
     std::ranges::sort(r.node_ids);
     const bool is_accepted = directory_.on_reply(std::move(r));
-    directory_.review(now_);
+    directory_.update(now_);
     return is_accepted;
   }
   void poll_ours() {
@@ -217,7 +217,7 @@ TEST_F(directory_of_a_cluster, KeepsItsMastersWhileAForgottenNodeRepliesWithAnOl
 }
 
 TEST_F(directory_of_a_cluster, FollowsItsMastersAsTheyChange) {
-  directory_.review(now_ += witness_window);  // a pause
+  directory_.update(now_ += witness_window);  // a pause
   for (const ids& masters : {ids{2, 3, 4}, ids{3, 4, 5}, ids{4, 5, 6}}) {
     EXPECT_TRUE(reply(masters.back(), masters, false));
   }

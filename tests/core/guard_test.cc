@@ -22,7 +22,9 @@ constexpr std::chrono::seconds age = 62s;           // ceil(longest) + 1 s
 
 guard_config both() { return {.max_ttl = max_ttl, .max_clock_offset = 1s}; }
 
-introduction ran_for(std::chrono::seconds uptime) { return {.spoke = true, .uptime = uptime}; }
+handshake_info ran_for(std::chrono::seconds uptime) {
+  return {.is_identified = true, .uptime = uptime};
+}
 
 // A node that was set up at `start` and has run for ages.
 guard trusted(const guard_config& t = both()) {
@@ -41,80 +43,80 @@ clock_sample sample(time_point received, nanoseconds ahead, nanoseconds trip = 0
 TEST(Guard, LetsANodeVoteThatHasRunForLongEnough) {  // D3
   guard g(both());
   g.on_set_up(ran_for(age), start);
-  EXPECT_LE(g.vote().until, start);
+  EXPECT_LE(g.current().until, start);
 }
 
 TEST(Guard, LetsARestartedNodeVoteOnceItsUptimeCoversEveryLockThatItMayHaveForgotten) {  // D3
   guard g(both());
   g.on_set_up(ran_for(10s), start);
-  EXPECT_EQ(g.vote().until, start + age - 10s);
-  EXPECT_EQ(g.vote().why, no_vote_reason::restarted);
+  EXPECT_EQ(g.current().until, start + age - 10s);
+  EXPECT_EQ(g.current().reason, no_vote_reason::restarted);
 }
 
 TEST(Guard, BelievesTheYoungestAgeThatAProcessEverGave) {  // its wall clock may have stepped
   guard g(both());
   g.on_set_up(ran_for(10s), start);
   g.on_set_up(ran_for(3600s), start + 1s);
-  EXPECT_EQ(g.vote().until, start + age - 10s);
+  EXPECT_EQ(g.current().until, start + age - 10s);
 }
 
 TEST(Guard, WaitsByOurOwnClockWhenAnotherProcessAnswersWhateverItsUptime) {  // D3
   guard g = trusted();
-  introduction other = ran_for(24h);
-  other.changed = true;
+  handshake_info other = ran_for(24h);
+  other.is_new_process = true;
   g.on_set_up(other, start + 5s);
-  EXPECT_EQ(g.vote().until, start + 5s + longest);
-  EXPECT_EQ(g.vote().why, no_vote_reason::restarted);
+  EXPECT_EQ(g.current().until, start + 5s + longest);
+  EXPECT_EQ(g.current().reason, no_vote_reason::restarted);
 }
 
 TEST(Guard, WaitsForAPromotedReplicaFromWhenItWasFoundOut) {  // D3
   guard g(both());
-  introduction promoted = ran_for(24h);
+  handshake_info promoted = ran_for(24h);
   promoted.promoted = true;
   g.on_set_up(promoted, start);
-  EXPECT_EQ(g.vote().until, start + longest);
-  EXPECT_EQ(g.vote().why, no_vote_reason::promoted);
+  EXPECT_EQ(g.current().until, start + longest);
+  EXPECT_EQ(g.current().reason, no_vote_reason::promoted);
   g.on_set_up(promoted, start + 30s);  // the same promotion, on another connection
-  EXPECT_EQ(g.vote().until, start + longest);
-  promoted.again = true;
+  EXPECT_EQ(g.current().until, start + longest);
+  promoted.is_new_promotion = true;
   g.on_set_up(promoted, start + 40s);
-  EXPECT_EQ(g.vote().until, start + 40s + longest);
+  EXPECT_EQ(g.current().until, start + 40s + longest);
 }
 
 TEST(Guard, ExemptsADurableNodeFromEverythingButPromotion) {  // D3
-  introduction durable = ran_for(0s);
+  handshake_info durable = ran_for(0s);
   durable.durable = true;
-  durable.changed = true;
+  durable.is_new_process = true;
   guard g(both());
   g.on_set_up(durable, start);
-  EXPECT_LE(g.vote().until, start);
+  EXPECT_LE(g.current().until, start);
   durable.promoted = true;
   g.on_set_up(durable, start);
-  EXPECT_EQ(g.vote().until, start + longest);
+  EXPECT_EQ(g.current().until, start + longest);
 }
 
 // A server that does not tell may have restarted whenever its connection was lost.
 TEST(Guard, WaitsForANodeThatDoesNotSayWhoItIsAfterEveryConnection) {  // D3
   guard g(both());
   g.on_set_up({}, start);
-  EXPECT_EQ(g.vote().until, start + longest);
-  EXPECT_EQ(g.vote().why, no_vote_reason::unverified);
+  EXPECT_EQ(g.current().until, start + longest);
+  EXPECT_EQ(g.current().reason, no_vote_reason::unverified);
   g.on_set_up({}, start + 300s);
-  EXPECT_EQ(g.vote().until, start + 300s + longest);
+  EXPECT_EQ(g.current().until, start + 300s + longest);
 }
 
 // Its backlog has run out, or it was restarted.
 TEST(Guard, RemembersAPromotionThatTheServerHasForgotten) {  // D3
   for (const bool restarted : {false, true}) {
     guard g(both());
-    introduction i = ran_for(24h);
+    handshake_info i = ran_for(24h);
     i.durable = i.promoted = true;
     g.on_set_up(i, start);
     i.promoted = false;
-    i.changed = restarted;
+    i.is_new_process = restarted;
     g.on_set_up(i, start + 10s);
-    EXPECT_EQ(g.vote().why, no_vote_reason::promoted);
-    EXPECT_EQ(g.vote().until, start + longest);
+    EXPECT_EQ(g.current().reason, no_vote_reason::promoted);
+    EXPECT_EQ(g.current().until, start + longest);
   }
 }
 
@@ -122,20 +124,20 @@ TEST(Guard, RemembersAPromotionThatTheServerHasForgotten) {  // D3
 TEST(Guard, WaitsForANodeThatDoesNotSayWhoItIsEvenIfItIsDurable) {  // D3
   guard g(both());
   g.on_set_up({.durable = true}, start);
-  EXPECT_EQ(g.vote().until, start + longest);
-  EXPECT_EQ(g.vote().why, no_vote_reason::unverified);
+  EXPECT_EQ(g.current().until, start + longest);
+  EXPECT_EQ(g.current().reason, no_vote_reason::unverified);
 }
 
 TEST(Guard, TakesNoRestartOrPromotionAmissWhenItIsTurnedOff) {
   guard_config t = both();
   t.restarts = false;
   guard g(t);
-  introduction i = ran_for(0s);
-  i.changed = i.promoted = true;
+  handshake_info i = ran_for(0s);
+  i.is_new_process = i.promoted = true;
   g.on_set_up(i, start);
-  EXPECT_LE(g.vote().until, start);
+  EXPECT_LE(g.current().until, start);
   g.on_set_up({}, start);
-  EXPECT_LE(g.vote().until, start);
+  EXPECT_LE(g.current().until, start);
 }
 
 TEST(Guard, SeesAStepForward) {  // D4
@@ -143,8 +145,8 @@ TEST(Guard, SeesAStepForward) {  // D4
   EXPECT_EQ(g.on_sample(sample(start, 1h)), clock_change::none);
   EXPECT_EQ(g.on_sample(sample(start + 1s, 1h)), clock_change::none);
   EXPECT_EQ(g.on_sample(sample(start + 2s, 1h + 2s)), clock_change::forward);
-  EXPECT_EQ(g.vote().until, start + 2s + longest);
-  EXPECT_EQ(g.vote().why, no_vote_reason::clock_stepped);
+  EXPECT_EQ(g.current().until, start + 2s + longest);
+  EXPECT_EQ(g.current().reason, no_vote_reason::clock_stepped);
   EXPECT_EQ(g.step(), 2s);
   EXPECT_EQ(g.on_sample(sample(start + 3s, 1h + 2s)), clock_change::none) << "once";
 }
@@ -192,7 +194,7 @@ TEST(Guard, OnlyReportsAStepBack) {  // D4: keys live longer
   guard g = trusted();
   EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
   EXPECT_EQ(g.on_sample(sample(start + 1s, -10s)), clock_change::back);
-  EXPECT_LE(g.vote().until, start);
+  EXPECT_LE(g.current().until, start);
   EXPECT_EQ(g.step(), -10s);
   EXPECT_EQ(g.on_sample(sample(start + 2s, 0s)), clock_change::forward) << "and forward again";
 }
@@ -202,7 +204,7 @@ TEST(Guard, TreatsAnUnwatchedClockAheadOfItsPeersAsJustStepped) {  // D4
   EXPECT_EQ(g.on_sample(sample(start, 1001ms)), clock_change::none);
   EXPECT_TRUE(g.was_unwatched());
   EXPECT_TRUE(g.compare(0s, start));
-  EXPECT_EQ(g.vote().until, start + longest);
+  EXPECT_EQ(g.current().until, start + longest);
   EXPECT_FALSE(g.compare(0s, start)) << "once";
   guard h = trusted();
   EXPECT_EQ(h.on_sample(sample(start, 1s)), clock_change::none);
@@ -250,7 +252,7 @@ TEST(Guard, LooksAtNoClockWhenItIsTurnedOff) {
   EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
   EXPECT_EQ(g.on_sample(sample(start + 1s, 1h)), clock_change::none);
   EXPECT_FALSE(g.compare(-1h, start + 1s));
-  EXPECT_LE(g.vote().until, start);
+  EXPECT_LE(g.current().until, start);
 }
 
 TEST(LowerMedian, IsTheLowerOfTwoInTheMiddle) {
@@ -263,26 +265,29 @@ TEST(LowerMedian, IsTheLowerOfTwoInTheMiddle) {
 }
 
 TEST(Guard, CountsFromThePromotionRecordUnlessItSawTheChangeItself) {  // D7
-  const introduction recorded{.spoke = true, .promoted = true, .uptime = 24h, .record_age = 40s};
+  const handshake_info recorded{
+      .is_identified = true, .promoted = true, .uptime = 24h, .record_age = 40s};
   guard newcomer(both());
   newcomer.on_set_up(recorded, start);
-  EXPECT_EQ(newcomer.vote().until, start + longest - 40s);
+  EXPECT_EQ(newcomer.current().until, start + longest - 40s);
   guard saw_replica(both());
   saw_replica.on_seen_as_replica();
   for (guard g : {trusted(), saw_replica}) {
     g.on_set_up(recorded, at(1s));
     g.on_set_up(recorded, at(2s));
-    EXPECT_EQ(g.vote().until, at(1s) + longest);
+    EXPECT_EQ(g.current().until, at(1s) + longest);
   }
 }
 
 TEST(Guard, HonoursAYoungRecordOfAPromotionThatInfoNoLongerShows) {  // D7
   for (guard g : {guard(both()), trusted()}) {
-    g.on_set_up({.spoke = true, .again = true, .uptime = 24h, .record_age = 61s}, start);
-    EXPECT_LE(g.vote().until, start);
-    g.on_set_up({.spoke = true, .again = true, .uptime = 24h, .record_age = 40s}, start);
-    EXPECT_EQ(g.vote().why, no_vote_reason::promoted);
-    EXPECT_EQ(g.vote().until, start + longest - 40s);
+    g.on_set_up({.is_identified = true, .is_new_promotion = true, .uptime = 24h, .record_age = 61s},
+                start);
+    EXPECT_LE(g.current().until, start);
+    g.on_set_up({.is_identified = true, .is_new_promotion = true, .uptime = 24h, .record_age = 40s},
+                start);
+    EXPECT_EQ(g.current().reason, no_vote_reason::promoted);
+    EXPECT_EQ(g.current().until, start + longest - 40s);
   }
 }
 
@@ -290,20 +295,21 @@ constexpr nanoseconds renewal_pause = 5s + 50ms + 2ms;  // with the drift of 1 %
 
 TEST(Guard, SuspendsRenewalVotesAfterEachEventEvenDuringAGuard) {  // N9
   guard g = trusted();
-  EXPECT_LE(g.vote().renewals.until, start);
+  EXPECT_LE(g.current().renewals.until, start);
   const auto expect_pause_from = [&g](time_point event) {
-    EXPECT_EQ(g.vote().renewals.until, event + renewal_pause);
-    EXPECT_EQ(g.vote().renewals.until_if_kept, event + renewal_pause);
+    EXPECT_EQ(g.current().renewals.until, event + renewal_pause);
+    EXPECT_EQ(g.current().renewals.until_if_kept, event + renewal_pause);
   };
   for (const time_point restart : {at(1s), at(10s)}) {
-    g.on_set_up({.spoke = true, .changed = true}, restart);
+    g.on_set_up({.is_identified = true, .is_new_process = true}, restart);
     expect_pause_from(restart);
   }
   g.on_set_up(ran_for(5s), at(15s));
   expect_pause_from(at(10s));  // a new connection to the same process is no event
   g.on_promoted(at(20s));
   expect_pause_from(at(20s));
-  g.on_set_up({.spoke = true, .promoted = true, .again = true, .uptime = 20s}, at(30s));
+  g.on_set_up({.is_identified = true, .promoted = true, .is_new_promotion = true, .uptime = 20s},
+              at(30s));
   expect_pause_from(at(30s));
   EXPECT_EQ(g.on_sample(sample(at(39s), 0s)), clock_change::none);
   EXPECT_EQ(g.on_sample(sample(at(40s), 1h)), clock_change::forward);
@@ -313,24 +319,24 @@ TEST(Guard, SuspendsRenewalVotesAfterEachEventEvenDuringAGuard) {  // N9
 TEST(Guard, SuspendsRenewalVotesAtFirstContactButNotBeyondTheGuard) {  // N9
   guard young(both());
   young.on_set_up(ran_for(30s), start);
-  EXPECT_EQ(young.vote().renewals.until, start + renewal_pause);
+  EXPECT_EQ(young.current().renewals.until, start + renewal_pause);
   guard older(both());
   older.on_set_up(ran_for(age - 1s), start);
-  EXPECT_EQ(older.vote().renewals.until, at(1s));
+  EXPECT_EQ(older.current().renewals.until, at(1s));
 }
 
 TEST(Guard, ExemptsKeptKeysAndAdoptionsOnlyFromBeingUnverified) {  // N9, T3
   guard g(both());
   g.on_set_up({}, start);
-  EXPECT_EQ(g.vote().renewals.until, start + renewal_pause);
-  EXPECT_LE(g.vote().renewals.until_if_kept, start);
-  EXPECT_LE(g.vote().adoptions_until, start);
+  EXPECT_EQ(g.current().renewals.until, start + renewal_pause);
+  EXPECT_LE(g.current().renewals.until_if_kept, start);
+  EXPECT_LE(g.current().adoptions_until, start);
   EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
   EXPECT_EQ(g.on_sample(sample(at(1s), 1h)), clock_change::forward);
   g.on_set_up({}, at(2s));
-  EXPECT_EQ(g.vote().renewals.until, at(2s) + renewal_pause);
-  EXPECT_EQ(g.vote().renewals.until_if_kept, at(1s) + renewal_pause);
-  EXPECT_EQ(g.vote().adoptions_until, at(1s) + longest);
+  EXPECT_EQ(g.current().renewals.until, at(2s) + renewal_pause);
+  EXPECT_EQ(g.current().renewals.until_if_kept, at(1s) + renewal_pause);
+  EXPECT_EQ(g.current().adoptions_until, at(1s) + longest);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "core/safety/hash.h"
+#include "core/safety/types.h"
 
 namespace redlock::core {
 namespace {
@@ -56,7 +56,7 @@ TEST(Lanes, UseThreeMastersEachInAnEvenlySplitCluster) {
       EXPECT_EQ(masters.size(), 3U) << "lane " << lane << " on " << shards << " shards";
       for (const std::size_t master : masters) ++load[master];
     }
-    for (const auto& [master, slots] : load) EXPECT_LE(slots, votes_max / shards + 3) << shards;
+    for (const auto& [master, slots] : load) EXPECT_LE(slots, voters_max / shards + 3) << shards;
   }
 }
 

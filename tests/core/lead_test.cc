@@ -5,6 +5,8 @@
 #include <array>
 #include <string>
 
+#include "core/waiting/waiter_fsm.h"
+
 namespace redlock::core {
 namespace {
 

@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct someone : local_queue::place {};
+struct someone : local_queue::hook {};
 
 constexpr bool waits = true;
 constexpr bool tries = false;
@@ -40,7 +40,7 @@ TEST(Line, ServesFirstInFirstOut) {
   EXPECT_TRUE(l.enter(all[0], waits));
   for (std::size_t i = 1; i < all.size(); ++i) EXPECT_FALSE(l.enter(all.at(i), waits));
   for (std::size_t i = 1; i < all.size(); ++i) {
-    l.on_served(all.at(i - 1));
+    l.on_granted(all.at(i - 1));
     EXPECT_EQ(l.next().of, nullptr) << "while somebody has it";
     l.leave(all.at(i - 1), held, start);
     EXPECT_EQ(l.next().of, &all.at(i));
@@ -82,7 +82,7 @@ TEST(Line, RefusesATryWhileSomebodyWaits) {
   someone c;
   EXPECT_TRUE(l.enter(a, waits));
   EXPECT_FALSE(l.enter(c, tries)) << "a competes";
-  l.on_served(a);
+  l.on_granted(a);
   EXPECT_TRUE(l.enter(c, tries)) << "a has it, and nobody waits: the nodes are to say so";
   l.leave(c, unserved, start);
   EXPECT_FALSE(l.enter(b, waits));
@@ -120,9 +120,9 @@ TEST(Line, LetsOthersHaveAChanceEvery100Milliseconds) {
   std::vector<std::size_t> late;
   for (std::size_t i = 1; i < all.size(); ++i) {
     l.leave(all[i - 1], held, now += 10ms);
-    const local_queue::turn turn = l.next();
+    const local_queue::next_waiter turn = l.next();
     ASSERT_EQ(turn.of, &all[i]);
-    if (turn.late) late.push_back(i);
+    if (turn.must_pause) late.push_back(i);
   }
   EXPECT_EQ(late, (std::vector<std::size_t>{11, 22}));
 }
@@ -132,11 +132,11 @@ TEST(Line, CountsNoTimeInWhichOthersHadTheirChance) {
   std::deque<someone> all(4);
   for (someone& one : all) static_cast<void>(l.enter(one, waits));
   l.leave(all[0], held, start);
-  EXPECT_FALSE(l.next().late);
+  EXPECT_FALSE(l.next().must_pause);
   l.leave(all[1], unserved, start + 60ms);  // in vain: somebody else had it
-  EXPECT_FALSE(l.next().late);
+  EXPECT_FALSE(l.next().must_pause);
   l.leave(all[2], held, start + 110ms);
-  EXPECT_FALSE(l.next().late);
+  EXPECT_FALSE(l.next().must_pause);
 }
 
 TEST(AnEntrance, HasALineForEachWayToWantTheResource) {  // W12
@@ -146,7 +146,7 @@ TEST(AnEntrance, HasALineForEachWayToWantTheResource) {  // W12
   EXPECT_TRUE(e.enter(all[1], lock_mode::permit, waits)) << "it may share what the reader cannot";
   EXPECT_TRUE(e.enter(all[2], lock_mode::exclusive, waits));
   EXPECT_FALSE(e.enter(all[3], lock_mode::permit, waits));
-  EXPECT_EQ(e.waiters(), (std::array<local_queue::place*, 2>{&all[2], &all[0]}));
+  EXPECT_EQ(e.waiters(), (std::array<local_queue::hook*, 2>{&all[2], &all[0]}));
   EXPECT_FALSE(e.is_due());
   e.leave(all[1], lock_mode::permit, held, start);
   EXPECT_EQ(e.next().of, &all[3]);
@@ -160,7 +160,7 @@ TEST(AnEntrance, KeepsAllBehindWhoeverOfTheProcessHasTheResourceAlone) {  // W12
   local_queues e;
   std::array<someone, 4> all;
   EXPECT_TRUE(e.enter(all[0], lock_mode::exclusive, waits));
-  e.on_served(all[0], lock_mode::exclusive);
+  e.on_granted(all[0], lock_mode::exclusive);
   EXPECT_FALSE(e.enter(all[1], lock_mode::shared, waits));
   EXPECT_FALSE(e.enter(all[2], lock_mode::permit, waits));
   EXPECT_FALSE(e.enter(all[3], lock_mode::shared, waits));
@@ -232,7 +232,7 @@ TEST(ThoroughLine, DoesWhatAListWouldDo) {
       }
       default: {
         if (pick(2) == 0 && waiter != nullptr) {
-          l.on_served(*waiter);
+          l.on_granted(*waiter);
           waiter = nullptr;
         }
         someone* expected = front.empty() && !behind.empty() ? take(behind, 0) : nullptr;

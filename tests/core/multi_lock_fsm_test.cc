@@ -30,7 +30,7 @@ std::string all_steps(multi_lock_fsm& p, time_point now) {
     if (!text.empty()) text += ", ";
     const char* words[] = {"ask ", "renew ", "let go "};
     text += words[static_cast<int>(s->what)] + std::to_string(s->resource);
-    if (s->what == kind::ask && s->wait > 0ns) text += " waiting";
+    if (s->what == kind::acquire && s->wait > 0ns) text += " waiting";
   }
   return text;
 }
@@ -368,7 +368,7 @@ class town {
       idle_.insert(p.who);
       return;
     }
-    if (s->what == kind::let_go) {
+    if (s->what == kind::release) {
       let_go(p, s->resource);
     } else if (s->what == kind::renew) {
       lock& l = lock_of(p, s->resource);

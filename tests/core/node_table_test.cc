@@ -19,7 +19,7 @@ constexpr std::uint64_t key = hash_of("redlock:r");
 // Three nodes, of which a test sets up those that it is about.
 class NodeTable : public ::testing::Test {
  protected:
-  node_table::effects review(const server_table::effects& e = {}) { return table_.review(e, now_); }
+  node_table::effects review(const server_table::effects& e = {}) { return table_.update(e, now_); }
   node_table::effects set_up(node_id n, std::uint64_t process, std::chrono::seconds uptime = 24h,
                              nanoseconds ahead = 0ns) {
     servers_.on_introduced(n, process);
@@ -41,11 +41,11 @@ class NodeTable : public ::testing::Test {
 };
 
 TEST_F(NodeTable, TakesANodeForFreshUntilItsFirstSetUpHasEnded) {
-  EXPECT_EQ(table_.known().fresh, node_set::first(3));
+  EXPECT_EQ(table_.known().connecting, node_set::first(3));
   EXPECT_TRUE(set_up(0, 7).has_changed);
   EXPECT_TRUE(take_down(1, answer::unreachable).has_changed);
   EXPECT_EQ(table_.known().up, node_set{0});
-  EXPECT_EQ(table_.known().fresh, node_set{2});
+  EXPECT_EQ(table_.known().connecting, node_set{2});
 }
 
 TEST_F(NodeTable, KnowsWhyANodeIsAway) {
@@ -55,7 +55,7 @@ TEST_F(NodeTable, KnowsWhyANodeIsAway) {
   EXPECT_EQ(table_.known().denied, node_set{0});
   EXPECT_EQ(table_.known().duplicate, node_set{1});
   EXPECT_EQ(table_.known().replica, node_set{2});
-  EXPECT_EQ(table_.absence(2), answer::replica);
+  EXPECT_EQ(table_.down_reason(2), answer::replica);
   take_down(0, answer::unreachable);
   EXPECT_TRUE(table_.known().denied.empty());
   set_up(2, 7);
@@ -65,7 +65,7 @@ TEST_F(NodeTable, KnowsWhyANodeIsAway) {
 TEST_F(NodeTable, GivesARestartedNodeItsVoteBackWhenItsTimeHasCome) {  // D3
   set_up(0, 7, 10s);
   EXPECT_EQ(table_.known().guarded, node_set{0});
-  const time_point until = table_.vote(0).until;
+  const time_point until = table_.guard_status(0).until;
   ASSERT_GT(until, now_ + 50s);
   EXPECT_EQ(table_.next_timer(), until);
   now_ = until - 1ns;
@@ -98,7 +98,7 @@ TEST_F(NodeTable, NoticesAnotherProcessBehindANodeWhateverItsUptime) {  // D3
 TEST_F(NodeTable, GuardsANodeThatWasPromotedOnTheSameConnection) {  // D3
   set_up(0, 7);
   EXPECT_TRUE(review(servers_.on_role(0, 9, true, now_, now_)).has_changed);
-  EXPECT_EQ(table_.vote(0).why, no_vote_reason::promoted);
+  EXPECT_EQ(table_.guard_status(0).reason, no_vote_reason::promoted);
 }
 
 TEST_F(NodeTable, LooksAtEachClockMoreOftenThanOnceASecondAndNotAgainBeforeAnAnswer) {  // D4
@@ -157,7 +157,7 @@ TEST_F(NodeTable, LeadsWithTheSameNodeWhateverItsPlaceInTheList) {  // W2
     set_up(n, 7U + n);
     const auto mirrored = static_cast<node_id>(2 - n);
     others.on_introduced(mirrored, 7U + n);
-    other.review(others.on_set_up(mirrored, {}, sample(0ns), 0ns, now_), now_);
+    other.update(others.on_set_up(mirrored, {}, sample(0ns), 0ns, now_), now_);
   }
   EXPECT_EQ(*queues_.lead_of(key, table_), 2 - *queues_.lead_of(key, other));
 }
@@ -180,12 +180,13 @@ TEST_F(NodeTable, ComparesAClustersFirstMasterWithTheWallClockUntilItHasASecond)
     server_table cluster({both});
     const server_id other = cluster.add(0);
     cluster.on_set_up(0, {.uptime = 24h, .id = 1}, sample(9s), 0s, now_);
-    EXPECT_EQ(cluster.vote(0).why, no_vote_reason::clock_stepped);
-    EXPECT_GT(cluster.vote(0).until, now_ + 60s);
-    EXPECT_TRUE(cluster.is_suspected(0));
+    EXPECT_EQ(cluster.guard_status(0).reason, no_vote_reason::clock_stepped);
+    EXPECT_GT(cluster.guard_status(0).until, now_ + 60s);
+    EXPECT_TRUE(cluster.is_ahead_of_client(0));
     cluster.on_set_up(other, {.uptime = 24h, .id = 2}, sample(second), 0s, now_);
-    EXPECT_EQ(cluster.vote(0).until > now_, second == 0s) << "else the client's clock is behind";
-    EXPECT_FALSE(cluster.is_suspected(0));
+    EXPECT_EQ(cluster.guard_status(0).until > now_, second == 0s)
+        << "else the client's clock is behind";
+    EXPECT_FALSE(cluster.is_ahead_of_client(0));
   }
 }
 
@@ -208,27 +209,27 @@ TEST_F(NodeTable, KnowsAServerUnderTheFirstOfItsNodesAlsoWhileThatIsDown) {  // 
   set_up(0, 7);
   take_down(0, answer::unreachable);
   servers_.on_introduced(2, 7);
-  EXPECT_EQ(servers_.admit(2, {}, 0).duplicate_of, 0);
-  EXPECT_TRUE(servers_.admit(0, {}, 0).is_granted());
+  EXPECT_EQ(servers_.check_registration(2, {}, 0).duplicate_of, 0);
+  EXPECT_TRUE(servers_.check_registration(0, {}, 0).is_accepted());
   servers_.on_introduced(0, 8);
-  EXPECT_TRUE(servers_.admit(2, {}, 0).is_granted());
+  EXPECT_TRUE(servers_.check_registration(2, {}, 0).is_accepted());
 }
 
 TEST_F(NodeTable, TakesAServerFromTheNodesBehindOnceNobodyAsksIt) {  // D1
   set_up(1, 7);
   set_up(2, 7);
   servers_.on_introduced(0, 7);
-  EXPECT_TRUE(servers_.admit(0, {}, 0).is_granted());
-  EXPECT_EQ(servers_.admit(0, {}, 0).displaced, (server_list{1, 2}));
-  const server_table::admission later = servers_.admit(0, {2}, 4);
-  EXPECT_FALSE(later.is_granted());
-  EXPECT_EQ(later.still, 2);
+  EXPECT_TRUE(servers_.check_registration(0, {}, 0).is_accepted());
+  EXPECT_EQ(servers_.check_registration(0, {}, 0).displaced, (server_list{1, 2}));
+  const server_table::registration later = servers_.check_registration(0, {2}, 4);
+  EXPECT_FALSE(later.is_accepted());
+  EXPECT_EQ(later.still_used_by, 2);
   EXPECT_EQ(later.displaced, server_list{1});
-  EXPECT_EQ(servers_.admit(0, {1}, 4).displaced, server_list{});
-  EXPECT_EQ(servers_.admit(0, {1}, 5).displaced, server_list{1}) << "not for ever";
+  EXPECT_EQ(servers_.check_registration(0, {1}, 4).displaced, server_list{});
+  EXPECT_EQ(servers_.check_registration(0, {1}, 5).displaced, server_list{1}) << "not for ever";
   take_down(1, answer::duplicate);
   take_down(2, answer::duplicate);
-  EXPECT_TRUE(servers_.admit(0, {1}, 0).displaced.empty());
+  EXPECT_TRUE(servers_.check_registration(0, {1}, 0).displaced.empty());
 }
 
 TEST_F(NodeTable, TakesANodeThatIsAwayForADuplicateWhileItsServerIsUpAsAnother) {  // D1
@@ -236,7 +237,7 @@ TEST_F(NodeTable, TakesANodeThatIsAwayForADuplicateWhileItsServerIsUpAsAnother) 
   take_down(2, answer::unreachable);
   EXPECT_TRUE(table_.known().duplicate.empty());
   servers_.on_introduced(0, 7);
-  EXPECT_TRUE(servers_.may_have_voted_behind(0));
+  EXPECT_TRUE(servers_.may_have_voted_for_later_entry(0));
   set_up(0, 7);
   EXPECT_EQ(table_.known().duplicate, node_set{2});
   take_down(0, answer::unreachable);
@@ -250,13 +251,13 @@ TEST_F(NodeTable, RemembersWhatItKnowsOfAServerUnderAnotherNode) {  // D1, D4
   take_down(2, answer::unreachable);
   now_ += 300ms;
   set_up(0, 9, 24h, 5s);
-  EXPECT_EQ(table_.vote(0).why, no_vote_reason::clock_stepped);
+  EXPECT_EQ(table_.guard_status(0).reason, no_vote_reason::clock_stepped);
 }
 
 TEST_F(NodeTable, TakesNoTwoServersForOneThatDoNotSayWhoTheyAre) {  // D1
   for (const node_id n : node_set::first(3)) set_up(n, 0);
-  EXPECT_TRUE(servers_.admit(2, {}, 0).is_granted());
-  EXPECT_TRUE(servers_.admit(0, {}, 0).displaced.empty());
+  EXPECT_TRUE(servers_.check_registration(2, {}, 0).is_accepted());
+  EXPECT_TRUE(servers_.check_registration(0, {}, 0).displaced.empty());
 }
 
 }  // namespace

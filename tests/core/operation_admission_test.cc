@@ -51,8 +51,8 @@ TEST(Admission, KeepsARetryOnlyUntilTheEndOfItsWait) {  // A1
   EXPECT_EQ(c.op().scheduler().next_priority(), priority::retry);
   EXPECT_EQ(c.where(), state::pausing);
   c.pass(1ms);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
   EXPECT_EQ(c.op().attempt(), 1U);
 }
 
@@ -60,8 +60,8 @@ TEST(Admission, FailsInAStalledQueueOnceTheWaitIsOver) {  // A3
   conversation at_once(plain_config());
   at_once.set_admission(stalled);
   at_once.acquire();
-  EXPECT_EQ(at_once.told(), event::gave_up);
-  EXPECT_EQ(at_once.op().why(), errc::no_quorum);
+  EXPECT_EQ(at_once.emitted(), event::gave_up);
+  EXPECT_EQ(at_once.op().error(), errc::no_quorum);
 
   conversation later(waiting_for(1s));
   later.set_admission(stalled);
@@ -69,7 +69,7 @@ TEST(Admission, FailsInAStalledQueueOnceTheWaitIsOver) {  // A3
   later.pass(999ms);
   EXPECT_EQ(later.where(), state::contacting);
   later.pass(1ms);
-  EXPECT_EQ(later.told(), event::gave_up);
+  EXPECT_EQ(later.emitted(), event::gave_up);
 }
 
 TEST(APause, TimesNoAttemptOutWhoseRepliesAreUnread) {  // A4
@@ -92,8 +92,8 @@ TEST(APause, CountsAgainstTheValidityAndTheAttemptLimit) {  // A4, G3, G8
     c.skip(std::min(ttl, default_attempt_limit + 1ms));
     c.answer(0, answer::yes);
     c.answer(1, answer::yes);
-    EXPECT_EQ(c.told(), event::gave_up);
-    EXPECT_EQ(c.op().why(), errc::too_slow);
+    EXPECT_EQ(c.emitted(), event::gave_up);
+    EXPECT_EQ(c.op().error(), errc::too_slow);
   }
 }
 
@@ -124,7 +124,7 @@ TEST(APause, AtTheEndOfAWaitKeepsTheReasonOfTheAttemptBefore) {  // A4
   c.skip(1s);
   pause_before_writing(c);
   EXPECT_EQ(c.where(), state::ended);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
 }
 
 TEST(APause, ReopensAtMostThreeAttempts) {  // A4
@@ -135,7 +135,7 @@ TEST(APause, ReopensAtMostThreeAttempts) {  // A4
     pause_before_writing(c);
   }
   EXPECT_EQ(c.where(), state::ended);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
   EXPECT_EQ(c.op().attempt(), 4U);
 }
 

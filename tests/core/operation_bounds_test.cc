@@ -85,19 +85,19 @@ TEST(Operation, GrantsRenewsAndReleasesWithEveryNumberOfNodesAndEveryQuorum) {  
         ASSERT_EQ(c.where(), state::acquiring);
         c.answer(n, answer::yes);
       }
-      ASSERT_EQ(c.told(), event::acquired);
+      ASSERT_EQ(c.emitted(), event::acquired);
       ASSERT_EQ(c.op().nodes_held(), quorum);
       c.answer_all(answer::refused);  // the others, which are refilled then
       c.renew();
       for (node_id n = 0; n < quorum; ++n) c.answer(n, answer::yes);
-      ASSERT_EQ(c.told(), event::renewed);
+      ASSERT_EQ(c.emitted(), event::renewed);
       c.answer_all(answer::yes);
       c.answer_all(answer::yes);
       ASSERT_EQ(c.op().nodes_held(), nodes);
       c.release();
       ASSERT_EQ(c.sent(verb::release).size(), nodes);
       for (node_id n = 0; n < quorum; ++n) c.answer(n, answer::yes);
-      ASSERT_EQ(c.told(), event::released);
+      ASSERT_EQ(c.emitted(), event::released);
       c.answer_all(answer::yes);
       ASSERT_TRUE(c.op().finished());
     }
@@ -113,7 +113,7 @@ TEST(Operation, FailsWithEveryNumberOfNodesAsSoonAsNoQuorumCanBe) {  // G4, B03
       ASSERT_EQ(c.where(), state::acquiring);
       c.answer(n, answer::refused);
     }
-    ASSERT_EQ(c.told(), event::gave_up);
+    ASSERT_EQ(c.emitted(), event::gave_up);
     ASSERT_EQ(c.sent(verb::release).size(), t.quorum - 1) << "where it was not refused";
   }
 }
@@ -133,7 +133,7 @@ TEST(Operation, FitsAllThatOneInputLeadsToIntoTheOutbox) {  // 31 nodes, all at 
   for (node_id n = 0; n < 15; ++n) c.answer(n, answer::refused);
   c.pass(1ms);
   for (node_id n = 15; n < 31; ++n) c.answer(n, answer::yes);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.sent(verb::refill).size(), 15U);
   EXPECT_EQ(c.sent(verb::renew).size(), 16U) << "the others owe an answer";
   c.release();

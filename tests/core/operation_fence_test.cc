@@ -17,9 +17,9 @@ TEST(FencedOperation, IsGrantedInOneRoundWhereTheNodesGiveTheSameNumber) {  // F
   conversation c(fenced_terms());
   c.acquire();
   c.accept(0, 100);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   c.accept(1, 100);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.op().fence(), 100U);
 }
 
@@ -30,13 +30,13 @@ TEST(FencedOperation, IsGrantedOnceAQuorumHasAcceptedTheGreatestNumber) {  // F2
   c.accept(1, 102);
   EXPECT_TRUE(c.sent().empty()) << "there may be no quorum";
   c.accept(2, 101);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   ASSERT_EQ(c.sent(verb::raise), (std::vector<node_id>{0, 2}));
   EXPECT_EQ(c.sent()[0].fence, 102U);
   c.accept(0, 102);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   c.accept(3, 102);  // as good as one that was raised
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.op().fence(), 102U);
 }
 
@@ -51,7 +51,7 @@ TEST(FencedOperation, FollowsANumberThatGrowsMeanwhile) {  // F2
   c.accept(0, 101);
   EXPECT_EQ(c.sent(verb::raise), std::vector<node_id>{0});
   c.accept(1, 103);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.op().fence(), 103U);
 }
 
@@ -62,9 +62,9 @@ TEST(FencedOperation, CountsNoNodeThatDidNotTakeTheNumber) {  // F2
     c.accept(0, 100);
     c.accept(1, 101);
     c.answer(0, a);
-    EXPECT_EQ(c.told(), event::none) << "node 2 may still say yes";
+    EXPECT_EQ(c.emitted(), event::none) << "node 2 may still say yes";
     c.answer(2, answer::refused);
-    EXPECT_EQ(c.told(), event::gave_up);
+    EXPECT_EQ(c.emitted(), event::gave_up);
     EXPECT_EQ(c.sent(verb::release), (std::vector<node_id>{0, 1})) << "R1";
   }
 }
@@ -78,7 +78,7 @@ TEST(FencedOperation, FailsWhenItsNumberIsNotAcceptedInTime) {  // F2, G4
   EXPECT_EQ(c.where(), lock_operation::state::acquiring);
   c.pass(1ms);
   EXPECT_EQ(c.times(event::gave_up), 1);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
 }
 
 TEST(FencedOperation, KeepsItsNumberAndGivesItToWhoeverLacksIt) {  // F2, F3, N2
@@ -95,7 +95,7 @@ TEST(FencedOperation, KeepsItsNumberAndGivesItToWhoeverLacksIt) {  // F2, F3, N2
   for (const command& one : c.sent()) EXPECT_EQ(one.fence, 100U);
   c.accept(0, 250);  // of whoever tried there, and took it back
   c.accept(1, 100);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_EQ(c.op().fence(), 100U);
   EXPECT_TRUE(c.sent(verb::refill).empty()) << "node 2 has yet to answer";
 }
@@ -112,7 +112,7 @@ TEST(FencedOperation, HasANewNumberWithEachAttempt) {  // F1
   c.pass(31ms);              // the pause is 10 to 30
   c.accept(1, 300);
   c.accept(2, 300);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.op().fence(), 300U);
 }
 
@@ -124,13 +124,13 @@ TEST(FencedOperation, TakesAGreaterNumberWhileItIsHeldOnceAQuorumHasAcceptedIt) 
   ASSERT_EQ(c.sent(verb::renew).size(), 3U);
   for (const command& one : c.sent()) EXPECT_EQ(one.fence, 300U);
   c.accept(0, 300);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   c.accept(1, 400);  // of somebody who tried there
-  EXPECT_EQ(c.told(), event::none) << "two have the key, and one the number";
+  EXPECT_EQ(c.emitted(), event::none) << "two have the key, and one the number";
   ASSERT_EQ(c.sent(verb::raise), std::vector<node_id>{0});
   EXPECT_EQ(c.sent()[0].fence, 400U);
   c.accept(0, 400);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_EQ(c.op().fence(), 400U);
   c.accept(2, 300);
   EXPECT_EQ(c.sent(verb::refill), std::vector<node_id>{2}) << "F2: it is behind";
@@ -150,7 +150,7 @@ TEST(FencedOperation, TriesAgainToRaiseItsNumber) {  // S3, N3
   c.accept(1, 299);
   EXPECT_EQ(c.times(event::renewed), 0) << "node 1 has lost what it was told";
   c.accept(1, 300);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
 }
 
 TEST(Operation, HasNoNumberUnlessItIsAskedFor) {

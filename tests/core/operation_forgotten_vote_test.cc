@@ -56,7 +56,7 @@ TEST(AnAttempt, IsRepeatedOnlyWithinTheNodeTimeout) {
     EXPECT_EQ(c.times(event::acquired) + c.times(event::gave_up), 0) << adopts;
     c.pass(1ns);
     EXPECT_EQ(c.times(event::gave_up), 1) << adopts;
-    EXPECT_EQ(c.op().why(), errc::too_slow) << adopts;
+    EXPECT_EQ(c.op().error(), errc::too_slow) << adopts;
   }
 }
 

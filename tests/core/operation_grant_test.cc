@@ -18,7 +18,7 @@ TEST(Operation, CountsItsValidityFromBeforeTheSendAndNotFromTheReply) {  // G2, 
   c.answer(0, answer::yes);
   c.pass(10ms);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.valid_until(), 5s + 1000ms - 10ms - 2ms);
 }
 
@@ -41,7 +41,7 @@ TEST(Operation, CountsItsValidityFromTheWinningAttempt) {
   c.pass(7ms);
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_GT(c.op().attempt(), 100U);
   EXPECT_EQ(c.valid_until(), start + 1000ms - 12ms);
 }
@@ -76,9 +76,9 @@ TEST(Operation, IsTooSlowIfNoMoreThanMinValidityIsLeft) {  // G3, B11
     c.answer(0, answer::yes);
     c.pass(28ms + late);  // 1000 - 12 - 28 = 960
     c.answer(1, answer::yes);
-    EXPECT_EQ(c.told(), granted ? event::acquired : event::gave_up);
+    EXPECT_EQ(c.emitted(), granted ? event::acquired : event::gave_up);
     if (granted) continue;
-    EXPECT_EQ(c.op().why(), errc::too_slow);
+    EXPECT_EQ(c.op().error(), errc::too_slow);
     EXPECT_EQ(c.sent(verb::release), (std::vector<node_id>{0, 1, 2}));
   }
 }
@@ -92,7 +92,7 @@ TEST(Operation, IsTooSlowIfNoMoreThanItsStopMarginIsLeft) {  // G3
     c.answer(0, answer::yes);
     c.pass(28ms + late);
     c.answer(1, answer::yes);
-    EXPECT_EQ(c.told(), granted ? event::acquired : event::gave_up);
+    EXPECT_EQ(c.emitted(), granted ? event::acquired : event::gave_up);
   }
 }
 
@@ -106,7 +106,7 @@ TEST(Operation, TriesAgainWhenItWasTooSlow) {
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
   EXPECT_EQ(c.where(), state::pausing);
-  EXPECT_EQ(c.op().why(), errc::too_slow);
+  EXPECT_EQ(c.op().error(), errc::too_slow);
 }
 
 TEST(Operation, NeverGrantsAnAttemptThatIsPastItsDeadline) {  // G4, B13
@@ -114,8 +114,8 @@ TEST(Operation, NeverGrantsAnAttemptThatIsPastItsDeadline) {  // G4, B13
   c.acquire();
   c.answer(0, answer::yes);
   c.pass(50ms);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
   c.answer(1, answer::yes);
   EXPECT_FALSE(c.held());
 }
@@ -158,7 +158,7 @@ TEST(Operation, RollsBackWhereverItsAcquireMayHaveSetTheKey) {  // R1, B22, B24
       }
     }
     if (c.where() == state::held) continue;
-    ASSERT_EQ(c.told(), event::gave_up);
+    ASSERT_EQ(c.emitted(), event::gave_up);
     std::vector<node_id> now;
     for (const node_id id : reached& c.nodes().up) now.push_back(id);
     ASSERT_EQ(c.sent(verb::release), now) << "at once, to those that are up";
@@ -191,7 +191,7 @@ TEST(Operation, EndsAtOnceWhenCancelledAndRollsBackAllTheSame) {  // R1, B26, B7
   for (const state when : {state::idle, state::contacting, state::acquiring, state::pausing}) {
     lock_config t = plain_config();
     t.wait = wait_forever;
-    const node_view fresh{{.up = {}, .fresh = node_set::first(3), .denied = {}}};
+    const node_view fresh{{.up = {}, .connecting = node_set::first(3), .denied = {}}};
     conversation c(t, when == state::contacting ? fresh : all_up(3));
     if (when != state::idle) c.acquire();
     if (when == state::pausing) {
@@ -200,8 +200,8 @@ TEST(Operation, EndsAtOnceWhenCancelledAndRollsBackAllTheSame) {  // R1, B26, B7
     }
     ASSERT_EQ(c.where(), when);
     c.cancel();
-    EXPECT_EQ(c.told(), event::gave_up);
-    EXPECT_EQ(c.op().why(), errc::cancelled);
+    EXPECT_EQ(c.emitted(), event::gave_up);
+    EXPECT_EQ(c.op().error(), errc::cancelled);
     EXPECT_EQ(c.where(), state::ended);
     EXPECT_EQ(c.sent(verb::release).size(), when == state::acquiring ? 3U : 0U);
     EXPECT_EQ(c.op().finished(), when != state::acquiring);
@@ -218,7 +218,7 @@ TEST(Operation, IsNotCancelledOnceItHolds) {  // lock_options::stop never ends a
   c.acquire();
   c.answer_all(answer::yes);
   c.cancel();
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   EXPECT_EQ(c.where(), state::held);
   c.release();
   c.cancel();
@@ -226,7 +226,7 @@ TEST(Operation, IsNotCancelledOnceItHolds) {  // lock_options::stop never ends a
   c.answer_all(answer::yes);
   c.cancel();
   EXPECT_TRUE(c.sent().empty());
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
 }
 
 TEST(Operation, ReleasesNothingWhereItsAcquireWasNeverWritten) {  // R1, R3
@@ -246,7 +246,7 @@ TEST(Operation, TellsWhomItCouldNotAskFromWhoDidNotAnswer) {  // R3
   c.block(1);
   c.acquire();
   c.pass(50ms);
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
   EXPECT_EQ(c.op().votes().said(0), answer::timed_out);
   EXPECT_EQ(c.op().votes().said(1), answer::unsent);
 }
@@ -255,7 +255,7 @@ TEST(Operation, TellsWhomItCouldNotAskFromWhoDidNotAnswer) {  // R3
 TEST(Operation, ReportsACommandAsUnsentUnlessItsNodeIsDown) {  // R3, A4
   conversation c(one_attempt(plain_config()));
   c.acquire();
-  c.set_reach({.up = {0}, .fresh = {1}});
+  c.set_reach({.up = {0}, .connecting = {1}});
   c.answer(1, answer::unsent);
   c.answer(2, answer::unsent);
   EXPECT_EQ(c.op().votes().said(1), answer::unsent);
@@ -279,7 +279,7 @@ TEST(Operation, AsksANodeAgainOnlyOnceItHasAnsweredForTheAttemptBefore) {  // R4
 }
 
 TEST(Operation, NeverSendsWhatIsUnsentWhenItsRoundEnds) {  // R3
-  conversation c(plain_config(5), {.up = node_set::first(3), .fresh = {}, .denied = {}});
+  conversation c(plain_config(5), {.up = node_set::first(3), .connecting = {}, .denied = {}});
   c.acquire();
   const command acquire{.node = 0, .what = verb::acquire, .attempt = 1, .round = 1, .ttl = 1000ms};
   EXPECT_TRUE(c.op().wants(acquire, c.now()));

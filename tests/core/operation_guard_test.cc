@@ -30,8 +30,8 @@ TEST(Operation, SendsAGuardedNodeNoAcquire) {  // D3
 TEST(Operation, FailsAtOnceWithNothingSentWhereGuardedNodesLeaveNoQuorum) {  // D3, G4
   conversation c(plain_config(), guarded(3, {0, 1}));
   c.acquire();
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
   EXPECT_TRUE(c.sent().empty());
   EXPECT_EQ(c.op().votes().said(0), answer::guarded);
 }
@@ -41,7 +41,7 @@ TEST(Operation, GivesAGuardedNodeRefillsRenewalsAndReleases) {  // D3
   c.acquire();
   c.answer(0, answer::yes);
   c.answer(2, answer::yes);
-  ASSERT_EQ(c.told(), event::acquired);
+  ASSERT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.sent(verb::refill), std::vector<node_id>{1});
   c.answer(1, answer::yes);
   EXPECT_EQ(c.op().nodes_held(), 3U);
@@ -50,7 +50,7 @@ TEST(Operation, GivesAGuardedNodeRefillsRenewalsAndReleases) {  // D3
   c.answer(0, answer::error);
   c.answer(1, answer::yes);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed) << "its renewal votes count";
+  EXPECT_EQ(c.emitted(), event::renewed) << "its renewal votes count";
   c.release();
   EXPECT_EQ(c.sent(verb::release).size(), 3U);
 }
@@ -63,7 +63,7 @@ TEST(Operation, CountsNoAcquireVoteOfANodeThatIsGuardedBeforeTheGrant) {  // D3
   c.answer(1, answer::yes);
   EXPECT_EQ(c.where(), state::acquiring);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
 }
 
 TEST(Operation, CountsNoAcquireVoteThatArrivesFromANodeThatIsGuardedByThen) {  // D4
@@ -74,13 +74,13 @@ TEST(Operation, CountsNoAcquireVoteThatArrivesFromANodeThatIsGuardedByThen) {  /
   c.answer(1, answer::yes);
   EXPECT_EQ(c.where(), state::acquiring);
   c.answer(2, answer::refused);
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
   EXPECT_EQ(c.sent(verb::release).size(), 2U) << "R1";
 }
 
 TEST(Operation, WritesNoAcquireToANodeThatIsGuardedByThen) {  // D3
   conversation c(one_attempt(plain_config()),
-                 {.up = node_set::first(2), .fresh = node_set::first(3) - node_set::first(2)});
+                 {.up = node_set::first(2), .connecting = node_set::first(3) - node_set::first(2)});
   c.acquire();
   c.connect(2);
   c.guard(2);
@@ -88,7 +88,7 @@ TEST(Operation, WritesNoAcquireToANodeThatIsGuardedByThen) {  // D3
   c.answer(1, answer::yes);
   c.answer(0, answer::refused);
   EXPECT_EQ(c.op().votes().said(2), answer::guarded);
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
   EXPECT_EQ(c.sent(verb::release), std::vector<node_id>{1}) << "nothing was sent to it";
 }
 
@@ -113,7 +113,7 @@ TEST(Operation, WaitsAGuardOut) {
   EXPECT_EQ(c.where(), state::acquiring) << "soon after the guard ended";
   c.answer(0, answer::yes);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
 }
 
 TEST(Operation, WaitsAfterAGuardNoLongerThanItsFirstPauseHoweverLongItsLast) {
@@ -132,7 +132,7 @@ TEST(Operation, WaitsAfterAGuardNoLongerThanItsFirstPauseHoweverLongItsLast) {
 TEST(Operation, WaitsAtFirstContactForNodesThatHaveAVote) {
   node_view r = guarded(3, {0});
   r.up.erase(2);
-  r.fresh.insert(2);
+  r.connecting.insert(2);
   conversation c(plain_config(), r);
   c.acquire();
   EXPECT_EQ(c.where(), state::contacting);
@@ -141,7 +141,7 @@ TEST(Operation, WaitsAtFirstContactForNodesThatHaveAVote) {
 }
 
 TEST(Operation, WaitsTwiceAsLongAtFirstContactWhileANodeLoadsScripts) {  // B5
-  node_view r{{.fresh = node_set::first(3)}};
+  node_view r{{.connecting = node_set::first(3)}};
   r.is_loading_scripts = true;
   conversation c(plain_config(), r);
   c.acquire();
@@ -221,8 +221,8 @@ TEST(Operation, AdoptsNothingOnVotesFromBeforeAStep) {  // D4
   c.step(0);
   c.answer(1, answer::absent);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
 }
 
 TEST(Operation, SendsAGuardedNodeNoAdoption) {  // T3
@@ -231,13 +231,13 @@ TEST(Operation, SendsAGuardedNodeNoAdoption) {  // T3
   EXPECT_EQ(c.sent(verb::renew), (std::vector<node_id>{0, 2}));
   c.answer(0, answer::absent);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
   EXPECT_EQ(c.op().votes().said(1), answer::guarded);
 }
 
 TEST(Operation, WritesNoAdoptionToANodeThatProvesGuardedAtFirstContact) {  // T3
-  conversation c(plain_config(), {.up = {0, 1}, .fresh = {2}});
+  conversation c(plain_config(), {.up = {0, 1}, .connecting = {2}});
   c.adopt(1);
   c.connect(2);
   c.guard(2);
@@ -274,7 +274,7 @@ TEST(Operation, TakesNoConfirmedReleaseBack) {  // D4 is about votes
   c.answer(0, answer::yes);
   c.step(0);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::released);
+  EXPECT_EQ(c.emitted(), event::released);
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ TEST(AdoptingAnOperation, HoldsAtTheQuorumAndCountsFromTheStartOfTheRound) {  //
   EXPECT_FALSE(c.held());
   c.answer(0, answer::yes);
   EXPECT_TRUE(c.held());
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.valid_until(), 100ms + 1000ms - 12ms);
 }
 
@@ -54,8 +54,8 @@ TEST(AdoptingAnOperation, GivesUpWhatLeavesTooLittle) {  // G3
   c.skip(40ms);
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::too_slow);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::too_slow);
 }
 
 TEST(AdoptingAnOperation, TakesNothingButAYesForAYes) {  // G5
@@ -66,7 +66,7 @@ TEST(AdoptingAnOperation, TakesNothingButAYesForAYes) {  // G5
     c.answer(1, no);
     c.answer(2, no);
     EXPECT_EQ(c.where(), state::ended) << word(no);
-    EXPECT_EQ(c.told(), event::gave_up);
+    EXPECT_EQ(c.emitted(), event::gave_up);
   }
 }
 
@@ -92,7 +92,7 @@ TEST(AdoptingAnOperation, SaysLostWhereARenewalWouldBeALoss) {  // N3
   conversation c = adopting(plain_config());
   c.answer(0, answer::absent);
   c.answer(1, answer::foreign);
-  EXPECT_EQ(c.op().why(), errc::lost);
+  EXPECT_EQ(c.op().error(), errc::lost);
 }
 
 TEST(AdoptingAnOperation, SaysLostWithoutATimeoutIfRepliesToAnOverdueRoundShowIt) {  // G8, N3
@@ -107,7 +107,7 @@ TEST(AdoptingAnOperation, SaysLostWithoutATimeoutIfRepliesToAnOverdueRoundShowIt
   c.answer(2, answer::absent);
   c.answer_all(answer::absent);
   EXPECT_EQ(c.where(), state::ended);
-  EXPECT_EQ(c.op().why(), errc::lost);
+  EXPECT_EQ(c.op().error(), errc::lost);
 }
 
 TEST(ADelayedRelease, SaysLostWithoutATimeoutIfRepliesToAnEarlierRenewalShowIt) {  // N3, R6
@@ -119,7 +119,7 @@ TEST(ADelayedRelease, SaysLostWithoutATimeoutIfRepliesToAnEarlierRenewalShowIt) 
   c.answer(2, answer::yes);
   c.answer_all(answer::absent);
   EXPECT_EQ(c.times(event::unconfirmed), 1);
-  EXPECT_EQ(c.op().why(), errc::lost);
+  EXPECT_EQ(c.op().error(), errc::lost);
 }
 
 TEST(AdoptingAnOperation, SaysNoQuorumWhereItCannotTell) {
@@ -127,7 +127,7 @@ TEST(AdoptingAnOperation, SaysNoQuorumWhereItCannotTell) {
   c.answer(0, answer::absent);
   c.answer(1, answer::yes);
   c.cut(2);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
 }
 
 TEST(AdoptingAnOperation, MakesNoAttemptUnderTheTokenWhateverTheWait) {  // T1
@@ -140,7 +140,7 @@ TEST(AdoptingAnOperation, MakesNoAttemptUnderTheTokenWhateverTheWait) {  // T1
 }
 
 TEST(AdoptingAnOperation, WaitsForFirstContactBeforeItsClockStarts) {  // G2
-  conversation c(plain_config(), {.up = {}, .fresh = node_set::first(3), .denied = {}});
+  conversation c(plain_config(), {.up = {}, .connecting = node_set::first(3), .denied = {}});
   c.adopt(1);
   EXPECT_EQ(c.where(), state::contacting);
   c.pass(300ms);
@@ -168,7 +168,7 @@ TEST(AnAdoptedOperation, IsRenewedLostAndReleasedLikeAnyOther) {  // N1, N3, N5,
 TEST(AnAdoptedOperation, RemembersAReleaseForAsLongAsAnyClientsKeyMayStand) {  // R2, D6
   lock_config t = plain_config();
   t.max_ttl = 60s;
-  conversation c(t, {.up = node_set::first(2), .fresh = {}, .denied = {}});
+  conversation c(t, {.up = node_set::first(2), .connecting = {}, .denied = {}});
   c.adopt(1);
   c.answer_all(answer::yes);
   c.release();
@@ -228,9 +228,9 @@ TEST(TakingATokenBack, EndsAtAQuorumOfAnswersWhateverTheyAre) {  // R4
   EXPECT_EQ(c.sent(verb::release).size(), 5U);
   c.answer(3, answer::absent);
   c.answer(4, answer::foreign);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   c.answer(0, answer::yes);
-  EXPECT_EQ(c.told(), event::released);
+  EXPECT_EQ(c.emitted(), event::released);
 }
 
 TEST(TakingATokenBack, IsUnconfirmedAfterOneTimeOutAndGoesOnBehind) {  // R2, R4
@@ -238,7 +238,7 @@ TEST(TakingATokenBack, IsUnconfirmedAfterOneTimeOutAndGoesOnBehind) {  // R2, R4
   c.release_by_token(1);
   c.answer(0, answer::yes);
   c.pass(50ms);
-  EXPECT_EQ(c.told(), event::unconfirmed);
+  EXPECT_EQ(c.emitted(), event::unconfirmed);
   c.cut(1);
   c.connect(1);
   EXPECT_EQ(c.sent(verb::release), std::vector<node_id>{1});
@@ -248,13 +248,13 @@ TEST(TakingATokenBack, IsUnconfirmedAfterOneTimeOutAndGoesOnBehind) {  // R2, R4
 TEST(TakingAValueBack, ThatIsNoTokenOfOursAlsoReachesANodeThatAQuorumDidNotNeed) {
   node_view some = all_up(3);
   some.up.erase(2);
-  some.fresh.insert(2);
+  some.connecting.insert(2);
   conversation c(plain_config(3), some);
   c.block(2);
   c.release_by_value();
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::released);
+  EXPECT_EQ(c.emitted(), event::released);
   c.write(2);
   EXPECT_EQ(c.unanswered(2).size(), 1);
 }
@@ -263,7 +263,7 @@ TEST(TakingAValueBack, ThatIsNoTokenOfOursTellsEachNodeOnceAndWithinTheRound) { 
   node_view some = all_up(5);
   some.up.erase(3);
   some.up.erase(4);
-  some.fresh.insert(4);
+  some.connecting.insert(4);
   conversation c(plain_config(5), some);
   c.release_by_value();
   EXPECT_EQ(c.sent(verb::release), (std::vector<node_id>{0, 1, 2, 4}));
@@ -271,7 +271,7 @@ TEST(TakingAValueBack, ThatIsNoTokenOfOursTellsEachNodeOnceAndWithinTheRound) { 
   c.answer(1, answer::error);
   c.cut(2);
   c.pass(50ms);
-  EXPECT_EQ(c.told(), event::unconfirmed);
+  EXPECT_EQ(c.emitted(), event::unconfirmed);
   c.write(4);
   EXPECT_TRUE(c.unanswered(4).empty()) << "written after the round";
   c.connect(2);

@@ -20,7 +20,7 @@ TEST(Operation, ExtendsItsValidityFromBeforeTheRenewalWasSent) {  // N1, B35
   c.answer(0, answer::yes);
   EXPECT_EQ(c.valid_until(), 988ms);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_EQ(c.valid_until(), 400ms + 988ms);
 }
 
@@ -32,7 +32,7 @@ TEST(Operation, RenewsOnlyBeforeTheEndOfTheOldValidity) {  // N1, N4
   c.answer(0, answer::yes);
   c.skip(1ms);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::lost);
+  EXPECT_EQ(c.emitted(), event::lost);
   c.answer(2, answer::yes);
   EXPECT_EQ(c.where(), state::lost);
 }
@@ -71,7 +71,7 @@ TEST(Operation, KeepsARenewalOpenThatMayStillSucceed) {  // N3
   }
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_EQ(c.valid_until(), start + 988ms);
 }
 
@@ -84,12 +84,12 @@ TEST(Operation, RenewsWithoutANodeThatIsSilent) {  // N3: another had an error t
   EXPECT_EQ(c.times(event::renew_failed), 1);
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
 }
 
 // The node that could make the quorum missed the grant, and came up while the renewal was open.
 TEST(Operation, RefillsBeforeItRenewsWithoutANodeThatIsSilent) {  // N2, N3
-  conversation c(renewing(300ms), {.up = node_set::first(2), .fresh = {}, .denied = {}});
+  conversation c(renewing(300ms), {.up = node_set::first(2), .connecting = {}, .denied = {}});
   c.acquire();
   c.answer_all(answer::yes);
   c.pass(300ms);
@@ -102,7 +102,7 @@ TEST(Operation, RefillsBeforeItRenewsWithoutANodeThatIsSilent) {  // N2, N3
   EXPECT_EQ(c.sent(verb::renew), std::vector<node_id>{2});
   c.answer(2, answer::yes);
   c.answer(0, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
 }
 
 TEST(Operation, WaitsForASlowNodeWhoseAnswerIsNeeded) {  // N3: another has lost the key
@@ -112,7 +112,7 @@ TEST(Operation, WaitsForASlowNodeWhoseAnswerIsNeeded) {  // N3: another has lost
   c.answer(2, answer::absent);
   c.pass(400ms);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
 }
 
 TEST(Operation, RenewsSoonWhenTheNodesAreBack) {  // N3
@@ -136,7 +136,7 @@ TEST(Operation, TellsWhoeverRenewsByHandInTimeAlsoWhileALateRenewalIsOpen) {
   c.pass(100ms);
   c.renew();
   EXPECT_TRUE(c.sent().empty()) << "it joins the one that is open";
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   c.pass(50ms);
   EXPECT_EQ(c.times(event::renew_failed), 2);
 }
@@ -194,7 +194,7 @@ TEST(Operation, IsHeldNoLongerThanMaxHold) {  // N7, B44
     EXPECT_LE(after_the_last, 1) << "one last renewal, for what is left";
     EXPECT_LE(c.valid_until(), most);
     EXPECT_GE(c.valid_until(), most - 13ms) << "less the drift, and no more";
-    EXPECT_EQ(c.told(), event::lost);
+    EXPECT_EQ(c.emitted(), event::lost);
   }
 }
 

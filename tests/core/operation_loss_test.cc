@@ -17,14 +17,14 @@ TEST(Operation, SignalsAtItsStopMarginAndIsHeldUntilItsValidityEnds) {  // N5
   conversation c = held(t);
   EXPECT_EQ(c.wakes_at(), 788ms);
   c.pass(788ms);
-  EXPECT_EQ(c.told(), event::expiring);
+  EXPECT_EQ(c.emitted(), event::expiring);
   EXPECT_EQ(c.where(), state::held);
   EXPECT_EQ(c.wakes_at(), 988ms);
   c.renew();
   EXPECT_TRUE(c.sent().empty()) << "no renewal after the signal";
-  EXPECT_EQ(c.told(), event::renew_failed);
+  EXPECT_EQ(c.emitted(), event::renew_failed);
   c.pass(200ms);
-  EXPECT_EQ(c.told(), event::lost);
+  EXPECT_EQ(c.emitted(), event::lost);
   EXPECT_TRUE(c.sent().empty()) << "no release before the owner has been told";
   c.signalled();
   EXPECT_EQ(c.sent(verb::release).size(), 3U);
@@ -40,8 +40,8 @@ TEST(Operation, IsLostOnceSoManyNodesDisownItThatNoQuorumCanBe) {  // N3
       ASSERT_EQ(c.where(), state::held);
       c.answer(n, n % 2 == 0 ? answer::absent : answer::foreign);
     }
-    ASSERT_EQ(c.told(), event::lost) << nodes;
-    ASSERT_EQ(c.op().why(), errc::lost);
+    ASSERT_EQ(c.emitted(), event::lost) << nodes;
+    ASSERT_EQ(c.op().error(), errc::lost);
   }
 }
 
@@ -51,10 +51,10 @@ TEST(Operation, IsLostAlsoIfTheLastNodeDisownsItAfterTheRenewalHasFailed) {  // 
   c.answer(0, answer::error);
   c.answer(1, answer::absent);
   c.pass(50ms);
-  ASSERT_EQ(c.told(), event::renew_failed);
+  ASSERT_EQ(c.emitted(), event::renew_failed);
   ASSERT_EQ(c.where(), state::held);
   c.answer(2, answer::absent);
-  EXPECT_EQ(c.told(), event::lost);
+  EXPECT_EQ(c.emitted(), event::lost);
 }
 
 // Some nodes are down, and all others have a rival's token.
@@ -67,7 +67,7 @@ TEST(Operation, WaitsForTheRepliesThatShowALoss) {  // N3
       c.answer_all(answer::foreign);
       EXPECT_EQ(c.times(event::renew_failed), 0) << nodes << down << adopts;
       EXPECT_EQ(c.times(adopts ? event::gave_up : event::lost), 1) << nodes << down << adopts;
-      EXPECT_EQ(c.op().why(), errc::lost) << nodes << down << adopts;
+      EXPECT_EQ(c.op().error(), errc::lost) << nodes << down << adopts;
     }
   }
 }
@@ -77,7 +77,7 @@ TEST(Operation, WaitsForNoReplyThatCannotShowALoss) {  // N3
   c.renew();
   c.answer(0, answer::error);
   c.answer(1, answer::error);
-  EXPECT_EQ(c.told(), event::renew_failed);
+  EXPECT_EQ(c.emitted(), event::renew_failed);
 }
 
 TEST(Operation, WaitsForTheReasonOfAFailedAdoptionOnlyForANodeTimeout) {  // N3
@@ -88,8 +88,8 @@ TEST(Operation, WaitsForTheReasonOfAFailedAdoptionOnlyForANodeTimeout) {  // N3
   c.pass(49ms);
   EXPECT_EQ(c.where(), state::adopting);
   c.pass(1ms);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
 }
 
 TEST(Operation, RenewsNothingThatIsLostWhenItHasStoodStill) {  // R5
@@ -98,10 +98,10 @@ TEST(Operation, RenewsNothingThatIsLostWhenItHasStoodStill) {  // R5
   c.answer(0, answer::error);
   c.answer(1, answer::absent);
   c.pass(50ms);
-  ASSERT_EQ(c.told(), event::renew_failed);
+  ASSERT_EQ(c.emitted(), event::renew_failed);
   c.skip(c.wakes_at() - c.clock());  // the next renewal is due
   c.answer(2, answer::absent);
-  EXPECT_EQ(c.told(), event::lost);
+  EXPECT_EQ(c.emitted(), event::lost);
   EXPECT_TRUE(c.sent().empty());
 }
 
@@ -111,7 +111,7 @@ TEST(Operation, IsLostByWhatIsSaidToRenewalsThatWereGivenUp) {  // N3
   c.cut(0);
   ASSERT_EQ(c.unanswered(1).size(), 1U);
   c.cut(2);
-  ASSERT_EQ(c.told(), event::renew_failed);
+  ASSERT_EQ(c.emitted(), event::renew_failed);
   c.pass(c.wakes_at() - c.clock());  // the next one, with one node to ask, which owes an answer
   ASSERT_EQ(c.where(), state::held);
   c.connect(0);
@@ -120,7 +120,7 @@ TEST(Operation, IsLostByWhatIsSaidToRenewalsThatWereGivenUp) {  // N3
   c.answer(0, answer::absent);
   ASSERT_EQ(c.where(), state::held);
   c.answer(1, answer::absent);
-  EXPECT_EQ(c.told(), event::lost);
+  EXPECT_EQ(c.emitted(), event::lost);
   EXPECT_TRUE(c.sent().empty()) << "nothing is sent for a lease that is lost";
 }
 
@@ -147,7 +147,7 @@ TEST(Operation, IsNotLostByFaultsHoweverMany) {  // N3, B39, B41
   EXPECT_EQ(c.times(event::renew_failed), 4);
   c.pass(c.wakes_at() - c.clock());
   c.answer_all(answer::yes);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   EXPECT_EQ(c.times(event::renewed), 1);
 }
 
@@ -160,7 +160,7 @@ void expect_lost_iff_the_burst_outlives_the_validity(answer a, nanoseconds slack
     const nanoseconds validity_end = 988ms;
     nanoseconds lost_at = 0ns;
     c.listen = [&] {
-      if (c.told() == event::lost) lost_at = c.clock();
+      if (c.emitted() == event::lost) lost_at = c.clock();
     };
     while (c.where() == state::held && c.times(event::renewed) == 0) {
       if (a == answer::timed_out && c.clock() < begin + burst) {

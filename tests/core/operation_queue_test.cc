@@ -41,9 +41,9 @@ conversation one_who_waits(std::uint32_t before = 0, const operation_id& who = {
 }
 
 // It was called, and holds the lock.
-conversation one_who_was_called(nanoseconds handed_for = 0ns) {
+conversation one_who_was_called(nanoseconds streak = 0ns) {
   conversation c = one_who_waits();
-  c.call(1, true, handed_for);
+  c.call(1, true, streak);
   c.answer_all(answer::yes);
   EXPECT_TRUE(c.held());
   return c;
@@ -106,7 +106,7 @@ TEST(AWaiter, TakesWhatWasHandedOnWhenItIsCalled) {  // W4
   conversation c = one_who_waits(7);
   c.call(1);
   EXPECT_EQ(c.sent(verb::acquire), (nodes{0, 1, 2}));
-  EXPECT_EQ(queue_of(c, verb::acquire, 0), queueing::handed);
+  EXPECT_EQ(queue_of(c, verb::acquire, 0), queueing::take_over);
 }
 
 TEST(AWaiter, RemembersACallThatComesDuringAnAttempt) {
@@ -115,7 +115,7 @@ TEST(AWaiter, RemembersACallThatComesDuringAnAttempt) {
   c.call(1);
   c.answer_all(answer::refused);
   c.pass(1ns);
-  EXPECT_EQ(queue_of(c, verb::acquire, 0), queueing::handed);
+  EXPECT_EQ(queue_of(c, verb::acquire, 0), queueing::take_over);
 }
 
 TEST(AWaiter, GivesOthersAMomentIfTheKeyIsFreeForAll) {  // W11
@@ -168,7 +168,7 @@ TEST(AWaiter, ThatIsNotServedJoinsThoseWhoWaitElsewhere) {  // W10
     c.answer(1, answer::refused, 900ms);
     c.answer(0, answer::refused, 900ms);
     EXPECT_EQ(c.sent(verb::join), (nodes{1, 2}));
-    EXPECT_EQ(queue_of(c, verb::join, 2), queueing::look);
+    EXPECT_EQ(queue_of(c, verb::join, 2), queueing::join_if_waiters);
     c.answer(2, answer::refused, 900ms);
     c.answer(2, answer::foreign);
     c.answer_waiting(2, answer::refused, others ? 1 : 0);
@@ -207,7 +207,7 @@ TEST(AWaiter, JoinsTheQueueOfTheNextLeadAndLeavesTheOld) {
 
 TEST(AWaiter, LeavesTheQueueOfANodeWhoseMasterIsBeingLookedUp) {  // W9
   conversation c = one_who_waits();
-  c.set_reach({.up = {}, .fresh = node_set::first(3)});
+  c.set_reach({.up = {}, .connecting = node_set::first(3)});
   c.cancel();
   EXPECT_EQ(c.sent(verb::leave), (nodes{1}));
 }
@@ -263,7 +263,7 @@ TEST(ACallInVain, PutsItInFrontAgain) {  // W7
   c.answer(0, answer::refused, 900ms);
   c.answer(2, answer::refused, 900ms);
   EXPECT_EQ(c.sent(verb::join), (nodes{1, 1}));
-  EXPECT_EQ(queue_of(c, verb::join, 1), queueing::first);
+  EXPECT_EQ(queue_of(c, verb::join, 1), queueing::join_front);
   EXPECT_EQ(c.sent(verb::leave), (nodes{}));
 }
 
@@ -276,10 +276,10 @@ TEST(ACallInVain, PutsItInFrontBeforeItsRollbackFreesTheLead) {  // W7, W13
   c.answer(2, answer::refused, 900ms);
   const auto& to_lead = c.unanswered(1);
   ASSERT_EQ(to_lead.size(), 3U);
-  EXPECT_EQ(to_lead[0].queue, queueing::first);
+  EXPECT_EQ(to_lead[0].queue, queueing::join_front);
   EXPECT_TRUE(to_lead[0].options.returns_turn);
   EXPECT_EQ(to_lead[1].what, verb::release);
-  EXPECT_EQ(to_lead[2].queue, queueing::first);
+  EXPECT_EQ(to_lead[2].queue, queueing::join_front);
   EXPECT_FALSE(to_lead[2].options.returns_turn) << "it may cross the next wake-up";
 }
 
@@ -290,7 +290,7 @@ TEST(ACallInVain, IsHandedOnWithoutAQuorumOfAnswers) {  // W8
   c.pass(50ms);
   EXPECT_EQ(c.where(), state::pausing);
   EXPECT_EQ(c.sent(verb::leave), (nodes{1}));
-  EXPECT_EQ(queue_of(c, verb::leave, 1), queueing::handed);
+  EXPECT_EQ(queue_of(c, verb::leave, 1), queueing::take_over);
 }
 
 // Wakes a waiter until it passes its turn. Each attempt takes `round_trip`, and wins only the lead.
@@ -326,7 +326,7 @@ TEST(ACallInVain, IsHandedOnByWhoeverDoesNotWantItAnyMore) {  // W9
   c.call(1);
   c.cancel();
   EXPECT_EQ(c.sent(verb::leave), (nodes{1}));
-  EXPECT_EQ(queue_of(c, verb::leave, 1), queueing::handed);
+  EXPECT_EQ(queue_of(c, verb::leave, 1), queueing::take_over);
 }
 
 TEST(ARelease, CallsOnTheLeadAndDeletesElsewhere) {  // W2
@@ -335,10 +335,10 @@ TEST(ARelease, CallsOnTheLeadAndDeletesElsewhere) {  // W2
   c.answer_all(answer::yes);
   c.release();
   EXPECT_EQ(queue_of(c, verb::release, 0), queueing::none);
-  EXPECT_EQ(queue_of(c, verb::release, 1), queueing::call);
+  EXPECT_EQ(queue_of(c, verb::release, 1), queueing::wake_and_reserve);
   c.answer(0, answer::yes);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::released) << "without waiting for the lead";
+  EXPECT_EQ(c.emitted(), event::released) << "without waiting for the lead";
 }
 
 TEST(ARelease, WakesPastAnotherKeyOnlyIfItKnowsOfWaiters) {  // W3, W13
@@ -347,7 +347,7 @@ TEST(ARelease, WakesPastAnotherKeyOnlyIfItKnowsOfWaiters) {  // W3, W13
   newcomer.answer(0, answer::yes);
   newcomer.answer(2, answer::yes);
   newcomer.release();
-  ASSERT_EQ(newcomer.unanswered(1).back().queue, queueing::call);
+  ASSERT_EQ(newcomer.unanswered(1).back().queue, queueing::wake_and_reserve);
   EXPECT_EQ(newcomer.unanswered(1).back().options, command_options{});
 
   conversation woken = one_who_was_called();
@@ -359,12 +359,12 @@ TEST(ARelease, WakesPastAnotherKeyOnlyIfItKnowsOfWaiters) {  // W3, W13
 TEST(ARelease, KeepsTheKeysWhereWaitersAreKnown) {  // W2, W3
   conversation c = one_who_was_called();
   c.release();
-  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::keep);
+  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::reserve);
   c.answer_waiting(0, answer::yes, 0);
   c.answer_waiting(2, answer::yes, 0);
   EXPECT_EQ(c.where(), state::releasing) << "it waits for the lead's answer";
   c.answer_waiting(1, answer::yes, 2);
-  EXPECT_EQ(c.told(), event::released);
+  EXPECT_EQ(c.emitted(), event::released);
   EXPECT_EQ(c.sent(verb::release), (nodes{}));
   EXPECT_TRUE(c.op().scheduler().waiter().others.waiters_at.contains(1));
 }
@@ -376,7 +376,7 @@ TEST(ARelease, FreesWhatWasKeptIfNobodyWasCalled) {  // W3
   c.answer_waiting(2, answer::yes, 0);
   c.answer_waiting(1, answer::yes, 0);
   EXPECT_EQ(c.sent(verb::release), (nodes{0, 2}));
-  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::drop);
+  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::drop_reservation);
 }
 
 TEST(ARelease, FreesWhatWasKeptIfTheLeadIsSilent) {  // W3
@@ -396,7 +396,7 @@ TEST(ARelease, LooksNowAndThenForThoseWhoWaitElsewhere) {  // W10
     c.acquire();
     c.answer_all(answer::yes);
     c.release();
-    looks += queue_of(c, verb::release, 0) == queueing::look ? 1 : 0;
+    looks += queue_of(c, verb::release, 0) == queueing::count_waiters ? 1 : 0;
   }
   EXPECT_EQ(looks, 10);
 }
@@ -420,15 +420,16 @@ TEST(ARelease, CallsWhereSomebodyWaitedBeforeOnAnotherNode) {  // W10
   c.answer_all(answer::yes);
   ASSERT_TRUE(c.held());
   c.release();
-  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::call) << "each queue would serve itself";
-  EXPECT_EQ(queue_of(c, verb::release, 1), queueing::keep);
+  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::wake_and_reserve)
+      << "each queue would serve itself";
+  EXPECT_EQ(queue_of(c, verb::release, 1), queueing::reserve);
 }
 
 TEST(ARelease, FreesTheKeysForAllOnceInAWhile) {  // W11
   conversation c = one_who_was_called(2s);
   c.release();
-  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::look);
-  EXPECT_EQ(queue_of(c, verb::release, 1), queueing::free);
+  EXPECT_EQ(queue_of(c, verb::release, 0), queueing::count_waiters);
+  EXPECT_EQ(queue_of(c, verb::release, 1), queueing::wake_only);
 }
 
 TEST(ARelease, ThatIsSentAgainCallsNobody) {

@@ -17,7 +17,7 @@ TEST(Operation, RefillsEachNodeOnceAfterASuccessAndNeverWhileItOwesAnAnswer) {  
   c.answer(1, answer::refused);
   c.answer(2, answer::yes);
   c.answer(3, answer::yes);
-  EXPECT_EQ(c.told(), event::acquired);
+  EXPECT_EQ(c.emitted(), event::acquired);
   EXPECT_EQ(c.sent(verb::refill), std::vector<node_id>{1}) << "node 4 has not answered yet";
   c.answer(1, answer::refused);
   EXPECT_TRUE(c.sent().empty()) << "once";
@@ -32,7 +32,7 @@ TEST(Operation, RefillsEachNodeOnceAfterASuccessAndNeverWhileItOwesAnAnswer) {  
   c.answer(2, answer::yes);
   EXPECT_TRUE(c.sent().empty()) << "not before the round has succeeded";
   c.answer(4, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_EQ(c.sent(verb::refill), std::vector<node_id>{1});
 }
 
@@ -93,7 +93,7 @@ TEST(Operation, CountsARefilledNodeFromTheNextRoundOn) {  // N2
   c.answer(0, answer::yes);
   EXPECT_EQ(c.valid_until(), 988ms);
   c.answer(2, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
 }
 
 TEST(Operation, CountsAsHoldingOnlyNodesWhoseKeyOutlivesTheValidity) {  // N2
@@ -119,7 +119,7 @@ TEST(Operation, RefillsNobodyForARoundThatFailed) {  // N2: the counterexample i
   c.renew();
   c.answer(0, answer::error);
   c.answer(1, answer::error);
-  EXPECT_EQ(c.told(), event::renew_failed);
+  EXPECT_EQ(c.emitted(), event::renew_failed);
   c.answer(2, answer::absent);
   EXPECT_EQ(c.where(), state::held);
   EXPECT_TRUE(c.sent().empty());
@@ -136,7 +136,7 @@ TEST(Operation, RefillsWhomTheLastSuccessMissedAlsoAfterARoundThatFailed) {  // 
   EXPECT_TRUE(c.sent(verb::refill).empty()) << "not within the round";
   c.answer(0, answer::error);
   c.answer(1, answer::error);
-  EXPECT_EQ(c.told(), event::renew_failed);
+  EXPECT_EQ(c.emitted(), event::renew_failed);
   EXPECT_TRUE(c.sent().empty()) << "not behind the renewal that it has not answered";
   c.answer(2, answer::absent);
   ASSERT_EQ(c.sent().size(), 1U);
@@ -152,7 +152,7 @@ TEST(Operation, RefillsANodeThatComesUpAfterARoundForWhichTooFewWereUp) {  // N2
   c.cut(2);
   c.renew();
   c.answer(0, answer::yes);
-  EXPECT_EQ(c.told(), event::renew_failed);
+  EXPECT_EQ(c.emitted(), event::renew_failed);
   c.connect(3);
   ASSERT_EQ(c.sent().size(), 1U);
   EXPECT_EQ(c.sent()[0].what, verb::refill);
@@ -171,7 +171,7 @@ TEST(Operation, SendsNoRefillThatWaitedPastTheNextSuccess) {  // R3
   EXPECT_TRUE(c.op().wants(refill, c.now()));
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_FALSE(c.op().wants(refill, c.now()));
 }
 
@@ -186,7 +186,7 @@ TEST(Operation, CountsARefilledNodeFromTheSuccessBeforeItNotFromItsReply) {  // 
   c.answer(2, answer::yes);  // the refill, which may have been executed 333 ms ago
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::renewed);
+  EXPECT_EQ(c.emitted(), event::renewed);
   EXPECT_EQ(c.op().nodes_held(), 2U);
 }
 

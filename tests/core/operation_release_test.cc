@@ -10,7 +10,7 @@ namespace {
 using state = lock_operation::state;
 
 TEST(Operation, TellsEveryNodeOfItsReleaseEvenWhereNothingWasSet) {  // R4, B63
-  conversation c(plain_config(5), {.up = node_set::first(3), .fresh = {}, .denied = {}});
+  conversation c(plain_config(5), {.up = node_set::first(3), .connecting = {}, .denied = {}});
   c.acquire();
   c.answer_all(answer::yes);
   c.connect(4);
@@ -20,9 +20,9 @@ TEST(Operation, TellsEveryNodeOfItsReleaseEvenWhereNothingWasSet) {  // R4, B63
   c.answer(0, answer::error);
   c.answer(1, answer::yes);
   c.answer(2, answer::absent);
-  EXPECT_EQ(c.told(), event::none);
+  EXPECT_EQ(c.emitted(), event::none);
   c.answer(4, answer::foreign);
-  EXPECT_EQ(c.told(), event::released);
+  EXPECT_EQ(c.emitted(), event::released);
 }
 
 TEST(Operation, IsNotReleasedByAnswersToTheReleaseOfAnEarlierAttempt) {  // R4, G5
@@ -46,7 +46,7 @@ TEST(Operation, IsNotReleasedByAnswersToTheReleaseOfAnEarlierAttempt) {  // R4, 
   EXPECT_EQ(c.where(), state::releasing);
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  EXPECT_EQ(c.told(), event::released);
+  EXPECT_EQ(c.emitted(), event::released);
 }
 
 TEST(Operation, IsReleasedWhereverARenewalFoundItsKey) {  // D1, R1
@@ -81,7 +81,7 @@ TEST(Operation, OwesAReleaseForAsLongAsAKeyThatWasSetLateMayStand) {  // R2
 }
 
 TEST(Operation, AsksNodesThatNeverHadTheKeyToo) {  // R4: q answers, whoever gives them
-  conversation c(plain_config(), {.up = node_set::first(2), .fresh = {}, .denied = {}});
+  conversation c(plain_config(), {.up = node_set::first(2), .connecting = {}, .denied = {}});
   c.acquire();
   c.answer_all(answer::yes);
   c.renew();
@@ -97,7 +97,7 @@ TEST(Operation, ResendsAtOnceAReleaseThatWasLostWhileItsMasterWasLookedUp) {  //
   c.release();
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
-  c.set_reach({.up = {0, 1}, .fresh = {2}});
+  c.set_reach({.up = {0, 1}, .connecting = {2}});
   c.answer(2, answer::unreachable);
   c.connect(2);
   EXPECT_EQ(c.sent(verb::release), (std::vector<node_id>{2}));
@@ -111,7 +111,7 @@ TEST(Operation, EndsItsReleaseAfterOneNodeTimeoutAndGoesOnInTheBackground) {  //
   c.release();
   EXPECT_EQ(c.wakes_at(), c.clock() + 50ms);
   c.pass(50ms);
-  EXPECT_EQ(c.told(), event::unconfirmed);
+  EXPECT_EQ(c.emitted(), event::unconfirmed);
   EXPECT_FALSE(c.op().finished());
   c.answer_all(answer::yes);
   EXPECT_TRUE(c.op().finished());
@@ -122,7 +122,7 @@ TEST(Operation, EndsItsReleaseAtOnceIfNoQuorumCanBeAsked) {
   c.cut(0);
   c.cut(1);
   c.release();
-  EXPECT_EQ(c.told(), event::unconfirmed);
+  EXPECT_EQ(c.emitted(), event::unconfirmed);
   c.connect(0);
   c.connect(1);
   c.answer_all(answer::yes);
@@ -193,7 +193,7 @@ TEST(Operation, GivesItsKeysTheirTimeEvenIfItsDeadlineWasNear) {  // R2: cut sho
 TEST(Operation, AsksNobodyWhenNoAnswerCouldHelp) {  // G4
   lock_config t = plain_config();
   t.wait = 1s;
-  conversation c(t, {.up = node_set::first(1), .fresh = {}, .denied = {}});
+  conversation c(t, {.up = node_set::first(1), .connecting = {}, .denied = {}});
   c.acquire();
   EXPECT_EQ(c.where(), state::pausing);
   EXPECT_TRUE(c.sent().empty());
@@ -204,7 +204,7 @@ TEST(Operation, AsksNobodyWhenNoAnswerCouldHelp) {  // G4
   EXPECT_EQ(c.where(), state::held);
   c.cut(0);
   c.renew();
-  EXPECT_EQ(c.told(), event::renew_failed);
+  EXPECT_EQ(c.emitted(), event::renew_failed);
   EXPECT_TRUE(c.sent().empty());
 }
 
@@ -212,10 +212,10 @@ TEST(Operation, SaysTheLossBeforeAnyReleaseWhoeverSeesItFirst) {  // N5, R5, C4
   conversation c = held(plain_config());
   c.skip(988ms);
   c.expired();
-  EXPECT_EQ(c.told(), event::lost);
+  EXPECT_EQ(c.emitted(), event::lost);
   EXPECT_TRUE(c.sent().empty());
   c.wake();
-  EXPECT_EQ(c.told(), event::none) << "once";
+  EXPECT_EQ(c.emitted(), event::none) << "once";
   c.release();  // what an owner that was told may do instead of signalled
   EXPECT_EQ(c.sent(verb::release).size(), 3U);
   c.signalled();

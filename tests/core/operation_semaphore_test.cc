@@ -8,7 +8,7 @@ namespace {
 
 using state = lock_operation::state;
 
-lock_config permit_terms(slot_id permits, nanoseconds wait = 0ns) {
+lock_config permit_terms(permit_count permits, nanoseconds wait = 0ns) {
   lock_config t = plain_config();
   t.mode = lock_mode::permit;
   t.permits = permits;
@@ -16,32 +16,32 @@ lock_config permit_terms(slot_id permits, nanoseconds wait = 0ns) {
   return t;
 }
 
-slot_id asked_for(const conversation& c) { return c.unanswered(0).back().slot; }
+permit_id asked_for(const conversation& c) { return c.unanswered(0).back().permit; }
 
 // Nodes 0 and 1 have given that slot to others, and have these free.
-void refuse_permit(conversation& c, slot_set free) {
+void refuse_permit(conversation& c, permit_set free) {
   for (const node_id n : {node_id{0}, node_id{1}}) c.refuse_slot(n, free);
 }
 
 TEST(APermit, IsTheSameSlotOnAllNodesAndStaysSo) {
   conversation c(permit_terms(5));
   c.acquire();
-  const slot_id one = asked_for(c);
+  const permit_id one = asked_for(c);
   EXPECT_TRUE(one >= 1 && one <= 5);
-  for (const command& sent : c.sent()) EXPECT_EQ(sent.slot, one);
+  for (const command& sent : c.sent()) EXPECT_EQ(sent.permit, one);
   c.answer(0, answer::yes);
   c.answer(1, answer::yes);
   ASSERT_TRUE(c.held());
   c.answer(2, answer::refused);
   c.renew();
-  for (const command& sent : c.sent()) EXPECT_EQ(sent.slot, one);
+  for (const command& sent : c.sent()) EXPECT_EQ(sent.permit, one);
 }
 
 TEST(APermit, IsLookedForAtOnceWhereAnotherIsFree) {  // also by whoever does not wait
   conversation c(permit_terms(5));
   c.acquire();
-  const slot_id taken = asked_for(c);
-  const slot_id free = taken == 3 ? 4 : 3;
+  const permit_id taken = asked_for(c);
+  const permit_id free = taken == 3 ? 4 : 3;
   refuse_permit(c, bit_of(free));
   ASSERT_EQ(c.where(), state::pausing);
   c.pass(1ns);
@@ -58,7 +58,7 @@ TEST(APermit, IsRefusedWhereNoneIsFree) {
   c.acquire();
   refuse_permit(c, 0);
   EXPECT_EQ(c.where(), state::ended);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
 }
 
 TEST(ATry, HasOneTimeOutHoweverManySlotsItLooksAt) {  // G4
@@ -72,7 +72,7 @@ TEST(ATry, HasOneTimeOutHoweverManySlotsItLooksAt) {  // G4
   ASSERT_EQ(c.where(), state::acquiring);
   c.pass(1ms);
   EXPECT_EQ(c.where(), state::ended);
-  EXPECT_EQ(c.op().why(), errc::held_by_other) << "the first slot says more";
+  EXPECT_EQ(c.op().error(), errc::held_by_other) << "the first slot says more";
 }
 
 TEST(ATry, CountsAsOneAttemptHoweverManySlotsItLooksAt) {
@@ -146,7 +146,7 @@ TEST(APermit, KeepsItsTurnWhileItTriesAnotherSlot) {  // W13
   c.pass(10ms);
   refuse_permit(c, 0b1);
   ASSERT_EQ(c.sent(verb::join), std::vector<node_id>{1});
-  EXPECT_EQ(c.unanswered(1).back().queue, queueing::first);
+  EXPECT_EQ(c.unanswered(1).back().queue, queueing::join_front);
   c.pass(1ns);
   EXPECT_EQ(asked_for(c), 1);
 }

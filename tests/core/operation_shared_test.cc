@@ -53,7 +53,7 @@ TEST(AWriter, TakesItsFlagsBackWhenItGivesUp) {  // E3
   c.cancel();
   EXPECT_EQ(c.sent(verb::release), (nodes{0, 1}));
   for (const command& sent : c.sent()) {
-    EXPECT_EQ(sent.queue, sent.what == verb::release ? queueing::drop : queueing::none);
+    EXPECT_EQ(sent.queue, sent.what == verb::release ? queueing::drop_reservation : queueing::none);
   }
 }
 
@@ -124,8 +124,8 @@ TEST(AnAcquire, EndsAtOnceIfWhoeverHasTheLockWaitsForIt) {  // E3
   c.acquire();
   c.refuse_as_shared(0, true);
   c.refuse_as_shared(2, true);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::would_deadlock);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::would_deadlock);
 }
 
 TEST(ALeaseThatOthersMayShare, IsHandedOverLikeAPlainLock) {  // E5
@@ -140,12 +140,13 @@ TEST(ALeaseThatOthersMayShare, IsHandedOverLikeAPlainLock) {  // E5
     ASSERT_TRUE(c.held());
     c.release();
     for (const command& sent : c.sent()) {
-      EXPECT_EQ(sent.queue, sent.node == 1 ? queueing::call : queueing::keep);
+      EXPECT_EQ(sent.queue, sent.node == 1 ? queueing::wake_and_reserve : queueing::reserve);
       EXPECT_EQ(sent.mode, mode);
     }
     c.answer_all(answer::yes);
     EXPECT_EQ(c.times(event::released), 1);
-    for (const node_id n : node_set{0, 2}) EXPECT_EQ(c.unanswered(n).at(0).queue, queueing::drop);
+    for (const node_id n : node_set{0, 2})
+      EXPECT_EQ(c.unanswered(n).at(0).queue, queueing::drop_reservation);
   }
 }
 

@@ -45,7 +45,7 @@ TEST(ASplitVote, IsRetriedFourTimesOrUpToMaxAttempts) {
       if (c.where() == lock_operation::state::pausing) c.pass(c.wakes_at() - c.clock());
     }
     EXPECT_EQ(c.op().attempt(), attempts);
-    EXPECT_EQ(c.op().why(), errc::held_by_other);
+    EXPECT_EQ(c.op().error(), errc::held_by_other);
   }
 }
 
@@ -66,7 +66,7 @@ TEST(ARefusal, StandsAtOnceIfOneTokenIsOnAQuorum) {
   c.answer(2, answer::yes);
   c.refuse_for(0, 7);
   c.refuse_for(1, 7);
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
 }
 
 TEST(ARefusal, WaitsThreeRoundTripsForASilentNode) {
@@ -77,7 +77,7 @@ TEST(ARefusal, WaitsThreeRoundTripsForASilentNode) {
   c.refuse_for(1, 8);
   EXPECT_EQ(c.wakes_at(), 8ms);
   c.pass(6ms);
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
 }
 
 }  // namespace

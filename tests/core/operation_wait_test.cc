@@ -25,7 +25,7 @@ TEST(Operation, EndsAfterMaxAttemptsHoweverLongItMayWait) {
     if (k < 3) c.pass(c.wakes_at() - c.clock());
   }
   EXPECT_EQ(c.times(event::gave_up), 1);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
   EXPECT_TRUE(c.op().finished());
 }
 
@@ -46,7 +46,7 @@ TEST(Operation, GivesUpExactlyAtTheEndOfItsWait) {  // G4
     conversation c(t);
     wait_until_freed(c, 1h);
     EXPECT_EQ(c.clock(), wait);
-    EXPECT_EQ(c.op().why(), errc::held_by_other);
+    EXPECT_EQ(c.op().error(), errc::held_by_other);
   }
 }
 
@@ -77,7 +77,7 @@ TEST(Operation, BlamesTheHolderIfItsLastAttemptWasTooShortToBeSent) {  // G4, R3
   for (node_id n = 0; n < 3; ++n) c.write(n);
   c.pass(100us);
   EXPECT_EQ(c.times(event::gave_up), 1);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
 }
 
 TEST(Operation, JoinsNoLeadThatIsDownBeforeItIsToldOfTheNextOne) {
@@ -98,7 +98,7 @@ TEST(Operation, TriesExactlyOnceWithoutAWait) {
   c.acquire();
   c.answer(0, answer::refused);
   c.answer(1, answer::refused);
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
 }
 
 TEST(Operation, WaitsForEverIfToldSo) {  // B75
@@ -124,7 +124,7 @@ TEST(Operation, GivesTheFirstAttemptAWholeNodeTimeoutHoweverShortTheWait) {  // 
     c.pass(49ms);
     c.answer_all(answer::yes);
     EXPECT_TRUE(c.held()) << wait.count();
-    conversation late(t, {.up = {}, .fresh = node_set::first(3), .denied = {}});
+    conversation late(t, {.up = {}, .connecting = node_set::first(3), .denied = {}});
     late.acquire();
     late.pass(49ms);
     for (node_id n = 0; n < 3; ++n) late.connect(n);
@@ -222,7 +222,7 @@ TEST(Operation, TriesOnThroughAWaitThatIsShorterThanANodeTimeout) {
     }
     EXPECT_GE(last_try, wait - wait / 10 - 2ms) << "nor does it give up early";
     EXPECT_LE(c.op().attempt(), 10U) << "nor flood the nodes";
-    EXPECT_EQ(c.op().why(), errc::held_by_other);
+    EXPECT_EQ(c.op().error(), errc::held_by_other);
   }
 }
 
@@ -233,12 +233,12 @@ TEST(Operation, ReportsItsLastAttempt) {
   conversation c(t);
   c.acquire();
   c.answer_all(answer::error);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
   c.pass(40ms);
   for (node_id n = 0; n < 3; ++n) c.answer(n, answer::absent);  // to the release of the first
   for (node_id n = 0; n < 2; ++n) c.answer(n, answer::refused);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
   EXPECT_EQ(c.op().votes().no().size(), 2U);
 }
 
@@ -253,12 +253,12 @@ TEST(Operation, ReportsNoAttemptThatIsUndecided) {
   c.answer(0, answer::error);
   EXPECT_EQ(c.op().votes().no(), against);
   c.cancel();
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
   EXPECT_EQ(c.op().votes().no(), against);
 }
 
 TEST(Operation, AsksNobodyBeforeAQuorumCanBeAskedOrContactHasEnded) {
-  const node_view fresh{{.up = {}, .fresh = node_set::first(5), .denied = {}}};
+  const node_view fresh{{.up = {}, .connecting = node_set::first(5), .denied = {}}};
   conversation c(plain_config(5), fresh);
   c.acquire();
   c.connect(0);
@@ -271,9 +271,9 @@ TEST(Operation, AsksNobodyBeforeAQuorumCanBeAskedOrContactHasEnded) {
 
   conversation d(plain_config(5), fresh);  // all have ended, and most of them badly
   d.acquire();
-  d.set_reach({.up = node_set::first(2), .fresh = {}, .denied = {}});
-  EXPECT_EQ(d.told(), event::gave_up);
-  EXPECT_EQ(d.op().why(), errc::no_quorum);
+  d.set_reach({.up = node_set::first(2), .connecting = {}, .denied = {}});
+  EXPECT_EQ(d.emitted(), event::gave_up);
+  EXPECT_EQ(d.op().error(), errc::no_quorum);
 }
 
 TEST(Operation, GivesUpAtOnceIfSoManyNodesAreOneServerThatNoQuorumIsLeft) {  // D1
@@ -283,8 +283,8 @@ TEST(Operation, GivesUpAtOnceIfSoManyNodesAreOneServerThatNoQuorumIsLeft) {  // 
   nodes.duplicate = node_set::first(5) - nodes.up;
   conversation c(t, nodes);
   c.acquire();
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::bad_configuration);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::bad_configuration);
   EXPECT_EQ(c.op().votes().said(2), answer::duplicate);
 }
 
@@ -305,12 +305,12 @@ TEST(Operation, WaitsForReplicasToBecomeMasters) {  // D2: it does not last for 
 TEST(Operation, EndsItsWaitInFirstContactToo) {
   lock_config t = plain_config();
   t.wait = 200ms;
-  conversation c(t, {.up = {}, .fresh = node_set::first(3), .denied = {}});
+  conversation c(t, {.up = {}, .connecting = node_set::first(3), .denied = {}});
   c.acquire();
   EXPECT_EQ(c.wakes_at(), 200ms);
   c.pass(200ms);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::no_quorum);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::no_quorum);
   EXPECT_TRUE(c.op().finished());
 }
 
@@ -338,8 +338,8 @@ TEST(Operation, QueuesNoLongerThanItWaits) {
   c.pass(299ms);
   EXPECT_EQ(c.where(), state::queued);
   c.pass(1ms);
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
   EXPECT_TRUE(c.op().finished());
 }
 
@@ -361,22 +361,22 @@ TEST(Operation, OpensNoSecondAttemptWhenContactOutlastsItsWait) {  // G4
   c.attempt_early();
   c.answer_all(answer::refused);
   ASSERT_EQ(c.where(), state::queued);
-  c.set_reach({.up = {}, .fresh = node_set::first(3), .denied = {}});
+  c.set_reach({.up = {}, .connecting = node_set::first(3), .denied = {}});
   c.reach_head();
   ASSERT_EQ(c.where(), state::contacting);
   EXPECT_EQ(c.wakes_at() - c.clock(), 10ms);
   c.skip(10ms);
   c.set_reach(all_up(3));
-  EXPECT_EQ(c.told(), event::gave_up);
+  EXPECT_EQ(c.emitted(), event::gave_up);
   EXPECT_EQ(c.op().attempt(), 1U);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
 }
 
 TEST(Operation, DoesNotQueueWithoutAWait) {
   conversation c(plain_config());
   c.queue();
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
   EXPECT_TRUE(c.op().finished());
 }
 
@@ -386,8 +386,8 @@ TEST(Operation, LeavesTheQueueWhenItIsCancelled) {
   conversation c(t);
   c.queue();
   c.cancel();
-  EXPECT_EQ(c.told(), event::gave_up);
-  EXPECT_EQ(c.op().why(), errc::cancelled);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+  EXPECT_EQ(c.op().error(), errc::cancelled);
   EXPECT_TRUE(c.op().finished());
 }
 
@@ -413,7 +413,7 @@ TEST(Operation, UsesUpItsAttemptsInTheQueue) {
   EXPECT_EQ(c.where(), state::queued);
   c.pass(41ms);
   EXPECT_EQ(c.times(event::gave_up), 1);
-  EXPECT_EQ(c.op().why(), errc::held_by_other);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
 }
 
 TEST(Operation, HasAnAttemptLeftWheneverItIsLetIn) {
@@ -455,7 +455,7 @@ TEST(Operation, LetInLateTriesBeforeItsWaitEnds) {
 TEST(Operation, HasAllTheTimeForFirstContactThatOthersHaveWhenItIsLetIn) {
   lock_config t = plain_config();
   t.wait = wait_forever;
-  conversation c(t, {.up = {}, .fresh = node_set::first(3), .denied = {}});
+  conversation c(t, {.up = {}, .connecting = node_set::first(3), .denied = {}});
   c.queue();
   c.pass(10s);
   c.reach_head();

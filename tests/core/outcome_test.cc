@@ -70,7 +70,7 @@ std::size_t check_every_quorum(const answers& heard) {
     const ballot b = filled(heard, quorum);
     if (b.result() != verdict::lost) continue;
     ++lost;
-    EXPECT_EQ(reason(b), by_asking(heard, quorum));
+    EXPECT_EQ(error_of(b), by_asking(heard, quorum));
   }
   return lost;
 }
@@ -140,11 +140,11 @@ TEST(Outcome, OneDeadNodeOfFiveAndAHeldLockIsHeldByOther) {
   ballot b(5, 3);
   b.cast(0, vote::fault, answer::unreachable);
   for (node_id n = 1; n <= 3; ++n) b.cast(n, vote::no, answer::refused);
-  EXPECT_EQ(reason(b), errc::held_by_other);
+  EXPECT_EQ(error_of(b), errc::held_by_other);
 }
 
 TEST(OutcomeDeathTest, HasNoReasonForAVoteThatIsNotLost) {
-  EXPECT_DEATH(static_cast<void>(reason(ballot(3, 2))), "");
+  EXPECT_DEATH(static_cast<void>(error_of(ballot(3, 2))), "");
 }
 
 }  // namespace

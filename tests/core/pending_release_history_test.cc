@@ -29,8 +29,8 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
       now += 10ms;
       switch (ways.pick(5)) {
         case 0:
-          d.key_may_stand(at(now + 1s));
-          d.owe(++last, connected);
+          d.extend_key_expiry(at(now + 1s));
+          d.request(++last, connected);
           send(connected);
           break;
         case 1:
@@ -56,17 +56,18 @@ TEST(Debt, NeverSleepsOverWhatIsOwed) {
           break;
       }
       ASSERT_TRUE(connected || asked.empty()) << "nothing is sent without a connection";
-      ASSERT_TRUE(d.settled() ? d.next_timer() == never : d.next_timer() < never);
+      ASSERT_TRUE(d.is_finished() ? d.next_timer() == never : d.next_timer() < never);
       // Owed, but nothing on its way: then a timer, or the next connection, starts it.
-      if (!d.settled() && connected && asked.empty()) {
+      if (!d.is_finished() && connected && asked.empty()) {
         pending_release later = d;
-        ASSERT_TRUE(later.on_timer(connected, d.next_timer()) || later.settled());
+        ASSERT_TRUE(later.on_timer(connected, d.next_timer()) || later.is_finished());
         ASSERT_LE(d.next_timer(), at(now + node_timeout * 4096));
       }
-      if (!d.settled() && !connected) {
+      if (!d.is_finished() && !connected) {
         pending_release later = d;
         later.on_up();
-        ASSERT_TRUE(later.on_timer(true, std::max(at(now), later.next_timer())) || later.settled());
+        ASSERT_TRUE(later.on_timer(true, std::max(at(now), later.next_timer())) ||
+                    later.is_finished());
       }
     }
   }

@@ -14,15 +14,15 @@ using namespace std::chrono_literals;
 // A pending_release whose keys may stand for 10 s, with attempt 1 owed and its release sent.
 pending_release asked_once() {
   pending_release d;
-  d.key_may_stand(at(10s));
-  d.owe(1, up);
+  d.extend_key_expiry(at(10s));
+  d.request(1, up);
   return d;
 }
 
 TEST(Debt, OwesNothingAtFirstAndNeedsNoTimer) {
   pending_release d;
-  EXPECT_TRUE(d.settled());
-  EXPECT_FALSE(d.owes(1));
+  EXPECT_TRUE(d.is_finished());
+  EXPECT_FALSE(d.is_pending(1));
   EXPECT_EQ(d.next_timer(), never);
   d.on_up();
   EXPECT_FALSE(d.on_timer(up, at(1h)));
@@ -30,18 +30,18 @@ TEST(Debt, OwesNothingAtFirstAndNeedsNoTimer) {
 
 TEST(Debt, SendsTheReleaseAtOnceBehindTheAcquire) {  // R1
   pending_release d = asked_once();
-  EXPECT_TRUE(d.owes(1));
-  EXPECT_FALSE(d.owes(2));
-  EXPECT_TRUE(d.is_asked());
-  EXPECT_FALSE(d.settled());
+  EXPECT_TRUE(d.is_pending(1));
+  EXPECT_FALSE(d.is_pending(2));
+  EXPECT_TRUE(d.awaits_reply());
+  EXPECT_FALSE(d.is_finished());
 }
 
 TEST(Debt, EndsWithDeletedAbsentOrForeign) {  // R4
   for (const answer a : {answer::yes, answer::absent, answer::foreign}) {
     pending_release d = asked_once();
     d.on_answer(1, a, up, node_timeout, at(1ms));
-    EXPECT_TRUE(d.settled()) << word(a);
-    EXPECT_FALSE(d.owes(1));
+    EXPECT_TRUE(d.is_finished()) << word(a);
+    EXPECT_FALSE(d.is_pending(1));
     EXPECT_EQ(d.next_timer(), never);
   }
 }
@@ -52,8 +52,8 @@ TEST(Debt, AsksAgainAfterAnyOtherAnswer) {  // R2
         answer::error, answer::timed_out, answer::unreachable, answer::unsent}) {
     pending_release d = asked_once();
     d.on_answer(1, a, up, node_timeout, at(1ms));
-    EXPECT_FALSE(d.settled());
-    EXPECT_FALSE(d.is_asked());
+    EXPECT_FALSE(d.is_finished());
+    EXPECT_FALSE(d.awaits_reply());
     EXPECT_EQ(d.next_timer(), at(51ms)) << word(a);
     EXPECT_FALSE(d.on_timer(up, at(50ms))) << "too early";
     EXPECT_TRUE(d.on_timer(up, at(51ms))) << word(a);
@@ -78,24 +78,24 @@ TEST(Debt, PausesOneTwoFourNodeTimeoutsUntilTheKeyMustHaveExpired) {  // R4
   EXPECT_EQ(asked, 7);  // 50 + 100 + … + 3200 ms
   EXPECT_EQ(d.next_timer(), at(10s));
   EXPECT_FALSE(d.on_timer(up, at(10s)));
-  EXPECT_TRUE(d.settled());
-  EXPECT_FALSE(d.owes(1));
+  EXPECT_TRUE(d.is_finished());
+  EXPECT_FALSE(d.is_pending(1));
 }
 
 TEST(Debt, IsOverWithTheKeyButTheNodeHasYetToAnswer) {  // R4
   pending_release d = asked_once();
   EXPECT_FALSE(d.on_timer(up, at(10s)));
-  EXPECT_TRUE(d.settled());
-  EXPECT_TRUE(d.is_asked());
+  EXPECT_TRUE(d.is_finished());
+  EXPECT_TRUE(d.awaits_reply());
   d.on_answer(1, answer::unreachable, up, node_timeout, at(11s));
-  EXPECT_TRUE(d.settled());
-  EXPECT_FALSE(d.is_asked());
+  EXPECT_TRUE(d.is_finished());
+  EXPECT_FALSE(d.awaits_reply());
 }
 
 TEST(Debt, DoublesNoFurtherThanItCanCount) {
   pending_release d;
-  d.key_may_stand(never - 1h);
-  d.owe(1, up);
+  d.extend_key_expiry(never - 1h);
+  d.request(1, up);
   nanoseconds t = 0ns;
   nanoseconds longest = 0ns;
   for (int i = 0; i < 300; ++i) {
@@ -116,30 +116,30 @@ TEST(Debt, BeginsTheNextAttemptWithShortPausesAgain) {
     EXPECT_TRUE(d.on_timer(up, at(1s)));
   }
   d.on_answer(1, answer::error, up, node_timeout, at(1s));
-  d.owe(2, up);
+  d.request(2, up);
   d.on_answer(2, answer::error, up, node_timeout, at(2s));
   EXPECT_EQ(d.next_timer(), at(2s + 50ms));
 }
 
 TEST(Debt, StandsForAllAttemptsUpToTheLast) {  // R4
   pending_release d = asked_once();
-  d.owe(2, up);
-  EXPECT_FALSE(d.owes(1)) << "the later release deletes the earlier key, too";
-  EXPECT_TRUE(d.owes(2));
+  d.request(2, up);
+  EXPECT_FALSE(d.is_pending(1)) << "the later release deletes the earlier key, too";
+  EXPECT_TRUE(d.is_pending(2));
   d.on_answer(1, answer::yes, up, node_timeout, at(1ms));
-  EXPECT_TRUE(d.is_asked()) << "an answer to the earlier one says nothing of the later";
+  EXPECT_TRUE(d.awaits_reply()) << "an answer to the earlier one says nothing of the later";
   d.on_answer(2, answer::yes, up, node_timeout, at(1ms));
-  EXPECT_TRUE(d.settled());
+  EXPECT_TRUE(d.is_finished());
 }
 
 TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B29
   for (const answer a : {answer::yes, answer::absent, answer::foreign}) {
     pending_release d;
-    d.key_may_stand(at(10s));
-    d.unsure(at(10s));
-    d.owe(1, up);
+    d.extend_key_expiry(at(10s));
+    d.on_command_lost(at(10s));
+    d.request(1, up);
     d.on_answer(1, a, up, node_timeout, at(1ms));
-    EXPECT_FALSE(d.settled()) << word(a);
+    EXPECT_FALSE(d.is_finished()) << word(a);
     EXPECT_TRUE(d.on_timer(up, at(51ms)));
     d.on_answer(1, a, up, node_timeout, at(52ms));
     EXPECT_EQ(d.next_timer(), at(152ms));
@@ -148,41 +148,41 @@ TEST(Debt, TakesNoAnswerForFinalWhileALostCommandMayStillBeExecuted) {  // R4, B
 
 TEST(Debt, TakesAnAnswerForFinalAgainOnceTheLostCommandsKeyMustHaveExpired) {  // R4
   pending_release d;
-  d.key_may_stand(at(10s));
-  d.unsure(at(10s));
-  d.key_may_stand(at(30s));  // a later command, and its answer came
-  d.owe(1, up);
+  d.extend_key_expiry(at(10s));
+  d.on_command_lost(at(10s));
+  d.extend_key_expiry(at(30s));  // a later command, and its answer came
+  d.request(1, up);
   d.on_answer(1, answer::absent, up, node_timeout, at(10s) - 1ns);
-  EXPECT_FALSE(d.settled());
+  EXPECT_FALSE(d.is_finished());
   EXPECT_TRUE(d.on_timer(up, at(11s)));
   d.on_answer(1, answer::absent, up, node_timeout, at(11s));
-  EXPECT_TRUE(d.settled());
+  EXPECT_TRUE(d.is_finished());
 }
 
 TEST(Debt, RemembersALostCommandFromItsLossOn) {  // R2: it may be executed only then
   pending_release d;
-  d.key_may_stand(at(10s));
-  d.unsure(at(15s));
-  d.owe(1, down);
+  d.extend_key_expiry(at(10s));
+  d.on_command_lost(at(15s));
+  d.request(1, down);
   EXPECT_EQ(d.next_timer(), at(15s));
   EXPECT_FALSE(d.on_timer(down, at(10s)));
-  EXPECT_FALSE(d.settled());
+  EXPECT_FALSE(d.is_finished());
   EXPECT_FALSE(d.on_timer(down, at(15s)));
-  EXPECT_TRUE(d.settled());
+  EXPECT_TRUE(d.is_finished());
 }
 
 TEST(Debt, WaitsForTheNodeToComeUp) {  // R2
   pending_release d;
-  d.key_may_stand(at(10s));
-  d.owe(1, down);
-  EXPECT_TRUE(d.owes(1));
+  d.extend_key_expiry(at(10s));
+  d.request(1, down);
+  EXPECT_TRUE(d.is_pending(1));
   EXPECT_EQ(d.next_timer(), at(10s));
   d.on_up();
   EXPECT_LE(d.next_timer(), at(0s)) << "at once";
   EXPECT_TRUE(d.on_timer(up, at(1s)));
   EXPECT_FALSE(d.on_timer(up, at(1s))) << "asked already";
   d.on_answer(1, answer::yes, up, node_timeout, at(1s));
-  EXPECT_TRUE(d.settled());
+  EXPECT_TRUE(d.is_finished());
 }
 
 TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R2
@@ -211,10 +211,10 @@ TEST(Debt, AsksAgainOnTheNextConnectionWhicheverNewsOfTheLossComesFirst) {  // R
 
 TEST(Debt, ForgetsAtExpiryWithoutAConnection) {  // R2: the memory is bounded
   pending_release d;
-  d.key_may_stand(at(10s));
-  d.owe(1, down);
+  d.extend_key_expiry(at(10s));
+  d.request(1, down);
   EXPECT_FALSE(d.on_timer(down, at(10s)));
-  EXPECT_TRUE(d.settled());
+  EXPECT_TRUE(d.is_finished());
   d.on_up();
   EXPECT_EQ(d.next_timer(), never);
 }
@@ -223,13 +223,13 @@ TEST(Debt, IsDeafToAnswersThatItDidNotAskFor) {
   pending_release d = asked_once();
   d.on_answer(7, answer::yes, up, node_timeout, at(1ms));
   d.on_answer(0, answer::yes, up, node_timeout, at(1ms));
-  EXPECT_TRUE(d.owes(1));
-  EXPECT_TRUE(d.is_asked());
+  EXPECT_TRUE(d.is_pending(1));
+  EXPECT_TRUE(d.awaits_reply());
 }
 
 TEST(DebtDeathTest, EndsTheProcessForAnAttemptThatIsOwedTwice) {
   pending_release d = asked_once();
-  EXPECT_DEATH(d.owe(1, up), "");
+  EXPECT_DEATH(d.request(1, up), "");
 }
 
 }  // namespace

@@ -124,7 +124,7 @@ class scenario {
       return it == s.named.end() ? or_else : nodes_in(it->second);
     };
     return {{.up = set("up", otherwise),
-             .fresh = set("fresh", {}),
+             .connecting = set("fresh", {}),
              .denied = set("denied", {}),
              .guarded = set("guarded", {})}};
   }
@@ -185,20 +185,20 @@ class scenario {
     }
     if (t.op().finished()) state << ", finished";
     if (t.op().next_timer() != never) state << ", wakes at " << in_ms(t.wakes_at());
-    if (state.str() == before_ && t.told() == event::none && t.sent().empty()) return;
+    if (state.str() == before_ && t.emitted() == event::none && t.sent().empty()) return;
     before_ = state.str();
     heard_ << in_ms(t.clock()) << " ms: " << before_ << '\n';
-    if (t.told() != event::none) heard_ << "  tells: " << word(t.told()) << because() << '\n';
+    if (t.emitted() != event::none) heard_ << "  tells: " << word(t.emitted()) << because() << '\n';
     hear_commands();
   }
 
   std::string because() const {
     const conversation& t = *talk_;
-    const event n = t.told();
+    const event n = t.emitted();
     if (n != event::gave_up && n != event::renew_failed && n != event::lost) return {};
     std::ostringstream text;
     const ballot& b = t.op().votes();
-    text << " (" << word(t.op().why()) << "; " << b.yes().size() << " yes, " << b.no().size()
+    text << " (" << word(t.op().error()) << "; " << b.yes().size() << " yes, " << b.no().size()
          << " no, " << b.faults().size() << " faults)";
     return text.str();
   }

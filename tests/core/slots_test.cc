@@ -1,8 +1,8 @@
-#include "core/waiting/slots.h"
-
 #include <gtest/gtest.h>
 
 #include <set>
+
+#include "core/waiting/permit_chooser.h"
 
 namespace redlock::core {
 namespace {
@@ -15,18 +15,18 @@ ballot votes_of(std::size_t nodes, node_set yes, node_set no) {
 }
 
 TEST(Slots, BeginAtAnyOfThem) {
-  std::set<slot_id> seen;
+  std::set<permit_id> seen;
   for (std::uint64_t random = 0; random < 20; ++random) {
-    slots s(3, 4);
+    permit_chooser s(3, 4);
     s.begin(random);
     seen.insert(s.chosen());
   }
-  EXPECT_EQ(seen, (std::set<slot_id>{1, 2, 3, 4}));
+  EXPECT_EQ(seen, (std::set<permit_id>{1, 2, 3, 4}));
 }
 
 TEST(Slots, ThatTheClientUsesItselfAreChosenLast) {
   for (std::uint64_t random = 0; random < 20; ++random) {
-    slots s(3, 4);
+    permit_chooser s(3, 4);
     s.set_local(bit_of(1) | bit_of(2) | bit_of(4));
     s.begin(random);
     EXPECT_EQ(s.chosen(), 3);
@@ -38,7 +38,7 @@ TEST(Slots, ThatTheClientUsesItselfAreChosenLast) {
 
 TEST(Slots, GoOnToOneThatIsFreeOnAQuorum) {
   for (std::uint64_t random = 0; random < 20; ++random) {
-    slots s(3, 4);
+    permit_chooser s(3, 4);
     s.begin(0);
     ASSERT_EQ(s.chosen(), 1);
     s.on_refused(0, bit_of(2) | bit_of(3));
@@ -53,14 +53,14 @@ TEST(Slots, GoOnToOneThatIsFreeOnAQuorum) {
 }
 
 TEST(Slots, MayBeFreeWhereTheOneAskedForWas) {
-  slots s(3, 2);
+  permit_chooser s(3, 2);
   s.begin(0);
   s.on_refused(0, bit_of(2));
   EXPECT_TRUE(s.choose_another(votes_of(3, {1}, {0}))) << "nodes 1 and 2 may have it, too";
 }
 
 TEST(Slots, AreAllTakenWhereNoneIsFreeOnAQuorum) {
-  slots s(3, 4);
+  permit_chooser s(3, 4);
   s.begin(0);
   s.on_refused(0, bit_of(2));
   s.on_refused(1, bit_of(3));
@@ -70,7 +70,7 @@ TEST(Slots, AreAllTakenWhereNoneIsFreeOnAQuorum) {
 }
 
 TEST(Slots, AreEachLookedAtOnceInATry) {  // others may take each just before us
-  slots s(3, 3);
+  permit_chooser s(3, 3);
   for (int a_try = 0; a_try < 2; ++a_try) {
     for (int i = 0; i < 2; ++i) {
       s.begin(0);
@@ -84,7 +84,7 @@ TEST(Slots, AreEachLookedAtOnceInATry) {  // others may take each just before us
 }
 
 TEST(Slots, AreAllLookedAtAgainInTheNextTryWhateverEndedTheLast) {
-  slots s(3, 2);
+  permit_chooser s(3, 2);
   s.begin(0);
   for (const node_id n : node_set::first(3)) s.on_refused(n, 0b10);
   ASSERT_TRUE(s.choose_another(votes_of(3, {}, {0, 1, 2})));
@@ -95,7 +95,7 @@ TEST(Slots, AreAllLookedAtAgainInTheNextTryWhateverEndedTheLast) {
 }
 
 TEST(Slots, AreTakenAsACallNamesThem) {
-  slots s(3, 64);
+  permit_chooser s(3, 64);
   s.on_named(64);
   s.begin(0);
   EXPECT_EQ(s.chosen(), 64);

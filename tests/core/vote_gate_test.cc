@@ -15,12 +15,12 @@ struct a_vote_gate : testing::Test {
   }
   verdicts after_clock(bool has_stepped = false) {
     gate.on_clock(
-        has_stepped, [](vote_id, const auto& read) { return read.has_value(); }, deliver());
+        has_stepped, [](voter_id, const auto& read) { return read.has_value(); }, deliver());
     return std::exchange(delivered, {});
   }
-  std::vector<vote_id> markers_to_read() {
-    std::vector<vote_id> all;
-    gate.begin_check([&](vote_id v) { all.push_back(v); });
+  std::vector<voter_id> markers_to_read() {
+    std::vector<voter_id> all;
+    gate.begin_check([&](voter_id v) { all.push_back(v); });
     return all;
   }
 
@@ -46,7 +46,7 @@ TEST_F(a_vote_gate, reads_each_marker_once_for_each_check) {
     gate.on_written(verb::renew, 2);
     gate.on_written(verb::renew, 7);
     EXPECT_TRUE(gate.is_check_due());
-    EXPECT_EQ(markers_to_read(), (std::vector<vote_id>{7, 2}));
+    EXPECT_EQ(markers_to_read(), (std::vector<voter_id>{7, 2}));
     EXPECT_FALSE(gate.is_check_due());
   }
 }
@@ -80,7 +80,7 @@ TEST_F(a_vote_gate, counts_no_vote_if_the_connection_ends_during_the_check) {
   gate.on_marker(0, marker{});
   gate.on_marker(1, marker{});
   gate.on_written(verb::acquire, 3);
-  const auto disconnect = [this](vote_id, const auto&) {
+  const auto disconnect = [this](voter_id, const auto&) {
     gate.on_disconnected(deliver());
     return true;
   };

@@ -1,6 +1,6 @@
-#include "core/waiting/wait_limits.h"
-
 #include <gtest/gtest.h>
+
+#include "core/waiting/acquire_scheduler.h"
 
 namespace redlock::core {
 namespace {

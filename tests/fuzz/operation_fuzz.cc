@@ -44,7 +44,7 @@ core::node_view read_reach(bytes& in, std::size_t nodes) {
   for (node_id n = 0; n < nodes; ++n) {
     switch (in.below(4)) {
       case 0:
-        r.fresh.insert(n);
+        r.connecting.insert(n);
         break;
       case 1:
         r.denied.insert(n);

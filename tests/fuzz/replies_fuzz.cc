@@ -36,7 +36,7 @@ void look_at(const redisReply& reply) {
   }
   for (const protocol::script what : protocol::scripts) look_at(reply, what);
   must(!protocol::is_unknown_script(reply) || reply.type == REDIS_REPLY_ERROR, "an error");
-  if (const auto call = protocol::read_call(protocol::text_of(reply))) {
+  if (const auto call = protocol::read_wakeup(protocol::text_of(reply))) {
     const std::size_t parts = call->base.size() + call->handed.size() + call->key.size();
     must(parts < protocol::text_of(reply).size(),
          "parts of a message, and what stands between them");
@@ -44,7 +44,7 @@ void look_at(const redisReply& reply) {
   protocol::identity self;
   self.read(protocol::text_of(reply));
   self.read(protocol::text_of(reply));
-  must(!self.objection() || !self.objection()->why.empty(), "an objection has a reason");
+  must(!self.objection() || !self.objection()->message.empty(), "an objection has a reason");
   must(!self.is_verified() || !self.run_id.empty(), "who is verified has an id");
 }
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "fuzz/target.h"
-#include "protocol/markers.h"
 #include "protocol/reader.h"
+#include "protocol/stored_format.h"
 #include "protocol/witnesses.h"
 
 namespace redlock::fuzz {
@@ -26,8 +26,8 @@ void look_at(protocol::topology_report report, std::size_t votes, bool is_cluste
   const bool is_alone = report.reply.witnesses == 1;
   core::directory owners(votes, std::chrono::seconds{3}, is_cluster);
   owners.on_reply(std::move(report.reply));
-  owners.review({});
-  for (core::vote_id v = 0; v < votes; ++v) {
+  owners.update({});
+  for (core::voter_id v = 0; v < votes; ++v) {
     must(is_alone || owners.owner(v).confirmed_until == core::time_point{}, "no majority of one");
   }
 }

@@ -48,12 +48,12 @@ void world::say(Input input) {
     check_command(c);
     unanswered_[c.node].push_back(c);
   }
-  ++told_[out_.told()];
+  ++told_[out_.emitted()];
   check_news();
 }
 
 void world::check_command(const command& c) {
-  must(reach_.up.contains(c.node) || reach_.fresh.contains(c.node), "the node takes commands");
+  must(reach_.up.contains(c.node) || reach_.connecting.contains(c.node), "the node takes commands");
   if (c.what == verb::join || c.what == verb::leave) return;
   const bool held = is_in(lock_operation::state::held);
   if (c.what == verb::release) {
@@ -81,7 +81,7 @@ void world::check_news() {
   must(told_[event::released] + told_[event::unconfirmed] <= 1, "one end of a release");
   must(!is_in(lock_operation::state::held) || told_[event::lost] == 0,
        "a lost lease stays lost (N4)");
-  if (out_.told() != event::acquired && out_.told() != event::renewed) return;
+  if (out_.emitted() != event::acquired && out_.emitted() != event::renewed) return;
   // Some round was confirmed by a quorum, and the validity is not counted from later (G2, N1).
   const bool confirmed = std::ranges::any_of(rounds_, [&](const auto& r) {
     const auto end = r.second.start + r.second.ttl - config_.drift(r.second.ttl);
@@ -108,10 +108,8 @@ bool world::may_release() const {
 void world::cancel() {
   say([&] { op_.cancel(now_, out_); });
 }
-void world::call(node_id from, bool handed, milliseconds handed_for) {
-  say([&] {
-    op_.on_wakeup({.from = from, .handed = handed, .handed_for = handed_for}, now_, out_);
-  });
+void world::call(node_id from, bool handed, milliseconds streak) {
+  say([&] { op_.on_wakeup({.from = from, .has_token = handed, .streak = streak}, now_, out_); });
 }
 void world::renew() {
   if (is_in(lock_operation::state::held)) say([&] { op_.renew(now_, out_); });
@@ -167,11 +165,11 @@ void world::write(node_id n) {
   }
 }
 
-void world::cut(node_id n, bool written, std::size_t absence) {
+void world::cut(node_id n, bool written, std::size_t down_reason) {
   reach_.up.erase(n);
-  reach_.fresh.erase(n);
+  reach_.connecting.erase(n);
   const std::array lasting{&reach_.denied, &reach_.duplicate, &reach_.replica};
-  if (absence % 4 < lasting.size()) lasting[absence % 4]->insert(n);
+  if (down_reason % 4 < lasting.size()) lasting[down_reason % 4]->insert(n);
   reach_ = led(reach_);
   say([&] { op_.on_nodes_changed(reach_, now_, out_); });
   if (written) write(n);
@@ -183,7 +181,8 @@ void world::cut(node_id n, bool written, std::size_t absence) {
 void world::connect(node_id n) {
   if (reach_.up.contains(n)) return;
   reach_.up.insert(n);
-  for (core::node_set* s : {&reach_.fresh, &reach_.denied, &reach_.duplicate, &reach_.replica}) {
+  for (core::node_set* s :
+       {&reach_.connecting, &reach_.denied, &reach_.duplicate, &reach_.replica}) {
     s->erase(n);
   }
   reach_ = led(reach_);

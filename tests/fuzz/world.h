@@ -26,7 +26,7 @@ class world {
 
   // The user. Each does nothing where the operation may not be asked for it.
   void cancel();
-  void call(core::node_id from, bool handed, core::milliseconds handed_for);
+  void call(core::node_id from, bool handed, core::milliseconds streak);
   void renew();
   void release();
   void detach();
@@ -38,7 +38,7 @@ class world {
   void respond(core::node_id n, std::size_t which, core::milliseconds key_left);
   // Comes to write the oldest that waits; settles it if it is not wanted any more.
   void write(core::node_id n);
-  void cut(core::node_id n, bool written, std::size_t absence);
+  void cut(core::node_id n, bool written, std::size_t down_reason);
   void connect(core::node_id n);
 
   // Time passes; the operation is woken if it is due, or not even then.

@@ -55,7 +55,7 @@ for names in lua-5.1:lua-5.1 lua51:lua5.1 lua5.1:lua lua:lua; do
   grep -qF "$work/lua/lib/lib${names#*:}.a" "$build/build.ninja" || fail "not the Lua of $names"
 done
 
-object=$(ninja -C "$build" -t targets all | grep -o '^[^:]*hiredis_check\.cc\.o:')
+object=$(ninja -C "$build" -t targets all | grep -o '^[^:]*protocol[/_]reader\.cc\.o:')
 if ninja -C "$build" "${object%:}" >"$work/log" || ! grep -q 'the chosen hiredis' "$work/log"; then
   fail "the header is not that of the chosen hiredis"
 fi

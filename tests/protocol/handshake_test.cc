@@ -125,7 +125,7 @@ TEST_F(setup_of, a_master_ends_with_all_that_is_to_be_known_of_it) {
   EXPECT_EQ(second_write_, 0U);
   EXPECT_TRUE(server_.allows_queues);
   EXPECT_FALSE(server_.durable);
-  EXPECT_EQ(server_.complaint, "");
+  EXPECT_EQ(server_.warning, "");
 }
 
 TEST_F(setup_of, another_connection_knows_nothing_of_the_one_before) {
@@ -136,11 +136,11 @@ TEST_F(setup_of, another_connection_knows_nothing_of_the_one_before) {
   EXPECT_FALSE(server_.who.is_verified());
   EXPECT_EQ(known_as_, "") << "who it is has to be forgotten, too";
   EXPECT_FALSE(server_.allows_queues);
-  EXPECT_NE(server_.complaint, "");
+  EXPECT_NE(server_.warning, "");
   answers_.clear();
   ASSERT_EQ(run(), step::done);
   EXPECT_TRUE(server_.allows_queues);
-  EXPECT_EQ(server_.complaint, "");
+  EXPECT_EQ(server_.warning, "");
 }
 
 TEST_F(setup_of, a_server_with_a_password_begins_with_it) {
@@ -158,7 +158,8 @@ TEST_F(setup_of, nobody_repeats_a_password) {
   for (const char* said : {"-ERR s3cret\r\n", ":1\r\n", "$6\r\ns3cret\r\n"}) {
     answers_["AUTH"] = said;
     ASSERT_EQ(run(), step::failed) << said;
-    EXPECT_EQ(handshake_.why().why.find("s3cret"), std::string::npos) << handshake_.why().why;
+    EXPECT_EQ(handshake_.error().message.find("s3cret"), std::string::npos)
+        << handshake_.error().message;
   }
 }
 
@@ -166,7 +167,7 @@ TEST_F(setup_of, a_server_that_is_no_node_fails_and_says_why) {
   struct {
     const char* command;
     std::string reply;
-    answer absence;
+    answer down_reason;
   } const cases[] = {
       {"PING", "-NOAUTH Authentication required.\r\n", answer::denied},
       {"PING", "$4\r\nHTTP\r\n", answer::unreachable},
@@ -177,11 +178,11 @@ TEST_F(setup_of, a_server_that_is_no_node_fails_and_says_why) {
       {"TIME", "-NOPERM no permissions to run the 'time' command\r\n", answer::denied},
       {"TIME", "+OK\r\n", answer::unreachable},
   };
-  for (const auto& [command, reply, absence] : cases) {
+  for (const auto& [command, reply, down_reason] : cases) {
     answers_ = {{command, reply}};
     ASSERT_EQ(run(), step::failed) << command;
-    EXPECT_EQ(handshake_.why().absence, absence) << command;
-    EXPECT_NE(handshake_.why().why, "") << command;
+    EXPECT_EQ(handshake_.error().down_reason, down_reason) << command;
+    EXPECT_NE(handshake_.error().message, "") << command;
   }
 }
 
@@ -243,10 +244,10 @@ TEST_F(setup_of, a_server_that_is_not_ready_for_any_one_command_fails_and_says_s
       who_.password = command == "PING" ? "" : "s3cret";
       answers_ = {{std::string(command), std::string("-").append(code).append(" for now\r\n")}};
       ASSERT_EQ(run(), step::failed) << command << ' ' << code;
-      const refusal& r = handshake_.why();
-      EXPECT_EQ(r.absence, answer::unreachable) << r.why;
-      EXPECT_TRUE(r.why.starts_with("the server is not ready: ")) << r.why;
-      EXPECT_NE(r.why.find(code), std::string::npos) << r.why;
+      const connect_error& r = handshake_.error();
+      EXPECT_EQ(r.down_reason, answer::unreachable) << r.message;
+      EXPECT_TRUE(r.message.starts_with("the server is not ready: ")) << r.message;
+      EXPECT_NE(r.message.find(code), std::string::npos) << r.message;
     }
   }
 }
@@ -255,7 +256,7 @@ TEST_F(setup_of, a_server_that_loads_its_data_is_not_judged_by_its_info) {  // D
   where_.durable = true;
   answers_["INFO persistence"] = bulk("loading:1\r\naof_enabled:0\r\n");
   ASSERT_EQ(run(), step::failed);
-  EXPECT_NE(handshake_.why().why.find("LOADING"), std::string::npos);
+  EXPECT_NE(handshake_.error().message.find("LOADING"), std::string::npos);
 }
 
 TEST_F(setup_of, only_a_refusal_of_the_credentials_is_called_authentication) {
@@ -263,7 +264,7 @@ TEST_F(setup_of, only_a_refusal_of_the_credentials_is_called_authentication) {
     who_.password = password;
     answers_["PING"] = answers_["AUTH"] = reply;
     EXPECT_EQ(run(), step::failed);
-    return handshake_.why().why.substr(0, handshake_.why().why.find(':'));
+    return handshake_.error().message.substr(0, handshake_.error().message.find(':'));
   };
   EXPECT_EQ(why("", "-NOAUTH Authentication required.\r\n"), "authentication");
   EXPECT_EQ(why("s3cret", "-WRONGPASS invalid username-password pair\r\n"), "authentication");
@@ -279,7 +280,7 @@ TEST_F(setup_of, a_server_is_durable_if_its_operator_says_so_and_it_does_not_obj
   answers_["CONFIG GET"] = bulks({"appendonly", "yes", "appendfsync", "everysec"});
   ASSERT_EQ(run(), step::done);
   EXPECT_FALSE(server_.durable);
-  EXPECT_NE(server_.complaint.find("everysec"), std::string::npos);
+  EXPECT_NE(server_.warning.find("everysec"), std::string::npos);
   answers_["CONFIG GET"] = "-NOPERM no permissions\r\n";
   ASSERT_EQ(run(), step::done);
   EXPECT_TRUE(server_.durable);

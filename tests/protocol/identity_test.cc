@@ -42,14 +42,14 @@ TEST(Identity, OfAReplicaNamesItsMaster) {
   const identity i = told("role:slave\r\nmaster_host:10.0.0.1\r\nmaster_port:6379\r\n");
   EXPECT_EQ(i.master, "10.0.0.1:6379");
   ASSERT_TRUE(i.objection());
-  EXPECT_EQ(i.objection()->absence, answer::replica);
+  EXPECT_EQ(i.objection()->down_reason, answer::replica);
 }
 
 TEST(Identity, OfAClusterOrASentinelIsNone) {
   for (const char* mode : {"redis_mode:cluster", "server_mode:cluster", "redis_mode:sentinel"}) {
     const identity i = told(mode);
     ASSERT_TRUE(i.objection()) << mode;
-    EXPECT_EQ(i.objection()->absence, answer::denied) << mode;
+    EXPECT_EQ(i.objection()->down_reason, answer::denied) << mode;
   }
 }
 
@@ -71,7 +71,7 @@ TEST(Identity, HasNoVoteInAnyRoleButMaster) {  // D2
   for (const std::string role : {"active-replica", "sentinel", "standby"}) {
     const auto objection = told("role:" + role).objection();
     ASSERT_TRUE(objection) << role;
-    EXPECT_NE(objection->why.find(role), std::string::npos) << objection->why;
+    EXPECT_NE(objection->message.find(role), std::string::npos) << objection->message;
   }
 }
 

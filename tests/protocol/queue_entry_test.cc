@@ -1,10 +1,9 @@
 // The text of a queue entry, with and without hints.
 
-#include "protocol/queue_entry.h"
-
 #include <gtest/gtest.h>
 
 #include "protocol/replies.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::protocol {
 namespace {
@@ -68,7 +67,7 @@ TEST(a_queue_entry, is_not_read_from_other_text) {
 
 TEST(a_wakeup_from_an_earlier_version, names_the_base_without_the_hints) {
   const std::string message = hinted_base("web-1") + " 1 0 0 0 key";
-  EXPECT_EQ(read_call(message).value().base, entry_base);
+  EXPECT_EQ(read_wakeup(message).value().base, entry_base);
 }
 
 }  // namespace

@@ -159,8 +159,8 @@ TEST(AReply, SaysWhichSlotsOfASemaphoreAreFree) {
     return read_reply(script::acquire_entry,
                       *parsed(array({bulk("holder"), number(9), number(1), free})));
   };
-  EXPECT_EQ(read(bulk("0110"))->free_slots, core::bit_of(2) | core::bit_of(3));
-  EXPECT_EQ(read(bulk(std::string(64, '1')))->free_slots, ~core::slot_set{0});
+  EXPECT_EQ(read(bulk("0110"))->free_permits, core::bit_of(2) | core::bit_of(3));
+  EXPECT_EQ(read(bulk(std::string(64, '1')))->free_permits, ~core::permit_set{0});
   EXPECT_FALSE(read(bulk(std::string(65, '1'))).has_value());
   EXPECT_FALSE(read(number(1)).has_value());
 }

@@ -1,11 +1,11 @@
 // Tokens as text.
 
-#include "protocol/token.h"
-
 #include <gtest/gtest.h>
 
 #include <array>
 #include <string>
+
+#include "protocol/stored_format.h"
 
 namespace redlock::protocol {
 namespace {

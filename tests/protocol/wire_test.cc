@@ -86,14 +86,14 @@ TEST(WireCall, GivesEachScriptItsArguments) {
       {script::acquire, queueing::none, {"1", key, "base.7@me", "30000"}},
       {script::renew, queueing::none, {"1", key, "base.7@me", "30000"}},
       {script::release, queueing::none, {"1", key, "base.7@me"}},
-      {script::release, queueing::drop, {"1", key, "base.7@me"}},
-      {script::release, queueing::look, {"2", key, "queue", "base.7@me"}},
-      {script::release, queueing::keep, {"2", key, "queue", "base.7@me", "100"}},
-      {script::release, queueing::call, {"2", key, "queue", "base.7@me", "100", "900"}},
-      {script::release, queueing::free, {"2", key, "queue", "base.7@me", "0", "900"}},
+      {script::release, queueing::drop_reservation, {"1", key, "base.7@me"}},
+      {script::release, queueing::count_waiters, {"2", key, "queue", "base.7@me"}},
+      {script::release, queueing::reserve, {"2", key, "queue", "base.7@me", "100"}},
+      {script::release, queueing::wake_and_reserve, {"2", key, "queue", "base.7@me", "100", "900"}},
+      {script::release, queueing::wake_only, {"2", key, "queue", "base.7@me", "0", "900"}},
       {script::join, queueing::none, {"2", key, "queue", "base channel"}},
-      {script::join, queueing::first, {"2", key, "queue", "base channel", "2"}},
-      {script::join, queueing::look, {"2", key, "queue", "base channel", "0"}},
+      {script::join, queueing::join_front, {"2", key, "queue", "base channel", "2"}},
+      {script::join, queueing::join_if_waiters, {"2", key, "queue", "base channel", "0"}},
       {script::leave, queueing::none, {"2", key, "queue", "base channel", "100"}},
       {script::acquire_fenced,
        queueing::none,
@@ -108,15 +108,17 @@ TEST(WireCall, GivesEachScriptItsArguments) {
        queueing::none,
        {"2", key, "counter", "base.7@me", "30000", "field", "1000", "17"}},
       {script::release_entry, queueing::none, {"1", key, "base.7@me", "", "", "", "field"}},
-      {script::release_entry, queueing::drop, {"1", key, "base.7@me", "", "", "", "field"}},
       {script::release_entry,
-       queueing::look,
+       queueing::drop_reservation,
+       {"1", key, "base.7@me", "", "", "", "field"}},
+      {script::release_entry,
+       queueing::count_waiters,
        {"2", key, "queue", "base.7@me", "", "", "", "field"}},
       {script::release_entry,
-       queueing::keep,
+       queueing::reserve,
        {"2", key, "queue", "base.7@me", "100", "", "", "field"}},
       {script::release_entry,
-       queueing::call,
+       queueing::wake_and_reserve,
        {"2", key, "queue", "base.7@me", "100", "900", "", "field"}},
   };
   for (const auto& row : table) {
@@ -124,7 +126,7 @@ TEST(WireCall, GivesEachScriptItsArguments) {
     call.queueing = row.queue;
     call.queue = "queue";
     call.waiter = "base channel";
-    call.handed_for = core::milliseconds{900};
+    call.streak = core::milliseconds{900};
     call.counter = "counter";
     call.fence = 17;
     call.time = 1000;
@@ -139,7 +141,7 @@ TEST(WireCall, GivesEachScriptItsArguments) {
 TEST(WireCall, TellsAJoinToReturnTheReservation) {  // W7
   const script_call call{.what = script::join,
                          .key = "key",
-                         .queueing = core::queueing::first,
+                         .queueing = core::queueing::join_front,
                          .queue = "queue",
                          .waiter = "base channel",
                          .options = {.returns_turn = true}};
@@ -147,23 +149,23 @@ TEST(WireCall, TellsAJoinToReturnTheReservation) {  // W7
 }
 
 TEST(WireCallMessage, SaysWhoIsCalledAndWhatWasHandedOn) {
-  const auto m = read_call("0af3 7 1 120 9 old.1@youa key of 1 byte");
+  const auto m = read_wakeup("0af3 7 1 120 9 old.1@youa key of 1 byte");
   ASSERT_TRUE(m.has_value());
   EXPECT_EQ(m->base, "0af3");
   EXPECT_EQ(m->handed, "old.1@you");
   EXPECT_EQ(m->key, "a key of 1 byte");
-  EXPECT_EQ(m->handed_for, core::milliseconds{120});
-  EXPECT_EQ(m->free_slot, 7);
+  EXPECT_EQ(m->streak, core::milliseconds{120});
+  EXPECT_EQ(m->free_permit, 7);
   EXPECT_TRUE(m->is_contested);
   EXPECT_FALSE(m->is_prompt);
-  EXPECT_TRUE(read_call("0af3 1 2 0 0 key")->is_other_mode_next);
-  EXPECT_TRUE(read_call("?0af3 0 0 0 0 key")->is_prompt);
-  EXPECT_EQ(read_call("0af3 1 0 0 0 key")->handed, "");
-  EXPECT_EQ(read_call("0af3 65 0 0 0 key")->free_slot, 0) << "there is no such slot";
+  EXPECT_TRUE(read_wakeup("0af3 1 2 0 0 key")->is_other_mode_next);
+  EXPECT_TRUE(read_wakeup("?0af3 0 0 0 0 key")->is_prompt);
+  EXPECT_EQ(read_wakeup("0af3 1 0 0 0 key")->handed, "");
+  EXPECT_EQ(read_wakeup("0af3 65 0 0 0 key")->free_permit, 0) << "there is no such slot";
   for (const char* const wrong :
        {"", "0af3", "0af3 ", "0af3 0 0 0 key", "0af3 1 0 0 x key", "0af3 1 0 0 9 old",
         "0af3 1 0 -1 0 k", "0af3 1 0 0 -1 k", "0af3 x 0 0 0 k"}) {
-    EXPECT_FALSE(read_call(wrong).has_value()) << wrong;
+    EXPECT_FALSE(read_wakeup(wrong).has_value()) << wrong;
   }
 }
 

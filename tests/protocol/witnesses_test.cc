@@ -6,11 +6,11 @@
 
 #include <random>
 
-#include "core/safety/hash.h"
+#include "core/safety/types.h"
 #include "protocol/errors.h"
-#include "protocol/markers.h"
 #include "protocol/parsed.h"
 #include "protocol/sentinel_memory.h"
+#include "protocol/stored_format.h"
 #include "protocol/wire.h"
 
 namespace redlock::protocol {
@@ -172,7 +172,7 @@ TEST(AMasterWithMarkers, MustIdentifyItselfAndBeRecentEnough) {
   const auto objection = [](const char* uri, const std::string& info) {
     identity who;
     who.read("role:master\nrun_id:a\n" + info);
-    return who.objection(endpoint(uri)).value_or(refusal{}).why;
+    return who.objection(endpoint(uri)).value_or(connect_error{}).message;
   };
   const char* const cluster = "redis+cluster://h?votes=3";
   const char* const group = "redis+sentinel://h?master=m";

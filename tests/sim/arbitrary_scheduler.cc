@@ -26,9 +26,9 @@ void meddle(request_port& port) noexcept {
   using enum queueing;
   for (const node_id n : port.lock().context().nodes.reachable()) {
     if (one_in(50, port))
-      port.join(n, any_of({none, look, first}, port.random()), 1, one_in(2, port));
+      port.join(n, any_of({none, count_waiters, join_front}, port.random()), 1, one_in(2, port));
     if (one_in(100, port)) port.join_before_release(n, 1, one_in(2, port));
-    if (one_in(100, port)) port.leave(n, any_of({none, handed}, port.random()), one_in(2, port));
+    if (one_in(100, port)) port.leave(n, any_of({none, take_over}, port.random()), one_in(2, port));
   }
   if (one_in(port.lock().is_held() ? 4 : 150, port)) port.give_up(errc::held_by_other);
 }
@@ -62,10 +62,10 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   retry_at_ = now + between(milliseconds{1}, milliseconds{100}, port.random());
   flagged_ = any_nodes(lock_, port.random());
   const time_point soon = now + between(milliseconds{-1}, milliseconds{20}, port.random());
-  const slot_id permits = config_->permits;
+  const permit_count permits = config_->permits;
   return attempt_request{
       .deadline = one_in(4, port) ? soon : never,
-      .slot = permits == 0 ? slot_id{0} : static_cast<slot_id>(1 + port.random() % permits)};
+      .permit = permits == 0 ? permit_id{0} : static_cast<permit_id>(1 + port.random() % permits)};
 }
 
 time_point acquire_scheduler::next_timer() const noexcept { return retry_at_; }
@@ -76,9 +76,11 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
   jitter random(lock_.context().id[0] + (std::uint64_t{c.round} << 40U) +
                 (std::uint64_t{c.attempt} << 16U) + (std::uint64_t{c.node} << 8U) +
                 static_cast<std::uint64_t>(c.what));
-  const queueing queue = c.what == verb::release
-                             ? any_of({none, look, keep, call, free, drop}, random())
-                             : any_of({none, handed}, random());
+  const queueing queue =
+      c.what == verb::release
+          ? any_of({none, count_waiters, reserve, wake_and_reserve, wake_only, drop_reservation},
+                   random())
+          : any_of({none, take_over}, random());
   auto options = std::bit_cast<command_options>(static_cast<std::uint16_t>(random()));
   options.reenters_only = random() % 16 == 0;  // or few attempts would win
   return {queue, options, static_cast<std::uint32_t>(random() % 2000)};
@@ -90,7 +92,7 @@ node_set acquire_scheduler::on_release(time_point now) noexcept {
   return any_nodes(lock_, static_cast<std::uint64_t>(now.time_since_epoch().count()));
 }
 
-node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
+node_set acquire_scheduler::on_release_finished(request_port& port) noexcept {
   meddle(port);
   return any_nodes(lock_, port.random());
 }

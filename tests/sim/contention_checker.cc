@@ -39,9 +39,10 @@ void contention_checker::on_input(const traced_operation& c, const core::outbox&
     if (other.kind.owner == c.kind.owner) note_holding_owner(other);
   }
   for (const core::command& sent : out.commands()) {
-    if (sent.queue == core::queueing::free && !sent.options.is_rollback) opened_at_ = run_.now();
+    if (sent.queue == core::queueing::wake_only && !sent.options.prompts_waiter)
+      opened_at_ = run_.now();
   }
-  if (out.told() == core::event::acquired) {
+  if (out.emitted() == core::event::acquired) {
     check_order(c);
     check_idle_time(c);
   }

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::sim {
 namespace {

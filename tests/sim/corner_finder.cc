@@ -14,7 +14,7 @@ void corner_finder::on_input(const core::lock_operation& c, const client::operat
   if (awaited_admission_ && wait_is_over && host_.slow_reply_at == run_.now()) {
     run_.seen.saw(corner::outage_ends_before_admission);
   }
-  if (out.told() == core::event::gave_up && c.why() == errc::held_by_other &&
+  if (out.emitted() == core::event::gave_up && c.error() == errc::held_by_other &&
       c.scheduler().log().presumes_holder() && c.votes().yes().size() >= quorum) {
     run_.seen.saw(corner::holder_presumed_after_slow_win);
   }
@@ -25,7 +25,7 @@ void corner_finder::on_input(const core::lock_operation& c, const client::operat
       run_.seen.saw(corner::late_yes_to_reopened_attempt);
     }
   }
-  if (out.told() == core::event::gave_up) on_failure(c);
+  if (out.emitted() == core::event::gave_up) on_failure(c);
   if (!round.is_open()) unsent_while_fresh_ = {};
   for (const core::command& cmd : out.commands()) {
     if (cmd.what == core::verb::release) release_issued_.at(cmd.node) = run_.now();
@@ -33,7 +33,7 @@ void corner_finder::on_input(const core::lock_operation& c, const client::operat
   if (c.scheduler().is_reopening()) reopened_ = c.attempt();
   awaited_admission_ = c.scheduler().awaits_admission();
   up_ = c.scheduler().nodes().up;
-  owing_ = c.lock().context().releases.owing();
+  unconfirmed_ = c.lock().context().releases.unconfirmed();
 }
 
 void corner_finder::on_reply(const core::lock_operation& c, const core::reply& r) {
@@ -54,7 +54,7 @@ void corner_finder::on_reply(const core::lock_operation& c, const core::reply& r
   if (r.to.what != core::verb::acquire) return;
   const core::quorum_round& round = c.lock().round();
   if (r.answer == answer::unsent && !run_.profile.is_standalone() &&
-      host_.resumes_at() == run_.now() && c.scheduler().nodes().fresh.contains(n) &&
+      host_.resumes_at() == run_.now() && c.scheduler().nodes().connecting.contains(n) &&
       round.id() == r.to.round) {
     unsent_while_fresh_.insert(n);
   }
@@ -62,15 +62,16 @@ void corner_finder::on_reply(const core::lock_operation& c, const core::reply& r
   if (r.to.attempt == reopened_ && c.attempt() == reopened_ + 1 && round.votes().no().empty()) {
     follows_late_yes_ = c.attempt();
   }
-  const bool was_given_up = release_issued_.at(n) >= acquire_written_.at(n) && !owing_.contains(n);
-  if (was_given_up && c.lock().context().releases.owing().contains(n) &&
+  const bool was_given_up =
+      release_issued_.at(n) >= acquire_written_.at(n) && !unconfirmed_.contains(n);
+  if (was_given_up && c.lock().context().releases.unconfirmed().contains(n) &&
       nanoseconds{run_.now() - acquire_written_.at(n)} > r.to.ttl) {
     run_.seen.saw(corner::yes_released_a_ttl_late);
   }
 }
 
 void corner_finder::on_failure(const core::lock_operation& c) {
-  if (c.why() != errc::no_quorum) return;
+  if (c.error() != errc::no_quorum) return;
   const core::ballot votes = c.votes();
   for (const core::node_id n : unsent_while_fresh_& votes.faults()) {
     // After a connection has closed, `unreachable` would be a true answer too.

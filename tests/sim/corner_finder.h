@@ -30,7 +30,7 @@ class corner_finder {
   core::attempt_id follows_late_yes_ = 0;  // the attempt during which its yes arrived
   core::node_set unsent_while_fresh_;      // in the open attempt
   // Before this input.
-  core::node_set up_, owing_;
+  core::node_set up_, unconfirmed_;
   bool awaited_admission_ = false;
 };
 

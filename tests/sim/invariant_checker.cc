@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::sim {
 

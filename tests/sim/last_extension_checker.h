@@ -26,9 +26,9 @@ class last_extension_checker {
     if (out.has_event()) {
       found.expect(!std::exchange(has_ended_, true), "H1", "a last extension ends twice");
       found.expect(
-          (out.told() == core::event::released) == (confirmed_.size() >= c.config().quorum), "R6",
-          "the result of a last extension contradicts its votes");
-      found.expect(out.told() != core::event::released || read_until >= deadline_ ||
+          (out.emitted() == core::event::released) == (confirmed_.size() >= c.config().quorum),
+          "R6", "the result of a last extension contradicts its votes");
+      found.expect(out.emitted() != core::event::released || read_until >= deadline_ ||
                        (asked_ - answered_).empty(),
                    "R6", "a last extension does not wait for a slow node");
     }

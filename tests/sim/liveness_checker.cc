@@ -29,8 +29,8 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
 }
 
 void liveness_checker::on_input(const traced_operation& c, core::event told) {
-  const bool has_let_go = c.was == traced_operation::state::held && c.op.where() != c.was;
-  if (has_let_go && core::is_writer(c.kind.mode)) sharing_since_ = run_.now();
+  const bool is_abandoned = c.was == traced_operation::state::held && c.op.where() != c.was;
+  if (is_abandoned && core::is_writer(c.kind.mode)) sharing_since_ = run_.now();
   if (told == core::event::lost) has_expired_ = true;
   if (told != core::event::acquired) return;
   free_since_.at(c.key) = no_time;

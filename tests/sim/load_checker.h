@@ -21,7 +21,7 @@ class load_checker {
       ++pending_[n];
     } else {
       ++releases_[n];
-      found.expect(releases_[n] <= (cmd.queue == core::queueing::drop ? 4U : 3U), "R4",
+      found.expect(releases_[n] <= (cmd.queue == core::queueing::drop_reservation ? 4U : 3U), "R4",
                    "a node gets release after release");
     }
   }

@@ -6,7 +6,7 @@ namespace redlock::sim {
 
 void place_checker::on_join_reply(const core::reply& r) noexcept {
   if (r.answer == answer::unreachable) return;
-  const bool is_out = r.to.queue == core::queueing::look && r.waiting == 0;
+  const bool is_out = r.to.queue == core::queueing::join_if_waiters && r.waiting == 0;
   if (is_out || (r.answer != answer::yes && !is_no(r.answer))) places_.erase(r.to.node);
 }
 
@@ -17,12 +17,12 @@ void place_checker::judge_command(const core::command& cmd, bool may_join, bool 
     found.expect(may_join, "W", "one who does not wait joins a queue");
     places_.insert(cmd.node);
   }
-  const bool calls = cmd.queue == queueing::call || cmd.queue == queueing::free;
-  const bool only_wakes = cmd.options.is_rollback && cmd.queue == queueing::free;
-  if ((calls && !only_wakes) || cmd.queue == queueing::keep) {
+  const bool calls = cmd.queue == queueing::wake_and_reserve || cmd.queue == queueing::wake_only;
+  const bool only_wakes = cmd.options.prompts_waiter && cmd.queue == queueing::wake_only;
+  if ((calls && !only_wakes) || cmd.queue == queueing::reserve) {
     found.expect(cmd.what == core::verb::release && may_hand_on, "W",
                  "a key is handed on that was not held until now");
-    found.expect(!cmd.again, "W", "a release that is sent again calls again");
+    found.expect(!cmd.is_resent, "W", "a release that is sent again calls again");
   }
 }
 
@@ -35,7 +35,7 @@ void place_checker::judge(core::lock_operation::state is, const core::outbox& ou
   }
   const bool over = is == state::held || is == state::releasing || is == state::ended;
   if (!over) return;
-  found.expect((places_ & (nodes.up | nodes.fresh)).empty(), "W", "a place is left behind");
+  found.expect((places_ & (nodes.up | nodes.connecting)).empty(), "W", "a place is left behind");
   places_ = {};  // the others have an end
 }
 

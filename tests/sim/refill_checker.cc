@@ -32,7 +32,7 @@ void refill_checker::judge_command(const core::command& cmd, const hold_record& 
                                    const core::node_view& nodes, ns now, findings& found) {
   refill_round_ = cmd.round;
   refill_of_ = hold.success.id;
-  if (cmd.again) return judge_extra(cmd, hold, nodes, now, found);
+  if (cmd.is_extra_refill) return judge_extra(cmd, hold, nodes, now, found);
   found.expect(!hold.success.yes.contains(cmd.node), "N2", "a refill of a node that has the key");
   found.expect(!hold.has_key.contains(cmd.node), "N2",
                "a refill of a node that said it has the key");

@@ -41,7 +41,8 @@ void release_checker::judge_rollback(const core::outbox& out, core::attempt_id a
     if (cmd.what == core::verb::release && cmd.attempt == attempt) released.insert(cmd.node);
   }
   // Where the connection is new, what is owed is asked for in order (R2).
-  const core::node_set due = unsure_ & (nodes.up | nodes.fresh) & (before.up | before.fresh);
+  const core::node_set due =
+      unsure_ & (nodes.up | nodes.connecting) & (before.up | before.connecting);
   found.expect((due - released).empty(), "R1", "a failed attempt is not taken back everywhere");
 }
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "util/number.h"
+#include "util/text.h"
 
 namespace redlock::sim {
 

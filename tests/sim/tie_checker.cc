@@ -18,7 +18,7 @@ const char* tie_checker::check(const core::lock_operation& c, core::event told, 
   const bool is_acquiring = c.where() == core::lock_operation::state::acquiring;
   if (std::exchange(attempt_, c.attempt()) != c.attempt()) {
     wrong = check_attempt(now);
-  } else if (told == core::event::gave_up && c.why() == errc::held_by_other && attempt_ > 0 &&
+  } else if (told == core::event::gave_up && c.error() == errc::held_by_other && attempt_ > 0 &&
              !c.scheduler().is_ending()) {
     wrong = check_refusal(c.votes().faults(), expects_votes, now);
   } else if (was_acquiring_ && !is_acquiring && c.scheduler().breaks_tie() &&
@@ -27,7 +27,7 @@ const char* tie_checker::check(const core::lock_operation& c, core::event told, 
   }
   was_acquiring_ = is_acquiring;
   changes_slot_ = c.scheduler().continues_try() || c.scheduler().is_reopening();
-  if (changes_slot_ && !c.scheduler().tries_another_slot() && !is_acquiring) won_ = {};  // G8, A4
+  if (changes_slot_ && !c.scheduler().tries_another_permit() && !is_acquiring) won_ = {};  // G8, A4
   is_active_ = c.scheduler().breaks_tie();
   // A first attempt that is reopened starts the clock of the tie-break again (A4).
   if (c.scheduler().is_reopening() && tries_ <= 1 && !is_active_) {

@@ -115,12 +115,12 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   if (is == state::acquiring && was_ != state::acquiring) begin_attempt(nodes, now);
   if (is == state::adopting && was_ != state::adopting) try_end_ = now + timeout();
   if (!held_once_ && round_.open) {  // D3, D4, T3
-    round_.yes = round_.yes - voteless(nodes);
-    hold_.has_key = hold_.has_key - voteless(nodes);
-    round_.answered = round_.answered | (round_.asked & voteless(nodes));
-    round_.to_ask = round_.to_ask - voteless(nodes);
+    round_.yes = round_.yes - guarded_nodes(nodes);
+    hold_.has_key = hold_.has_key - guarded_nodes(nodes);
+    round_.answered = round_.answered | (round_.asked & guarded_nodes(nodes));
+    round_.to_ask = round_.to_ask - guarded_nodes(nodes);
   }
-  round_.gone = round_.gone | (round_.to_ask - (nodes.up | nodes.fresh));
+  round_.gone = round_.gone | (round_.to_ask - (nodes.up | nodes.connecting));
   const bool releases = is == state::releasing || is == state::ended;
   if (takes_back_ && releases && released_at_ == 0) released_at_ = now;
   const auto is_release = [](const core::command& one) { return one.what == core::verb::release; };
@@ -133,8 +133,8 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
     round_.open = false;  // another begins, and what this one still hears is too late
     round_.id = 0;
   }
-  judge_news(c, out.told(), now);
-  if (out.told() == core::event::acquired || out.told() == core::event::renewed) {
+  judge_news(c, out.emitted(), now);
+  if (out.emitted() == core::event::acquired || out.emitted() == core::event::renewed) {
     refills_.on_success(now);
   }
   if (was_ == state::acquiring && round_.what == core::verb::acquire && round_.open) {
@@ -146,7 +146,7 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   judge_commands(c, out, nodes, now);
   judge_asked(nodes);
   places_.judge(is, out, nodes, found_);
-  judge_validity(c, out.told());
+  judge_validity(c, out.emitted());
   held_once_ = held_once_ || is == state::held;
   if (is == state::held) {
     expect(now < hold_.valid_until, "C4", "held past the end of its validity");
@@ -162,7 +162,7 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   if (c.scheduler().is_reopening() && std::exchange(last_reopened_, c.attempt()) != c.attempt())
     ++reopened_;
   const bool expects_votes = load_.any_owes_vote();
-  if (const char* wrong = ties_.check(c, out.told(), expects_votes, now))
+  if (const char* wrong = ties_.check(c, out.emitted(), expects_votes, now))
     expect(false, "G7", wrong);
   judge_patience(c, now);
   judge_timer(c, now);
@@ -175,7 +175,7 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   asked_to_renew_ = false;
   stepped_ = false;
   won_before_ = round_.open && acks().size() >= config_.quorum;
-  disowned_before_ = is == state::held && is_disowned();
+  disowned_before_ = is == state::held && is_key_lost();
   lost_before_ = hold_.renew_failed && round_.open && is_surely_lost() && !may_prove_loss();
 }
 
@@ -258,7 +258,7 @@ void timing_checker::judge_news(const core::lock_operation& c, core::event told,
 }
 
 void timing_checker::judge_giving_up(const core::lock_operation& c, ns now) {
-  const bool may_pass = c.why() == errc::held_by_other || c.why() == errc::no_quorum;
+  const bool may_pass = c.error() == errc::held_by_other || c.error() == errc::no_quorum;
   const bool counts_attempts =
       config_.max_attempts != 0 || config_.retry.policy == retry_policy::spin;
   if (!may_pass || counts_attempts || adopts_ || takes_back_) return;
@@ -270,7 +270,7 @@ void timing_checker::judge_loss(const core::lock_operation& c, ns now) {
   was_lost_ = true;
   const bool in_time = now >= hold_.valid_until;
   const bool voided = stepped_ && (hold_.capped || hold_.success_confirmed.size() < config_.quorum);
-  expect(in_time || disowned_before_ || is_disowned() || owner_saw_expiry_ || voided, "N3",
+  expect(in_time || disowned_before_ || is_key_lost() || owner_saw_expiry_ || voided, "N3",
          "lost while it is valid, and a quorum of keys possible");
   expect(c.where() == state::lost, "N4", "lost, and not in that state");
   round_.open = false;
@@ -387,7 +387,7 @@ void timing_checker::judge_write(const core::command& cmd, ns now) {
       expect(current && (was_ == state::held || was_ == state::adopting), "R3",
              "a renewal is written after its round");
       expect(!is_past(now), "R3", "a renewal is written after its deadline, or the stop signal");
-      expect(held_once_ || !voteless(nodes_).contains(cmd.node), "T3",
+      expect(held_once_ || !guarded_nodes(nodes_).contains(cmd.node), "T3",
              "an adoption is written to a guarded node");
       break;
     case core::verb::refill:
@@ -492,14 +492,14 @@ bool timing_checker::is_lost(core::node_set to_ask) const noexcept {
 }
 
 // So many do not have the key that no quorum can, in whichever renewal they said so.
-bool timing_checker::is_disowned() const noexcept {
+bool timing_checker::is_key_lost() const noexcept {
   return disowned_by_.size() > config_.nodes - config_.quorum;
 }
 
 // The replies that a renewal or adoption lacks could still show that it is disowned.
 bool timing_checker::may_prove_loss() const noexcept {
   const core::node_set open = (round_.asked - round_.answered) | round_.to_ask;
-  return !is_disowned() && (disowned_by_ | open).size() > config_.nodes - config_.quorum;
+  return !is_key_lost() && (disowned_by_ | open).size() > config_.nodes - config_.quorum;
 }
 
 // The replies that a failed attempt lacks decide between contention and an outage.
@@ -512,7 +512,7 @@ bool timing_checker::may_prove_outage() const noexcept {
 
 // A node that has not been asked yet does not count once it is disconnected.
 bool timing_checker::is_surely_lost() const noexcept {
-  return is_lost(round_.to_ask & (seen_.up | seen_.fresh));
+  return is_lost(round_.to_ask & (seen_.up | seen_.connecting));
 }
 
 // Commands.
@@ -522,7 +522,7 @@ void timing_checker::judge_commands(const core::lock_operation& c, const core::o
   const state is = c.where();
   const bool may_join = is == state::pausing && config_.fair && config_.wait > core::nanoseconds{0};
   for (const core::command& cmd : out.commands()) {
-    expect(nodes.up.contains(cmd.node) || nodes.fresh.contains(cmd.node), "R3",
+    expect(nodes.up.contains(cmd.node) || nodes.connecting.contains(cmd.node), "R3",
            "a command for a node without a connection");
     places_.judge_command(cmd, may_join, released_at_ != 0 && !was_lost_, found_);
     if (cmd.what == core::verb::join || cmd.what == core::verb::leave) continue;
@@ -553,7 +553,7 @@ void timing_checker::judge_commands(const core::lock_operation& c, const core::o
   renewal_waits_ =
       !round_.open && (renewal_waits_ || (asked_to_renew_ && load_.all_owe_votes(nodes.up)));
   expect(!asked_to_renew_ || was_ != state::held || round_.open || is != state::held || expiring_ ||
-             out.told() != core::event::none || hold_.renew_failed || renewal_waits_,
+             out.emitted() != core::event::none || hold_.renew_failed || renewal_waits_,
          "N6", "a renewal that was asked for is not begun");
 }
 
@@ -567,14 +567,14 @@ void timing_checker::begin_attempt(const core::node_view& nodes, ns now) noexcep
   hold_.has_key = hold_.confirmed = {};
   round_ = {.start = now,
             .ttl = length(config_.ttl),
-            .to_ask = (nodes.up | nodes.fresh) - nodes.guarded,
+            .to_ask = (nodes.up | nodes.connecting) - nodes.guarded,
             .open = true};
 }
 
 // An attempt may only skip a node that still owes an answer.
 void timing_checker::judge_asked(const core::node_view& nodes) {
   if (!round_.open || round_.what != core::verb::acquire) return;
-  for (const core::node_id n : (round_.to_ask - round_.gone) & (nodes.up | nodes.fresh)) {
+  for (const core::node_id n : (round_.to_ask - round_.gone) & (nodes.up | nodes.connecting)) {
     expect(is_busy(n), "G4", "a node is not asked");
   }
 }
@@ -589,7 +589,7 @@ void timing_checker::open(const core::command& cmd, const core::node_view& nodes
             .answered = {},
             .yes = {},
             .no = {},
-            .to_ask = nodes.up | nodes.fresh,
+            .to_ask = nodes.up | nodes.connecting,
             .open = true,
             .greatest = raises_ ? number_ : 0};
 }
@@ -597,7 +597,7 @@ void timing_checker::open(const core::command& cmd, const core::node_view& nodes
 void timing_checker::judge_acquire(const core::command& cmd, const core::node_view& nodes, ns now) {
   expect(!nodes.guarded.contains(cmd.node), "D3", "a guarded node is asked");
   expect(was_ > state::contacting || (nodes.up - nodes.guarded).size() >= config_.quorum ||
-             nodes.fresh.empty() || now >= contact_end(),
+             nodes.connecting.empty() || now >= contact_end(),
          "D1", "nodes are asked before first contact is over");
   if (cmd.round != round_.id) {
     expect(round_.open && round_.id == 0, "G5", "two attempts at a time");
@@ -630,7 +630,7 @@ void timing_checker::judge_renew(const core::command& cmd, const core::node_view
            "two renewals under way");
     expect(start <= now, "G2", "a renewal that counts from later than it was sent");
     open(cmd, nodes, start);
-    if (adopting) round_.to_ask = round_.to_ask - voteless(nodes);
+    if (adopting) round_.to_ask = round_.to_ask - guarded_nodes(nodes);
     if (start < now) round_.gone = round_.to_ask;  // any of them may have been, when it began
   }
   expect(length(cmd.ttl) == renewal_ttl(round_.start), "N1",
@@ -644,7 +644,7 @@ void timing_checker::judge_refill(const core::command& cmd, ns now) {
   expect(now + length(cmd.ttl) - drift(length(cmd.ttl)) >= hold_.valid_until - us, "N2",
          "a refill that ends before the lease");
   refills_.judge_command(cmd, hold_, seen_, now, found_);
-  if (!cmd.again) disowned_by_.erase(cmd.node);
+  if (!cmd.is_extra_refill) disowned_by_.erase(cmd.node);
 }
 
 // Another may begin, whatever the silent would still say; and before it what the nodes missed.
@@ -692,7 +692,7 @@ void timing_checker::judge_attempt(const core::lock_operation& c, const core::ou
   }
   const bool is_overdue_win = won && is_overdue(now);
   // G8: a repetition that is cut short may be repeated too, within the same deadline.
-  const bool repeats_again = repeats_until_ != 0 && c.lock().was_overdue();
+  const bool repeats_again = repeats_until_ != 0 && c.lock().exceeded_attempt_limit();
   repeats_until_ =
       (is_overdue_win || repeats_again) && c.scheduler().continues_try() ? deadline() : 0;
   if (c.where() == state::held || c.where() == state::releasing || c.where() == state::lost) return;
@@ -773,7 +773,7 @@ void timing_checker::judge_renew_failed(const core::lock_operation& c, ns now) {
   const bool late = is_late(now);
   const bool asked = round_.what == core::verb::renew && round_.open;
   expect(!asked || may_be_lost() || late, "N3", "a renewal fails while a quorum is possible");
-  expect(!asked || late || !is_disowned(), "N3", "a renewal fails that is a loss");
+  expect(!asked || late || !is_key_lost(), "N3", "a renewal fails that is a loss");
   expect(!asked || late || !round_.to_ask.empty() || !may_prove_loss(), "N3",
          "a renewal fails before its reason is known");
   hold_.renew_failed = true;

@@ -107,7 +107,7 @@ class timing_checker {
   void judge_patience(const core::lock_operation& c, ns now);
   [[nodiscard]] bool is_lost(core::node_set to_ask) const noexcept;
   [[nodiscard]] bool is_surely_lost() const noexcept;
-  [[nodiscard]] bool is_disowned() const noexcept;
+  [[nodiscard]] bool is_key_lost() const noexcept;
   [[nodiscard]] bool may_prove_loss() const noexcept;
   [[nodiscard]] bool may_prove_outage() const noexcept;
   [[nodiscard]] bool is_late(ns now) const noexcept {
@@ -116,7 +116,7 @@ class timing_checker {
   [[nodiscard]] bool is_overdue(ns now) const noexcept {
     return now - round_.start > length(config_.attempt_limit);
   }
-  [[nodiscard]] core::node_set voteless(const core::node_view& nodes) const noexcept {
+  [[nodiscard]] core::node_set guarded_nodes(const core::node_view& nodes) const noexcept {
     return adopts_ ? nodes.guarded - nodes.unverified : nodes.guarded;
   }
   [[nodiscard]] bool may_be_lost() const noexcept { return is_lost(round_.to_ask - round_.gone); }

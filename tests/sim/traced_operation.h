@@ -18,7 +18,7 @@ namespace redlock::sim {
 // Whether two holders may have a lock at the same time.
 struct lock_kind {
   core::lock_mode mode = core::lock_mode::exclusive;
-  core::slot_id permits = 0;
+  core::permit_count permits = 0;
   std::string owner = {};
 
   [[nodiscard]] bool may_share_with(const lock_kind& o) const noexcept {

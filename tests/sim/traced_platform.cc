@@ -6,7 +6,7 @@
 #include <bit>
 
 #include "core/words.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 #include "sim/broken_clients.h"
 
 namespace redlock::sim {
@@ -29,16 +29,23 @@ std::string describe_step(const traced_operation& c, const client::operation_inp
   if (input.reply != nullptr)
     line += describe_command(input.reply->to) + ": " + std::string(word(input.reply->answer));
   if (c.op.where() != c.was) line.append(" -> ").append(word(c.op.where()));
-  if (out.told() != core::event::none) line.append("; tells ").append(word(out.told()));
+  if (out.emitted() != core::event::none) line.append("; tells ").append(word(out.emitted()));
   for (const core::command& one : out.commands()) line.append("; ").append(describe_command(one));
   return line;
 }
 
+// Values that belong to different verbs share a word.
 void record(history& log, const core::command& c) {
+  using core::queueing;
+  const queueing queue = c.queue == queueing::join_if_waiters ? queueing::count_waiters : c.queue;
+  core::command_options options = c.options;
+  options.has_turn = options.has_turn || options.passes_no_turn;
+  options.passes_no_turn = false;
   for (const std::uint64_t field : std::initializer_list<std::uint64_t>{
-           c.node, static_cast<std::uint64_t>(c.what), static_cast<std::uint64_t>(c.queue),
-           c.attempt, c.round, c.again, std::bit_cast<std::uint16_t>(c.options), c.slot,
-           static_cast<std::uint64_t>(c.ttl.count()), c.fence}) {
+           c.node, static_cast<std::uint64_t>(c.what), static_cast<std::uint64_t>(queue), c.attempt,
+           c.round + c.join_id, c.is_resent || c.is_extra_refill,
+           std::bit_cast<std::uint16_t>(options), c.permit,
+           static_cast<std::uint64_t>(c.ttl.count()) + c.streak_ms, c.fence}) {
     log.mix(field);
   }
 }
@@ -46,11 +53,11 @@ void record(history& log, const core::command& c) {
 void record(history& log, const core::lock_operation& c, const core::outbox& out) {
   for (const core::command& one : out.commands()) record(log, one);
   log.mix(static_cast<std::uint64_t>(c.where()));
-  log.mix(static_cast<std::uint64_t>(out.told()));
+  log.mix(static_cast<std::uint64_t>(out.emitted()));
   log.mix(static_cast<std::uint64_t>(c.next_timer().time_since_epoch().count()));
   log.mix(static_cast<std::uint64_t>(c.valid_until().time_since_epoch().count()));
-  if (out.told() == core::event::gave_up || out.told() == core::event::renew_failed) {
-    log.mix(static_cast<std::uint64_t>(c.why()));
+  if (out.emitted() == core::event::gave_up || out.emitted() == core::event::renew_failed) {
+    log.mix(static_cast<std::uint64_t>(c.error()));
     log.mix(c.votes().no().size());
   }
 }
@@ -62,7 +69,7 @@ client::internal_limits traced_platform::limits() const noexcept {
   const bool ignores_limit = p.broken_client != 0 && p.only_check == knob_for(check::attempt_limit);
   return {.attempt = core::milliseconds{p.attempt_limit_ms * (ignores_limit ? 2 : 1)},
           .witness_window = core::milliseconds{p.witness_window_ms},
-          .slice = static_cast<std::size_t>(p.watchers),
+          .work_limit = static_cast<std::size_t>(p.watchers),
           .window = static_cast<std::size_t>(p.window),
           .batch_items = static_cast<std::size_t>(p.batch_items),
           .adaptive_timeout = core::milliseconds{p.suspicion_ms != 0 ? p.node_timeout_ms : 0},
@@ -124,16 +131,16 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
     traced.timing.judge_wake(c, local_now);
   report_timing(traced);
   note_holder(traced, input);
-  if (out.told() == core::event::acquired && traced.kind.mode == core::lock_mode::exclusive)
+  if (out.emitted() == core::event::acquired && traced.kind.mode == core::lock_mode::exclusive)
     host_.last_exclusive_base.at(traced.key) = traced.base;
   note_unwritten_renewal(traced);
   if (run_.profile.checks_operations()) {
-    checkers_.liveness.on_input(traced, out.told());
+    checkers_.liveness.on_input(traced, out.emitted());
     checkers_.contention.on_input(traced, out);
   }
-  if (run_.profile.burst != 0 && run_.profile.pause == 0) check_burst(c, out.told());
-  run_.seen.saw(out.told());
-  if (c.lock().was_overdue()) run_.seen.saw(watched::overdue);
+  if (run_.profile.burst != 0 && run_.profile.pause == 0) check_burst(c, out.emitted());
+  run_.seen.saw(out.emitted());
+  if (c.lock().exceeded_attempt_limit()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
   count_nodes(c.scheduler().nodes());
 }
@@ -141,7 +148,7 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
 void traced_platform::check_safety(traced_operation& c, const client::operation_input& input,
                                    const core::outbox& out) {
   const fault_profile& p = run_.profile;
-  operation_output claimed{.told = out.told(),
+  operation_output claimed{.told = out.emitted(),
                            .commands = {out.commands().begin(), out.commands().end()},
                            .is_held = c.op.where() == traced_operation::state::held,
                            .valid_until = local(c.op.valid_until()),
@@ -150,15 +157,15 @@ void traced_platform::check_safety(traced_operation& c, const client::operation_
   if (p.broken_client != 0) {
     break_output(p, claimed);
     // The operation gives up its token, and its lease stays held.
-    if (p.only_check == knob_for(check::lease) && out.told() == core::event::renewed)
+    if (p.only_check == knob_for(check::lease) && out.emitted() == core::event::renewed)
       c.is_passed_on = true;
   }
   if (input.what == client::operation_input::kind::set_config) c.safety.on_new_terms(c.config());
   c.safety.judge(input, claimed);
   if (input.reply != nullptr && input.reply->answer == answer::yes)
     checkers_.safety.on_vote(c, *input.reply);
-  if (out.told() == core::event::acquired || out.told() == core::event::renewed)
-    checkers_.safety.on_success(c, out.told());
+  if (out.emitted() == core::event::acquired || out.emitted() == core::event::renewed)
+    checkers_.safety.on_success(c, out.emitted());
 }
 
 void traced_platform::note_unwritten_renewal(const traced_operation& c) {
@@ -197,7 +204,7 @@ void traced_platform::check_burst(const core::lock_operation& c, core::event tol
   const bool was_connected =
       c.attempt() > 0 || c.scheduler().log().basis() == core::attempt_log::evidence::outage;
   const bool has_failed =
-      (told == core::event::gave_up && c.why() == errc::no_quorum && was_connected) ||
+      (told == core::event::gave_up && c.error() == errc::no_quorum && was_connected) ||
       told == core::event::renew_failed || told == core::event::unconfirmed;
   // Only a retry can be left unsent, by the end of its wait.
   const bool was_unsent = c.attempt() == 1 && c.scheduler().is_reopening();
@@ -249,7 +256,7 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
       run_.seen.saw(queueing_event::told);
       return c.timing.on_wakeup(node);
     case kind::on_reply:
-      if (input.number == 0) return on_reply(c, *input.reply, now);
+      if (!input.is_discounted) return on_reply(c, *input.reply, now);
       run_.seen.saw(watched::discounted);
       return on_reply(c, {.to = input.reply->to, .answer = answer::guarded}, now);
     case kind::forget_releases:
@@ -283,7 +290,7 @@ void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now
   if (r.to.options.extends_only) run_.seen.saw(watched::extended);
   if (r.to.what != core::verb::acquire) return;
   if (guarded.contains(r.to.node)) run_.seen.saw(watched::vote_refused);
-  if (r.to.queue == core::queueing::handed) run_.seen.saw(queueing_event::took_over);
+  if (r.to.queue == core::queueing::take_over) run_.seen.saw(queueing_event::took_over);
 }
 
 void traced_platform::count_nodes(const core::node_view& known) {

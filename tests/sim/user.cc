@@ -97,7 +97,7 @@ void user::acquire(lock_options o) {
     // A few clients disagree on the number.
     const bool disagrees = random.of_1000(50) && p.permits < 64 && p.script_us == 0;
     const knob_value permits = std::max<knob_value>(p.permits, 1) + (disagrees ? 1 : 0);
-    kind_ = {core::lock_mode::permit, static_cast<core::slot_id>(permits)};
+    kind_ = {core::lock_mode::permit, static_cast<core::permit_id>(permits)};
     o.fenced = false;
   } else {
     if (random.of_1000(p.owners))

@@ -53,17 +53,18 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
     const bool is_fenced = random() % 3 == 0;
     const script what = alice.script_for(verb, is_fenced);
     protocol::call_words words;
-    words.write({.what = what,
-                 .key = key,
-                 .token = token,
-                 .ttl = pick({100ms, 1000ms, 5000ms}),
-                 .queueing = pick({queueing::none, queueing::none, queueing::look, queueing::keep,
-                                   queueing::call, queueing::free}),
-                 .queue = queue,
-                 .counter = is_fenced ? std::string_view(counter) : "",
-                 .time = 5,
-                 .fence = verb == script::renew || random() % 3 == 0 ? 1 + random() % 20 : 0,
-                 .options = {.sets_flag = random() % 3 == 0, .has_turn = random() % 3 == 0}});
+    words.write(
+        {.what = what,
+         .key = key,
+         .token = token,
+         .ttl = pick({100ms, 1000ms, 5000ms}),
+         .queueing = pick({queueing::none, queueing::none, queueing::count_waiters,
+                           queueing::reserve, queueing::wake_and_reserve, queueing::wake_only}),
+         .queue = queue,
+         .counter = is_fenced ? std::string_view(counter) : "",
+         .time = 5,
+         .fence = verb == script::renew || random() % 3 == 0 ? 1 + random() % 20 : 0,
+         .options = {.sets_flag = random() % 3 == 0, .has_turn = random() % 3 == 0}});
     batch.add(words);
     std::string bytes;
     protocol::append_call(bytes, protocol::name_by_text(protocol::text_of(what)), words);

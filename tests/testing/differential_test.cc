@@ -110,21 +110,22 @@ struct a_memory_node : ::testing::Test {
     const script verb = pick({script::acquire, script::acquire, script::renew, script::release,
                               script::release, script::join, script::join, script::leave});
     const std::uint64_t time = who.is_permit() ? 0 : pick({0ULL, 5ULL, 1'900'000'000'123'456ULL});
-    return who.complete({.what = one_in(50) ? script::probe : verb,
-                         .ttl = pick({100ms, 1000ms, 60'000ms}),
-                         .handed = handed,
-                         .queueing = pick({queueing::none, queueing::look, queueing::keep,
-                                           queueing::call, queueing::free, queueing::first}),
-                         .time = time,
-                         .fence = time != 0 && one_in(2) ? time + random() % 3 : 0,
-                         .options = {.sets_flag = one_in(2),
-                                     .ignores_flags = one_in(3),
-                                     .has_turn = one_in(3),
-                                     .flags_for_next = one_in(6),
-                                     .ignores_stale_key = one_in(2),
-                                     .overtook = one_in(6),
-                                     .is_rollback = one_in(6),
-                                     .returns_turn = one_in(2)}});
+    return who.complete(
+        {.what = one_in(50) ? script::probe : verb,
+         .ttl = pick({100ms, 1000ms, 60'000ms}),
+         .handed = handed,
+         .queueing = pick({queueing::none, queueing::count_waiters, queueing::reserve,
+                           queueing::wake_and_reserve, queueing::wake_only, queueing::join_front}),
+         .time = time,
+         .fence = time != 0 && one_in(2) ? time + random() % 3 : 0,
+         .options = {.sets_flag = one_in(2),
+                     .ignores_flags = one_in(3),
+                     .has_turn = one_in(3),
+                     .flags_for_next = one_in(6),
+                     .ignores_stale_key = one_in(2),
+                     .overtook = one_in(6),
+                     .prompts_waiter = one_in(6),
+                     .returns_turn = one_in(2)}});
   }
 
   void run_sequences(const std::function<resp_value(unsigned seed)>& step) {
@@ -245,7 +246,7 @@ TEST(a_release, succeeds_beside_the_sorted_set_queue_of_the_first_release) {
   server.command({"ZADD", "queue", "1", "waiter"});
   server.command({"SET", "lock", holder.token()});
   const command release =
-      holder.complete({.what = script::release, .queueing = core::queueing::look});
+      holder.complete({.what = script::release, .queueing = core::queueing::count_waiters});
   EXPECT_EQ(server.command(release).type, live::reply::kind::number);
   EXPECT_EQ(server.command({"EXISTS", "lock"}).number, 0);
 }

@@ -88,7 +88,7 @@ struct a_large_hash : scripts {
   void release_any() {
     std::swap(clients[random() % clients.size()], clients.back());
     succeeds(clients.back(),
-             {.what = script::release, .queueing = one_in(4) ? queueing::keep : queueing::none});
+             {.what = script::release, .queueing = one_in(4) ? queueing::reserve : queueing::none});
     EXPECT_EQ(renew(clients.back()), absent);
     clients.pop_back();
   }
@@ -126,9 +126,10 @@ struct a_large_hash : scripts {
   void expect_little_work(const script_client& who) {
     send({"SUBSCRIBE", std::string("redlock-wake:") + who.name});
     for (const script what : {script::acquire, script::join, script::release, script::leave}) {
-      EXPECT_LT(
-          work_of(who, {.what = what, .queueing = queueing::call, .options = {.sets_flag = true}}),
-          100)
+      EXPECT_LT(work_of(who, {.what = what,
+                              .queueing = queueing::wake_and_reserve,
+                              .options = {.sets_flag = true}}),
+                100)
           << who.mode << ' ' << who.owner << ", script " << static_cast<int>(what);
     }
   }

@@ -82,9 +82,9 @@ struct scripts : ::testing::Test, memory_node::peer {
 
   void push(std::string bytes) override {
     const std::string message = protocol::parsed(bytes).strings().at(2);
-    if (const auto wakeup = protocol::read_call(message)) {
+    if (const auto wakeup = protocol::read_wakeup(message)) {
       (wakeup->is_prompt ? prompted : woken) += wakeup->base.front();
-      offered_slot = wakeup->free_slot;
+      offered_slot = wakeup->free_permit;
       is_other_mode_next = wakeup->is_other_mode_next;
     }
   }

@@ -37,7 +37,7 @@ TEST_F(scripts, a_release_deletes_its_entries_and_no_more_beside_the_fields_of_a
                                                     {writer('a', "x"), reader('b', "x")},
                                                     {permit('a', "1"), permit('b', "2")},
                                                     many_readers}) {
-    for (const queueing how : {queueing::none, queueing::keep, queueing::call}) {
+    for (const queueing how : {queueing::none, queueing::reserve, queueing::wake_and_reserve}) {
       for (const script_client& who : holders) hold({who});
       join(carol);
       send({"HSET", "lock", "mode", "write", "client:1", "1"});
@@ -152,7 +152,7 @@ TEST_F(scripts, a_taken_slot_is_refused_with_the_free_ones) {  // E7
   hold({permit('a', "2")});
   const node_reply reply = run(permit('b', "2"));
   EXPECT_EQ(reply.answer, refused);
-  EXPECT_EQ(reply.free_slots, core::bit_of(1) | core::bit_of(3));
+  EXPECT_EQ(reply.free_permits, core::bit_of(1) | core::bit_of(3));
 }
 
 TEST_F(scripts, permits_exclude_readers_and_semaphores_of_another_size) {  // E7

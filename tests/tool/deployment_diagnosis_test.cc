@@ -9,7 +9,7 @@
 namespace redlock::tool {
 namespace {
 
-std::string summary(const endpoint& e, const survey& s) {
+std::string summary(const endpoint& e, const topology_poll& s) {
   std::string text;
   for (const finding& f : diagnose_deployment(e, s)) {
     text += (f.severity == severity::unsafe ? "unsafe " : "weak ") + f.name + " " + f.node + ";";
@@ -33,7 +33,7 @@ TEST(a_deployment_diagnosis, calls_only_a_cluster_without_any_witness_unsafe) {
 
 TEST(a_deployment_diagnosis, finds_what_is_wrong_with_one_sentinel) {
   const auto with = [](auto change) {
-    survey s = group_survey(fake_group());
+    topology_poll s = group_survey(fake_group());
     change(s.witnesses[1]);
     return summary(fake_group(), s);
   };
@@ -49,7 +49,7 @@ TEST(a_deployment_diagnosis, finds_what_is_wrong_with_one_sentinel) {
 
 TEST(a_deployment_diagnosis, reports_down_and_silent_sentinels_behind_one_name) {
   const endpoint one("redis+sentinel://s0:1?master=g");
-  survey s = group_survey(one);
+  topology_poll s = group_survey(one);
   s.table.group_size = 5;
   s.table.sentinels_down = 1;
   s.discovered = {{{"s1", 1}}, {{"s2", 1}, "refused"}};
@@ -60,7 +60,7 @@ TEST(a_deployment_diagnosis, reports_down_and_silent_sentinels_behind_one_name) 
 
 TEST(a_deployment_diagnosis, calls_names_unsafe_only_if_they_hide_half_of_the_group) {
   const endpoint two("redis+sentinel://s0?addr=s1:1&master=g");
-  survey s = group_survey(two);
+  topology_poll s = group_survey(two);
   s.witnesses[0].denies_peers = true;
   s.witnesses[0].sentinels_known = 3;
   EXPECT_TRUE(summary(two, s).starts_with("weak unlisted_witnesses"));
@@ -69,7 +69,7 @@ TEST(a_deployment_diagnosis, calls_names_unsafe_only_if_they_hide_half_of_the_gr
 }
 
 TEST(a_deployment_diagnosis, reports_a_dead_seed_but_leaves_a_dead_master_to_the_node_diagnosis) {
-  survey s = cluster_survey(3);
+  topology_poll s = cluster_survey(3);
   s.witnesses[0].error = "refused";
   s.witnesses.push_back({{"seed", 1}, "refused"});
   EXPECT_EQ(summary(fake_cluster(3), s), "weak witness seed:1;");
@@ -77,7 +77,7 @@ TEST(a_deployment_diagnosis, reports_a_dead_seed_but_leaves_a_dead_master_to_the
 
 TEST(a_deployment_diagnosis, names_shared_lanes_and_the_moves_that_mend_them) {
   constexpr std::size_t votes = 3;
-  survey s = cluster_survey(3);
+  topology_poll s = cluster_survey(3);
   s.table.owners[1] = fake_master(0);
   s.table.owners[2 * votes + 1] = s.table.owners[2 * votes + 2] = fake_master(0);
   const std::vector<finding> found = diagnose_deployment(fake_cluster(votes), s);

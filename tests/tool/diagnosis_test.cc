@@ -43,7 +43,7 @@ client_view all_voting(std::size_t count) {
 }
 
 vote_map standalone(std::size_t count) {
-  return map_votes(std::vector<endpoint>(count, "n"), std::vector<survey>(count));
+  return map_votes(std::vector<endpoint>(count, "n"), std::vector<topology_poll>(count));
 }
 
 strings names(const std::vector<node_report>& all, const client_view& seen = all_voting(5),
@@ -143,7 +143,7 @@ std::vector<node_report> masters(std::size_t count, topology of) {
 }
 
 strings cluster_names(const std::vector<node_report>& all, const client_view& seen = all_voting(5),
-                      const survey& s = cluster_survey(3)) {
+                      const topology_poll& s = cluster_survey(3)) {
   options o;
   o.nodes = {fake_cluster(3)};
   return names(all, seen, map_votes(o.nodes, {s}), o);
@@ -179,7 +179,7 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_master_of_a_cluster) {
 TEST(a_diagnosis, finds_a_lane_without_a_quorum_that_the_scratch_lock_has_missed) {
   std::vector<node_report> all = masters(3, topology::cluster);
   all[0].error = "gone";
-  survey shared = cluster_survey(3);
+  topology_poll shared = cluster_survey(3);
   shared.table.owners[1] = fake_master(0);
   EXPECT_EQ(cluster_names(all), strings{"unsafe unreachable n0"});
   EXPECT_EQ(cluster_names(all, all_voting(3), shared),

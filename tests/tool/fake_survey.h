@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "diagnostics/survey.h"
+#include "diagnostics/topology_poll.h"
 
 namespace redlock::tool {
 
@@ -18,8 +18,8 @@ inline endpoint fake_cluster(std::size_t votes) {
 inline endpoint fake_group() { return "redis+sentinel://s0?addr=s1:26379&addr=s2:26379&master=g"; }
 
 // The masters m0, m1 and so on divide the slots evenly.
-inline survey cluster_survey(std::size_t masters, std::size_t votes = 3) {
-  survey s;
+inline topology_poll cluster_survey(std::size_t masters, std::size_t votes = 3) {
+  topology_poll s;
   for (std::size_t i = 0; i < masters; ++i) {
     s.table.masters.push_back(fake_master(i));
     s.witnesses.push_back({fake_master(i)});
@@ -31,8 +31,8 @@ inline survey cluster_survey(std::size_t masters, std::size_t votes = 3) {
 }
 
 // All listed Sentinels answer, and know no others.
-inline survey group_survey(const endpoint& e) {
-  survey s;
+inline topology_poll group_survey(const endpoint& e) {
+  topology_poll s;
   s.table.owners = {{"master", 6379}};
   for (const server_address& at : listed_addresses(e)) {
     s.witnesses.push_back(

@@ -148,6 +148,37 @@ it_shows_every_key_that_would_refuse_an_acquire() {
   await shows '"held":false,.*"taken":true,"foreign":true,"waiters":\[\],"longest_wait_ms":null\}' "$redlock" list --json hashed
 }
 
+# `list` asks only for the form of a value. It sets no limit on a token's parts or on a mode.
+it_reads_odd_values_by_their_form() {
+  local port base name
+  base=$(printf %032d 0)
+  for port in $(node_ports); do
+    redis-cli -p "$port" >"$scratch/out" <<-END
+	SET redlock:long-name $base.1@$(printf %0300d 7)
+	SET redlock:huge-attempt $base.099999999999@me
+	SET redlock:no-attempt $base.@me
+	SET redlock:upper-case ${base/0/A}.1@me
+	HSET redlock:odd-mode field "9999999999999 other token@me"
+	HSET redlock:no-mode field "9999999999999  token@me"
+	HSET redlock:negative field "-1 r token@me"
+	HSET redlock:overflow field "99999999999999999999 r token@me"
+	HSET redlock:flag field "9999999999999 f token@me"
+	END
+    for name in odd-mode no-mode negative overflow flag; do
+      redis-cli -p "$port" PEXPIRE "redlock:$name" 60000 >"$scratch/out"
+    done
+  done
+  await shows '^  huge-attempt +me \(and foreign\) +3/3 ' "$redlock" list
+  expect_line "$scratch/exits.out" '^  long-name +0+.* \(and foreign\) +3/3 '
+  expect_line "$scratch/exits.out" '^  no-attempt +\(foreign\) +3/3 '
+  expect_line "$scratch/exits.out" '^  upper-case +\(foreign\) +3/3 '
+  expect_line "$scratch/exits.out" '^  odd-mode +me +3/3 '
+  expect_line "$scratch/exits.out" '^  no-mode +\(foreign\) +3/3 '
+  expect_line "$scratch/exits.out" '^  negative +\(foreign\) +3/3 '
+  expect_line "$scratch/exits.out" '^  flag +\(reserved\) +3/3 '
+  if grep -q overflow "$scratch/exits.out"; then fail "an entry with such a deadline has expired"; fi
+}
+
 it_goes_through_thousands_of_keys() {
   local port
   for port in $(node_ports); do

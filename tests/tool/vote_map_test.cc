@@ -43,7 +43,7 @@ TEST(a_vote_map, counts_a_key_only_under_a_tag_of_its_lane_on_the_owner) {
 }
 
 TEST(a_vote_map, finds_the_lanes_that_lose_their_quorum_with_one_master) {
-  survey s = cluster_survey(3);
+  topology_poll s = cluster_survey(3);
   s.table.owners[3 * 7 + 1] = fake_master(0);
   const vote_map map = map_votes({fake_cluster(3)}, {s});
   EXPECT_EQ(lanes_text(lanes_below(map.count([](std::size_t i) { return i != 0; }), 2)), "lane 7");
@@ -60,8 +60,8 @@ TEST(a_vote_map, takes_a_master_that_the_client_does_not_list_as_down) {
 }
 
 TEST(a_vote_map, says_why_votes_have_no_owner) {
-  survey s{.witnesses = {{fake_master(0), "refused"}},
-           .table = detail::read_polls(fake_cluster(3), {})};
+  topology_poll s{.witnesses = {{fake_master(0), "refused"}},
+                  .table = detail::read_polls(fake_cluster(3), {})};
   const vote_map map = map_votes({fake_cluster(3)}, {s});
   ASSERT_EQ(map.servers.size(), 1U);
   EXPECT_EQ(map.servers[0].error, "no seed names a master (m0:6379: refused)");

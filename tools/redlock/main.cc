@@ -8,9 +8,9 @@
 #include "arguments/command_line.h"
 #include "arguments/request.h"
 #include "exit_code.h"
-#include "output/complaint.h"
+#include "output/error_text.h"
 #include "output/node_warnings.h"
-#include "output/text.h"
+#include "output/streams.h"
 #include "process/signals.h"
 #include "redlock/failure.h"
 
@@ -51,7 +51,7 @@ int main(int argc, char** argv) {
     warn(e.what());
     return e.code();
   } catch (const redlock::lock_error& e) {
-    warn(complaint(e.why()));
+    warn(error_text(e.why()));
     return exit_code_of(e.why().code());
   } catch (const std::system_error& e) {
     warn(e.what());

@@ -1,11 +1,12 @@
-// deployment_format: where a Sentinel group or a cluster keeps its votes, and who owns them. For
-// the command-line tool; not a part of the library's interface. No I/O.
+// deployment_format: the library's own readers of key names, stored values and witnesses' replies.
+// They are for the command-line tool, and not a part of the library's interface. No I/O.
 
 #ifndef REDLOCK_DETAIL_DEPLOYMENT_FORMAT_H
 #define REDLOCK_DETAIL_DEPLOYMENT_FORMAT_H
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,29 @@
 #include "redlock/options.h"
 
 namespace redlock::detail {
+
+// The names of a lock's queue and fence counter, and of a manager's channel for wake-ups.
+[[nodiscard]] REDLOCK_API std::string queue_key(std::string_view lock_key);
+[[nodiscard]] REDLOCK_API std::string fence_key(std::string_view lock_key);
+[[nodiscard]] REDLOCK_API std::string wakeup_channel(std::string_view id);
+// True if the key is one of the library's own, and so cannot be a lock.
+[[nodiscard]] REDLOCK_API bool is_reserved_key(std::string_view key) noexcept;
+
+// True if `value` has the form `base.attempt@name`, whatever the attempt and the name's length.
+[[nodiscard]] REDLOCK_API bool has_token_form(std::string_view value) noexcept;
+// True if a lock with this value is reserved for a woken waiter, and has no holder.
+[[nodiscard]] REDLOCK_API bool is_reservation(std::string_view value) noexcept;
+
+struct stored_entry {
+  std::chrono::milliseconds deadline{0};  // since 1970; 0 if the number is out of range
+  std::optional<std::string> token;       // empty for a flag or a reservation
+};
+struct stored_hash {
+  std::vector<stored_entry> entries;  // including expired ones
+  bool has_foreign_field = false;
+};
+// Reads a lock's hash from a reply that lists its fields and values in turn.
+[[nodiscard]] REDLOCK_API stored_hash read_stored_hash(const reply& fields);
 
 struct voting_slot {
   std::size_t lane = 0;
@@ -63,6 +87,7 @@ struct owner_table {
   std::vector<std::size_t> malformed;   // the polls that were left out
   std::vector<std::uint64_t> epochs = {};  // by vote
   bool is_failing_over = false;  // a witness shows a failover, or a later term than the majority
+  bool is_disputed = false;      // two majorities name different owners, as two clusters would
   std::vector<std::size_t> leaders = {};    // the polls of Sentinels that lead a failover
   std::vector<std::size_t> lagging = {};    // other polls that lack a latest term, or a master
   std::vector<std::size_t> migrating = {};  // the polls of cluster nodes that give or take a slot

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,21 @@ struct reply {
 using words = std::vector<std::string>;  // of a command
 
 enum class server_role : std::uint8_t { master, witness };
+
+// What kept a connection from being set up.
+enum class connect_cause : std::uint8_t { other, login, certificate };
+
+// The std::runtime_error that node_connection throws if the login or a certificate is refused.
+struct REDLOCK_API connect_failure : std::runtime_error {
+  connect_failure(connect_cause its_cause, const std::string& text)
+      : std::runtime_error(text), cause(its_cause) {}
+  connect_cause cause;
+};
+
+[[nodiscard]] inline connect_cause cause_of(const std::runtime_error& error) noexcept {
+  const auto* const refused = dynamic_cast<const connect_failure*>(&error);
+  return refused != nullptr ? refused->cause : connect_cause::other;
+}
 
 // Thread safety: one thread at a time.
 class REDLOCK_API node_connection {

@@ -1,8 +1,10 @@
 #include "api/config/access.h"
 
 #include <algorithm>
+#include <system_error>
 
-#include "api/config/password_file.h"
+#include "platform/uv/input_file.h"
+#include "platform/uv/resolver.h"
 #include "platform/uv/tls.h"
 
 namespace redlock::detail {
@@ -29,6 +31,12 @@ result<void> check_tls(const std::string& name, const tls_options& tls, bool is_
     return failure(errc::invalid_argument, name + " has a server_name with a zero byte");
   }
   return {};
+}
+
+constexpr std::size_t password_bytes_max = 4096;
+
+[[noreturn]] void reject_file(const std::string& path, const std::string& why) {
+  throw platform::uv::misconfigured("the password file " + path + " " + why);
 }
 
 }  // namespace
@@ -92,6 +100,21 @@ client::access_settings access_to_sentinels(const options& o) {
             e.sentinel_password.empty() ? read_password(path) : e.sentinel_password};
   };
   return a;
+}
+
+std::string read_password(const std::string& path) {
+  std::string line;
+  try {
+    line = platform::uv::read_input_file(path, platform::uv::file_extent::first_line);
+  } catch (const std::system_error& e) {
+    reject_file(path, "cannot be read: " + e.code().message());
+  }
+  if (line.find_first_not_of("\r\n") == line.npos) reject_file(path, "is empty");
+  line.resize(std::min(line.find('\n'), line.size()));
+  if (line.ends_with('\r')) line.pop_back();
+  if (line.empty()) reject_file(path, "has a first line that is empty");
+  if (line.size() > password_bytes_max) reject_file(path, "has a line of more than 4,096 bytes");
+  return line;
 }
 
 }  // namespace redlock::detail

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "api/config/uri.h"
-#include "util/typed_text.h"
-#include "util/words.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock::detail {
 namespace {

@@ -3,13 +3,13 @@
 #include <optional>
 #include <utility>
 
-#include "api/config/connection_string.h"
 #include "api/config/deployment_uri.h"
 #include "api/config/topology.h"
 #include "api/config/uri.h"
+#include "api/messages/connection_string_errors.h"
 #include "redlock/options.h"
-#include "util/typed_text.h"
-#include "util/words.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock {
 namespace {

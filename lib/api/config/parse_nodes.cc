@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
-#include "api/config/connection_string.h"
 #include "api/config/deployment_uri.h"
 #include "api/config/uri.h"
+#include "api/messages/connection_string_errors.h"
 #include "redlock/options.h"
-#include "util/number.h"
-#include "util/typed_text.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock {
 namespace {
@@ -26,10 +26,7 @@ constexpr int quote_depth_max = 3;
   throw lock_error(failure(errc::invalid_argument, what));
 }
 
-// The message of an invalid_argument, without the text of its code.
-std::string reason_of(const lock_error& e) {
-  return e.why().message().substr(make_error_code(errc::invalid_argument).message().size() + 2);
-}
+std::string reason_of(const lock_error& e) { return std::string(detail::explanation_of(e.why())); }
 
 bool has_any(std::string_view text, std::string_view characters) {
   return text.find_first_of(characters) != text.npos;

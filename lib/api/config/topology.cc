@@ -5,7 +5,7 @@
 
 #include "api/config/bounds.h"
 #include "api/config/uri.h"
-#include "util/typed_text.h"
+#include "util/user_input.h"
 
 namespace redlock::detail {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "protocol/identity.h"
 #include "redlock/detail/ttl_limits.h"
-#include "util/number.h"
-#include "util/typed_text.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock::detail {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "api/config/topology.h"
 #include "api/config/uri.h"
-#include "util/number.h"
-#include "util/typed_text.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock::detail {
 namespace {

@@ -2,8 +2,6 @@
 
 #include "api/config/validate.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -11,9 +9,9 @@
 
 #include "api/config/access.h"
 #include "api/config/bounds.h"
-#include "api/config/deployment_uri.h"
+#include "api/config/settings.h"
 #include "api/config/topology.h"
-#include "api/config/ttl_limit.h"
+#include "protocol/stored_format.h"
 #include "redlock/detail/ttl_limits.h"
 
 namespace redlock::detail {
@@ -27,10 +25,6 @@ constexpr nanoseconds longest = hours{1};
 
 // Beyond this, time points and durations could overflow when they are added.
 constexpr nanoseconds hold_longest = hours{24 * 365};
-
-// The defaults in options.h.
-constexpr nanoseconds default_max_ttl = std::chrono::seconds{60};
-constexpr std::size_t default_max_locks = 100'000;
 
 failure wrong(std::string what) { return {errc::invalid_argument, std::move(what)}; }
 
@@ -54,25 +48,6 @@ result<void> check_durations(std::initializer_list<duration_rule> rules) {
     if (auto ok = check_duration(r.name, r.given, r.least, r.most); !ok) return ok;
   }
   return {};
-}
-
-std::string host_and_pid() {
-  std::array<char, 256> host{};
-  if (::gethostname(host.data(), host.size() - 1) != 0) host[0] = '?';
-  return std::string(host.data()) + ":" + std::to_string(::getpid());
-}
-
-// CLIENT SETNAME takes no spaces and no control characters.
-std::string connection_name(std::string name) {
-  for (char& c : name) {
-    if (c <= ' ' || c > '~') c = '_';
-  }
-  return name;
-}
-
-// The side keys of fences and queues begin with these.
-bool is_reserved(std::string_view key) noexcept {
-  return key.starts_with("redlock-fence:") || key.starts_with("redlock-queue:");
 }
 
 result<void> check_node(const endpoint& e, bool has_password_source) {
@@ -154,36 +129,6 @@ result<void> check_permits(const lock_options& o, core::lock_mode mode) {
   return {};
 }
 
-// The default follows ttl_limit(), which test programs replace.
-nanoseconds max_ttl_of(const options& o) {
-  return o.max_ttl == default_max_ttl ? ttl_limit() : o.max_ttl;
-}
-
-// D6: other clients may use ttl_limit(), however small our own max_ttl is.
-milliseconds guarded_ttl_of(const options& o) {
-  return std::max(ttl_limit(), std::chrono::ceil<milliseconds>(max_ttl_of(o)));
-}
-
-result<void> check_ttl(const options& o, nanoseconds ttl, const char* name = "lock_options::ttl") {
-  const nanoseconds most = longest_ttl(o);
-  if (ttl <= nanoseconds{0}) return must_be(name, "above 0 and at most " + shown(most), shown(ttl));
-  if (ttl <= most) return {};
-  const std::string above = name + (" is " + shown(ttl)) + ", above ";
-  if (const auto e = std::ranges::find(o.nodes, most, &endpoint::ttl_limit); e != o.nodes.end()) {
-    return wrong(above + "the ttl_limit of " + e->name() + ", " + shown(most) +
-                 ": use a shorter one, since renewal keeps a lock for any time");
-  }
-  if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
-  return wrong(above + shown(most) +
-               ": to hold a lock for longer, renew it, or raise options::max_ttl on every client");
-}
-
-std::size_t node_count_of(const options& o) {
-  return o.nodes.size() == 1 ? client::votes_of(o.nodes.front()) : o.nodes.size();
-}
-std::size_t majority_of(const options& o) { return node_count_of(o) / 2 + 1; }  // G1
-std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
-
 result<void> check_quorum(const options& o) {
   if (quorum_of(o) >= majority_of(o) && quorum_of(o) <= node_count_of(o)) return {};
   return must_be(
@@ -230,35 +175,23 @@ result<void> check_ranges(const lock_options& o) {
        {"lock_options::short_hold", o.short_hold, {zero}, {o.long_hold, "long_hold"}}});
 }
 
-core::lock_config common_config_of(const options& all, const client::internal_limits& limits) {
-  core::lock_config config;
-  config.nodes = node_count_of(all);
-  config.quorum = quorum_of(all);
-  config.node_timeout = all.node_timeout;
-  config.resend_pause = limits.suspicion_min_for(all.node_timeout);
-  config.connect_timeout = all.connect_timeout;
-  config.max_ttl = guarded_ttl_of(all);
-  config.drift_factor = all.drift_factor;
-  config.attempt_limit = limits.attempt;
-  config.fair = all.fairness;
-  return config;
-}
-
 }  // namespace
 
-nanoseconds longest_ttl(const options& o) noexcept {
-  nanoseconds most = max_ttl_of(o);
-  for (const endpoint& e : o.nodes) {
-    if (e.ttl_limit.count() != 0) most = std::min(most, e.ttl_limit);
+result<void> check_ttl(const options& o, nanoseconds ttl, const char* name) {
+  const nanoseconds most = longest_ttl(o);
+  if (ttl <= nanoseconds{0}) return must_be(name, "above 0 and at most " + shown(most), shown(ttl));
+  if (ttl <= most) return {};
+  const std::string above = name + (" is " + shown(ttl)) + ", above ";
+  if (const auto e = std::ranges::find(o.nodes, most, &endpoint::ttl_limit); e != o.nodes.end()) {
+    return wrong(above + "the ttl_limit of " + e->name() + ", " + shown(most) +
+                 ": use a shorter one, since renewal keeps a lock for any time");
   }
-  return most;
+  if (o.max_ttl != default_max_ttl) return wrong(above + "options::max_ttl, " + shown(most));
+  return wrong(above + shown(most) +
+               ": to hold a lock for longer, renew it, or raise options::max_ttl on every client");
 }
 
-nanoseconds guarded_ttl(const options& o, const endpoint& e) noexcept {
-  return e.ttl_limit.count() != 0 ? e.ttl_limit : guarded_ttl_of(o);
-}
-
-result<client::settings> settings_of(const options& o, const client::internal_limits& limits) {
+result<void> check_options(const options& o) {
   if (o.nodes.empty() || o.nodes.size() > nodes_max) {
     return wrong("options::nodes must have 1 to 31 nodes, but has " +
                  std::to_string(o.nodes.size()));
@@ -266,82 +199,29 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   if (std::string what = topology_error(o); !what.empty()) return wrong(std::move(what));
   const bool has_password_source = o.credentials || !o.password_file.empty();
   for (const endpoint& e : o.nodes) {
-    if (auto ok = check_node(e, has_password_source); !ok) return ok.error();
+    if (auto ok = check_node(e, has_password_source); !ok) return ok;
   }
-  if (auto ok = check_access(o); !ok) return ok.error();
-  if (auto ok = check_distinct(o.nodes); !ok) return ok.error();
-  if (auto ok = check_quorum(o); !ok) return ok.error();
-  if (auto ok = check_ranges(o); !ok) return ok.error();
-  client::settings s;
-  s.nodes = o.nodes;
-  s.quorum = quorum_of(o);
-  s.node_timeout = o.node_timeout;
-  s.suspicion_min = limits.suspicion_min_for(o.node_timeout);
-  s.connect_timeout = o.connect_timeout;
-  s.hung_timeout = std::max(o.hung_timeout, o.node_timeout);  // D5
-  s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
-  s.read_only_setup = o.read_only_setup;
-  s.require_noeviction = o.require_noeviction;
-  s.fairness = o.fairness;
-  s.wakeups = o.wakeups;
-  s.batching = o.batching;
-  s.limits = limits;
-  s.longest_ttl = std::chrono::ceil<milliseconds>(longest_ttl(o));
-  for (const endpoint& e : o.nodes) {
-    s.guards.push_back({.restarts = o.restart_guard && e.restart_guard,
-                        .clocks = o.clock_guard,
-                        .max_ttl = std::chrono::ceil<milliseconds>(guarded_ttl(o, e)),
-                        .drift_factor = o.drift_factor,
-                        .max_clock_offset = o.max_clock_offset,
-                        .attempt_limit = s.limits.attempt,
-                        .witness_window = s.limits.witness_window,
-                        .writes_markers = !o.read_only_setup});
-  }
-  s.masters = access_to_masters(o);
-  s.sentinels = access_to_sentinels(o);
-  s.as_sentinel_group = joined_uri(o.nodes, topology::sentinel);
-  s.as_cluster = joined_uri(o.nodes, topology::cluster);
-  s.key_prefix = o.key_prefix;
-  s.client_name = o.client_name.empty() ? host_and_pid() : o.client_name;
-  s.connection_name = connection_name(s.client_name);
-  return s;
+  if (auto ok = check_access(o); !ok) return ok;
+  if (auto ok = check_distinct(o.nodes); !ok) return ok;
+  if (auto ok = check_quorum(o); !ok) return ok;
+  if (auto ok = check_ranges(o); !ok) return ok;
+  return {};
 }
 
-result<core::lock_config> config_of(const options& all, const lock_options& one,
-                                    core::lock_mode mode, const client::internal_limits& limits) {
-  if (auto ok = check_ttl(all, one.ttl); !ok) return ok.error();
-  if (auto ok = check_ranges(one); !ok) return ok.error();
+result<void> check_lock_options(const options& all, const lock_options& one, core::lock_mode mode) {
+  if (auto ok = check_ttl(all, one.ttl, "lock_options::ttl"); !ok) return ok;
+  if (auto ok = check_ranges(one); !ok) return ok;
   if (one.policy == retry_policy::custom && one.retry_pause == nullptr) {
     return must_be("lock_options::retry_pause", "set for retry_policy::custom", "null");
   }
   if (one.policy != retry_policy::custom && one.retry_pause != nullptr) {
     return must_be("lock_options::retry_pause", "null without retry_policy::custom", "set");
   }
-  if (auto ok = check_permits(one, mode); !ok) return ok.error();
+  if (auto ok = check_permits(one, mode); !ok) return ok;
+  return {};
+}
 
-  core::lock_config config = common_config_of(all, limits);
-  config.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
-  config.fenced = one.fenced;
-  const bool has_owner = !one.owner.empty() && mode == core::lock_mode::exclusive;
-  config.mode = has_owner ? core::lock_mode::reentrant : mode;
-  if (one.permits != 0) config.mode = core::lock_mode::permit;
-  config.permits = static_cast<core::slot_id>(one.permits);
-  config.wait = one.wait;
-  config.max_attempts = one.max_attempts;
-  config.retry = {.policy = one.policy,
-                  .delay = one.retry_delay,
-                  .max = one.retry_max,
-                  .spin_interval = one.spin_interval,
-                  .spin_budget = one.spin_budget,
-                  .spin_tries = one.spin_tries,
-                  .short_hold = one.short_hold,
-                  .long_hold = one.long_hold,
-                  .own = one.retry_pause,
-                  .context = one.retry_context};
-  config.max_hold = one.max_hold;
-  config.min_validity = one.min_validity;
-  config.stop_margin = one.stop_margin;
-
+result<void> check_lease_times(const lock_options& one, const core::lock_config& config) {
   const nanoseconds validity = config.ttl - config.drift(config.ttl);
   if (validity <= std::max(one.min_validity, one.stop_margin)) {
     return wrong(too_short(config, validity));
@@ -354,32 +234,22 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   }
   if (!one.renewal.is_manual()) {
     const bool automatic = one.renewal.is_automatic();
-    config.renew_every = automatic ? nanoseconds{config.ttl} / 3 : one.renewal.interval();
     if (config.renew_every < shortest || config.renew_every >= validity - one.stop_margin) {
       return wrong(automatic ? no_room_to_renew(config, validity) : bad_interval(config, validity));
     }
   }
-  return config;
-}
-
-result<milliseconds> renewal_ttl_of(const options& all, nanoseconds ttl) {
-  if (auto ok = check_ttl(all, ttl, "the ttl of renew()"); !ok) return ok.error();
-  return std::chrono::ceil<milliseconds>(ttl);  // C3
-}
-
-core::lock_config release_config_of(const options& all, const client::internal_limits& limits) {
-  core::lock_config config = common_config_of(all, limits);
-  config.ttl = config.max_ttl;
-  return config;
+  return {};
 }
 
 result<void> check_resource(std::string_view prefix, std::string_view resource) {
   if (auto ok = check_length("the resource's name", resource, 1, resource_bytes_max); !ok)
     return ok;
-  if (is_reserved(std::string(prefix) + std::string(resource))) {
-    return wrong(
-        "the key (prefix and resource) must not begin with redlock-fence: or redlock-queue:, which "
-        "are reserved");
+  if (protocol::is_reserved_key(std::string(prefix) + std::string(resource))) {
+    return wrong(std::string("the key (prefix and resource) must not begin with ")
+                     .append(protocol::fence_prefix)
+                     .append(" or ")
+                     .append(protocol::queue_prefix)
+                     .append(", which are reserved"));
   }
   return {};
 }

@@ -1,4 +1,5 @@
-// Checks the user's options and arguments before they are used, and fills in defaults.
+// Checks the user's options and arguments. Every error is an invalid_argument that names the
+// option.
 
 #ifndef REDLOCK_LIB_API_CONFIG_VALIDATE_H
 #define REDLOCK_LIB_API_CONFIG_VALIDATE_H
@@ -7,34 +8,29 @@
 #include <string_view>
 #include <vector>
 
-#include "client/settings.h"
-#include "core/lock_operation.h"
+#include "core/waiting/lock_config.h"
 #include "redlock/options.h"
 #include "redlock/result.h"
 
 namespace redlock::detail {
 
-// The settings of the driver. Error: invalid_argument.
-[[nodiscard]] result<client::settings> settings_of(const options& o,
-                                                   const client::internal_limits& limits = {});
+[[nodiscard]] result<void> check_options(const options& o);
 
-// The config of an operation. Error: invalid_argument.
-[[nodiscard]] result<core::lock_config> config_of(const options& all, const lock_options& one,
-                                                  core::lock_mode mode = core::lock_mode::exclusive,
-                                                  const client::internal_limits& limits = {});
+// `name` is what the message calls the TTL.
+[[nodiscard]] result<void> check_ttl(const options& o, nanoseconds ttl, const char* name);
 
-// For lease::renew(ttl). Error: invalid_argument.
-[[nodiscard]] result<core::milliseconds> renewal_ttl_of(const options& all, nanoseconds ttl);
+// Checks each option of one lock by itself.
+[[nodiscard]] result<void> check_lock_options(const options& all, const lock_options& one,
+                                              core::lock_mode mode);
 
-// The config for releasing a token whose ttl is unknown. REQUIRES: settings_of(all) succeeds.
-[[nodiscard]] core::lock_config release_config_of(const options& all,
-                                                  const client::internal_limits& limits = {});
+// Checks that the TTL leaves room for the drift, the margins and renewals. `config` is made from
+// `one`.
+[[nodiscard]] result<void> check_lease_times(const lock_options& one,
+                                             const core::lock_config& config);
 
-// Error: invalid_argument.
 [[nodiscard]] result<void> check_resource(std::string_view prefix, std::string_view resource);
 
 // Removes duplicates, and sorts into the order that all clients use (S1).
-// Error: invalid_argument.
 [[nodiscard]] result<std::vector<std::string>> order_resources(std::string_view prefix,
                                                                std::vector<std::string> all);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/config/bounds.h"
+#include "api/config/settings.h"
 #include "api/config/validate.h"
 #include "api/election/leader_query.h"
 #include "api/lease/lease_state.h"
@@ -27,8 +28,7 @@ lock_options campaign_options(const election_options& o) {
 
 failure about_election_options(const failure& invalid) {
   constexpr std::string_view other_name = "lock_options";
-  std::string text = invalid.message();
-  text.erase(0, text.find(": ") + 2);  // the code's own text
+  std::string text(detail::explanation_of(invalid));
   for (std::size_t at = 0; (at = text.find(other_name, at)) != std::string::npos;) {
     text.replace(at, other_name.size(), "election_options");
   }
@@ -45,7 +45,7 @@ operation<leader_info> query(const std::shared_ptr<detail::runtime>& rt,
   q.key.insert(0, rt->options().key_prefix);
   return detail::make_operation<leader_info>(
       rt,
-      [rt, q = std::move(q)](detail::waiter<leader_info> w) { detail::query_leader(rt, q, w); });
+      [rt, q = std::move(q)](detail::recipient<leader_info> w) { detail::query_leader(rt, q, w); });
 }
 
 void sleep_unless_stopped(const detail::runtime& rt, nanoseconds time,
@@ -112,7 +112,7 @@ operation<lease> election::campaign_async(std::stop_token stop) {
     config.first_pause = pause_between_terms;
   }
   return detail::make_operation<lease>(rt, [rt, config, name = name_, value = value_,
-                                            stop = std::move(stop)](detail::waiter<lease> w) {
+                                            stop = std::move(stop)](detail::recipient<lease> w) {
     detail::lease_state::begin(rt, {name}, config, {.token = value, .is_campaign = true}, stop, w);
   });
 }

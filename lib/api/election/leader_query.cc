@@ -33,13 +33,13 @@ bool is_news(const leader_info& now, const leader_info& known) {
 // Lives on the loop thread, owned by its inspection.
 class leader_query final : public std::enable_shared_from_this<leader_query> {
  public:
-  leader_query(std::shared_ptr<runtime> rt, leader_question question, waiter<leader_info> w)
-      : runtime_(std::move(rt)), question_(std::move(question)), waiter_(w) {}
+  leader_query(std::shared_ptr<runtime> rt, leader_question question, recipient<leader_info> w)
+      : runtime_(std::move(rt)), question_(std::move(question)), recipient_(w) {}
 
   void start(std::stop_token abandoned) {
     if (question_.stop.stop_requested() || abandoned.stop_requested()) return end(errc::cancelled);
     const nanoseconds limit = runtime_->longest_wait();
-    if (waiter_.how != delivery::executor && limit != wait_forever)
+    if (recipient_.how != delivery::executor && limit != wait_forever)
       ends_at_ = runtime_->now() + limit;
     cancel_on(question_.stop, on_stop_);
     cancel_on(std::move(abandoned), on_abandon_);
@@ -69,7 +69,7 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
 
   void on_status(const result<lock_status>& status) {
     inspection_ = nullptr;
-    if (waiter_.target == nullptr) return;
+    if (recipient_.target == nullptr) return;
     if (!status) return end(status.error());
     if (status->known) {
       leader_info found = leader_in(*status);
@@ -87,7 +87,7 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
   }
 
   void end(result<leader_info> r) {
-    const waiter<leader_info> w = std::exchange(waiter_, {});
+    const recipient<leader_info> w = std::exchange(recipient_, {});
     if (w.target == nullptr) return;
     on_stop_.reset();
     on_abandon_.reset();
@@ -97,7 +97,7 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
 
   const std::shared_ptr<runtime> runtime_;
   const leader_question question_;
-  waiter<leader_info> waiter_;  // empty once it has its result
+  recipient<leader_info> recipient_;  // empty once it has its result
   clock::time_point ends_at_ = platform::never;
   client::inspection* inspection_ = nullptr;  // the one under way
   std::uint64_t asked_ = 0;
@@ -107,7 +107,7 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
 }  // namespace
 
 void query_leader(const std::shared_ptr<runtime>& rt, leader_question question,
-                  waiter<leader_info> w) {
+                  recipient<leader_info> w) {
   const bool taken =
       rt->post(w, [query = std::make_shared<leader_query>(rt, std::move(question), w),
                    abandoned = abandonment_of(*w.target)] { query->start(abandoned); });

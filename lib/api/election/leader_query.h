@@ -21,7 +21,7 @@ struct leader_question {
 
 // Any thread. Delivers to the waiter exactly once.
 void query_leader(const std::shared_ptr<runtime>& rt, leader_question question,
-                  waiter<leader_info> w);
+                  recipient<leader_info> w);
 
 }  // namespace redlock::detail
 

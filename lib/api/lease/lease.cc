@@ -30,7 +30,7 @@ operation<void> call(const std::shared_ptr<detail::lease_state>& state, auto wha
   if (state->in_child()) return operation<void>(std::make_unique<failed_call>(errc::lost));
   return detail::make_operation<void>(
       state->rt(),
-      [state, what, arguments...](detail::waiter<void> w) {
+      [state, what, arguments...](detail::recipient<void> w) {
         (state.get()->*what)(arguments..., w);
       },
       errc::lost);

@@ -38,8 +38,8 @@ lease_record::lease_record(runtime& rt, const std::vector<std::string>& resource
 
 // It is still listed if the loop closed before it could report the end.
 lease_record::~lease_record() {
-  if (entry_.stage != lock_roster::stage::unlisted)
-    runtime_.roster().remove(entry_, runtime_.now(), [] {});
+  if (entry_.stage != lock_inventory::stage::unlisted)
+    runtime_.inventory().remove(entry_, runtime_.now(), [] {});
 }
 
 void lease_record::watch(const client::session& session, core::nanoseconds age) {
@@ -49,20 +49,20 @@ void lease_record::watch(const client::session& session, core::nanoseconds age) 
 
 void lease_record::stop_waiting() noexcept { waiting_.reset(); }
 
-void lease_record::began(lock_type type) { runtime_.roster().add_waiter(entry_, type); }
+void lease_record::began(lock_type type) { runtime_.inventory().add_waiter(entry_, type); }
 
 void lease_record::waiting(failure why) { report(event_kind::waiting, age(), {}, std::move(why)); }
 
 void lease_record::granted(std::uint64_t fence, core::time_point valid_until) {
   const core::time_point now = runtime_.now();
   const core::nanoseconds took = now - entry_.since;
-  runtime_.roster().grant(entry_, fence, now);
+  runtime_.inventory().grant(entry_, fence, now);
   report(event_kind::granted, took, valid_until, {});
 }
 
 void lease_record::gave_up(errc why) {
-  runtime_.roster().remove(entry_, runtime_.now(),
-                           [&] { status().count([&](metrics& m) { ++m.failures[why]; }); });
+  runtime_.inventory().remove(entry_, runtime_.now(),
+                              [&] { status().count([&](metrics& m) { ++m.failures[why]; }); });
 }
 
 void lease_record::renewed(core::time_point valid_until_before) {
@@ -95,7 +95,7 @@ void lease_record::ended(std::optional<failure> why, loss how) {
   const core::nanoseconds lasted = now - entry_.since;
   if (why && why->code() == errc::not_held) why.reset();  // the holder ended it first
   const bool is_lost = why && why->code() == errc::lost;
-  runtime_.roster().remove(entry_, now, [&] {
+  runtime_.inventory().remove(entry_, now, [&] {
     if (!is_lost) return;
     status().count([&](metrics& m) { ++(how == loss::ran_out ? m.ran_out : m.disowned); });
   });

@@ -48,7 +48,9 @@ class lease_record {
  private:
   class wait_reporter;
 
-  [[nodiscard]] bool is_held() const noexcept { return entry_.stage == lock_roster::stage::held; }
+  [[nodiscard]] bool is_held() const noexcept {
+    return entry_.stage == lock_inventory::stage::held;
+  }
   // Of the acquire, or after the grant of the lease.
   [[nodiscard]] core::nanoseconds age() const noexcept { return runtime_.now() - entry_.since; }
   [[nodiscard]] client::status_cache& status() const noexcept { return runtime_.driver().status(); }
@@ -57,7 +59,7 @@ class lease_record {
 
   runtime& runtime_;
   std::unique_ptr<wait_reporter> waiting_;
-  [[no_unique_address]] lock_roster::entry entry_;
+  [[no_unique_address]] lock_inventory::entry entry_;
   bool is_renewed_ = true;  // the last renewal succeeded
 };
 

@@ -1,10 +1,10 @@
 #include "api/lease/lease_state.h"
 
 #include "api/config/bounds.h"
-#include "api/config/validate.h"
-#include "api/messages/max_hold.h"
+#include "api/config/settings.h"
+#include "api/messages/printable.h"
 #include "client/operations/multi_lock_session.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::detail {
 namespace {
@@ -43,14 +43,14 @@ lease_state::lease_state(std::shared_ptr<runtime> rt, std::vector<std::string> r
 
 lease_state::~lease_state() { delete token_.load(); }
 
-void lease_state::refuse(runtime& rt, waiter<lease> w, failure why) {
+void lease_state::refuse(runtime& rt, recipient<lease> w, failure why) {
   rt.driver().status().count([&](metrics& m) { ++m.failures[why.code()]; });
   rt.deliver(w, std::move(why));
 }
 
 void lease_state::begin(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
                         core::lock_config config, origin&& from, const std::stop_token& stop,
-                        waiter<lease> w) {
+                        recipient<lease> w) {
   if (stop.stop_requested()) return refuse(*rt, w, errc::cancelled);
   const auto state = std::make_shared<lease_state>(rt, std::move(resources));
   if (w.how != delivery::executor && from.attempt == 0)
@@ -67,7 +67,7 @@ nanoseconds lease_state::limit_wait(nanoseconds wait) {
 }
 
 void lease_state::acquire(const core::lock_config& config, origin&& from, std::stop_token stop,
-                          waiter<lease> w) {
+                          recipient<lease> w) {
   is_shared_ = config.mode != core::lock_mode::exclusive;
   is_manual_ = config.renew_every.count() == 0;
   ttl_ = config.ttl;
@@ -83,7 +83,7 @@ void lease_state::acquire(const core::lock_config& config, origin&& from, std::s
   if (!taken) refuse(*runtime_, w, errc::shut_down);
 }
 
-void lease_state::renew_for(nanoseconds ttl, waiter<void> w) {
+void lease_state::renew_for(nanoseconds ttl, recipient<void> w) {
   if (!is_plain()) return runtime_->deliver(w, not_plain("renew(ttl)", resources_.size()));
   if (!is_manual_) {
     return runtime_->deliver(
@@ -96,7 +96,7 @@ void lease_state::renew_for(nanoseconds ttl, waiter<void> w) {
 }
 
 void lease_state::request_renewal(renewal_call call) {
-  const waiter<void> w = call.caller;
+  const recipient<void> w = call.caller;
   if (auto ended = why()) return runtime_->deliver(w, std::move(*ended));
   const bool taken = runtime_->post(w, [self = shared_from_this(), w, ttl = call.ttl] {
     if (self->renewing_.size() >= renewals_max) {
@@ -111,7 +111,7 @@ void lease_state::request_renewal(renewal_call call) {
   if (!taken) runtime_->deliver(w, errc::shut_down);
 }
 
-void lease_state::release_after(nanoseconds delay, waiter<void> w) {
+void lease_state::release_after(nanoseconds delay, recipient<void> w) {
   const auto ok =
       check_duration("the delay of release_after()", delay, {nanoseconds{0}}, {release_delay_max});
   if (!ok) return runtime_->deliver(w, ok.error());
@@ -119,7 +119,7 @@ void lease_state::release_after(nanoseconds delay, waiter<void> w) {
   end_by_release(std::chrono::ceil<core::milliseconds>(delay), w);
 }
 
-void lease_state::end_by_release(core::milliseconds delay, waiter<void> w) {
+void lease_state::end_by_release(core::milliseconds delay, recipient<void> w) {
   has_let_go_ = true;
   const bool held = runtime_->now() < valid_until();
   // R4 (1): the lease stops being held before any release is sent.
@@ -204,8 +204,8 @@ failure lease_state::why_ran_out() const {
 // ---- The session's side: the loop thread ----
 
 template <class T>
-void lease_state::deliver(waiter<T>& to, result<T> r) {
-  const waiter<T> w = std::exchange(to, {});
+void lease_state::deliver(recipient<T>& to, result<T> r) {
+  const recipient<T> w = std::exchange(to, {});
   if (w.target != nullptr) runtime_->deliver(w, std::move(r));
 }
 
@@ -250,7 +250,11 @@ result<void> lease_state::open(const core::lock_config& config, origin&& from) {
   if (one == nullptr) return client::session_table::too_many();
   session_ = one;
   if (from.is_campaign) one->set_candidacy(std::move(label));
-  adopted != 0 ? one->adopt(adopted, runtime_->now()) : one->acquire(runtime_->now());
+  if (adopted != 0) {
+    one->adopt(adopted, runtime_->now());
+  } else {
+    one->acquire(runtime_->now());
+  }
   return {};
 }
 
@@ -272,7 +276,7 @@ void lease_state::stop_waiting() noexcept {
   record_.stop_waiting();
 }
 
-void lease_state::start_release(core::milliseconds delay, waiter<void> w) {
+void lease_state::start_release(core::milliseconds delay, recipient<void> w) {
   record_.ended();
   end_renewals(errc::not_held);
   if (session_ == nullptr || session_->is_ended()) {  // it ended after the release was posted
@@ -411,7 +415,7 @@ void lease_state::on_released(bool confirmed, const std::function<failure()>& vo
   deliver(releasing_, confirmed ? result<void>{} : result<void>(votes()));
 }
 
-void lease_state::on_retired() noexcept {
+void lease_state::on_destroyed() noexcept {
   session_ = nullptr;
   stop_waiting();
   if (acquiring_.target != nullptr) on_gave_up(errc::shut_down);
@@ -421,7 +425,11 @@ void lease_state::on_retired() noexcept {
 
 void lease_state::start_renewal(core::milliseconds ttl) {
   is_renewing_ = true;
-  is_plain() ? session_->renew_for(ttl, runtime_->now()) : session_->renew(runtime_->now());
+  if (is_plain()) {
+    session_->renew_for(ttl, runtime_->now());
+  } else {
+    session_->renew(runtime_->now());
+  }
 }
 
 // The calls with another TTL than the round's get their own round next. A round that has timed out
@@ -431,7 +439,11 @@ void lease_state::end_round(const result<void>& how) {
   const core::milliseconds ttl = renewing_.front().ttl;
   std::vector<renewal_call> ended = std::exchange(renewing_, {});
   for (const renewal_call& call : ended) {
-    call.ttl == ttl ? runtime_->deliver(call.caller, how) : renewing_.push_back(call);
+    if (call.ttl == ttl) {
+      runtime_->deliver(call.caller, how);
+    } else {
+      renewing_.push_back(call);
+    }
   }
   if (renewing_.empty()) return;
   runtime_->driver().loop().post([self = shared_from_this()] {

@@ -14,9 +14,8 @@
 #include <vector>
 
 #include "api/lease/lease_record.h"
+#include "api/lease/stop_signal.h"
 #include "api/runtime/runtime.h"
-#include "api/runtime/stop_signal.h"
-#include "client/operations/lock_observer.h"
 #include "client/operations/session.h"
 #include "redlock/lease.h"
 
@@ -40,17 +39,17 @@ class lease_state final : public client::lock_observer,
   };
 
   // Any thread. Fails an acquire or an adoption before it has started.
-  static void refuse(runtime& rt, waiter<lease> w, failure why);
+  static void refuse(runtime& rt, recipient<lease> w, failure why);
 
   // Any thread. Each delivers to the waiter exactly once.
   static void begin(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
                     core::lock_config config, origin&& from, const std::stop_token& stop,
-                    waiter<lease> w);
-  void renew(waiter<void> w) { request_renewal({w, ttl_}); }
-  void renew_for(nanoseconds ttl, waiter<void> w);
-  void release(waiter<void> w) { end_by_release({}, w); }
-  void release_after(nanoseconds delay, waiter<void> w);
-  void await_stop(waiter<void> w);
+                    recipient<lease> w);
+  void renew(recipient<void> w) { request_renewal({w, ttl_}); }
+  void renew_for(nanoseconds ttl, recipient<void> w);
+  void release(recipient<void> w) { end_by_release({}, w); }
+  void release_after(nanoseconds delay, recipient<void> w);
+  void await_stop(recipient<void> w);
   [[nodiscard]] result<std::string> detach();
   void abandon() noexcept;  // the handle is gone: releases, and reports nothing
 
@@ -68,26 +67,26 @@ class lease_state final : public client::lock_observer,
  private:
   using state = lease_validity::state;
   struct renewal_call {
-    waiter<void> caller;
+    recipient<void> caller;
     core::milliseconds ttl;
   };
   using stop_hook = std::stop_callback<std::function<void()>>;
 
   // Any thread.
   void acquire(const core::lock_config& config, origin&& from, std::stop_token stop,
-               waiter<lease> w);
+               recipient<lease> w);
   // Cuts `wait` to runtime::longest_wait(); a failure at that limit will name it.
   [[nodiscard]] nanoseconds limit_wait(nanoseconds wait);
   void request_renewal(renewal_call call);
   [[nodiscard]] bool is_plain() const noexcept { return resources_.size() == 1 && !is_shared_; }
   [[nodiscard]] failure why_ran_out() const;
   // A `delay` of 0 deletes the keys.
-  void end_by_release(core::milliseconds delay, waiter<void> w);
+  void end_by_release(core::milliseconds delay, recipient<void> w);
 
   // client::lock_observer.
   void on_acquired(const client::grant& g) noexcept override;
   void on_gave_up(failure why) noexcept override;
-  void on_refused(const failure& why) noexcept override { record_.waiting(why); }
+  void on_denied(const failure& why) noexcept override { record_.waiting(why); }
   bool is_held() const noexcept override { return validity_.current() == state::held; }
   bool is_detached() const noexcept override { return validity_.current() == state::detached; }
   bool on_renewed(core::time_point valid_until, renewed how) noexcept override;
@@ -97,14 +96,14 @@ class lease_state final : public client::lock_observer,
   bool on_lost(failure why) noexcept override;
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override;
   bool on_closing() noexcept override;
-  bool has_let_go() const noexcept override { return has_let_go_; }
-  void on_retired() noexcept override;
+  bool is_abandoned() const noexcept override { return has_let_go_; }
+  void on_destroyed() noexcept override;
 
   // On the loop.
   void start(const core::lock_config& config, origin&& from, std::stop_token stop,
              std::stop_token abandoned);
   [[nodiscard]] result<void> open(const core::lock_config& config, origin&& from);
-  void start_release(core::milliseconds delay, waiter<void> w);
+  void start_release(core::milliseconds delay, recipient<void> w);
   void release_unobserved();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_on(std::stop_token stop);
   void stop_waiting() noexcept;
@@ -113,7 +112,7 @@ class lease_state final : public client::lock_observer,
   void end_round(const result<void>& how);
   void end_renewals(const result<void>& how);
   template <class T>
-  void deliver(waiter<T>& to, result<T> r);  // and clears `to`; skips an empty one
+  void deliver(recipient<T>& to, result<T> r);  // and clears `to`; skips an empty one
 
   const std::shared_ptr<runtime> runtime_;
   const std::vector<std::string> resources_;
@@ -141,9 +140,9 @@ class lease_state final : public client::lock_observer,
   bool is_renewing_ = false;  // the session has been asked for the first TTL of renewing_
   client::session* session_ = nullptr;
   std::unique_ptr<failure> renewal_failure_;  // of the last renewal, if it failed
-  waiter<lease> acquiring_;
+  recipient<lease> acquiring_;
   std::vector<renewal_call> renewing_;  // those with the first one's TTL share a round
-  waiter<void> releasing_;
+  recipient<void> releasing_;
   std::unique_ptr<stop_hook> cancel_;   // on lock_options::stop
   std::unique_ptr<stop_hook> abandon_;  // on the caller abandoning the operation
 };

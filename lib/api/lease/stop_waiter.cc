@@ -8,11 +8,11 @@ namespace {
 // Owns itself until it has delivered. Thread safety: its callbacks run on any thread.
 class stop_waiter final {
  public:
-  stop_waiter(std::shared_ptr<lease_state> of, waiter<void> w)
-      : lease_(std::move(of)), waiter_(w) {}
+  stop_waiter(std::shared_ptr<lease_state> of, recipient<void> w)
+      : lease_(std::move(of)), recipient_(w) {}
 
   static void start(const std::shared_ptr<stop_waiter>& self) {
-    std::stop_token abandoned = abandonment_of(*self->waiter_.target);
+    std::stop_token abandoned = abandonment_of(*self->recipient_.target);
     self->self_ = self;
     self->on_stop_.emplace(self->lease_->stop_token(), hook{self.get(), false});
     self->on_abandon_.emplace(std::move(abandoned), hook{self.get(), true});
@@ -31,13 +31,13 @@ class stop_waiter final {
     const auto deliver = [self = std::move(self_),
                           why = is_cancellation ? failure(errc::cancelled)
                                                 : lease_->why().value_or(errc::not_held)] {
-      self->lease_->rt()->deliver(self->waiter_, why);
+      self->lease_->rt()->deliver(self->recipient_, why);
     };
-    if (!lease_->rt()->post(waiter<void>{}, deliver)) deliver();
+    if (!lease_->rt()->post(recipient<void>{}, deliver)) deliver();
   }
 
   const std::shared_ptr<lease_state> lease_;
-  const waiter<void> waiter_;
+  const recipient<void> recipient_;
   std::shared_ptr<stop_waiter> self_;
   std::atomic<bool> has_ended_ = false;
   std::optional<std::stop_callback<hook>> on_stop_, on_abandon_;
@@ -45,7 +45,7 @@ class stop_waiter final {
 
 }  // namespace
 
-void lease_state::await_stop(waiter<void> w) {
+void lease_state::await_stop(recipient<void> w) {
   // In a test without threads, nothing might ever end a blocking call.
   if (w.how == delivery::waiting && runtime_->longest_wait() != wait_forever) {
     std::mutex mutex;

@@ -9,11 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "api/messages/max_hold.h"
 #include "api/messages/printable.h"
 #include "core/safety/ballot.h"
 #include "redlock/status.h"
-#include "util/typed_text.h"
+#include "util/user_input.h"
 
 namespace redlock {
 namespace {
@@ -22,7 +21,7 @@ using detail::append_printable;
 using detail::in_seconds;
 using detail::yes_of;
 
-// The start of client::node_session::why_timed_out(). The number after it differs from node to
+// The start of client::master_link::why_timed_out(). The number after it differs from node to
 // node.
 constexpr std::string_view round_trip_label = "measured round trip ";
 
@@ -278,6 +277,8 @@ const votes& failure::votes() const noexcept { return said().votes; }
 std::span<const node_answer> failure::nodes() const noexcept { return said().nodes; }
 
 std::string_view failure::resource() const noexcept { return said().resource; }
+
+std::string_view detail::explanation_of(const failure& why) noexcept { return why.said().text; }
 
 failure failure::about(std::string_view resource) const {
   failure f(code_);

@@ -18,6 +18,10 @@ void append_printable(std::string& out, std::string_view text);
 // The same, but below a second "210 ms", "0.4 ms".
 [[nodiscard]] std::string in_best_unit(std::chrono::nanoseconds t);
 
+// failure::message() does not put "too slow" before this text, since nothing was slow.
+inline constexpr const char* max_hold_reached =
+    "the lock has been held for as long as max_hold allows";
+
 }  // namespace redlock::detail
 
 #endif  // REDLOCK_LIB_API_MESSAGES_PRINTABLE_H

@@ -25,7 +25,7 @@ class call final : public starter<T> {
     } else {
       runtime_->begin_call();
       const bool is_external = how == delivery::direct && runtime_->virtual_time() != nullptr;
-      begin_(waiter<T>{&target, how, is_external});
+      begin_(recipient<T>{&target, how, is_external});
       if (is_external) runtime_->virtual_time()->count_external_waits(1);
     }
   }

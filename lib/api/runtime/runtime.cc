@@ -3,7 +3,7 @@
 #include <exception>
 
 #include "api/runtime/virtual_platform.h"
-#include "protocol/hiredis_check.h"
+#include "protocol/reader.h"
 
 namespace redlock::detail {
 
@@ -16,8 +16,11 @@ runtime::runtime(redlock::options o, client::settings s, std::unique_ptr<platfor
 bool runtime::wait(std::condition_variable_any& changed, std::unique_lock<std::mutex>& lock,
                    const std::stop_token& stop, nanoseconds limit,
                    const std::function<bool()>& done) const {
-  limit == wait_forever ? changed.wait(lock, stop, done)
-                        : changed.wait_for(lock, stop, limit, done);
+  if (limit == wait_forever) {
+    changed.wait(lock, stop, done);
+  } else {
+    changed.wait_for(lock, stop, limit, done);
+  }
   return false;
 }
 

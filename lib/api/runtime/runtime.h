@@ -14,13 +14,13 @@
 #include <type_traits>
 #include <utility>
 
-#include "api/runtime/completions.h"
 #include "api/runtime/fork_guard.h"
-#include "api/runtime/lock_roster.h"
+#include "api/runtime/lock_inventory.h"
 #include "client/driver.h"
 #include "platform/uv/code_pin.h"
 #include "platform/uv/thread.h"
 #include "platform/virtual_loop.h"
+#include "redlock/detail/completion.h"
 #include "redlock/operation.h"
 
 namespace redlock {
@@ -28,6 +28,31 @@ class lease;
 }  // namespace redlock
 
 namespace redlock::detail {
+
+// The library calls a completion only through these four functions.
+//
+// A completion is constructed in the user's code, which may be compiled with -fno-rtti. Its vtable
+// then has no type information, so UBSan's vptr check would report a valid object as invalid.
+template <class T>
+__attribute__((no_sanitize("vptr"))) void complete(completion<T>& target, result<T>&& r) noexcept {
+  target.complete(std::move(r));
+}
+
+template <class T>
+__attribute__((no_sanitize("vptr"))) std::stop_token abandonment_of(
+    const completion<T>& target) noexcept {
+  return target.abandoned();
+}
+
+template <class T>
+__attribute__((no_sanitize("vptr"))) bool has_completed(blocked<T>& target) noexcept {
+  return target.has_ended();
+}
+
+template <class T>
+__attribute__((no_sanitize("vptr"))) void await_completion(blocked<T>& target) noexcept {
+  target.wait();
+}
 
 class lease_state;
 
@@ -37,7 +62,7 @@ inline constexpr const char* wait_limit_text =
 
 // The receiver of an operation's result, and the way to deliver it.
 template <class T>
-struct waiter {
+struct recipient {
   completion<T>* target = nullptr;
   delivery how = delivery::direct;
   bool is_external = false;  // counted by virtual_loop::count_external_waits()
@@ -63,7 +88,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
 
   [[nodiscard]] const redlock::options& options() const noexcept { return options_; }
   [[nodiscard]] client::driver& driver() noexcept { return driver_; }
-  [[nodiscard]] lock_roster& roster() noexcept { return roster_; }
+  [[nodiscard]] lock_inventory& inventory() noexcept { return inventory_; }
   [[nodiscard]] clock::time_point now() const noexcept { return event_loop_->now(); }
   [[nodiscard]] bool in_child() const noexcept { return fork_guard_.in_child(); }
   // Null in real time. Only for this folder and lib/testing.
@@ -96,7 +121,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
 
   // Runs f on the loop thread, for the waiter w. False if the driver is closed.
   template <class T, class F>
-  [[nodiscard]] bool post(const waiter<T>& w, F f) {
+  [[nodiscard]] bool post(const recipient<T>& w, F f) {
     platform::job j(std::move(f));
     j.is_deferrable = std::is_same_v<T, lease>;
     return post_job(j, w.how);
@@ -106,7 +131,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   virtual void help(const std::function<bool()>& has_ended) noexcept = 0;
 
   template <class T>
-  void deliver(waiter<T> to, std::type_identity_t<result<T>> r) {
+  void deliver(recipient<T> to, std::type_identity_t<result<T>> r) {
     --calls_;
     if (to.is_external) virtual_time()->count_external_waits(-1);
     if (to.how != delivery::executor) {
@@ -126,7 +151,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   virtual void signal(std::function<void()> request) = 0;
 
   // Starts to close. The waiter is told when everything has ended.
-  virtual void close(waiter<void> w) = 0;
+  virtual void close(recipient<void> w) = 0;
 
   // On the loop thread only: count the leases that close() ended and whose release no quorum has
   // confirmed yet.
@@ -156,7 +181,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   const std::unique_ptr<platform::event_loop> event_loop_;
   platform::virtual_loop* const virtual_time_ =
       options_.platform ? static_cast<platform::virtual_loop*>(event_loop_.get()) : nullptr;
-  lock_roster roster_;
+  lock_inventory inventory_;
   client::driver driver_;
   std::size_t unconfirmed_ = 0;  // only on the loop thread
   std::atomic<int> calls_ = 0;

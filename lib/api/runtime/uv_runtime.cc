@@ -5,7 +5,7 @@
 #include <thread>
 #include <vector>
 
-#include "api/config/validate.h"
+#include "api/config/settings.h"
 #include "api/runtime/runtime.h"
 #include "api/runtime/worker.h"
 #include "platform/uv/loop.h"
@@ -68,7 +68,7 @@ class uv_runtime final : public runtime {
   }
   void help(const std::function<bool()>& has_ended) noexcept override;
   void signal(std::function<void()> request) override;
-  void close(waiter<void> w) override;
+  void close(recipient<void> w) override;
   void stop() noexcept override;
 
  private:
@@ -85,12 +85,12 @@ class uv_runtime final : public runtime {
   void post_on_loop(platform::job what);
 
   const platform::uv::code_pin pin_;
-  platform::uv::loop& loop_ = static_cast<platform::uv::loop&>(driver().loop().loop());
-  std::optional<worker> executor_;     // none if the user provides an executor or a loop
-  std::optional<worker> signals_;      // none if stop callbacks run on the user's loop
-  std::optional<reporter> reporter_;   // none if nobody wants events
-  std::vector<waiter<void>> closers_;  // only on the loop thread
-  std::vector<platform::job> late_;    // only on the loop thread: jobs for on_gone()
+  platform::uv::loop& loop_ = static_cast<platform::uv::loop&>(driver().loop().event_loop());
+  std::optional<worker> executor_;        // none if the user provides an executor or a loop
+  std::optional<worker> signals_;         // none if stop callbacks run on the user's loop
+  std::optional<reporter> reporter_;      // none if nobody wants events
+  std::vector<recipient<void>> closers_;  // only on the loop thread
+  std::vector<platform::job> late_;       // only on the loop thread: jobs for on_gone()
   bool gone_ = false;              // only on the loop thread: nothing is left on the user's loop
   std::shared_ptr<runtime> self_;  // keeps it alive until on_gone()
   bool has_left_loop_ = false;     // only on the loop thread: on_gone() has returned
@@ -154,7 +154,7 @@ void uv_runtime::wake_up() noexcept {
 void uv_runtime::run() noexcept {
   driver().start();
   loop_.run();
-  for (const waiter<void>& w : std::exchange(closers_, {})) deliver(w, outcome_of_close());
+  for (const recipient<void>& w : std::exchange(closers_, {})) deliver(w, outcome_of_close());
   wake_up();
 }
 
@@ -164,7 +164,7 @@ void uv_runtime::on_gone() noexcept {
   gone_ = true;
   if (reporter_) reporter_->stop();
   for (platform::job& what : std::exchange(late_, {})) what.run();
-  for (const waiter<void>& w : std::exchange(closers_, {})) {
+  for (const recipient<void>& w : std::exchange(closers_, {})) {
     if (options().executor) {
       deliver(w, outcome_of_close());
     } else {
@@ -193,7 +193,7 @@ void uv_runtime::post_on_loop(platform::job what) {
   }
 }
 
-void uv_runtime::close(waiter<void> w) {
+void uv_runtime::close(recipient<void> w) {
   const bool taken = driver().loop().post([this, w] {
     closers_.push_back(w);
     driver().close();
@@ -207,7 +207,11 @@ void uv_runtime::close(waiter<void> w) {
 }
 
 void uv_runtime::stop() noexcept {
-  options().loop != nullptr ? stop_on_users_loop() : stop_threads();
+  if (options().loop != nullptr) {
+    stop_on_users_loop();
+  } else {
+    stop_threads();
+  }
   if (loop_.has_detached_threads() || has_handed_over()) pin_.keep_loaded();
 }
 

@@ -4,7 +4,7 @@
 #include <deque>
 #include <vector>
 
-#include "api/config/validate.h"
+#include "api/config/settings.h"
 #include "api/runtime/runtime.h"
 #include "api/runtime/virtual_platform.h"
 
@@ -89,7 +89,7 @@ class virtual_runtime final : public runtime {
     loop_.defer(platform::job(std::move(request)));
   }
 
-  void close(waiter<void> w) override {
+  void close(recipient<void> w) override {
     const bool taken = driver().loop().post([this, w] {
       closers_.push_back(w);
       driver().close();
@@ -118,14 +118,14 @@ class virtual_runtime final : public runtime {
   }
 
   void on_gone() {
-    for (const waiter<void>& w : std::exchange(closers_, {})) deliver(w, outcome_of_close());
+    for (const recipient<void>& w : std::exchange(closers_, {})) deliver(w, outcome_of_close());
     is_gone_ = true;
   }
 
   platform::virtual_loop& loop_ = *virtual_time();
-  std::vector<waiter<void>> closers_;  // only on the loop
-  serial_queue completions_;           // only in deferred jobs
-  serial_queue events_;                // only in deferred jobs
+  std::vector<recipient<void>> closers_;  // only on the loop
+  serial_queue completions_;              // only in deferred jobs
+  serial_queue events_;                   // only in deferred jobs
   std::atomic<bool> is_gone_ = false;
   std::atomic<bool> is_stopped_ = false;
 };

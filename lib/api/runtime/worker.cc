@@ -89,7 +89,11 @@ void worker::stop() noexcept {
     queue_->emptied.wait(lock, [&] { return queue_->ended; });
     can_join = !queue_->parked;
   }
-  can_join ? thread_.join() : pin_.detach(std::move(thread_));
+  if (can_join) {
+    thread_.join();
+  } else {
+    pin_.detach(std::move(thread_));
+  }
 }
 
 void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {

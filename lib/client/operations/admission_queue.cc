@@ -11,17 +11,17 @@ namespace redlock::client {
 bool admission_queue::has_room(core::priority in, core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   const std::size_t retries = in == core::priority::retry ? open_retries_ : 0;
-  std::size_t voters = 0;
+  std::size_t eligible = 0;
   std::size_t with_room = 0;
-  for (const core::node_id n : nodes.voters()) {
-    ++voters;
+  for (const core::node_id n : nodes.eligible()) {
+    ++eligible;
     // A master of a cluster gets the attempts of its own slots only.
-    const std::size_t share = nodes.tag(n).empty() ? core::lane_count : nodes[n].votes().size();
+    const std::size_t share = nodes.tag(n).empty() ? core::lane_count : nodes[n].voters().size();
     const auto part = [share](std::size_t all) { return all * share / core::lane_count; };
     if (nodes[n].commands().has_room(part(open_), part(retries)) && ++with_room == settings_.quorum)
       return true;
   }
-  return voters < settings_.quorum;
+  return eligible < settings_.quorum;
 }
 
 bool admission_queue::is_ready(core::priority in) const noexcept {
@@ -34,7 +34,7 @@ void admission_queue::prepare(ticket& t, core::lock_operation& op,
   const core::priority in = t.next_ = op.scheduler().next_priority();
   const bool is_next = is_empty(core::priority::urgent) && is_empty(in);
   // A node may have answered or come up earlier in this iteration.
-  const bool is_stalled = is_stalled_[lane] && stalls_at(lane) <= scheduler_.now();
+  const bool is_stalled = is_stalled_[lane] && stalls_at(lane) <= loop_.now();
   op.set_admission({&t == admitted_ || (is_next && has_room(in, lane)), is_stalled});
 }
 
@@ -107,11 +107,11 @@ core::time_point admission_queue::stalls_at(core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   std::array<core::time_point, nodes_max> all{};
   std::size_t count = 0;
-  for (const core::node_id n : nodes.voters()) all[count++] = nodes[n].commands().quiet_since();
+  for (const core::node_id n : nodes.eligible()) all[count++] = nodes[n].commands().silent_since();
   if (count < settings_.quorum) return core::never;
-  const std::span quiet_since(all.data(), count);
-  std::ranges::sort(quiet_since, std::ranges::greater{});
-  const core::time_point since = quiet_since[settings_.quorum - 1];
+  const std::span silent_since(all.data(), count);
+  std::ranges::sort(silent_since, std::ranges::greater{});
+  const core::time_point since = silent_since[settings_.quorum - 1];
   return since == core::never ? since : since + settings_.node_timeout * 3 / 2;
 }
 
@@ -123,7 +123,7 @@ bool admission_queue::on_iteration_end(core::time_point now) noexcept {
     if (at > now) is_stalled_[lane] = false;
     if (!is_stalled_[lane]) next = std::min(next, at);
   }
-  if (queued_ > 0) scheduler_.set_timeout(*this, next);
+  if (queued_ > 0) loop_.set_timeout(*this, next);
   return next_priority().has_value();
 }
 
@@ -131,9 +131,9 @@ void admission_queue::on_time(core::time_point now) noexcept {
   if (queued_ == 0) return;
   const auto before = is_stalled_;
   for (core::lane_id lane = 0; lane < nodes_.lane_count(); ++lane) {
-    if (stalls_at(lane) <= scheduler_.timeouts().now()) is_stalled_[lane] = true;
+    if (stalls_at(lane) <= loop_.timeouts().now()) is_stalled_[lane] = true;
   }
-  if (is_stalled_ != before) handler_.on_stalled(now);
+  if (is_stalled_ != before) listener_.on_stalled(now);
 }
 
 }  // namespace redlock::client

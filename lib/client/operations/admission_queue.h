@@ -15,24 +15,16 @@
 namespace redlock::client {
 
 class lock_session;
+class session_listener;
 
 // Thread safety: the loop thread.
 class admission_queue final : private timer {
-  struct entry {
+  struct queued_attempt {
     lock_session* session;
     core::time_point since;
   };
 
  public:
-  class handler {
-   public:
-    // The queued sessions must get another input.
-    virtual void on_stalled(core::time_point now) noexcept = 0;
-
-   protected:
-    ~handler() = default;
-  };
-
   // What the queue knows of one session. It must be idle when the session is destroyed.
   class ticket {
    public:
@@ -41,18 +33,18 @@ class admission_queue final : private timer {
    private:
     friend class admission_queue;
     enum class stage : std::uint8_t { idle, queued, open };
-    std::list<entry>::iterator at_;
+    std::list<queued_attempt>::iterator at_;
     stage stage_ = stage::idle;
     core::priority priority_ = core::priority::first;
     core::priority next_ = core::priority::first;  // of its next attempt, before the last input
   };
 
-  admission_queue(scheduler& loop, const settings& config, const node_pool& nodes,
-                  status_cache& status, handler& h) noexcept
-      : scheduler_(loop), settings_(config), nodes_(nodes), status_(status), handler_(h) {}
+  admission_queue(loop_context& loop, const settings& config, const node_pool& nodes,
+                  status_cache& status, session_listener& l) noexcept
+      : loop_(loop), settings_(config), nodes_(nodes), status_(status), listener_(l) {}
   admission_queue(const admission_queue&) = delete;
   admission_queue& operator=(const admission_queue&) = delete;
-  ~admission_queue() { scheduler_.timers().clear(*this); }
+  ~admission_queue() { loop_.timers().clear(*this); }
 
   // Before an input between attempts: tells the operation whether its next one may open.
   void prepare(ticket& t, core::lock_operation& op, core::lane_id lane) const noexcept;
@@ -67,7 +59,7 @@ class admission_queue final : private timer {
 
  private:
   void enqueue(lock_session& s, ticket& t, core::priority in, core::time_point now);
-  [[nodiscard]] std::list<entry>& waiting(core::priority in) noexcept {
+  [[nodiscard]] std::list<queued_attempt>& waiting(core::priority in) noexcept {
     return waiting_[static_cast<std::size_t>(in)];
   }
   [[nodiscard]] bool is_empty(core::priority in) const noexcept {
@@ -79,12 +71,12 @@ class admission_queue final : private timer {
   [[nodiscard]] core::time_point stalls_at(core::lane_id lane) const noexcept;
   void on_time(core::time_point now) noexcept override;
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   const settings& settings_;
   const node_pool& nodes_;
   status_cache& status_;
-  handler& handler_;
-  std::array<std::list<entry>, core::priorities> waiting_;
+  session_listener& listener_;
+  std::array<std::list<queued_attempt>, core::priorities> waiting_;
   std::size_t queued_ = 0;
   std::size_t open_ = 0;
   std::size_t open_retries_ = 0;

@@ -1,7 +1,6 @@
 #include "client/operations/command_encoder.h"
 
-#include "protocol/queue_entry.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::client {
 namespace {
@@ -11,7 +10,7 @@ constexpr std::size_t spare_max = 1024;
 // The words of all other commands are kept, since most nodes get the same.
 bool is_for_one_node(const core::command& c) noexcept {
   return c.what == core::verb::join || c.what == core::verb::leave ||
-         c.queue == core::queueing::call || c.queue == core::queueing::free;
+         c.queue == core::queueing::wake_and_reserve || c.queue == core::queueing::wake_only;
 }
 
 }  // namespace
@@ -51,12 +50,12 @@ void command_encoder::write(const core::command& c, const command_source& from,
   const std::string_view key = from.tag.empty() ? from.key : key_;
   const bool queues = c.what == core::verb::join || c.what == core::verb::leave ||
                       (c.what == core::verb::release && c.queue != core::queueing::none);
-  if (queues) queue_.assign("redlock-queue:").append(key);
+  if (queues) queue_.assign(protocol::queue_prefix).append(key);
   field_.clear();
   if (c.mode != core::lock_mode::exclusive) {
     mode_ = protocol::word_of(c.mode, from.permits);
     if (c.mode == core::lock_mode::permit) {
-      field_ = std::to_string(c.slot);
+      field_ = std::to_string(c.permit);
     } else {
       protocol::append_hexadecimal(field_, from.id);
       field_.append(from.owner_name);
@@ -68,26 +67,31 @@ void command_encoder::write(const core::command& c, const command_source& from,
     protocol::append_waiter_hints(waiter_, from.waiting_since,
                                   from.label.empty() ? client_name_ : from.label);
     waiter_.append(1, ' ');
-    c.options.is_polling ? waiter_.append(1, '0') : waiter_.append(from.tag).append(channel_);
+    if (c.options.is_polling) {
+      waiter_.append(1, '0');
+    } else {
+      waiter_.append(from.tag).append(channel_);
+    }
     if (!core::is_writer(c.mode)) waiter_.append(1, ' ').append(mode_);
   }
-  if (c.fenced) counter_.assign("redlock-fence:").append(key);
-  words.write({.what = protocol::script_of(c),
-               .key = key,
-               .token = from.given_token.empty() ? token_of(from.id, c.attempt, from.label)
-                                                 : from.given_token,
-               .ttl = c.what == core::verb::release ? from.ttl : c.ttl,
-               .handed = c.queue == core::queueing::handed ? from.handed_token : std::string_view(),
-               .queueing = c.queue,
-               .queue = queue_,
-               .waiter = waiter_,
-               .handed_for = c.ttl,
-               .counter = c.fenced ? counter_ : std::string_view(),
-               .time = from.fence_time,
-               .fence = c.fence,
-               .options = c.options,
-               .field = field_,
-               .mode = mode_});
+  if (c.fenced) counter_.assign(protocol::fence_prefix).append(key);
+  words.write(
+      {.what = protocol::script_of(c),
+       .key = key,
+       .token =
+           from.given_token.empty() ? token_of(from.id, c.attempt, from.label) : from.given_token,
+       .ttl = c.what == core::verb::release ? from.ttl : c.ttl,
+       .handed = c.queue == core::queueing::take_over ? from.handed_token : std::string_view(),
+       .queueing = c.queue,
+       .queue = queue_,
+       .waiter = waiter_,
+       .streak = core::milliseconds{c.streak_ms},
+       .counter = c.fenced ? counter_ : std::string_view(),
+       .time = from.fence_time,
+       .fence = c.fence,
+       .options = c.options,
+       .field = field_,
+       .mode = mode_});
 }
 
 }  // namespace redlock::client

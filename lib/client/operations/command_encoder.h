@@ -34,7 +34,7 @@ struct command_source {
   std::string_view given_token;   // not empty: used instead of the operation's own
   std::string_view handed_token;  // of the previous holder, from a wake-up
   core::milliseconds ttl{0};
-  core::slot_id permits = 0;
+  core::permit_count permits = 0;
   std::uint64_t fence_time = 0;     // F1
   std::uint64_t waiting_since = 0;  // for a queue entry: in milliseconds since 1970
 };

@@ -8,7 +8,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "core/waiting/hold_times.h"
+#include "core/waiting/backoff.h"
 #include "core/waiting/lock_config.h"
 
 namespace redlock::client {
@@ -17,15 +17,17 @@ class config_cache {
  public:
   // Fills in the usual hold of `key` if the retry policy needs it. Consecutive calls with equal
   // settings return the same object.
-  std::shared_ptr<const core::lock_config> shared(core::lock_config t, const std::string& key) {
-    if (t.retry.asks_for_holds()) t.usual_hold = holds_of(key).usual();
-    if (last_ == nullptr || *last_ != t) last_ = std::make_shared<const core::lock_config>(t);
+  std::shared_ptr<const core::lock_config> shared(core::lock_config config,
+                                                  const std::string& key) {
+    if (config.retry.needs_hold_times()) config.usual_hold = holds_of(key).usual();
+    if (last_ == nullptr || *last_ != config)
+      last_ = std::make_shared<const core::lock_config>(config);
     return last_;
   }
 
   // Permits are held side by side, so their hold times say nothing.
-  [[nodiscard]] static bool times_holds(const core::lock_config& t) noexcept {
-    return t.retry.asks_for_holds() && t.mode != core::lock_mode::permit;
+  [[nodiscard]] static bool times_holds(const core::lock_config& config) noexcept {
+    return config.retry.needs_hold_times() && config.mode != core::lock_mode::permit;
   }
   // `holder` is empty if the lock is free.
   void on_holder(const std::string& key, std::string_view holder, core::time_point now) {

@@ -13,10 +13,10 @@ constexpr core::milliseconds endless_ttl = std::chrono::days{365};
 
 }  // namespace
 
-inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes,
-                       retiring_list<inspection>& list, std::string_view key, scope what,
+inspection::inspection(loop_context& loop, const settings& config, node_pool& nodes,
+                       owning_list<inspection>& list, std::string_view key, scope what,
                        callback then)
-    : scheduler_(loop),
+    : loop_(loop),
       settings_(config),
       pool_(nodes),
       key_(key),
@@ -26,12 +26,15 @@ inspection::inspection(scheduler& loop, const settings& config, node_pool& nodes
 
 inspection::~inspection() {
   core::check(awaited().empty());
-  scheduler_.timers().clear(*this);
+  loop_.timers().clear(*this);
 }
 
 void inspection::start(core::nanoseconds delay, core::time_point now) noexcept {
-  delay > core::nanoseconds{0} ? scheduler_.timers().set(*this, now + delay, timer_kind::wait)
-                               : ask(now);
+  if (delay > core::nanoseconds{0}) {
+    loop_.timers().set(*this, now + delay, timer_kind::wait);
+  } else {
+    ask(now);
+  }
 }
 
 void inspection::ask(core::time_point now) noexcept {
@@ -44,60 +47,69 @@ void inspection::ask(core::time_point now) noexcept {
     if (reach.reachable().contains(n)) {
       // What nobody answers in time has timed out, unless it is heard of otherwise.
       found_.nodes[n].answer = answer::timed_out;
-      pool_.send_inspect(lane_, *this, {.node = n}, now);
+      pool_.send_inspect(lane_, *this, n, inspect_kind::key, now);
       pending_.insert(n);
       if (scope_ == scope::with_waiters) queues_.ask(n, now);
     } else {
-      found_.nodes[n].answer = nodes_.table().absence(n);
+      found_.nodes[n].answer = nodes_.table().down_reason(n);
       found_.nodes[n].text = nodes_[n].last_error();
     }
   }
-  const auto contact = settings_.connect_timeout * (reach.fresh.empty()        ? 0
+  const auto contact = settings_.connect_timeout * (reach.connecting.empty()   ? 0
                                                     : reach.is_loading_scripts ? 2
                                                                                : 1);
   asked_at_ = now;
   ends_at_ = now + contact + settings_.node_timeout;
-  scheduler_.set_timeout(*this, ends_at_);
+  loop_.set_timeout(*this, ends_at_);
   if (pending_.empty()) end();
 }
 
-// The second round asks where the key is a hash.
 const protocol::call_words& inspection::on_write(const core::command& c,
                                                  core::time_point /*now*/) noexcept {
   std::string key;
   protocol::assign_tagged(key, key_, settings_.key_prefix.size(), nodes_.tag(c.node));
   question_.bytes.clear();
-  c.round == 0 ? protocol::append_inspect(question_.bytes, key)
-               : protocol::append_inspect_holders(question_.bytes, key);
+  if (has_hash_.contains(c.node)) {
+    protocol::append_inspect_holders(question_.bytes, key);
+  } else {
+    protocol::append_inspect(question_.bytes, key);
+  }
   return question_;
 }
 
-void inspection::on_settled(const core::command& c, const protocol::node_reply& r,
-                            core::time_point now) noexcept {
+void inspection::on_result(const core::command& c, const protocol::node_reply& r,
+                           core::time_point now) noexcept {
   pending_.erase(c.node);
-  if (!ended_ && c.round == 0 && r.is_other_type && nodes_.view().up.contains(c.node)) {
-    pool_.send_inspect(lane_, *this, {.node = c.node, .round = 1}, now);
+  if (!ended_ && !has_hash_.contains(c.node) && r.is_other_type &&
+      nodes_.view().up.contains(c.node)) {
+    has_hash_.insert(c.node);
+    pool_.send_inspect(lane_, *this, c.node, inspect_kind::hash, now);
     ends_at_ = std::max(ends_at_, now + settings_.node_timeout);  // for a round trip of its own
     pending_.insert(c.node);
   } else if (!ended_) {
     read(c.node, r, now);
     if (r.answer == answer::unsent && !nodes_[c.node].is_up()) {
-      found_.nodes[c.node].answer = nodes_.table().absence(c.node);
+      found_.nodes[c.node].answer = nodes_.table().down_reason(c.node);
     }
     const bool completes_quorum =
         core::vote_of(r.answer) != core::vote::fault && ++replies_ == settings_.quorum;
     if (awaited().empty()) {
       end();
     } else if (completes_quorum && settings_.suspects_early()) {
-      scheduler_.set_timeout(*this, std::min(ends_at_, now + (now - asked_at_)));
+      loop_.set_timeout(*this, std::min(ends_at_, now + (now - asked_at_)));
     }
   }
-  if (is_finished()) list_.retire(*this);
+  if (is_finished()) list_.remove_later(*this);
 }
 
 // The queues get no time of their own: without them, only hints are missing.
 void inspection::on_queue_read() noexcept {
-  if (awaited().empty()) ended_ ? list_.retire(*this) : end();
+  if (!awaited().empty()) return;
+  if (ended_) {
+    list_.remove_later(*this);
+  } else {
+    end();
+  }
 }
 
 void inspection::read(core::node_id n, const protocol::node_reply& r, core::time_point now) {
@@ -139,11 +151,15 @@ void inspection::on_time(core::time_point now) noexcept {
   if (found_.nodes.empty()) return ask(now);
   core::time_point due = ends_at_;
   const bool awaits_minority =
-      replies_ >= settings_.quorum && (pending_ & nodes_.view().fresh).empty();
+      replies_ >= settings_.quorum && (pending_ & nodes_.view().connecting).empty();
   if (awaits_minority && settings_.suspects_early()) {  // A6
     due = std::min(due, pool_.suspected_at(lane_, awaited(), asked_at_));
   }
-  due > scheduler_.timeouts().now() ? scheduler_.set_timeout(*this, due) : end();
+  if (due > loop_.timeouts().now()) {
+    loop_.set_timeout(*this, due);
+  } else {
+    end();
+  }
 }
 
 void inspection::close() noexcept {
@@ -151,7 +167,7 @@ void inspection::close() noexcept {
   ended_ = true;
   queues_.stop();
   then_(errc::shut_down);
-  if (is_finished()) list_.retire(*this);
+  if (is_finished()) list_.remove_later(*this);
 }
 
 void inspection::end() noexcept {
@@ -164,9 +180,9 @@ void inspection::end() noexcept {
   }
   count();
   queues_.stop();
-  queues_.report(found_, scheduler_.now());
+  queues_.report(found_, loop_.now());
   then_(std::move(found_));
-  if (is_finished()) list_.retire(*this);
+  if (is_finished()) list_.remove_later(*this);
 }
 
 void inspection::count() {
@@ -208,6 +224,71 @@ std::optional<std::uint64_t> inspection::agreed_counter() const {
     if (++nodes_with[counters_[n]] == found_.quorum) return counters_[n];
   }
   return {};
+}
+
+void queue_inspection::ask(core::node_id n, core::time_point now) {
+  queues_.resize(pool_.lane(lane_).size());
+  pending_.insert(n);
+  send(n, now);
+}
+
+void queue_inspection::send(core::node_id n, core::time_point now) {
+  ++queues_[n].unsettled;
+  pool_.send_inspect(lane_, *this, n, inspect_kind::queue, now);
+}
+
+const protocol::call_words& queue_inspection::on_write(const core::command& c,
+                                                       core::time_point /*now*/) noexcept {
+  std::string name;
+  protocol::assign_tagged(name, key_, prefix_size_, pool_.lane(lane_).tag(c.node));
+  name.insert(0, protocol::queue_prefix);
+  question_.bytes.clear();
+  if (queue& q = queues_[c.node]; q.length) {
+    protocol::append_command(question_.bytes, {"LINDEX", name, std::to_string(q.next_index++)});
+  } else {
+    protocol::append_command(question_.bytes, {"LLEN", name});
+  }
+  return question_;
+}
+
+void queue_inspection::on_result(const core::command& c, const protocol::node_reply& r,
+                                 core::time_point now) noexcept {
+  queue& q = queues_[c.node];
+  if (r.answer == answer::yes && !q.length) {
+    q.length = r.waiting;
+    const bool may_ask = !is_stopped_ && pool_.lane(lane_).view().up.contains(c.node);
+    const std::size_t count = may_ask ? std::min(*q.length, waiters_seen_max) : 0;
+    for (std::size_t i = 0; i < count; ++i) send(c.node, now);
+  } else if (r.answer == answer::yes) {
+    if (auto entry = protocol::parse_queue_entry(r.text)) q.entries.push_back(*std::move(entry));
+  }
+  if (--q.unsettled > 0) return;
+  pending_.erase(c.node);
+  inspection_.on_queue_read();
+}
+
+// A manager can have several entries: for each kind of lock, for each permit, and on a second node
+// (W10). Entries that were not read may repeat those of another node, so only one node's count.
+void queue_inspection::report(lock_status& to, core::time_point now) {
+  const auto nodes_time = std::chrono::floor<core::milliseconds>(
+      std::chrono::microseconds{static_cast<std::int64_t>(pool_.median_time(now))});
+  std::map<std::string_view, std::size_t> index_of;  // in to.waiters, by manager
+  std::optional<std::size_t> unread;
+  for (const queue& q : queues_) {
+    if (!q.length) continue;
+    unread = std::max(unread.value_or(0), *q.length - q.entries.size());
+    for (const protocol::queue_entry& e : q.entries) {
+      lock_waiter one{.client = e.client_name, .shared = e.is_shared, .permits = e.permits};
+      if (e.since) one.waited = std::max(nodes_time - *e.since, core::milliseconds{0});
+      const auto [known, is_new] = index_of.try_emplace(e.manager, to.waiters.size());
+      if (is_new) {
+        to.waiters.push_back(std::move(one));
+      } else if (one.waited > to.waiters[known->second].waited) {
+        to.waiters[known->second] = std::move(one);
+      }
+    }
+  }
+  if (unread) to.waiting = to.waiters.size() + *unread;
 }
 
 }  // namespace redlock::client

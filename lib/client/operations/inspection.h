@@ -6,44 +6,95 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
-#include "client/operations/queue_inspection.h"
-#include "client/operations/retiring_list.h"
+#include "client/operations/owning_list.h"
 #include "client/topology/node_pool.h"
 #include "client/transport/sender.h"
+#include "protocol/stored_format.h"
 #include "redlock/result.h"
 #include "redlock/status.h"
 
 namespace redlock::client {
 
+class inspection;
+
+// queue_inspection: reads the queues of one resource on its nodes, and lists the clients in them.
+//
+// It sends LLEN, and LINDEX for each of the first entries, since the clients' ACL has no LRANGE.
+// All that it finds are hints, so an error of any kind only leaves something out.
+//
+// Lives on the loop thread, and must not be destroyed while a node is pending().
+class queue_inspection final : public sender {
+ public:
+  // `key` must outlive it. `prefix_size` is that of options::key_prefix.
+  queue_inspection(node_pool& nodes, const std::string& key, std::size_t prefix_size,
+                   inspection& of) noexcept
+      : pool_(nodes), key_(key), prefix_size_(prefix_size), inspection_(of) {}
+
+  void ask(core::node_id n, core::time_point now);  // REQUIRES: the node is reachable
+  void stop() noexcept { is_stopped_ = true; }      // sends nothing more
+  [[nodiscard]] core::node_set pending() const noexcept { return pending_; }
+
+  // Sets `waiting` and `waiters` from the replies so far.
+  void report(lock_status& to, core::time_point now);
+
+ private:
+  struct queue {
+    std::optional<std::size_t> length;
+    std::vector<protocol::queue_entry> entries;
+    std::size_t next_index = 0;  // of the entry that the next LINDEX reads
+    std::size_t unsettled = 0;   // commands
+  };
+
+  bool wants(const core::command&, core::time_point) noexcept override { return !is_stopped_; }
+  const protocol::call_words& on_write(const core::command& c, core::time_point) noexcept override;
+  void on_result(const core::command& c, const protocol::node_reply& r,
+                 core::time_point now) noexcept override;
+  // The first command to a node asks for the length of its queue, and each later one for an entry.
+  void send(core::node_id n, core::time_point now);
+
+  node_pool& pool_;
+  const std::string& key_;
+  const std::size_t prefix_size_;
+  inspection& inspection_;
+  const core::lane_id lane_ = pool_.lane_of(key_);
+  protocol::call_words question_;
+  std::vector<queue> queues_;  // by node
+  core::node_set pending_;
+  bool is_stopped_ = false;
+};
+
 // Lives on the loop thread, owned by its list, until every command it sent is settled.
-class inspection final : public sender, public timer, private queue_inspection::handler {
+class inspection final : public sender, public timer {
  public:
   using callback = std::function<void(result<lock_status>)>;
   enum class scope : bool { holders, with_waiters };
 
-  inspection(scheduler& loop, const settings& config, node_pool& nodes,
-             retiring_list<inspection>& list, std::string_view key, scope what, callback then);
+  inspection(loop_context& loop, const settings& config, node_pool& nodes,
+             owning_list<inspection>& list, std::string_view key, scope what, callback then);
   inspection(const inspection&) = delete;
   inspection& operator=(const inspection&) = delete;
   ~inspection();
 
   void start(core::nanoseconds delay, core::time_point now) noexcept;
   void close() noexcept;  // ends it with errc::shut_down
+  // The queue_inspection has all replies of one node.
+  void on_queue_read() noexcept;
+
   [[nodiscard]] bool has_ended() const noexcept { return ended_; }
   [[nodiscard]] bool is_finished() const noexcept { return ended_ && awaited().empty(); }
 
   // For its list.
   std::uint32_t index = 0;
-  bool retired = false;
+  bool is_removed = false;
 
  private:
   bool wants(const core::command&, core::time_point) noexcept override { return !ended_; }
   const protocol::call_words& on_write(const core::command& c, core::time_point) noexcept override;
-  void on_settled(const core::command& c, const protocol::node_reply& r,
-                  core::time_point now) noexcept override;
+  void on_result(const core::command& c, const protocol::node_reply& r,
+                 core::time_point now) noexcept override;
   void on_time(core::time_point now) noexcept override;
-  void on_queue_read() noexcept override;
   [[nodiscard]] core::node_set awaited() const noexcept { return pending_ | queues_.pending(); }
   void ask(core::time_point now) noexcept;
   void end() noexcept;
@@ -51,13 +102,13 @@ class inspection final : public sender, public timer, private queue_inspection::
   void count();
   [[nodiscard]] std::optional<std::uint64_t> agreed_counter() const;
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   const settings& settings_;
   node_pool& pool_;
   const std::string key_;
   const core::lane_id lane_ = pool_.lane_of(key_);
   const lane_nodes& nodes_ = pool_.lane(lane_);
-  retiring_list<inspection>& list_;
+  owning_list<inspection>& list_;
   const scope scope_;
   queue_inspection queues_{pool_, key_, settings_.key_prefix.size(), *this};
   protocol::call_words question_;
@@ -65,6 +116,7 @@ class inspection final : public sender, public timer, private queue_inspection::
   lock_status found_;
   std::vector<std::uint64_t> counters_;  // by node; 0: unknown
   core::node_set pending_;
+  core::node_set has_hash_;  // the nodes whose key is not a string, and is being read as a hash
   std::size_t replies_ = 0;  // other than faults
   core::time_point asked_at_{};
   core::time_point ends_at_{};

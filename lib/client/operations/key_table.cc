@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "client/operations/lock_session.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::client {
 namespace {
@@ -12,10 +12,10 @@ constexpr std::size_t others_max = 1024;
 // Readers that one wake-up or grant invites. The next head of the queue invites more.
 constexpr std::size_t invited_max = 1024;
 
-void let_readers_attempt(key_table::entry& e, core::time_point now) noexcept {
+void let_readers_attempt(key_table::key_state& e, core::time_point now) noexcept {
   const core::early_attempt how = std::exchange(e.invitation, core::early_attempt::none);
   if (how == core::early_attempt::none || e.queues.readers() == nullptr) return;
-  core::local_queue::place* next = e.queues.readers()->first_behind();
+  core::local_queue::hook* next = e.queues.readers()->first_behind();
   for (std::size_t i = 0; i < invited_max && next != nullptr; ++i) {
     static_cast<lock_session*>(std::exchange(next, next->next_behind()))->attempt_early(how, now);
   }
@@ -23,33 +23,33 @@ void let_readers_attempt(key_table::entry& e, core::time_point now) noexcept {
 
 }  // namespace
 
-key_table::entry& key_table::open(core::lane_id lane, std::string&& key) {
-  const auto [found, fresh] = all_.try_emplace(std::move(key));
-  if (fresh) found->second.key = &found->first;
+key_table::key_state& key_table::open(core::lane_id lane, std::string&& key) {
+  const auto [found, is_new] = all_.try_emplace(std::move(key));
+  if (is_new) found->second.key = &found->first;
   found->second.lane = lane;
   ++found->second.sessions;
   return found->second;
 }
 
-void key_table::close(entry& e) noexcept {
+void key_table::close(key_state& e) noexcept {
   --e.sessions;
   forget_if_unused(e);
 }
 
-void key_table::forget_if_unused(const entry& e) noexcept {
+void key_table::forget_if_unused(const key_state& e) noexcept {
   if (e.sessions == 0 && !e.changed) all_.erase(all_.find(*e.key));
 }
 
-lock_session* key_table::called_by(const protocol::call_message& m) const {
+lock_session* key_table::addressee_of(const protocol::wakeup_message& m) const {
   const auto found = all_.find(std::string(m.key));
   if (found == all_.end()) return nullptr;
-  const entry& e = found->second;
-  for (core::local_queue::place* const one : e.queues.waiters()) {
+  const key_state& e = found->second;
+  for (core::local_queue::hook* const one : e.queues.waiters()) {
     auto* const waiter = static_cast<lock_session*>(one);
     if (waiter != nullptr && m.base == protocol::hexadecimal(waiter->base())) return waiter;
   }
-  const auto apart = apart_.find(m.base);
-  return apart != apart_.end() && apart->second->key() == m.key ? apart->second : nullptr;
+  const auto apart = competing_.find(m.base);
+  return apart != competing_.end() && apart->second->key() == m.key ? apart->second : nullptr;
 }
 
 void key_table::note_others(const std::string& key, core::node_set at) {
@@ -67,7 +67,7 @@ core::node_set key_table::others_at(const std::string& key) const {
   return found == others_.end() ? core::node_set{} : found->second;
 }
 
-std::optional<core::early_attempt> key_table::enter(entry& e, lock_session& s) {
+std::optional<core::early_attempt> key_table::enter(key_state& e, lock_session& s) {
   const core::lock_mode mode = s.config().mode;
   const bool waits = s.config().wait > core::nanoseconds{0};
   if (!waits && mode != core::lock_mode::exclusive) return {};
@@ -84,20 +84,20 @@ std::optional<core::early_attempt> key_table::enter(entry& e, lock_session& s) {
   return s.owner().empty() ? core::early_attempt::none : core::early_attempt::reentry;
 }
 
-lock_session* key_table::queued_session_of(const entry& e, std::string_view owner) const {
+lock_session* key_table::queued_session_of(const key_state& e, std::string_view owner) const {
   const auto found = by_owner_.lower_bound({*e.key, owner, {}});
   if (found == by_owner_.end()) return nullptr;
   lock_session* const s = found->second;
   return s->key() == *e.key && s->owner() == owner ? s : nullptr;
 }
 
-void key_table::on_holding_owner(entry& e, std::string_view owner) {
+void key_table::on_holding_owner(key_state& e, std::string_view owner) {
   if (queued_session_of(e, owner) == nullptr) return;
   holding_owners_.emplace_back(&e, owner);
   on_changed(e);
 }
 
-void key_table::invite_readers(entry& e, core::early_attempt how) {
+void key_table::invite_readers(key_state& e, core::early_attempt how) {
   const core::local_queue* const readers = e.queues.readers();
   if (readers == nullptr || readers->first_behind() == nullptr) return;
   e.invitation = std::max(e.invitation, how);
@@ -106,38 +106,38 @@ void key_table::invite_readers(entry& e, core::early_attempt how) {
 
 // Several permits compete at once, so their queue cannot say which one a wake-up is for.
 void key_table::on_competing(lock_session& s) {
-  if (s.config().mode == core::lock_mode::permit) apart_[protocol::hexadecimal(s.base())] = &s;
+  if (s.config().mode == core::lock_mode::permit) competing_[protocol::hexadecimal(s.base())] = &s;
 }
 
 // A slot belongs to the first session that uses it, so a rival's failure does not erase it.
-core::slot_id key_table::change_slot(entry& e, core::slot_id from, core::slot_id to) {
+core::permit_id key_table::change_permit(key_state& e, core::permit_id from, core::permit_id to) {
   if (from == to) return from;
-  const core::slot_set others = e.queues.slots() & ~(from != 0 ? core::bit_of(from) : 0);
+  const core::permit_set others = e.queues.permits_in_use() & ~(from != 0 ? core::bit_of(from) : 0);
   const bool is_new = to != 0 && (others & core::bit_of(to)) == 0;
-  e.queues.set_slots(is_new ? others | core::bit_of(to) : others);
+  e.queues.set_permits_in_use(is_new ? others | core::bit_of(to) : others);
   return is_new ? to : 0;
 }
 
 // A writer or permit stays in front of its queue until it releases.
-void key_table::on_granted(entry& e, lock_session& s, core::time_point now) {
+void key_table::on_granted(key_state& e, lock_session& s, core::time_point now) {
   e.is_taken = true;
-  e.queues.on_served(s, s.config().mode);
+  e.queues.on_granted(s, s.config().mode);
   if (s.is_behind() || s.config().mode == core::lock_mode::shared) leave(e, s, true, now);
 }
 
-void key_table::leave(entry& e, lock_session& s, bool held, core::time_point now) {
+void key_table::leave(key_state& e, lock_session& s, bool held, core::time_point now) {
   forget_waiter(e, s);
   e.queues.leave(s, s.config().mode, held, now);
   on_changed(e);
 }
 
-void key_table::forget_waiter(const entry& e, const lock_session& s) {
+void key_table::forget_waiter(const key_state& e, const lock_session& s) {
   if (s.owner().empty() && s.config().mode != core::lock_mode::permit) return;
   by_owner_.erase({*e.key, s.owner(), s.base()});
-  if (!apart_.empty()) apart_.erase(protocol::hexadecimal(s.base()));
+  if (!competing_.empty()) competing_.erase(protocol::hexadecimal(s.base()));
 }
 
-void key_table::on_changed(entry& e) {
+void key_table::on_changed(key_state& e) {
   if (!std::exchange(e.changed, true)) changed_.push_back(&e);
 }
 
@@ -145,22 +145,22 @@ void key_table::start_holding_owners(core::time_point now) noexcept {
   for (const auto& [e, owner] : std::exchange(holding_owners_, {})) {
     while (lock_session* const s = queued_session_of(*e, owner)) {
       leave(*e, *s, false, now);
-      apart_[protocol::hexadecimal(s->base())] = s;
+      competing_[protocol::hexadecimal(s->base())] = s;
       s->reach_head(now, now);
     }
   }
 }
 
-void key_table::start_due(scheduler& loop, core::time_point now) noexcept {
+void key_table::start_due(loop_context& loop, core::time_point now) noexcept {
   if (!holding_owners_.empty()) start_holding_owners(now);
   while (!changed_.empty()) {
-    entry& e = *changed_.back();
+    key_state& e = *changed_.back();
     changed_.pop_back();
     let_readers_attempt(e, now);
     e.changed = false;
-    if (const core::local_queue::turn turn = e.queues.next(); turn.of != nullptr) {
+    if (const core::local_queue::next_waiter turn = e.queues.next(); turn.of != nullptr) {
       if (e.queues.is_due()) on_changed(e);  // another queue moves, too
-      const auto pause = turn.late ? core::soon(loop.jitter()) : core::nanoseconds{0};
+      const auto pause = turn.must_pause ? core::soon(loop.jitter()) : core::nanoseconds{0};
       auto& s = static_cast<lock_session&>(*turn.of);
       forget_waiter(e, s);
       on_competing(s);

@@ -1,14 +1,14 @@
 #include "client/operations/lock_session.h"
 
-#include "core/waiting/lead.h"
 #include "protocol/reader.h"
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::client {
 namespace {
 
 core::holder_id holder_of(const protocol::node_reply& refusal) noexcept {
-  const std::string_view value = refusal.slot_holder.empty() ? refusal.text : refusal.slot_holder;
+  const std::string_view value =
+      refusal.permit_holder.empty() ? refusal.text : refusal.permit_holder;
   const std::optional<protocol::token_parts> token = protocol::parse_token(value);
   return token ? core::holder_id_of(token->base, token->attempt) : core::hash_of(value);
 }
@@ -19,16 +19,16 @@ lock_session::lock_session(session_services& services,
                            std::shared_ptr<const core::lock_config> config,
                            const core::operation_id& id, std::string&& key, std::string&& token,
                            std::shared_ptr<lock_observer> observer, std::string&& name)
-    : place(std::max<std::uint8_t>(config->permits, 1)),
+    : hook(std::max<std::uint8_t>(config->permits, 1)),
       services_(services),
       config_(std::move(config)),
-      entry_(services.keys.open(services.nodes.lane_of(key), std::move(key))),
-      op_(*config_, id, services.nodes.lane(entry_.lane).view()),
+      key_state_(services.keys.open(services.nodes.lane_of(key), std::move(key))),
+      op_(*config_, id, services.nodes.lane(key_state_.lane).view()),
       given_token_(std::move(token)),
       owner_name_(std::move(name)),
       notifier_(std::move(observer)) {
   if (services.tracer == nullptr) return;
-  services.tracer->on_open(op_, *entry_.key, owner_name_.view(), given_token_.view());
+  services.tracer->on_open(op_, *key_state_.key, owner_name_.view(), given_token_.view());
 }
 
 lock_session::~lock_session() {
@@ -37,9 +37,10 @@ lock_session::~lock_session() {
   services_.loop.timers().clear(deadline_timer_);
   services_.loop.timers().clear(round_timer_);
   if (!admission.is_idle()) services_.admission.leave(admission, services_.loop.now());
-  watchers::leave(*this);
-  services_.keys.close(entry_);
-  notifier_.observer().on_retired();
+  if (watch_list != nullptr)
+    services_.table.watch_nodes(*this, core::lock_operation::interest::none);
+  services_.keys.close(key_state_);
+  notifier_.observer().on_destroyed();
 }
 
 // One input to the operation, and all that it leads to.
@@ -68,20 +69,20 @@ void lock_session::dispatch(core::lock_operation::state before, core::time_point
   const bool has_moved = op_.where() != before;
   if (!out.commands().empty() || op_.attempt() != attempts_) send_commands(before, now);
   if (has_moved && before == core::lock_operation::state::acquiring && !is_held()) {
-    waiter_link::after_failed_attempt(link());
+    wait_coordinator::after_failed_attempt(wait_context());
   }
-  const core::event event = out.told();
+  const core::event event = out.emitted();
   const bool has_lease = is_held() || is_lost();
   services_.loop.timers().set(deadline_timer_, op_.next_deadline(),
                               has_lease ? timer_kind::deadline : timer_kind::wait);
   timeout_.on_input(op_.lock(), services_.nodes, now);
   services_.loop.set_timeout(round_timer_, timeout_.due(op_.lock()));
   if (op_.lock().is_pending() || !admission.is_idle()) track_attempt(now);
-  if (config_->mode == core::lock_mode::permit) waiter_.publish_slot(link());
+  if (config_->mode == core::lock_mode::permit) coordinator_.publish_permit(wait_context());
   watch_nodes();
   if (event != core::event::none || is_held()) notify(event, now);
   if (has_moved) on_new_state(before, now);
-  if (is_finished()) services_.registry.retire(*this);
+  if (is_finished()) services_.table.remove_later(*this);
 }
 
 // A rollback is counted when its attempt ends, since earlier releases may be resent at any time.
@@ -95,8 +96,8 @@ void lock_session::send_commands(core::lock_operation::state before,
   bool rolls_back = false;
   for (core::command& c : services_.outbox.commands()) {
     if (c.what == core::verb::join || c.what == core::verb::leave) {
-      if (waiting_since_ == 0) date_wait(now);
-      if (const auto first = waiter_.name_entry(c, nodes())) send(*first);
+      if (waiting_since_ == 0) set_waiting_since(now);
+      if (const auto first = coordinator_.set_queue_entry(c, nodes())) send(*first);
     }
     send(c);
     rolls_back |= before == acquiring && c.what == core::verb::release && c.attempt == attempts();
@@ -110,7 +111,7 @@ void lock_session::send_commands(core::lock_operation::state before,
   });
 }
 
-void lock_session::date_wait(core::time_point now) noexcept {
+void lock_session::set_waiting_since(core::time_point now) noexcept {
   const auto waited = (now - std::min(op_.scheduler().started(), now)) / core::milliseconds{1};
   const auto nodes_time = static_cast<std::int64_t>(services_.nodes.median_time(now) / 1000);
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(nodes_time - waited, 1));
@@ -120,38 +121,40 @@ void lock_session::date_wait(core::time_point now) noexcept {
 void lock_session::on_new_state(core::lock_operation::state before, core::time_point now) noexcept {
   const bool was_held = before == core::lock_operation::state::held;
   if (config_->mode == core::lock_mode::shared) {
-    waiter_link::invite_readers(link());
+    wait_coordinator::invite_readers(wait_context());
   }
   if (is_over() && stage_ == stage::active) {
     stage_ = stage::over;
     if (was_held && config_cache::times_holds(*config_)) services_.config.on_holder(key(), {}, now);
-    services_.keys.leave(entry_, *this, was_held, now);
-    services_.registry.on_over();
+    services_.keys.leave(key_state_, *this, was_held, now);
+    services_.table.on_over();
   }
   if (is_ended() && stage_ == stage::over) {
     stage_ = stage::ended;
-    services_.registry.on_ended(*this);
+    services_.table.on_ended(*this);
   }
 }
 
 // Tells an acquire what it needs to open an attempt, or to give up.
 void lock_session::prepare_input(core::time_point now) noexcept {
-  const bool is_filtered = candidacy_ != nullptr || !nodes().view().denied.empty();
-  is_filtered ? op_.set_nodes(for_campaign(waiter_link::nodes_for(link()), now))
-              : op_.set_nodes(nodes().view());
+  if (candidacy_ != nullptr || !nodes().view().denied.empty()) {
+    op_.set_nodes(for_campaign(wait_coordinator::nodes_for(wait_context()), now));
+  } else {
+    op_.set_nodes(nodes().view());
+  }
   const bool is_idle = op_.lock().state() == core::lock_state::idle;
   if (op_.scheduler().log().presumes_holder() ||
-      (entry_.sessions > 1 && (is_idle || op_.scheduler().is_early()))) {
-    op_.set_obstacle(waiter_link::obstacle(entry_, *config_, services_.nodes));
+      (key_state_.sessions > 1 && (is_idle || op_.scheduler().is_early()))) {
+    op_.set_blocker(wait_coordinator::blocker(key_state_, *config_, services_.nodes));
   }
   if (!is_idle) return;
   services_.admission.prepare(admission, op_, lane());
-  op_.set_local_slots(entry_.queues.slots());
+  op_.set_local_permits(key_state_.queues.permits_in_use());
 }
 
 core::node_view lock_session::for_campaign(core::node_view view, core::time_point now) noexcept {
   if (candidacy_ != nullptr && op_.lock().is_pending()) {
-    candidacy_->mask_refusals(view, nodes(), config_->quorum, now);
+    candidacy_->mask_denials(view, nodes(), config_->quorum, now);
   }
   return view;
 }
@@ -160,22 +163,26 @@ void lock_session::track_attempt(core::time_point now) noexcept {
   services_.admission.update(admission, op_, *this, now);
   if (op_.scheduler().is_waiting()) notifier_.observer().on_waiting();
   if (candidacy_ == nullptr || !op_.lock().is_pending()) return;
-  if (const auto refusal = candidacy_->take_news(nodes()))
-    notifier_.observer().on_refused(*refusal);
+  if (const auto refusal = candidacy_->take_new_denial(nodes()))
+    notifier_.observer().on_denied(*refusal);
 }
 
 void lock_session::watch_nodes() noexcept {
   const core::lock_operation::interest in = op_.listens_for();
-  if (std::exchange(interest_, in) != in) services_.registry.watch_nodes(*this, in);
+  if (std::exchange(interest_, in) != in) services_.table.watch_nodes(*this, in);
 }
 
 void lock_session::acquire(core::time_point now) noexcept {
   if (op_.scheduler().is_ending()) return;  // a follower whose wait is over
-  waiter_.before_acquire(link());
-  const auto early = config_->fair ? services_.keys.enter(entry_, *this) : std::nullopt;
+  coordinator_.before_acquire(wait_context());
+  const auto early = config_->fair ? services_.keys.enter(key_state_, *this) : std::nullopt;
   const bool has_followed = op_.where() == core::lock_operation::state::queued;
   if (early == core::early_attempt::none) {
-    has_followed ? notifier_.observer().on_waiting() : follow(now);
+    if (has_followed) {
+      notifier_.observer().on_waiting();
+    } else {
+      follow(now);
+    }
   } else if (early) {
     attempt_early(*early, now);
   } else if (has_followed) {
@@ -195,26 +202,26 @@ void lock_session::on_admitted(core::time_point now) noexcept {
 
 void lock_session::attempt_early(core::early_attempt how, core::time_point now) noexcept {
   if (op_.scheduler().is_early()) return;
-  waiter_.before_early_attempt(how, link());
+  coordinator_.before_early_attempt(how, wait_context());
   step({input_kind::attempt_early}, now,
        [&](core::outbox& out) { op_.attempt_early(how, now, out); });
 }
 
 void lock_session::reach_head(core::time_point not_before, core::time_point now) noexcept {
-  if (!op_.scheduler().is_early()) waiter_.before_acquire(link());
+  if (!op_.scheduler().is_early()) coordinator_.before_acquire(wait_context());
   step({input_kind::reach_head}, now,
        [&](core::outbox& out) { op_.reach_head(not_before, now, out); });
 }
 
 void lock_session::adopt(core::attempt_id k, core::time_point now) noexcept {
-  if (config_->fair) entry_.queues.enter_in_front(*this);
-  waiter_.find_lead(link());
+  if (config_->fair) key_state_.queues.enter_in_front(*this);
+  coordinator_.find_lead(wait_context());
   step({input_kind::adopt, k}, now,
        [&](core::outbox& out) { op_.use_token(core::lock_purpose::adopt, k, now, out); });
 }
 
 void lock_session::release_by_token(core::time_point now) noexcept {
-  waiter_.find_lead(link());
+  coordinator_.find_lead(wait_context());
   step({input_kind::release_by_token, 1}, now, [&](core::outbox& out) {
     const bool is_token = protocol::parse_token(given_token_.view()).has_value();
     op_.use_token(is_token ? core::lock_purpose::release_token : core::lock_purpose::release_value,
@@ -242,16 +249,16 @@ void lock_session::renew_for(core::milliseconds ttl, core::time_point now) noexc
        [&](core::outbox& out) { op_.renew_for(ttl, now, out); });
 }
 
-void lock_session::set_config(const core::lock_config& t, core::time_point now) noexcept {
-  const auto before = std::exchange(config_, services_.config.shared(t, key()));
+void lock_session::set_config(const core::lock_config& config, core::time_point now) noexcept {
+  const auto before = std::exchange(config_, services_.config.shared(config, key()));
   step({input_kind::set_config}, now, [&](core::outbox&) { op_.set_config(*config_, now); });
 }
 
 void lock_session::release(core::time_point now) noexcept {
-  waiter_.before_release(link());
+  coordinator_.before_release(wait_context());
   step({input_kind::release}, now, [&](core::outbox& out) { op_.release(now, out); });
   // The next local waiter starts before any reply has arrived.
-  if (op_.others().has_met_others) waiter_.note_others(link());
+  if (op_.others().has_met_others) coordinator_.note_others(wait_context());
 }
 
 void lock_session::release_after(core::milliseconds ttl, core::time_point now) noexcept {
@@ -270,7 +277,7 @@ void lock_session::stop_signalled(core::time_point now) noexcept {
 
 void lock_session::on_nodes_changed(core::time_point now) noexcept {
   notice_detached(now);
-  const core::node_view view = for_campaign(waiter_.changed_nodes_for(link()), now);
+  const core::node_view view = for_campaign(coordinator_.changed_nodes_for(wait_context()), now);
   step({input_kind::on_nodes_changed}, now,
        [&](core::outbox& out) { op_.on_nodes_changed(view, now, out); });
 }
@@ -311,10 +318,10 @@ void lock_session::trace(const operation_input& input) const noexcept {
 }
 
 // A node that has never been connected has nothing of a token that this session drew itself.
-bool lock_session::is_quiet(bool connected_nodes_are_idle) const noexcept {
+bool lock_session::can_close(bool connected_nodes_are_idle) const noexcept {
   if (!is_ended()) return false;
   return pending_ == 0 || notifier_.observer().is_detached() ||
-         (connected_nodes_are_idle && (given_token_.empty() || nodes().view().fresh.empty()));
+         (connected_nodes_are_idle && (given_token_.empty() || nodes().view().connecting.empty()));
 }
 
 bool lock_session::wants(const core::command& c, core::time_point now) noexcept {
@@ -322,57 +329,47 @@ bool lock_session::wants(const core::command& c, core::time_point now) noexcept 
   return op_.wants(c, now) && (!for_holder || !is_held() || notifier_.observer().is_held());
 }
 
-void lock_session::on_wakeup(core::node_id from, const protocol::call_message& m,
+void lock_session::on_wakeup(core::node_id from, const protocol::wakeup_message& m,
                              core::time_point now) noexcept {
   if (m.is_prompt) {
     return step({input_kind::on_prompt}, now, [&](core::outbox& out) { op_.on_prompt(now, out); });
   }
   services_.encoder.recycle(encoded_);
-  const core::wakeup c{.from = from,
-                       .handed = protocol::parse_token(m.handed).has_value(),
+  const core::wakeup w{.from = from,
+                       .has_token = protocol::parse_token(m.handed).has_value(),
                        .is_contested = m.is_contested,
                        .is_other_mode_next = m.is_other_mode_next,
-                       .handed_for = m.handed_for,
-                       .free_slot = m.free_slot};
+                       .streak = m.streak,
+                       .free_permit = m.free_permit};
   step({input_kind::on_wakeup, from}, now,
-       [&](core::outbox& out) { op_.on_wakeup(c, now, out, m.handed); });
+       [&](core::outbox& out) { op_.on_wakeup(w, now, out, m.handed); });
 }
 
-void lock_session::on_settled(const core::command& c, const protocol::node_reply& r,
-                              core::time_point now) noexcept {
+void lock_session::on_result(const core::command& c, const protocol::node_reply& r,
+                             core::time_point now) noexcept {
   notice_detached(now);
   if (--pending_ == 0) services_.encoder.recycle(encoded_);
   report_.note(c, r);
   if (c.what == core::verb::join && r.answer == answer::refused && op_.attempt() == 0) {
-    entry_.is_taken = true;
+    key_state_.is_taken = true;
   }
   if (r.answer == answer::refused && config_cache::times_holds(*config_)) {
     // One node is enough; two may name different holders.
     if (c.node == *nodes().view().up.begin()) services_.config.on_holder(key(), r.text, now);
   }
-  core::reply reply{.to = c,
-                    .answer = r.answer,
-                    .key_left = r.key_left,
-                    .waiting = r.waiting,
-                    .fence = r.fence,
-                    .is_shared = r.is_shared,
-                    .is_reserved = r.is_reserved,
-                    .was_queued = r.was_queued,
-                    .would_deadlock = r.would_deadlock,
-                    .free_slots = r.free_slots,
-                    .guard = nodes().table().vote(c.node).renewals};
-  if (candidacy_ != nullptr) candidacy_->mask_refusals(reply, nodes(), now);
+  core::reply reply = r.for_core(c, nodes().table().guard_status(c.node).renewals);
+  if (candidacy_ != nullptr) candidacy_->mask_denials(reply, nodes(), now);
   if (c.what == core::verb::acquire && r.answer != answer::yes) {
     reply.holder = holder_of(r);
     reply.slowest_round_trip = nodes().slowest_round_trip();
   }
   if (r.answer != answer::yes || c.mode != core::lock_mode::exclusive) {
-    waiter_.before_reply(reply, r.owners, owner(), link());
+    coordinator_.before_reply(reply, r.owners, owner(), wait_context());
   }
   const bool is_discounted = services_.tracer != nullptr && op_.lock().discounts(reply);
-  step({input_kind::on_reply, is_discounted ? 1U : 0U, &reply}, now,
+  step({.what = input_kind::on_reply, .reply = &reply, .is_discounted = is_discounted}, now,
        [&](core::outbox& out) { op_.on_reply(reply, now, out); });
-  waiter_.after_reply(reply, link());
+  coordinator_.after_reply(reply, wait_context());
 }
 
 void lock_session::on_round_timeout(core::time_point now) noexcept {
@@ -400,10 +397,12 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
       const std::string_view own = services_.encoder.token_of(base(), attempts(), label());
       services_.config.on_holder(key(), given_token_.empty() ? own : given_token_.view(), now);
     }
-    services_.keys.on_granted(entry_, *this, now);
+    services_.keys.on_granted(key_state_, *this, now);
   }
-  if (e == core::event::released || e == core::event::unconfirmed) waiter_.note_others(link());
-  const auto next = notifier_.notify(e, op_, label(), [this](errc code) { return why(code); });
+  if (e == core::event::released || e == core::event::unconfirmed)
+    coordinator_.note_others(wait_context());
+  const auto next =
+      notifier_.notify(e, op_, label(), [this](errc code) { return failure_for(code); });
   if (next == lease_notifier::follow_up::stop_signalled) stop_signalled(now);
   if (next != lease_notifier::follow_up::holder_saw_expiry) return;
   step({input_kind::holder_saw_expiry}, now,
@@ -412,14 +411,14 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
 
 failure lock_session::why_waiting() const {
   if (op_.scheduler().log().presumes_holder() &&
-      waiter_link::obstacle(entry_, *config_, services_.nodes) != core::obstacle::holder) {
-    return why(errc::no_quorum);
+      wait_coordinator::blocker(key_state_, *config_, services_.nodes) != core::blocker::holder) {
+    return failure_for(errc::no_quorum);
   }
   // Before the first vote there is no reason yet but the nodes.
-  return why(op_.why() == errc::not_held ? errc::no_quorum : op_.why());
+  return failure_for(op_.error() == errc::not_held ? errc::no_quorum : op_.error());
 }
 
-failure lock_session::why(errc code) const {
+failure lock_session::failure_for(errc code) const {
   return report_.explain(code, op_, nodes(), services_.loop.now());
 }
 

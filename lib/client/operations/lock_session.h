@@ -1,50 +1,113 @@
 // lock_session: runs a lock_operation. It carries the commands to the nodes, the replies back, and
-// the events to the observer. The core and the waiter_link make the decisions.
+// the events to the observer. The core and the wait_coordinator make the decisions.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_LOCK_SESSION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_LOCK_SESSION_H
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "client/operations/admission_queue.h"
 #include "client/operations/candidacy.h"
 #include "client/operations/command_encoder.h"
 #include "client/operations/config_cache.h"
-#include "client/operations/lease_notifier.h"
 #include "client/operations/operation_tracer.h"
 #include "client/operations/round_timeout.h"
 #include "client/operations/session.h"
 #include "client/operations/vote_report.h"
-#include "client/operations/waiter_link.h"
-#include "client/operations/watchers.h"
+#include "client/operations/wait_coordinator.h"
 #include "client/timer_queue.h"
 #include "client/transport/sender.h"
 #include "core/lock_operation.h"
-#include "protocol/queue_entry.h"
-#include "util/rare_text.h"
+#include "protocol/stored_format.h"
+#include "util/text.h"
 
 namespace redlock::client {
 
-// Keeps track of the sessions, and owns them.
-class session_registry {
+// lease_notifier: turns the events of one operation into calls of its lock_observer.
+class lease_notifier {
  public:
+  // The input that the operation must get next, because of the observer's answer.
+  enum class follow_up : std::uint8_t { none, holder_saw_expiry, stop_signalled };
+
+  explicit lease_notifier(std::shared_ptr<lock_observer> to) noexcept : observer_(std::move(to)) {}
+
+  // Call it after each input. `explain` makes a failure from an errc, and `label` is the token's.
+  template <class Explain>
+  [[nodiscard]] follow_up notify(core::event e, const core::lock_operation& op,
+                                 std::string_view label, Explain explain) noexcept {
+    if (op.lock().is_held()) {
+      const auto count = static_cast<std::uint8_t>(op.nodes_held());
+      if (std::exchange(nodes_held_, count) != count) observer_->on_nodes_held(count);
+    }
+    switch (e) {
+      case core::event::none:
+        break;
+      case core::event::acquired:
+        observer_->on_acquired({op.id(), op.attempt(), op.fence(), op.valid_until(), label});
+        break;
+      case core::event::gave_up:
+        observer_->on_gave_up(explain(is_closing_ ? errc::shut_down : op.error()));
+        break;
+      case core::event::renewed:
+        if (observer_->on_renewed(op.valid_until(), lock_observer::renewed::as_a_whole)) break;
+        return follow_up::holder_saw_expiry;
+      case core::event::renew_failed:
+        observer_->on_renew_failed(explain(op.error()));
+        break;
+      case core::event::expiring:
+        observer_->on_expiring();
+        break;
+      case core::event::lost:
+        if (observer_->on_lost(explain(errc::lost))) return follow_up::stop_signalled;
+        break;
+      case core::event::released:
+      case core::event::unconfirmed:
+        observer_->on_released(e == core::event::released, [&] { return explain(op.error()); });
+        break;
+    }
+    return follow_up::none;
+  }
+
+  // From now on, an acquire that gives up reports errc::shut_down.
+  void on_closing() noexcept { is_closing_ = true; }
+  [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
+  [[nodiscard]] lock_observer& observer() const noexcept { return *observer_; }
+
+ private:
+  std::shared_ptr<lock_observer> observer_;
+  std::uint8_t nodes_held_ = 0;  // as last reported
+  bool is_closing_ = false;
+};
+
+class watchers;
+
+// The session_table, as its sessions and their admission queue see it.
+class session_listener {
+ public:
+  // Sets which changes of the nodes the session must be told about.
   virtual void watch_nodes(lock_session& s, core::lock_operation::interest in) noexcept = 0;
-  virtual void on_over() noexcept = 0;                  // a session neither waits nor holds
-  virtual void on_ended(lock_session& s) noexcept = 0;  // only releases are left of it
-  virtual void retire(lock_session& s) noexcept = 0;    // destroys it at the end of the iteration
+  // A session has stopped waiting or holding, and no longer counts towards max_locks.
+  virtual void on_over() noexcept = 0;
+  // The session has nothing left to do but to get its releases confirmed.
+  virtual void on_ended(lock_session& s) noexcept = 0;
+  // Destroys the session at the end of this iteration.
+  virtual void remove_later(lock_session& s) noexcept = 0;
+  // The admission queue has stalled, so the sessions in it must check whether to give up (A3).
+  virtual void on_stalled(core::time_point now) noexcept = 0;
 
  protected:
-  ~session_registry() = default;
+  ~session_listener() = default;
 };
 
 // The collaborators of all sessions of a client. Each session has only one pointer to them, since
 // there may be a million sessions.
 struct session_services {
-  scheduler& loop;
+  loop_context& loop;
   node_pool& nodes;
   status_cache& status;
-  session_registry& registry;
+  session_listener& table;
   operation_tracer* tracer;  // may be null
   command_encoder encoder;
   admission_queue admission;
@@ -55,7 +118,7 @@ struct session_services {
 
 // Lives on the loop thread, owned by the registry, which retires it once it is finished and every
 // command it sent is settled.
-class lock_session final : public session, public sender, public core::local_queue::place {
+class lock_session final : public session, public sender, public core::local_queue::hook {
  public:
   // `token`: one that came from elsewhere, for adopt() and release_by_token(); else empty.
   // `name`: lock_options::owner; may be empty.
@@ -95,11 +158,11 @@ class lock_session final : public session, public sender, public core::local_que
   void notice_detached(core::time_point now) noexcept override;
   // REQUIRES for both: is_held(). lock_fsm.h describes them.
   void renew(core::time_point now, std::uint64_t fence) noexcept;
-  void set_config(const core::lock_config& t, core::time_point now) noexcept;
+  void set_config(const core::lock_config& config, core::time_point now) noexcept;
   void on_nodes_changed(core::time_point now) noexcept;
   void on_clock_step(core::node_id n, core::time_point now) noexcept;
   void on_reconnected(core::node_id n) noexcept;  // takes effect with the next on_nodes_changed()
-  void on_wakeup(core::node_id from, const protocol::call_message& m,
+  void on_wakeup(core::node_id from, const protocol::wakeup_message& m,
                  core::time_point now) noexcept;
 
   // Gives up the releases that wait for a node to come back. REQUIRES: ended.
@@ -108,8 +171,8 @@ class lock_session final : public session, public sender, public core::local_que
   // Ends whatever is under way: the waiting with errc::shut_down, a lease with on_closing().
   void close(core::time_point now) noexcept;
 
-  [[nodiscard]] const std::string& key() const noexcept { return *entry_.key; }
-  [[nodiscard]] core::lane_id lane() const noexcept { return entry_.lane; }
+  [[nodiscard]] const std::string& key() const noexcept { return *key_state_.key; }
+  [[nodiscard]] core::lane_id lane() const noexcept { return key_state_.lane; }
   [[nodiscard]] std::string_view owner() const noexcept { return owner_name_.view(); }
   [[nodiscard]] const core::operation_id& base() const noexcept { return op_.id(); }
   [[nodiscard]] const core::lock_config& config() const noexcept { return *config_; }
@@ -131,13 +194,14 @@ class lock_session final : public session, public sender, public core::local_que
   [[nodiscard]] bool is_finished() const noexcept { return op_.finished() && pending_ == 0; }
 
   // Whether closing need not wait for it: it was detached, or only waits for nodes that are away.
-  [[nodiscard]] bool is_quiet(bool connected_nodes_are_idle) const noexcept;
+  [[nodiscard]] bool can_close(bool connected_nodes_are_idle) const noexcept;
 
   // For the registry: its places in the registry's lists, and whether to remove it.
-  watchers::position watches;
+  watchers* watch_list = nullptr;
+  std::size_t watch_index = 0;
   [[no_unique_address]] admission_queue::ticket admission;
   std::uint32_t index = 0;
-  bool retired = false;
+  bool is_removed = false;
 
  private:
   // What the registry has been told.
@@ -146,8 +210,8 @@ class lock_session final : public session, public sender, public core::local_que
   bool wants(const core::command& c, core::time_point now) noexcept override;
   const protocol::call_words& on_write(const core::command& c,
                                        core::time_point now) noexcept override;
-  void on_settled(const core::command& c, const protocol::node_reply& r,
-                  core::time_point now) noexcept override;
+  void on_result(const core::command& c, const protocol::node_reply& r,
+                 core::time_point now) noexcept override;
   core::time_point renewal_due() const noexcept override { return last_useful_time(op_.lock()); }
   std::string_view changed_key() const noexcept override { return key(); }
 
@@ -157,7 +221,7 @@ class lock_session final : public session, public sender, public core::local_que
   void prepare_input(core::time_point now) noexcept;
   void dispatch(core::lock_operation::state before, core::time_point now) noexcept;
   void send_commands(core::lock_operation::state before, core::time_point now) noexcept;
-  void date_wait(core::time_point now) noexcept;
+  void set_waiting_since(core::time_point now) noexcept;
   void track_attempt(core::time_point now) noexcept;
   void notify(core::event e, core::time_point now) noexcept;
   void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
@@ -169,14 +233,14 @@ class lock_session final : public session, public sender, public core::local_que
   const protocol::call_words& encode(const core::command& c, std::string_view tag,
                                      core::time_point now) noexcept;
   [[nodiscard]] core::node_view for_campaign(core::node_view view, core::time_point now) noexcept;
-  [[nodiscard]] failure why(errc code) const;
+  [[nodiscard]] failure failure_for(errc code) const;
 
   [[nodiscard]] const lane_nodes& nodes() const noexcept { return services_.nodes.lane(lane()); }
   [[nodiscard]] std::string_view label() const noexcept {
     return candidacy_ != nullptr ? candidacy_->label() : std::string_view();
   }
-  [[nodiscard]] waiter_link::context link() noexcept {
-    return {op_, services_.keys, entry_, nodes()};
+  [[nodiscard]] wait_coordinator::context wait_context() noexcept {
+    return {op_, services_.keys, key_state_, nodes()};
   }
 
   // For its queue entry, whose text must not change: when the wait began, in ms on the nodes'
@@ -184,10 +248,10 @@ class lock_session final : public session, public sender, public core::local_que
   std::uint64_t waiting_since_ : protocol::since_bits = 0;
   session_services& services_;
   std::shared_ptr<const core::lock_config> config_;
-  key_table::entry& entry_;
+  key_table::key_state& key_state_;
   core::lock_operation op_;
-  const util::rare_text given_token_;  // of adopt() or release_by_token()
-  const util::rare_text owner_name_;
+  const util::compact_string given_token_;  // of adopt() or release_by_token()
+  const util::compact_string owner_name_;
   std::unique_ptr<candidacy> candidacy_;  // null but for an election
   member_timer<lock_session, &lock_session::on_deadline> deadline_timer_{*this};
   member_timer<lock_session, &lock_session::on_round_timeout> round_timer_{*this};
@@ -199,7 +263,7 @@ class lock_session final : public session, public sender, public core::local_que
   std::uint32_t pending_ = 0;                  // commands not yet settled
   [[no_unique_address]] round_timeout timeout_;
   core::attempt_id attempts_ = 0;  // counted in the metrics
-  waiter_link waiter_;
+  wait_coordinator coordinator_;
 };
 
 }  // namespace redlock::client

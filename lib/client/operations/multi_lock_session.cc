@@ -10,35 +10,36 @@ namespace redlock::client {
 class multi_lock_session::member_observer final : public lock_observer {
  public:
   member_observer(std::shared_ptr<multi_lock_session> all, std::size_t i) noexcept
-      : all_(std::move(all)), i_(i) {}
+      : set_(std::move(all)), i_(i) {}
 
  private:
-  [[nodiscard]] member& me() const noexcept { return all_->members_[i_]; }
+  [[nodiscard]] member& me() const noexcept { return set_->members_[i_]; }
   [[nodiscard]] bool is_current() const noexcept { return me().observer == this; }
-  [[nodiscard]] bool is_complete() const noexcept { return all_->plan_.is_complete(); }
+  [[nodiscard]] bool is_complete() const noexcept { return set_->plan_.is_complete(); }
 
   void on_acquired(const grant& g) noexcept override {
     if (!is_current()) return;
     me().granted = g;
-    all_->plan_.on_granted(i_, g.attempt, g.fence, g.valid_until, all_->scheduler_.now());
-    all_->follow_plan();
+    set_->plan_.on_granted(i_, g.attempt, g.fence, g.valid_until, set_->loop_.now());
+    set_->follow_plan();
   }
 
   void on_gave_up(failure why) noexcept override {
     if (!is_current()) return;
-    const core::attempt_id attempts = all_->put_down(i_)->attempts();
-    all_->why_ = all_->named(i_, why);
+    const core::attempt_id attempts = set_->drop_member(i_)->attempts();
+    set_->why_ = set_->named(i_, why);
     // A set's first pass does not wait, so it sees denials that must end no wait (D8).
-    const lane_nodes& lane = all_->nodes_.lane(all_->nodes_.lane_of(all_->keys_[i_]));
-    const bool may_pass = why.code() == errc::bad_configuration && !lane.denied_for_now().empty();
-    all_->plan_.on_refused(i_, may_pass ? errc::no_quorum : why.code(), all_->scheduler_.now(),
+    const lane_nodes& lane = set_->nodes_.lane(set_->nodes_.lane_of(set_->keys_[i_]));
+    const bool is_transient =
+        why.code() == errc::bad_configuration && !lane.transiently_denied().empty();
+    set_->plan_.on_refused(i_, is_transient ? errc::no_quorum : why.code(), set_->loop_.now(),
                            attempts);
-    all_->follow_plan();
+    set_->follow_plan();
   }
 
   bool is_held() const noexcept override {
     if (!is_current()) return false;
-    return !is_complete() || (all_->observer_->is_held() && !all_->is_expiring_);
+    return !is_complete() || (set_->observer_->is_held() && !set_->is_expiring_);
   }
 
   bool on_renewed(core::time_point valid_until, renewed) noexcept override {
@@ -46,113 +47,114 @@ class multi_lock_session::member_observer final : public lock_observer {
     me().granted.valid_until = valid_until;
     me().is_unrenewed = false;
     if (!is_complete()) {
-      all_->plan_.on_renewed(i_, me().its_session->fence(), valid_until, all_->scheduler_.now());
-      all_->follow_plan();
+      set_->plan_.on_renewed(i_, me().its_session->fence(), valid_until, set_->loop_.now());
+      set_->follow_plan();
       return true;
     }
-    const bool in_part = std::ranges::any_of(all_->members_, &member::is_unrenewed);
-    return all_->observer_->on_renewed(all_->valid_until(),
+    const bool in_part = std::ranges::any_of(set_->members_, &member::is_unrenewed);
+    return set_->observer_->on_renewed(set_->valid_until(),
                                        in_part ? renewed::in_part : renewed::as_a_whole);
   }
 
   void on_renew_failed(failure why) noexcept override {
     if (!is_current()) return;
     if (!is_complete()) {
-      all_->why_ = all_->named(i_, why);
+      set_->why_ = set_->named(i_, why);
       if (why.votes().refused == 0) return;
-      all_->plan_.on_key_missing(i_, all_->scheduler_.now());
-      all_->follow_plan();
+      set_->plan_.on_key_missing(i_, set_->loop_.now());
+      set_->follow_plan();
       return;
     }
     me().is_unrenewed = true;
-    all_->observer_->on_renew_failed(all_->named(i_, why));
+    set_->observer_->on_renew_failed(set_->named(i_, why));
   }
 
   void on_nodes_held(std::size_t count) noexcept override {
     if (!is_current()) return;
     me().nodes_held = count;
-    if (is_complete()) all_->observer_->on_nodes_held(all_->nodes_held());
+    if (is_complete()) set_->observer_->on_nodes_held(set_->nodes_held());
   }
 
   void on_expiring() noexcept override {
     if (!is_current()) return;
     if (!is_complete()) {
-      all_->plan_.on_expiring(i_, all_->scheduler_.now());
-      all_->follow_plan();
-    } else if (!std::exchange(all_->is_expiring_, true)) {
-      all_->observer_->on_expiring();
+      set_->plan_.on_expiring(i_, set_->loop_.now());
+      set_->follow_plan();
+    } else if (!std::exchange(set_->is_expiring_, true)) {
+      set_->observer_->on_expiring();
     }
   }
 
   bool on_lost(failure why) noexcept override {
     if (!is_current()) return true;
     if (!is_complete()) {
-      all_->put_down(i_);
-      all_->plan_.on_lost(i_, all_->scheduler_.now());
-      all_->follow_plan();
+      set_->drop_member(i_);
+      set_->plan_.on_lost(i_, set_->loop_.now());
+      set_->follow_plan();
       return true;
     }
-    if (!std::exchange(all_->is_lost_, true)) {
-      all_->may_release_ = all_->observer_->on_lost(all_->named(i_, why));
-      if (all_->may_release_) all_->act_later();
+    if (!std::exchange(set_->is_lost_, true)) {
+      set_->may_release_ = set_->observer_->on_lost(set_->named(i_, why));
+      if (set_->may_release_) set_->act_later();
     }
-    return all_->may_release_;
+    return set_->may_release_;
   }
 
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
-    if (!is_current() || all_->is_lost_) return;
-    if (!confirmed && !all_->unconfirmed_) all_->unconfirmed_ = all_->named(i_, votes());
-    if (++all_->released_ < all_->members_.size()) return;
-    all_->observer_->on_released(!all_->unconfirmed_, [this] { return *all_->unconfirmed_; });
+    if (!is_current() || set_->is_lost_) return;
+    if (!confirmed && !set_->unconfirmed_) set_->unconfirmed_ = set_->named(i_, votes());
+    if (++set_->released_ < set_->members_.size()) return;
+    set_->observer_->on_released(!set_->unconfirmed_, [this] { return *set_->unconfirmed_; });
   }
 
   bool on_closing() noexcept override {
     if (!is_current()) return true;
     if (!is_complete()) {
-      all_->fail(errc::shut_down);
+      set_->fail(errc::shut_down);
       return true;
     }
-    if (!all_->is_lost_ && !std::exchange(all_->is_closing_, true)) {
-      all_->may_release_ = all_->observer_->on_closing();
+    if (!set_->is_lost_ && !std::exchange(set_->is_closing_, true)) {
+      set_->may_release_ = set_->observer_->on_closing();
     }
-    return all_->may_release_;
+    return set_->may_release_;
   }
 
-  void on_retired() noexcept override {
+  void on_destroyed() noexcept override {
     if (is_current()) me() = {};
   }
 
-  const std::shared_ptr<multi_lock_session> all_;
+  const std::shared_ptr<multi_lock_session> set_;
   const std::size_t i_;
 };
 
-multi_lock_session::multi_lock_session(scheduler& loop, session_table& sessions,
+multi_lock_session::multi_lock_session(loop_context& loop, session_table& sessions,
                                        const node_pool& nodes, std::size_t prefix_size,
-                                       const core::lock_config& t, std::vector<std::string> keys,
+                                       const core::lock_config& config,
+                                       std::vector<std::string> keys,
                                        std::shared_ptr<lock_observer> observer)
-    : scheduler_(loop),
+    : loop_(loop),
       sessions_(sessions),
       nodes_(nodes),
       prefix_size_(prefix_size),
-      config_(t),
+      config_(config),
       keys_(std::move(keys)),
       observer_(std::move(observer)),
-      plan_(keys_.size(), t, loop.now()),
+      plan_(keys_.size(), config, loop.now()),
       members_(keys_.size()) {}
 
 multi_lock_session::~multi_lock_session() {
-  scheduler_.timers().clear(*this);
-  observer_->on_retired();
+  loop_.timers().clear(*this);
+  observer_->on_destroyed();
 }
 
 // Does what the plan says, and what its end asks for.
 void multi_lock_session::act() noexcept {
   will_act_ = true;  // what follows from it is done here, too
-  const core::time_point now = scheduler_.now();
+  const core::time_point now = loop_.now();
   while (const auto s = plan_.next(now)) carry_out(*s, now);
-  scheduler_.timers().set(*this, plan_.next_timer());
+  loop_.timers().set(*this, plan_.next_timer());
   will_act_ = false;
-  if (plan_.has_failed() && !is_told_) fail(why_);
+  if (plan_.has_failed() && !has_reported_) fail(why_);
   if (!plan_.is_complete()) return;
   if (!is_lost_) {
     for (const member& m : members_) {
@@ -167,37 +169,42 @@ void multi_lock_session::act() noexcept {
 // An observer must not call a session within a session's input.
 void multi_lock_session::act_later() noexcept {
   if (std::exchange(will_act_, true)) return;
-  scheduler_.post([self = shared_from_this()] { self->act(); });
+  loop_.post([self = shared_from_this()] { self->act(); });
 }
 
 void multi_lock_session::carry_out(const core::multi_lock_fsm::step& s, core::time_point now) {
   member& m = members_[s.resource];
   switch (s.what) {
-    case core::multi_lock_fsm::step::kind::ask:
+    case core::multi_lock_fsm::step::kind::acquire:
       ask(s, now);
       break;
     case core::multi_lock_fsm::step::kind::renew:
       why_ = errc::too_slow;  // what was refused has been granted since
       if (m.its_session->is_held()) m.its_session->renew(now, s.fence);
       break;
-    case core::multi_lock_fsm::step::kind::let_go:
-      lock_session* const t = put_down(s.resource);
-      if (t != nullptr) t->is_held() ? t->release(now) : t->cancel(now);
+    case core::multi_lock_fsm::step::kind::release:
+      lock_session* const part = drop_member(s.resource);
+      if (part == nullptr) break;
+      if (part->is_held()) {
+        part->release(now);
+      } else {
+        part->cancel(now);
+      }
       break;
   }
 }
 
 void multi_lock_session::ask(const core::multi_lock_fsm::step& s, core::time_point now) {
   failure why = errc::shut_down;
-  give_up_place(s.resource);
+  return_capacity(s.resource);
   if (!sessions_.is_closing()) {
     const auto observer = std::make_shared<member_observer>(shared_from_this(), s.resource);
     members_[s.resource] = {.observer = observer.get()};
-    lock_session* const t =
-        sessions_.open(config_to_ask(s), scheduler_.draw_base(), keys_[s.resource], {}, observer);
-    if (t != nullptr) {
-      members_[s.resource].its_session = t;
-      t->acquire(now);
+    lock_session* const part =
+        sessions_.open(config_to_ask(s), loop_.draw_base(), keys_[s.resource], {}, observer);
+    if (part != nullptr) {
+      members_[s.resource].its_session = part;
+      part->acquire(now);
       return;
     }
     why = named(s.resource, session_table::too_many());
@@ -211,21 +218,21 @@ void multi_lock_session::ask(const core::multi_lock_fsm::step& s, core::time_poi
 // its end, which leaves time for a second try. max_hold begins with the whole set (set_config()).
 core::lock_config multi_lock_session::config_to_ask(
     const core::multi_lock_fsm::step& s) const noexcept {
-  core::lock_config t = config_;
-  t.wait = s.wait;
-  t.max_attempts = s.max_attempts;
-  t.first_pause = s.pause;
-  t.max_hold = core::nanoseconds{0};
-  if (t.renew_every == core::nanoseconds{0}) {
-    t.renew_every = (t.ttl - t.drift(t.ttl) - t.stop_margin) / 2;
+  core::lock_config config = config_;
+  config.wait = s.wait;
+  config.max_attempts = s.max_attempts;
+  config.first_pause = s.pause;
+  config.max_hold = core::nanoseconds{0};
+  if (config.renew_every == core::nanoseconds{0}) {
+    config.renew_every = (config.ttl - config.drift(config.ttl) - config.stop_margin) / 2;
   }
-  return t;
+  return config;
 }
 
 // What an event has led to.
 void multi_lock_session::follow_plan() noexcept {
   if (plan_.is_complete()) {
-    is_told_ = true;
+    has_reported_ = true;
     observer_->on_nodes_held(nodes_held());
     grant all = members_[0].granted;
     all.fence = plan_.fence();
@@ -238,27 +245,27 @@ void multi_lock_session::follow_plan() noexcept {
 }
 
 // Returns its session. Its place is kept for when it is asked for again.
-lock_session* multi_lock_session::put_down(std::size_t i) noexcept {
-  give_up_place(i);
-  lock_session* const t = std::exchange(members_[i], {}).its_session;
-  members_[i].keeps_place = !plan_.has_failed();
-  if (members_[i].keeps_place) sessions_.keep_place();
-  return t;
+lock_session* multi_lock_session::drop_member(std::size_t i) noexcept {
+  return_capacity(i);
+  lock_session* const part = std::exchange(members_[i], {}).its_session;
+  members_[i].has_reserved_capacity = !plan_.has_failed();
+  if (members_[i].has_reserved_capacity) sessions_.reserve_capacity();
+  return part;
 }
 
-void multi_lock_session::give_up_place(std::size_t i) noexcept {
-  if (std::exchange(members_[i].keeps_place, false)) sessions_.give_up_place();
+void multi_lock_session::return_capacity(std::size_t i) noexcept {
+  if (std::exchange(members_[i].has_reserved_capacity, false)) sessions_.return_capacity();
 }
 
 void multi_lock_session::fail(failure why) noexcept {
   plan_.cancel();
-  for (std::size_t i = 0; i < members_.size(); ++i) give_up_place(i);
+  for (std::size_t i = 0; i < members_.size(); ++i) return_capacity(i);
   act_later();
-  if (!std::exchange(is_told_, true)) observer_->on_gave_up(std::move(why));
+  if (!std::exchange(has_reported_, true)) observer_->on_gave_up(std::move(why));
 }
 
 void multi_lock_session::cancel(core::time_point) noexcept {
-  if (!is_told_) fail(errc::cancelled);
+  if (!has_reported_) fail(errc::cancelled);
 }
 
 void multi_lock_session::renew(core::time_point now) noexcept {
@@ -269,8 +276,8 @@ void multi_lock_session::renew(core::time_point now) noexcept {
 void multi_lock_session::release(core::time_point now) noexcept {
   may_release_ = true;
   for (const member& m : members_) {
-    lock_session* const t = m.its_session;
-    if (t != nullptr && (t->is_held() || t->is_lost())) t->release(now);
+    lock_session* const part = m.its_session;
+    if (part != nullptr && (part->is_held() || part->is_lost())) part->release(now);
   }
 }
 
@@ -278,8 +285,8 @@ void multi_lock_session::stop_signalled(core::time_point now) noexcept { release
 
 failure multi_lock_session::why_waiting() const {
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    const lock_session* const t = members_[i].its_session;
-    if (t != nullptr && !t->is_held()) return named(i, t->why_waiting());
+    const lock_session* const part = members_[i].its_session;
+    if (part != nullptr && !part->is_held()) return named(i, part->why_waiting());
   }
   return why_;
 }

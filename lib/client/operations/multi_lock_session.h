@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "client/operations/lock_observer.h"
 #include "client/operations/session.h"
 #include "client/timer_queue.h"
 #include "core/multi_lock_fsm.h"
@@ -18,7 +17,7 @@
 namespace redlock::client {
 
 class node_pool;
-class scheduler;
+class loop_context;
 class session_table;
 class lock_session;
 
@@ -28,8 +27,8 @@ class multi_lock_session final : public session,
                                  public std::enable_shared_from_this<multi_lock_session> {
  public:
   // `keys`: in the order that all clients agree on. `prefix_size`: that of options::key_prefix.
-  multi_lock_session(scheduler& loop, session_table& sessions, const node_pool& nodes,
-                     std::size_t prefix_size, const core::lock_config& t,
+  multi_lock_session(loop_context& loop, session_table& sessions, const node_pool& nodes,
+                     std::size_t prefix_size, const core::lock_config& config,
                      std::vector<std::string> keys, std::shared_ptr<lock_observer> observer);
   multi_lock_session(const multi_lock_session&) = delete;
   multi_lock_session& operator=(const multi_lock_session&) = delete;
@@ -55,8 +54,8 @@ class multi_lock_session final : public session,
     lock_session* its_session = nullptr;
     grant granted = {};
     std::size_t nodes_held = 0;
-    bool is_unrenewed = false;  // the last renewal failed, or is awaited
-    bool keeps_place = false;   // among max_locks, while it has no session
+    bool is_unrenewed = false;           // the last renewal failed, or is awaited
+    bool has_reserved_capacity = false;  // among max_locks, while it has no session
   };
 
   // While they are acquired.
@@ -66,8 +65,8 @@ class multi_lock_session final : public session,
   void carry_out(const core::multi_lock_fsm::step& s, core::time_point now);
   void ask(const core::multi_lock_fsm::step& s, core::time_point now);
   void follow_plan() noexcept;
-  lock_session* put_down(std::size_t i) noexcept;
-  void give_up_place(std::size_t i) noexcept;
+  lock_session* drop_member(std::size_t i) noexcept;
+  void return_capacity(std::size_t i) noexcept;
   void fail(failure why) noexcept;
   [[nodiscard]] core::lock_config config_to_ask(const core::multi_lock_fsm::step& s) const noexcept;
 
@@ -75,7 +74,7 @@ class multi_lock_session final : public session,
   [[nodiscard]] core::time_point valid_until() const noexcept;
   [[nodiscard]] std::size_t nodes_held() const noexcept;
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   session_table& sessions_;
   const node_pool& nodes_;
   const std::size_t prefix_size_;
@@ -87,7 +86,7 @@ class multi_lock_session final : public session,
   failure why_ = errc::too_slow;  // the last refusal, if there was any
   std::size_t released_ = 0;      // how many releases have ended
   std::optional<failure> unconfirmed_;
-  bool is_told_ = false;  // the observer knows whether they were acquired
+  bool has_reported_ = false;  // the observer knows whether they were acquired
   bool is_expiring_ = false;
   bool is_lost_ = false;
   bool is_closing_ = false;

@@ -44,18 +44,19 @@ struct operation_input {
   // For a timer: `read_until`. For renew_for and release_after: the TTL in milliseconds.
   std::uint64_t number = 0;
   const core::reply* reply = nullptr;
+  bool is_discounted = false;
 };
 
 class operation_tracer {
  public:
-  virtual void on_open(const core::lock_operation& c, std::string_view key, std::string_view owner,
+  virtual void on_open(const core::lock_operation& op, std::string_view key, std::string_view owner,
                        std::string_view token) noexcept = 0;
   // Called after the input, before its outputs take effect.
-  virtual void on_input(const core::lock_operation& c, const operation_input& input,
+  virtual void on_input(const core::lock_operation& op, const operation_input& input,
                         const core::outbox& out, core::time_point now) noexcept = 0;
-  virtual void on_write(const core::lock_operation& c, const core::command& command,
+  virtual void on_write(const core::lock_operation& op, const core::command& command,
                         core::time_point now) noexcept = 0;
-  virtual void on_close(const core::lock_operation& c) noexcept = 0;
+  virtual void on_close(const core::lock_operation& op) noexcept = 0;
 
  protected:
   ~operation_tracer() = default;

@@ -91,7 +91,7 @@ class round_timeout {
                                        const core::command& c) noexcept {
     if (lock.round().kind() != core::round_kind::release) return lock.round().includes(c);
     // A repeated release is late because of its node, not because of a backlog.
-    return c.what == core::verb::release && c.attempt == lock.context().attempt && !c.again;
+    return c.what == core::verb::release && c.attempt == lock.context().attempt && !c.is_resent;
   }
 
   core::time_point until_{};  // replaces the round's deadline, unless it is the epoch

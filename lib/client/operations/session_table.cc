@@ -1,31 +1,60 @@
 #include "client/operations/session_table.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "client/operations/lock_session.h"
 
 namespace redlock::client {
 
-session_table::session_table(scheduler& loop, const settings& config, node_pool& nodes,
+void watchers::enter(lock_session& s) {
+  if (s.watch_list == this) return;
+  leave(s);
+  s.watch_list = this;
+  s.watch_index = all_.size();
+  all_.push_back(&s);
+}
+
+void watchers::leave(lock_session& s) noexcept {
+  watchers* const list = std::exchange(s.watch_list, nullptr);
+  if (list == nullptr) return;
+  // The last session fills the gap. If the gap is among the untold, that session is told twice.
+  lock_session* const last = list->all_.back();
+  list->all_.pop_back();
+  if (last != &s) {
+    list->all_[s.watch_index] = last;
+    last->watch_index = s.watch_index;
+  }
+  list->unnotified_ = std::min(list->unnotified_, list->all_.size());
+}
+
+void watchers::notify_some(core::time_point now) noexcept {
+  for (std::size_t i = 0; i < work_limit_ && unnotified_ > 0; ++i)
+    all_[--unnotified_]->on_nodes_changed(now);
+}
+
+session_table::session_table(loop_context& loop, const settings& config, node_pool& nodes,
                              status_cache& status, operation_tracer* tracer)
     : max_locks_(config.max_locks),
-      slice_(config.limits.slice),
+      work_limit_(config.limits.work_limit),
       services_{.loop = loop,
                 .nodes = nodes,
                 .status = status,
-                .registry = *this,
+                .table = *this,
                 .tracer = tracer,
                 .encoder = {config.client_name, nodes.channel(), config.key_prefix.size()},
                 .admission = {loop, config, nodes, status, *this}},
-      node_watchers_(slice_),
-      lead_watchers_(slice_) {}
+      node_watchers_(work_limit_),
+      lead_watchers_(work_limit_) {}
 
-lock_session* session_table::open(const core::lock_config& t, const core::operation_id& id,
+lock_session* session_table::open(const core::lock_config& config, const core::operation_id& id,
                                   std::string key, std::string token,
                                   std::shared_ptr<lock_observer> its_observer, std::string name) {
   core::check(!is_closing_);
-  if (!has_place()) return nullptr;
+  if (!has_capacity()) return nullptr;
   ++active_;
-  auto config = services_.config.shared(t, key);
-  return &sessions_.add(std::make_unique<lock_session>(services_, std::move(config), id,
+  auto shared = services_.config.shared(config, key);
+  return &sessions_.add(std::make_unique<lock_session>(services_, std::move(shared), id,
                                                        std::move(key), std::move(token),
                                                        std::move(its_observer), std::move(name)));
 }
@@ -63,30 +92,30 @@ void session_table::on_nodes_changed(std::span<const core::node_table::effects> 
   }
   on_queues_changed(now);
   node_watchers_.mark_all();
-  node_watchers_.tell_some(now);
+  node_watchers_.notify_some(now);
 }
 
 void session_table::on_queues_changed(core::time_point now) noexcept {
   lead_watchers_.mark_all();
-  lead_watchers_.tell_some(now);
+  lead_watchers_.notify_some(now);
 }
 
 // A waiter that has gone also leaves the node's queue, which then wakes the next one.
-void session_table::on_wakeup(core::node_id from, const protocol::call_message& m,
+void session_table::on_wakeup(core::node_id from, const protocol::wakeup_message& m,
                               core::time_point now) noexcept {
-  if (lock_session* const waiter = services_.keys.called_by(m)) waiter->on_wakeup(from, m, now);
+  if (lock_session* const waiter = services_.keys.addressee_of(m)) waiter->on_wakeup(from, m, now);
 }
 
 void session_table::notify_watchers(core::time_point now) noexcept {
-  node_watchers_.tell_some(now);
-  lead_watchers_.tell_some(now);
+  node_watchers_.notify_some(now);
+  lead_watchers_.notify_some(now);
 }
 
 void session_table::admit(core::time_point now) noexcept {
   std::size_t count = 0;
   do {  // an admitted attempt may end at once, which moves its local queue
     services_.keys.start_due(services_.loop, now);
-    count = services_.admission.admit(slice_ - admitted_, now);
+    count = services_.admission.admit(work_limit_ - admitted_, now);
     admitted_ += count;
   } while (count > 0);
 }
@@ -94,8 +123,8 @@ void session_table::admit(core::time_point now) noexcept {
 bool session_table::end_iteration(core::time_point now) noexcept {
   sessions_.sweep();
   admitted_ = 0;
-  return services_.admission.on_iteration_end(now) || node_watchers_.has_untold() ||
-         lead_watchers_.has_untold();
+  return services_.admission.on_iteration_end(now) || node_watchers_.has_unnotified() ||
+         lead_watchers_.has_unnotified();
 }
 
 void session_table::close(core::time_point now) noexcept {
@@ -107,10 +136,10 @@ void session_table::release_unsignalled(core::time_point now) noexcept {
   sessions_.for_each([now](lock_session& s) { s.stop_signalled(now); });
 }
 
-bool session_table::is_quiet() const noexcept {
+bool session_table::can_close() const noexcept {
   const bool nodes_are_idle = services_.nodes.is_idle();
   return std::ranges::all_of(sessions_.items(),
-                             [&](const auto& s) { return s->is_quiet(nodes_are_idle); });
+                             [&](const auto& s) { return s->can_close(nodes_are_idle); });
 }
 
 }  // namespace redlock::client

@@ -2,20 +2,18 @@
 
 #include "client/operations/vote_report.h"
 
-#include "client/operations/lock_observer.h"
+#include "client/operations/session.h"
+#include "util/text.h"
 
 namespace redlock::client {
 namespace {
 
 std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
-  const core::lock_config& t = op.config();
-  if (op.lock().was_overdue()) {
-    return "no attempt won a quorum within the limit of " +
-           std::to_string(t.attempt_limit.count()) + " ms";
+  if (op.lock().exceeded_attempt_limit()) {
+    return "no attempt won a quorum within the limit of " + util::in_ms(op.config().attempt_limit);
   }
-  const auto took = std::chrono::ceil<core::milliseconds>(now - op.attempt_start());
-  return "it took " + std::to_string(took.count()) + " ms, of a ttl of " +
-         std::to_string(t.ttl.count()) + " ms";
+  return "it took " + util::in_ms(now - op.attempt_start()) + ", of a ttl of " +
+         util::in_ms(op.config().ttl);
 }
 
 // W15: a holder can be presumed after an early attempt that failed for another reason.
@@ -28,17 +26,17 @@ bool lacks_refusal(const core::lock_operation& op) {
 }
 
 // The faults that an attempt would have met, had it left its queue (A3, W15).
-core::ballot absences(const core::lock_config& config, const lane_nodes& lane,
-                      core::time_point now) {
+core::ballot faults_without_attempt(const core::lock_config& config, const lane_nodes& lane,
+                                    core::time_point now) {
   core::ballot b(config.nodes, config.quorum);
   for (const core::node_id n : b.pending()) {
-    if (lane.view().fresh.contains(n)) {
+    if (lane.view().connecting.contains(n)) {
       b.cast(n, core::vote::fault, answer::unsent);
     } else if (!lane.view().up.contains(n)) {
-      b.cast(n, core::vote::fault, lane.table().absence(n));
+      b.cast(n, core::vote::fault, lane.table().down_reason(n));
     } else if (lane.view().guarded.contains(n)) {
       b.cast(n, core::vote::fault, answer::guarded);
-    } else if (lane[n].commands().quiet_since() <= now - config.node_timeout) {
+    } else if (lane[n].commands().silent_since() <= now - config.node_timeout) {
       b.cast(n, core::vote::fault, answer::timed_out);
     }
   }
@@ -64,7 +62,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
   }
   const bool was_stalled = code == errc::no_quorum && op.valid_until() == core::time_point{} &&
                            op.scheduler().log().basis() != core::attempt_log::evidence::votes;
-  const core::ballot b = was_stalled ? absences(op.config(), lane, now) : op.votes();
+  const core::ballot b = was_stalled ? faults_without_attempt(op.config(), lane, now) : op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
@@ -81,17 +79,17 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     const bool absent = a == answer::unreachable || a == answer::unsent || a == answer::denied ||
                         a == answer::duplicate || a == answer::replica;
     if (a == answer::guarded) {
-      const core::guard::standing vote = lane.table().vote(n);
-      one.text =
-          vote.ownership != owner_guard::none ? to_string(vote.ownership) : to_string(vote.why);
+      const core::guard::status guard = lane.table().guard_status(n);
+      one.text = guard.ownership != owner_guard::none ? to_string(guard.ownership)
+                                                      : to_string(guard.reason);
       if (const std::string more = lane.explain_guard(n); !more.empty()) one.text += "; " + more;
-      const core::time_point until = was_held ? vote.renewals.until
-                                     : adopts ? vote.adoptions_until
-                                              : vote.until;
+      const core::time_point until = was_held ? guard.renewals.until
+                                     : adopts ? guard.adoptions_until
+                                              : guard.until;
       if (until != core::never) one.left = std::max(core::nanoseconds{0}, until - now);
       const bool renews = op.where() == core::lock_operation::state::held;
       if (code == errc::no_quorum && until != core::never && (renews || (adopts && !was_held))) {
-        detail = vote.ownership == owner_guard::new_owner && renews
+        detail = guard.ownership == owner_guard::new_owner && renews
                      ? "a new master has no vote on renewals for its first 8 s"
                  : renews ? "a guarded node has no vote on renewals for its first 5 s"
                           : "a guarded node cannot confirm a token that was handed over";

@@ -3,15 +3,15 @@
 #include <hiredis/hiredis.h>
 
 #include "client/topology/replicated.h"
-#include "core/safety/hash.h"
+#include "core/safety/types.h"
 
 namespace redlock::client {
 namespace {
 
-class cluster_witness final : public witness_session {
+class cluster_witness final : public witness_link {
  public:
   cluster_witness(const services& with, std::span<const core::hash_slot> slots)
-      : witness_session(with, "cluster node"), slots_(slots) {}
+      : witness_link(with, "cluster node"), slots_(slots) {}
 
  private:
   void append_poll(connection& to, bool /*is_first*/) override {
@@ -21,7 +21,11 @@ class cluster_witness final : public witness_session {
     auto report = reply.type == REDIS_REPLY_STRING
                       ? protocol::read_cluster_nodes(protocol::text_of(reply), slots_, address())
                       : std::nullopt;
-    report ? on_report(*std::move(report), now) : on_bad_reply("CLUSTER NODES", reply, now);
+    if (report) {
+      on_report(*std::move(report), now);
+    } else {
+      on_bad_reply("CLUSTER NODES", reply, now);
+    }
   }
 
   const std::span<const core::hash_slot> slots_;
@@ -34,19 +38,19 @@ class cluster final : public replicated {
 
  private:
   route route_of(core::lane_id lane, std::size_t index) const noexcept override {
-    return route_of_vote(
-        static_cast<core::vote_id>(lane * slots_.size() / core::lane_count + index));
+    return route_of_voter(
+        static_cast<core::voter_id>(lane * slots_.size() / core::lane_count + index));
   }
   std::uint64_t id_of(const protocol::identity& server) const noexcept override {
     return core::hash_of(server.node_id);
   }
-  std::unique_ptr<witness_session> make_witness(const witness_session::services& with) override {
+  std::unique_ptr<witness_link> make_witness(const witness_link::services& with) override {
     return std::make_unique<cluster_witness>(with, slots_);
   }
   std::vector<server_address> unlisted_witnesses() const override {
     return witnesses().announced_servers();
   }
-  std::string why_no_master(core::vote_id v) const override {
+  std::string why_no_master(core::voter_id v) const override {
     return "no master has hash slot " + std::to_string(slots_[v].number);
   }
   std::string why_no_majority(const std::string& failures) const override {

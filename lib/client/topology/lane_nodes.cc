@@ -4,45 +4,45 @@
 
 namespace redlock::client {
 
-core::node_table::effects lane_nodes::review(core::lane_id lane,
+core::node_table::effects lane_nodes::update(core::lane_id lane,
                                              const core::server_table::effects& e,
                                              core::time_point now) noexcept {
   for (core::node_id n = 0; n < routes_.size(); ++n) {
     route& r = routes_[n];
     r = {r.entry->route_of(lane, r.index), r.entry, r.index};
-    table_.set_route(n, {r.session->id(), r.guard, r.is_discovering});
+    table_.set_route(n, {r.link->id(), r.guard, r.is_discovering});
   }
-  const core::node_table::effects result = table_.review(e, now);
-  review_queues();
+  const core::node_table::effects result = table_.update(e, now);
+  update_queues();
   return result;
 }
 
-bool lane_nodes::review_queues() noexcept {
+bool lane_nodes::update_queues() noexcept {
   const core::node_view before = queues_.view(table_);
   queues_.silent = queues_.forbidden = queues_.subscribed = queues_.loading_scripts = {};
   for (core::node_id n = 0; n < routes_.size(); ++n) {
-    const node_session::queue_flags& flags = routes_[n].session->queue_state();
+    const master_link::queue_support& flags = routes_[n].link->queue_state();
     if (flags.is_silent) queues_.silent.insert(n);
     if (flags.is_forbidden) queues_.forbidden.insert(n);
     if (flags.is_subscribed) queues_.subscribed.insert(n);
     // Finding an owner takes a connection of its own, before the handshake can begin.
-    const bool is_discovering = routes_[n].guard != nullptr && before.fresh.contains(n);
+    const bool is_discovering = routes_[n].guard != nullptr && before.connecting.contains(n);
     if (flags.is_loading_scripts || is_discovering) queues_.loading_scripts.insert(n);
   }
   view_ = queues_.view(table_);
   return before.queues != view_.queues || before.subscribed != view_.subscribed;
 }
 
-core::node_set lane_nodes::denied_for_now() const noexcept {
+core::node_set lane_nodes::transiently_denied() const noexcept {
   core::node_set denied;
   for (const core::node_id n : table_.known().denied) {
-    if ((*this)[n].is_denied_for_now()) denied.insert(n);
+    if ((*this)[n].is_denial_transient()) denied.insert(n);
   }
   return denied;
 }
 
 bool lane_nodes::has_worked() const noexcept {
-  return std::ranges::any_of(routes_, [](const route& r) { return r.session->has_worked(); });
+  return std::ranges::any_of(routes_, [](const route& r) { return r.link->has_worked(); });
 }
 
 core::nanoseconds lane_nodes::slowest_round_trip() const noexcept {
@@ -56,13 +56,13 @@ core::nanoseconds lane_nodes::slowest_round_trip() const noexcept {
 core::node_set lane_nodes::answering(core::time_point since) const noexcept {
   core::node_set found;
   for (const core::node_id n : table_.known().up) {
-    if ((*this)[n].commands().quiet_since() > since) found.insert(n);
+    if ((*this)[n].commands().silent_since() > since) found.insert(n);
   }
   return found;
 }
 
 std::string lane_nodes::explain_guard(core::node_id n) const {
-  return routes_[n].entry->explain(routes_[n].vote, table_.vote(n));
+  return routes_[n].entry->explain(routes_[n].voter, table_.guard_status(n));
 }
 
 }  // namespace redlock::client

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/topology/node_session.h"
+#include "client/topology/master_link.h"
 #include "core/waiting/lead.h"
 
 namespace redlock::client {
@@ -19,13 +19,13 @@ class lane_nodes {
       : table_(servers, names.size()), routes_(names.size()), queues_{std::move(names)} {}
 
   [[nodiscard]] std::size_t size() const noexcept { return routes_.size(); }
-  [[nodiscard]] const node_session& operator[](core::node_id n) const noexcept {
-    return *routes_[n].session;
+  [[nodiscard]] const master_link& operator[](core::node_id n) const noexcept {
+    return *routes_[n].link;
   }
   [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
   [[nodiscard]] const core::node_view& view() const noexcept { return view_; }
   // Those that may vote on an acquire.
-  [[nodiscard]] core::node_set voters() const noexcept {
+  [[nodiscard]] core::node_set eligible() const noexcept {
     return table_.known().up - table_.known().guarded;
   }
   [[nodiscard]] std::optional<core::node_id> lead_of(std::string_view key) const noexcept {
@@ -35,7 +35,7 @@ class lane_nodes {
   [[nodiscard]] std::string_view tag(core::node_id n) const noexcept { return routes_[n].tag; }
 
   // Those of view().denied that may accept the next credentials. They end no wait (D8).
-  [[nodiscard]] core::node_set denied_for_now() const noexcept;
+  [[nodiscard]] core::node_set transiently_denied() const noexcept;
   // Whether the client's login and permissions have been right at some time.
   [[nodiscard]] bool has_worked() const noexcept;
   [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
@@ -53,10 +53,10 @@ class lane_nodes {
   };
 
   // Takes over the present routes of the deployments, and reviews the table.
-  core::node_table::effects review(core::lane_id lane, const core::server_table::effects& e,
+  core::node_table::effects update(core::lane_id lane, const core::server_table::effects& e,
                                    core::time_point now) noexcept;
   // Returns true if waiters would see a difference.
-  bool review_queues() noexcept;
+  bool update_queues() noexcept;
 
   core::node_table table_;
   std::vector<route> routes_;

@@ -18,27 +18,27 @@ namespace redlock::client {
 class marker_watcher final : private query {
  public:
   // `names` is indexed by vote.
-  marker_watcher(command_pipeline& pipeline, std::span<const vote_names> names)
-      : pipeline_(pipeline), names_(names), votes_(names.size()) {}
+  marker_watcher(command_pipeline& pipeline, std::span<const voter_names> names)
+      : pipeline_(pipeline), names_(names), voters_(names.size()) {}
 
   // Call it whenever the vote's marker is found valid. Does nothing if that marker is watched.
-  void watch(core::vote_id v, const core::marker& valid);
+  void watch(core::voter_id v, const core::marker& valid);
   // The vote has moved to another server.
-  void forget(core::vote_id v);
+  void forget(core::voter_id v);
   // Sets `until` for all watched markers, or clears their watches if any was touched.
   void verify();
   void on_disconnected() noexcept;
 
-  [[nodiscard]] const core::marker_watch& of(core::vote_id v) const noexcept {
-    return votes_[v].watch;
+  [[nodiscard]] const core::marker_watch& of(core::voter_id v) const noexcept {
+    return voters_[v].watch;
   }
 
  private:
   enum step : std::uint8_t { watch_key, unwatch, multi, exec };
   // The pipeline keeps the order within a group only. With the first, the marker reads of the same
   // write come later.
-  static constexpr std::uint8_t group = 0;
-  struct vote {
+  static constexpr std::uint8_t first_voter = 0;
+  struct voter {
     std::optional<core::marker> requested;  // follows the order of the commands
     core::marker_watch watch;               // follows the order of the replies
   };
@@ -49,11 +49,11 @@ class marker_watcher final : private query {
                 core::time_point now) noexcept override;
 
   command_pipeline& pipeline_;
-  const std::span<const vote_names> names_;
-  std::vector<vote> votes_;
-  util::ring<core::vote_id> keys_;  // of the WATCH commands that are queued
+  const std::span<const voter_names> names_;
+  std::vector<voter> voters_;
+  util::ring<core::voter_id> keys_;  // of the WATCH commands that are queued
   bool is_verifying_ = false;
-  bool is_refused_ = false;  // on this connection; asking again would fill the ACL log
+  bool is_denied_ = false;  // on this connection; asking again would fill the ACL log
 };
 
 }  // namespace redlock::client

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "protocol/token.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::client {
 
-node_pool::node_pool(scheduler& loop, const settings& config, status_cache& status)
-    : scheduler_(loop),
+node_pool::node_pool(loop_context& loop, const settings& config, status_cache& status)
+    : loop_(loop),
       settings_(config),
       status_(status),
       servers_(config.guards),
@@ -17,9 +17,9 @@ node_pool::node_pool(scheduler& loop, const settings& config, status_cache& stat
   for (core::server_id entry = 0; entry < config.nodes.size(); ++entry) {
     deployment& added =
         *deployments_.emplace_back(make_deployment({loop, config, servers_, *this, entry}));
-    sessions_.push_back(std::make_unique<node_session>(services_, entry, entry, added));
-    added.set_first_session(*sessions_.back());
-    for (std::size_t i = 0; i < votes_of(config.nodes[entry]); ++i) {
+    links_.push_back(std::make_unique<master_link>(services_, entry, entry, added));
+    added.set_first_link(*links_.back());
+    for (std::size_t i = 0; i < voters_of(config.nodes[entry]); ++i) {
       names.push_back(core::hash_of(config.nodes[entry].name()));
       routes.push_back({{}, &added, i});
     }
@@ -28,204 +28,214 @@ node_pool::node_pool(scheduler& loop, const settings& config, status_cache& stat
   lanes_.assign(has_slots ? core::lane_count : 1, lane_nodes(servers_, names));
   for (core::lane_id l = 0; l < lanes_.size(); ++l) {
     lanes_[l].routes_ = routes;
-    lanes_[l].review(l, {}, {});
+    lanes_[l].update(l, {}, {});
   }
-  for (const auto& s : sessions_) publish(*s);
+  for (const auto& s : links_) publish(*s);
 }
 
-node_session& node_pool::add_session(std::size_t entry) {
+master_link& node_pool::add_link(std::size_t entry) {
   status_.add_node();
-  sessions_.push_back(
-      std::make_unique<node_session>(services_, servers_.add(entry), entry, *deployments_[entry]));
-  if (has_waited_ && settings_.wakeups) sessions_.back()->subscribe(channel_, scheduler_.now());
-  return *sessions_.back();
+  links_.push_back(
+      std::make_unique<master_link>(services_, servers_.add(entry), entry, *deployments_[entry]));
+  if (has_waited_ && settings_.wakeups) links_.back()->subscribe(channel_, loop_.now());
+  return *links_.back();
 }
 
-void node_pool::start(observer& o, core::time_point now) noexcept {
-  observer_ = &o;
+void node_pool::start(listener& o, core::time_point now) noexcept {
+  listener_ = &o;
   for (const auto& group : deployments_) group->start(now);
 }
 
 void node_pool::on_closing() noexcept {
-  for (const auto& s : sessions_) s->commands().on_closing();
+  for (const auto& s : links_) s->commands().on_closing();
 }
 
 void node_pool::stop(core::time_point now) noexcept {
   for (const auto& group : deployments_) group->stop();
-  for (const auto& s : sessions_) s->stop(now);
+  for (const auto& s : links_) s->stop(now);
 }
 
 // ---- Commands ----
 
 void node_pool::send(core::lane_id l, sender& from, const core::command& c, core::time_point now) {
   const lane_nodes::route& to = lanes_[l].routes_[c.node];
-  lanes_[l].view().up.contains(c.node) ? to.session->send(from, c, to.vote)
-                                       : enqueue({&from, c, l, false});
+  if (lanes_[l].view().up.contains(c.node)) {
+    to.link->send(from, c, to.voter);
+  } else {
+    enqueue({&from, c, l});
+  }
   queued_since_ = std::min(queued_since_, now);
-  if (c.queue == core::queueing::call) write_first_ = lanes_[l][c.node].id();
+  if (c.queue == core::queueing::wake_and_reserve) write_first_ = lanes_[l][c.node].id();
   if (c.what == core::verb::join && !std::exchange(has_waited_, true) && settings_.wakeups) {
-    for (const auto& s : sessions_) s->subscribe(channel_, now);
+    for (const auto& s : links_) s->subscribe(channel_, now);
   }
 }
 
-void node_pool::send_inspect(core::lane_id l, sender& from, const core::command& c,
+void node_pool::send_inspect(core::lane_id l, sender& from, core::node_id n, inspect_kind kind,
                              core::time_point now) {
   queued_since_ = std::min(queued_since_, now);
-  enqueue({&from, c, l, true});
+  enqueue({&from, {.node = n}, l, kind});
 }
 
-void node_pool::enqueue(const parked& p) {
+void node_pool::enqueue(const deferred_command& p) {
   const lane_nodes& nodes = lanes_[p.lane];
   const lane_nodes::route& to = nodes.routes_[p.command.node];
   if (!nodes.table().known().up.contains(p.command.node)) {
-    core::check(nodes.table().known().fresh.contains(p.command.node));
-    if (to.guard != nullptr) return parked_.push_back(p);
+    core::check(nodes.table().known().connecting.contains(p.command.node));
+    if (to.guard != nullptr) return deferred_.push_back(p);
   }
-  p.is_inspection ? to.session->inspect(*p.from, p.command, to.vote)
-                  : to.session->send(*p.from, p.command, to.vote);
+  if (p.inspection) {
+    to.link->inspect(*p.from, p.command.node, *p.inspection, to.voter);
+  } else {
+    to.link->send(*p.from, p.command, to.voter);
+  }
 }
 
 // Queues the commands whose node has been found, and returns those that cannot be sent.
-std::vector<node_pool::parked> node_pool::unpark() {
-  std::vector<parked> unsent;
-  for (const parked& p : std::exchange(parked_, {})) {
+std::vector<node_pool::deferred_command> node_pool::send_deferred() {
+  std::vector<deferred_command> unsent;
+  for (const deferred_command& p : std::exchange(deferred_, {})) {
     const core::node_table& table = lanes_[p.lane].table();
     const core::node_id n = p.command.node;
     // D1: the round may have asked the same server as another node meanwhile.
     const bool may_send =
-        table.known().up.contains(n) && !servers_.may_have_voted_behind(table.server(n));
-    may_send || table.known().fresh.contains(n) ? enqueue(p) : unsent.push_back(p);
+        table.known().up.contains(n) && !servers_.may_have_voted_for_later_entry(table.server(n));
+    if (may_send || table.known().connecting.contains(n)) {
+      enqueue(p);
+    } else {
+      unsent.push_back(p);
+    }
   }
   return unsent;
 }
 
 bool node_pool::flush(core::time_point now) noexcept {
   bool has_work = false;
-  for (const auto& s : sessions_) has_work = s->commands().take_flush_request() || has_work;
+  for (const auto& s : links_) has_work = s->commands().take_flush_request() || has_work;
   if (!has_work) return false;
   const core::time_point queued = std::min(std::exchange(queued_since_, core::never), now);
   // The lead comes first, since it wakes the next waiter.
-  sessions_[std::exchange(write_first_, core::server_id{0})]->commands().flush(now);
-  for (const auto& s : sessions_) s->commands().flush(now);
-  const core::time_point written = scheduler_.now();
-  scheduler_.timeouts().on_written(queued, written, settings_.node_timeout);
+  links_[std::exchange(write_first_, core::server_id{0})]->commands().flush(now);
+  for (const auto& s : links_) s->commands().flush(now);
+  const core::time_point written = loop_.now();
+  loop_.timeouts().on_written(queued, written, settings_.node_timeout);
   // A shorter pause of the client times no round out, but would make the nodes look silent (A6).
-  scheduler_.timeouts().on_written(queued, written, settings_.suspicion_min);
+  loop_.timeouts().on_written(queued, written, settings_.suspicion_min);
   return true;
 }
 
 // ---- Changes of the servers ----
 
 void node_pool::on_time(core::time_point now) noexcept {
-  if (now >= review_at_) review({}, now);
+  if (now >= update_at_) update({}, now);
   apply(servers_.on_timer(now), now);
 }
 
 void node_pool::apply(const core::server_table::effects& e, core::time_point now) noexcept {
-  for (const core::server_id s : e.to_sample) sessions_[s]->check_health();
+  for (const core::server_id s : e.to_sample) links_[s]->check_health();
   if (!e.has_changed) {
-    return scheduler_.timers().set(*this, std::min(servers_.next_timer(), review_at_));
+    return loop_.timers().set(*this, std::min(servers_.next_timer(), update_at_));
   }
   for (const auto& group : deployments_) group->on_servers_changed(now);
-  review(e, now);
+  update(e, now);
 }
 
-void node_pool::review(const core::server_table::effects& e, core::time_point now) noexcept {
+void node_pool::update(const core::server_table::effects& e, core::time_point now) noexcept {
   std::vector<core::node_table::effects> by_lane;
   by_lane.reserve(lanes_.size());
-  review_at_ = core::never;
+  update_at_ = core::never;
   bool has_changed = e.has_changed;
-  std::size_t voters = nodes_max;
+  std::size_t eligible_min = nodes_max;
   for (lane_nodes& l : lanes_) {
-    by_lane.push_back(l.review(static_cast<core::lane_id>(by_lane.size()), e, now));
+    by_lane.push_back(l.update(static_cast<core::lane_id>(by_lane.size()), e, now));
     has_changed = has_changed || by_lane.back().has_changed;
-    review_at_ = std::min(review_at_, l.table().next_timer());
-    voters = std::min(voters, l.voters().size());
+    update_at_ = std::min(update_at_, l.table().next_timer());
+    eligible_min = std::min(eligible_min, l.eligible().size());
   }
-  status_.count([voters](metrics& m) { m.voters = voters; });
-  scheduler_.timers().set(*this, std::min(servers_.next_timer(), review_at_));
-  for (const auto& s : sessions_) publish(*s);
+  status_.count([eligible_min](metrics& m) { m.voters = eligible_min; });
+  loop_.timers().set(*this, std::min(servers_.next_timer(), update_at_));
+  for (const auto& s : links_) publish(*s);
   if (!has_changed) return;
-  const std::vector<parked> unsent = unpark();
-  observer_->on_nodes_changed(by_lane, now);
-  for (const parked& p : unsent) {
+  const std::vector<deferred_command> unsent = send_deferred();
+  listener_->on_nodes_changed(by_lane, now);
+  for (const deferred_command& p : unsent) {
     const std::string why = lanes_[p.lane][p.command.node].last_error();
-    p.from->on_settled(p.command, {.answer = answer::unsent, .text = why}, now);
+    p.from->on_result(p.command, {.answer = answer::unsent, .text = why}, now);
   }
 }
 
 void node_pool::on_queues_changed(core::time_point now) noexcept {
   bool has_changed = false;
-  for (lane_nodes& l : lanes_) has_changed = l.review_queues() || has_changed;
-  if (has_changed) observer_->on_queues_changed(now);
+  for (lane_nodes& l : lanes_) has_changed = l.update_queues() || has_changed;
+  if (has_changed) listener_->on_queues_changed(now);
 }
 
 // A server's status shows the longest guard among its votes.
-void node_pool::publish(const node_session& s) {
-  notice n = s.status();
+void node_pool::publish(const master_link& s) {
+  node_snapshot n = s.status();
   const lane_nodes* worst_lane = nullptr;
   core::node_id worst = 0;
   for (const lane_nodes& l : lanes_) {
     for (core::node_id node = 0; node < l.size() && s.is_up(); ++node) {
       if (&l[node] != &s) continue;
-      if (l.table().known().fresh.contains(node)) n.status.state = node_state::connecting;
-      if (l.table().vote(node).until <= n.guarded_until) continue;
-      n.guarded_until = l.table().vote(node).until;
+      if (l.table().known().connecting.contains(node)) n.status.state = node_state::connecting;
+      if (l.table().guard_status(node).until <= n.guarded_until) continue;
+      n.guarded_until = l.table().guard_status(node).until;
       worst_lane = &l;
       worst = node;
     }
   }
   if (worst_lane != nullptr && n.status.state == node_state::up) {
-    n.status.no_vote = worst_lane->table().vote(worst).why;
-    n.status.ownership = worst_lane->table().vote(worst).ownership;
+    n.status.no_vote = worst_lane->table().guard_status(worst).reason;
+    n.status.ownership = worst_lane->table().guard_status(worst).ownership;
     if (n.guarded_until == core::never) n.status.last_error = worst_lane->explain_guard(worst);
   }
   status_.publish(s.id(), std::move(n));
 }
 
-core::server_table::admission node_pool::register_server(core::server_id s, std::uint32_t tries,
-                                                         core::time_point now) noexcept {
+core::server_table::registration node_pool::register_server(core::server_id s, std::uint32_t tries,
+                                                            core::time_point now) noexcept {
   core::server_list busy;
-  for (const auto& one : sessions_) {
+  for (const auto& one : links_) {
     if (one->commands().is_busy()) busy.push_back(one->id());
   }
-  core::server_table::admission a = servers_.admit(s, busy, tries);
+  core::server_table::registration a = servers_.check_registration(s, busy, tries);
   // The earlier entry may have been connected while its name was stale.
-  if (a.duplicate_of) sessions_[*a.duplicate_of]->check_name();
-  for (const core::server_id other : a.displaced) sessions_[other]->become_duplicate_of(s, now);
+  if (a.duplicate_of) links_[*a.duplicate_of]->check_name();
+  for (const core::server_id other : a.displaced) links_[other]->become_duplicate_of(s, now);
   return a;
 }
 
 // The hash tag in the key tells which of the lane's nodes has sent it. An entry with several votes
 // is the only one, so an entry's first node has the entry's number.
-void node_pool::on_wakeup(std::size_t entry, const protocol::call_message& m,
+void node_pool::on_wakeup(std::size_t entry, const protocol::wakeup_message& m,
                           core::time_point now) noexcept {
   const endpoint& from = settings_.nodes[entry];
   const auto first = static_cast<core::node_id>(entry);
-  if (!deployments_[entry]->has_slots()) return observer_->on_wakeup(first, m, now);
+  if (!deployments_[entry]->has_slots()) return listener_->on_wakeup(first, m, now);
   const std::string& prefix = settings_.key_prefix;
   const std::size_t tag_end = m.key.find('}');
   if (!m.key.starts_with(prefix) || tag_end == m.key.npos) return;
   const std::string key = prefix + std::string(m.key.substr(tag_end + 1));
   const std::string_view tag = m.key.substr(prefix.size(), tag_end + 1 - prefix.size());
-  protocol::call_message untagged = m;
+  protocol::wakeup_message untagged = m;
   untagged.key = key;
   for (core::node_id n = first; n < first + from.votes; ++n) {
-    if (lanes_[lane_of(key)].tag(n) == tag) return observer_->on_wakeup(n, untagged, now);
+    if (lanes_[lane_of(key)].tag(n) == tag) return listener_->on_wakeup(n, untagged, now);
   }
 }
 
 // ---- Queries ----
 
 bool node_pool::is_idle() const noexcept {
-  const auto is_busy = [](const node_session& s) { return s.is_up() && s.commands().is_busy(); };
-  if (std::ranges::none_of(sessions_, [&](const auto& s) { return is_busy(*s); })) return true;
+  const auto is_busy = [](const master_link& s) { return s.is_up() && s.commands().is_busy(); };
+  if (std::ranges::none_of(links_, [&](const auto& s) { return is_busy(*s); })) return true;
   return settings_.suspects_early() && std::ranges::all_of(lanes_, [&](const lane_nodes& l) {
            std::size_t idle = 0;
            for (const core::node_id n : l.view().up) {
              if (!is_busy(l[n])) {
                ++idle;
-             } else if (l[n].commands().suspected_at() > scheduler_.timeouts().now()) {
+             } else if (l[n].commands().suspected_at() > loop_.timeouts().now()) {
                return false;
              }
            }
@@ -241,7 +251,7 @@ core::time_point node_pool::suspected_at(core::lane_id l, core::node_set nodes,
     const command_pipeline& commands = lane[n].commands();
     // A node that is up and owes no reply is about to be asked.
     const core::time_point since =
-        lane.view().up.contains(n) ? std::min(commands.quiet_since(), scheduler_.now()) : asked;
+        lane.view().up.contains(n) ? std::min(commands.silent_since(), loop_.now()) : asked;
     at = std::max(at, since + commands.suspicion_time());
   }
   return at;
@@ -250,7 +260,7 @@ core::time_point node_pool::suspected_at(core::lane_id l, core::node_set nodes,
 std::uint64_t node_pool::median_time(core::time_point now) noexcept {
   if (std::exchange(median_at_, now) != now) {
     const core::nanoseconds shown =
-        now.time_since_epoch() + servers_.wall_ahead(scheduler_.wall_ahead_of(now));
+        now.time_since_epoch() + servers_.wall_ahead(loop_.wall_ahead_of(now));
     const auto micros = std::chrono::floor<std::chrono::microseconds>(shown).count();
     median_time_ = static_cast<std::uint64_t>(std::max<std::int64_t>(0, micros));
   }

@@ -15,24 +15,24 @@
 namespace redlock::client {
 
 // Thread safety: the loop thread.
-class node_pool final : private timer, private node_session::coordinator, private deployment::host {
+class node_pool final : private timer, private pool_listener {
  public:
-  class observer {
+  class listener {
    public:
     virtual void on_nodes_changed(std::span<const core::node_table::effects> by_lane,
                                   core::time_point now) noexcept = 0;
     virtual void on_queues_changed(core::time_point now) noexcept = 0;
-    virtual void on_wakeup(core::node_id from, const protocol::call_message& m,
+    virtual void on_wakeup(core::node_id from, const protocol::wakeup_message& m,
                            core::time_point now) noexcept = 0;
 
    protected:
-    ~observer() = default;
+    ~listener() = default;
   };
 
-  node_pool(scheduler& loop, const settings& config, status_cache& status);
+  node_pool(loop_context& loop, const settings& config, status_cache& status);
 
-  // The observer must live until stop().
-  void start(observer& o, core::time_point now) noexcept;
+  // The listener must live until stop().
+  void start(listener& o, core::time_point now) noexcept;
   void on_closing() noexcept;
   void stop(core::time_point now) noexcept;
 
@@ -45,7 +45,8 @@ class node_pool final : private timer, private node_session::coordinator, privat
 
   // These queue a command until flush(). REQUIRES: its node is up or fresh.
   void send(core::lane_id l, sender& from, const core::command& c, core::time_point now);
-  void send_inspect(core::lane_id l, sender& from, const core::command& c, core::time_point now);
+  void send_inspect(core::lane_id l, sender& from, core::node_id n, inspect_kind kind,
+                    core::time_point now);
   // Returns false if there was nothing to write.
   bool flush(core::time_point now) noexcept;
 
@@ -58,7 +59,7 @@ class node_pool final : private timer, private node_session::coordinator, privat
                                               core::time_point asked) const noexcept;
   // The nodes of a lane that are up, and have not owed a reply in silence for a node timeout.
   [[nodiscard]] core::node_set answering_nodes(core::lane_id l) const noexcept {
-    return lanes_[l].answering(scheduler_.timeouts().now() - settings_.node_timeout);
+    return lanes_[l].answering(loop_.timeouts().now() - settings_.node_timeout);
   }
   // The channel on which this client receives wake-ups.
   [[nodiscard]] const std::string& channel() const noexcept { return channel_; }
@@ -67,52 +68,50 @@ class node_pool final : private timer, private node_session::coordinator, privat
   // `now`, so that locks that are taken together get the same fence.
   [[nodiscard]] std::uint64_t median_time(core::time_point now) noexcept;
   // The wall clock of one server, since 1970.
-  [[nodiscard]] core::nanoseconds time_on(const node_session& s,
+  [[nodiscard]] core::nanoseconds time_on(const master_link& s,
                                           core::time_point now) const noexcept {
-    return now.time_since_epoch() + servers_.wall_ahead(s.id(), scheduler_.wall_ahead_of(now));
+    return now.time_since_epoch() + servers_.wall_ahead(s.id(), loop_.wall_ahead_of(now));
   }
 
  private:
   // A command for a node whose owner is still being looked for.
-  struct parked {
+  struct deferred_command {
     sender* from;
     core::command command;
     core::lane_id lane;
-    bool is_inspection;
+    std::optional<inspect_kind> inspection = {};  // empty for a lock command
   };
 
-  void enqueue(const parked& p);
-  [[nodiscard]] std::vector<parked> unpark();
-  void review(const core::server_table::effects& e, core::time_point now) noexcept;
+  void enqueue(const deferred_command& p);
+  [[nodiscard]] std::vector<deferred_command> send_deferred();
+  void update(const core::server_table::effects& e, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
-  // node_session::coordinator
+  // pool_listener
   void apply(const core::server_table::effects& e, core::time_point now) noexcept override;
   void on_queues_changed(core::time_point now) noexcept override;
-  void publish(const node_session& s) override;
-  core::server_table::admission register_server(core::server_id s, std::uint32_t tries,
-                                                core::time_point now) noexcept override;
+  void publish(const master_link& s) override;
+  core::server_table::registration register_server(core::server_id s, std::uint32_t tries,
+                                                   core::time_point now) noexcept override;
   const std::string& name_of(core::server_id s) const noexcept override {
-    return sessions_[s]->name();
+    return links_[s]->name();
   }
-  void on_wakeup(std::size_t entry, const protocol::call_message& m,
+  void on_wakeup(std::size_t entry, const protocol::wakeup_message& m,
                  core::time_point now) noexcept override;
+  master_link& add_link(std::size_t entry) override;
+  void on_routes_changed(core::time_point now) noexcept override { update({}, now); }
 
-  // deployment::host
-  node_session& add_session(std::size_t entry) override;
-  void on_votes_changed(core::time_point now) noexcept override { review({}, now); }
-
-  scheduler& scheduler_;
+  loop_context& loop_;
   const settings& settings_;
   status_cache& status_;
-  observer* observer_ = nullptr;
+  listener* listener_ = nullptr;
   core::server_table servers_;
-  const node_session::services services_{scheduler_, settings_, status_, servers_, *this};
+  const master_link::services services_{loop_, settings_, status_, servers_, *this};
   std::vector<std::unique_ptr<deployment>> deployments_;  // by entry
-  std::vector<std::unique_ptr<node_session>> sessions_;   // by server; never removed
+  std::vector<std::unique_ptr<master_link>> links_;       // by server; never removed
   std::vector<lane_nodes> lanes_;
-  core::time_point review_at_ = core::never;
-  std::vector<parked> parked_;
+  core::time_point update_at_ = core::never;
+  std::vector<deferred_command> deferred_;
   const std::string channel_;
   bool has_waited_ = false;  // an acquire has joined a queue
   core::server_id write_first_ = 0;

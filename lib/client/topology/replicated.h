@@ -1,5 +1,5 @@
 // replicated: what a Sentinel group and a cluster have in common. It points each vote at the
-// session of its owner, and has the markers read and written. core::directory and core::vote_guard
+// session of its owner, and has the markers read and written. core::directory and core::voter_guard
 // decide which votes count (rules V).
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_REPLICATED_H
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/topology/node_session.h"
+#include "client/topology/master_link.h"
 #include "client/topology/witness_group.h"
 
 namespace redlock::client {
@@ -21,9 +21,9 @@ class replicated : public deployment, private timer, private witness_group::list
   // There is one vote for each of `slots`.
   replicated(const services& with, std::span<const core::hash_slot> slots, bool masters_witness);
 
-  [[nodiscard]] route route_of_vote(core::vote_id id) const noexcept {
-    const vote& v = votes_[id];
-    return {v.session, id, names_[id].tag, &v.guard, v.is_discovering};
+  [[nodiscard]] route route_of_voter(core::voter_id id) const noexcept {
+    const voter& v = voters_[id];
+    return {v.link, id, names_[id].tag, &v.guard, v.is_discovering};
   }
   [[nodiscard]] witness_group& witnesses() noexcept { return witnesses_; }
   [[nodiscard]] const witness_group& witnesses() const noexcept { return witnesses_; }
@@ -33,57 +33,58 @@ class replicated : public deployment, private timer, private witness_group::list
   }
 
  private:
-  struct vote {
-    core::vote_guard guard;
-    node_session* session = nullptr;  // without an address, if no owner is known
-    bool is_discovering = true;       // commands wait: at the start, and after a pause
+  struct voter {
+    core::voter_guard guard;
+    master_link* link = nullptr;  // without an address, if no owner is known
+    bool is_discovering = true;   // commands wait: at the start, and after a pause
     bool awaits_marker = false;
     std::string marker_error = {};  // of the latest task
   };
 
-  [[nodiscard]] virtual std::string why_no_master(core::vote_id v) const = 0;
+  [[nodiscard]] virtual std::string why_no_master(core::voter_id v) const = 0;
   // `failures` says why witnesses do not reply, and may be empty.
   [[nodiscard]] virtual std::string why_no_majority(const std::string& failures) const = 0;
 
   void update_soon(core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
-  void assign_sessions(core::time_point now) noexcept;
-  void start_task(core::vote_id v, core::time_point now) noexcept;
-  [[nodiscard]] bool is_discovered(const vote& v, core::time_point now) const noexcept;
-  [[nodiscard]] protocol::refusal why_no_address(core::vote_id v) const;
-  [[nodiscard]] core::server_identity server_of(const vote& v) const noexcept {
-    return servers_.identity(v.session->id());
+  void assign_links(core::time_point now) noexcept;
+  void start_marker_action(core::voter_id v, core::time_point now) noexcept;
+  [[nodiscard]] bool is_discovered(const voter& v, core::time_point now) const noexcept;
+  [[nodiscard]] protocol::connect_error why_no_address(core::voter_id v) const;
+  [[nodiscard]] core::server_identity server_of(const voter& v) const noexcept {
+    return servers_.identity(v.link->id());
   }
 
   void on_witnesses_changed(core::time_point now) noexcept override { update_soon(now); }
   void on_paused(core::time_point now) noexcept override;
-  std::optional<std::uint64_t> voter_at(const server_address& at) const noexcept override;
+  std::optional<std::uint64_t> connected_master_at(
+      const server_address& at) const noexcept override;
   bool is_stuck(core::time_point now) const noexcept override;
   bool polls_masters() const noexcept override { return has_slots(); }
 
   // deployment
-  std::span<const vote_names> names() const noexcept override { return names_; }
-  void set_first_session(node_session& s) override;
+  std::span<const voter_names> names() const noexcept override { return names_; }
+  void set_first_link(master_link& s) override;
   void start(core::time_point now) noexcept override;
   void stop() noexcept override;
-  std::string explain(core::vote_id v, const core::guard::standing& standing) const override;
-  bool expects(const node_session& s, std::uint64_t server) const noexcept override;
+  std::string explain(core::voter_id v, const core::guard::status& status) const override;
+  bool expects(const master_link& s, std::uint64_t server) const noexcept override;
   void on_servers_changed(core::time_point now) noexcept override { update_soon(now); }
-  bool on_marker(const node_session& from, core::vote_id v, const std::optional<core::marker>& read,
+  bool on_marker(const master_link& from, core::voter_id v, const std::optional<core::marker>& read,
                  const core::clock_sample& s) noexcept override;
-  void on_marker_error(core::vote_id v, std::string_view text,
+  void on_marker_error(core::voter_id v, std::string_view text,
                        core::time_point now) noexcept override;
   void on_redirected(core::time_point now) noexcept override { witnesses_.poll_soon(now); }
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   const core::server_table& servers_;
-  host& host_;
+  pool_listener& pool_;
   const std::size_t entry_;
-  const core::guard_config& guard_;
+  const core::guard_config& guard_config_;
   witness_group witnesses_;
-  std::vector<vote_names> names_;
-  std::vector<vote> votes_;
-  std::vector<node_session*> sessions_;  // unused ones are kept for reuse
+  std::vector<voter_names> names_;
+  std::vector<voter> voters_;
+  std::vector<master_link*> links_;  // unused ones are kept for reuse
   bool is_running_ = false;
 };
 

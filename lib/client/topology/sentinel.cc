@@ -5,7 +5,7 @@
 
 #include "client/topology/replicated.h"
 #include "client/topology/sentinel_search.h"
-#include "core/safety/hash.h"
+#include "core/safety/types.h"
 #include "protocol/errors.h"
 #include "protocol/sentinel_memory.h"
 
@@ -13,23 +13,23 @@ namespace redlock::client {
 namespace {
 
 // A lasting refusal. Asking again would fill the ACL log.
-bool is_refused(const redisReply& reply) noexcept {
+bool is_permanent_denial(const redisReply& reply) noexcept {
   return protocol::is_denied(reply) ||
          protocol::text_of(reply).find("subcommand") != std::string_view::npos;
 }
 
-class sentinel_witness final : public witness_session {
+class sentinel_witness final : public witness_link {
  public:
   explicit sentinel_witness(const services& with)
-      : witness_session(with, "Sentinel"),
-        scheduler_(with.loop),
-        guard_(with.config.guards[with.entry]),
-        needs_peers_(guard_.restarts && protocol::may_hide_sentinels(listed())) {}
+      : witness_link(with, "Sentinel"),
+        loop_(with.loop),
+        guard_config_(with.config.guards[with.entry]),
+        needs_peers_(guard_config_.restarts && protocol::may_hide_sentinels(listed())) {}
 
  private:
   void stop() noexcept override {
-    scheduler_.timers().clear(info_timer_);
-    witness_session::stop();
+    loop_.timers().clear(info_timer_);
+    witness_link::stop();
   }
 
   void append_poll(connection& to, bool is_first) override {
@@ -38,7 +38,7 @@ class sentinel_witness final : public witness_session {
       // once.
       protocol::append_command(to.out(), {"SENTINEL", "MYID"});
       id_.reset();
-      memory_ = protocol::sentinel_memory(guard_.witness_window);
+      memory_ = protocol::sentinel_memory(guard_config_.witness_window);
       asks_for_peers_ = needs_peers_ && protocol::is_listed(address(), listed());
       to.allow_rows();
     }
@@ -58,7 +58,7 @@ class sentinel_witness final : public witness_session {
       report->peers = std::move(peers_);
       report->set_sentinel(*id_, address(), listed());
       memory_.complete(*report, polled_at(), now);
-      scheduler_.timers().set(info_timer_, memory_.next_info());
+      loop_.timers().set(info_timer_, memory_.next_info());
       on_report(*std::move(report), now);
     } else {
       on_bad_reply("SENTINEL MASTER", reply, now);
@@ -69,30 +69,30 @@ class sentinel_witness final : public witness_session {
   void on_peers(const redisReply& reply, core::time_point now) noexcept {
     if (reply.type == REDIS_REPLY_ARRAY) {
       peers_ = protocol::read_sentinel_peers(reply);
-    } else if (is_refused(reply)) {
+    } else if (is_permanent_denial(reply)) {
       asks_for_peers_ = false;
     } else {
       on_bad_reply("SENTINEL SENTINELS", reply, now);
     }
   }
 
-  void explain_denied_login(protocol::refusal& why) const override {
-    why.why +=
+  void explain_denied_login(protocol::connect_error& why) const override {
+    why.message +=
         "; Sentinels have credentials of their own: the parameters sentinel_username and "
         "sentinel_password, or --sentinel-password-file (options::sentinel_password_file)";
-    why.may_pass = std::exchange(why.is_about_credentials, false) &&
-                   config().sentinels.may_change(listed().sentinel_password, has_replied());
+    why.is_transient = std::exchange(why.is_about_credentials, false) &&
+                       config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
 
-  scheduler& scheduler_;
-  const core::guard_config& guard_;
+  loop_context& loop_;
+  const core::guard_config& guard_config_;
   const bool needs_peers_;
-  member_timer<witness_session, &witness_session::poll> info_timer_{*this};
+  member_timer<witness_link, &witness_link::poll> info_timer_{*this};
 
   // On this connection.
   bool asks_for_peers_ = false;
   std::optional<std::uint64_t> id_;
-  protocol::sentinel_memory memory_{guard_.witness_window};
+  protocol::sentinel_memory memory_{guard_config_.witness_window};
 
   // Of the current poll.
   std::optional<std::vector<protocol::sentinel_peer>> peers_;
@@ -102,28 +102,27 @@ class sentinel final : public replicated {
  public:
   explicit sentinel(const services& with)
       : replicated(with, std::array{core::hash_slot{}}, /*masters_witness=*/false),
-        search_(with.loop.loop(), with.config, with.entry, witnesses().directory()) {}
+        search_(with.loop.event_loop(), with.config, with.entry, witnesses().directory()) {}
 
  private:
   route route_of(core::lane_id /*lane*/, std::size_t /*index*/) const noexcept override {
-    return route_of_vote(0);
+    return route_of_voter(0);
   }
   std::uint64_t id_of(const protocol::identity& server) const noexcept override {
     return core::hash_of(server.run_id);
   }
   std::optional<node_warning> warning() const override { return search_.warning(); }
-  std::unique_ptr<witness_session> make_witness(const witness_session::services& with) override {
+  std::unique_ptr<witness_link> make_witness(const witness_link::services& with) override {
     return std::make_unique<sentinel_witness>(with);
   }
   std::vector<server_address> unlisted_witnesses() const override { return search_.addresses(); }
-  membership on_report(const witness_session& from,
-                       const protocol::topology_report& report) override {
+  membership on_report(const witness_link& from, const protocol::topology_report& report) override {
     return search_.on_report(from, report);
   }
   void on_replies_missing(core::time_point now) override { search_.refresh_names(now); }
   bool is_probing() const noexcept override { return search_.is_probing(); }
   void end_probe() noexcept override { search_.end_probe(); }
-  std::string why_no_master(core::vote_id /*v*/) const override { return no_address; }
+  std::string why_no_master(core::voter_id /*v*/) const override { return no_address; }
   std::string why_no_majority(const std::string& failures) const override {
     const std::string lack = search_.why_no_majority();
     if (!lack.empty()) return joined(lack, "; ", failures);

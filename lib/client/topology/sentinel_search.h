@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "client/topology/witness_session.h"
-#include "protocol/sentinel_roster.h"
+#include "client/topology/witness_link.h"
+#include "protocol/sentinel_members.h"
 
 namespace redlock::client {
 
@@ -19,12 +19,12 @@ class sentinel_search {
  public:
   sentinel_search(platform::event_loop& loop, const settings& config, std::size_t entry,
                   core::directory& owners) noexcept
-      : loop_(loop),
-        guard_(config.guards[entry]),
+      : event_loop_(loop),
+        guard_config_(config.guards[entry]),
         entry_(config.nodes[entry]),
         directory_(owners) {}
 
-  membership on_report(const witness_session& from, const protocol::topology_report& report);
+  membership on_report(const witness_link& from, const protocol::topology_report& report);
   // Resolves the listed names again, at most once in a witness window.
   void refresh_names(core::time_point now);
 
@@ -44,11 +44,11 @@ class sentinel_search {
   [[nodiscard]] bool needs_peers() const noexcept { return directory_.group_size() > listed(); }
   void resolve(const server_address& name);
 
-  platform::event_loop& loop_;
-  const core::guard_config& guard_;
+  platform::event_loop& event_loop_;
+  const core::guard_config& guard_config_;
   const endpoint& entry_;
   core::directory& directory_;
-  protocol::sentinel_roster roster_;
+  protocol::sentinel_members members_;
   std::array<std::size_t, 2> reported_{};  // the group's size, by listed address
   bool is_probing_ = false;
   std::size_t lookups_ = 0;  // in progress

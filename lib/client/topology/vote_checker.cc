@@ -13,41 +13,41 @@ auto to_sender(std::string_view fault, core::time_point now) noexcept {
     r.answer = verdict;
     r.fence = vote.fence;
     r.text = verdict == answer::yes || verdict == answer::guarded ? std::string_view() : fault;
-    vote.from->on_settled(vote.command, r, now);
+    vote.from->on_result(vote.command, r, now);
   };
 }
 
 }  // namespace
 
-void vote_checker::write_marker(core::vote_id v, std::uint64_t epoch, core::milliseconds wait) {
+void vote_checker::write_marker(core::voter_id v, std::uint64_t epoch, core::milliseconds wait) {
   writes_[v].clear();
   protocol::append_write_marker(writes_[v], names_[v].marker_key, server_, epoch, wait);
   send_write(v);
 }
 
 // The command is made now, since the server may show another identity before it is sent.
-void vote_checker::carry_marker(core::vote_id v, std::uint64_t epoch, const core::marker& old,
+void vote_checker::carry_marker(core::voter_id v, std::uint64_t epoch, const core::marker& old,
                                 core::milliseconds deadline) {
   writes_[v].clear();
   protocol::append_carry_marker(writes_[v], names_[v].marker_key, server_, epoch, old, deadline);
   send_write(v);
 }
 
-void vote_checker::send_write(core::vote_id v) {
-  pipeline_.enqueue({.plain = this, .group = v, .step = marker_write});
+void vote_checker::send_write(core::voter_id v) {
+  pipeline_.enqueue({.plain = this, .voter = v, .step = marker_write});
   read_marker(v);
 }
 
 void vote_checker::write(const request& r, core::time_point now) noexcept {
-  if (r.step == marker_read) return gate_.require_check(r.group);
+  if (r.step == marker_read) return gate_.require_check(r.voter);
   std::string& out = pipeline_.out();
   if (r.step == marker_write) {
-    if (writes_[r.group].empty()) return;  // an earlier request has sent the latest command
-    out += std::exchange(writes_[r.group], {});
+    if (writes_[r.voter].empty()) return;  // an earlier request has sent the latest command
+    out += std::exchange(writes_[r.voter], {});
   } else {
-    gate_.begin_check([&](core::vote_id v) {
+    gate_.begin_check([&](core::voter_id v) {
       out += names_[v].read_marker;
-      pipeline_.expect_reply({.plain = this, .group = v, .step = marker_read}, now);
+      pipeline_.expect_reply({.plain = this, .voter = v, .step = marker_read}, now);
     });
     out += protocol::time_command;
   }
@@ -60,9 +60,9 @@ void vote_checker::on_reply(const request& r, const redisReply& reply, core::tim
   if (r.step == clock_read) return on_clock(reply, sent, now);
   const std::string_view text = protocol::text_of(reply);
   if (reply.type == REDIS_REPLY_ERROR && !protocol::is_wrong_type(text)) {
-    handler_.on_marker_error(r.group, reply, now);
+    listener_.on_marker_error(r.voter, reply, now);
   } else if (r.step == marker_read) {
-    gate_.on_marker(r.group,
+    gate_.on_marker(r.voter,
                     reply.type == REDIS_REPLY_STRING ? protocol::read_marker(text) : std::nullopt);
   }
 }
@@ -71,15 +71,15 @@ void vote_checker::on_clock(const redisReply& reply, core::time_point sent,
                             core::time_point now) noexcept {
   if (const auto shown = protocol::read_time(reply)) {
     const core::clock_sample sample{.shown = *shown, .sent = sent, .received = now};
-    const auto is_valid = [&](core::vote_id v, const std::optional<core::marker>& read) {
-      return handler_.on_marker(v, read, sample);
+    const auto is_valid = [&](core::voter_id v, const std::optional<core::marker>& read) {
+      return listener_.on_marker(v, read, sample);
     };
-    gate_.on_clock(handler_.on_clock(sample, now), is_valid,
+    gate_.on_clock(listener_.on_clock(sample, now), is_valid,
                    to_sender("its marker could not be read", now));
   } else if (reply.type != REDIS_REPLY_ERROR || protocol::is_denied(reply)) {
-    handler_.fail(protocol::refused("TIME", reply), now);
+    listener_.fail(protocol::error_from_reply("TIME", reply), now);
   } else {
-    handler_.on_clock({}, now);
+    listener_.on_clock({}, now);
     gate_.on_clock_error(to_sender(protocol::text_of(reply), now));
   }
 }

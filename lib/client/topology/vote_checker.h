@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
-#include "client/transport/command_pipeline.h"
+#include "client/topology/node_queries.h"
 #include "core/safety/vote_gate.h"
-#include "protocol/markers.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::client {
 
 // The names that belong to one vote with a marker.
-struct vote_names {
-  explicit vote_names(std::string_view hash_tag)
+struct voter_names {
+  explicit voter_names(std::string_view hash_tag)
       : tag(hash_tag), marker_key(protocol::marker_key(tag)) {
     protocol::append_command(read_marker, {"GET", marker_key});
   }
@@ -30,49 +30,32 @@ struct vote_names {
 // Thread safety: the loop thread.
 class vote_checker final : private query {
  public:
-  // Each function may end the connection.
-  class handler {
-   public:
-    // Returns true if the server's clock has stepped forward. There is no sample if TIME failed.
-    virtual bool on_clock(const std::optional<core::clock_sample>& sample,
-                          core::time_point now) noexcept = 0;
-    // Returns true if the votes that preceded this marker count.
-    virtual bool on_marker(core::vote_id v, const std::optional<core::marker>& read,
-                           const core::clock_sample& s) noexcept = 0;
-    virtual void on_marker_error(core::vote_id v, const redisReply& error,
-                                 core::time_point now) noexcept = 0;
-    virtual void fail(protocol::refusal why, core::time_point now) noexcept = 0;
-
-   protected:
-    ~handler() = default;
-  };
-
   // `names` is indexed by vote, and empty if there are no markers. A request's group is its vote.
-  vote_checker(command_pipeline& pipeline, handler& h, const protocol::identity& server,
-               bool checks_clock, std::span<const vote_names> names)
+  vote_checker(command_pipeline& pipeline, query_listener& l, const protocol::identity& server,
+               bool checks_clock, std::span<const voter_names> names)
       : pipeline_(pipeline),
-        handler_(h),
+        listener_(l),
         server_(server),
         names_(names),
         writes_(names.size()),
         gate_(checks_clock, !names.empty()) {}
 
   void read_clock() { pipeline_.enqueue({.plain = this, .step = clock_read}); }
-  void read_marker(core::vote_id v) {
-    pipeline_.enqueue({.plain = this, .group = v, .step = marker_read});
+  void read_marker(core::voter_id v) {
+    pipeline_.enqueue({.plain = this, .voter = v, .step = marker_read});
   }
   // These two read the marker again afterwards.
-  void write_marker(core::vote_id v, std::uint64_t epoch, core::milliseconds wait);
-  void carry_marker(core::vote_id v, std::uint64_t epoch, const core::marker& old,
+  void write_marker(core::voter_id v, std::uint64_t epoch, core::milliseconds wait);
+  void carry_marker(core::voter_id v, std::uint64_t epoch, const core::marker& old,
                     core::milliseconds deadline);
 
-  void on_script_write(const request& r) { gate_.on_written(r.command.what, r.group); }
+  void on_script_write(const request& r) { gate_.on_written(r.command.what, r.voter); }
   void on_write_end(core::time_point now) noexcept {
     if (gate_.is_check_due()) write({.plain = this, .step = clock_read}, now);
   }
   void on_script_reply(const request& to, const protocol::node_reply& r, core::time_point now) {
-    if (!gate_.must_hold(to.command.what, r.answer)) return to.from->on_settled(to.command, r, now);
-    gate_.hold(to.group, {to.from, to.command, r.fence});
+    if (!gate_.must_hold(to.command.what, r.answer)) return to.from->on_result(to.command, r, now);
+    gate_.hold(to.voter, {to.from, to.command, r.fence});
   }
   void on_disconnected(std::string_view why, core::time_point now) noexcept;
 
@@ -84,16 +67,16 @@ class vote_checker final : private query {
     std::uint64_t fence = 0;
   };
 
-  void send_write(core::vote_id v);
+  void send_write(core::voter_id v);
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
                 core::time_point now) noexcept override;
   void on_clock(const redisReply& reply, core::time_point sent, core::time_point now) noexcept;
 
   command_pipeline& pipeline_;
-  handler& handler_;
+  query_listener& listener_;
   const protocol::identity& server_;
-  const std::span<const vote_names> names_;
+  const std::span<const voter_names> names_;
   std::vector<std::string> writes_;  // by vote: the next command that writes its marker
   core::vote_gate<vote> gate_;
 };

@@ -13,28 +13,28 @@ constexpr std::size_t replicas_polled_max = 8;
 
 void witness_group::start(core::time_point now) noexcept {
   on_time(now);
-  review(now);
+  update(now);
 }
 
 void witness_group::stop() noexcept {
   next_poll_ = core::never;
-  scheduler_.timers().clear(*this);
-  scheduler_.timers().clear(slow_timer_);
-  for (const auto& s : sessions_) s->stop();
+  loop_.timers().clear(*this);
+  loop_.timers().clear(slow_timer_);
+  for (const auto& s : links_) s->stop();
 }
 
 void witness_group::on_time(core::time_point now) noexcept {
   if (has_paused(now)) {
-    for (const auto& s : sessions_) s->refresh(now);
+    for (const auto& s : links_) s->refresh(now);
     listener_.on_paused(now);
   }
   polled_at_ = now;
-  next_poll_ = now + guard_.poll_every();
-  scheduler_.timers().set(*this, next_poll_);
+  next_poll_ = now + guard_config_.poll_every();
+  loop_.timers().set(*this, next_poll_);
   poll_or_reconnect(now);
   if (!listener_.polls_masters()) addresses_.forget_failures();
   const bool has_failure =
-      std::ranges::any_of(sessions_, [](const auto& s) { return s->failure().has_value(); });
+      std::ranges::any_of(links_, [](const auto& s) { return s->failure().has_value(); });
   if (has_failure || directory_.replies() < directory_.group_size())
     listener_.on_replies_missing(now);
 }
@@ -42,8 +42,8 @@ void witness_group::on_time(core::time_point now) noexcept {
 // At most four times as often as usual, so that many clients do not add to the trouble.
 void witness_group::poll_soon(core::time_point now) noexcept {
   if (next_poll_ == core::never) return;
-  next_poll_ = std::min(next_poll_, std::max(now, polled_at_ + guard_.poll_every() / 4));
-  scheduler_.timers().set(*this, next_poll_);
+  next_poll_ = std::min(next_poll_, std::max(now, polled_at_ + guard_config_.poll_every() / 4));
+  loop_.timers().set(*this, next_poll_);
 }
 
 // A connection may have been made while its address led to the wrong server, or to one that has
@@ -52,22 +52,26 @@ void witness_group::poll_soon(core::time_point now) noexcept {
 void witness_group::poll_or_reconnect(core::time_point now) {
   const bool is_stuck = listener_.is_stuck(now);
   const auto is_suspect = [&](const auto& s) {
-    return is_stuck || (s->server() != 0 && listener_.voter_at(s->address()) == 0U);
+    return is_stuck || (s->server() != 0 && listener_.connected_master_at(s->address()) == 0U);
   };
-  const bool has_suspect = std::ranges::any_of(sessions_, is_suspect);
+  const bool has_suspect = std::ranges::any_of(links_, is_suspect);
   const bool is_due = now >= reconnect_at_;
   if (!has_suspect || is_due) reconnect_at_ = core::never;
-  if (has_suspect) reconnect_at_ = std::min(reconnect_at_, now + 2 * guard_.witness_window);
-  for (const auto& s : sessions_) {
-    (is_due && is_suspect(s)) ? s->reconnect() : s->poll(now);
+  if (has_suspect) reconnect_at_ = std::min(reconnect_at_, now + 2 * guard_config_.witness_window);
+  for (const auto& s : links_) {
+    if (is_due && is_suspect(s)) {
+      s->reconnect();
+    } else {
+      s->poll(now);
+    }
   }
 }
 
-const char* witness_group::on_report(const witness_session& from, protocol::topology_report report,
+const char* witness_group::on_report(const witness_link& from, protocol::topology_report report,
                                      core::time_point now) noexcept {
   listener_.on_witnesses_changed(now);
   const membership who = listener_.on_report(from, report);
-  if (who == membership::outsider) return "its ID is unknown to the listed Sentinels";
+  if (who == membership::unknown) return "its ID is unknown to the listed Sentinels";
   if (who == membership::duplicate) return nullptr;
   if (!directory_.on_reply(report.reply)) return "it belongs to another cluster";
   addresses_.on_report(report, from.address(), now);
@@ -87,9 +91,9 @@ protocol::reachability witness_group::reachability_of(std::uint64_t master,
                                                       core::time_point now) const noexcept {
   using enum protocol::reachability;
   if (master == 0) return unknown;
-  const auto found = std::ranges::find(sessions_, at, &witness_session::address);
-  const witness_session* const witness = found != sessions_.end() ? found->get() : nullptr;
-  const std::optional<std::uint64_t> voter = listener_.voter_at(at);
+  const auto found = std::ranges::find(links_, at, &witness_link::address);
+  const witness_link* const witness = found != links_.end() ? found->get() : nullptr;
+  const std::optional<std::uint64_t> voter = listener_.connected_master_at(at);
   if (voter.value_or(0) != 0 && voter != master) return failed;
   if (witness != nullptr && witness->server() == master) return reachable;
   const bool polls_fail = witness != nullptr && (witness->server() != 0 || witness->failure() ||
@@ -99,41 +103,40 @@ protocol::reachability witness_group::reachability_of(std::uint64_t master,
 }
 
 bool witness_group::has_tried(const server_address& at) const noexcept {
-  return std::ranges::any_of(sessions_,
-                             [&at](const auto& s) { return s->address() == at && !s->is_fresh(); });
+  return std::ranges::any_of(
+      links_, [&at](const auto& s) { return s->address() == at && !s->awaits_first_reply(); });
 }
 
-void witness_group::review(core::time_point now) noexcept {
+void witness_group::update(core::time_point now) noexcept {
   // A review can come due before the poll timer. It must not blame the witnesses for replies that
   // expired during the client's own pause (A4).
   if (has_paused(now)) on_time(now);
   const auto was_tried = [this](const server_address& at) { return has_tried(at); };
   if (!listener_.is_probing() || std::ranges::all_of(listener_.unlisted_witnesses(), was_tried)) {
     listener_.end_probe();
-    directory_.review(now);
+    directory_.update(now);
   }
   addresses_.choose([&](std::uint64_t master, const server_address& at) {
     return reachability_of(master, at, now);
   });
   std::vector<server_address> wanted = addresses_to_poll();
-  for (const auto& s : sessions_) {
+  for (const auto& s : links_) {
     if (!s->address().host.empty() && std::erase(wanted, s->address()) == 0) s->stop();
     if (s->failure()) s->rename(addresses_.host_name_at(s->address()));
   }
   for (const server_address& at : wanted) {
     auto unused =
-        std::ranges::find_if(sessions_, [](const auto& s) { return s->address().host.empty(); });
-    if (unused == sessions_.end()) {
-      unused =
-          sessions_.insert(unused, listener_.make_witness({scheduler_, settings_, entry_, *this}));
+        std::ranges::find_if(links_, [](const auto& s) { return s->address().host.empty(); });
+    if (unused == links_.end()) {
+      unused = links_.insert(unused, listener_.make_witness({loop_, settings_, entry_, *this}));
     }
     (*unused)->start(at, addresses_.host_name_at(at), now);
   }
   core::time_point next_slow = core::never;
-  for (const auto& s : sessions_) {
+  for (const auto& s : links_) {
     if (s->slow_at() > now) next_slow = std::min(next_slow, s->slow_at());
   }
-  scheduler_.timers().set(slow_timer_, next_slow);
+  loop_.timers().set(slow_timer_, next_slow);
 }
 
 // The listed addresses are always polled, so that seeds of different clusters are noticed.
@@ -155,36 +158,38 @@ std::vector<server_address> witness_group::announced_servers() const {
   return all;
 }
 
-bool witness_group::has_fresh() const noexcept {
+bool witness_group::awaits_first_replies() const noexcept {
   return listener_.is_probing() ||
-         std::ranges::any_of(sessions_, [](const auto& s) { return s->is_fresh(); });
+         std::ranges::any_of(links_, [](const auto& s) { return s->awaits_first_reply(); });
 }
 
-protocol::refusal witness_group::failures() const {
+protocol::connect_error witness_group::failures() const {
   std::size_t polled = 0;
-  std::vector<const protocol::refusal*> all;
-  for (const auto& s : sessions_) {
+  std::vector<const protocol::connect_error*> all;
+  for (const auto& s : links_) {
     polled += s->address().host.empty() ? 0 : 1;
     if (s->failure()) all.push_back(&*s->failure());
   }
-  const auto is_denied = [](const protocol::refusal* r) { return r->absence == answer::denied; };
+  const auto is_denied = [](const protocol::connect_error* r) {
+    return r->down_reason == answer::denied;
+  };
   const auto denied = static_cast<std::size_t>(std::ranges::count_if(all, is_denied));
   std::stable_partition(all.begin(), all.end(), is_denied);
-  protocol::refusal result;
+  protocol::connect_error result;
   if (denied > 0 && polled - denied <= polled / 2) result = *all.front();
   std::vector<std::string> reasons;
-  for (const auto& s : sessions_) {
+  for (const auto& s : links_) {
     if (!s->leads_failover()) continue;
     reasons.push_back("Sentinel " + s->address().name() +
                       " leads a failover, and names no master until that is over");
   }
-  for (const protocol::refusal* const r : all) reasons.push_back(r->why);
-  result.why.clear();
+  for (const protocol::connect_error* const r : all) reasons.push_back(r->message);
+  result.message.clear();
   for (std::size_t i = 0; i < std::min(reasons.size(), failures_named_max); ++i) {
-    result.why.append(i > 0 ? "; " : "").append(reasons[i]);
+    result.message.append(i > 0 ? "; " : "").append(reasons[i]);
   }
   if (reasons.size() > failures_named_max) {
-    result.why += "; and " + std::to_string(reasons.size() - failures_named_max) + " more";
+    result.message += "; and " + std::to_string(reasons.size() - failures_named_max) + " more";
   }
   return result;
 }

@@ -7,13 +7,13 @@
 #include <memory>
 #include <vector>
 
-#include "client/topology/witness_session.h"
+#include "client/topology/witness_link.h"
 #include "protocol/address_book.h"
 
 namespace redlock::client {
 
 // Thread safety: the loop thread. It must live until the loop is closed.
-class witness_group final : private timer, private witness_session::listener {
+class witness_group final : private timer {
  public:
   class listener {
    public:
@@ -24,15 +24,14 @@ class witness_group final : private timer, private witness_session::listener {
 
     // The ID of the server on the voting connection to this address: 0 if that has failed, and
     // nothing without one, or before its first result.
-    [[nodiscard]] virtual std::optional<std::uint64_t> voter_at(
+    [[nodiscard]] virtual std::optional<std::uint64_t> connected_master_at(
         const server_address& at) const noexcept = 0;
     // True if no vote has a confirmed owner that is connected, or if two clusters claim a vote.
     [[nodiscard]] virtual bool is_stuck(core::time_point now) const noexcept = 0;
 
-    virtual std::unique_ptr<witness_session> make_witness(
-        const witness_session::services& with) = 0;
+    virtual std::unique_ptr<witness_link> make_witness(const witness_link::services& with) = 0;
     [[nodiscard]] virtual std::vector<server_address> unlisted_witnesses() const = 0;
-    virtual membership on_report(const witness_session& /*from*/,
+    virtual membership on_report(const witness_link& /*from*/,
                                  const protocol::topology_report& /*report*/) {
       return membership::member;
     }
@@ -47,9 +46,9 @@ class witness_group final : private timer, private witness_session::listener {
     ~listener() = default;
   };
 
-  witness_group(scheduler& loop, const settings& config, std::size_t entry, listener& l,
+  witness_group(loop_context& loop, const settings& config, std::size_t entry, listener& l,
                 core::directory owners)
-      : scheduler_(loop),
+      : loop_(loop),
         settings_(config),
         entry_(entry),
         listener_(l),
@@ -60,25 +59,32 @@ class witness_group final : private timer, private witness_session::listener {
   // Polls before the next regular time, since an owner may have changed.
   void poll_soon(core::time_point now) noexcept;
   // Brings the directory up to date, and connects to the witnesses that it has learned of.
-  void review(core::time_point now) noexcept;
+  void update(core::time_point now) noexcept;
+
+  // Takes a witness's reply to a poll. Returns why the witness is not the server that was expected
+  // at its address, or null if it is.
+  const char* on_report(const witness_link& from, protocol::topology_report report,
+                        core::time_point now) noexcept;
+  // A witness could not be reached, or is slow to connect.
+  void on_witness_failed(core::time_point now) noexcept { listener_.on_witnesses_changed(now); }
 
   [[nodiscard]] core::directory& directory() noexcept { return directory_; }
-  [[nodiscard]] const core::ownership& owner(core::vote_id v) const noexcept {
+  [[nodiscard]] const core::ownership& owner(core::voter_id v) const noexcept {
     return directory_.owner(v);
   }
   [[nodiscard]] const protocol::address_book& addresses() const noexcept { return addresses_; }
   // Whether a witness has neither replied nor failed yet.
-  [[nodiscard]] bool has_fresh() const noexcept;
+  [[nodiscard]] bool awaits_first_replies() const noexcept;
   // Why witnesses do not reply, or name nobody. It is a denial if the others are no majority.
   // `why` may be empty.
-  [[nodiscard]] protocol::refusal failures() const;
+  [[nodiscard]] protocol::connect_error failures() const;
   // The masters. If no witness replies, also some replicas, which can name new masters.
   [[nodiscard]] std::vector<server_address> announced_servers() const;
 
  private:
   // True if the client has missed a whole poll.
   [[nodiscard]] bool has_paused(core::time_point now) const noexcept {
-    return now - guard_.poll_every() > next_poll_;
+    return now - guard_config_.poll_every() > next_poll_;
   }
   [[nodiscard]] bool has_tried(const server_address& at) const noexcept;
   [[nodiscard]] protocol::reachability reachability_of(std::uint64_t master,
@@ -87,20 +93,15 @@ class witness_group final : private timer, private witness_session::listener {
   void poll_or_reconnect(core::time_point now);
   [[nodiscard]] std::vector<server_address> addresses_to_poll() const;
   void on_time(core::time_point now) noexcept override;
-  const char* on_report(const witness_session& from, protocol::topology_report report,
-                        core::time_point now) noexcept override;
-  void on_witness_failed(core::time_point now) noexcept override {
-    listener_.on_witnesses_changed(now);
-  }
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   const settings& settings_;
   const std::size_t entry_;
-  const core::guard_config& guard_ = settings_.guards[entry_];
+  const core::guard_config& guard_config_ = settings_.guards[entry_];
   listener& listener_;
   core::directory directory_;
-  std::vector<std::unique_ptr<witness_session>> sessions_;  // unused ones are kept for reuse
-  protocol::address_book addresses_{guard_.witness_window};
+  std::vector<std::unique_ptr<witness_link>> links_;  // unused ones are kept for reuse
+  protocol::address_book addresses_{guard_config_.witness_window};
   std::vector<server_address> replicas_;
   core::time_point polled_at_{};
   core::time_point next_poll_ = core::never;

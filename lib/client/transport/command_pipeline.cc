@@ -12,17 +12,17 @@ namespace {
 // Bytes in one write.
 constexpr std::size_t write_max = std::size_t{64} * 1024;
 // Commands in one write to a server with hash slots. With 32 of them, a batch then has 32 items.
-constexpr std::size_t staged_max = 1024;
+constexpr std::size_t unsorted_max = 1024;
 
 }  // namespace
 
-command_pipeline::command_pipeline(scheduler& loop, const settings& config, connection& to,
-                                   protocol::server_info& server, handler& h, bool has_slots)
-    : scheduler_(loop),
+command_pipeline::command_pipeline(loop_context& loop, const settings& config, connection& to,
+                                   protocol::server_info& server, listener& l, bool has_slots)
+    : loop_(loop),
       settings_(config),
       connection_(to),
       server_(server),
-      handler_(h),
+      listener_(l),
       has_slots_(has_slots),
       calls_(server.scripts, to.out(), config.limits.batch_items),
       window_(config.limits.window, config.node_timeout) {}
@@ -39,18 +39,18 @@ void command_pipeline::open() noexcept {
 
 void command_pipeline::close() noexcept {
   is_open_ = false;
-  scheduler_.timers().clear(*this);
+  loop_.timers().clear(*this);
 }
 
 void command_pipeline::fail_all(std::string_view why, core::time_point now) noexcept {
   while (!pending_.empty()) {
     const sent lost = pending_.pop();
-    window_.on_lost(lost.q.rank);
+    window_.remove(lost.req.priority);
     if (now - lost.at > settings_.node_timeout) ++load_.timeouts;
-    settle(lost.q, {.answer = answer::unreachable, .text = why}, now);
+    report_result(lost.req, {.answer = answer::unreachable, .text = why}, now);
   }
   for (const auto& one : rejected_.take())
-    settle(one.command.q, {.answer = answer::unsent, .text = why}, now);
+    report_result(one.command.req, {.answer = answer::unsent, .text = why}, now);
   window_.start_anew();
   held_back_at_ = core::never;
   publish_load();
@@ -60,13 +60,13 @@ void command_pipeline::fail_all(std::string_view why, core::time_point now) noex
 // Only what is there now: a node that is still fresh may be asked for more.
 void command_pipeline::fail_queued(std::string_view why, core::time_point now) noexcept {
   for (send_queue<request> old = std::exchange(queue_, {}); !old.empty();) {
-    settle(old.pop(old.next(false)), {.answer = answer::unsent, .text = why}, now);
+    report_result(old.pop(old.next(false)), {.answer = answer::unsent, .text = why}, now);
   }
 }
 
-void command_pipeline::settle(const request& q, const protocol::node_reply& r,
-                              core::time_point now) noexcept {
-  if (q.from != nullptr) q.from->on_settled(q.command, r, now);
+void command_pipeline::report_result(const request& req, const protocol::node_reply& r,
+                                     core::time_point now) noexcept {
+  if (req.from != nullptr) req.from->on_result(req.command, r, now);
 }
 
 void command_pipeline::flush(core::time_point now) noexcept {
@@ -76,85 +76,90 @@ void command_pipeline::flush(core::time_point now) noexcept {
     resend_rejected(now);
   }
   while (!queue_.empty()) {
-    rank r = queue_.next(window_.background_is_due());
-    if (r == rank::urgent && window_.is_full_for(r) && queue_.size_of(rank::renewals) > 0) {
-      r = rank::renewals;
+    send_priority r = queue_.next(window_.background_is_due());
+    if (r == send_priority::urgent && window_.is_full_for(r) &&
+        queue_.size_of(send_priority::renewals) > 0) {
+      r = send_priority::renewals;
     }
     const request& next = queue_.front(r);
     const bool wanted = next.from == nullptr || next.from->wants(next.command, now);
     const bool is_held_back = wanted && window_.is_full_for(r);
-    if (r == rank::renewals) time_renewals(is_held_back, now);
+    if (r == send_priority::renewals) note_renewal_delay(is_held_back, now);
     if (is_held_back) break;
-    request q = queue_.pop(r);
+    request req = queue_.pop(r);
     if (!wanted) {
-      settle(q, {.answer = answer::unsent}, now);
+      report_result(req, {.answer = answer::unsent}, now);
       continue;
     }
-    has_slots_ ? stage(q) : append(q, queue_.empty(), now);
-    if (connection_.out().size() < write_max && staged_.size() < staged_max) continue;
+    if (has_slots_) {
+      add_unsorted(req);
+    } else {
+      append(req, queue_.empty(), now);
+    }
+    if (connection_.out().size() < write_max && unsorted_.size() < unsorted_max) continue;
     end_write(now);
     connection_.write(now);
     if (!is_open_ || connection_.is_blocked()) return;
-    now = scheduler_.now();  // so much takes its time, and some of the rest may be late by now
+    now = loop_.now();  // so much takes its time, and some of the rest may be late by now
   }
   end_write(now);
   if (connection_.out().empty()) return;
   connection_.write(now);
-  handler_.on_pending_changed(pending_.size());
+  listener_.on_pending_changed(pending_.size());
 }
 
 // A4: renewals that the window held back are late if the client was slow to use the node's replies.
-void command_pipeline::time_renewals(bool are_held_back, core::time_point now) noexcept {
+void command_pipeline::note_renewal_delay(bool are_held_back, core::time_point now) noexcept {
   const core::time_point since = std::exchange(held_back_at_, are_held_back ? now : core::never);
   if (since <= connection_.heard_at())
-    scheduler_.timeouts().on_written(since, now, settings_.node_timeout);
+    loop_.timeouts().on_written(since, now, settings_.node_timeout);
 }
 
 // The command takes its place in the window at once. Queries without a sender take none until
 // they are written, or a small window could pass marker reads more slowly than they arrive.
-void command_pipeline::stage(const request& q) {
-  if (q.from != nullptr) window_.on_written(q.rank);
-  staged_.push_back(q);
+void command_pipeline::add_unsorted(const request& req) {
+  if (req.from != nullptr) window_.add(req.priority);
+  unsorted_.push_back(req);
 }
 
 // A batch holds one slot (V2). The commands for one key have the same slot, and keep their order.
-void command_pipeline::append_staged(core::time_point now) noexcept {
-  if (staged_.size() > 2) std::ranges::stable_sort(staged_, {}, &request::group);
-  for (const request& q : staged_) {
-    if (q.from != nullptr) window_.on_lost(q.rank);
+void command_pipeline::append_by_slot(core::time_point now) noexcept {
+  if (unsorted_.size() > 2) std::ranges::stable_sort(unsorted_, {}, &request::voter);
+  for (const request& req : unsorted_) {
+    if (req.from != nullptr) window_.remove(req.priority);
   }
-  for (std::size_t i = 0; i < staged_.size(); ++i) {
-    request& q = staged_[i];
-    const bool ends_slot = i + 1 == staged_.size() || staged_[i + 1].group != q.group;
+  for (std::size_t i = 0; i < unsorted_.size(); ++i) {
+    request& req = unsorted_[i];
+    const bool ends_slot = i + 1 == unsorted_.size() || unsorted_[i + 1].voter != req.voter;
     // Settling another command may have ended this one's round (R3).
-    if (q.from == nullptr || q.from->wants(q.command, now)) {
-      append(q, ends_slot, now);
+    if (req.from == nullptr || req.from->wants(req.command, now)) {
+      append(req, ends_slot, now);
     } else {
-      settle(q, {.answer = answer::unsent}, now);
+      report_result(req, {.answer = answer::unsent}, now);
     }
     if (ends_slot) calls_.finish();
   }
-  staged_.clear();
+  unsorted_.clear();
 }
 
-inline void command_pipeline::append(request& q, bool is_last, core::time_point now) noexcept {
-  if (q.plain != nullptr) return q.plain->write(q, now);
-  handler_.on_script_write(q);
-  add_pending(q, calls_.append(q.script, q.from->on_write(q.command, now), is_last), now);
+inline void command_pipeline::append(request& req, bool is_last, core::time_point now) noexcept {
+  if (req.plain != nullptr) return req.plain->write(req, now);
+  listener_.on_script_write(req);
+  add_pending(req, calls_.append(req.script, req.from->on_write(req.command, now), is_last), now);
 }
 
 // The probe comes last, so that it delays no other command (B4).
 void command_pipeline::end_write(core::time_point now) noexcept {
-  if (!staged_.empty()) append_staged(now);
+  if (!unsorted_.empty()) append_by_slot(now);
   calls_.finish();
-  handler_.on_write_end(now);
+  listener_.on_write_end(now);
   if (calls_.take_missed_batch() && settings_.batching && !has_slots_ && probe_.is_due(now)) {
     write({.plain = this}, now);
   }
 }
 
 void command_pipeline::write(const request& r, core::time_point now) noexcept {
-  probe_.begin(out(), scheduler_.jitter(), now);
+  probe_.begin(out(), loop_.jitter(), now);
   for (std::size_t i = 0; i < protocol::shard_probe::commands; ++i) expect_reply(r, now);
 }
 
@@ -167,14 +172,14 @@ void command_pipeline::add_pending(const request& r, bool joins_previous,
                                    core::time_point now) noexcept {
   if (pending_.empty()) {
     waiting_since_ = now;
-    if (!scheduler_.timers().is_set(*this)) scheduler_.set_timeout(*this, now + suspicion_time());
+    if (!loop_.timers().is_set(*this)) loop_.set_timeout(*this, now + suspicion_time());
   }
-  pending_.push({r, joins_previous, window_.on_written(r.rank), now});
+  pending_.push({r, joins_previous, window_.add(r.priority), now});
 }
 
 inline command_pipeline::sent command_pipeline::take_answered() noexcept {
   sent oldest = pending_.pop();
-  window_.on_answered(oldest.q.rank, oldest.place, connection_.heard_at() - oldest.at);
+  window_.on_answered(oldest.req.priority, oldest.position, connection_.heard_at() - oldest.at);
   return oldest;
 }
 
@@ -185,20 +190,24 @@ void command_pipeline::on_event_end() noexcept {
 
 void command_pipeline::on_reply(const redisReply& reply, core::time_point now) noexcept {
   if (pending_.empty()) {
-    handler_.fail({"the server spoke out of turn: " + std::string(protocol::text_of(reply))}, now);
+    listener_.fail({"the server spoke out of turn: " + std::string(protocol::text_of(reply))}, now);
     return;
   }
-  if (pending_.front().q.plain != nullptr) {
+  if (pending_.front().req.plain != nullptr) {
     const sent asked = take_answered();
-    return asked.q.plain->on_reply(asked.q, reply, asked.at, now);
+    return asked.req.plain->on_reply(asked.req, reply, asked.at, now);
   }
   const std::size_t items = items_of_oldest_call();
   const bool is_error = reply.type == REDIS_REPLY_ERROR;
-  if (is_error && (settle_if_redirected(items, reply, now) || reject_call(items, reply))) return;
+  if (is_error && (fail_if_redirected(items, reply, now) || reject_call(items, reply))) return;
   // Its text may have followed the call that was rejected (B5).
   if (!is_error && !rejected_.empty()) server_.scripts.on_ran(script_of_oldest_call(items));
-  if (items == 1) return on_result(reply, now);
-  is_error ? on_batch_error(items, reply, now) : on_batch_result(items, reply, now);
+  if (items == 1) return on_item_reply(reply, now);
+  if (is_error) {
+    on_batch_error(items, reply, now);
+  } else {
+    on_batch_reply(items, reply, now);
+  }
 }
 
 std::size_t command_pipeline::items_of_oldest_call() noexcept {
@@ -208,15 +217,15 @@ std::size_t command_pipeline::items_of_oldest_call() noexcept {
 }
 
 std::size_t command_pipeline::script_of_oldest_call(std::size_t items) noexcept {
-  return protocol::script_cache::index_of(pending_.front().q.script, items);
+  return protocol::script_cache::index_of(pending_.front().req.script, items);
 }
 
 // For the oldest pending command, whether it was sent alone or in a batch.
-void command_pipeline::on_result(const redisReply& reply, core::time_point now) noexcept {
+void command_pipeline::on_item_reply(const redisReply& reply, core::time_point now) noexcept {
   if (reply.type == REDIS_REPLY_ERROR) {
-    if (settle_if_redirected(1, reply, now)) return;
-    request failed = pending_.front().q;
-    const bool retries = handler_.on_script_error(failed, reply, now);
+    if (fail_if_redirected(1, reply, now)) return;
+    request failed = pending_.front().req;
+    const bool retries = listener_.on_script_error(failed, reply, now);
     if (!is_open_) return;
     if (retries) {
       take_answered();
@@ -224,19 +233,23 @@ void command_pipeline::on_result(const redisReply& reply, core::time_point now) 
     }
   }
   const std::optional<protocol::node_reply> read =
-      protocol::read_reply(pending_.front().q.script, reply);
-  read ? deliver(*read, now) : on_unexpected_reply(now);
+      protocol::read_reply(pending_.front().req.script, reply);
+  if (read) {
+    deliver(*read, now);
+  } else {
+    on_unexpected_reply(now);
+  }
 }
 
-void command_pipeline::on_batch_result(std::size_t items, const redisReply& reply,
-                                       core::time_point now) noexcept {
-  protocol::batch_reader results(pending_.front().q.script, items, reply);
+void command_pipeline::on_batch_reply(std::size_t items, const redisReply& reply,
+                                      core::time_point now) noexcept {
+  protocol::batch_reader results(pending_.front().req.script, items, reply);
   if (!results.is_valid()) return on_unexpected_reply(now);
   const protocol::node_reply yes{.answer = answer::yes};
   for (; items > 0 && is_open_; --items) {
     if (!results.is_usual()) {
-      on_result(results.next(), now);
-    } else if (pending_.front().q.command.fenced) {
+      on_item_reply(results.next(), now);
+    } else if (pending_.front().req.command.fenced) {
       on_unexpected_reply(now);
     } else {
       deliver(yes, now);
@@ -247,22 +260,22 @@ void command_pipeline::on_batch_result(std::size_t items, const redisReply& repl
 // The call may have run in part, so the error is a fault for every item, and never a refusal (B2).
 void command_pipeline::on_batch_error(std::size_t items, const redisReply& error,
                                       core::time_point now) noexcept {
-  request first = pending_.front().q;
+  request first = pending_.front().req;
   const std::string_view text = protocol::text_of(error);
   const protocol::node_reply fault{.answer = protocol::classify_error(text), .text = text};
-  handler_.on_script_error(first, error, now);
+  listener_.on_script_error(first, error, now);
   deliver_all(items, fault, now);
 }
 
 bool command_pipeline::detect_redirection(const redisReply& reply, core::time_point now) noexcept {
   if (!has_slots_ || !protocol::is_redirection(reply)) return false;
-  handler_.on_redirected(reply, now);
+  listener_.on_redirected(reply, now);
   return true;
 }
 
 // V8: a redirection is a transient fault.
-bool command_pipeline::settle_if_redirected(std::size_t items, const redisReply& error,
-                                            core::time_point now) noexcept {
+bool command_pipeline::fail_if_redirected(std::size_t items, const redisReply& error,
+                                          core::time_point now) noexcept {
   if (!detect_redirection(error, now)) return false;
   const protocol::node_reply fault{.answer = answer::error, .text = protocol::text_of(error)};
   deliver_all(items, fault, now);
@@ -277,9 +290,9 @@ void command_pipeline::deliver_all(std::size_t items, const protocol::node_reply
 inline void command_pipeline::deliver(const protocol::node_reply& r,
                                       core::time_point now) noexcept {
   const sent answered = take_answered();
-  if (!rejected_.empty()) rejected_.on_executed(answered.q.from->changed_key());
+  if (!rejected_.empty()) rejected_.on_executed(answered.req.from->changed_key());
   measure(now - answered.at);
-  handler_.on_script_reply(answered.q, r, now);
+  listener_.on_script_reply(answered.req, r, now);
 }
 
 // True if the node did not start the oldest call, and may accept it in another form. The batch
@@ -297,8 +310,8 @@ bool command_pipeline::reject_call(std::size_t items, const redisReply& error) n
     return false;
   }
   for (; items > 0; --items) {
-    const request q = take_answered().q;
-    rejected_.on_rejected({q, is_batch}, q.from->changed_key());
+    const request req = take_answered().req;
+    rejected_.on_rejected({req, is_batch}, req.from->changed_key());
   }
   return true;
 }
@@ -306,10 +319,14 @@ bool command_pipeline::reject_call(std::size_t items, const redisReply& error) n
 // All later commands have been answered by now, so those that the node ran are known (B3).
 void command_pipeline::resend_rejected(core::time_point now) noexcept {
   for (auto& [one, is_overtaken] : rejected_.take()) {
-    if ((is_overtaken && one.was_batched) || !one.q.from->wants(one.q.command, now)) {
-      settle(one.q, {.answer = answer::unsent}, now);
+    if ((is_overtaken && one.was_batched) || !one.req.from->wants(one.req.command, now)) {
+      report_result(one.req, {.answer = answer::unsent}, now);
     } else {
-      has_slots_ ? stage(one.q) : append(one.q, false, now);
+      if (has_slots_) {
+        add_unsorted(one.req);
+      } else {
+        append(one.req, false, now);
+      }
     }
   }
 }
@@ -323,24 +340,24 @@ inline void command_pipeline::measure(core::nanoseconds took) noexcept {
 
 void command_pipeline::publish_load() noexcept {
   load_.pending = pending_.size();
-  handler_.on_load_changed();
+  listener_.on_load_changed();
 }
 
 // A node that is late or suspected stops being a lead (A6). A hung one gets a new connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
   if (pending_.empty()) return connection_.trim();
-  const core::time_point read_until = scheduler_.timeouts().now();
-  const core::time_point hung = quiet_since() + settings_.hung_timeout;
+  const core::time_point read_until = loop_.timeouts().now();
+  const core::time_point hung = silent_since() + settings_.hung_timeout;
   const core::time_point late =
       std::min(pending_.front().at + settings_.node_timeout, suspected_at());
   if (read_until >= hung) {
-    handler_.fail({"the server has stopped answering"}, now);
+    listener_.fail({"the server has stopped answering"}, now);
     return;
   }
   // Also while it is silent: it may answer, and then fall silent again.
   const core::time_point next = read_until >= late ? now + suspicion_time() : late;
-  scheduler_.set_timeout(*this, std::min(hung, next));
-  if (read_until >= late) handler_.on_silence(now);
+  loop_.set_timeout(*this, std::min(hung, next));
+  if (read_until >= late) listener_.on_silence(now);
 }
 
 }  // namespace redlock::client

@@ -7,31 +7,91 @@
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_COMMAND_PIPELINE_H
 
+#include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "client/scheduler.h"
+#include "client/loop_context.h"
 #include "client/settings.h"
 #include "client/status_cache.h"
 #include "client/transport/call_writer.h"
 #include "client/transport/connection.h"
-#include "client/transport/resend_list.h"
 #include "client/transport/send_queue.h"
+#include "client/transport/send_window.h"
 #include "client/transport/sender.h"
-#include "client/transport/window.h"
 #include "protocol/handshake.h"
 #include "protocol/shard_probe.h"
 #include "util/ring.h"
 
 namespace redlock::client {
 
+class query;
+
+struct request {
+  sender* from = nullptr;  // may be null for a query
+  query* plain = nullptr;  // null for a script call
+  core::command command = {};
+  client::send_priority priority = client::send_priority::urgent;
+  protocol::script script = protocol::script::acquire;
+  std::uint8_t voter = 0;  // on a server with hash slots, only requests of one group share a batch
+  std::uint8_t step = 0;   // tells the requests of one query apart
+};
+
+// Writes plain commands instead of a script call, and reads their replies itself.
+class query {
+ public:
+  // Appends any number of commands, and calls command_pipeline::expect_reply() for each.
+  virtual void write(const request& r, core::time_point now) noexcept = 0;
+  virtual void on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                        core::time_point now) noexcept = 0;
+
+ protected:
+  ~query() = default;
+};
+
+// resend_list: the commands that a node rejected without running them, until all later commands are
+// answered. Only then is it known which of them can be resent without changing a key's order (B3).
+template <class Command>
+class resend_list {
+ public:
+  struct item {
+    Command command;
+    bool is_overtaken = false;  // the node has run a later command for its key
+  };
+
+  [[nodiscard]] bool empty() const noexcept { return items_.empty(); }
+
+  // Call these two in the order of the replies.
+  void on_rejected(const Command& c, std::string_view key) {
+    positions_.emplace(key, items_.size());
+    items_.push_back({c});
+  }
+  void on_executed(std::string_view key) {
+    const auto [first, last] = positions_.equal_range(std::string(key));
+    for (auto one = first; one != last; ++one) items_[one->second].is_overtaken = true;
+    positions_.erase(first, last);
+  }
+
+  // Empties the list. The oldest command comes first.
+  [[nodiscard]] std::vector<item> take() noexcept {
+    decltype(positions_)().swap(positions_);  // clear() would keep the buckets
+    return std::exchange(items_, {});
+  }
+
+ private:
+  std::vector<item> items_;
+  std::unordered_multimap<std::string, std::size_t> positions_;  // in entries_, by key
+};
+
 // Thread safety: the loop thread.
 class command_pipeline final : private timer, private query {
  public:
   // The functions that get a reply may end the connection.
-  class handler {
+  class listener {
    public:
     virtual void on_script_write(request& r) noexcept = 0;         // may still change it
     virtual void on_write_end(core::time_point now) noexcept = 0;  // may append plain commands
@@ -47,15 +107,15 @@ class command_pipeline final : private timer, private query {
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
     // Must end the connection.
-    virtual void fail(protocol::refusal why, core::time_point now) noexcept = 0;
+    virtual void fail(protocol::connect_error why, core::time_point now) noexcept = 0;
 
    protected:
-    ~handler() = default;
+    ~listener() = default;
   };
 
   // `has_slots`: the server takes keys of only one hash slot in a call, and may redirect it.
-  command_pipeline(scheduler& loop, const settings& config, connection& to,
-                   protocol::server_info& server, handler& h, bool has_slots);
+  command_pipeline(loop_context& loop, const settings& config, connection& to,
+                   protocol::server_info& server, listener& l, bool has_slots);
 
   // Commands are written only between these two calls. open() follows a handshake.
   void open() noexcept;
@@ -66,20 +126,21 @@ class command_pipeline final : private timer, private query {
   void fail_all(std::string_view why, core::time_point now) noexcept;
 
   void enqueue(const request& r) {
-    queue_.push(r.rank, r, r.rank == rank::renewals ? r.from->renewal_due() : core::time_point{});
+    queue_.push(r.priority, r,
+                r.priority == send_priority::renewals ? r.from->renewal_due() : core::time_point{});
     needs_flush_ = true;
   }
-  // These two are for query::write() and handler::on_write_end().
+  // These two are for query::write() and listener::on_write_end().
   [[nodiscard]] std::string& out() {
     calls_.finish();
     return connection_.out();
   }
   void expect_reply(const request& r, core::time_point now) noexcept { add_pending(r, false, now); }
-  // Returns true, and tells the handler, if the reply sends the command to another server.
+  // Returns true, and tells the listener, if the reply sends the command to another server.
   [[nodiscard]] bool detect_redirection(const redisReply& reply, core::time_point now) noexcept;
   // Ends the connection, since its replies no longer match the commands.
   void on_unexpected_reply(core::time_point now) noexcept {
-    handler_.fail({"the server's reply does not belong to the command"}, now);
+    listener_.fail({"the server's reply does not belong to the command"}, now);
   }
   // The client is closing, so releases and last extensions that it kept back would never be sent.
   void on_closing() noexcept {
@@ -104,12 +165,12 @@ class command_pipeline final : private timer, private query {
   // retries that are open (A2).
   [[nodiscard]] bool has_room(std::size_t attempts, std::size_t retries) const noexcept {
     const std::size_t ahead =
-        window_.under_way() + queue_.size() - queue_.size_of(rank::background);
+        window_.under_way() + queue_.size() - queue_.size_of(send_priority::background);
     return std::max(ahead, attempts) < window_.size() && !connection_.is_blocked() &&
            (retries == 0 || retries < window_.size_for_retries());
   }
   // Since when the node has owed a reply and sent nothing; `never` if it owes none.
-  [[nodiscard]] core::time_point quiet_since() const noexcept {
+  [[nodiscard]] core::time_point silent_since() const noexcept {
     return pending_.empty() ? core::never : std::max(waiting_since_, connection_.heard_at());
   }
   // The silence after which the node is suspected to be away (A6).
@@ -118,20 +179,20 @@ class command_pipeline final : private timer, private query {
   }
   // When that is reached, unless the node answers first; `never` if it owes no reply.
   [[nodiscard]] core::time_point suspected_at() const noexcept {
-    return pending_.empty() ? core::never : quiet_since() + suspicion_time();
+    return pending_.empty() ? core::never : silent_since() + suspicion_time();
   }
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 
  private:
   struct sent {
-    request q;
+    request req;
     bool joins_previous = false;  // both are items of one batch
-    std::uint32_t place = 0;      // in the window
+    std::uint32_t position = 0;   // in the window
     core::time_point at{};
   };
   // A command that the node did not run, and that can be sent in another form (B3).
   struct rejected {
-    request q;
+    request req;
     bool was_batched = false;
   };
 
@@ -145,33 +206,33 @@ class command_pipeline final : private timer, private query {
   void measure(core::nanoseconds took) noexcept;
   [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
   [[nodiscard]] std::size_t script_of_oldest_call(std::size_t items) noexcept;
-  void on_result(const redisReply& reply, core::time_point now) noexcept;
-  void on_batch_result(std::size_t items, const redisReply& reply, core::time_point now) noexcept;
+  void on_item_reply(const redisReply& reply, core::time_point now) noexcept;
+  void on_batch_reply(std::size_t items, const redisReply& reply, core::time_point now) noexcept;
   void on_batch_error(std::size_t items, const redisReply& error, core::time_point now) noexcept;
   void deliver(const protocol::node_reply& r, core::time_point now) noexcept;
   [[nodiscard]] bool reject_call(std::size_t items, const redisReply& error) noexcept;
   void resend_rejected(core::time_point now) noexcept;
-  static void settle(const request& q, const protocol::node_reply& r,
-                     core::time_point now) noexcept;
+  static void report_result(const request& req, const protocol::node_reply& r,
+                            core::time_point now) noexcept;
   void add_pending(const request& r, bool joins_previous, core::time_point now) noexcept;
-  void append(request& q, bool is_last, core::time_point now) noexcept;
-  void stage(const request& q);
-  void append_staged(core::time_point now) noexcept;
+  void append(request& req, bool is_last, core::time_point now) noexcept;
+  void add_unsorted(const request& req);
+  void append_by_slot(core::time_point now) noexcept;
   void deliver_all(std::size_t items, const protocol::node_reply& r, core::time_point now) noexcept;
-  [[nodiscard]] bool settle_if_redirected(std::size_t items, const redisReply& error,
-                                          core::time_point now) noexcept;
-  void time_renewals(bool are_held_back, core::time_point now) noexcept;
+  [[nodiscard]] bool fail_if_redirected(std::size_t items, const redisReply& error,
+                                        core::time_point now) noexcept;
+  void note_renewal_delay(bool are_held_back, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   const settings& settings_;
   connection& connection_;
   protocol::server_info& server_;
-  handler& handler_;
+  listener& listener_;
 
   const bool has_slots_;
-  std::vector<request> staged_;  // with slots: the requests of one write, until they are sorted
+  std::vector<request> unsorted_;  // with slots: the requests of one write, until they are sorted
 
   bool is_open_ = false;
   bool needs_flush_ = false;
@@ -180,7 +241,7 @@ class command_pipeline final : private timer, private query {
   call_writer calls_;
   protocol::shard_probe probe_;
   resend_list<rejected> rejected_;  // nothing is written until these have been resent
-  window window_;
+  send_window window_;
   core::time_point held_back_at_ = core::never;  // when a flush last left renewals in the queue
   core::time_point waiting_since_{};  // when a command was last written while no answer was due
   load load_;

@@ -17,8 +17,8 @@ void connection::close() noexcept {
 }
 
 void connection::trim() noexcept {
-  constexpr std::size_t kept_max = std::size_t{16} * 1024;
-  if (out_.empty() && out_.capacity() > kept_max) std::string().swap(out_);
+  constexpr std::size_t retained_max = std::size_t{16} * 1024;
+  if (out_.empty() && out_.capacity() > retained_max) std::string().swap(out_);
 }
 
 const char* connection::why_not_connected() const noexcept {
@@ -41,7 +41,7 @@ void connection::write(core::time_point now) noexcept {
 
 void connection::on_connected(core::time_point now) noexcept {
   reader_ = std::make_shared<protocol::reader>();
-  user_.on_connected(now);
+  listener_.on_connected(now);
 }
 
 void connection::on_data(std::string_view bytes, core::time_point now) noexcept {
@@ -53,9 +53,9 @@ void connection::on_data(std::string_view bytes, core::time_point now) noexcept 
   for (std::size_t count = 1; number == number_; ++count) {
     const redisReply* const reply = replies->next();
     if (!replies->error().empty()) return on_broken({replies->error()}, now);
-    if (reply == nullptr) return user_.on_event_end(now);
+    if (reply == nullptr) return listener_.on_event_end(now);
     if (count % replies_per_clock_read == 0) now = time_.now();
-    user_.on_reply(*reply, now);
+    listener_.on_reply(*reply, now);
   }
 }
 
@@ -63,13 +63,14 @@ void connection::on_writable(core::time_point now) noexcept {
   const std::uint64_t number = number_;
   is_blocked_ = false;
   write(now);
-  if (number == number_) user_.on_event_end(now);
+  if (number == number_) listener_.on_event_end(now);
 }
 
 void connection::on_broken(platform::stream_error error, core::time_point now) noexcept {
   close();
-  user_.on_broken(
-      {std::move(error.why), error.is_misconfigured ? answer::denied : answer::unreachable}, now);
+  listener_.on_broken(
+      {std::move(error.message), error.is_misconfigured ? answer::denied : answer::unreachable},
+      now);
 }
 
 }  // namespace redlock::client

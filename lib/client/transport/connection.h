@@ -19,21 +19,21 @@ namespace redlock::client {
 class connection final : private platform::stream::handler {
  public:
   // Each of these functions may close the connection and open another.
-  class user {
+  class listener {
    public:
     virtual void on_connected(core::time_point now) noexcept = 0;
     virtual void on_reply(const redisReply& reply, core::time_point now) noexcept = 0;
     // Called after all replies that came at once, and when the socket takes more again.
     virtual void on_event_end(core::time_point now) noexcept = 0;
     // The connection is closed now.
-    virtual void on_broken(protocol::refusal why, core::time_point now) noexcept = 0;
+    virtual void on_broken(protocol::connect_error why, core::time_point now) noexcept = 0;
 
    protected:
-    ~user() = default;
+    ~listener() = default;
   };
 
-  connection(platform::event_loop& loop, user& u)
-      : time_(loop), user_(u), stream_(loop.make_stream(*this)) {}
+  connection(platform::event_loop& loop, listener& l)
+      : time_(loop), listener_(l), stream_(loop.make_stream(*this)) {}
 
   // As platform::stream::open().
   [[nodiscard]] std::string open(const std::any& address, const std::any& tls = {}) noexcept {
@@ -65,7 +65,7 @@ class connection final : private platform::stream::handler {
   void on_broken(platform::stream_error error, core::time_point now) noexcept override;
 
   const platform::clock_source& time_;
-  user& user_;
+  listener& listener_;
   const std::unique_ptr<platform::stream> stream_;
   std::uint64_t number_ = 0;                  // changes when the connection is closed
   std::shared_ptr<protocol::reader> reader_;  // null while it connects

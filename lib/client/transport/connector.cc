@@ -23,23 +23,23 @@ void connector::start(platform::route_request to, core::time_point now) noexcept
   connect(now);
 }
 
-void connector::rest(core::time_point now) noexcept {
-  state_ = state::resting;
-  scheduler_.set_timeout(*this, now + backoff_.next(scheduler_.jitter()));
+void connector::back_off(core::time_point now) noexcept {
+  state_ = state::backing_off;
+  loop_.set_timeout(*this, now + backoff_.next(loop_.jitter()));
   connection_.close();
 }
 
 void connector::stop() noexcept {
   state_ = state::idle;
-  scheduler_.timers().clear(*this);
+  loop_.timers().clear(*this);
   connection_.close();
 }
 
 void connector::connect(core::time_point now) noexcept {
   state_ = state::resolving;
-  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
-  handler_.on_connecting();
-  if (auto found = scheduler_.loop().resolve_now(target_)) return on_route(*std::move(found), now);
+  loop_.set_timeout(*this, now + settings_.connect_timeout);
+  listener_.on_connecting();
+  if (auto found = loop_.event_loop().resolve_now(target_)) return on_route(*std::move(found), now);
   // One lookup at a time. A late result is still used, or a slow name server would never do.
   if (std::exchange(is_resolving_, true)) return;
   using enum platform::lookup_step;
@@ -47,25 +47,30 @@ void connector::connect(core::time_point now) noexcept {
       std::make_shared<std::atomic<platform::lookup_step>>(target_.credentials ? credentials
                                                            : target_.to.tls    ? certificates
                                                                                : name);
-  scheduler_.loop().resolve(target_, [this, start = starts_](platform::route found) {
+  loop_.event_loop().resolve(target_, [this, start = starts_](platform::route found) {
     is_resolving_ = false;
-    if (state_ != state::resolving && state_ != state::resting) return;
-    const core::time_point later = scheduler_.now();
-    start == starts_ ? on_route(std::move(found), later) : connect(later);
-    if (is_trying()) handler_.on_connecting();
+    if (state_ != state::resolving && state_ != state::backing_off) return;
+    const core::time_point later = loop_.now();
+    if (start == starts_) {
+      on_route(std::move(found), later);
+    } else {
+      connect(later);
+    }
+    if (is_trying()) listener_.on_connecting();
   });
 }
 
 void connector::on_route(platform::route found, core::time_point now) noexcept {
   route_ = std::move(found);
   next_address_ = 0;
-  refusal_.reset();
+  first_error_.reset();
   deadline_ = now + settings_.connect_timeout;
   if (route_.error.empty()) return try_next_address(now);
-  handler_.on_failed({.why = route_.error,
-                      .absence = route_.is_misconfigured ? answer::denied : answer::unreachable,
-                      .is_about_file = route_.is_misconfigured},
-                     now);
+  listener_.on_failed(
+      {.message = route_.error,
+       .down_reason = route_.is_misconfigured ? answer::denied : answer::unreachable,
+       .is_about_file = route_.is_misconfigured},
+      now);
 }
 
 void connector::try_next_address(core::time_point now) noexcept {
@@ -74,7 +79,7 @@ void connector::try_next_address(core::time_point now) noexcept {
   while (next_address_ < route_.addresses.size()) {
     // Each address gets its share of the time: one that swallows everything must not take it all.
     const auto left = static_cast<std::int64_t>(route_.addresses.size() - next_address_);
-    scheduler_.set_timeout(*this, now + (deadline_ - now) / left);
+    loop_.set_timeout(*this, now + (deadline_ - now) / left);
     connection_.close();
     why = connection_.open(route_.addresses[next_address_++], route_.tls);
     if (why.empty()) return;
@@ -82,13 +87,13 @@ void connector::try_next_address(core::time_point now) noexcept {
   on_no_address_left({std::move(why)}, now);
 }
 
-void connector::on_no_address_left(protocol::refusal why, core::time_point now) noexcept {
-  handler_.on_failed(refusal_.value_or(std::move(why)), now);
+void connector::on_no_address_left(protocol::connect_error why, core::time_point now) noexcept {
+  listener_.on_failed(first_error_.value_or(std::move(why)), now);
 }
 
-bool connector::try_elsewhere(const protocol::refusal& why, core::time_point now) noexcept {
+bool connector::try_elsewhere(const protocol::connect_error& why, core::time_point now) noexcept {
   if (state_ != state::connected || next_address_ == route_.addresses.size()) return false;
-  if (!refusal_) refusal_ = why;
+  if (!first_error_) first_error_ = why;
   deadline_ = now + settings_.connect_timeout;
   try_next_address(now);
   return true;
@@ -98,11 +103,11 @@ void connector::look_up_again(std::function<void(const platform::route&, core::t
   if (!is_connected() || std::exchange(is_looking_up_again_, true)) return;
   platform::route_request name{.to = target_.to};
   name.to.tls = false;
-  scheduler_.loop().resolve(std::move(name), [this, then = std::move(then),
-                                              number = connections_](const platform::route& found) {
+  loop_.event_loop().resolve(std::move(name), [this, then = std::move(then), number = connections_](
+                                                  const platform::route& found) {
     is_looking_up_again_ = false;
     if (!found.error.empty() || !is_connected() || number != connections_) return;
-    then(found, scheduler_.now());
+    then(found, loop_.now());
   });
 }
 
@@ -112,20 +117,20 @@ void connector::on_connected(core::time_point now) noexcept {
   has_reply_ = false;
   // The client's own pause may have used the time up (A4).
   set_deadline(now < deadline_ ? deadline_ : now + settings_.connect_timeout);
-  handler_.on_connected(now);
+  listener_.on_connected(now);
 }
 
-void connector::on_broken(protocol::refusal why, core::time_point now) noexcept {
+void connector::on_broken(protocol::connect_error why, core::time_point now) noexcept {
   if (state_ == state::connecting) {
-    if (!refusal_ && why.absence == answer::denied) refusal_ = why;
+    if (!first_error_ && why.down_reason == answer::denied) first_error_ = why;
     return next_address_ < route_.addresses.size() ? try_next_address(now)
                                                    : on_no_address_left(std::move(why), now);
   }
   if (!has_reply_ && !target_.to.tls) {
-    why.why += ", before any answer; if it speaks only TLS, write rediss";
-    why.why += protocol::scheme_suffix(target_.to.topology);
+    why.message += ", before any answer; if it speaks only TLS, write rediss";
+    why.message += protocol::scheme_suffix(target_.to.topology);
   }
-  handler_.on_failed(std::move(why), now);
+  listener_.on_failed(std::move(why), now);
 }
 
 void connector::on_time(core::time_point now) noexcept {
@@ -133,15 +138,15 @@ void connector::on_time(core::time_point now) noexcept {
     case state::idle:
       break;
     case state::resolving:
-      handler_.on_failed({why_slow(*target_.progress)}, now);
+      listener_.on_failed({why_slow(*target_.progress)}, now);
       break;
     case state::connecting:
       on_broken({connection_.why_not_connected()}, now);
       break;
     case state::connected:
-      handler_.on_failed({"the server did not answer in time: connect_timeout is over"}, now);
+      listener_.on_failed({"the server did not answer in time: connect_timeout is over"}, now);
       break;
-    case state::resting:
+    case state::backing_off:
       connect(now);
       break;
   }

@@ -4,65 +4,120 @@
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_SEND_QUEUE_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_SEND_QUEUE_H
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "core/safety/types.h"
-#include "util/deadline_queue.h"
+#include "util/check.h"
 #include "util/ring.h"
 
 namespace redlock::client {
 
-enum class rank : std::uint8_t {
+enum class send_priority : std::uint8_t {
   urgent,      // first releases, joins, leaves, TIME and INFO: only their own kind holds them back
   renewals,    // and last extensions: before acquires, so that holders keep their locks
   acquires,    // and inspections
   background,  // refills, and releases sent again: a few at a time, but always some
 };
-inline constexpr std::size_t ranks = 4;
+inline constexpr std::size_t send_priorities = 4;
+
+// deadline_queue: a queue that gives out the element with the earliest deadline, and equal ones in
+// arrival order. Like a ring, it keeps its memory except after a burst.
+template <class T, class Deadline>
+class deadline_queue {
+ public:
+  [[nodiscard]] bool empty() const noexcept { return heap_.empty(); }
+  [[nodiscard]] std::size_t size() const noexcept { return heap_.size(); }
+
+  // REQUIRES: not empty.
+  [[nodiscard]] const T& front() const noexcept {
+    util::check(!empty());
+    return heap_.front().value;
+  }
+
+  void push(T value, Deadline due) {
+    heap_.push_back({due, arrivals_++, std::move(value)});
+    std::push_heap(heap_.begin(), heap_.end(), is_later{});
+  }
+
+  // REQUIRES: not empty.
+  T pop() noexcept {
+    util::check(!empty());
+    std::pop_heap(heap_.begin(), heap_.end(), is_later{});
+    T value = std::move(heap_.back().value);
+    heap_.pop_back();
+    if (empty() && heap_.capacity() > retained_max) std::vector<item>().swap(heap_);
+    return value;
+  }
+
+ private:
+  static constexpr std::size_t retained_max = 1024;
+
+  struct item {
+    Deadline due;
+    std::uint64_t arrival;
+    T value;
+  };
+  struct is_later {
+    bool operator()(const item& a, const item& b) const noexcept {
+      return a.due != b.due ? a.due > b.due : a.arrival > b.arrival;
+    }
+  };
+
+  std::vector<item> heap_;
+  std::uint64_t arrivals_ = 0;
+};
 
 // T: a command.
 template <class T>
 class send_queue {
  public:
   // Renewals leave in the order of `due`, the other ranks in arrival order.
-  void push(rank r, const T& command, core::time_point due = {}) {
-    r == rank::renewals ? renewals_.push(command, due) : waiting_[index(r)].push(command);
+  void push(send_priority r, const T& command, core::time_point due = {}) {
+    if (r == send_priority::renewals) {
+      renewals_.push(command, due);
+    } else {
+      waiting_[index(r)].push(command);
+    }
     ++size_;
   }
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
-  [[nodiscard]] std::size_t size_of(rank r) const noexcept {
-    return r == rank::renewals ? renewals_.size() : waiting_[index(r)].size();
+  [[nodiscard]] std::size_t size_of(send_priority r) const noexcept {
+    return r == send_priority::renewals ? renewals_.size() : waiting_[index(r)].size();
   }
   [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
 
   // The first rank that has commands; but if background commands are due, only urgent ones go
   // before them. REQUIRES: not empty.
-  [[nodiscard]] rank next(bool background_is_due) const noexcept {
-    const bool urgent = !waiting_[index(rank::urgent)].empty();
-    const bool background = !waiting_[index(rank::background)].empty();
-    if (!urgent && background && background_is_due) return rank::background;
+  [[nodiscard]] send_priority next(bool background_is_due) const noexcept {
+    const bool urgent = !waiting_[index(send_priority::urgent)].empty();
+    const bool background = !waiting_[index(send_priority::background)].empty();
+    if (!urgent && background && background_is_due) return send_priority::background;
     std::size_t r = 0;
-    while (size_of(static_cast<rank>(r)) == 0) ++r;
-    return static_cast<rank>(r);
+    while (size_of(static_cast<send_priority>(r)) == 0) ++r;
+    return static_cast<send_priority>(r);
   }
   // The next command of a rank. REQUIRES: there is one.
-  [[nodiscard]] const T& front(rank r) noexcept {
-    return r == rank::renewals ? renewals_.front() : waiting_[index(r)].front();
+  [[nodiscard]] const T& front(send_priority r) noexcept {
+    return r == send_priority::renewals ? renewals_.front() : waiting_[index(r)].front();
   }
-  T pop(rank r) noexcept {
+  T pop(send_priority r) noexcept {
     --size_;
-    return r == rank::renewals ? renewals_.pop() : waiting_[index(r)].pop();
+    return r == send_priority::renewals ? renewals_.pop() : waiting_[index(r)].pop();
   }
 
  private:
-  static constexpr std::size_t index(rank r) noexcept { return static_cast<std::size_t>(r); }
+  static constexpr std::size_t index(send_priority r) noexcept {
+    return static_cast<std::size_t>(r);
+  }
 
-  std::array<util::ring<T>, ranks> waiting_;  // that of the renewals stays empty
-  util::deadline_queue<T, core::time_point> renewals_;
+  std::array<util::ring<T>, send_priorities> waiting_;  // that of the renewals stays empty
+  deadline_queue<T, core::time_point> renewals_;
   std::size_t size_ = 0;  // of all
 };
 

@@ -3,14 +3,13 @@
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_SENDER_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_SENDER_H
 
-#include "client/transport/send_queue.h"
 #include "core/safety/messages.h"
 #include "protocol/replies.h"
 #include "protocol/wire.h"
 
 namespace redlock::client {
 
-// Called on the loop thread only. on_settled() is called exactly once for each command, never
+// Called on the loop thread only. on_result() is called exactly once for each command, never
 // inside the call that sent it. The sender must live until then.
 class sender {
  public:
@@ -31,35 +30,11 @@ class sender {
   [[nodiscard]] virtual std::string_view changed_key() const noexcept { return {}; }
 
   // The result of the command: the node's reply, `unreachable` or `unsent` (types.h).
-  virtual void on_settled(const core::command& c, const protocol::node_reply& r,
-                          core::time_point now) noexcept = 0;
+  virtual void on_result(const core::command& c, const protocol::node_reply& r,
+                         core::time_point now) noexcept = 0;
 
  protected:
   ~sender() = default;
-};
-
-class query;
-
-struct request {
-  sender* from = nullptr;  // may be null for a query
-  query* plain = nullptr;  // null for a script call
-  core::command command = {};
-  client::rank rank = client::rank::urgent;
-  protocol::script script = protocol::script::acquire;
-  std::uint8_t group = 0;  // on a server with hash slots, only requests of one group share a batch
-  std::uint8_t step = 0;   // tells the requests of one query apart
-};
-
-// Writes plain commands instead of a script call, and reads their replies itself.
-class query {
- public:
-  // Appends any number of commands, and calls command_pipeline::expect_reply() for each.
-  virtual void write(const request& r, core::time_point now) noexcept = 0;
-  virtual void on_reply(const request& r, const redisReply& reply, core::time_point sent,
-                        core::time_point now) noexcept = 0;
-
- protected:
-  ~query() = default;
 };
 
 }  // namespace redlock::client

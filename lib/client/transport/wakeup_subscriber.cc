@@ -5,6 +5,7 @@
 #include "protocol/errors.h"
 #include "protocol/handshake.h"
 #include "protocol/reader.h"
+#include "protocol/stored_format.h"
 #include "protocol/wire.h"
 
 namespace redlock::client {
@@ -15,15 +16,15 @@ constexpr core::nanoseconds ping_every = core::milliseconds{5000};
 
 }  // namespace
 
-wakeup_subscriber::wakeup_subscriber(scheduler& loop, const settings& config, handler& h,
+wakeup_subscriber::wakeup_subscriber(loop_context& loop, const settings& config, listener& l,
                                      bool has_slots)
-    : scheduler_(loop),
+    : loop_(loop),
       settings_(config),
-      handler_(h),
+      listener_(l),
       has_slots_(has_slots),
-      connection_(loop.loop(), *this) {}
+      connection_(loop.event_loop(), *this) {}
 
-wakeup_subscriber::~wakeup_subscriber() { scheduler_.timers().clear(*this); }
+wakeup_subscriber::~wakeup_subscriber() { loop_.timers().clear(*this); }
 
 void wakeup_subscriber::listen(const platform::route_request& to, const std::any& address,
                                std::vector<std::string> channels, core::time_point now) noexcept {
@@ -44,20 +45,20 @@ void wakeup_subscriber::listen(const platform::route_request& to, const std::any
 void wakeup_subscriber::stop() noexcept {
   connection_.close();
   state_ = state::off;
-  scheduler_.timers().clear(*this);
+  loop_.timers().clear(*this);
 }
 
 void wakeup_subscriber::connect(core::time_point now) noexcept {
   state_ = state::asking;
-  scheduler_.set_timeout(*this, now + settings_.connect_timeout);
-  if (auto found = scheduler_.loop().resolve_now(target_)) return open(*std::move(found), now);
+  loop_.set_timeout(*this, now + settings_.connect_timeout);
+  if (auto found = loop_.event_loop().resolve_now(target_)) return open(*std::move(found), now);
   if (std::exchange(asks_, true)) return;
-  scheduler_.loop().resolve(target_, [this](platform::route found) {
+  loop_.event_loop().resolve(target_, [this](platform::route found) {
     asks_ = false;
-    if (state_ != state::asking && state_ != state::resting) return;  // a late result counts
-    const core::time_point later = scheduler_.now();
-    scheduler_.set_timeout(*this, later + settings_.connect_timeout);
-    if (!found.error.empty()) return rest(std::move(found.error), false, later);
+    if (state_ != state::asking && state_ != state::backing_off) return;  // a late result counts
+    const core::time_point later = loop_.now();
+    loop_.set_timeout(*this, later + settings_.connect_timeout);
+    if (!found.error.empty()) return back_off(std::move(found.error), false, later);
     open(std::move(found), later);
   });
 }
@@ -66,15 +67,13 @@ void wakeup_subscriber::open(platform::route found, core::time_point now) noexce
   state_ = state::connecting;
   who_ = std::move(found.who);
   std::string why = connection_.open(address_, found.tls);
-  if (!why.empty()) rest(std::move(why), false, now);
+  if (!why.empty()) back_off(std::move(why), false, now);
 }
 
 void wakeup_subscriber::on_connected(core::time_point now) noexcept {
   state_ = state::greeting;
   greeted_ = 0;
-  std::string& out = connection_.out();
-  protocol::append_auth(out, who_);
-  protocol::append_command(out, {"CLIENT", "SETNAME", settings_.connection_name});
+  protocol::append_login(connection_.out(), who_, settings_.connection_name);
   append_subscriptions();
   connection_.write(now);
 }
@@ -82,20 +81,20 @@ void wakeup_subscriber::on_connected(core::time_point now) noexcept {
 void wakeup_subscriber::append_subscriptions() {
   lacks_channel_ = false;
   for (const std::string& channel : channels_) {
-    protocol::append_command(connection_.out(),
-                             {has_slots_ ? "SSUBSCRIBE" : "SUBSCRIBE", "redlock-wake:" + channel});
+    protocol::append_command(connection_.out(), {has_slots_ ? "SSUBSCRIBE" : "SUBSCRIBE",
+                                                 std::string(protocol::wakeup_prefix) + channel});
   }
 }
 
 // The slot has moved, or is not served for now. The next ping repeats the subscriptions.
 void wakeup_subscriber::subscribe_again_soon(core::time_point now) noexcept {
   if (!std::exchange(lacks_channel_, true) && is_listening()) {
-    scheduler_.set_timeout(*this, now + settings_.guards.front().poll_every());
+    loop_.set_timeout(*this, now + settings_.guards.front().poll_every());
   }
 }
 
-void wakeup_subscriber::on_broken(protocol::refusal why, core::time_point now) noexcept {
-  rest(std::move(why.why), false, now);
+void wakeup_subscriber::on_broken(protocol::connect_error why, core::time_point now) noexcept {
+  back_off(std::move(why.message), false, now);
 }
 
 void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) noexcept {
@@ -112,8 +111,9 @@ void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) 
   const std::string said(protocol::text_of(reply));
   const bool has_secrets = to_auth && !who_.password.empty();
   const bool may_be_stale = target_.credentials && protocol::rejects_credentials(said);
-  rest(has_secrets ? protocol::explain_auth(said, protocol::password_hint(who_.password)) : said,
-       protocol::classify_error(said) == answer::denied && !may_be_stale, now);
+  back_off(
+      has_secrets ? protocol::explain_auth(said, protocol::password_hint(who_.password)) : said,
+      protocol::classify_error(said) == answer::denied && !may_be_stale, now);
 }
 
 void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now) noexcept {
@@ -125,32 +125,33 @@ void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now
     backoff_.reset();
     pinged_at_ = {};
     last_error_.clear();
-    scheduler_.set_timeout(
-        *this, now + (lacks_channel_ ? settings_.guards.front().poll_every() : ping_every));
-    handler_.on_subscription(now);
+    loop_.set_timeout(*this,
+                      now + (lacks_channel_ ? settings_.guards.front().poll_every() : ping_every));
+    listener_.on_subscription(now);
   } else if (kind == "sunsubscribe") {
     subscribe_again_soon(now);
   } else if (kind == "message" || kind == "smessage") {
-    if (const auto m = protocol::read_call(protocol::text_of(*reply.element[2])))
-      handler_.on_wakeup(*m, now);
+    if (const auto m = protocol::read_wakeup(protocol::text_of(*reply.element[2])))
+      listener_.on_wakeup(*m, now);
   }
 }
 
-void wakeup_subscriber::rest(std::string why, bool for_good, core::time_point now) noexcept {
+void wakeup_subscriber::back_off(std::string why, bool is_permanent,
+                                 core::time_point now) noexcept {
   connection_.close();
-  state_ = state::resting;
-  is_denied_ = for_good;
+  state_ = state::backing_off;
+  is_denied_ = is_permanent;
   last_error_ = "wake-ups: " + std::move(why);
-  const core::nanoseconds pause = backoff_.next(scheduler_.jitter());
-  scheduler_.set_timeout(*this, for_good ? core::never : now + pause);
-  handler_.on_subscription(now);
+  const core::nanoseconds pause = backoff_.next(loop_.jitter());
+  loop_.set_timeout(*this, is_permanent ? core::never : now + pause);
+  listener_.on_subscription(now);
 }
 
 void wakeup_subscriber::on_time(core::time_point now) noexcept {
-  if (state_ == state::resting) {
+  if (state_ == state::backing_off) {
     connect(now);
   } else if (state_ != state::listening) {
-    rest("the server did not answer in time", false, now);
+    back_off("the server did not answer in time", false, now);
   } else {
     ping(now);
   }
@@ -158,11 +159,11 @@ void wakeup_subscriber::on_time(core::time_point now) noexcept {
 
 void wakeup_subscriber::ping(core::time_point now) noexcept {
   if (connection_.heard_at() < pinged_at_) {
-    rest("the server has stopped answering", false, now);
+    back_off("the server has stopped answering", false, now);
     return;
   }
   pinged_at_ = now;
-  scheduler_.set_timeout(*this, now + ping_every);
+  loop_.set_timeout(*this, now + ping_every);
   if (lacks_channel_) append_subscriptions();
   protocol::append_command(connection_.out(), {"PING"});
   connection_.write(now);

@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "client/scheduler.h"
+#include "client/loop_context.h"
 #include "client/settings.h"
 #include "client/transport/connection.h"
-#include "client/transport/reconnect_backoff.h"
+#include "client/transport/connector.h"
 #include "protocol/replies.h"
 #include "redlock/options.h"
 
@@ -26,19 +26,19 @@ struct redisReply;
 namespace redlock::client {
 
 // Lives on the loop thread, owned by its node.
-class wakeup_subscriber final : public timer, private connection::user {
+class wakeup_subscriber final : public timer, private connection::listener {
  public:
-  class handler {
+  class listener {
    public:
     // is_listening() or last_error() has changed.
     virtual void on_subscription(core::time_point now) noexcept = 0;
-    virtual void on_wakeup(const protocol::call_message& m, core::time_point now) noexcept = 0;
+    virtual void on_wakeup(const protocol::wakeup_message& m, core::time_point now) noexcept = 0;
 
    protected:
-    ~handler() = default;
+    ~listener() = default;
   };
 
-  wakeup_subscriber(scheduler& loop, const settings& config, handler& h, bool has_slots);
+  wakeup_subscriber(loop_context& loop, const settings& config, listener& l, bool has_slots);
   wakeup_subscriber(const wakeup_subscriber&) = delete;
   wakeup_subscriber& operator=(const wakeup_subscriber&) = delete;
   ~wakeup_subscriber();
@@ -55,24 +55,24 @@ class wakeup_subscriber final : public timer, private connection::user {
   [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
 
  private:
-  enum class state : std::uint8_t { off, asking, connecting, greeting, listening, resting };
+  enum class state : std::uint8_t { off, asking, connecting, greeting, listening, backing_off };
 
   void connect(core::time_point now) noexcept;
   void on_connected(core::time_point now) noexcept override;
   void on_reply(const redisReply& reply, core::time_point now) noexcept override;
   void on_event_end(core::time_point /*now*/) noexcept override {}
   void open(platform::route found, core::time_point now) noexcept;
-  void on_broken(protocol::refusal why, core::time_point now) noexcept override;
+  void on_broken(protocol::connect_error why, core::time_point now) noexcept override;
   void on_message(const redisReply& reply, core::time_point now) noexcept;
   void append_subscriptions();
   void subscribe_again_soon(core::time_point now) noexcept;
   void ping(core::time_point now) noexcept;
-  void rest(std::string why, bool for_good, core::time_point now) noexcept;
+  void back_off(std::string why, bool is_permanent, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
-  scheduler& scheduler_;
+  loop_context& loop_;
   const settings& settings_;
-  handler& handler_;
+  listener& listener_;
   const bool has_slots_;
   state state_ = state::off;
   platform::route_request target_;

@@ -29,7 +29,7 @@ vote vote_of_release(answer a) noexcept {
 
 bool is_permanent(answer a) noexcept { return a == answer::denied || a == answer::duplicate; }
 
-errc reason(const ballot& lost) noexcept {
+errc error_of(const ballot& lost) noexcept {
   check(lost.result() == verdict::lost);
   const std::size_t spare = lost.nodes() - lost.quorum();
   std::size_t permanent = 0;

@@ -90,7 +90,7 @@ class ballot {
 // no_quorum: so many nodes failed that no quorum is possible. bad_configuration: the same, and only
 // an operator can help.
 // REQUIRES: lost.result() == verdict::lost.
-[[nodiscard]] errc reason(const ballot& lost) noexcept;
+[[nodiscard]] errc error_of(const ballot& lost) noexcept;
 
 }  // namespace redlock::core
 

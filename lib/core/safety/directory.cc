@@ -31,8 +31,8 @@ bool directory::on_reply(witness_reply reply) {
     replies_.erase(known);
   }
   const auto is_older = [&reply](const witness_reply& r) { return r.sent <= reply.sent; };
-  const auto place = std::ranges::find_if(replies_, is_older);
-  replies_.insert(place, std::move(reply));
+  const auto position = std::ranges::find_if(replies_, is_older);
+  replies_.insert(position, std::move(reply));
   return true;
 }
 
@@ -44,10 +44,10 @@ bool directory::is_from_known_cluster(const witness_reply& reply) const noexcept
 }
 
 // The cluster in use changes only after all its nodes have fallen silent.
-void directory::review_home(time_point now) {
+void directory::update_home(time_point now) {
   // Until there is one, nothing else tells the client's cluster from others.
   const time_point latest = home_.empty() && !seeds_.empty() ? seeds_.back().sent : now;
-  std::erase_if(seeds_, [&](const seed& s) { return s.sent + window_ <= latest; });
+  std::erase_if(seeds_, [&](const seed& s) { return s.sent + witness_window_ <= latest; });
   const auto is_home = [this](const witness_reply& r) { return knows_most(r, home_); };
   if (!owners_witness_ || std::ranges::any_of(replies_, is_home)) return;
   for (const ownership& o : owners_) {
@@ -70,24 +70,24 @@ void directory::raise_group_size(std::size_t to) noexcept {
 
 // V10: an isolated Sentinel that has forgotten its peers must not become a majority. A size below
 // the number of replies shows that the Sentinels have yet to find each other again.
-void directory::review_group_size() noexcept {
+void directory::update_group_size() noexcept {
   std::size_t reported = 0;
   for (const witness_reply& r : replies_) reported = std::max(reported, r.group_size);
   if (2 * replies_.size() >= group_size_ && reported >= replies_.size()) group_size_ = reported;
 }
 
-void directory::review(time_point now) noexcept {
-  while (!replies_.empty() && replies_.back().sent + window_ <= now) replies_.pop_back();
-  review_group_size();
+void directory::update(time_point now) noexcept {
+  while (!replies_.empty() && replies_.back().sent + witness_window_ <= now) replies_.pop_back();
+  update_group_size();
   const bool is_failing_over = std::ranges::any_of(replies_, &witness_reply::is_failing_over);
-  for (vote_id v = 0; v < owners_.size(); ++v) {
-    review(v, now);
+  for (voter_id v = 0; v < owners_.size(); ++v) {
+    update(v, now);
     owners_[v].is_failing_over = is_failing_over;
   }
-  review_home(now);
+  update_home(now);
 }
 
-void directory::review(vote_id v, time_point now) noexcept {
+void directory::update(voter_id v, time_point now) noexcept {
   ownership& known = owners_[v];
   std::optional<ownership> found;
   for (const witness_reply& claim : replies_) {
@@ -108,19 +108,19 @@ void directory::review(vote_id v, time_point now) noexcept {
     }
     known = *found;
   } else if (now < known.confirmed_until) {
-    known.attested_since.reset();
+    known.named_by_others_since.reset();
   } else {
     known = {.of = best_guess(v)};
   }
 }
 
 // In a cluster, `claim` is the owner's own reply.
-std::optional<ownership> directory::confirm(vote_id v, const witness_reply& claim) const noexcept {
+std::optional<ownership> directory::confirm(voter_id v, const witness_reply& claim) const noexcept {
   const std::size_t majority = claim.witnesses / 2 + 1;
   // V6: an old and a new owner could each count themselves, and share no witness.
   const std::size_t others_needed = std::min(majority, claim.witnesses - (owners_witness_ ? 1 : 0));
   ownership result{.of = claim.terms[v]};
-  if (others_needed == 0) result.attested_since = claim.sent;
+  if (others_needed == 0) result.named_by_others_since = claim.sent;
   std::size_t all = 0;
   std::size_t others = 0;
   std::size_t members = 0;
@@ -129,23 +129,24 @@ std::optional<ownership> directory::confirm(vote_id v, const witness_reply& clai
     if (!r.is_witness || r.masters != claim.masters || r.terms[v] != result.of) continue;
     if (++members == group_size_ / 2 + 1) group_since = r.sent;
     if (!owners_witness_ && !r.is_listed) continue;
-    if (++all == majority) result.confirmed_until = r.sent + window_;
-    if (r.from != result.of.server && ++others == others_needed) result.attested_since = r.sent;
+    if (++all == majority) result.confirmed_until = r.sent + witness_window_;
+    if (r.from != result.of.server && ++others == others_needed)
+      result.named_by_others_since = r.sent;
   }
   if (all < majority) return {};
   if (group_size_ > claim.witnesses) {
     if (!group_since) return {};
-    result.confirmed_until = std::min(result.confirmed_until, *group_since + window_);
-    result.attested_since = std::min(result.attested_since, group_since);
+    result.confirmed_until = std::min(result.confirmed_until, *group_since + witness_window_);
+    result.named_by_others_since = std::min(result.named_by_others_since, group_since);
   }
   if (owners_witness_) {
-    result.confirmed_until = std::min(result.confirmed_until, claim.sent + window_);
+    result.confirmed_until = std::min(result.confirmed_until, claim.sent + witness_window_);
   }
   return result;
 }
 
 // This only decides where releases go, and which server the client connects to.
-term directory::best_guess(vote_id v) const noexcept {
+term directory::best_guess(voter_id v) const noexcept {
   const term known = owners_[v].of;
   term best;
   for (const witness_reply& r : replies_) {

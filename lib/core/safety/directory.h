@@ -42,7 +42,7 @@ struct ownership {
   term of;                       // if unconfirmed, the best guess
   time_point confirmed_until{};  // V4
   // Enough witnesses besides the owner have named it, in answer to polls sent since then (V6).
-  std::optional<time_point> attested_since = {};
+  std::optional<time_point> named_by_others_since = {};
   bool is_disputed = false;      // two majorities name different owners
   bool is_failing_over = false;  // according to any recent reply
 };
@@ -50,18 +50,18 @@ struct ownership {
 class directory {
  public:
   // `window`: for how long a poll confirms a term. `owners_witness`: true for a cluster.
-  directory(std::size_t votes, nanoseconds window, bool owners_witness)
-      : window_(window), owners_witness_(owners_witness), owners_(votes) {}
+  directory(std::size_t voters, nanoseconds witness_window, bool owners_witness)
+      : witness_window_(witness_window), owners_witness_(owners_witness), owners_(voters) {}
 
   // Takes effect with the next review(). Returns false if the reply is not from this cluster: the
   // caller must then ignore its addresses. REQUIRES: it has a term for each vote, and an unlisted
   // Sentinel is a member of the group.
   bool on_reply(witness_reply reply);
-  void review(time_point now) noexcept;
+  void update(time_point now) noexcept;
   // Takes the group's size from a Sentinel whose reply does not count.
   void raise_group_size(std::size_t to) noexcept;
 
-  [[nodiscard]] const ownership& owner(vote_id v) const noexcept { return owners_[v]; }
+  [[nodiscard]] const ownership& owner(voter_id v) const noexcept { return owners_[v]; }
   // Whether any reply was recent at the last review().
   [[nodiscard]] bool has_replies() const noexcept { return !replies_.empty(); }
   [[nodiscard]] std::size_t replies() const noexcept { return replies_.size(); }
@@ -77,14 +77,14 @@ class directory {
   };
 
   [[nodiscard]] bool is_from_known_cluster(const witness_reply& reply) const noexcept;
-  void review_home(time_point now);
-  void review_group_size() noexcept;
-  void review(vote_id v, time_point now) noexcept;
-  [[nodiscard]] std::optional<ownership> confirm(vote_id v,
+  void update_home(time_point now);
+  void update_group_size() noexcept;
+  void update(voter_id v, time_point now) noexcept;
+  [[nodiscard]] std::optional<ownership> confirm(voter_id v,
                                                  const witness_reply& claim) const noexcept;
-  [[nodiscard]] term best_guess(vote_id v) const noexcept;
+  [[nodiscard]] term best_guess(voter_id v) const noexcept;
 
-  nanoseconds window_;
+  nanoseconds witness_window_;
   bool owners_witness_;
   std::vector<witness_reply> replies_;  // one for each server, the latest poll first
   std::vector<ownership> owners_;

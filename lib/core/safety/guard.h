@@ -38,12 +38,12 @@ struct guard_config {
 };
 
 // What a server said about itself when a connection was set up.
-struct introduction {
+struct handshake_info {
   // Whether it said anything at all. If not, only `durable` is meaningful below.
-  bool spoke = false;
-  bool changed = false;   // it is another process than last time
-  bool promoted = false;  // it may have been a replica
-  bool again = false;     // if so: it may have been promoted since last time
+  bool is_identified = false;
+  bool is_new_process = false;    // it is another process than last time
+  bool promoted = false;          // it may have been a replica
+  bool is_new_promotion = false;  // if so: it may have been promoted since last time
   std::chrono::seconds uptime{0};
   bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
   // The least age of its promotion record, if it has one for this process (D7).
@@ -68,15 +68,15 @@ class guard {
  public:
   // An acquire vote counts from `until` on. `why` is the reason that lasts longest, or none if
   // there never was any.
-  struct standing {
-    no_vote_reason why = no_vote_reason::none;
+  struct status {
+    no_vote_reason reason = no_vote_reason::none;
     time_point until{};
     time_point adoptions_until{};  // the same, if being unverified were no reason (T3)
     renewal_guard renewals = {};
-    owner_guard ownership = owner_guard::none;  // set by vote_guard
+    owner_guard ownership = owner_guard::none;  // set by voter_guard
   };
 
-  explicit guard(const guard_config& t) noexcept : config_(t) {}
+  explicit guard(const guard_config& config) noexcept : config_(config) {}
 
   // Takes over what another entry's guard knows of the same server (D1).
   void learn_from(const guard& other) noexcept {
@@ -85,7 +85,7 @@ class guard {
     config_ = own;
   }
 
-  void on_set_up(const introduction& server, time_point now) noexcept;
+  void on_set_up(const handshake_info& server, time_point now) noexcept;
   // Promoted since on_set_up(), on the same connection.
   void on_promoted(time_point now) noexcept;
   void on_seen_as_replica() noexcept { was_seen_ = true; }
@@ -99,9 +99,9 @@ class guard {
   // The same while no other clock was sampled, with the client's wall clock. The next compare()
   // replaces this verdict.
   [[nodiscard]] bool compare_alone(nanoseconds wall, time_point now) noexcept;
-  [[nodiscard]] bool is_suspected() const noexcept { return suspected_.has_value(); }
+  [[nodiscard]] bool is_ahead_of_client() const noexcept { return ahead_of_client_.has_value(); }
 
-  [[nodiscard]] standing vote() const noexcept;
+  [[nodiscard]] status current() const noexcept;
 
   // How far the node's clock is ahead of the client's, at most; empty if never sampled. The median
   // uses this bound: by the lower one, a near node would seem ahead of two distant ones.
@@ -109,10 +109,12 @@ class guard {
   // The size of the last step, negative if it went back; 0 if there was none.
   [[nodiscard]] nanoseconds step() const noexcept { return step_; }
   // Whether the last sample was the first, or came after a gap in which nobody watched the clock.
-  [[nodiscard]] bool was_unwatched() const noexcept { return last_ && watched_since_ == *last_; }
+  [[nodiscard]] bool was_unwatched() const noexcept {
+    return last_sample_ && watched_since_ == *last_sample_;
+  }
   // Whether the last sample took so long that a clock which is too far ahead may not have shown it.
-  [[nodiscard]] bool is_vague() const noexcept {
-    return last_ && *ahead_at_most_ - *ahead_at_least_ > config_.max_clock_offset / 16;
+  [[nodiscard]] bool is_imprecise() const noexcept {
+    return last_sample_ && *ahead_at_most_ - *ahead_at_least_ > config_.max_clock_offset / 16;
   }
 
  private:
@@ -122,26 +124,26 @@ class guard {
   [[nodiscard]] nanoseconds length() const noexcept;
 
   guard_config config_;
-  time_point noticed_{};  // when we learned of the latest restart, promotion or step (N9)
+  time_point noticed_at_{};  // when we learned of the latest restart, promotion or step (N9)
 
   // D3
   bool durable_ = false;
   bool has_markers_ = false;
   bool was_seen_ = false;  // in any state: a later promotion is one that we saw ourselves
-  std::optional<time_point> born_by_;    // by its own uptime, it has run since then
-  std::optional<time_point> changed_;    // when we saw that it is another process than before
-  std::optional<time_point> promoted_;   // when we found that it had been a replica
-  std::optional<time_point> contacted_;  // when it was last set up without identifying itself
+  std::optional<time_point> born_by_;        // by its own uptime, it has run since then
+  std::optional<time_point> replaced_at_;    // when we saw that it is another process than before
+  std::optional<time_point> promoted_at_;    // when we found that it had been a replica
+  std::optional<time_point> unverified_at_;  // when it was last set up without identifying itself
 
   // D4. No sample may lie above this line, which goes through the lowest earlier sample and rises
   // by the rate bound. We store its height at time 0.
-  std::optional<nanoseconds> line_;
+  std::optional<nanoseconds> step_threshold_;
   std::optional<nanoseconds> ahead_at_least_;  // by the last sample
   std::optional<nanoseconds> ahead_at_most_;
-  std::optional<time_point> last_;  // the last sample
+  std::optional<time_point> last_sample_;  // the last sample
   time_point watched_since_{};
-  std::optional<time_point> stepped_;
-  std::optional<time_point> suspected_;  // by compare_alone()
+  std::optional<time_point> stepped_at_;
+  std::optional<time_point> ahead_of_client_;  // by compare_alone()
   nanoseconds step_{0};
 };
 

@@ -4,6 +4,48 @@
 
 namespace redlock::core {
 
+// ---- key_tracker ----
+
+void key_tracker::confirm(node_id n, time_point until) noexcept {
+  confirmed_[n] = std::max(confirmed_[n], until);
+}
+
+void key_tracker::void_confirmations(node_id n) noexcept {
+  confirmed_[n] = {};
+  kept.erase(n);
+}
+
+node_set key_tracker::confirmed_until(time_point t) const noexcept {
+  node_set nodes;
+  for (node_id n = 0; n < confirmed_.size(); ++n) {
+    if (confirmed_[n] >= t) nodes.insert(n);
+  }
+  return nodes;
+}
+
+void key_tracker::on_success(node_set missed) noexcept {
+  refill_due = missed;
+  missing = {};
+  extra_refills_at_ = {};
+  doublings_ = 0;
+}
+
+// The pause counts from the reply, so that refills are at least a round trip apart. Nodes that fail
+// during a pause share it.
+void key_tracker::on_refill_failed(node_id n, time_point now) noexcept {
+  constexpr std::uint8_t doublings_max = 20;
+  missing.insert(n);
+  if (extra_refills_at_ > now) return;
+  extra_refills_at_ = now + milliseconds{50} * (1 << doublings_);
+  if (doublings_ < doublings_max) ++doublings_;
+}
+
+void key_tracker::on_reconnected(node_id n) noexcept {
+  missing.insert(n);
+  extra_refills_at_ = {};
+  doublings_ = 0;
+}
+
 // ---- Validity ----
 
 void held_lease::grant(time_point until, outbox& out) noexcept {
@@ -11,7 +53,7 @@ void held_lease::grant(time_point until, outbox& out) noexcept {
   valid_until_ = until;
   renewal_ttl_ = longest_ttl_ = config().ttl;
   if (config().max_hold > nanoseconds{0}) hold_end_ = round_.start() + config().max_hold;
-  out.tell(event::acquired);
+  out.emit(event::acquired);
   on_success();
 }
 
@@ -29,25 +71,25 @@ void held_lease::on_success() noexcept {
 // The key may have been set through another address of the same server (D1).
 void held_lease::confirm(node_id n, time_point until) noexcept {
   keys_.confirm(n, until);
-  context_.releases.touch({n});
+  context_.releases.add_possible_keys({n});
 }
 
 // Nothing is released here: the holder must be told before another client can get in (N5).
 void held_lease::lose(time_point now, outbox& out) noexcept {
   context_.state = lock_state::lost;
-  context_.why = errc::lost;
+  context_.error = errc::lost;
   round_.close();
   release_lost_at_ = std::max(now, valid_until_) + longest_ttl_ + config().drift(longest_ttl_);
-  out.tell(event::lost);
+  out.emit(event::lost);
 }
 
 void held_lease::advance(time_point now, outbox& out) noexcept {
-  const bool is_lost = !is_expiring() && round_.is_disowned() && !out.has_event();
+  const bool is_lost = !is_expiring() && round_.is_key_lost() && !out.has_event();
   if (now >= valid_until_ || is_lost) return lose(now, out);
   if (!is_expiring() && now >= signal_at()) {
     context_.state = lock_state::expiring;
     round_.close();
-    out.tell(event::expiring);
+    out.emit(event::expiring);
   }
   if (is_expiring()) return;
   if (round_.is_open()) check_renewal(now, out);
@@ -61,7 +103,7 @@ bool held_lease::may_extend(time_point now) const noexcept {
 time_point held_lease::next_timer() const noexcept {
   if (is_expiring()) return valid_until_;
   // The input that showed this had another event to report.
-  if (round_.is_disowned() || round_.is_settled()) return {};
+  if (round_.is_key_lost() || round_.is_decided()) return {};
   const time_point at = std::min(signal_at(), round_.is_open() ? never : renew_at_);
   return refills_to_repeat().empty() ? at : std::min(at, keys_.extra_refills_at());
 }
@@ -102,8 +144,8 @@ void held_lease::set_renewal_ttl(milliseconds ttl) noexcept {
 void held_lease::renew(time_point now, outbox& out) noexcept {
   if (is_expiring()) {
     if (out.has_event()) return;
-    context_.why = errc::too_slow;
-    out.tell(event::renew_failed);
+    context_.error = errc::too_slow;
+    out.emit(event::renew_failed);
   } else if (!round_.is_open() || (round_.is_late() && may_renew_without_the_silent())) {
     restart_renewal(now, out);
   } else if (round_.is_late()) {  // this caller gets a timeout of its own
@@ -130,38 +172,38 @@ void held_lease::open_renewal(time_point now, outbox& out) noexcept {
 
 void held_lease::check_renewal(time_point now, outbox& out) noexcept {
   if (out.has_event()) return;  // the next input reports the result
-  if (round_.is_settled()) return settle_renewal(now, out);
+  if (round_.is_decided()) return finish_renewal(now, out);
   if (!round_.has_timed_out()) return;
   // N3: the round stays open, since asking a silent node again would only add to its work.
   if (!round_.is_late()) {
     round_.set_late(true);
-    context_.why = errc::no_quorum;
-    out.tell(event::renew_failed);
+    context_.error = errc::no_quorum;
+    out.emit(event::renew_failed);
   } else if (renews() && may_renew_without_the_silent()) {
     return restart_renewal(now, out);
   }
   round_.set_deadline(retry_at(now));
 }
 
-void held_lease::settle_renewal(time_point now, outbox& out) noexcept {
+void held_lease::finish_renewal(time_point now, outbox& out) noexcept {
   if (round_.has_won()) {
     // N1. The script never shortens a TTL either, so commands may run in any order.
     valid_until_ = std::max(valid_until_, config().valid_until(round_.start(), round_.ttl()));
-    out.tell(event::renewed);
+    out.emit(event::renewed);
     on_success();
   } else {
     round_.close();
-    context_.why = round_.why_not_renewed();
+    context_.error = round_.renewal_error();
     renew_at_ = renews() ? retry_at(now) : never;
     lacks_quorum_ = context_.nodes.up.size() < config().quorum;
-    if (!round_.is_late()) out.tell(event::renew_failed);
+    if (!round_.is_late()) out.emit(event::renew_failed);
   }
   refill(now, out);
 }
 
 // A node that lacks the key counts only if a refill is due there.
 bool held_lease::may_renew_without_the_silent() const noexcept {
-  const node_set lacking = round_.disowned_by() - keys_.refill_due;
+  const node_set lacking = round_.without_key() - keys_.refill_due;
   return (context_.nodes.up - context_.releases.unanswered() - lacking).size() >= config().quorum;
 }
 
@@ -219,7 +261,7 @@ void held_lease::refill(time_point now, outbox& out) noexcept {
   if (now < keys_.extra_refills_at()) return;
   for (const node_id n : refills_to_repeat()) {
     command c = round_.command_for(n, verb::refill);
-    c.again = true;
+    c.is_extra_refill = true;
     c.ttl = ttl_to_last(now);
     send_refill(c, out);
   }
@@ -239,7 +281,7 @@ void held_lease::send_refill(command c, outbox& out) noexcept {
 }
 
 bool held_lease::wants_refill(const command& c) const noexcept {
-  return c.round == refill_round_ && (!c.again || may_repeat_refill(c.node));
+  return c.round == refill_round_ && (!c.is_extra_refill || may_repeat_refill(c.node));
 }
 
 // N8
@@ -276,7 +318,7 @@ void held_lease::on_late_reply(const reply& r, time_point now) noexcept {
   if (!start || (r.to.what == verb::acquire && context_.nodes.guarded.contains(n))) return;
   if (r.fence >= round_.fence()) keys_.refill_due.erase(n);  // F2
   keys_.missing.erase(n);
-  confirm(n, r.to.again ? valid_until_ : config().valid_until(*start, r.to.ttl));
+  confirm(n, r.to.is_extra_refill ? valid_until_ : config().valid_until(*start, r.to.ttl));
 }
 
 }  // namespace redlock::core

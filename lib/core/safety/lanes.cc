@@ -1,6 +1,6 @@
 #include "core/safety/lanes.h"
 
-#include "core/safety/hash.h"
+#include "core/safety/types.h"
 #include "util/check.h"
 
 namespace redlock::core {

@@ -18,8 +18,8 @@ using lane_id = std::uint8_t;
 
 // One vote of a deployment. A Sentinel group has only vote 0. For a cluster, it is an index into
 // voting_slots().
-using vote_id = std::uint8_t;
-inline constexpr std::size_t votes_max = lane_count * slots_per_lane;
+using voter_id = std::uint8_t;
+inline constexpr std::size_t voters_max = lane_count * slots_per_lane;
 
 struct hash_slot {
   std::uint16_t number = 0;

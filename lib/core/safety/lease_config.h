@@ -31,7 +31,7 @@ struct lease_config {
   nanoseconds stop_margin{0};
   bool fenced = false;
   lock_mode mode = lock_mode::exclusive;
-  slot_id permits = 0;  // of lock_mode::permit
+  permit_count permits = 0;  // of lock_mode::permit
 
   friend bool operator==(const lease_config&, const lease_config&) = default;
 

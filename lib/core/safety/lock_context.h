@@ -3,9 +3,9 @@
 #ifndef REDLOCK_LIB_CORE_SAFETY_LOCK_CONTEXT_H
 #define REDLOCK_LIB_CORE_SAFETY_LOCK_CONTEXT_H
 
-#include "core/safety/jitter.h"
 #include "core/safety/lease_config.h"
 #include "core/safety/release_tracker.h"
+#include "core/safety/types.h"
 
 namespace redlock::core {
 
@@ -29,9 +29,9 @@ struct lock_context {
   release_tracker releases;
   node_availability nodes;
   attempt_id attempt = 0;  // the latest
-  slot_id slot = 0;        // of that attempt
+  permit_id permit = 0;    // of that attempt
   lock_state state = lock_state::idle;
-  errc why = errc::not_held;  // the reason for the latest failure
+  errc error = errc::not_held;  // the reason for the latest failure
 
   [[nodiscard]] bool is_held() const noexcept {
     return state == lock_state::held || state == lock_state::expiring;

@@ -29,8 +29,8 @@ void lock_fsm::use_token(lock_purpose purpose, attempt_id k, time_point now) noe
 void lock_fsm::expect_keys_everywhere(time_point now) noexcept {
   const node_set all = node_set::first(config().nodes);
   const time_point until = config().expired_by(now, std::max(config().ttl, config().max_ttl));
-  context_.releases.touch(all);
-  for (const node_id n : all) context_.releases.key_may_stand(n, until);
+  context_.releases.add_possible_keys(all);
+  for (const node_id n : all) context_.releases.extend_key_expiry(n, until);
 }
 
 void lock_fsm::start_attempt(const attempt_request& request, time_point now, outbox& out) noexcept {
@@ -41,11 +41,11 @@ void lock_fsm::start_attempt(const attempt_request& request, time_point now, out
   }
   check(context_.attempt < std::numeric_limits<attempt_id>::max());
   check(config().mode != lock_mode::permit ||
-        (request.slot >= 1 && request.slot <= config().permits));
+        (request.permit >= 1 && request.permit <= config().permits));
   context_.state = lock_state::acquiring;
   ++context_.attempt;  // T1
-  context_.slot = request.slot;
-  context_.releases.take_touched();
+  context_.permit = request.permit;
+  context_.releases.take_possible_keys();
   lease_.keys().kept = {};
   round_.open(round_kind::acquire, config().ttl, request.deadline, now, out);
 }
@@ -57,29 +57,29 @@ lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
     lease_.advance(now, out);
     return outcome::none;
   }
-  if (!round_.is_settled()) return outcome::none;
-  if (state() == lock_state::acquiring) return settle_attempt(now, out);
-  if (state() == lock_state::adopting) return settle_adoption(now, out);
-  return settle_release(out);
+  if (!round_.is_decided()) return outcome::none;
+  if (state() == lock_state::acquiring) return finish_attempt(now, out);
+  if (state() == lock_state::adopting) return finish_adoption(now, out);
+  return finish_release(out);
 }
 
 // G3, G8: the end of validity, unless the round that has won took too long. After the attempt
 // limit, a node may have forgotten its vote and count for a rival's renewal.
 std::optional<time_point> lock_fsm::validity_to_grant(time_point now) noexcept {
   const time_point until = config().valid_until(round_.start(), round_.ttl());
-  was_overdue_ = now - round_.start() > config().attempt_limit;
-  if (was_overdue_ || until - now <= config().least_validity()) return {};
+  exceeded_attempt_limit_ = now - round_.start() > config().attempt_limit;
+  if (exceeded_attempt_limit_ || until - now <= config().least_validity()) return {};
   return until;
 }
 
-lock_fsm::outcome lock_fsm::settle_attempt(time_point now, outbox& out) noexcept {
+lock_fsm::outcome lock_fsm::finish_attempt(time_point now, outbox& out) noexcept {
   if (!round_.has_won()) {
-    context_.why = reason(round_.votes());
+    context_.error = error_of(round_.votes());
   } else if (const std::optional<time_point> until = validity_to_grant(now)) {
     lease_.grant(*until, out);
     return outcome::granted;
   } else {
-    context_.why = errc::too_slow;
+    context_.error = errc::too_slow;
   }
   round_.close();
   context_.state = lock_state::idle;
@@ -88,22 +88,23 @@ lock_fsm::outcome lock_fsm::settle_attempt(time_point now, outbox& out) noexcept
   return outcome::attempt_failed;
 }
 
-lock_fsm::outcome lock_fsm::settle_adoption(time_point now, outbox& out) noexcept {
+lock_fsm::outcome lock_fsm::finish_adoption(time_point now, outbox& out) noexcept {
   if (round_.has_won()) {
     if (const std::optional<time_point> until = validity_to_grant(now)) {
       expect_keys_everywhere(now);
       lease_.grant(*until, out);
       return outcome::granted;
     }
-    if (!was_overdue_) {
+    if (!exceeded_attempt_limit_) {
       abandon(errc::too_slow, out);
       return outcome::none;
     }
     round_.open(round_kind::adopt, config().ttl, round_.deadline(), now, out);  // G8
-    if (!round_.is_settled()) return outcome::none;
+    if (!round_.is_decided()) return outcome::none;
   }
-  const errc why = round_.why_not_renewed();
-  const bool ran_out = was_overdue_ && why == errc::no_quorum && now >= round_.deadline();
+  const errc why = round_.renewal_error();
+  const bool ran_out =
+      exceeded_attempt_limit_ && why == errc::no_quorum && now >= round_.deadline();
   abandon(ran_out ? errc::too_slow : why, out);
   return outcome::none;
 }
@@ -114,13 +115,13 @@ void lock_fsm::abandon(errc why, outbox& out) noexcept {
   if (state() == lock_state::acquiring) roll_back(out);
   round_.close();
   context_.state = purpose_ == lock_purpose::adopt ? lock_state::detached : lock_state::ended;
-  context_.why = why;
-  out.tell(event::gave_up);
+  context_.error = why;
+  out.emit(event::gave_up);
 }
 
 void lock_fsm::on_handed_over(std::string_view value, bool is_token) {
   // The writer of any other value may use it again.
-  handed_token_ = util::rare_text(std::string(is_token ? value : std::string_view()));
+  handed_token_ = util::compact_string(std::string(is_token ? value : std::string_view()));
 }
 
 // ---- The lease ----
@@ -144,7 +145,7 @@ void lock_fsm::holder_saw_expiry(time_point now, outbox& out) noexcept {
 void lock_fsm::detach() noexcept {
   check(is_held() || state() == lock_state::lost);
   context_.state = lock_state::detached;
-  context_.why = errc::not_held;
+  context_.error = errc::not_held;
   round_.close();
 }
 
@@ -155,10 +156,10 @@ void lock_fsm::release(node_set awaited, time_point now, outbox& out) noexcept {
   context_.state = lock_state::releasing;
   round_.open_release(awaited, now);
   // Nodes without the key are asked too, since their replies count towards the quorum.
-  const node_set nodes = context_.releases.take_touched() | context_.nodes.reachable();
+  const node_set nodes = context_.releases.take_possible_keys() | context_.nodes.reachable();
   for (const node_id n : node_set::first(config().nodes)) {
-    context_.releases.key_may_stand(n, round_.deadline());
-    if (nodes.contains(n)) owe_release(n, out);
+    context_.releases.extend_key_expiry(n, round_.deadline());
+    if (nodes.contains(n)) send_release(n, out);
   }
   if (purpose_ == lock_purpose::release_value) context_.releases.forget(nodes);
 }
@@ -169,12 +170,12 @@ void lock_fsm::release_after(milliseconds ttl, time_point now, outbox& out) noex
   round_.open(round_kind::last_extension, ttl, never, now, out);
 }
 
-lock_fsm::outcome lock_fsm::settle_release(outbox& out) noexcept {
+lock_fsm::outcome lock_fsm::finish_release(outbox& out) noexcept {
   const bool keeps_keys = round_.kind() == round_kind::last_extension;
   round_.close();
   context_.state = keeps_keys ? lock_state::detached : lock_state::ended;
-  context_.why = keeps_keys && round_.is_disowned() ? errc::lost : errc::no_quorum;
-  out.tell(round_.has_won() ? event::released : event::unconfirmed);
+  context_.error = keeps_keys && round_.is_key_lost() ? errc::lost : errc::no_quorum;
+  out.emit(round_.has_won() ? event::released : event::unconfirmed);
   return keeps_keys ? outcome::none : outcome::released;
 }
 
@@ -186,19 +187,19 @@ void lock_fsm::stop_signalled(outbox& out) noexcept {
 
 // R1: releases the current attempt wherever it may have set the key.
 void lock_fsm::roll_back(outbox& out) noexcept {
-  for (const node_id n : context_.releases.take_touched()) owe_release(n, out);
+  for (const node_id n : context_.releases.take_possible_keys()) send_release(n, out);
 }
 
-void lock_fsm::owe_release(node_id n, outbox& out) noexcept {
+void lock_fsm::send_release(node_id n, outbox& out) noexcept {
   const bool is_reachable = context_.nodes.reachable().contains(n);
-  context_.releases.owe(n, context_.attempt, is_reachable);
+  context_.releases.request(n, context_.attempt, is_reachable);
   if (is_reachable) out.send(release_for(n, context_.attempt));
 }
 
 void lock_fsm::resend_releases(time_point now, outbox& out) noexcept {
   for (const node_id n : context_.releases.take_due(context_.nodes.reachable(), now)) {
-    command c = release_for(n, context_.releases.owed(n).last());
-    c.again = true;
+    command c = release_for(n, context_.releases.release_on(n).last());
+    c.is_resent = true;
     out.send(c);
   }
 }
@@ -208,7 +209,7 @@ void lock_fsm::drop(node_set nodes, outbox& out) noexcept {
   if (state() != lock_state::ended) return;
   for (const node_id n : nodes& context_.nodes.reachable()) {
     command c = release_for(n, context_.attempt);
-    c.queue = queueing::drop;
+    c.queue = queueing::drop_reservation;
     out.send(c);
   }
 }
@@ -218,13 +219,13 @@ command lock_fsm::release_for(node_id n, attempt_id k) const noexcept {
           .what = verb::release,
           .mode = config().mode,
           .attempt = k,
-          .options = {.is_by_token = only_releases()},
-          .slot = context_.slot};
+          .permit = context_.permit,
+          .options = {.is_by_token = only_releases()}};
 }
 
 void lock_fsm::forget_releases() noexcept {
   check(is_over());
-  context_.releases.forget(context_.releases.owing() - context_.nodes.up);
+  context_.releases.forget(context_.releases.unconfirmed() - context_.nodes.up);
 }
 
 // ---- Nodes ----
@@ -233,7 +234,7 @@ void lock_fsm::set_nodes(const node_availability& nodes) noexcept {
   const node_set came_up = nodes.up - context_.nodes.up;
   context_.nodes = nodes;
   if (!came_up.empty()) context_.releases.on_up(came_up);
-  for (const node_id n : nodes.duplicate) lease_.keys().doubt(n);  // D1
+  for (const node_id n : nodes.duplicate) lease_.keys().void_confirmations(n);  // D1
 }
 
 void lock_fsm::on_nodes_changed(time_point now) noexcept {
@@ -249,12 +250,12 @@ void lock_fsm::on_clock_step(node_id n, time_point now, outbox& out) noexcept {
   check(n < config().nodes);
   if (state() >= lock_state::releasing) return;
   round_.retract(n);
-  lease_.keys().doubt(n);
+  lease_.keys().void_confirmations(n);
   if (is_held() && lease_.nodes_held() < config().quorum) lease_.lose(now, out);
 }
 
 bool lock_fsm::waits_for_nodes() const noexcept {
-  return !(context_.releases.owing() - context_.nodes.up).empty() ||
+  return !(context_.releases.unconfirmed() - context_.nodes.up).empty() ||
          (is_held() && lease_.lacks_nodes());
 }
 
@@ -269,7 +270,8 @@ time_point lock_fsm::next_deadline() const noexcept {
 
 bool lock_fsm::wants(const command& c, time_point now) const noexcept {
   if (c.what == verb::release) {
-    return c.queue == queueing::drop || context_.releases.owed(c.node).owes(c.attempt) ||
+    return c.queue == queueing::drop_reservation ||
+           context_.releases.release_on(c.node).is_pending(c.attempt) ||
            (purpose_ == lock_purpose::release_value && now < round_.deadline());
   }
   if (round_.kind() == round_kind::last_extension) return round_.includes(c);
@@ -288,7 +290,7 @@ bool lock_fsm::discounts(const reply& r) const noexcept {
          lease_.trusts(r) == false;
 }
 
-void lock_fsm::screen(reply& r, time_point now) noexcept {
+void lock_fsm::filter_reply(reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   check(n < config().nodes);
   if (r.to.attempt != context_.attempt || r.to.what >= verb::raise) return;
@@ -297,7 +299,8 @@ void lock_fsm::screen(reply& r, time_point now) noexcept {
   if (r.answer == answer::yes) {
     const round_kind kind = r.to.what == verb::acquire ? round_kind::acquire : round_.kind();
     const bool is_first = kind == round_kind::acquire || kind == round_kind::adopt;
-    if (is_first ? !round_.voteless(kind).contains(n) : lease_.trusts(r) == true) kept.insert(n);
+    if (is_first ? !round_.guarded_nodes(kind).contains(n) : lease_.trusts(r) == true)
+      kept.insert(n);
   }
   // This comes before advance(), which would otherwise start to renew a lease that is lost.
   if (r.to.what == verb::renew && (!is_held() || lease_.may_extend(now))) {
@@ -319,7 +322,7 @@ void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   } else if (r.to.what < verb::release) {
     on_key_reply(r, now);
   }
-  if (is_held() && round_.is_disowned()) return;  // advance() loses the lease next
+  if (is_held() && round_.is_key_lost()) return;  // advance() loses the lease next
   round_.ask_when_free(n, out);
   lease_.refill(now, out);
 }
@@ -335,8 +338,8 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
   }
   if (r.to.attempt != context_.attempt) return;
   // Even a renewal may have extended a key that was set through another address (D1).
-  if (r.answer == answer::unreachable) releases.touch({n});
-  if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) releases.untouch(n);
+  if (r.answer == answer::unreachable) releases.add_possible_keys({n});
+  if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) releases.remove_possible_key(n);
   if (round_.includes(r.to)) {
     round_.on_vote(r);
     if (r.answer == answer::yes) lease_.keys().refill_due.erase(n);

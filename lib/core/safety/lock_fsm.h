@@ -26,7 +26,7 @@
 #include <string_view>
 
 #include "core/safety/held_lease.h"
-#include "util/rare_text.h"
+#include "util/text.h"
 
 namespace redlock::core {
 
@@ -42,7 +42,7 @@ enum class lock_purpose : std::uint8_t {
 // What the caller of start_attempt() may choose.
 struct attempt_request {
   time_point deadline = never;  // can only shorten the attempt
-  slot_id slot = 0;             // of a semaphore, the same on all nodes (E7)
+  permit_id permit = 0;         // of a semaphore, the same on all nodes (E7)
 };
 
 class lock_fsm {
@@ -104,7 +104,7 @@ class lock_fsm {
   [[nodiscard]] bool wants(const command& c, time_point now) const noexcept;
   void on_written(const command& c, time_point now) noexcept;
   // Each reply goes through screen(), which may discount it, then advance() and on_reply().
-  void screen(reply& r, time_point now) noexcept;
+  void filter_reply(reply& r, time_point now) noexcept;
   void on_reply(const reply& r, time_point now, outbox& out) noexcept;
   // The same for all nodes (F1). `read` returns the time in microseconds. REQUIRES: fenced.
   template <class Clock>
@@ -132,27 +132,27 @@ class lock_fsm {
   [[nodiscard]] const lock_context& context() const noexcept { return context_; }
   [[nodiscard]] const quorum_round& round() const noexcept { return round_; }
   [[nodiscard]] const held_lease& lease() const noexcept { return lease_; }
-  [[nodiscard]] bool was_overdue() const noexcept { return was_overdue_; }
+  [[nodiscard]] bool exceeded_attempt_limit() const noexcept { return exceeded_attempt_limit_; }
   [[nodiscard]] std::string_view handed_token() const noexcept { return handed_token_.view(); }
 
  private:
-  outcome settle_attempt(time_point now, outbox& out) noexcept;
-  outcome settle_adoption(time_point now, outbox& out) noexcept;
-  outcome settle_release(outbox& out) noexcept;
+  outcome finish_attempt(time_point now, outbox& out) noexcept;
+  outcome finish_adoption(time_point now, outbox& out) noexcept;
+  outcome finish_release(outbox& out) noexcept;
   [[nodiscard]] std::optional<time_point> validity_to_grant(time_point now) noexcept;
   void expect_keys_everywhere(time_point now) noexcept;
   void on_key_reply(const reply& r, time_point now) noexcept;
   void roll_back(outbox& out) noexcept;
-  void owe_release(node_id n, outbox& out) noexcept;
+  void send_release(node_id n, outbox& out) noexcept;
   [[nodiscard]] command release_for(node_id n, attempt_id k) const noexcept;
   [[nodiscard]] const lease_config& config() const noexcept { return *context_.config; }
 
   lock_context context_;
   quorum_round round_{context_};
-  util::rare_text handed_token_{{}};
+  util::compact_string handed_token_{{}};
   [[no_unique_address]] held_lease lease_{context_, round_};
   lock_purpose purpose_ = lock_purpose::acquire;
-  bool was_overdue_ = false;  // the last quorum that it won came too late (G8)
+  bool exceeded_attempt_limit_ = false;  // the last quorum that it won came too late (G8)
 };
 
 }  // namespace redlock::core

@@ -26,13 +26,22 @@ enum class verb : std::uint8_t {
 // What a command does with the queue on its node.
 enum class queueing : std::uint8_t {
   none,
-  handed,  // acquire, refill, leave: names the token that a wake-up handed over (T2)
-  look,    // release: count the waiters; join: only if others wait there
-  keep,    // release: count them, and reserve the key for the waiter that another node wakes
-  call,    // release: wake the first waiter, and reserve the key for it
-  free,    // release: wake the first waiter, but reserve nothing
-  drop,    // release: delete this token's reservation (W3) or flag (E3)
-  first,   // join: at the front
+  // Acquire, refill or leave: the command names the token that a wake-up has handed over (T2).
+  take_over,
+  // Release: report the number of waiters.
+  count_waiters,
+  // Release: report that number, and reserve the key for the waiter that another node wakes.
+  reserve,
+  // Release: wake the first waiter, and reserve the key for it.
+  wake_and_reserve,
+  // Release: wake the first waiter, but leave the key free for any client.
+  wake_only,
+  // Release: only delete this token's reservation (W3) or flag (E3).
+  drop_reservation,
+  // Join: enter the queue at its front.
+  join_front,
+  // Join: enter the queue only if other clients already wait in it (W10).
+  join_if_waiters,
 };
 
 struct command_options {
@@ -51,12 +60,15 @@ struct command_options {
   bool ignores_stale_key : 1 = false;  // wakes a waiter even if the key is another's (W3)
   bool overtook : 1 = false;           // a woken waiter may still be on its way (W13)
   bool keeps_flag : 1 = false;         // the operation is still waiting (E3)
-  bool is_rollback : 1 = false;        // only prompts the first waiter, if it deletes the key (W9)
+  bool prompts_waiter : 1 = false;     // only prompts the first waiter, if it deletes the key (W9)
   // Joins and leaves.
   bool returns_turn : 1 = false;  // gives back the reservation that it could not use (W7)
   bool is_polling : 1 = false;    // the queue entry says that the waiter cannot subscribe (W6)
 
-  std::uint8_t unused : 2 = 0;  // so that all bits can be compared at once
+  // Leave: the waiter has no unused turn, so the node need not wake the next one.
+  bool passes_no_turn : 1 = false;
+
+  std::uint8_t unused : 1 = 0;  // fills the 16 bits, so that all can be compared at once
 
   friend bool operator==(command_options a, command_options b) noexcept {
     return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);
@@ -67,7 +79,7 @@ struct command_options {
 struct queue_hints {
   queueing queue = queueing::none;
   command_options options = {};
-  std::uint32_t handed_for_ms = 0;  // release: how long hand-overs have continued (W11)
+  std::uint32_t streak_ms = 0;  // release: how long hand-overs have continued (W11)
 };
 
 struct command {
@@ -76,13 +88,19 @@ struct command {
   queueing queue = queueing::none;
   lock_mode mode = lock_mode::exclusive;
   attempt_id attempt = 0;
-  round_id round = 0;
-  bool again = false;   // a resent release, which is written last; an extra refill (N8)
-  bool fenced = false;  // it updates the fence counter
+  round_id round = 0;  // the round, or the series of refills, that the command belongs to
+  // True for a release that is sent again. It is written after other commands.
+  bool is_resent : 1 = false;
+  // True for a refill beyond the one that follows each successful round (N8).
+  bool is_extra_refill : 1 = false;
+  bool fenced : 1 = false;  // true if the command updates the lock's fence counter
+  permit_id permit = 0;     // which permit of a semaphore; 0 for other locks
   command_options options = {};
-  slot_id slot = 0;
-  milliseconds ttl{0};      // of a release: queue_hints::handed_for_ms
-  std::uint64_t fence = 0;  // the least value of the counter; 0: draw a new one (F1)
+  std::uint32_t join_id = 0;    // numbers the joins of one operation, from 1
+  std::uint32_t streak_ms = 0;  // for a release: as in queue_hints
+  milliseconds ttl{0};          // the TTL that the command gives the key
+  // The fence that the node's counter must at least reach. With 0, the node draws a new one (F1).
+  std::uint64_t fence = 0;
 
   // Hints change neither the verb, token, slot, key TTL and fence, nor the kernel's options.
   void attach(queue_hints hints) noexcept {
@@ -90,7 +108,7 @@ struct command {
     hints.options.is_by_token = options.is_by_token;
     options = hints.options;
     queue = hints.queue;
-    if (what == verb::release) ttl = milliseconds{hints.handed_for_ms};
+    streak_ms = hints.streak_ms;
   }
 };
 
@@ -112,7 +130,7 @@ struct reply {
   bool is_reserved = false;           // refused: by a reservation
   bool was_queued = false;            // join: its entry was still there
   bool would_deadlock = false;        // refused: the holder waits for this owner (E3)
-  slot_set free_slots = 0;            // refused, or a join: those of this node
+  permit_set free_permits = 0;        // refused, or a join: those of this node
   std::uint64_t holder = 0;           // a refused acquire: identifies the token in its way (G7)
   nanoseconds slowest_round_trip{0};  // a refused acquire: of the slowest responsive node
   renewal_guard guard = {};           // of the node, as known now
@@ -136,16 +154,16 @@ class outbox {
  public:
   void clear() noexcept {
     count_ = 0;
-    told_ = event::none;
+    emitted_ = event::none;
     defers_attempt_ = false;
   }
   void send(const command& c) noexcept {
     check(count_ < commands_.size());
     commands_[count_++] = c;
   }
-  void tell(event e) noexcept {
+  void emit(event e) noexcept {
     check(!has_event());
-    told_ = e;
+    emitted_ = e;
   }
   // An input that has ended an attempt, or sent a join, leaves the next attempt to a later input.
   void defer_attempt() noexcept { defers_attempt_ = true; }
@@ -155,15 +173,15 @@ class outbox {
   [[nodiscard]] std::span<const command> commands() const noexcept {
     return {commands_.data(), count_};
   }
-  [[nodiscard]] event told() const noexcept { return told_; }
-  [[nodiscard]] bool has_event() const noexcept { return told_ != event::none; }
+  [[nodiscard]] event emitted() const noexcept { return emitted_; }
+  [[nodiscard]] bool has_event() const noexcept { return emitted_ != event::none; }
 
  private:
   // An input opens at most one round, releases at most one token, refills or raises at most once,
   // leaves every queue at most once, and joins the lead's at most twice.
   std::array<command, 4 * nodes_max + 2> commands_;
   std::size_t count_ = 0;
-  event told_ = event::none;
+  event emitted_ = event::none;
   bool defers_attempt_ = false;
 };
 

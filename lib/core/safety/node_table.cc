@@ -6,24 +6,24 @@
 namespace redlock::core {
 
 node_table::node_table(const server_table& servers, std::size_t nodes)
-    : servers_(&servers), known_{.fresh = node_set::first(nodes)} {
+    : servers_(&servers), known_{.connecting = node_set::first(nodes)} {
   for (server_id s = 0; s < nodes; ++s) nodes_.push_back({.next = {s}, .server = s});
 }
 
-node_table::effects node_table::review(const server_table::effects& of_servers,
+node_table::effects node_table::update(const server_table::effects& of_servers,
                                        time_point now) noexcept {
   effects e;
   const node_availability before = std::exchange(known_, {});
   for (node_id n = 0; n < nodes_.size(); ++n) {
     node& one = nodes_[n];
     const bool has_moved = std::exchange(one.server, one.next.server) != one.next.server;
-    const time_point guarded_until = one.standing.until;
+    const time_point guarded_until = one.status.until;
     classify(n, now);
     if (std::ranges::count(of_servers.stepped, one.server) > 0) e.stepped.insert(n);
     const bool is_new = has_moved || !before.reachable().contains(n) ||
                         std::ranges::count(of_servers.connected, one.server) > 0;
     if (is_new && known_.up.contains(n)) e.connected.insert(n);
-    if (has_moved || (known_.guarded.contains(n) && one.standing.until != guarded_until)) {
+    if (has_moved || (known_.guarded.contains(n) && one.status.until != guarded_until)) {
       e.has_changed = true;
     }
   }
@@ -34,23 +34,24 @@ node_table::effects node_table::review(const server_table::effects& of_servers,
 // Adds the node to the sets of known_ that it belongs in.
 void node_table::classify(node_id n, time_point now) noexcept {
   node& one = nodes_[n];
-  const vote_guard* const owned = one.next.guard;
+  const voter_guard* const owned = one.next.guard;
   const server_state state = servers_->state(one.server);
-  one.standing = servers_->vote(one.server);
+  one.status = servers_->guard_status(one.server);
   if (owned != nullptr) {
-    one.standing = owned->vote(servers_->identity(one.server), one.standing, now);
+    one.status = owned->current(servers_->identity(one.server), one.status, now);
   }
-  const bool is_fresh = owned != nullptr ? one.next.is_discovering : state == server_state::fresh;
-  if (is_fresh) known_.fresh.insert(n);
+  const bool is_connecting =
+      owned != nullptr ? one.next.is_discovering : state == server_state::connecting;
+  if (is_connecting) known_.connecting.insert(n);
   if (state == server_state::ready) {
-    if (!is_fresh) known_.up.insert(n);
+    if (!is_connecting) known_.up.insert(n);
     // A fresh node is guarded too, since its replies to earlier commands may still arrive.
-    if (one.standing.until <= now) return;
+    if (one.status.until <= now) return;
     known_.guarded.insert(n);
-    if (one.standing.adoptions_until <= now) known_.unverified.insert(n);
-  } else if (!is_fresh) {
-    if (absence(n) == answer::denied) known_.denied.insert(n);
-    if (absence(n) == answer::replica) known_.replica.insert(n);
+    if (one.status.adoptions_until <= now) known_.unverified.insert(n);
+  } else if (!is_connecting) {
+    if (down_reason(n) == answer::denied) known_.denied.insert(n);
+    if (down_reason(n) == answer::replica) known_.replica.insert(n);
     if (servers_->is_duplicate(one.server)) known_.duplicate.insert(n);
   }
 }
@@ -59,12 +60,12 @@ time_point node_table::next_timer() const noexcept {
   time_point at = never;
   for (const node_id n : known_.up) {
     const node& one = nodes_[n];
-    if (one.next.guard != nullptr && one.standing.ownership != owner_guard::unconfirmed) {
+    if (one.next.guard != nullptr && one.status.ownership != owner_guard::unconfirmed) {
       at = std::min(at, one.next.guard->owner().confirmed_until);
     }
     if (!known_.guarded.contains(n)) continue;
-    const guard::standing& standing = one.standing;
-    at = std::min(at, known_.unverified.contains(n) ? standing.until : standing.adoptions_until);
+    const guard::status& status = one.status;
+    at = std::min(at, known_.unverified.contains(n) ? status.until : status.adoptions_until);
   }
   return at;
 }

@@ -14,8 +14,8 @@ class node_table {
  public:
   struct route {
     server_id server = 0;
-    const vote_guard* guard = nullptr;  // null for a standalone node
-    bool is_discovering = false;        // the client is waiting for the witnesses' replies
+    const voter_guard* guard = nullptr;  // null for a standalone node
+    bool is_discovering = false;         // the client is waiting for the witnesses' replies
   };
 
   // Node n starts as the standalone server n. The servers must outlive the table.
@@ -30,18 +30,22 @@ class node_table {
     node_set connected = {};  // they have a new connection or a new owner (N8, V8)
     bool has_changed = false;
   };
-  // Call it after a server, a route or a vote_guard has changed, and at next_timer().
-  effects review(const server_table::effects& of_servers, time_point now) noexcept;
+  // Call it after a server, a route or a voter_guard has changed, and at next_timer().
+  effects update(const server_table::effects& of_servers, time_point now) noexcept;
   [[nodiscard]] time_point next_timer() const noexcept;
 
   // All of these are as of the last review().
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   [[nodiscard]] const node_availability& known() const noexcept { return known_; }
   [[nodiscard]] server_id server(node_id n) const noexcept { return nodes_[n].server; }
-  [[nodiscard]] const guard::standing& vote(node_id n) const noexcept { return nodes_[n].standing; }
+  [[nodiscard]] const guard::status& guard_status(node_id n) const noexcept {
+    return nodes_[n].status;
+  }
 
   // Why it takes no commands while it is neither up nor fresh.
-  [[nodiscard]] answer absence(node_id n) const noexcept { return servers_->absence(server(n)); }
+  [[nodiscard]] answer down_reason(node_id n) const noexcept {
+    return servers_->down_reason(server(n));
+  }
   // The process that its last connection led to; 0 if unknown.
   [[nodiscard]] std::uint64_t process(node_id n) const noexcept {
     return servers_->identity(server(n)).process;
@@ -51,7 +55,7 @@ class node_table {
   struct node {
     route next;
     server_id server = 0;
-    guard::standing standing = {};
+    guard::status status = {};
   };
 
   void classify(node_id n, time_point now) noexcept;

@@ -18,7 +18,7 @@ void quorum_round::reset(round_kind kind, milliseconds ttl, time_point deadline,
   start_ = now;
   set_deadline(std::min(deadline, now + context_.config->effective_timeout()));
   for (const node_id n : votes_.pending() - context_.nodes.reachable()) {
-    votes_.cast(n, vote::fault, absence(n));
+    votes_.cast(n, vote::fault, why_not_asked(n));
   }
 }
 
@@ -35,7 +35,11 @@ void quorum_round::open(round_kind kind, milliseconds ttl, time_point deadline, 
   for (const node_id n : votes_.pending()) {
     c.node = n;
     // Otherwise the backlog of a stopped node would grow with every attempt (R4).
-    context_.releases.is_busy(n, c.what) ? unasked_.insert(n) : send(c, out);
+    if (context_.releases.is_busy(n, c.what)) {
+      unasked_.insert(n);
+    } else {
+      send(c, out);
+    }
   }
 }
 
@@ -69,7 +73,7 @@ command quorum_round::command_for(node_id n, verb what) const noexcept {
           .attempt = context_.attempt,
           .round = id_,
           .fenced = context_.config->fenced,
-          .slot = context_.slot,
+          .permit = context_.permit,
           .ttl = ttl_,
           .fence = what == verb::acquire ? 0 : fence()};
 }
@@ -77,7 +81,7 @@ command quorum_round::command_for(node_id n, verb what) const noexcept {
 void quorum_round::apply_changes(outbox& out) noexcept {
   const node_set reachable = context_.nodes.reachable();
   void_guarded_votes();
-  for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, absence(n));
+  for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, why_not_asked(n));
   unasked_ = unasked_ & reachable;
   if (assigns_fence() && has_won()) {  // F2: the nodes that gave a lower fence get the highest
     for (const node_id n : fence_->take_behind(votes_.yes() & reachable)) {
@@ -88,7 +92,7 @@ void quorum_round::apply_changes(outbox& out) noexcept {
 }
 
 // A new process finds every unverified node guarded, and could never adopt there.
-node_set quorum_round::voteless(round_kind kind) const noexcept {
+node_set quorum_round::guarded_nodes(round_kind kind) const noexcept {
   if (kind == round_kind::acquire) return context_.nodes.guarded;
   if (kind == round_kind::adopt) return context_.nodes.guarded - context_.nodes.unverified;
   return {};
@@ -96,17 +100,17 @@ node_set quorum_round::voteless(round_kind kind) const noexcept {
 
 // This covers both a vote that was given before the guard began, and one that is on its way.
 void quorum_round::void_guarded_votes() noexcept {
-  for (const node_id n : voteless(kind_)) {
+  for (const node_id n : guarded_nodes(kind_)) {
     votes_.retract(n, answer::guarded);
     votes_.cast(n, vote::fault, answer::guarded);
   }
 }
 
 void quorum_round::time_out() noexcept {
-  const node_set written = context_.releases.touched() | unasked_;
+  const node_set written = context_.releases.possible_keys() | unasked_;
   for (const node_id n : votes_.pending()) {
-    const bool unsent =
-        (kind_ == round_kind::acquire && !written.contains(n)) || context_.nodes.fresh.contains(n);
+    const bool unsent = (kind_ == round_kind::acquire && !written.contains(n)) ||
+                        context_.nodes.connecting.contains(n);
     votes_.cast(n, vote::fault, unsent ? answer::unsent : answer::timed_out);
   }
   for (const node_id n : votes_.yes() - acks()) votes_.retract(n, answer::timed_out);
@@ -114,24 +118,24 @@ void quorum_round::time_out() noexcept {
 
 void quorum_round::on_vote(const reply& r) noexcept {
   const node_id n = r.to.node;
-  const answer a = r.answer == answer::unsent ? absence(n) : r.answer;
+  const answer a = r.answer == answer::unsent ? why_not_asked(n) : r.answer;
   votes_.cast(n, vote_of(a), a);
   // The node's earlier yes was for a lower fence.
   if (r.to.what == verb::raise && a != answer::yes) votes_.retract(n, a);
-  if (assigns_fence() && votes_.yes().contains(n)) fence_->on_number(n, r.fence);
+  if (assigns_fence() && votes_.yes().contains(n)) fence_->on_counter(n, r.fence);
 }
 
 void quorum_round::on_release_reply(const reply& r) noexcept {
   if (kind_ != round_kind::release || r.to.attempt != context_.attempt) return;
-  const answer a = r.answer == answer::unsent ? absence(r.to.node) : r.answer;
+  const answer a = r.answer == answer::unsent ? why_not_asked(r.to.node) : r.answer;
   votes_.cast(r.to.node, vote_of_release(a), a);
 }
 
 // N3: "not yours" counts in whichever renewal it was said.
 void quorum_round::on_renewal_reply(const reply& r) noexcept {
-  if (r.answer == answer::yes) disowned_by_.erase(r.to.node);
+  if (r.answer == answer::yes) without_key_.erase(r.to.node);
   if (vote_of(r.answer) != vote::no) return;
-  disowned_by_.insert(r.to.node);
+  without_key_.insert(r.to.node);
   if (includes(r.to)) on_vote(r);
 }
 
@@ -149,7 +153,7 @@ node_set quorum_round::acks() const noexcept {
   return assigns_fence() ? votes_.yes() & fence_->agreed() : votes_.yes();
 }
 
-bool quorum_round::is_settled() const noexcept {
+bool quorum_round::is_decided() const noexcept {
   if (!is_open() || votes_.result() == verdict::pending) return false;
   // A failed round waits for the replies that decide its reason (G4, N3).
   if (!has_won()) return is_late_ || has_timed_out_ || (!may_prove_loss() && !may_prove_outage());
@@ -157,12 +161,12 @@ bool quorum_round::is_settled() const noexcept {
   return (awaited_ & votes_.pending()).empty();
 }
 
-bool quorum_round::is_disowned() const noexcept { return context_.blocks_quorum(disowned_by_); }
+bool quorum_round::is_key_lost() const noexcept { return context_.blocks_quorum(without_key_); }
 
 // Whether the missing replies to any kind of renewal could show that it is disowned.
 bool quorum_round::may_prove_loss() const noexcept {
   return is_open() && kind_ != round_kind::acquire && kind_ != round_kind::release &&
-         !is_disowned() && context_.blocks_quorum(disowned_by_ | votes_.pending());
+         !is_key_lost() && context_.blocks_quorum(without_key_ | votes_.pending());
 }
 
 // Whether the missing replies to a failed attempt decide between contention and an outage.
@@ -171,22 +175,22 @@ bool quorum_round::may_prove_outage() const noexcept {
          !context_.blocks_quorum(votes_.no()) && !context_.blocks_quorum(votes_.faults());
 }
 
-errc quorum_round::why_not_renewed() const noexcept {
-  if (is_disowned()) return errc::lost;
-  const errc why = reason(votes_);
+errc quorum_round::renewal_error() const noexcept {
+  if (is_key_lost()) return errc::lost;
+  const errc why = error_of(votes_);
   return why == errc::held_by_other ? errc::no_quorum : why;
 }
 
 bool quorum_round::wants(const command& c, time_point now) const noexcept {
   if (!includes(c)) return false;
-  if (kind_ != round_kind::acquire) return !voteless(kind_).contains(c.node);
+  if (kind_ != round_kind::acquire) return !guarded_nodes(kind_).contains(c.node);
   // The reply to an acquire in the last quarter would come too late.
   if (now >= (c.what == verb::acquire ? last_quarter() : deadline_)) return false;
-  return c.what == verb::raise || !voteless(kind_).contains(c.node);
+  return c.what == verb::raise || !guarded_nodes(kind_).contains(c.node);
 }
 
 // Why a node was not asked. A reachable node had too long a backlog, or the client was paused (A4).
-answer quorum_round::absence(node_id n) const noexcept {
+answer quorum_round::why_not_asked(node_id n) const noexcept {
   const node_availability& nodes = context_.nodes;
   if (nodes.guarded.contains(n)) return answer::guarded;
   if (nodes.duplicate.contains(n)) return answer::duplicate;

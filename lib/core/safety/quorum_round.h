@@ -5,12 +5,67 @@
 #define REDLOCK_LIB_CORE_SAFETY_QUORUM_ROUND_H
 
 #include <memory>
+#include <vector>
 
 #include "core/safety/ballot.h"
-#include "core/safety/fencing.h"
 #include "core/safety/lock_context.h"
+#include "core/safety/types.h"
 
 namespace redlock::core {
+
+// fencing: chooses a fence that is greater than that of every earlier grant (F1, F2).
+//
+// Each node increases its counter when it grants the lock, and returns the value. The fence is the
+// highest of these, and counts once a quorum has accepted exactly that value. Every later quorum
+// then includes a node that returns a greater one.
+class fencing {
+ public:
+  explicit fencing(std::size_t nodes) : counters_(nodes) {}
+
+  // An attempt begins.
+  void begin() noexcept {
+    std::ranges::fill(counters_, 0);
+    value_ = hint_ = 0;
+    asked_ = {};
+  }
+  // All nodes get the hint that `read` returned when the attempt was first written.
+  template <class Clock>
+  [[nodiscard]] std::uint64_t hint(Clock read) noexcept {
+    if (hint_ == 0) hint_ = read();
+    return hint_;
+  }
+
+  void raise(std::uint64_t value) noexcept { value_ = std::max(value_, value); }
+  void ask_again() noexcept { asked_ = {}; }  // forgets the raises that have no reply
+  // The node has the key, and its counter shows `number`.
+  void on_counter(node_id n, std::uint64_t value) noexcept {
+    counters_[n] = value;
+    raise(value);
+    asked_.erase(n);
+  }
+
+  [[nodiscard]] std::uint64_t value() const noexcept { return value_; }
+  // The nodes that have accepted exactly number().
+  [[nodiscard]] node_set agreed() const noexcept {
+    node_set nodes;
+    for (node_id n = 0; n < counters_.size(); ++n) {
+      if (value_ != 0 && counters_[n] == value_) nodes.insert(n);
+    }
+    return nodes;
+  }
+  // Returns those of `nodes` that need a raise now, and notes that they were asked.
+  [[nodiscard]] node_set take_behind(node_set nodes) noexcept {
+    const node_set behind = nodes - agreed() - asked_;
+    asked_ = asked_ | behind;
+    return behind;
+  }
+
+ private:
+  std::vector<std::uint64_t> counters_;  // 0: unknown
+  std::uint64_t value_ = 0;
+  std::uint64_t hint_ = 0;
+  node_set asked_;
+};
 
 enum class round_kind : std::uint8_t { closed, acquire, adopt, renew, release, last_extension };
 
@@ -42,7 +97,7 @@ class quorum_round {
   void on_vote(const reply& r) noexcept;  // REQUIRES: includes(r.to)
   void on_release_reply(const reply& r) noexcept;
   void on_renewal_reply(const reply& r) noexcept;  // of any round
-  void on_refilled(node_set nodes) noexcept { disowned_by_ = disowned_by_ - nodes; }
+  void on_refilled(node_set nodes) noexcept { without_key_ = without_key_ - nodes; }
   void retract(node_id n) noexcept { votes_.retract(n, answer::guarded); }
   // Sends the request to a node that owed an earlier reply when the round opened (R4).
   void ask_when_free(node_id n, outbox& out) noexcept;
@@ -58,7 +113,7 @@ class quorum_round {
   [[nodiscard]] bool is_late() const noexcept { return is_late_; }  // its timeout was reported
 
   // Whether the open round's result is final.
-  [[nodiscard]] bool is_settled() const noexcept;
+  [[nodiscard]] bool is_decided() const noexcept;
   [[nodiscard]] bool has_won() const noexcept { return votes_.result() == verdict::won; }
   // The nodes whose replies it still waits for.
   [[nodiscard]] node_set awaited() const noexcept {
@@ -67,14 +122,14 @@ class quorum_round {
   // The nodes that said yes and, if the round assigns a fence, have accepted it.
   [[nodiscard]] node_set acks() const noexcept;
   // The nodes whose last reply to a renewal was that they lack the key, unless refilled since.
-  [[nodiscard]] node_set disowned_by() const noexcept { return disowned_by_; }
-  [[nodiscard]] bool is_disowned() const noexcept;
-  [[nodiscard]] errc why_not_renewed() const noexcept;
+  [[nodiscard]] node_set without_key() const noexcept { return without_key_; }
+  [[nodiscard]] bool is_key_lost() const noexcept;
+  [[nodiscard]] errc renewal_error() const noexcept;
   // Whether an acquire, raise or renewal is still worth writing (R3).
   [[nodiscard]] bool wants(const command& c, time_point now) const noexcept;
   [[nodiscard]] command command_for(node_id n, verb what) const noexcept;
   // The nodes that have no vote in a round of this kind (D3, D4, T3).
-  [[nodiscard]] node_set voteless(round_kind kind) const noexcept;
+  [[nodiscard]] node_set guarded_nodes(round_kind kind) const noexcept;
 
   [[nodiscard]] round_kind kind() const noexcept { return kind_; }
   [[nodiscard]] bool is_open() const noexcept { return kind_ != round_kind::closed; }
@@ -89,7 +144,7 @@ class quorum_round {
   [[nodiscard]] time_point last_quarter() const noexcept {
     return deadline_ - (deadline_ - start_) / 4;
   }
-  [[nodiscard]] std::uint64_t fence() const noexcept { return fence_ ? fence_->number() : 0; }
+  [[nodiscard]] std::uint64_t fence() const noexcept { return fence_ ? fence_->value() : 0; }
   template <class Clock>
   [[nodiscard]] std::uint64_t fence_hint(Clock read) noexcept {
     return fence_->hint(read);
@@ -107,7 +162,7 @@ class quorum_round {
   [[nodiscard]] bool assigns_fence() const noexcept;
   [[nodiscard]] bool may_prove_loss() const noexcept;
   [[nodiscard]] bool may_prove_outage() const noexcept;
-  [[nodiscard]] answer absence(node_id n) const noexcept;
+  [[nodiscard]] answer why_not_asked(node_id n) const noexcept;
 
   lock_context& context_;
   std::unique_ptr<fencing> fence_;  // null without fencing
@@ -120,7 +175,7 @@ class quorum_round {
   round_id last_id_ = 0;  // given to a round or to refills
   node_set unasked_;
   node_set awaited_;
-  node_set disowned_by_;
+  node_set without_key_;
   milliseconds ttl_{0};
   time_point start_{};
   time_point deadline_{};

@@ -24,13 +24,15 @@ namespace redlock::core {
 class pending_release {
  public:
   // A command that may set or extend the key was emitted; the key must have expired by `until`.
-  void key_may_stand(time_point until) noexcept { until_ = std::max(until_, until); }
+  void extend_key_expiry(time_point until) noexcept {
+    keys_expire_at_ = std::max(keys_expire_at_, until);
+  }
 
   // Such a command was lost with its connection, and may still be executed: no answer is final
   // before `until`. Otherwise a late acquire would leave a key for a whole TTL.
-  void unsure(time_point until) noexcept {
-    key_may_stand(until);
-    unsure_until_ = std::max(unsure_until_, until);
+  void on_command_lost(time_point until) noexcept {
+    extend_key_expiry(until);
+    lost_keys_expire_at_ = std::max(lost_keys_expire_at_, until);
   }
 
   // The node has confirmed the key of attempt k, which now stands until `until`. If its release was
@@ -39,13 +41,13 @@ class pending_release {
 
   // All attempts up to k are to be released. The caller sends the release now if the node is `up`.
   // REQUIRES: k is greater than in all earlier calls.
-  void owe(attempt_id k, bool up) noexcept;
+  void request(attempt_id k, bool up) noexcept;
 
   // What became of the release of attempt k.
   void on_answer(attempt_id k, answer a, bool up, nanoseconds first_pause, time_point now) noexcept;
 
   // Nothing is owed any more: it is confirmed, or the keys expire by themselves.
-  void settle() noexcept;
+  void finish() noexcept;
 
   // The node takes commands again: a release that waited for that is due.
   void on_up() noexcept;
@@ -53,24 +55,26 @@ class pending_release {
   [[nodiscard]] bool on_timer(bool up, time_point now) noexcept;
 
   [[nodiscard]] attempt_id last() const noexcept { return last_; }
-  [[nodiscard]] bool owes(attempt_id k) const noexcept { return !settled() && k == last_; }
-  [[nodiscard]] bool settled() const noexcept {
-    return stage_ == stage::settled || stage_ == stage::silent;
+  [[nodiscard]] bool is_pending(attempt_id k) const noexcept {
+    return !is_finished() && k == last_;
+  }
+  [[nodiscard]] bool is_finished() const noexcept {
+    return stage_ == stage::finished || stage_ == stage::silent;
   }
   // The node has yet to answer; until then it is asked for nothing else (R4).
-  [[nodiscard]] bool is_asked() const noexcept {
-    return stage_ == stage::asked || stage_ == stage::silent;
+  [[nodiscard]] bool awaits_reply() const noexcept {
+    return stage_ == stage::sent || stage_ == stage::silent;
   }
   [[nodiscard]] time_point next_timer() const noexcept;  // `never` when settled
 
  private:
-  enum class stage : std::uint8_t { settled, asked, waiting, silent };
+  enum class stage : std::uint8_t { finished, sent, waiting, silent };
 
-  time_point again_ = never;   // waiting: when to ask again; `never`: once the node is up
-  time_point until_{};         // when every key must have expired
-  time_point unsure_until_{};  // when the keys of lost commands must have expired
-  attempt_id last_ = 0;        // the last that was owed
-  stage stage_ = stage::settled;
+  time_point resend_at_ = never;      // waiting: when to ask again; `never`: once the node is up
+  time_point keys_expire_at_{};       // when every key must have expired
+  time_point lost_keys_expire_at_{};  // when the keys of lost commands must have expired
+  attempt_id last_ = 0;               // the last that was owed
+  stage stage_ = stage::finished;
   std::uint8_t tries_ = 0;  // without a final answer
 };
 
@@ -85,43 +89,53 @@ class release_tracker {
   void on_answered(node_id n) noexcept;
   void on_key_set(const command& c, time_point expired_by, time_point now) noexcept;
   // The command was lost with its connection, and may still run.
-  void on_lost(node_id n, time_point expired_by) noexcept { at_[n].owed.unsure(expired_by); }
-  void key_may_stand(node_id n, time_point until) noexcept { at_[n].owed.key_may_stand(until); }
+  void on_lost(node_id n, time_point expired_by) noexcept {
+    at_[n].release.on_command_lost(expired_by);
+  }
+  void extend_key_expiry(node_id n, time_point until) noexcept {
+    at_[n].release.extend_key_expiry(until);
+  }
 
   // Whether the node owes a reply that a new command of this kind must wait for (R4).
   [[nodiscard]] bool is_busy(node_id n, verb what) const noexcept;
   [[nodiscard]] node_set unanswered() const noexcept;  // owe a reply other than to a release
 
   // The nodes that may have the key of the current attempt.
-  [[nodiscard]] node_set touched() const noexcept { return touched_; }
-  void touch(node_set nodes) noexcept { touched_ = touched_ | nodes; }
-  void untouch(node_id n) noexcept { touched_.erase(n); }
-  node_set take_touched() noexcept { return std::exchange(touched_, {}); }
+  [[nodiscard]] node_set possible_keys() const noexcept { return possible_keys_; }
+  void add_possible_keys(node_set nodes) noexcept { possible_keys_ = possible_keys_ | nodes; }
+  void remove_possible_key(node_id n) noexcept { possible_keys_.erase(n); }
+  node_set take_possible_keys() noexcept { return std::exchange(possible_keys_, {}); }
 
   // All attempts up to k must be released on node n. If it is `up`, the caller sends that now.
-  void owe(node_id n, attempt_id k, bool up) noexcept;
+  void request(node_id n, attempt_id k, bool up) noexcept;
   void on_released(const reply& r, bool up, nanoseconds first_pause, time_point now) noexcept;
   void on_up(node_set nodes) noexcept;
   // Returns the nodes to which the last release is to be resent now.
   [[nodiscard]] node_set take_due(node_set up, time_point now) noexcept;
   void forget(node_set nodes) noexcept;  // their keys expire by themselves
 
-  [[nodiscard]] node_set owing() const noexcept { return owing_; }
-  [[nodiscard]] const pending_release& owed(node_id n) const noexcept { return at_[n].owed; }
+  [[nodiscard]] node_set unconfirmed() const noexcept { return unconfirmed_; }
+  [[nodiscard]] const pending_release& release_on(node_id n) const noexcept {
+    return at_[n].release;
+  }
   [[nodiscard]] time_point next_timer() const noexcept;
 
  private:
-  void update_owing(node_id n) noexcept {
-    at_[n].owed.settled() ? owing_.erase(n) : owing_.insert(n);
+  void update_unconfirmed(node_id n) noexcept {
+    if (at_[n].release.is_finished()) {
+      unconfirmed_.erase(n);
+    } else {
+      unconfirmed_.insert(n);
+    }
   }
 
   struct at_node {
-    [[no_unique_address]] pending_release owed;
+    [[no_unique_address]] pending_release release;
     std::uint16_t unanswered = 0;  // in the tail padding of `owed`
   };
   std::vector<at_node> at_;
-  node_set touched_;
-  node_set owing_;
+  node_set possible_keys_;
+  node_set unconfirmed_;
 };
 
 }  // namespace redlock::core

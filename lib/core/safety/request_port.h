@@ -21,23 +21,23 @@ class request_port {
   [[nodiscard]] std::uint64_t random() noexcept { return lock_.random()(); }
 
   // REQUIRES for these three: the node is reachable. The reply to a join carries `id` as its round.
-  void join(node_id n, queueing how, round_id id, bool returns_turn) noexcept {
-    send({.node = n, .what = verb::join, .queue = how, .round = id},
+  void join(node_id n, queueing how, std::uint32_t id, bool returns_turn) noexcept {
+    send({.node = n, .what = verb::join, .queue = how, .join_id = id},
          {.returns_turn = returns_turn});
     out_.defer_attempt();
   }
   void leave(node_id n, queueing how, bool was_granted) noexcept {
-    send({.node = n, .what = verb::leave, .queue = how}, {.has_turn = was_granted});
+    send({.node = n, .what = verb::leave, .queue = how}, {.passes_no_turn = was_granted});
   }
   // Joins at the front, ahead of this input's release on that node. Without such a release, it
   // sends nothing and returns false.
-  bool join_before_release(node_id n, round_id id, bool returns_turn) noexcept {
+  bool join_before_release(node_id n, std::uint32_t id, bool returns_turn) noexcept {
     const auto is_release = [n](const command& c) {
       return c.node == n && c.what == verb::release;
     };
     const auto at = std::ranges::find_if(out_.commands(), is_release) - out_.commands().begin();
     if (at == std::ssize(out_.commands())) return false;
-    join(n, queueing::first, id, returns_turn);
+    join(n, queueing::join_front, id, returns_turn);
     const std::span<command> all = out_.commands();
     std::rotate(all.begin() + at, all.end() - 1, all.end());
     return true;

@@ -28,8 +28,8 @@ void server_table::on_introduced(server_id s, std::uint64_t process) noexcept {
   servers_[s].process = process;
   const record& latest = servers_[latest_of_server(s)];
   servers_[s].guard.learn_from(latest.guard);
-  servers_[s].told_process = latest.told_process;
-  servers_[s].told_replication = latest.told_replication;
+  servers_[s].last_process = latest.last_process;
+  servers_[s].last_replication = latest.last_replication;
 }
 
 server_id server_table::latest_of_server(server_id s) const noexcept {
@@ -45,22 +45,22 @@ server_table::effects server_table::on_set_up(server_id s, const server& info,
                                               const clock_sample& first, nanoseconds wall,
                                               time_point now) noexcept {
   record& node = servers_[s];
-  introduction self{.durable = info.durable, .has_markers = info.id != 0};
+  handshake_info self{.durable = info.durable, .has_markers = info.id != 0};
   if (info.uptime) {
-    self.spoke = true;
+    self.is_identified = true;
     self.uptime = *info.uptime;
-    self.changed = node.told_process != 0 && node.told_process != node.process;
+    self.is_new_process = node.last_process != 0 && node.last_process != node.process;
     self.promoted = info.promoted;
     self.record_age = info.record_age;
-    self.again = info.replication == 0 || node.told_replication != info.replication;
-    node.told_process = node.process;
-    node.told_replication = info.replication;
+    self.is_new_promotion = info.replication == 0 || node.last_replication != info.replication;
+    node.last_process = node.process;
+    node.last_replication = info.replication;
   }
   node.guard.on_set_up(self, now);
   node.id = info.id;
   node.master_since = node.role_asked = now;
   node.next_sample = now + sample_every;
-  node.absence = answer::unreachable;
+  node.down_reason = answer::unreachable;
   node.state = server_state::ready;
   effects e{.connected = {s}, .has_changed = true};
   on_sample(s, first, wall, now, e);
@@ -68,8 +68,8 @@ server_table::effects server_table::on_set_up(server_id s, const server& info,
 }
 
 server_table::effects server_table::on_down(server_id s, answer why) noexcept {
-  servers_[s].state = server_state::away;
-  servers_[s].absence = why;
+  servers_[s].state = server_state::disconnected;
+  servers_[s].down_reason = why;
   servers_[s].is_sampling = false;
   if (why == answer::replica) servers_[s].guard.on_seen_as_replica();
   return {.has_changed = true};
@@ -77,8 +77,9 @@ server_table::effects server_table::on_down(server_id s, answer why) noexcept {
 
 bool server_table::is_duplicate(server_id s) const noexcept {
   const record& self = servers_[s];
-  if (self.state != server_state::away) return false;
-  return self.absence == answer::duplicate || std::ranges::any_of(servers_, [&](const record& r) {
+  if (self.state != server_state::disconnected) return false;
+  return self.down_reason == answer::duplicate ||
+         std::ranges::any_of(servers_, [&](const record& r) {
            return r.state == server_state::ready && r.entry != self.entry && r.is_same_server(self);
          });
 }
@@ -98,7 +99,7 @@ server_table::effects server_table::on_role(server_id s, std::uint64_t replicati
   const bool has_gap = now - std::exchange(node.role_asked, sent) >= 2 * sample_every;
   if (was_promoted || has_gap) node.master_since = now;
   if (was_promoted) node.guard.on_promoted(now);
-  const bool is_new = std::exchange(node.told_replication, replication) != replication;
+  const bool is_new = std::exchange(node.last_replication, replication) != replication;
   return {.has_changed = was_promoted || (is_new && node.id != 0)};
 }
 
@@ -151,7 +152,7 @@ void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) 
   }
   // The comparison is repeated after a slow sample: one of 0.8 s could hide a step of 1.7 s.
   is_compared_ = true;
-  for (const record& node : servers_) is_compared_ = is_compared_ && !node.guard.is_vague();
+  for (const record& node : servers_) is_compared_ = is_compared_ && !node.guard.is_imprecise();
 }
 
 nanoseconds server_table::wall_ahead(nanoseconds wall) const noexcept {
@@ -168,31 +169,31 @@ void server_table::note_step(server_id s, time_point now, effects& e) noexcept {
   e.has_changed = true;
 }
 
-bool server_table::may_have_voted_behind(server_id s) const noexcept {
+bool server_table::may_have_voted_for_later_entry(server_id s) const noexcept {
   const record& self = servers_[s];
   return std::ranges::any_of(servers_, [&self](const record& other) {
     return other.entry > self.entry && other.is_same_server(self);
   });
 }
 
-server_table::admission server_table::admit(server_id s, const server_list& busy,
-                                            std::uint32_t tries) const {
+server_table::registration server_table::check_registration(server_id s, const server_list& busy,
+                                                            std::uint32_t tries) const {
   const auto is_busy = [&busy](server_id one) { return std::ranges::count(busy, one) > 0; };
-  check(!is_busy(s) || !may_have_voted_behind(s));
+  check(!is_busy(s) || !may_have_voted_for_later_entry(s));
   constexpr std::uint32_t tries_max = 5;
   const record& self = servers_[s];
   for (server_id other = 0; other < servers_.size(); ++other) {
     const record& one = servers_[other];
     if (one.entry < self.entry && one.is_same_server(self)) return {.duplicate_of = other};
   }
-  admission a;
-  for (server_id other = 0; other < servers_.size() && !a.still; ++other) {
+  registration a;
+  for (server_id other = 0; other < servers_.size() && !a.still_used_by; ++other) {
     const record& one = servers_[other];
     if (one.state != server_state::ready || one.entry <= self.entry || !one.is_same_server(self)) {
       continue;
     }
     if (!is_busy(other) || tries >= tries_max) a.displaced.push_back(other);
-    if (is_busy(other)) a.still = other;
+    if (is_busy(other)) a.still_used_by = other;
   }
   return a;
 }

@@ -20,14 +20,14 @@
 
 #include "core/safety/guard.h"
 #include "core/safety/types.h"
-#include "core/safety/vote_guard.h"
+#include "core/safety/voter_guard.h"
 
 namespace redlock::core {
 
 using server_id = std::uint16_t;
 using server_list = std::vector<server_id>;
 
-enum class server_state : std::uint8_t { fresh, ready, away };
+enum class server_state : std::uint8_t { connecting, ready, disconnected };
 
 class server_table {
  public:
@@ -80,21 +80,21 @@ class server_table {
 
   [[nodiscard]] server_state state(server_id s) const noexcept { return servers_[s].state; }
   // Why it takes no commands while it is away.
-  [[nodiscard]] answer absence(server_id s) const noexcept { return servers_[s].absence; }
+  [[nodiscard]] answer down_reason(server_id s) const noexcept { return servers_[s].down_reason; }
   // True if it is away, and its server counts for another entry (D1).
   [[nodiscard]] bool is_duplicate(server_id s) const noexcept;
   // Of its last connection.
   [[nodiscard]] server_identity identity(server_id s) const noexcept {
     const record& r = servers_[s];
-    return {r.id, r.process, r.told_replication, r.master_since};
+    return {r.id, r.process, r.last_replication, r.master_since};
   }
-  [[nodiscard]] guard::standing vote(server_id s) const noexcept {
-    return servers_[s].guard.vote();
+  [[nodiscard]] guard::status guard_status(server_id s) const noexcept {
+    return servers_[s].guard.current();
   }
 
   // True if its clock is ahead of ours, and no other server has been sampled (D4).
-  [[nodiscard]] bool is_suspected(server_id s) const noexcept {
-    return servers_[s].guard.is_suspected();
+  [[nodiscard]] bool is_ahead_of_client(server_id s) const noexcept {
+    return servers_[s].guard.is_ahead_of_client();
   }
 
   // How far the servers' wall clocks are ahead of the clock of `now`: the median, so that no few
@@ -107,30 +107,32 @@ class server_table {
 
   // A server counts once, for the first of its entries, even while that is down: its vote may
   // already count in a round under way (D1).
-  struct admission {
+  struct registration {
     std::optional<server_id> duplicate_of = {};  // the server counts for this one, not for s
     server_list displaced = {};                  // the server no longer counts for these
-    std::optional<server_id> still = {};  // still counts for this one; s must reconnect later
-    [[nodiscard]] bool is_granted() const noexcept { return !duplicate_of && !still; }
+    std::optional<server_id> still_used_by =
+        {};  // still counts for this one; s must reconnect later
+    [[nodiscard]] bool is_accepted() const noexcept { return !duplicate_of && !still_used_by; }
   };
   // Whether the server counts for s, whose set-up has ended. No round may ask a server as two
   // entries. If it counted for a later one, it still does while that is `busy` with commands, for a
-  // limited number of `tries`. REQUIRES: if may_have_voted_behind(s), the commands that waited for
-  // s were withdrawn.
-  [[nodiscard]] admission admit(server_id s, const server_list& busy, std::uint32_t tries) const;
-  [[nodiscard]] bool may_have_voted_behind(server_id s) const noexcept;
+  // limited number of `tries`. REQUIRES: if may_have_voted_for_later_entry(s), the commands that
+  // waited for s were withdrawn.
+  [[nodiscard]] registration check_registration(server_id s, const server_list& busy,
+                                                std::uint32_t tries) const;
+  [[nodiscard]] bool may_have_voted_for_later_entry(server_id s) const noexcept;
 
  private:
   struct record {
     std::size_t entry = 0;
     bool has_address = true;
-    server_state state = server_state::fresh;
-    answer absence = answer::unreachable;
+    server_state state = server_state::connecting;
+    answer down_reason = answer::unreachable;
     std::uint64_t id = 0;
     std::uint64_t process = 0;
 
     core::guard guard;
-    std::uint64_t told_process = 0, told_replication = 0;  // by the last that said who it is
+    std::uint64_t last_process = 0, last_replication = 0;  // by the last that said who it is
     time_point master_since{};                             // see server_identity
     time_point role_asked{};
     time_point next_sample{};

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
+#include <string_view>
 
 #include "redlock/clock.h"
 #include "redlock/failure.h"
@@ -94,7 +95,7 @@ class node_set {
 // What the client knows of its nodes. A node in none of the sets has no connection.
 struct node_availability {
   node_set up = {};          // connected and set up
-  node_set fresh = {};       // commands wait for its first handshake, or for its witnesses
+  node_set connecting = {};  // commands wait for its first handshake, or for its witnesses
   node_set denied = {};      // not up, for a reason that an operator must fix
   node_set duplicate = {};   // not up: the same server as an earlier node in the list (D1)
   node_set replica = {};     // not up: not a master (D2)
@@ -102,7 +103,7 @@ struct node_availability {
   node_set unverified = {};  // guarded only because they do not identify themselves
 
   // The nodes that commands may be sent to.
-  [[nodiscard]] constexpr node_set reachable() const noexcept { return up | fresh; }
+  [[nodiscard]] constexpr node_set reachable() const noexcept { return up | connecting; }
 
   friend bool operator==(const node_availability&, const node_availability&) = default;
 };
@@ -112,11 +113,12 @@ using operation_id = std::array<std::uint64_t, 2>;
 using attempt_id = std::uint32_t;  // 1, 2, … within one operation
 using round_id = std::uint32_t;    // 1, 2, … within one operation
 
-using slot_id = std::uint8_t;    // of a semaphore: 1 … permits_max; 0: none
-using slot_set = std::uint64_t;  // bit_of() each
-constexpr slot_set bit_of(slot_id one) noexcept {
+using permit_id = std::uint8_t;  // of a semaphore: 1 … permits_max; 0: none
+using permit_count = std::uint8_t;
+using permit_set = std::uint64_t;  // bit_of() each
+constexpr permit_set bit_of(permit_id one) noexcept {
   check(one >= 1 && one <= permits_max);
-  return slot_set{1} << (one - 1);
+  return permit_set{1} << (one - 1);
 }
 
 // Which other leases may hold the lock at the same time (rules E).
@@ -128,6 +130,38 @@ enum class lock_mode : std::uint8_t {
 };
 constexpr bool is_writer(lock_mode mode) noexcept {
   return mode == lock_mode::exclusive || mode == lock_mode::reentrant;
+}
+
+// FNV-1a, 64 bits. The lanes depend on it, so it is part of the stored format.
+[[nodiscard]] constexpr std::uint64_t hash_of(std::string_view text) noexcept {
+  std::uint64_t h = 14695981039346656037U;
+  for (const char c : text) h = (h ^ static_cast<unsigned char>(c)) * 1099511628211U;
+  return h;
+}
+
+// jitter: random numbers (splitmix64) for pauses that must differ between clients; never for a
+// token.
+class jitter {
+ public:
+  explicit constexpr jitter(std::uint64_t seed) noexcept : state_(seed) {}
+
+  [[nodiscard]] constexpr std::uint64_t operator()() noexcept {
+    std::uint64_t z = (state_ += 0x9e3779b97f4a7c15U);
+    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9U;
+    z = (z ^ (z >> 27)) * 0x94d049bb133111ebU;
+    return z ^ (z >> 31);
+  }
+
+ private:
+  std::uint64_t state_;
+};
+
+// Uniform in [from, to].
+[[nodiscard]] constexpr std::chrono::nanoseconds between(std::chrono::nanoseconds from,
+                                                         std::chrono::nanoseconds to,
+                                                         std::uint64_t random) noexcept {
+  const auto span = static_cast<std::uint64_t>((to - from).count()) + 1;
+  return from + std::chrono::nanoseconds{static_cast<std::int64_t>(random % span)};
 }
 
 }  // namespace redlock::core

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/safety/messages.h"
-#include "core/safety/vote_guard.h"
+#include "core/safety/voter_guard.h"
 #include "util/ring.h"
 
 namespace redlock::core {
@@ -24,10 +24,10 @@ class vote_gate {
 
   // ---- In the order of the commands ----
 
-  void on_written(verb what, vote_id v) {
+  void on_written(verb what, voter_id v) {
     if (is_gated(what)) require_check(v);
   }
-  void require_check(vote_id v) {
+  void require_check(voter_id v) {
     is_check_due_ = true;
     if (!has_markers_ || is_due_[v]) return;
     is_due_[v] = true;
@@ -35,10 +35,10 @@ class vote_gate {
   }
   // If true, the current write must end with a check.
   [[nodiscard]] bool is_check_due() const noexcept { return is_check_due_; }
-  // Must precede every read of the clock. Calls read_marker(vote_id) for each marker that is due.
+  // Must precede every read of the clock. Calls read_marker(voter_id) for each marker that is due.
   template <class Read>
   void begin_check(Read read_marker) {
-    for (const vote_id v : due_) read_marker(v);
+    for (const voter_id v : due_) read_marker(v);
     due_.clear();
     is_due_.reset();
     is_check_due_ = false;
@@ -49,21 +49,23 @@ class vote_gate {
   [[nodiscard]] bool must_hold(verb what, answer a) const noexcept {
     return a == answer::yes && is_gated(what);
   }
-  void hold(vote_id v, const Vote& vote) { held_.push({vote, v}); }
+  void hold(voter_id v, const Vote& vote) { held_.push({vote, v}); }
   // `value` is empty if the marker is missing or malformed. A failed read is not reported.
-  void on_marker(vote_id v, const std::optional<marker>& value) { markers_.emplace_back(v, value); }
+  void on_marker(voter_id v, const std::optional<marker>& value) {
+    markers_.emplace_back(v, value);
+  }
 
-  // is_valid(vote_id, marker) says whether the votes before that marker count.
+  // is_valid(voter_id, marker) says whether the votes before that marker count.
   template <class Validate, class Deliver>
   void on_clock(bool has_stepped, Validate is_valid, Deliver deliver) {
-    std::bitset<votes_max> read;
-    std::bitset<votes_max> valid;
+    std::bitset<voters_max> read;
+    std::bitset<voters_max> valid;
     for (std::size_t i = 0; i < markers_.size(); ++i) {  // a callback may clear the list
       const auto [v, value] = markers_[i];
       read[v] = true;
       valid[v] = is_valid(v, value);
     }
-    drain(deliver, [&](vote_id v) {
+    drain(deliver, [&](voter_id v) {
       if (has_stepped) return answer::guarded;
       if (!has_markers_ || valid[v]) return answer::yes;
       return read[v] ? answer::guarded : answer::error;
@@ -71,12 +73,12 @@ class vote_gate {
   }
   template <class Deliver>
   void on_clock_error(Deliver deliver) {
-    drain(deliver, [](vote_id) { return answer::error; });
+    drain(deliver, [](voter_id) { return answer::error; });
   }
   template <class Deliver>
   void on_disconnected(Deliver deliver) {
-    begin_check([](vote_id) {});
-    drain(deliver, [](vote_id) { return answer::unreachable; });
+    begin_check([](voter_id) {});
+    drain(deliver, [](voter_id) { return answer::unreachable; });
   }
 
  private:
@@ -95,10 +97,10 @@ class vote_gate {
   const bool is_active_;
   const bool has_markers_;
   bool is_check_due_ = false;
-  std::vector<vote_id> due_;  // their markers belong to the next check
-  std::bitset<votes_max> is_due_;
-  std::vector<std::pair<vote_id, std::optional<marker>>> markers_;  // since the last clock reply
-  util::ring<std::pair<Vote, vote_id>> held_;
+  std::vector<voter_id> due_;  // their markers belong to the next check
+  std::bitset<voters_max> is_due_;
+  std::vector<std::pair<voter_id, std::optional<marker>>> markers_;  // since the last clock reply
+  util::ring<std::pair<Vote, voter_id>> held_;
 };
 
 }  // namespace redlock::core

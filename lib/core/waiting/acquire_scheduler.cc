@@ -9,22 +9,22 @@ namespace {
 // A flag lasts twice as long (E3).
 constexpr nanoseconds flag_renewal = milliseconds{250};
 // One in so many releases looks for waiters on all nodes (W2).
-constexpr std::uint64_t releases_per_survey = 8;
+constexpr std::uint64_t releases_per_full_count = 8;
 // A client that is paused in every attempt must still come to an end (A4).
 constexpr std::uint8_t reopened_max = 3;
 
-node_set voters_of(const lock_fsm& lock) noexcept {
+node_set eligible_nodes(const lock_fsm& lock) noexcept {
   const node_set up = lock.context().nodes.up;
   if (lock.only_releases()) return up;
   const bool adopts = lock.purpose() == lock_purpose::adopt;
-  return up - lock.round().voteless(adopts ? round_kind::adopt : round_kind::acquire);
+  return up - lock.round().guarded_nodes(adopts ? round_kind::adopt : round_kind::acquire);
 }
 
 // Whether the attempt could have won, had the client written it in time to the nodes that are up.
 bool was_left_unsent(const lock_fsm& lock) noexcept {
   const ballot& votes = lock.round().votes();
   node_set unsent;
-  for (const node_id n : votes.faults() & voters_of(lock)) {
+  for (const node_id n : votes.faults() & eligible_nodes(lock)) {
     if (votes.said(n) == answer::unsent) unsent.insert(n);
   }
   return !unsent.empty() && (unsent | votes.yes() | votes.pending()).size() >= votes.quorum();
@@ -36,17 +36,17 @@ acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& 
                                      const node_view& nodes)
     : config_(&config),
       lock_(lock),
-      slots_(config.mode == lock_mode::permit
-                 ? std::make_unique<slots>(config.nodes, config.permits)
-                 : nullptr),
+      chooser_(config.mode == lock_mode::permit
+                   ? std::make_unique<permit_chooser>(config.nodes, config.permits)
+                   : nullptr),
       log_(config.nodes, config.quorum),
       queues_(nodes) {}
 
 // Runs an input of the waiter, which returns when to retry.
 template <class Input>
-void acquire_scheduler::advise(request_port& port, Input input) noexcept {
+void acquire_scheduler::run_waiter(request_port& port, Input input) noexcept {
   const node_view view = nodes();
-  const time_point advised =
+  const time_point requested =
       input(waiter_fsm::context{.port = port,
                                 .nodes = view,
                                 .last_votes = log_.last_votes(),
@@ -57,7 +57,7 @@ void acquire_scheduler::advise(request_port& port, Input input) noexcept {
                                 .has_limit = is_limited(),
                                 .has_flag = !flagged_.empty()});
   // W15: the wait is over, so nothing limits the advice. It must not put off the last attempt.
-  retry_at_ = is_ending() ? std::min(retry_at_, advised) : advised;
+  retry_at_ = is_ending() ? std::min(retry_at_, requested) : requested;
 }
 
 // ---- Before the first attempt ----
@@ -100,7 +100,7 @@ void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noe
 
 // If it has reached the head of its local queue meanwhile, its ordinary attempt follows at once.
 void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
-  if (is_ending()) return give_up(log_.why(), port);
+  if (is_ending()) return give_up(log_.error(), port);
   // A re-entry is refused on a free lock too, and any refusal may be outdated by the wait's end.
   log_.on_early_attempt_failed(early_ == early_attempt::reentry || port.now() < give_up_at());
   early_ = early_attempt::none;
@@ -129,8 +129,8 @@ void acquire_scheduler::reach_head(time_point not_before, request_port& port) no
 
 // No node is asked before a quorum can be, or the first handshakes are over.
 bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
-  return voters_of(lock_).size() >= config_->quorum || lock_.context().nodes.fresh.empty() ||
-         now >= handshakes_until();
+  return eligible_nodes(lock_).size() >= config_->quorum ||
+         lock_.context().nodes.connecting.empty() || now >= handshakes_until();
 }
 
 // B5: a distant node needs several round trips to load the scripts.
@@ -138,16 +138,18 @@ time_point acquire_scheduler::handshakes_until() const noexcept {
   return connected_by_ + (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
 }
 
+// Returns true, and starts the pause, if the operation must wait before its first attempt.
 bool acquire_scheduler::pauses_first(request_port& port) noexcept {
   if (is_ending()) return false;
-  const bool joins = config_->first_pause == nanoseconds{0} && !is_early() &&
-                     others().knows_others() && may_queue() &&
-                     port.now() < limits().last_start();  // W5
-  if (!joins && config_->first_pause == nanoseconds{0}) return false;
+  const bool has_first_pause = config_->first_pause != nanoseconds{0};
+  // A client that knows of other waiters joins the queue behind them, instead of racing them (W5).
+  const bool joins = !has_first_pause && !is_early() && others().knows_others() && may_queue() &&
+                     port.now() < limits().last_start();
+  if (!joins && !has_first_pause) return false;
   phase_ = phase::pausing;
   log_.presume_holder();
   retry_at_ = joins ? limits().last_start() : port.now() + config_->first_pause;
-  if (joins) advise(port, [&](const auto& c) { return waiter_.join(queueing::none, c); });
+  if (joins) run_waiter(port, [&](const auto& c) { return waiter_.join(queueing::none, c); });
   return true;
 }
 
@@ -155,22 +157,37 @@ bool acquire_scheduler::pauses_first(request_port& port) noexcept {
 
 std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexcept {
   const time_point now = port.now();
+  // An attempt stops waiting for admission if its nodes have to connect again.
   if (phase_ == phase::contacting && !is_contact_over(now)) awaits_admission_ = false;
   if (awaits_admission_) return attempt_if_admitted(port);
-  if (phase_ == phase::queued && now >= give_up_at()) end_wait(port);
-  if (phase_ == phase::queued && now >= retry_at_) skip_attempt(port);
-  if (phase_ == phase::contacting && attempts() > 0 && now >= give_up_at()) end_wait(port);
-  if (phase_ == phase::contacting && is_contact_over(now) && !pauses_first(port)) {
+
+  // Each of these steps can change the phase, so the next one tests the phase again.
+  if (phase_ == phase::queued) poll_local_queue(port);
+  if (phase_ == phase::contacting && poll_contact(port)) return attempt_if_admitted(port);
+  if (tie_ && tie_->is_counting()) decide_tie(port);
+  if (phase_ == phase::pausing && now >= give_up_at()) end_wait(port);
+  if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt()) {
     return attempt_if_admitted(port);
   }
-  if (phase_ == phase::contacting && now >= limits().contact_until(attempts() == 0))
-    give_up(errc::no_quorum, port);
-  if (tie_ && tie_->is_counting()) settle_tie(port);
-  if (phase_ == phase::pausing && now >= give_up_at()) end_wait(port);
-  if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt())
-    return attempt_if_admitted(port);
-  if (is_between_tries()) advise(port, [&](const auto& c) { return waiter_.join_when_due(c); });
+  if (is_between_tries()) run_waiter(port, [&](const auto& c) { return waiter_.join_when_due(c); });
   return {};
+}
+
+// Applies the time to an operation that waits behind others of its manager.
+void acquire_scheduler::poll_local_queue(request_port& port) noexcept {
+  if (port.now() >= give_up_at()) end_wait(port);
+  if (phase_ == phase::queued && port.now() >= retry_at_) skip_attempt(port);
+}
+
+// Applies the time to an operation that waits for connections. Returns true if its attempt is due.
+bool acquire_scheduler::poll_contact(request_port& port) noexcept {
+  const time_point now = port.now();
+  // Only the first attempt is made even after the end of the wait (G4).
+  if (attempts() > 0 && now >= give_up_at()) end_wait(port);
+  if (phase_ != phase::contacting) return false;
+  if (is_contact_over(now)) return !pauses_first(port);
+  if (now >= limits().contact_until(attempts() == 0)) give_up(errc::no_quorum, port);
+  return false;
 }
 
 time_point acquire_scheduler::next_timer() const noexcept {
@@ -190,27 +207,28 @@ std::optional<attempt_request> acquire_scheduler::attempt_if_admitted(request_po
   if (is_admitted) admission_.is_stalled = false;
   awaits_admission_ = true;
   if (port.now() >= admission_until()) {
-    give_up(admission_.is_stalled ? log_.end_by_outage() : log_.why(), port);
+    give_up(admission_.is_stalled ? log_.end_by_outage() : log_.error(), port);
   } else if (is_admitted && port.may_attempt()) {
-    return begin_attempt(slots_ ? port.random() : 0, port.now());
+    return begin_attempt(chooser_ ? port.random() : 0, port.now());
   }
   return {};
 }
 
 attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_point now) noexcept {
-  time_point deadline = attempts() == reopened_ ? never : give_up_at();  // G4
-  // One try has one timeout (E7, G8), unless the process stood still beyond it.
+  // The wait does not cap the first attempt, or a very short wait would fail on a free lock (G4).
+  time_point deadline = is_first_attempt_next() ? never : give_up_at();
+  // All attempts of one try share one timeout, unless the process was paused beyond it (E7, G8).
   const time_point try_ends = lock_.round().deadline();
   if (continues_try() && now < try_ends) deadline = std::min(deadline, try_ends);
   if (!continues_try() && !is_reopening()) ++tries_;
   if (!repeats()) cause_ = cause::none;
   awaits_admission_ = false;
-  if (tie_) tie_->on_attempt(tries_another_slot(), now);
-  if (slots_) slots_->begin(random);
+  if (tie_) tie_->on_attempt(tries_another_permit(), now);
+  if (chooser_) chooser_->begin(random);
   waiter_.on_attempt();
   phase_ = phase::attempting;
   log_.on_attempt();
-  return {.deadline = deadline, .slot = slots_ ? slots_->chosen() : slot_id{0}};
+  return {.deadline = deadline, .permit = chooser_ ? chooser_->chosen() : permit_id{0}};
 }
 
 // A4
@@ -220,40 +238,59 @@ void acquire_scheduler::reopen(request_port& port) noexcept {
   cause_ = cause::unsent;
   if (!breaks_tie()) tie_.reset();  // its time has not begun
   awaits_admission_ = true;
-  advise(port, [&](const auto& c) {
+  run_waiter(port, [&](const auto& c) {
     waiter_.keep_turn(c);
     return port.now();
   });
 }
 
+// True if the end of the wait or of the try left the nodes too little time to answer this attempt.
+bool acquire_scheduler::was_cut_short(time_point now) const noexcept {
+  const quorum_round& round = lock_.round();
+  const bool had_short_timeout = round.deadline() < round.start() + config_->effective_timeout();
+  return lock_.context().error == errc::no_quorum && attempts() > 1 && had_short_timeout &&
+         now >= round.last_quarter();
+}
+
 void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const time_point now = port.now();
-  const quorum_round& round = lock_.round();
-  // If the end of the wait or try left the nodes too little time, the attempt before says more. So
-  // it does if this one was not sent.
-  const bool was_cut_short = lock_.context().why == errc::no_quorum && attempts() > 1 &&
-                             round.deadline() < round.start() + config_->effective_timeout() &&
-                             now >= round.last_quarter();
-  const bool is_unsent = !was_cut_short && reopened_ < reopened_max && was_left_unsent(lock_);
-  if (is_unsent && (attempts() == reopened_ + 1U || now < give_up_at())) return reopen(port);
-  log_.on_failed(lock_.context().why, round, !was_cut_short && !is_unsent);
-  const errc why = log_.why();
+  const bool is_cut_short = was_cut_short(now);
+  const bool is_unsent = !is_cut_short && reopened_ < reopened_max && was_left_unsent(lock_);
+  // The client's own pause kept the attempt from the nodes, so it does not count as a failure (A4).
+  if (is_unsent && (was_first_attempt() || now < give_up_at())) return reopen(port);
+
+  // Neither kind of attempt says anything about the lock, so the previous result stands.
+  log_.on_failed(lock_.context().error, lock_.round(),
+                 /*is_conclusive=*/!is_cut_short && !is_unsent);
+  const errc why = log_.error();
+  // Waiting cannot cure these two.
   if (why == errc::bad_configuration || why == errc::would_deadlock) return give_up(why, port);
   phase_ = phase::pausing;
   rolled_back_by_ = now + config_->effective_timeout();
   if (is_early()) return end_early_attempt(port);
-  const bool is_overdue = why == errc::too_slow && lock_.was_overdue() && now < round.deadline();
-  cause_ = is_overdue ? cause::overdue : cause::none;
+  plan_next_attempt(why, port);
+}
+
+// Chooses between continuing the try at once, breaking a tie, and an ordinary retry.
+void acquire_scheduler::plan_next_attempt(errc why, request_port& port) noexcept {
+  const time_point now = port.now();
+  const time_point try_ends = lock_.round().deadline();
   const bool is_refused = why == errc::held_by_other;
-  if (is_overdue || (slots_ && is_refused && now < std::min(round.deadline(), give_up_at()) &&
-                     slots_->choose_another(log_.last_votes()))) {
-    advise(port, [&](const auto& c) {
+  const bool won_too_late =
+      why == errc::too_slow && lock_.exceeded_attempt_limit() && now < try_ends;
+  cause_ = won_too_late ? cause::won_too_late : cause::none;
+  const bool may_change_permit = chooser_ && is_refused && now < std::min(try_ends, give_up_at());
+
+  if (won_too_late || (may_change_permit && chooser_->choose_another(log_.last_votes()))) {
+    // The lock, or another permit, may well be free. The try goes on without a pause (G8, E7).
+    run_waiter(port, [&](const auto& c) {
       waiter_.keep_turn(c);
       return now;
     });
   } else if (tie_ && is_refused && may_break_tie(tie_->round_trip())) {
+    // This may be a split vote, and the wait is too short for ordinary retries to resolve it (G7).
     tie_->on_refused(now);
-    settle_tie(port);
+    decide_tie(port);
   } else {
     wait_or_give_up(port);
   }
@@ -265,7 +302,7 @@ bool acquire_scheduler::may_break_tie(nanoseconds round_trip) const noexcept {
   return needs_tie_break(wait_budget(), round_trip, config_->effective_timeout());
 }
 
-void acquire_scheduler::settle_tie(request_port& port) noexcept {
+void acquire_scheduler::decide_tie(request_port& port) noexcept {
   const bool expects_votes =
       !lock_.context().releases.unanswered().empty() && port.now() < tie_->counts_until();
   if (expects_votes && !tie_->is_refusal_final()) return;
@@ -280,13 +317,13 @@ void acquire_scheduler::wait_or_give_up(request_port& port) noexcept {
   tie_.reset();
   pause(port);
   if (phase_ != phase::pausing || is_ending()) return;
-  advise(port, [&](const auto& c) { return waiter_.on_attempt_failed(log_.why(), c); });
+  run_waiter(port, [&](const auto& c) { return waiter_.on_attempt_failed(log_.error(), c); });
 }
 
 // Lets the retry policy time the next attempt, if there is to be one.
 void acquire_scheduler::pause(request_port& port) noexcept {
   const time_point now = port.now();
-  lacks_quorum_ = voters_of(lock_).size() < config_->quorum;
+  lacks_quorum_ = eligible_nodes(lock_).size() < config_->quorum;
   std::optional<nanoseconds> span;
   if (has_attempts_left() && wait_budget() > nanoseconds{0}) {
     span = pacing_.next(config_->retry,
@@ -324,49 +361,64 @@ void acquire_scheduler::on_finished(request_port& port) noexcept {
 
 // ---- Replies, wake-ups and nodes ----
 
-// G7. Late votes count too. Most acquires meet no refusal, and need no tie_break.
+// Passes the votes of attempts to the tie-break, including those that arrive after the result (G7).
 void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.what != verb::acquire) return;
   if (!tie_) {
-    // The round does not record a yes to an earlier attempt.
+    // Most acquires meet no refusal, so the tie_break is created only when it may be needed. That
+    // includes a yes to an earlier attempt, which the round would not remember.
     const bool is_late_yes = r.answer == answer::yes && r.to.attempt != attempts();
     if (!is_late_yes && vote_of(r.answer) != vote::no) return;
-    const bool is_first =
-        attempts() == reopened_ + 1U || ((repeats() || reopened_ > 0) && tries_ == 1);
-    const nanoseconds timeout = config_->effective_timeout();
-    if (phase_ != phase::attempting || !is_first || is_early() || !may_break_tie(timeout)) return;
-    tie_ = std::make_unique<tie_break>(holder_id_of(lock_.context().id, attempts()),
-                                       config_->quorum, timeout, lock_.round().start());
-    if (!lock_.round().votes().yes().empty()) tie_->on_won_vote();
+    if (!start_tie_break()) return;
   }
   if (r.answer == answer::yes) tie_->on_won_vote();
   if (r.to.attempt == attempts()) tie_->on_vote(r, now);
+}
+
+// Creates the tie_break and returns true, if the current attempt belongs to the first try and the
+// wait is short enough to need one.
+bool acquire_scheduler::start_tie_break() noexcept {
+  const bool is_repetition = repeats() || reopened_ > 0;
+  const bool is_first_try = was_first_attempt() || (is_repetition && tries_ == 1);
+  const nanoseconds timeout = config_->effective_timeout();
+  if (phase_ != phase::attempting || !is_first_try || is_early() || !may_break_tie(timeout))
+    return false;
+  tie_ = std::make_unique<tie_break>(holder_id_of(lock_.context().id, attempts()), config_->quorum,
+                                     timeout, lock_.round().start());
+  if (!lock_.round().votes().yes().empty()) tie_->on_won_vote();
+  return true;
 }
 
 void acquire_scheduler::on_reply(const reply& r, request_port& port) noexcept {
   if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
     on_vote(r);
   } else if (r.to.what == verb::join && phase_ != phase::done) {
-    if (slots_ && is_between_tries()) slots_->on_offered(r.free_slots);
-    advise(port, [&](const auto& c) { return waiter_.on_joined(r, c); });
-  } else if (r.to.what == verb::release && !r.to.options.is_rollback) {
+    if (chooser_ && is_between_tries()) chooser_->on_offered(r.free_permits);
+    run_waiter(port, [&](const auto& c) { return waiter_.on_joined(r, c); });
+  } else if (r.to.what == verb::release && !r.to.options.prompts_waiter) {
     handover_.on_reply(r, others());
   }
 }
 
 void acquire_scheduler::on_vote(const reply& r) noexcept {
   const node_id n = r.to.node;
-  if (r.to.options.sets_flag) r.is_shared ? flagged_.insert(n) : flagged_.erase(n);
+  if (r.to.options.sets_flag) {
+    if (r.is_shared) {
+      flagged_.insert(n);
+    } else {
+      flagged_.erase(n);
+    }
+  }
   if (r.to.attempt != attempts()) return;
   waiter_.on_vote(r, n == queues_.lead());
   if (r.answer != answer::refused || !lock_.round().includes(r.to)) return;
   log_.on_refusal(r);
-  if (slots_) slots_->on_refused(n, r.free_slots);
+  if (chooser_) chooser_->on_refused(n, r.free_permits);
 }
 
 void acquire_scheduler::on_wakeup(const wakeup& w, request_port& port) noexcept {
-  if (slots_) slots_->on_named(w.free_slot);
-  advise(port, [&](const auto& c) { return waiter_.on_wakeup(w, c); });
+  if (chooser_) chooser_->on_named(w.free_permit);
+  run_waiter(port, [&](const auto& c) { return waiter_.on_wakeup(w, c); });
 }
 
 bool acquire_scheduler::wants_join(node_id n) const noexcept {
@@ -374,13 +426,13 @@ bool acquire_scheduler::wants_join(node_id n) const noexcept {
 }
 
 void acquire_scheduler::follow_lead(request_port& port) noexcept {
-  advise(port, [&](const auto& c) { return waiter_.on_lead_changed(c); });
+  run_waiter(port, [&](const auto& c) { return waiter_.on_lead_changed(c); });
 }
 
 // When a quorum is back, waiters retry soon, but not all at the same moment.
 void acquire_scheduler::on_nodes_changed(request_port& port) noexcept {
   const bool lacked = lacks_quorum_;
-  lacks_quorum_ = voters_of(lock_).size() < config_->quorum;
+  lacks_quorum_ = eligible_nodes(lock_).size() < config_->quorum;
   if (lacked && !lacks_quorum_ && phase_ == phase::pausing) {
     retry_at_ = std::min(retry_at_, port.now() + soon(port.random()));
   }
@@ -397,7 +449,7 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
   const bool is_acquire = c.what == verb::acquire;
   const bool waits = !is_early() && wait_budget() > nanoseconds{0};
   const bool passes_flags = waiter_.has_turn() || early_ == early_attempt::woken_reader;
-  return {.queue = waiter_.was_woken() ? queueing::handed : queueing::none,
+  return {.queue = waiter_.was_woken() ? queueing::take_over : queueing::none,
           .options = {.sets_flag = is_acquire && waits,
                       .ignores_flags = !is_writer(c.mode) && (!is_acquire || passes_flags),
                       .has_turn = waiter_.has_turn(),
@@ -411,24 +463,25 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
 queue_hints acquire_scheduler::hints_for_rollback(const command& c) const noexcept {
   const bool is_last =
       lock_.is_over() ? !waiter_.was_woken() : is_early() || wait_budget() == nanoseconds{0};
-  const bool prompts = is_last && c.node == queues_.lead() && !c.again;
-  return {.queue = prompts ? queueing::free : queueing::none,
+  const bool prompts = is_last && c.node == queues_.lead() && !c.is_resent;
+  return {.queue = prompts ? queueing::wake_only : queueing::none,
           .options = {.has_turn = prompts && waiter_.has_turn(),
                       .keeps_flag = flagged_.contains(c.node),
-                      .is_rollback = prompts}};
+                      .prompts_waiter = prompts}};
 }
 
 node_set acquire_scheduler::on_release(time_point now) noexcept {
-  const release_facts facts{.is_fair = config_->fair,
-                            .was_held = lock_.is_held(),
-                            .has_unused_wakeup = waiter_.where() == waiter_fsm::state::woken,
-                            .surveys = lock_.context().id[1] % releases_per_survey == 0,
-                            .confirmed_at = lock_.lease().confirmed_at(),
-                            .now = now};
+  const release_facts facts{
+      .is_fair = config_->fair,
+      .was_held = lock_.is_held(),
+      .has_unused_wakeup = waiter_.where() == waiter_fsm::state::woken,
+      .counts_everywhere = lock_.context().id[1] % releases_per_full_count == 0,
+      .confirmed_at = lock_.lease().confirmed_at(),
+      .now = now};
   return handover_.begin(plan_handover(others(), nodes(), facts), others());
 }
 
-node_set acquire_scheduler::on_release_settled(request_port& port) noexcept {
+node_set acquire_scheduler::on_release_finished(request_port& port) noexcept {
   return config_->fair ? handover_.end(others(), nodes().queues, port) : node_set{};
 }
 
@@ -451,7 +504,7 @@ time_point acquire_scheduler::give_up_at() const noexcept {
 // While the nodes answer, a first attempt waits for admission whatever the wait is (A1, A3).
 time_point acquire_scheduler::admission_until() const noexcept {
   if (admission_.is_stalled) return wait_budget() == nanoseconds{0} ? started_ : give_up_at();
-  return attempts() == reopened_ ? never : give_up_at();
+  return is_first_attempt_next() ? never : give_up_at();
 }
 
 // An attempt waits until a quorum has confirmed the last rollback (R4). Otherwise, where a round
@@ -459,10 +512,10 @@ time_point acquire_scheduler::admission_until() const noexcept {
 time_point acquire_scheduler::attempt_at() const noexcept {
   if (continues_try()) return retry_at_;
   if (tie_ && tie_->is_counting()) return tie_->counts_until();
-  std::size_t free = 0;
-  for (const node_id n : voters_of(lock_))
-    free += lock_.context().releases.is_busy(n, verb::acquire) ? 0 : 1;
-  if (free >= config_->quorum || voters_of(lock_).size() < config_->quorum) return retry_at_;
+  std::size_t ready = 0;
+  for (const node_id n : eligible_nodes(lock_))
+    ready += lock_.context().releases.is_busy(n, verb::acquire) ? 0 : 1;
+  if (ready >= config_->quorum || eligible_nodes(lock_).size() < config_->quorum) return retry_at_;
   return std::max(retry_at_, std::min(rolled_back_by_, limits().last_start()));
 }
 

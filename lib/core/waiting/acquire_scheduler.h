@@ -14,17 +14,60 @@
 #ifndef REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
 #define REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 
-#include "core/waiting/admission.h"
+#include "core/safety/types.h"
 #include "core/waiting/attempt_log.h"
 #include "core/waiting/lock_config.h"
-#include "core/waiting/slots.h"
+#include "core/waiting/permit_chooser.h"
 #include "core/waiting/tie_break.h"
-#include "core/waiting/wait_limits.h"
 #include "core/waiting/waiter_fsm.h"
 
 namespace redlock::core {
+
+// Attempts of one priority leave the queue in arrival order.
+enum class priority : std::uint8_t {
+  urgent,  // a waiter whose turn has come, and an attempt that is reopened
+  first,   // first attempts, and the early attempts of readers
+  retry,   // other attempts of a waiter
+};
+inline constexpr std::size_t priorities = 3;
+
+struct admission_state {
+  bool has_room = true;     // for the operation's next attempt
+  bool is_stalled = false;  // no quorum answers (A3)
+};
+
+// wait_limits: the times that follow from an acquire's wait (G4).
+struct wait_limits {
+  time_point start;
+  nanoseconds wait;     // 0 for a single try
+  time_point end;       // when it gives up; `never` for a single try
+  nanoseconds timeout;  // of one attempt
+
+  // The last ordinary attempt needs enough time that a busy machine does not make a held lock look
+  // like nodes that do not reply.
+  [[nodiscard]] time_point last_start() const noexcept {
+    return end == never ? never
+                        : end - std::min<nanoseconds>({timeout, milliseconds{10}, wait / 10});
+  }
+
+  // The latest end of a pause that includes `now`. Two more attempts start just before the end of
+  // the wait, for a lock that is freed late.
+  [[nodiscard]] time_point pause_until(time_point now) const noexcept {
+    for (const time_point at : {last_start(), end - milliseconds{3}, end - milliseconds{1}}) {
+      if (now < at) return at;
+    }
+    return end;
+  }
+
+  // How long it waits for connections. Before the first attempt, that is at least a timeout.
+  [[nodiscard]] time_point contact_until(bool is_first) const noexcept {
+    return is_first ? std::max(end, start + timeout) : end;
+  }
+};
 
 class acquire_scheduler {
  public:
@@ -54,7 +97,7 @@ class acquire_scheduler {
   // Plans the hand-over, and returns the nodes whose replies the release should wait for.
   [[nodiscard]] node_set on_release(time_point now) noexcept;
   // Returns the nodes whose reservations no waiter will use.
-  [[nodiscard]] node_set on_release_settled(request_port& port) noexcept;
+  [[nodiscard]] node_set on_release_finished(request_port& port) noexcept;
 
   // A reply is shown before and after the time has been applied.
   void before_reply(const reply& r, time_point now) noexcept;
@@ -68,11 +111,11 @@ class acquire_scheduler {
 
   void set_config(const lock_config& config) noexcept { config_ = &config; }
   void set_admission(admission_state state) noexcept { admission_ = state; }
-  void set_local_slots(slot_set in_use) noexcept {
-    if (slots_) slots_->set_local(in_use);
+  void set_local_permits(permit_set in_use) noexcept {
+    if (chooser_) chooser_->set_local(in_use);
   }
   void set_start(time_point at) noexcept { started_ = at; }
-  [[nodiscard]] contention& others() noexcept { return waiter_.others; }
+  [[nodiscard]] known_waiters& others() noexcept { return waiter_.others; }
   [[nodiscard]] queue_view& queues() noexcept { return queues_; }
   [[nodiscard]] attempt_log& log() noexcept { return log_; }
 
@@ -104,8 +147,10 @@ class acquire_scheduler {
     return !is_early() && (phase_ == phase::attempting || phase_ == phase::pausing);
   }
   // The next attempt belongs to the same try, for another slot (E7) or after a late quorum (G8).
-  [[nodiscard]] bool tries_another_slot() const noexcept { return slots_ && slots_->has_another(); }
-  [[nodiscard]] bool continues_try() const noexcept { return repeats() || tries_another_slot(); }
+  [[nodiscard]] bool tries_another_permit() const noexcept {
+    return chooser_ && chooser_->has_another();
+  }
+  [[nodiscard]] bool continues_try() const noexcept { return repeats() || tries_another_permit(); }
   // It is resolving what may be a split vote, also beyond its wait (G7).
   [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
 
@@ -115,18 +160,23 @@ class acquire_scheduler {
     none,
     reached_head,  // of its local queue
     unsent,        // the client's own pause kept the last one from the nodes (A4)
-    overdue,       // the last one won too late (G8); this lasts through the repetition
+    won_too_late,  // the last one won too late (G8); this lasts through the repetition
   };
 
   void contact(time_point now) noexcept;
+  void poll_local_queue(request_port& port) noexcept;
+  [[nodiscard]] bool poll_contact(request_port& port) noexcept;
   [[nodiscard]] bool is_contact_over(time_point now) const noexcept;
   [[nodiscard]] bool pauses_first(request_port& port) noexcept;
   [[nodiscard]] std::optional<attempt_request> attempt_if_admitted(request_port& port) noexcept;
   void reopen(request_port& port) noexcept;
   [[nodiscard]] attempt_request begin_attempt(std::uint64_t random, time_point now) noexcept;
+  [[nodiscard]] bool was_cut_short(time_point now) const noexcept;
+  void plan_next_attempt(errc why, request_port& port) noexcept;
+  [[nodiscard]] bool start_tie_break() noexcept;
   void skip_attempt(request_port& port) noexcept;
   void end_early_attempt(request_port& port) noexcept;
-  void settle_tie(request_port& port) noexcept;
+  void decide_tie(request_port& port) noexcept;
   void wait_or_give_up(request_port& port) noexcept;
   void pause(request_port& port) noexcept;
   void end_wait(request_port& port) noexcept;
@@ -134,7 +184,7 @@ class acquire_scheduler {
   void on_vote(const reply& r) noexcept;
   [[nodiscard]] queue_hints hints_for_rollback(const command& c) const noexcept;
   template <class Input>
-  void advise(request_port& port, Input input) noexcept;
+  void run_waiter(request_port& port, Input input) noexcept;
 
   [[nodiscard]] nanoseconds wait_budget() const noexcept;
   [[nodiscard]] time_point give_up_at() const noexcept;
@@ -151,12 +201,15 @@ class acquire_scheduler {
   [[nodiscard]] bool is_between_tries() const noexcept {
     return phase_ == phase::pausing && !awaits_admission_ && !continues_try() && !breaks_tie();
   }
-  [[nodiscard]] bool repeats() const noexcept { return cause_ == cause::overdue; }
+  [[nodiscard]] bool repeats() const noexcept { return cause_ == cause::won_too_late; }
   [[nodiscard]] attempt_id attempts() const noexcept { return lock_.context().attempt; }
+  // These two do not count reopened attempts, which never reached the nodes.
+  [[nodiscard]] bool is_first_attempt_next() const noexcept { return attempts() == reopened_; }
+  [[nodiscard]] bool was_first_attempt() const noexcept { return attempts() == reopened_ + 1U; }
 
   const lock_config* config_;
   const lock_fsm& lock_;
-  std::unique_ptr<slots> slots_;    // null but for a semaphore
+  std::unique_ptr<permit_chooser> chooser_;  // null but for a semaphore
   std::unique_ptr<tie_break> tie_;  // null before the first refusal, and after the tie-break
   waiter_fsm waiter_;
   time_point started_ = never;

@@ -11,12 +11,12 @@ void attempt_log::on_refusal(const reply& r) noexcept {
 
 void attempt_log::on_failed(errc why, const quorum_round& round, bool is_conclusive) noexcept {
   if (is_conclusive) {
-    why_ = why;
+    error_ = why;
     evidence_ = evidence::votes;
     votes_ = round.votes();
     round_ = round.id();
   }
-  if (would_deadlock_ && why_ == errc::held_by_other) why_ = errc::would_deadlock;
+  if (would_deadlock_ && error_ == errc::held_by_other) error_ = errc::would_deadlock;
 }
 
 errc attempt_log::end_by_outage() noexcept {
@@ -26,8 +26,8 @@ errc attempt_log::end_by_outage() noexcept {
 
 // W15. Callers skip their work on held_by_other, so that answer needs evidence.
 std::optional<errc> attempt_log::end_wait() noexcept {
-  if (!presumes_holder() || obstacle_ == obstacle::holder) return why_;
-  if (obstacle_ == obstacle::outage) return end_by_outage();
+  if (!presumes_holder() || blocker_ == blocker::holder) return error_;
+  if (blocker_ == blocker::outage) return end_by_outage();
   return {};
 }
 

@@ -29,20 +29,20 @@ class attempt_log {
   void on_failed(errc why, const quorum_round& round, bool is_conclusive) noexcept;
   // `may_mislead`: a refusal of this attempt does not prove that the lock is held.
   void on_early_attempt_failed(bool may_mislead) noexcept {
-    const bool is_presumed = why_ == errc::held_by_other && may_mislead;
+    const bool is_presumed = error_ == errc::held_by_other && may_mislead;
     evidence_ = is_presumed ? evidence::presumed_holder : evidence::votes;
   }
   void presume_holder() noexcept {
-    why_ = errc::held_by_other;
+    error_ = errc::held_by_other;
     evidence_ = evidence::presumed_holder;
   }
-  void set_obstacle(obstacle known) noexcept { obstacle_ = known; }
+  void set_blocker(blocker known) noexcept { blocker_ = known; }
 
   // Both return the error to report. Without one, it must make a last attempt to find out.
   [[nodiscard]] errc end_by_outage() noexcept;
   [[nodiscard]] std::optional<errc> end_wait() noexcept;
 
-  [[nodiscard]] errc why() const noexcept { return why_; }
+  [[nodiscard]] errc error() const noexcept { return error_; }
   [[nodiscard]] evidence basis() const noexcept { return evidence_; }
   [[nodiscard]] bool presumes_holder() const noexcept {
     return evidence_ == evidence::presumed_holder;
@@ -61,10 +61,10 @@ class attempt_log {
  private:
   nanoseconds key_left_{0};
   round_id round_ = 0;  // of votes_
-  errc why_ = errc::not_held;
+  errc error_ = errc::not_held;
   [[no_unique_address]] ballot votes_;
   evidence evidence_ = evidence::votes;
-  obstacle obstacle_ = obstacle::holder;
+  blocker blocker_ = blocker::holder;
   bool would_deadlock_ = false;  // E3
 };
 

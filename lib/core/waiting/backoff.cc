@@ -59,9 +59,9 @@ std::optional<nanoseconds> pacing::spin(const backoff& how, const pause_request&
 nanoseconds pacing::exponential(const backoff& how, std::uint64_t random) noexcept {
   constexpr std::uint32_t doublings_max = 63;
   backed_off_ = std::min(backed_off_ + 1, doublings_max);
-  nanoseconds window = how.delay;
-  for (std::uint32_t i = 1; i < backed_off_ && window < how.max; ++i) window *= 2;
-  return between(shortest, std::max(shortest, std::min(window, how.max)), random);
+  nanoseconds ceiling = how.delay;
+  for (std::uint32_t i = 1; i < backed_off_ && ceiling < how.max; ++i) ceiling *= 2;
+  return between(shortest, std::max(shortest, std::min(ceiling, how.max)), random);
 }
 
 nanoseconds pacing::hybrid(const backoff& how, const pause_request& at,

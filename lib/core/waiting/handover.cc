@@ -5,7 +5,8 @@ namespace redlock::core {
 namespace {
 
 // W10: a queue that had waiters last time comes first, or each queue would serve only itself.
-std::optional<node_id> choose_waker(const contention& seen, const node_view& nodes) noexcept {
+std::optional<node_id> choose_wake_node(const known_waiters& seen,
+                                        const node_view& nodes) noexcept {
   const bool is_up = seen.woken_by && nodes.reachable().contains(*seen.woken_by);
   const std::optional<node_id> own = is_up ? seen.woken_by : nodes.lead;
   node_set elsewhere = seen.waiters_at & nodes.queues;
@@ -15,22 +16,22 @@ std::optional<node_id> choose_waker(const contention& seen, const node_view& nod
 
 }  // namespace
 
-handover_plan plan_handover(const contention& seen, const node_view& nodes,
+handover_plan plan_handover(const known_waiters& seen, const node_view& nodes,
                             const release_facts& facts) noexcept {
   if (!facts.is_fair) return {};
-  handover_plan plan{.waker = facts.was_held ? choose_waker(seen, nodes) : nodes.lead};
-  const nanoseconds handed_for =
-      seen.handed_since == never ? nanoseconds{0} : facts.now - seen.handed_since;
-  plan.handed_for_ms = static_cast<std::uint32_t>(handed_for / milliseconds{1});
-  const bool met_reservation = plan.waker && seen.reserved.contains(*plan.waker);
+  handover_plan plan{.wake_node = facts.was_held ? choose_wake_node(seen, nodes) : nodes.lead};
+  const nanoseconds streak =
+      seen.streak_start == never ? nanoseconds{0} : facts.now - seen.streak_start;
+  plan.streak_ms = static_cast<std::uint32_t>(streak / milliseconds{1});
+  const bool met_reservation = plan.wake_node && seen.reserved.contains(*plan.wake_node);
   const bool knows_others = seen.knows_others() || met_reservation;
-  plan.expects_waiter = plan.waker && (seen.has_met_others || met_reservation);
-  plan.awaits_waker = plan.waker && knows_others;
+  plan.expects_waiter = plan.wake_node && (seen.has_met_others || met_reservation);
+  plan.awaits_wake_node = plan.wake_node && knows_others;
 
-  const bool reserves = facts.was_held && handed_for < handovers_max;
-  plan.on_waker = reserves ? queueing::call : queueing::free;
-  if (knows_others || facts.surveys) plan.on_others = queueing::look;
-  if (knows_others && reserves) plan.on_others = queueing::keep;
+  const bool reserves = facts.was_held && streak < streak_max;
+  plan.on_wake_node = reserves ? queueing::wake_and_reserve : queueing::wake_only;
+  if (knows_others || facts.counts_everywhere) plan.on_others = queueing::count_waiters;
+  if (knows_others && reserves) plan.on_others = queueing::reserve;
 
   const bool is_recent = facts.now - facts.confirmed_at < 2 * reserved_for;
   plan.overtook = met_reservation && is_recent && !facts.has_unused_wakeup;
@@ -40,46 +41,46 @@ handover_plan plan_handover(const contention& seen, const node_view& nodes,
   return plan;
 }
 
-node_set handover::begin(const handover_plan& plan, contention& seen) noexcept {
+node_set handover::begin(const handover_plan& plan, known_waiters& seen) noexcept {
   plan_ = plan;
   if (plan.expects_waiter) {
     seen.has_met_others = true;
-    seen.waiters_at.insert(*plan.waker);  // until its reply says otherwise
+    seen.waiters_at.insert(*plan.wake_node);  // until its reply says otherwise
   }
-  return plan.awaits_waker ? node_set{*plan.waker} : node_set{};
+  return plan.awaits_wake_node ? node_set{*plan.wake_node} : node_set{};
 }
 
 queue_hints handover::hints_for(const command& release, bool had_turn) const noexcept {
-  if (release.again) return {};  // it must not wake a second waiter (W3)
-  if (release.node != plan_.waker) return {.queue = plan_.on_others};
-  return {.queue = plan_.on_waker,
+  if (release.is_resent) return {};  // it must not wake a second waiter (W3)
+  if (release.node != plan_.wake_node) return {.queue = plan_.on_others};
+  return {.queue = plan_.on_wake_node,
           .options = {.has_turn = had_turn,
                       .ignores_stale_key = is_writer(release.mode) && plan_.suspects_stale_key,
                       .overtook = plan_.overtook},
-          .handed_for_ms = plan_.on_waker == queueing::call ? plan_.handed_for_ms : 0};
+          .streak_ms = plan_.on_wake_node == queueing::wake_and_reserve ? plan_.streak_ms : 0};
 }
 
-void handover::on_reply(const reply& r, contention& seen) noexcept {
+void handover::on_reply(const reply& r, known_waiters& seen) noexcept {
   if (r.waiting > 0) {
     seen.waiters_at.insert(r.to.node);
-    if (r.to.node == plan_.waker) has_woken_next_ = true;
+    if (r.to.node == plan_.wake_node) has_woken_next_ = true;
   } else if (r.to.queue != queueing::none) {
     seen.waiters_at.erase(r.to.node);
   }
 }
 
 // W3, W10: if no waiter was woken, one in another queue gets the reservations, or they are dropped.
-node_set handover::end(contention& seen, node_set queues, request_port& port) const noexcept {
+node_set handover::end(known_waiters& seen, node_set queues, request_port& port) const noexcept {
   if (!seen.knows_others() || has_woken_next_) return {};
-  const node_set waker = plan_.waker ? node_set{*plan_.waker} : node_set{};
-  seen.waiters_at = seen.waiters_at - waker;
+  const node_set wake_node = plan_.wake_node ? node_set{*plan_.wake_node} : node_set{};
+  seen.waiters_at = seen.waiters_at - wake_node;
   if (const node_set elsewhere = seen.waiters_at & queues; !elsewhere.empty()) {
     port.leave(*elsewhere.begin(), queueing::none, false);
     return {};
   }
-  if (plan_.on_others != queueing::keep) return {};
+  if (plan_.on_others != queueing::reserve) return {};
   const ballot& votes = port.lock().round().votes();
-  return (votes.yes() | votes.pending()) - waker;
+  return (votes.yes() | votes.pending()) - wake_node;
 }
 
 }  // namespace redlock::core

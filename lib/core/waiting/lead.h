@@ -9,11 +9,11 @@
 #define REDLOCK_LIB_CORE_WAITING_LEAD_H
 
 #include <string_view>
-#include <utility>
 #include <vector>
 
-#include "core/safety/hash.h"
 #include "core/safety/node_table.h"
+#include "core/safety/types.h"
+#include "core/waiting/node_view.h"
 
 namespace redlock::core {
 
@@ -25,41 +25,6 @@ namespace redlock::core {
   h = (h ^ (h >> 27)) * 0x94d049bb133111ebU;
   return h ^ (h >> 31);
 }
-
-// The nodes as a waiter sees them.
-struct node_view : node_availability {
-  node_set subscribed = {};          // their wake-ups reach this client
-  node_set queues = {};              // can keep a queue
-  std::optional<node_id> lead = {};  // of one resource; none without fairness
-  bool is_loading_scripts = false;   // a fresh node is
-};
-
-// What one operation knows about the queues on the nodes, and which node is its lead.
-class queue_view {
- public:
-  explicit queue_view(const node_view& nodes) noexcept : lead_(nodes.lead) { set_nodes(nodes); }
-
-  // Takes no new lead, but drops one that is down: with many waiters, this one may get a reply or a
-  // timer before it is told of the next lead.
-  void set_nodes(const node_view& nodes) noexcept;
-  void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }  // while it is in no queue
-  void change_lead(std::optional<node_id> lead) noexcept {
-    if (std::exchange(lead_, lead) != lead) has_new_lead_ = true;
-  }
-  [[nodiscard]] bool take_lead_change() noexcept { return std::exchange(has_new_lead_, false); }
-
-  [[nodiscard]] std::optional<node_id> lead() const noexcept { return lead_; }
-  [[nodiscard]] bool is_loading_scripts() const noexcept { return is_loading_scripts_; }
-  [[nodiscard]] node_view with(const node_availability& nodes) const noexcept {
-    return {nodes, subscribed_, queues_, lead_, is_loading_scripts_};
-  }
-
- private:
-  node_set subscribed_, queues_;
-  std::optional<node_id> lead_;
-  bool has_new_lead_ = false;
-  bool is_loading_scripts_ = false;
-};
 
 // Which of a client's nodes can keep a queue.
 struct queue_nodes {
@@ -85,13 +50,6 @@ struct queue_nodes {
 // this client's lead. `able`: the nodes that can keep a queue now.
 [[nodiscard]] std::optional<node_id> queue_to_join(std::optional<node_id> lead, node_set others_at,
                                                    node_set able) noexcept;
-
-// How long a key is reserved for a woken waiter: longer than its round trip.
-inline constexpr milliseconds reserved_for{100};
-
-// How long a waiter pauses between polls (W6). `key_left` is 0 if unknown.
-[[nodiscard]] nanoseconds poll_after(std::uint32_t ahead, bool is_subscribed, nanoseconds key_left,
-                                     std::uint64_t random) noexcept;
 
 }  // namespace redlock::core
 

@@ -6,75 +6,75 @@ namespace redlock::core {
 namespace {
 
 // How long a process may hand a resource on within itself before it pauses for other processes.
-constexpr nanoseconds keep_max = milliseconds{100};
+constexpr nanoseconds local_streak_max = milliseconds{100};
 
 }  // namespace
 
-bool local_queue::enter(place& p, bool waits) noexcept {
-  check(p.spot_ == place::spot::outside);
+bool local_queue::enter(hook& h, bool waits) noexcept {
+  check(h.stage_ == hook::stage::outside);
   if (!waits) {
     if (first_ != nullptr || waiter_ != nullptr) return false;
-    enter_in_front(p);
+    enter_in_front(h);
     return true;
   }
-  if (in_front_ >= p.width_ || first_ != nullptr) {
-    enter_behind(p);
+  if (in_front_ >= h.limit_ || first_ != nullptr) {
+    enter_behind(h);
     return false;
   }
-  enter_in_front(p);
-  waiter_ = &p;
+  enter_in_front(h);
+  waiter_ = &h;
   return true;
 }
 
-void local_queue::enter_in_front(place& p) noexcept {
-  check(p.spot_ == place::spot::outside);
-  p.spot_ = place::spot::in_front;
+void local_queue::enter_in_front(hook& h) noexcept {
+  check(h.stage_ == hook::stage::outside);
+  h.stage_ = hook::stage::in_front;
   ++in_front_;
 }
 
-void local_queue::on_served(place& p) noexcept {
-  if (waiter_ == &p) waiter_ = nullptr;
-  if (p.spot_ != place::spot::in_front) return;
-  p.spot_ = place::spot::holding;
+void local_queue::on_granted(hook& h) noexcept {
+  if (waiter_ == &h) waiter_ = nullptr;
+  if (h.stage_ != hook::stage::in_front) return;
+  h.stage_ = hook::stage::holding;
   ++holding_;
 }
 
-void local_queue::leave(place& p, bool held, time_point now) noexcept {
-  if (p.spot_ == place::spot::behind) unlink(p);
-  if (p.spot_ == place::spot::holding) --holding_;
-  if (p.spot_ >= place::spot::in_front) {
+void local_queue::leave(hook& h, bool held, time_point now) noexcept {
+  if (h.stage_ == hook::stage::behind) unlink(h);
+  if (h.stage_ == hook::stage::holding) --holding_;
+  if (h.stage_ >= hook::stage::in_front) {
     --in_front_;
-    if (waiter_ == &p) waiter_ = nullptr;
-    kept_since_ = held ? std::min(kept_since_, now) : never;
-    late_ = held && now - kept_since_ >= keep_max;
-    if (late_) kept_since_ = never;
+    if (waiter_ == &h) waiter_ = nullptr;
+    local_streak_start_ = held ? std::min(local_streak_start_, now) : never;
+    must_pause_ = held && now - local_streak_start_ >= local_streak_max;
+    if (must_pause_) local_streak_start_ = never;
   }
-  p.spot_ = place::spot::outside;
+  h.stage_ = hook::stage::outside;
 }
 
-local_queue::turn local_queue::next() noexcept {
+local_queue::next_waiter local_queue::next() noexcept {
   if (!is_due()) return {};
-  place& p = *first_;
-  unlink(p);
-  p.spot_ = place::spot::outside;
-  enter_in_front(p);
-  waiter_ = &p;
-  const turn its{.of = &p, .late = late_};
-  late_ = false;
+  hook& h = *first_;
+  unlink(h);
+  h.stage_ = hook::stage::outside;
+  enter_in_front(h);
+  waiter_ = &h;
+  const next_waiter its{.of = &h, .must_pause = must_pause_};
+  must_pause_ = false;
   return its;
 }
 
-void local_queue::enter_behind(place& p) noexcept {
-  check(p.spot_ == place::spot::outside);
-  p.spot_ = place::spot::behind;
-  p.before_ = std::exchange(last_, &p);
-  (p.before_ != nullptr ? p.before_->after_ : first_) = &p;
+void local_queue::enter_behind(hook& h) noexcept {
+  check(h.stage_ == hook::stage::outside);
+  h.stage_ = hook::stage::behind;
+  h.before_ = std::exchange(last_, &h);
+  (h.before_ != nullptr ? h.before_->after_ : first_) = &h;
 }
 
-void local_queue::unlink(place& p) noexcept {
-  (p.before_ != nullptr ? p.before_->after_ : first_) = p.after_;
-  (p.after_ != nullptr ? p.after_->before_ : last_) = p.before_;
-  p.before_ = p.after_ = nullptr;
+void local_queue::unlink(hook& h) noexcept {
+  (h.before_ != nullptr ? h.before_->after_ : first_) = h.after_;
+  (h.after_ != nullptr ? h.after_->before_ : last_) = h.before_;
+  h.before_ = h.after_ = nullptr;
 }
 
 local_queues::sharing& local_queues::sharing_queues() {
@@ -82,52 +82,52 @@ local_queues::sharing& local_queues::sharing_queues() {
   return *shared_;
 }
 
-bool local_queues::enter(place& p, lock_mode mode, bool waits) {
-  if (is_writer(mode)) return alone_.enter(p, waits);
+bool local_queues::enter(hook& h, lock_mode mode, bool waits) {
+  if (is_writer(mode)) return writers_.enter(h, waits);
   check(waits);
   local_queue& its = sharing_queues().of(mode);
-  if (!alone_.is_held()) return its.enter(p, waits);
-  its.enter_behind(p);
+  if (!writers_.is_held()) return its.enter(h, waits);
+  its.enter_behind(h);
   return false;
 }
 
-void local_queues::on_served(place& p, lock_mode mode) noexcept {
+void local_queues::on_granted(hook& h, lock_mode mode) noexcept {
   if (is_writer(mode)) {
-    alone_.on_served(p);
+    writers_.on_granted(h);
   } else if (shared_ != nullptr) {
-    shared_->of(mode).on_served(p);
+    shared_->of(mode).on_granted(h);
   }
 }
 
-void local_queues::leave(place& p, lock_mode mode, bool held, time_point now) noexcept {
+void local_queues::leave(hook& h, lock_mode mode, bool held, time_point now) noexcept {
   if (is_writer(mode)) {
-    alone_.leave(p, held, now);
+    writers_.leave(h, held, now);
   } else if (shared_ != nullptr) {
-    shared_->of(mode).leave(p, held, now);
+    shared_->of(mode).leave(h, held, now);
   }
 }
 
-local_queue::turn local_queues::next() noexcept {
-  if (alone_.is_due()) return alone_.next();
-  if (shared_ == nullptr || alone_.is_held()) return {};
+local_queue::next_waiter local_queues::next() noexcept {
+  if (writers_.is_due()) return writers_.next();
+  if (shared_ == nullptr || writers_.is_held()) return {};
   return shared_->readers.is_due() ? shared_->readers.next() : shared_->permits.next();
 }
 
 bool local_queues::is_due() const noexcept {
   const bool sharing_is_due =
       shared_ != nullptr && (shared_->readers.is_due() || shared_->permits.is_due());
-  return alone_.is_due() || (sharing_is_due && !alone_.is_held());
+  return writers_.is_due() || (sharing_is_due && !writers_.is_held());
 }
 
 bool local_queues::is_empty() const noexcept {
-  return alone_.is_empty() &&
-         (shared_ == nullptr ||
-          (shared_->readers.is_empty() && shared_->permits.is_empty() && shared_->slots == 0));
+  return writers_.is_empty() &&
+         (shared_ == nullptr || (shared_->readers.is_empty() && shared_->permits.is_empty() &&
+                                 shared_->permits_in_use == 0));
 }
 
-std::array<local_queue::place*, 2> local_queues::waiters() const noexcept {
-  if (shared_ == nullptr) return {alone_.waiter()};
-  return {alone_.waiter(), shared_->readers.waiter()};
+std::array<local_queue::hook*, 2> local_queues::waiters() const noexcept {
+  if (shared_ == nullptr) return {writers_.waiter()};
+  return {writers_.waiter(), shared_->readers.waiter()};
 }
 
 }  // namespace redlock::core

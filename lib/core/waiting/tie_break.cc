@@ -17,7 +17,7 @@ tie_break::tie_break(holder_id self, std::size_t quorum, nanoseconds timeout,
 void tie_break::on_attempt(bool is_same_try, time_point now) noexcept {
   attempt_start_ = now;
   refused_ = {};
-  has_changed_slot_ = is_same_try;
+  has_changed_permit_ = is_same_try;
   if (!is_same_try) has_won_vote_ = false;
 }
 
@@ -39,7 +39,7 @@ void tie_break::on_refused(time_point now) noexcept {
 bool tie_break::is_refusal_final() const noexcept {
   if (retries_ == tie_retries_max) return true;
   // The holder of this slot says nothing about the vote on the slot before.
-  if (has_changed_slot_) return false;
+  if (has_changed_permit_) return false;
   for (const node_id n : refused_) {
     if (held_by(holders_[n]).size() >= quorum_) return true;
   }

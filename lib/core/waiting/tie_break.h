@@ -73,7 +73,7 @@ class tie_break {
   std::array<holder_id, nodes_max> holders_{};  // where refused
   std::uint32_t retries_ = 0;
   bool has_won_vote_ = false;
-  bool has_changed_slot_ = false;
+  bool has_changed_permit_ = false;
   bool is_active_ = false;
 };
 

@@ -5,23 +5,47 @@
 #include "core/waiting/backoff.h"
 
 namespace redlock::core {
-
 namespace {
 
+// A woken waiter passes its turn on after this many failed attempts in a row, so that one badly
+// connected client cannot stall the queue (W8).
 constexpr std::uint8_t failed_turns_max = 3;
+// The same limit if other holders defeated the attempts, which is not the waiter's fault.
 constexpr std::uint8_t outvoted_turns_max = 16;
+// After passing its turn, a waiter stays out of the queue for this long, and twice as long each
+// further time, so that it does not waste the next turn too (W8).
+constexpr nanoseconds first_stay_out = milliseconds{50};
+
+// After a split vote, a waiter polls this many times within milliseconds, while its rivals roll
+// back.
 constexpr std::uint8_t quick_polls_max = 3;
+
+// A waiter awaits the reply to a join for at least this long. A lead that needs longer could not
+// deliver a wake-up within the reservation anyway (W5).
 constexpr nanoseconds join_timeout = 2 * reserved_for;
-// Waiters with more than so many ahead poll less often (W6).
-constexpr std::uint32_t front_places = 8;
+// A slow lead gets this many of its recent reply times instead.
+constexpr int join_reply_times = 4;
+
+// Waiters with more than this many ahead of them poll less often, or a long queue would overload
+// its lead. Their pause grows with each waiter ahead, up to a limit that keeps a dead lead noticed
+// (W6).
+constexpr std::uint32_t front_waiters_max = 8;
+constexpr nanoseconds far_poll_per_waiter = milliseconds{30};
 constexpr nanoseconds far_poll_max = std::chrono::seconds{5};
 
-// A few milliseconds, doubled so many times.
+// This many wake-ups are followed by an attempt at once. Later ones are rate-limited (W14).
+constexpr std::uint8_t unlimited_wakeups = 3;
+
+// Pauses stop growing at 64 times their first length, so that a waiter never sleeps for long.
+constexpr int pause_doublings_max = 6;
+
+// Returns a random pause of 1 to 5 ms, doubled `doublings` times.
 nanoseconds short_pause(std::uint8_t doublings, request_port& port) noexcept {
   const nanoseconds pause = between(milliseconds{1}, milliseconds{5}, port.random());
-  return pause * (1 << std::min<int>(doublings, 6));
+  return pause * (1 << std::min<int>(doublings, pause_doublings_max));
 }
 
+// These two convert times for the narrow members of waiter_fsm.
 std::uint32_t wrapped_ms(time_point t) noexcept {
   return static_cast<std::uint32_t>(t.time_since_epoch() / milliseconds{1});
 }
@@ -30,40 +54,68 @@ std::uint16_t capped_ms(nanoseconds span) noexcept {
   return static_cast<std::uint16_t>(std::min(span, far_poll_max) / milliseconds{1});
 }
 
-void count(std::uint8_t& counter) noexcept {
+// Increments a counter, but stops well before it would overflow.
+void increment(std::uint8_t& counter) noexcept {
   if (counter < 100) ++counter;
 }
 
-// The pause grows with the place and with the lead's reply time, so that the polls of a long queue
-// cannot use up the lead.
+// Returns the pause between two polls for a waiter far back in the queue. The pause grows with the
+// number of waiters ahead and with the lead's reply time, so that polls cannot overload the lead.
 nanoseconds far_poll_after(const reply& r, nanoseconds reply_time, std::uint64_t random) noexcept {
-  const nanoseconds per_place = std::clamp<nanoseconds>(reply_time, milliseconds{30}, far_poll_max);
-  const nanoseconds most = std::min(per_place * std::min(r.waiting, 1000U), far_poll_max);
+  const nanoseconds per_waiter = std::clamp(reply_time, far_poll_per_waiter, far_poll_max);
+  const nanoseconds most = std::min(per_waiter * std::min(r.waiting, 1000U), far_poll_max);
   const nanoseconds pause = between(most / 2, most, random);
   if (r.key_left <= reserved_for) return pause;
-  return std::min(pause, r.key_left + pause / 8);  // the holder and all waiters ahead may be dead
+  // Poll soon after the key expires, since the holder and all waiters ahead may be dead.
+  return std::min(pause, r.key_left + pause / 8);
 }
 
-// W8. If it came in time and holders denied it the quorum, the next waiter would do no better.
+// Returns after how many failed attempts a woken waiter passes its turn on. If the attempt came
+// within the reservation and other holders refused it, the next waiter would do no better (W8).
 std::uint8_t tolerated_failures(const waiter_fsm::context& c) noexcept {
   const lock_fsm& lock = c.port.lock();
   const bool was_outvoted = lock.context().blocks_quorum(c.last_votes.no());
-  return was_outvoted && c.port.now() - lock.round().start() < reserved_for ? outvoted_turns_max
-                                                                            : failed_turns_max;
+  const bool was_in_time = c.port.now() - lock.round().start() < reserved_for;
+  return was_outvoted && was_in_time ? outvoted_turns_max : failed_turns_max;
 }
 
-// Whether to pause, so that clients that do not queue have a chance (W11). If it always paused, a
-// client that returns right after its release would always be first.
+// True if a woken waiter should pause briefly, to give clients that do not queue a chance.
 bool gives_way(const wakeup& w, request_port& port) noexcept {
-  if (w.is_contested && !is_writer(port.lock().context().config->mode)) return true;  // E5
-  return !w.handed && (w.handed_for >= handovers_max || port.random() % 4 == 0);
+  // A writer has flagged the lock, and may be in no queue. More readers would starve it (E5).
+  if (w.is_contested && !is_writer(port.lock().context().config->mode)) return true;
+  // The lock is reserved for this waiter, so no other client could use the pause.
+  if (w.has_token) return false;
+  // The release has left the lock free. Pause after a long streak of hand-overs (W11), and
+  // otherwise one time in four: if the waiter always paused, a releaser that returns at once would
+  // always win.
+  return w.streak >= streak_max || port.random() % 4 == 0;
 }
 
 }  // namespace
 
+nanoseconds poll_after(std::uint32_t ahead, bool is_subscribed, nanoseconds key_left,
+                       std::uint64_t random) noexcept {
+  // Without wake-ups, only a poll finds a reservation, and must do so well before it expires.
+  if (!is_subscribed) return between(milliseconds{10}, milliseconds{20}, random);
+  // One of the first waiters should poll soon after an unused reservation has expired. The others
+  // poll later, but still poll, since the lead may be gone.
+  constexpr nanoseconds step = milliseconds{20};
+  const nanoseconds last = reserved_for + step * std::min(ahead + 1, front_waiters_max);
+  const nanoseconds pause = between(reserved_for, last, random);
+  if (key_left <= nanoseconds{0}) return pause;
+  // A dead holder sends no wake-up, so poll just after its key expires.
+  return std::min(pause, key_left + between(milliseconds{1}, milliseconds{4}, random >> 32));
+}
+
+// ---- Attempts ----
+
 void waiter_fsm::on_attempt() noexcept {
   has_reservation_ = state_ == state::woken || was_woken();
-  turn_ = has_reservation_ ? turn::woken : is_first_ ? turn::first_in_queue : turn::none;
+  if (has_reservation_) {
+    turn_ = turn::woken;
+  } else {
+    turn_ = is_first_ ? turn::first_in_queue : turn::none;
+  }
   state_ = state::attempting;
   poll_at_ = never;
   heard_ = others.reserved = {};
@@ -81,28 +133,34 @@ time_point waiter_fsm::on_attempt_failed(errc why, context c) noexcept {
   if (why == errc::held_by_other) others.has_met_others = true;
   ahead_.reset();
   if (state_ == state::woken) {
+    // A wake-up arrived during the attempt, so retry as soon as the rate limit allows.
     if (why == errc::held_by_other) keep_turn(c);
     return std::max(c.port.now(), std::min(earliest_attempt(c), c.retry_limit));
   }
   if (!was_woken()) {
-    state_ = state::refused;  // W5
+    // An ordinary attempt has failed. The waiter joins the queue once a quorum has replied (W5).
+    state_ = state::refused;
   } else if (why != errc::too_slow && ++failed_turns_ < tolerated_failures(c)) {
-    state_ = state::turn_failed;  // W7
-    // A release between the rollback and the join would find no trace of this waiter.
+    // The waiter was woken, and keeps its turn. It rejoins ahead of its own rollback, since a
+    // release between the rollback and the join would find no trace of it (W7).
+    state_ = state::turn_failed;
     if (has_heard_quorum(c) && was_woken_by_lead(c)) {
-      send_join(*others.woken_by, queueing::first, c, true);
+      send_join(*others.woken_by, queueing::join_front, c, /*before_rollback=*/true);
     }
   } else {
-    pass_turn(c.port);  // W8
+    // The waiter is too slow, or has failed too often. The next one may do better (W8).
+    pass_turn(c.port);
   }
   return join_when_due(c);
 }
 
-// Its rollback may free the lead, where newcomers must still see that it is next (W13).
+// The waiter's rollback may free the key on the lead. It rejoins at the front, so that newcomers
+// still see that it is next (W13).
 void waiter_fsm::keep_turn(const context& c) noexcept {
   if (!was_woken_by_lead(c)) return;
   const node_id lead = *others.woken_by;
-  if (!send_join(lead, queueing::first, c, true)) send_join(lead, queueing::first, c);
+  if (!send_join(lead, queueing::join_front, c, /*before_rollback=*/true))
+    send_join(lead, queueing::join_front, c);
   may_have_rejoined_ = true;
 }
 
@@ -114,27 +172,49 @@ bool waiter_fsm::has_heard_quorum(const context& c) const noexcept {
   return heard_.size() >= c.last_votes.quorum();
 }
 
-// A client that reaches the lead but no quorum stays out, since it would be woken in vain (W5).
+// ---- Joins ----
+
 time_point waiter_fsm::join_when_due(const context& c) noexcept {
   if (state_ == state::woken) return c.retry_at;
-  const time_point now = c.port.now();
-  if (was_woken() && has_heard_quorum(c)) turn_ = turn::none;
-  if (was_woken() && now >= c.port.lock().round().deadline()) pass_turn(c.port);  // W8
-  if (was_woken() || !c.may_queue || awaited_join_ != 0 || now < stays_out_until_)
-    return c.retry_at;
-  // It may have been woken before it could hear that.
-  const bool has_subscribed =
+  if (was_woken()) end_failed_turn(c);
+  if (!may_join(c)) return c.retry_at;
+
+  // The waiter may have missed a wake-up before it subscribed, or the lead has prompted it (W9).
+  const bool has_just_subscribed =
       !was_subscribed_ && !listed_.empty() && c.nodes.subscribed.contains(*c.nodes.lead);
-  const bool polls_now = has_subscribed || (is_prompted_ && !is_first_);
-  if (polls_now) ahead_.reset();
+  const bool must_poll = has_just_subscribed || (is_prompted_ && !is_first_);
+  if (must_poll) ahead_.reset();
+
+  // After a failed attempt, join only once a quorum has replied. A client that reaches the lead but
+  // no quorum would waste its wake-up (W5).
   const bool is_refused = state_ == state::refused;
   const bool has_failed = is_refused || state_ == state::turn_failed;
-  if (!(has_failed && has_heard_quorum(c)) && !polls_now && now < poll_at_) return c.retry_at;
-  // It may also have been woken during an attempt that it made as the first in the queue.
+  const bool must_join = has_failed && has_heard_quorum(c);
+  if (!must_join && !must_poll && c.port.now() < poll_at_) return c.retry_at;
+
+  // A waiter that had its turn returns to the front. So does one that was first in the queue, since
+  // the lead may have woken and removed it during its attempt.
   const bool was_first = state_ == state::turn_failed || (is_refused && turn_ != turn::none);
-  const time_point retry_at = join(was_first ? queueing::first : queueing::none, c);
+  const time_point retry_at = join(was_first ? queueing::join_front : queueing::none, c);
   if (is_refused && c.port.lock().context().attempt > 1) join_elsewhere(c);
   return retry_at;
+}
+
+// Ends the turn of a woken waiter whose attempt has failed. If a quorum has replied, the waiter may
+// rejoin at the front (W7). If none has by the attempt's deadline, the next waiter gets the turn
+// (W8).
+void waiter_fsm::end_failed_turn(const context& c) noexcept {
+  if (has_heard_quorum(c)) {
+    turn_ = turn::none;
+  } else if (c.port.now() >= c.port.lock().round().deadline()) {
+    pass_turn(c.port);
+  }
+}
+
+// A waiter sends no join while its turn lasts, while the reply to its last join is due, or shortly
+// after it has passed its turn on.
+bool waiter_fsm::may_join(const context& c) const noexcept {
+  return c.may_queue && !was_woken() && awaited_join_ == 0 && c.port.now() >= stays_out_until_;
 }
 
 time_point waiter_fsm::join(queueing how, const context& c) noexcept {
@@ -150,20 +230,26 @@ time_point waiter_fsm::join(queueing how, const context& c) noexcept {
   is_rejoining_ = listed_.contains(lead);
   send_join(lead, how, c);
   awaited_join_ = last_join_;
-  // It awaits the reply, or a waiter whose round trip exceeds its pause would never stop retrying.
+
+  // Put the next attempt off until the lead can have replied. Otherwise a waiter whose round trip
+  // is longer than its pause would never stop retrying.
   const time_point now = c.port.now();
   joined_at_ = wrapped_ms(now);
-  const nanoseconds patience = std::max<nanoseconds>(join_timeout, 4 * milliseconds{reply_time_});
+  const nanoseconds patience =
+      std::max<nanoseconds>(join_timeout, join_reply_times * milliseconds{reply_time_});
   const time_point replied_by = c.has_limit ? now : std::min(now + patience, c.retry_limit);
-  return std::clamp(std::max(c.retry_at, replied_by), now,
-                    now + c.port.lock().context().config->effective_timeout());
+  const time_point latest = now + c.port.lock().context().config->effective_timeout();
+  return std::clamp(std::max(c.retry_at, replied_by), now, latest);
 }
 
-// Returns false if it was to precede a rollback, and there is none. Only the first join after a
-// failed turn gives the reservation back: a later one could cross the next wake-up (W7).
+// With `before_rollback`, the join is placed ahead of the rollback to that node. If there is no
+// such rollback, nothing is sent, and the result is false.
 bool waiter_fsm::send_join(node_id n, queueing how, const context& c,
                            bool before_rollback) noexcept {
-  const bool returns_turn = how == queueing::first && has_reservation_ && state_ != state::woken;
+  // Only the first join after a failed turn gives the reservation back. A later join could arrive
+  // after the next wake-up, and give back the new reservation (W7).
+  const bool returns_turn =
+      how == queueing::join_front && has_reservation_ && state_ != state::woken;
   if (!before_rollback) {
     c.port.join(n, how, last_join_ + 1, returns_turn);
   } else if (!c.port.join_before_release(n, last_join_ + 1, returns_turn)) {
@@ -175,38 +261,41 @@ bool waiter_fsm::send_join(node_id n, queueing how, const context& c,
   return true;
 }
 
-// W10: clients that cannot reach this lead may be served all the time. It asks the other nodes in
-// turn, and joins where somebody waits.
+// Clients that cannot reach this waiter's lead queue on another node, and could keep the lock among
+// themselves. So the waiter tries one more node each time, and joins there if others wait (W10).
 void waiter_fsm::join_elsewhere(const context& c) noexcept {
   const node_set candidates = c.nodes.queues - listed_;
   if (candidates.empty()) return;
   do {
-    surveyed_ = static_cast<node_id>((surveyed_ + 1) % nodes_max);
-  } while (!candidates.contains(surveyed_));
-  send_join(surveyed_, queueing::look, c);
+    last_other_queue_ = static_cast<node_id>((last_other_queue_ + 1) % nodes_max);
+  } while (!candidates.contains(last_other_queue_));
+  send_join(last_other_queue_, queueing::join_if_waiters, c);
 }
 
 time_point waiter_fsm::on_joined(const reply& r, const context& c) noexcept {
-  const bool was_awaited = r.to.round == awaited_join_;
+  const bool was_awaited = r.to.join_id == awaited_join_;
   if (was_awaited) {
     awaited_join_ = 0;
     reply_time_ = capped_ms(milliseconds{wrapped_ms(c.port.now()) - joined_at_});
+    // The entry had gone, so a wake-up may be on its way, and this join has added the entry again.
     if (is_rejoining_ && !r.was_queued) may_have_rejoined_ = true;
     is_rejoining_ = false;
   }
-  const bool has_no_entry = vote_of(r.answer) == vote::fault
-                                ? r.answer != answer::unreachable
-                                : r.to.queue == queueing::look && r.waiting == 0;
-  if (has_no_entry && r.to.round == last_join_) listed_.erase(r.to.node);
+  // A join that was lost with its connection may still have added the entry.
+  const bool has_failed = vote_of(r.answer) == vote::fault;
+  const bool found_nobody = r.to.queue == queueing::join_if_waiters && r.waiting == 0;
+  const bool has_no_entry = has_failed ? r.answer != answer::unreachable : found_nobody;
+  if (has_no_entry && r.to.join_id == last_join_) listed_.erase(r.to.node);
   if (!c.is_pausing || !was_awaited || state_ == state::woken) return c.retry_at;
-  // A refused attempt may not have reached the lead, where its own reservation then remains.
-  const bool is_free =
-      r.answer == answer::absent || (r.is_reserved && r.to.queue == queueing::first);
-  if (is_free) return on_key_free(r, c);
+
+  // A reservation that a waiter with the turn finds is its own: its attempt did not reach the lead.
+  const bool is_own_reservation = r.is_reserved && r.to.queue == queueing::join_front;
+  if (r.answer == answer::absent || is_own_reservation) return on_key_free(r, c);
   return r.answer == answer::refused ? on_key_taken(r, c) : c.retry_at;
 }
 
-// W5
+// The key is free on the lead, so the waiter retries at once. If that happens again and again,
+// other nodes are refusing it, and it pauses for longer each time (W5).
 time_point waiter_fsm::on_key_free(const reply& r, const context& c) noexcept {
   is_first_ = r.waiting == 0;
   if (!is_first_) others.has_met_others = true;
@@ -214,29 +303,38 @@ time_point waiter_fsm::on_key_free(const reply& r, const context& c) noexcept {
   if (others.waiters_at.empty()) others.expects_others = false;
   const nanoseconds pause =
       quick_retries_ == 0 ? nanoseconds{0} : short_pause(quick_retries_, c.port);
-  count(quick_retries_);
+  increment(quick_retries_);
   return std::min(c.port.now() + pause, c.retry_limit);
 }
 
-// W6
+// The key is taken on the lead. The waiter plans its next poll, or makes an attempt if polling
+// cannot help it (W6).
 time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
   const time_point now = c.port.now();
   others.has_met_others = true;
-  const std::optional<std::uint32_t> before = std::exchange(ahead_, r.waiting);
-  // Only an attempt sets or renews a flag (E3).
-  const bool must_flag = r.is_shared && (before || (!c.has_flag && !has_tried_flag_));
+  const std::optional<std::uint32_t> ahead_before = std::exchange(ahead_, r.waiting);
+  const bool is_first_poll = !ahead_before;
+  const bool has_moved_up = is_first_poll || r.waiting < *ahead_before;
+  // Readers or permits hold the lock. Only an attempt can set or renew the flag that keeps more of
+  // them out (E3).
+  const bool lacks_flag = !c.has_flag && !has_tried_flag_;
+  const bool must_flag = r.is_shared && (!is_first_poll || lacks_flag);
   if (must_flag) has_tried_flag_ = true;
   const bool is_subscribed = c.nodes.subscribed.contains(r.to.node);
-  const bool is_far = r.waiting > front_places && is_subscribed;
-  if (!is_far && !c.last_votes.yes().empty() && quick_retries_ < quick_polls_max) {
-    // Perhaps no client has a quorum, and those that split the votes are rolling back.
+  const bool is_far = r.waiting > front_waiters_max && is_subscribed;
+  const bool may_be_split_vote = !c.last_votes.yes().empty();
+
+  if (!is_far && may_be_split_vote && quick_retries_ < quick_polls_max) {
+    // Perhaps no client has a quorum, and the rivals are about to roll back.
     poll_at_ = now + short_pause(quick_retries_++, c.port);
-  } else if ((!before || r.waiting < *before) && !must_flag) {
+  } else if (has_moved_up && !must_flag) {
+    // The queue works, so wait for the wake-up. The poll only backs it up.
     quick_retries_ = 0;
     poll_at_ = now + poll_after(r.waiting, is_subscribed, r.key_left, c.port.random());
     if (is_far) poll_at_ = now + far_poll_after(r, milliseconds{reply_time_}, c.port.random());
   } else {
-    return now;  // the queue does not move, and the lead's key may be the only one
+    // Attempt now: to set the flag, or because the lock may be free on all nodes but the lead.
+    return now;
   }
   return c.has_limit ? c.retry_at : c.retry_limit;
 }
@@ -246,50 +344,60 @@ time_point waiter_fsm::on_lead_changed(context c) noexcept {
   has_new_lead_ = true;
   if (!c.is_pausing) return c.retry_at;
   ahead_.reset();
+  // Without a lead no wake-up will come, so the waiter goes back to making attempts.
   if (!c.nodes.lead) c.retry_at = std::min(c.retry_at, c.port.now() + soon(c.port.random()));
   if (was_queued) poll_at_ = c.port.now();
   return join_when_due(c);
 }
 
+// ---- Turns ----
+
 time_point waiter_fsm::on_wakeup(const wakeup& w, const context& c) noexcept {
+  // The node removes the entry of a waiter that it wakes. A poll that crossed the wake-up adds the
+  // entry again, and the waiter must then remove it later (W9).
   if (!may_have_rejoined_ && !is_rejoining_) listed_.erase(w.from);
   state_ = state::woken;
   others.woken_by = w.from;
   others.has_met_others = true;
-  others.handed_since = c.port.now() - w.handed_for;
+  others.streak_start = c.port.now() - w.streak;
   quick_retries_ = 0;
-  count(wakeups_);
+  increment(wakeups_);
   is_other_mode_next_ = w.is_other_mode_next;
   const nanoseconds pause = gives_way(w, c.port) ? short_pause(0, c.port) : nanoseconds{0};
   if (!c.is_pausing) return c.retry_at;
   return std::min(std::max(c.port.now() + pause, earliest_attempt(c)), c.retry_limit);
 }
 
-// W14. At most half a reservation, so that a real wake-up among many idle ones is still in time.
+// Limits the rate of attempts after many wake-ups (W14). The gap is at most half a reservation, so
+// that a useful wake-up among many useless ones is still answered in time.
 time_point waiter_fsm::earliest_attempt(const context& c) const noexcept {
-  if (wakeups_ <= failed_turns_max) return {};
-  const milliseconds gap{1 << std::min(wakeups_ - failed_turns_max, 10)};
+  if (wakeups_ <= unlimited_wakeups) return {};
+  const milliseconds gap{1 << std::min(wakeups_ - unlimited_wakeups, pause_doublings_max)};
   return c.port.lock().round().start() + std::min(gap, reserved_for / 2);
 }
 
-// W9. A permit that was woken again during its winning attempt passes that further slot on.
+// An unused turn goes to the next waiter, or the lock would stay idle until a poll (W9).
 void waiter_fsm::on_finished(request_port& port, bool was_granted) noexcept {
   leave_queues(port, was_granted);
   const bool is_permit = port.lock().context().config->mode == lock_mode::permit;
   const bool is_woken = state_ == state::woken;
-  if (was_granted ? is_woken && is_permit : is_woken || was_woken()) pass_turn(port);
+  // A second wake-up during the winning attempt means that another permit is free.
+  const bool has_unused_turn = was_granted ? is_woken && is_permit : is_woken || was_woken();
+  if (has_unused_turn) pass_turn(port);
 }
 
+// Asks the node that woke this waiter to wake the next one instead.
 void waiter_fsm::pass_turn(request_port& port) noexcept {
   state_ = state::refused;
   turn_ = turn::none;
   failed_turns_ = 0;
-  const std::optional<node_id> waker = others.woken_by;
-  if (!waker || !port.lock().context().nodes.reachable().contains(*waker)) return;
-  if (listed_.contains(*waker)) leave_queues(port);
-  port.leave(*waker, queueing::handed, false);
-  stays_out_until_ = port.now() + milliseconds{50} * (1 << std::min<int>(passed_turns_, 6));
-  count(passed_turns_);
+  const std::optional<node_id> wake_node = others.woken_by;
+  if (!wake_node || !port.lock().context().nodes.reachable().contains(*wake_node)) return;
+  if (listed_.contains(*wake_node)) leave_queues(port);
+  port.leave(*wake_node, queueing::take_over, false);
+  stays_out_until_ =
+      port.now() + first_stay_out * (1 << std::min<int>(passed_turns_, pause_doublings_max));
+  increment(passed_turns_);
 }
 
 void waiter_fsm::leave_queues(request_port& port, bool was_granted) noexcept {

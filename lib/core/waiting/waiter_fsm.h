@@ -20,12 +20,17 @@ namespace redlock::core {
 // It is this operation's turn, says the queue of a node (W2).
 struct wakeup {
   node_id from = 0;
-  bool handed = true;               // the keys are reserved for it; otherwise they are free
+  bool has_token = true;            // the keys are reserved for it; otherwise they are free
   bool is_contested = false;        // a writer, perhaps in no queue, has left its flag (E3)
   bool is_other_mode_next = false;  // in the queue, behind those woken with it (E5)
-  nanoseconds handed_for{0};        // how long hand-overs have continued (W11)
-  slot_id free_slot = 0;            // of a semaphore: one that is free there
+  nanoseconds streak{0};            // how long hand-overs have continued (W11)
+  permit_id free_permit = 0;        // of a semaphore: one that is free there
 };
+
+// How long a waiter near the front of the queue pauses between two polls (W6). `ahead` is the
+// number of waiters before it, and `key_left` the TTL of the holder's key, or 0 if unknown.
+[[nodiscard]] nanoseconds poll_after(std::uint32_t ahead, bool is_subscribed, nanoseconds key_left,
+                                     std::uint64_t random) noexcept;
 
 class waiter_fsm {
  public:
@@ -71,13 +76,15 @@ class waiter_fsm {
   }
   [[nodiscard]] bool is_listed(node_id n) const noexcept { return listed_.contains(n); }
 
-  contention others;
+  known_waiters others;
 
  private:
   // Why the latest attempt may take reservations (W4).
   enum class turn : std::uint8_t { none, first_in_queue, woken };
 
   bool send_join(node_id n, queueing how, const context& c, bool before_rollback = false) noexcept;
+  void end_failed_turn(const context& c) noexcept;
+  [[nodiscard]] bool may_join(const context& c) const noexcept;
   void join_elsewhere(const context& c) noexcept;
   void leave_queues(request_port& port, bool was_granted = false) noexcept;
   void pass_turn(request_port& port) noexcept;
@@ -91,15 +98,15 @@ class waiter_fsm {
   time_point stays_out_until_{};  // of the queues (W8)
   node_set heard_;                // have replied to the attempt
   node_set listed_;               // may have its queue entry
-  round_id last_join_ = 0;
-  round_id awaited_join_ = 0;           // that the lead has not answered
+  std::uint32_t last_join_ = 0;
+  std::uint32_t awaited_join_ = 0;      // that the lead has not answered
   std::optional<std::uint32_t> ahead_;  // waiters, by the last reply since it joined anew
   // In milliseconds and narrow, since every lease has them.
   std::uint32_t joined_at_ = 0;   // when the awaited join was sent; wraps around
   std::uint16_t reply_time_ = 0;  // of the last join, or of the slowest node at a later refusal
   state state_ = state::attempting;
   turn turn_ = turn::none;
-  node_id surveyed_ = 0;                // the last node that join_elsewhere() asked
+  node_id last_other_queue_ = 0;        // the last node that join_elsewhere() asked
   std::uint8_t wakeups_ = 0;            // in all
   std::uint8_t failed_turns_ = 0;       // in a row
   std::uint8_t passed_turns_ = 0;       // in all

@@ -12,12 +12,21 @@
 #include <stdexcept>
 
 #include "platform/uv/resolver.h"
+#include "redlock/detail/node_connection.h"
 
 namespace redlock::platform::uv {
+namespace {
+
+[[noreturn]] void fail_to_connect(const std::string& text, bool is_about_certificate) {
+  using enum detail::connect_cause;
+  throw detail::connect_failure(is_about_certificate ? certificate : other, text);
+}
+
+}  // namespace
 
 credentials blocking_stream::connect(const route_request& request) {
   const route found = look_up(request);
-  if (!found.error.empty()) throw std::runtime_error(found.error);
+  if (!found.error.empty()) fail_to_connect(found.error, found.is_about_certificate);
   connect_to_one_of(found.addresses);
   if (const auto* const secured = std::any_cast<security>(&found.tls)) shake_hands(*secured);
   return found.who;
@@ -70,7 +79,7 @@ void blocking_stream::shake_hands(const security& s) {
         wait(POLLOUT);
         break;
       case tls_session::handshake::failed:
-        throw std::runtime_error(tls_->error().why);
+        fail_to_connect(tls_->error().message, tls_->error().is_about_certificate);
     }
   }
 }
@@ -90,7 +99,8 @@ void blocking_stream::wait(short events) {
 std::size_t blocking_stream::checked(const char* what, std::ptrdiff_t result) const {
   if (result >= 0) return static_cast<std::size_t>(result);
   if (result == -EAGAIN) return 0;
-  if (tls_ && result == -EPROTO) throw std::runtime_error(tls_->error().why);
+  if (tls_ && result == -EPROTO)
+    fail_to_connect(tls_->error().message, tls_->error().is_about_certificate);
   throw std::runtime_error(std::string(what) + ": " + std::strerror(static_cast<int>(-result)));
 }
 

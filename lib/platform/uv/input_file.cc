@@ -18,7 +18,7 @@
 #include <system_error>
 
 #include "platform/uv/process_gate.h"
-#include "util/typed_text.h"
+#include "util/user_input.h"
 
 namespace redlock::platform::uv {
 namespace {

@@ -17,6 +17,7 @@
 #include "redlock/options.h"
 
 struct ssl_ctx_st;
+struct x509_st;
 
 namespace redlock::platform::uv {
 
@@ -66,6 +67,18 @@ class tls_session {
   std::unique_ptr<parts> parts_;
   stream_error error_;
 };
+
+[[nodiscard]] bool is_ip_address(const std::string& host) noexcept;
+
+// The name in lower case, without a trailing dot, or the brackets and zone of an IPv6 address.
+// Empty only if `name` is, because an empty name would turn OpenSSL's check off.
+[[nodiscard]] std::string canonical_server_name(std::string_view name);
+
+// Whether a DNS name or IP address of the certificate matches the canonical `name`, or its common
+// name does and it lists no DNS name or address. Like curl and unlike OpenSSL, this accepts an
+// address as the common name, a trailing dot in the certificate, and a wildcard for a label with an
+// underscore.
+[[nodiscard]] bool certificate_has_name(x509_st& certificate, const std::string& name);
 
 }  // namespace redlock::platform::uv
 

@@ -14,8 +14,8 @@
 
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
-#include "util/typed_text.h"
-#include "util/words.h"
+#include "util/text.h"
+#include "util/user_input.h"
 
 namespace redlock::platform::uv {
 namespace {

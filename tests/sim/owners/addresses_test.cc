@@ -1,5 +1,6 @@
 // A running client recovers whenever a new one would work, and follows no other cluster (V3).
 
+#include "core/safety/lanes.h"
 #include "sim/owners/scripted_world.h"
 
 namespace redlock::sim {

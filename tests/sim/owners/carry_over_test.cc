@@ -1,6 +1,6 @@
 // Markers of a cluster whose masters keep running. Rules V5, V11 and V12.
 
-#include "protocol/markers.h"
+#include "protocol/stored_format.h"
 #include "sim/owners/scripted_world.h"
 
 namespace redlock::sim {

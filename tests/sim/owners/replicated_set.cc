@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "protocol/markers.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::sim {
 

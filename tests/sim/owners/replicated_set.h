@@ -62,8 +62,8 @@ class replicated_set {
     std::uint64_t epoch = 0;
   };
   struct configuration {
-    std::vector<master> masters;                          // by shard
-    std::array<std::size_t, core::votes_max> shard_of{};  // by slot
+    std::vector<master> masters;                           // by shard
+    std::array<std::size_t, core::voters_max> shard_of{};  // by slot
   };
   struct member {
     server& host;

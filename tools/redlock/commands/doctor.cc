@@ -15,8 +15,9 @@
 #include "diagnostics/node_reports.h"
 #include "diagnostics/replicas.h"
 #include "exit_code.h"
-#include "output/complaint.h"
+#include "output/error_text.h"
 #include "output/json.h"
+#include "output/streams.h"
 #include "output/text.h"
 
 namespace redlock::tool {
@@ -99,8 +100,8 @@ bool any_allows_failover(const vote_map& map, const std::vector<node_report>& ma
 
 examination examine_nodes(const options& o) {
   auto trial = std::async(std::launch::async, try_as_new_client, o);
-  const std::vector<survey> surveys = survey_entries(o, survey_scope::replicas);
-  const vote_map map = map_votes(o.nodes, surveys);
+  const std::vector<topology_poll> polls_by_entry = poll_entries(o, poll_scope::replicas);
+  const vote_map map = map_votes(o.nodes, polls_by_entry);
   const std::vector<node_report> all = ask_nodes(o, map);
   client_view client = trial.get();
   if (client.refusal && client.refusal->code() == errc::invalid_argument)
@@ -110,12 +111,13 @@ examination examine_nodes(const options& o) {
   std::vector<finding> found;
   std::string remark;
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
-    std::ranges::move(diagnose_deployment(o.nodes[entry], surveys[entry]),
+    std::ranges::move(diagnose_deployment(o.nodes[entry], polls_by_entry[entry]),
                       std::back_inserter(found));
-    replica_diagnosis replicas = diagnose_replicas(o, entry, surveys[entry]);
+    replica_diagnosis replicas = diagnose_replicas(o, entry, polls_by_entry[entry]);
     std::ranges::move(replicas.findings, std::back_inserter(found));
-    const bool may_fail_over = replicas.may_fail_over || (!surveys[entry].table.replicas.empty() &&
-                                                          any_allows_failover(map, all, entry));
+    const bool may_fail_over =
+        replicas.may_fail_over ||
+        (!polls_by_entry[entry].table.replicas.empty() && any_allows_failover(map, all, entry));
     if (votes_of(o.nodes[entry]) > 1 && may_fail_over) {
       remark += failover_note(o.nodes[entry]);
     }

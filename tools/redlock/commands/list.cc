@@ -11,9 +11,10 @@
 #include <thread>
 
 #include "arguments/request.h"
-#include "diagnostics/census.h"
+#include "diagnostics/lock_scan.h"
 #include "exit_code.h"
 #include "output/json.h"
+#include "output/streams.h"
 #include "output/table.h"
 #include "output/text.h"
 #include "output/waiter_text.h"
@@ -32,7 +33,7 @@ std::string seconds_of(std::chrono::milliseconds time) {
 }
 
 // Without a holder, a row describes the keys that are in the way.
-std::vector<std::string> row_of(const census& all, const counted_lock& l) {
+std::vector<std::string> row_of(const lock_scan& all, const counted_lock& l) {
   std::string holder = all.is_known(l) ? "-" : "?";
   std::size_t nodes = l.votes;
   std::string left = seconds_of(l.left);
@@ -52,7 +53,7 @@ std::vector<std::string> row_of(const census& all, const counted_lock& l) {
           waited_text(l.longest_wait)};
 }
 
-std::string as_table(const census& all, std::size_t rows_max) {
+std::string as_table(const lock_scan& all, std::size_t rows_max) {
   std::vector<std::vector<std::string>> rows{
       {"RESOURCE", "HOLDER", "NODES", "WAITING", "LEFT", "WAITERS", "WAITED"}};
   for (const counted_lock& l : all.locks) {
@@ -68,7 +69,7 @@ json names_in(const std::vector<std::string>& tokens) {
   return names;
 }
 
-std::string as_json(const census& all) {
+std::string as_json(const lock_scan& all) {
   json out = json::array();
   for (const counted_lock& l : all.locks) {
     const bool held = all.is_held(l);
@@ -88,24 +89,24 @@ std::string as_json(const census& all) {
   return as_line(out);
 }
 
-std::string complaints(const census& all) {
+std::string scan_errors(const lock_scan& all) {
   std::string out;
   for (const std::string& why : all.silent) out += "not counted: " + why + "\n";
   return out;
 }
 
-std::string unknown_lanes_text(const census& all) {
+std::string unknown_lanes_text(const lock_scan& all) {
   return "locks may be missing: no quorum answered in " + lanes_text(all.unknown_lanes);
 }
 
-std::string summary(const census& all) {
+std::string summary(const lock_scan& all) {
   std::int64_t waiting = 0;
   for (const counted_lock& l : all.locks) waiting += l.waiting.value_or(0);
   const std::time_t now = std::time(nullptr);
   std::tm local{};
   ::localtime_r(&now, &local);
   return fmt::format("{:%H:%M:%S}  {} held, {} wait, on {} of {} nodes\n", local,
-                     std::ranges::count_if(all.locks, std::bind_front(&census::is_held, &all)),
+                     std::ranges::count_if(all.locks, std::bind_front(&lock_scan::is_held, &all)),
                      waiting, all.counted, all.nodes);
 }
 
@@ -119,8 +120,8 @@ std::size_t terminal_rows() {
 }  // namespace
 
 int list(const list_request& r) {
-  const census all = take_census(r.nodes, r.pattern);
-  print(r.json ? as_json(all) : as_table(all, all.locks.size()) + complaints(all));
+  const lock_scan all = scan_locks(r.nodes, r.pattern);
+  print(r.json ? as_json(all) : as_table(all, all.locks.size()) + scan_errors(all));
   if (!all.unknown_lanes.empty()) throw failed(exit_code::unavailable, unknown_lanes_text(all));
   return exit_code::ok;
 }
@@ -131,10 +132,10 @@ int top(const top_request& r) {
     int code = exit_code::ok;
     std::string screen = rows > 0 ? "\x1b[H\x1b[2J" : "";
     try {
-      census all = take_census(r.nodes, r.pattern);
+      lock_scan all = scan_locks(r.nodes, r.pattern);
       std::ranges::stable_sort(all.locks, std::greater{}, &counted_lock::waiting);
       std::size_t above = 4 + all.silent.size();
-      screen += summary(all) + complaints(all);
+      screen += summary(all) + scan_errors(all);
       if (!all.unknown_lanes.empty()) {
         screen += unknown_lanes_text(all) + "\n";
         ++above;

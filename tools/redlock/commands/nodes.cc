@@ -14,6 +14,7 @@
 #include "diagnostics/each_node.h"
 #include "exit_code.h"
 #include "output/json.h"
+#include "output/streams.h"
 #include "output/table.h"
 #include "output/text.h"
 #include "redlock/lock_manager.h"

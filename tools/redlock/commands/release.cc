@@ -11,7 +11,8 @@
 
 #include "arguments/request.h"
 #include "exit_code.h"
-#include "output/complaint.h"
+#include "output/error_text.h"
+#include "output/streams.h"
 #include "output/text.h"
 #include "redlock/lock_manager.h"
 

@@ -15,7 +15,8 @@
 #include "arguments/request.h"
 #include "commands/waiting.h"
 #include "exit_code.h"
-#include "output/complaint.h"
+#include "output/error_text.h"
+#include "output/streams.h"
 #include "output/text.h"
 #include "process/descriptor.h"
 #include "process/program.h"
@@ -87,7 +88,7 @@ int run_under(lease& l, watched_job& work, const run_request& r, signal_queue& s
     if (l.held() && !token.stop_requested() && !work.expired()) return false;
     const auto why = l.why();
     warn(fmt::format("{} the lock on {}: {}", l.held() ? "losing" : "lost", printable(names_of(r)),
-                     why ? complaint(*why) : "its time runs out"));
+                     why ? error_text(*why) : "its time runs out"));
     return true;
   };
   if (lost()) return exit_code::lost;
@@ -168,7 +169,7 @@ int run(const run_request& r) {
   auto& granted = std::get<result<lease>>(outcome);
   if (!granted) {
     if (!r.quiet || !is_for_a_holder(granted.error())) {
-      warn(complaint(names_of(r), granted.error()));
+      warn(error_text(names_of(r), granted.error()));
     }
     const int code = exit_code_of(granted.error().code());
     return code == exit_code::not_acquired ? r.conflict_exit_code : code;

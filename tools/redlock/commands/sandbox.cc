@@ -14,6 +14,7 @@
 #include "arguments/node_list.h"
 #include "arguments/request.h"
 #include "exit_code.h"
+#include "output/streams.h"
 #include "output/text.h"
 #include "process/group_job.h"
 #include "process/program.h"

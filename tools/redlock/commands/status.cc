@@ -5,9 +5,9 @@
 
 #include "arguments/request.h"
 #include "exit_code.h"
-#include "output/complaint.h"
+#include "output/error_text.h"
 #include "output/status_text.h"
-#include "output/text.h"
+#include "output/streams.h"
 #include "redlock/lock_manager.h"
 
 namespace redlock::tool {

@@ -10,7 +10,8 @@
 #include <utility>
 
 #include "exit_code.h"
-#include "output/complaint.h"
+#include "output/error_text.h"
+#include "output/streams.h"
 #include "output/text.h"
 #include "process/descriptor.h"
 #include "redlock/event.h"
@@ -74,7 +75,7 @@ std::variant<interrupted, result<lease>> wait_for_lock(
     const failure& why = answered->error();
     const auto left = patience.limit - (clock::now() - start);
     if (exit_code_of(why.code()) != exit_code::unavailable || left.count() <= 0) return outcome;
-    if (!std::exchange(has_told, true)) warn("waiting for a quorum: " + complaint(why));
+    if (!std::exchange(has_told, true)) warn("waiting for a quorum: " + error_text(why));
     const event nothing;
     signals.wait(nothing.fd(), std::min<clock::duration>(left, retry_every));
     if (const auto signal = signals.next_terminating()) return interrupted{*signal};

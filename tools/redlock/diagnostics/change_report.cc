@@ -31,7 +31,7 @@ void note_silent(change_report& report, const std::string& server, const std::st
                              : "make sure that it has rejoined or is stopped")));
 }
 
-void check_witnesses(const endpoint& e, const survey& s, change_report& report) {
+void check_witnesses(const endpoint& e, const topology_poll& s, change_report& report) {
   const bool is_cluster = e.topology == topology::cluster;
   for (const witness_report& w : leaders_of(s)) {
     note_unfinished(report, fmt::format("a failover has begun in {}, led by Sentinel {}", e.name(),
@@ -50,7 +50,7 @@ void check_witnesses(const endpoint& e, const survey& s, change_report& report) 
 }
 
 // Sentinels list a replaced master as a replica at once, and demote it when they reach it.
-void check_replica_roles(const options& o, std::size_t entry, const survey& s,
+void check_replica_roles(const options& o, std::size_t entry, const topology_poll& s,
                          change_report& report) {
   const std::vector<detail::announcement>& all = s.table.replicas;
   std::vector<change_report> parts(all.size());
@@ -84,15 +84,15 @@ change_report look_for_change(const options& o, const vote_map& before) {
   if (std::ranges::count(o.nodes, topology::cluster, &endpoint::topology) > 0) {
     std::this_thread::sleep_for(cluster_failover_time);
   }
-  const std::vector<survey> surveys = survey_entries(o, survey_scope::all_nodes);
+  const std::vector<topology_poll> polls_by_entry = poll_entries(o, poll_scope::all_nodes);
   change_report report;
-  for (std::size_t entry = 0; entry < surveys.size(); ++entry) {
-    check_witnesses(o.nodes[entry], surveys[entry], report);
+  for (std::size_t entry = 0; entry < polls_by_entry.size(); ++entry) {
+    check_witnesses(o.nodes[entry], polls_by_entry[entry], report);
     if (o.nodes[entry].topology == topology::sentinel) {
-      check_replica_roles(o, entry, surveys[entry], report);
+      check_replica_roles(o, entry, polls_by_entry[entry], report);
     }
   }
-  if (map_votes(o.nodes, surveys).epochs != before.epochs) {
+  if (map_votes(o.nodes, polls_by_entry).epochs != before.epochs) {
     note_unfinished(report, "a master has just changed");
   }
   return report;

@@ -24,15 +24,15 @@ constexpr std::string_view list_all_sentinels =
 
 class deployment_diagnosis {
  public:
-  deployment_diagnosis(const endpoint& e, const survey& s) : entry_(e), survey_(s) {}
+  deployment_diagnosis(const endpoint& e, const topology_poll& s) : entry_(e), poll_(s) {}
 
   std::vector<finding> run() {
-    for (const witness_report& w : survey_.witnesses) check_witness(w);
+    for (const witness_report& w : poll_.witnesses) check_witness(w);
     if (is_cluster()) {
       check_master_count();
       check_shared_lanes();
     } else {
-      for (const witness_report& w : leaders_of(survey_)) add_leader(w);
+      for (const witness_report& w : leaders_of(poll_)) add_leader(w);
       check_sentinel_count();
     }
     return std::move(found_);
@@ -48,11 +48,11 @@ class deployment_diagnosis {
   void check_witness(const witness_report& w) {
     if (!w.denied.empty()) return add_denial(w);
     // diagnose() reports a master with votes that cannot be reached.
-    const bool has_votes = is_cluster() && std::ranges::count(survey_.table.owners, w.at) > 0;
+    const bool has_votes = is_cluster() && std::ranges::count(poll_.table.owners, w.at) > 0;
     if (!w.error.empty() && !has_votes) {
       const detail::announcement* const announced =
-          is_cluster() ? announcement_at(survey_, w.at) : nullptr;
-      const finding cause = connection_finding(w.error, cli_for(w), announced);
+          is_cluster() ? announcement_at(poll_, w.at) : nullptr;
+      const finding cause = connection_finding(w.error, w.cause, cli_for(w), announced);
       add(severity::weak, "witness", w.at.name(),
           fmt::format("does not answer as a {} of {}: {}", is_cluster() ? "node" : "Sentinel",
                       entry_.name(), cause.what),
@@ -75,7 +75,7 @@ class deployment_diagnosis {
   }
 
   std::string fix_for(const witness_report& w) const {
-    if (w.error.starts_with("authentication") || w.error.starts_with("NOAUTH")) {
+    if (w.cause == detail::connect_cause::login) {
       return "check sentinel_username and sentinel_password in the URI, or "
              "--sentinel-password-file";
     }
@@ -112,17 +112,17 @@ class deployment_diagnosis {
 
   const witness_report& first_with_id(const witness_report& w) const {
     if (w.sentinel_id.empty()) return w;
-    return *std::ranges::find(survey_.witnesses, w.sentinel_id, &witness_report::sentinel_id);
+    return *std::ranges::find(poll_.witnesses, w.sentinel_id, &witness_report::sentinel_id);
   }
 
   void check_sentinel_count() {
     std::size_t listed = 0;
     std::size_t known = 0;
-    for (const witness_report& w : survey_.witnesses) {
+    for (const witness_report& w : poll_.witnesses) {
       listed += &first_with_id(w) == &w ? 1 : 0;
       known = std::max(known, w.sentinels_known);
     }
-    if (survey_.table.group_size > survey_.witnesses.size()) return check_discovered(listed);
+    if (poll_.table.group_size > poll_.witnesses.size()) return check_discovered(listed);
     if (known > listed) add_unlisted(listed, known);
     if (listed >= witnesses_min) return;
     add(severity::weak, "witnesses", entry_.name(),
@@ -133,8 +133,8 @@ class deployment_diagnosis {
 
   // A name may lead each client to another Sentinel, so a minority behind names is unsafe.
   void add_unlisted(std::size_t listed, std::size_t known) {
-    const auto denier = std::ranges::find(survey_.witnesses, true, &witness_report::denies_peers);
-    const bool is_denied = denier != survey_.witnesses.end();
+    const auto denier = std::ranges::find(poll_.witnesses, true, &witness_report::denies_peers);
+    const bool is_denied = denier != poll_.witnesses.end();
     const std::string more =
         is_denied ? fmt::format("or, on each Sentinel: {} ACL SETUSER {} '+sentinel|sentinels'",
                                 cli_for(*denier), shell_word(user_name()))
@@ -148,20 +148,21 @@ class deployment_diagnosis {
   }
 
   void check_discovered(std::size_t listed) {
-    const detail::owner_table& table = survey_.table;
+    const detail::owner_table& table = poll_.table;
     add(severity::weak, "unlisted_witnesses", entry_.name(),
         fmt::format("lists {} of the {} Sentinels that monitor the group; clients find the others, "
                     "unless they are older than 0.4.0, or start beside an isolated Sentinel that "
                     "has forgotten its peers",
                     listed, table.group_size),
         std::string(list_all_sentinels));
-    for (const witness_report& w : survey_.discovered) {
+    for (const witness_report& w : poll_.discovered) {
       if (w.error.empty()) continue;
-      const finding cause = connection_finding(w.error, cli_for(w), announcement_at(survey_, w.at));
+      const finding cause =
+          connection_finding(w.error, w.cause, cli_for(w), announcement_at(poll_, w.at));
       add(severity::weak, "witness", w.at.name(),
           fmt::format("does not answer as an unlisted Sentinel of {}: {}", entry_.name(),
                       cause.what),
-          is_refusal(w.error) ? fix_for(w) : cause.fix);
+          w.cause != detail::connect_cause::other ? fix_for(w) : cause.fix);
     }
     if (table.sentinels_down == 0) return;
     add(severity::weak, "witnesses", entry_.name(),
@@ -172,7 +173,7 @@ class deployment_diagnosis {
   }
 
   void check_master_count() {
-    const std::size_t count = survey_.table.masters.size();
+    const std::size_t count = poll_.table.masters.size();
     if (count == 0 || count >= witnesses_min) return;
     add(count == 1 ? severity::unsafe : severity::weak, "witnesses", entry_.name(),
         count == 1 ? "has one master, and so no witness: a takeover can give a lock two holders"
@@ -184,7 +185,7 @@ class deployment_diagnosis {
   void check_shared_lanes() {
     if (entry_.votes == 1) return;
     const std::vector<detail::voting_slot> slots = detail::voting_slots(entry_.votes);
-    std::vector<server_address> owners = survey_.table.owners;
+    std::vector<server_address> owners = poll_.table.owners;
     struct sharing {
       std::vector<std::size_t> lanes;
       std::vector<std::string> moves;
@@ -202,7 +203,7 @@ class deployment_diagnosis {
         owners[v] = *to;
       }
     }
-    const bool has_room = survey_.table.masters.size() >= entry_.votes;
+    const bool has_room = poll_.table.masters.size() >= entry_.votes;
     for (const auto& [master, shared] : by_master) {
       add(severity::weak, "shared_lanes", master,
           fmt::format("has more than one vote in {}: without it there are no locks there",
@@ -218,7 +219,7 @@ class deployment_diagnosis {
   const server_address* least_loaded(const std::vector<server_address>& owners,
                                      std::span<const server_address> of_lane) const {
     const server_address* best = nullptr;
-    for (const server_address& m : survey_.table.masters) {
+    for (const server_address& m : poll_.table.masters) {
       if (m.host.empty() || std::ranges::count(of_lane, m) > 0) continue;
       if (best == nullptr || std::ranges::count(owners, m) < std::ranges::count(owners, *best)) {
         best = &m;
@@ -228,13 +229,13 @@ class deployment_diagnosis {
   }
 
   const endpoint& entry_;
-  const survey& survey_;
+  const topology_poll& poll_;
   std::vector<finding> found_;
 };
 
 }  // namespace
 
-std::vector<finding> diagnose_deployment(const endpoint& e, const survey& s) {
+std::vector<finding> diagnose_deployment(const endpoint& e, const topology_poll& s) {
   if (e.topology == topology::standalone) return {};
   return deployment_diagnosis(e, s).run();
 }

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "diagnostics/diagnosis.h"
-#include "diagnostics/survey.h"
+#include "diagnostics/topology_poll.h"
 
 namespace redlock::tool {
 
 // Finds nothing for a standalone node.
-[[nodiscard]] std::vector<finding> diagnose_deployment(const endpoint& e, const survey& s);
+[[nodiscard]] std::vector<finding> diagnose_deployment(const endpoint& e, const topology_poll& s);
 
 }  // namespace redlock::tool
 

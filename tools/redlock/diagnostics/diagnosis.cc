@@ -38,10 +38,6 @@ bool is_replica(const node_report& n) {
   return !role.empty() && role != "master";
 }
 
-bool is_about_login(const std::string& error) {
-  return error.starts_with("authentication") || error.starts_with("NOAUTH");
-}
-
 bool is_loopback(const std::string& address) {
   return address.starts_with("127.") || address == "::1";
 }
@@ -123,7 +119,8 @@ class diagnosis {
     // The findings about the witnesses have the fix.
     if (n.client.empty()) return add(severity::unsafe, "no_master", n, n.error, "");
     const auto& announced = map_.servers[static_cast<std::size_t>(&n - all_.data())].announced;
-    found_.push_back(connection_finding(n.error, n.client, announced ? &*announced : nullptr));
+    found_.push_back(
+        connection_finding(n.error, n.cause, n.client, announced ? &*announced : nullptr));
     found_.back().node = n.node;
   }
 
@@ -324,7 +321,7 @@ class diagnosis {
       case owner_guard::unconfirmed:
         return add(severity::unsafe, "unconfirmed", n,
                    "is not confirmed as the master, and has no vote" + why,
-                   why.find("two clusters") != why.npos
+                   map_.is_disputed
                        ? "compare CLUSTER NODES at the listed addresses, and list only one cluster"
                        : "restore a majority of the witnesses, or wait for the end of a failover");
       case owner_guard::unmarked:
@@ -430,23 +427,18 @@ std::string redis_cli_for(const endpoint& e) {
                      has_password ? " --askpass" : "");
 }
 
-bool is_refusal(const std::string& error) {
-  return is_about_login(error) ||
-         (error.starts_with("TLS") && error.find("certificate") != error.npos);
-}
-
-finding connection_finding(const std::string& error, const std::string& client,
-                           const detail::announcement* announced) {
+finding connection_finding(const std::string& error, detail::connect_cause cause,
+                           const std::string& client, const detail::announcement* announced) {
   finding f{severity::unsafe, "unreachable", "", error,
             "see whether it runs, and can be reached from here: " + client + " PING"};
-  if (is_refusal(error)) {
-    f.fix = is_about_login(error) ? "check the user name and the password"
-                                  : "check its certificate, and the --tls options";
+  if (cause != detail::connect_cause::other) {
+    f.fix = cause == detail::connect_cause::login ? "check the user name and the password"
+                                                  : "check its certificate, and the --tls options";
   }
   if (announced == nullptr || announced->announcer.host.empty()) return f;
   const std::string at = announced->addresses.front().name();
   f.what = fmt::format("is announced as {} by {}: {}", at, announced->announcer.name(), error);
-  if (!is_refusal(error)) {
+  if (cause == detail::connect_cause::other) {
     f.fix += fmt::format("; behind NAT or published ports, add map={}=HOST:PORT to the URI", at);
   }
   return f;

@@ -36,9 +36,10 @@ struct node_report {
   std::string client;  // how to reach it: "redis-cli -h 10.0.0.1 -p 6379"; empty without a master
   std::string host;    // its IP address
   std::string error;   // why it could not be asked
-  std::map<std::string, std::string> info;              // INFO
-  std::map<std::string, std::string> config;            // CONFIG GET
-  std::optional<std::chrono::nanoseconds> clock_ahead;  // of this machine's
+  detail::connect_cause cause = detail::connect_cause::other;  // of that error
+  std::map<std::string, std::string> info;                     // INFO
+  std::map<std::string, std::string> config;                   // CONFIG GET
+  std::optional<std::chrono::nanoseconds> clock_ahead;         // of this machine's
   std::string user = "default";
   std::vector<denial> denials;
   std::vector<std::string> failures;          // errors that no healthy node replies
@@ -68,10 +69,9 @@ struct finding {
 
 // The finding for a server that cannot be asked. `client`: the redis-cli command for it.
 // `announced`: how a witness has named it, or null.
-[[nodiscard]] finding connection_finding(const std::string& error, const std::string& client,
+[[nodiscard]] finding connection_finding(const std::string& error, detail::connect_cause cause,
+                                         const std::string& client,
                                          const detail::announcement* announced);
-// True if the error is about a certificate or the login, and not about the address.
-[[nodiscard]] bool is_refusal(const std::string& error);
 
 // Those about one node first, in the order of the nodes. Which nodes vote, and whether there are
 // new locks, is taken from `client`, which has the options `o`. REQUIRES: `all` and `client.nodes`

@@ -29,7 +29,7 @@ void for_each_server(const options& o, const vote_map& map,
   });
 }
 
-vote_map find_votes(const options& o) { return map_votes(o.nodes, survey_entries(o)); }
+vote_map find_votes(const options& o) { return map_votes(o.nodes, poll_entries(o)); }
 
 std::map<std::string, std::string> fields_of(const reply& info) {
   std::map<std::string, std::string> fields;

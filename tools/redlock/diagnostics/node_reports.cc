@@ -12,9 +12,9 @@
 #include <string_view>
 #include <utility>
 
-#include "diagnostics/behaviours.h"
 #include "diagnostics/client_view.h"
 #include "diagnostics/each_node.h"
+#include "diagnostics/server_probes.h"
 #include "diagnostics/sharding.h"
 #include "output/text.h"
 
@@ -140,22 +140,22 @@ std::vector<question> writing_questions(topology of, const std::string& key_pref
            "",
            keys,
            read_tries},
-          {{"EVAL", "return 1", "1", "redlock-fence:" + key},
+          {{"EVAL", "return 1", "1", detail::fence_key(key)},
            "+eval",
            "take fenced locks",
-           "~redlock-fence:*"},
-          {{"EVAL", "return 1", "1", "redlock-queue:" + key},
+           '~' + detail::fence_key("*")},
+          {{"EVAL", "return 1", "1", detail::queue_key(key)},
            "+eval",
            of == topology::standalone ? purpose::queue : "",  // the markers are there, too
-           "~redlock-queue:*"}};
+           '~' + detail::queue_key("*")}};
 }
 
 // Nothing else can be asked after it.
 question last_question(const std::string& tag) {
-  return {{tag.empty() ? "SUBSCRIBE" : "SSUBSCRIBE", "redlock-wake:" + tag + "doctor"},
+  return {{tag.empty() ? "SUBSCRIBE" : "SSUBSCRIBE", detail::wakeup_channel(tag + "doctor")},
           tag.empty() ? "+subscribe" : "+ssubscribe",
           purpose::queue,
-          "&redlock-wake:*"};
+          '&' + detail::wakeup_channel("*")};
 }
 
 void take(node_report& n, const question& asked, const reply& r) {
@@ -209,7 +209,7 @@ void ask(node_report& n, detail::node_connection& to, const voting_server& serve
     const std::string name = scratch_resource();
     const std::string tag = tag_to_try(to, server, key_prefix, name);
     ask_all(n, to, writing_questions(n.topology, key_prefix, tag, name));
-    test_behaviours(n, to, key_prefix + tag + name);
+    probe_server(n, to, key_prefix + tag + name);
     if (n.topology != topology::cluster) n.sharding = test_sharding(to, key_prefix, name);
     ask_all(n, to, {last_question(tag)});
   } catch (const std::runtime_error& why) {
@@ -235,7 +235,7 @@ node_report blank_report(endpoint e, const voting_server& server) {
 }
 
 // The Sentinels of which a client needs a majority. Empty unless each has told its ID.
-std::set<std::string> sentinel_ids_of(const survey& s) {
+std::set<std::string> sentinel_ids_of(const topology_poll& s) {
   std::set<std::string> ids;
   for (const witness_report& w : s.witnesses) {
     if (w.sentinel_id.empty()) return {};
@@ -259,6 +259,7 @@ std::vector<node_report> ask_nodes(const options& o, const vote_map& map) {
       ask(all[i], to, map.servers[i], o.key_prefix);
     } catch (const std::runtime_error& why) {
       all[i].error = why.what();
+      all[i].cause = detail::cause_of(why);
     }
   });
   return all;
@@ -278,14 +279,14 @@ void delete_from_sharded_nodes(const options& o, const vote_map& map,
 }
 
 listed_nodes identify_nodes(const options& o) {
-  const std::vector<survey> surveys = survey_entries(o);
-  const vote_map map = map_votes(o.nodes, surveys);
+  const std::vector<topology_poll> polls_by_entry = poll_entries(o);
+  const vote_map map = map_votes(o.nodes, polls_by_entry);
   listed_nodes all;
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
-    const detail::owner_table& table = surveys[entry].table;
+    const detail::owner_table& table = polls_by_entry[entry].table;
     all.push_back({.where = o.nodes[entry],
                    .run_id = table.masters.empty() ? "" : std::to_string(table.masters_id),
-                   .sentinel_ids = sentinel_ids_of(surveys[entry])});
+                   .sentinel_ids = sentinel_ids_of(polls_by_entry[entry])});
   }
   for (const voting_server& s : map.servers) all[s.entry].error += s.error;
   for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {

@@ -70,22 +70,27 @@ replica_report ask_replica(const options& o, std::size_t entry, const server_add
 replica_report check_replica(const options& o, std::size_t entry,
                              const detail::announcement& replica) {
   std::string error;
+  constexpr auto unknown = detail::connect_cause::other;
+  auto cause = unknown;
   for (const server_address& at : replica.addresses) {
     try {
       return ask_replica(o, entry, at, replica.name.host);
     } catch (const std::runtime_error& why) {
-      if (error.empty() || (!is_refusal(error) && is_refusal(why.what()))) error = why.what();
+      // A refused login or certificate says more than an address that does not answer.
+      if (!error.empty() && (cause != unknown || detail::cause_of(why) == unknown)) continue;
+      error = why.what();
+      cause = detail::cause_of(why);
     }
   }
-  finding f = connection_finding(error, cli_for_replica(o.nodes[entry], replica.addresses.front()),
-                                 &replica);
-  if (!is_refusal(error)) f.severity = severity::weak;
+  finding f = connection_finding(
+      error, cause, cli_for_replica(o.nodes[entry], replica.addresses.front()), &replica);
+  if (cause == unknown) f.severity = severity::weak;
   return {std::move(f)};
 }
 
 }  // namespace
 
-replica_diagnosis diagnose_replicas(const options& o, std::size_t entry, const survey& s) {
+replica_diagnosis diagnose_replicas(const options& o, std::size_t entry, const topology_poll& s) {
   const std::vector<detail::announcement>& all = s.table.replicas;
   std::vector<replica_report> results(all.size());
   in_parallel(all.size(), [&](std::size_t i) { results[i] = check_replica(o, entry, all[i]); });

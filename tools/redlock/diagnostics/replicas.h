@@ -20,7 +20,7 @@ struct replica_diagnosis {
 
 // Connects to each replica of `o.nodes[entry]` as to a master, and writes nothing.
 [[nodiscard]] replica_diagnosis diagnose_replicas(const options& o, std::size_t entry,
-                                                  const survey& s);
+                                                  const topology_poll& s);
 
 }  // namespace redlock::tool
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "diagnostics/each_node.h"
+#include "redlock/detail/deployment_format.h"
 
 namespace redlock::tool {
 namespace {
@@ -30,7 +31,7 @@ constexpr const char* delete_key = "return redis.call('DEL', KEYS[1])";
 words keys_to_try(const std::string& key_prefix, const std::string& scratch_name) {
   words keys;
   for (const std::string& family :
-       {key_prefix, "redlock-fence:" + key_prefix, std::string("redlock-queue:")}) {
+       {key_prefix, detail::fence_key(key_prefix), detail::queue_key("")}) {
     for (int i = 0; i < keys_per_family; ++i) {
       keys.push_back(fmt::format("{}{}/{{{}}}", family, scratch_name, keys.size()));
     }

@@ -12,7 +12,7 @@
 namespace redlock::tool {
 namespace {
 
-std::string why_no_owner(const endpoint& e, const survey& s) {
+std::string why_no_owner(const endpoint& e, const topology_poll& s) {
   const bool is_cluster = e.topology == topology::cluster;
   if (const std::vector<witness_report> leaders = leaders_of(s); !leaders.empty()) {
     return fmt::format("Sentinel {} {}", leaders.front().at.name(), leads_failover_text);
@@ -27,7 +27,7 @@ std::string why_no_owner(const endpoint& e, const survey& s) {
                      first.at.name(), first.error);
 }
 
-voting_server server_of(const endpoint& e, std::size_t entry, const survey& s,
+voting_server server_of(const endpoint& e, std::size_t entry, const topology_poll& s,
                         const server_address& at) {
   voting_server server{
       .entry = entry, .topology = e.topology, .name = e.name(), .address = at, .listed = e};
@@ -41,7 +41,7 @@ voting_server server_of(const endpoint& e, std::size_t entry, const survey& s,
   return server;
 }
 
-void add_cluster(vote_map& map, const endpoint& e, std::size_t entry, const survey& s) {
+void add_cluster(vote_map& map, const endpoint& e, std::size_t entry, const topology_poll& s) {
   const std::vector<detail::voting_slot> slots = detail::voting_slots(e.votes);
   std::map<std::string, server_address> owners;
   for (const server_address& at : s.table.owners) owners[at.name()] = at;
@@ -98,12 +98,14 @@ std::vector<node_status> vote_map::align(const std::vector<node_status>& seen) c
   return all;
 }
 
-vote_map map_votes(const std::vector<endpoint>& entries, const std::vector<survey>& surveys) {
+vote_map map_votes(const std::vector<endpoint>& entries,
+                   const std::vector<topology_poll>& polls_by_entry) {
   vote_map map{.servers = {}, .lanes = {lane()}};
   for (std::size_t entry = 0; entry < entries.size(); ++entry) {
     const endpoint& e = entries[entry];
-    const survey& s = surveys[entry];
+    const topology_poll& s = polls_by_entry[entry];
     map.epochs.insert(map.epochs.end(), s.table.epochs.begin(), s.table.epochs.end());
+    map.is_disputed = map.is_disputed || s.table.is_disputed;
     std::vector<std::string>& leaders = map.leaders.emplace_back();
     for (const witness_report& w : leaders_of(s)) leaders.push_back(w.at.name());
     if (e.topology == topology::cluster) {

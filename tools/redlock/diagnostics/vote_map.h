@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "diagnostics/survey.h"
+#include "diagnostics/topology_poll.h"
 #include "redlock/status.h"
 
 namespace redlock::tool {
@@ -59,6 +59,7 @@ struct vote_map {
   std::vector<std::uint64_t> epochs = {};  // of all votes of Sentinel groups and clusters
   // By entry: the Sentinels that lead a failover, and so name no master.
   std::vector<std::vector<std::string>> leaders = {};
+  bool is_disputed = false;  // the listed addresses of an entry lead to two clusters
 
   [[nodiscard]] const lane& lane_of(std::string_view resource) const;
 
@@ -75,9 +76,9 @@ struct vote_map {
   [[nodiscard]] std::vector<node_status> align(const std::vector<node_status>& seen) const;
 };
 
-// REQUIRES: `entries` is a valid node list, with one survey for each.
+// REQUIRES: `entries` is a valid node list, with one poll for each.
 [[nodiscard]] vote_map map_votes(const std::vector<endpoint>& entries,
-                                 const std::vector<survey>& surveys);
+                                 const std::vector<topology_poll>& polls_by_entry);
 
 // The votes on one resource whose servers are up or connecting. Without a map, each other master of
 // a cluster is taken to cost one vote.

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "output/streams.h"
 #include "output/text.h"
 #include "redlock/event.h"
 

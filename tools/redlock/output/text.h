@@ -1,5 +1,4 @@
-// What the tool writes, and how: bytes of strangers made safe for a terminal, and writes whose
-// failure is noticed.
+// Escapes text from users and servers for terminals, shells and patterns, and reads parts of it.
 
 #ifndef REDLOCK_TOOLS_TEXT_H
 #define REDLOCK_TOOLS_TEXT_H
@@ -25,20 +24,6 @@ namespace redlock::tool {
 
 // Whom a token names: what is behind the "@" in ours, all of it in another library's.
 [[nodiscard]] std::string_view holder_in(std::string_view token) noexcept;
-
-// Opens what is closed of descriptors 0, 1 and 2 in such a way that using it fails as before.
-// Without this the first socket would become standard output. Call it first in main().
-void occupy_standard_descriptors() noexcept;
-
-// Writes to standard output, all of it or throws failed(exit_code::output).
-void print(std::string_view text);
-
-// Writes "redlock: text" and a line feed to standard error. False if that failed, which most
-// callers cannot help.
-bool warn(std::string_view text) noexcept;
-
-// Writes `text` as it is to standard error.
-bool print_error(std::string_view text) noexcept;
 
 }  // namespace redlock::tool
 

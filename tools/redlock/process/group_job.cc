@@ -10,7 +10,7 @@
 #include <csignal>
 #include <system_error>
 
-#include "output/text.h"
+#include "output/streams.h"
 
 namespace redlock::tool {
 

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "exit_code.h"
-#include "output/text.h"
+#include "output/streams.h"
 
 namespace redlock::tool {
 

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "exit_code.h"
+#include "output/streams.h"
 #include "output/text.h"
 
 namespace redlock::tool {

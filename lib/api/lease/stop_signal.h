@@ -1,0 +1,54 @@
+// stop_signal: a lease's stop token, and the reason for the stop (rule N5).
+
+#ifndef REDLOCK_LIB_API_LEASE_STOP_SIGNAL_H
+#define REDLOCK_LIB_API_LEASE_STOP_SIGNAL_H
+
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <utility>
+
+#include "api/lease/lease_validity.h"
+#include "redlock/failure.h"
+
+namespace redlock::detail {
+
+// Stop callbacks are user code, so warn() and end() do not run them. They return the source, and
+// the caller fires it on a suitable thread. The source is empty if nobody has asked for the token.
+//
+// Thread safety: any thread.
+class stop_signal {
+ public:
+  explicit stop_signal(lease_validity& validity) noexcept : validity_(validity) {}
+
+  // The first call allocates. If it comes after warn() or end(), the token is already stopped.
+  [[nodiscard]] std::stop_token token();
+  [[nodiscard]] std::optional<failure> reason() const;
+  [[nodiscard]] bool has_waiting_listeners() const;  // a token exists, and is not stopped yet
+
+  // Records why the lease is about to expire, unless it has ended. The lease stays held.
+  [[nodiscard]] std::stop_source warn(failure why);
+
+  // Ends the lease and records why. Returns nothing if it has already ended.
+  [[nodiscard]] std::optional<std::stop_source> end(lease_validity::state how, failure why);
+
+  // Requests the stop on this thread, and calls `then` as soon as stop_requested() is true.
+  // libstdc++ runs the newest callback first, so `then` does not wait for the user's slow ones. Any
+  // other order only delays it.
+  template <class F>
+  static void fire(std::stop_source source, F then) {
+    if (!source.stop_possible()) return then();
+    const std::stop_callback stopped(source.get_token(), std::move(then));
+    source.request_stop();
+  }
+
+ private:
+  lease_validity& validity_;
+  mutable std::mutex mutex_;  // guards the members below
+  std::optional<failure> reason_;
+  std::stop_source source_{std::nostopstate};
+};
+
+}  // namespace redlock::detail
+
+#endif  // REDLOCK_LIB_API_LEASE_STOP_SIGNAL_H

@@ -1,0 +1,91 @@
+// scheduler: the client's view of its event loop: the time, timers, jobs and random numbers.
+
+#ifndef REDLOCK_LIB_CLIENT_LOOP_CONTEXT_H
+#define REDLOCK_LIB_CLIENT_LOOP_CONTEXT_H
+
+#include <cstdint>
+#include <utility>
+
+#include "client/timer_queue.h"
+#include "core/safety/types.h"
+#include "platform/event_loop.h"
+
+namespace redlock::client {
+
+// timeout_clock: the time against which nodes time out (A4). It lags behind the real clock, so that
+// the client's own pauses are not blamed on the nodes.
+class timeout_clock {
+ public:
+  // A timeout at this time or earlier is due.
+  [[nodiscard]] core::time_point now() const noexcept {
+    return read_until_ < resumes_at_ ? std::min(read_until_, stopped_at_) : read_until_;
+  }
+  // The earliest real time at which now() can reach `at`.
+  [[nodiscard]] core::time_point reaches(core::time_point at) const noexcept {
+    return at > stopped_at_ ? std::max(at, resumes_at_) : at;
+  }
+
+  // The client has read all replies that arrived before `until`.
+  void on_read(core::time_point until) noexcept { read_until_ = std::max(read_until_, until); }
+
+  // Commands that were queued at `queued` or later have been written by `written`. If that took
+  // long, the clock stops until the nodes have had a whole timeout. A stop is never prolonged, or a
+  // client that is always slow would time nothing out.
+  void on_written(core::time_point queued, core::time_point written,
+                  core::nanoseconds timeout) noexcept {
+    if (written - queued <= timeout / 4 || written < resumes_at_) return;
+    stopped_at_ = queued;
+    resumes_at_ = written + timeout;
+  }
+
+ private:
+  core::time_point read_until_{};
+  core::time_point stopped_at_{};
+  core::time_point resumes_at_{};
+};
+
+// Thread safety: now() and post() from any thread; all else on the loop thread.
+class loop_context {
+ public:
+  explicit loop_context(platform::event_loop& loop) noexcept
+      : event_loop_(loop), jitter_(draw_base()[0]) {}
+
+  [[nodiscard]] platform::event_loop& event_loop() const noexcept { return event_loop_; }
+  [[nodiscard]] timer_queue& timers() noexcept { return timers_; }
+  [[nodiscard]] timeout_clock& timeouts() noexcept { return timeouts_; }
+  void set_timeout(timer& t, core::time_point at) { timers_.set(t, at, timer_kind::timeout); }
+
+  [[nodiscard]] core::time_point now() const noexcept { return event_loop_.now(); }
+  // How far this machine's wall clock is ahead of now(), which was just read as `at`.
+  [[nodiscard]] core::nanoseconds wall_ahead_of(core::time_point at) const noexcept {
+    return event_loop_.wall_now().time_since_epoch() - at.time_since_epoch();
+  }
+
+  // Runs f later on the loop thread. False once the loop is closed.
+  template <class F>
+  bool post(F f) {
+    platform::job j(std::move(f));
+    return event_loop_.post(j);
+  }
+
+  // Cheap and predictable: only for pauses.
+  [[nodiscard]] std::uint64_t jitter() noexcept { return jitter_(); }
+
+  // The random part of a token (T1). Each one is read anew: bytes that were kept for later would be
+  // the same in all copies of a process that is restored from a snapshot.
+  [[nodiscard]] core::operation_id draw_base() noexcept {
+    core::operation_id base;
+    event_loop_.fill_random(base);
+    return base;
+  }
+
+ private:
+  platform::event_loop& event_loop_;
+  timer_queue timers_;
+  timeout_clock timeouts_;
+  core::jitter jitter_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_LOOP_CONTEXT_H

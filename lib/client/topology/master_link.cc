@@ -1,0 +1,444 @@
+#include "client/topology/master_link.h"
+
+#include <hiredis/hiredis.h>
+
+#include "core/safety/ballot.h"
+#include "protocol/errors.h"
+#include "protocol/identity.h"
+#include "util/text.h"
+
+namespace redlock::client {
+namespace {
+
+constexpr const char* another_server = "it is not the server that the witnesses name";
+
+send_priority priority_of(const core::command& c) noexcept {
+  switch (c.what) {
+    case core::verb::acquire:
+      return send_priority::acquires;
+    case core::verb::renew:
+    case core::verb::raise:
+      return send_priority::renewals;
+    case core::verb::refill:
+      return send_priority::background;
+    case core::verb::release:
+    case core::verb::join:
+    case core::verb::leave:
+      break;
+  }
+  return c.is_resent ? send_priority::background : send_priority::urgent;
+}
+
+}  // namespace
+
+master_link::master_link(const services& with, core::server_id id, std::size_t entry,
+                         deployment& of)
+    : loop_(with.loop),
+      settings_(with.config),
+      status_(with.status),
+      servers_(with.servers),
+      pool_(with.pool),
+      deployment_(of),
+      id_(id),
+      entry_(entry) {}
+
+// ---- The address ----
+
+void master_link::connect(core::time_point now) noexcept {
+  connector_.start(settings_.route_to(entry_), now);
+}
+
+void master_link::serve(const location& at, std::vector<core::voter_id> voters,
+                        core::time_point now) noexcept {
+  const bool has_new_voters = std::exchange(voters_, std::move(voters)) != voters_;
+  if (deployment_.has_slots() && !at.name.host.empty()) name_ = at.name.name();
+  if (!at.name.host.empty()) announcer_ = at.announcer;
+  const bool is_renamed = announced_host_ != at.host_name;
+  if (is_renamed) announced_host_ = at.host_name;
+  if (at.address != address_) {
+    move_to(at.address, is_connecting() ? "" : "connecting to the master at " + at.address.name(),
+            is_connecting() ? std::nullopt : std::optional(answer::unreachable), now);
+    return connector_.start(settings_.route_to_master(entry_, at.address, at.host_name), now);
+  }
+  if (is_renamed) {
+    connector_.set_server_names(
+        settings_.route_to_master(entry_, address_, announced_host_).server_names);
+  }
+  // The witnesses may only lag behind a restart. If not, a new connection may lead elsewhere.
+  unexpected_since_ = !is_up_ || is_expected() ? core::never : std::min(unexpected_since_, now);
+  if (now - settings_.guards[entry_].witness_window >= unexpected_since_) {
+    fail({another_server}, now);
+  } else if (has_new_voters) {
+    start_subscriber(now);
+  }
+}
+
+void master_link::stay_down(const protocol::connect_error& why, std::vector<core::voter_id> voters,
+                            core::time_point now) noexcept {
+  const bool is_same = std::exchange(voters_, std::move(voters)) == voters_ && !is_connecting() &&
+                       address_.host.empty() && last_error_ == why.message &&
+                       servers_.down_reason(id_) == why.down_reason;
+  if (is_same) return;
+  is_denial_transient_ = is_transient(why);
+  move_to({}, why.message, why.down_reason, now);
+}
+
+void master_link::move_to(const server_address& at, std::string why,
+                          std::optional<answer> down_reason, core::time_point now) noexcept {
+  connector_.stop();
+  address_ = at;
+  if (at.host.empty()) name_ = listed().name();
+  awaits_first_handshake_ = !at.host.empty();
+  was_replica_ = false;
+  disconnect(std::move(why), down_reason, now);
+  servers_.on_moved(id_, !at.host.empty());
+}
+
+// ---- The handshake ----
+
+void master_link::on_connected(core::time_point now) noexcept {
+  handshake_.begin(
+      connector_.connection().out(), connector_.login(), connector_.target().to,
+      {.connection_name = settings_.connection_name,
+       .key_prefix = settings_.key_prefix,
+       .node_timeout = settings_.node_timeout,
+       .read_only = settings_.read_only_setup,
+       .requires_noeviction = settings_.require_noeviction,
+       .records_promotion = settings_.guards[entry_].restarts && !deployment_.has_markers(),
+       .was_replica = was_replica_,
+       .uses_queues = settings_.fairness,
+       .tag = own_tag()},
+      now);
+  connector_.connection().write(now);
+}
+
+void master_link::on_reply(const redisReply& reply, core::time_point now) noexcept {
+  if (is_up_) {
+    pipeline_.on_reply(reply, now);
+  } else {
+    on_setup_reply(reply, loop_.now());
+  }
+}
+
+void master_link::on_setup_reply(const redisReply& reply, core::time_point now) noexcept {
+  switch (handshake_.on_reply(reply, now)) {
+    case protocol::handshake::step::more:
+      if (handshake_.is_following_up()) extend_setup(now);
+      break;
+    case protocol::handshake::step::known:
+      servers_.on_introduced(id_, server_.who.process());
+      break;
+    case protocol::handshake::step::follow_up:
+      extend_setup(now);
+      if (is_connecting() && handshake_.loads_scripts())
+        set_queue_state(queues_.is_loading_scripts, true, now);
+      handshake_.follow_up(connector_.connection().out());
+      connector_.connection().write(now);
+      break;
+    case protocol::handshake::step::failed:
+      on_failed(handshake_.error(), now);
+      break;
+    case protocol::handshake::step::done:
+      if (!is_expected() && connector_.try_elsewhere({another_server}, now)) break;
+      if (register_server(now)) finish_setup(now);
+      break;
+  }
+}
+
+// A distant node may have used up connect_timeout before the follow-up, and scripts take several
+// round trips more. So each of its few commands gets that time anew.
+void master_link::extend_setup(core::time_point now) noexcept {
+  connector_.set_deadline(now + settings_.connect_timeout);
+}
+
+// D1: a server counts for one entry only. Returns false, and disconnects, if that is another.
+bool master_link::register_server(core::time_point now) noexcept {
+  if (servers_.may_have_voted_for_later_entry(id_)) {
+    // A round that had to wait for this node asks once more.
+    while (pipeline_.has_queued()) pipeline_.fail_queued(last_error_, now);
+  }
+  const core::server_table::registration a =
+      pool_.register_server(id_, connector_.backoff().failures(), now);
+  if (a.duplicate_of) {
+    become_duplicate_of(*a.duplicate_of, now);
+  } else if (a.still_used_by) {
+    back_off("it was connected to as " + pool_.name_of(*a.still_used_by) + ": connecting again",
+             is_connecting() ? std::nullopt : std::optional(answer::unreachable), now);
+  }
+  return a.is_accepted();
+}
+
+void master_link::become_duplicate_of(core::server_id first, core::time_point now) noexcept {
+  const std::string& joined = settings_.as_sentinel_group;
+  const bool may_be_one_group = deployment_.has_markers() && !joined.empty();
+  fail({"the same server as " + pool_.name_of(first) + ": it has one vote; " +
+            (may_be_one_group ? "if all nodes belong together, write " + joined
+                              : "every node needs its own server"),
+        answer::duplicate},
+       now);
+}
+
+void master_link::finish_setup(core::time_point now) noexcept {
+  is_up_ = true;
+  awaits_first_handshake_ = false;
+  unexpected_since_ = core::never;
+  ++connects_;
+  was_replica_ = false;
+  if (!server_.warning.empty()) last_error_ = server_.warning;
+  connector_.set_deadline(core::never);
+  queues_ = {.is_forbidden = !server_.allows_queues};
+  const core::server_table::effects e =
+      servers_.on_set_up(id_,
+                         {.replication = server_.who.replication(),
+                          .promoted = server_.who.promoted,
+                          .uptime = server_.who.is_verified() ? server_.who.uptime : std::nullopt,
+                          .durable = server_.durable,
+                          .record_age = server_.record_age,
+                          .id = deployment_.id_of(server_.who)},
+                         server_.clock, loop_.wall_ahead_of(now), now);
+  pipeline_.open();  // first, so that the latency is published before the state
+  limit_check_.check(own_tag());
+  start_subscriber(now);
+  pool_.apply(e, now);
+}
+
+// ---- The end of a connection ----
+
+void master_link::on_failed(protocol::connect_error why, core::time_point now) noexcept {
+  if (!address_.host.empty() && !is_up_) {
+    if (why.down_reason == answer::replica) servers_.on_seen_as_replica(id_);
+    if (connector_.try_elsewhere(why, now)) return;
+    why.message = (announcer_.host.empty() ? "the master at " + address_.name()
+                                           : "the master announced as " + address_.name() + " by " +
+                                                 announcer_.name()) +
+                  ": " + why.message;
+  }
+  const std::string joined = settings_.as_one_entry(why.is_member_of);
+  if (!joined.empty()) {
+    why.message = std::string(protocol::describe_member(why.is_member_of)) +
+                  ": if all nodes belong together, write " + joined;
+  }
+  fail(std::move(why), now);
+}
+
+// D8. A file that has never worked is taken to be wrong, and one that has worked to be in the
+// middle of a rotation.
+bool master_link::is_transient(const protocol::connect_error& why) const noexcept {
+  if (why.is_about_file) return connects_ > 0;
+  return why.is_transient || (why.is_about_credentials &&
+                              settings_.masters.may_change(listed().password, connects_ > 0));
+}
+
+// Every way in which a connection ends, or does not come about.
+void master_link::fail(protocol::connect_error why, core::time_point now) noexcept {
+  is_denial_transient_ = is_transient(why);
+  was_replica_ = was_replica_ || why.down_reason == answer::replica;
+  back_off(std::move(why.message), why.down_reason, now);
+}
+
+void master_link::back_off(std::string why, std::optional<answer> down_reason,
+                           core::time_point now) noexcept {
+  connector_.back_off(now);
+  awaits_first_handshake_ = awaits_first_handshake_ && !down_reason;
+  disconnect(std::move(why), down_reason, now);
+}
+
+void master_link::stop(core::time_point now) noexcept {
+  connector_.stop();
+  disconnect("the lock_manager was closed", answer::unreachable, now);
+}
+
+// Without an absence, the server keeps its state in the table.
+void master_link::disconnect(std::string why, std::optional<answer> down_reason,
+                             core::time_point now) noexcept {
+  is_up_ = false;
+  pipeline_.close();
+  subscriber_.stop();
+  name_check_.stop();
+  watcher_.on_disconnected();
+  limit_check_.on_disconnected();
+  last_error_ = std::move(why);
+  queues_ = {.is_forbidden = queues_.is_forbidden};
+  // In this order: the sender of a lost command must already know that the node is down.
+  pool_.apply(down_reason ? servers_.on_down(id_, *down_reason)
+                          : core::server_table::effects{.has_changed = true},
+              now);
+  checker_.on_disconnected(last_error_, now);
+  pipeline_.fail_all(last_error_, now);
+}
+
+// ---- Commands and replies ----
+
+void master_link::send(sender& from, const core::command& c, core::voter_id v) {
+  pipeline_.enqueue({.from = &from,
+                     .command = c,
+                     .priority = priority_of(c),
+                     .script = protocol::script_of(c),
+                     .voter = v});
+}
+
+// Reading the markers of idle and guarded votes starts their next guard when its cause occurs.
+void master_link::check_health() {
+  for (const core::voter_id v : voters_) checker_.read_marker(v);
+  checker_.read_clock();
+  health_.start();
+  limit_check_.check(own_tag());
+}
+
+void master_link::on_script_write(request& r) noexcept {
+  if (!server_.allows_queues && r.command.what == core::verb::release)
+    r.command.queue = core::queueing::none;
+  checker_.on_script_write(r);
+}
+
+bool master_link::on_script_error(request& r, const redisReply& error,
+                                  core::time_point now) noexcept {
+  core::command& c = r.command;
+  const std::string_view text = protocol::text_of(error);
+  status_.count_error(id_, text);
+  if (protocol::is_transient(error) || protocol::classify_error(text) == answer::replica)
+    return false;
+  if (protocol::connect_error why = protocol::error_from_reply("authentication", error);
+      is_transient(why)) {
+    fail(std::move(why), now);  // the credentials expired on an open connection
+  } else if (c.what == core::verb::join && protocol::is_denied(error)) {
+    last_error_ = "the fair queue: " + std::string(text);
+    server_.allows_queues = false;
+    set_queue_state(queues_.is_forbidden, true, now);
+  }
+  // The queue's key must not hold up a release. The right to it may have been revoked since the
+  // handshake, and a service may reject keys of different slots in any words.
+  return c.what == core::verb::release &&
+         std::exchange(c.queue, core::queueing::none) != core::queueing::none;
+}
+
+void master_link::on_script_reply(const request& to, const protocol::node_reply& r,
+                                  core::time_point now) noexcept {
+  if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
+  has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
+  connector_.backoff().reset();  // a handshake alone does not prove that the server works
+  if (queues_.is_silent) set_queue_state(queues_.is_silent, false, now);
+  checker_.on_script_reply(to, r, now);
+  if (r.answer == answer::replica && is_up_) {
+    // It was a master at the handshake, so the name may lead to another server by now.
+    fail({"not a master any more: " + std::string(r.text), answer::replica}, now);
+  }
+}
+
+bool master_link::on_clock(const std::optional<core::clock_sample>& sample,
+                           core::time_point now) noexcept {
+  if (!sample) servers_.on_no_clock(id_);
+  const core::server_table::effects seen =
+      sample ? servers_.on_clock(id_, *sample, loop_.wall_ahead_of(now), now)
+             : core::server_table::effects{};
+  pool_.apply(seen, now);
+  return std::ranges::count(seen.stepped, id_) > 0;
+}
+
+void master_link::on_marker_error(core::voter_id v, const redisReply& error,
+                                  core::time_point now) noexcept {
+  const std::string_view text = protocol::text_of(error);
+  deployment_.on_marker_error(v, text, now);
+  if (pipeline_.detect_redirection(error, now)) return;
+  status_.count_error(id_, text);
+  // A monitoring user can inspect locks without it.
+  if (protocol::is_denied(error) && !settings_.read_only_setup) {
+    fail(protocol::error_from_reply("the marker " + deployment_.names()[v].marker_key, error), now);
+  }
+}
+
+void master_link::on_redirected(const redisReply& error, core::time_point now) noexcept {
+  status_.count_error(id_, protocol::text_of(error));
+  deployment_.on_redirected(now);
+}
+
+void master_link::on_replication(const protocol::identity& seen, core::time_point sent,
+                                 core::time_point now) noexcept {
+  const bool promoted = server_.who.update_replication(seen);
+  if (const auto objection = server_.who.objection(connector_.target().to)) {
+    return fail(*objection, now);
+  }
+  // Later clients may find no trace of it in INFO (D7).
+  if (promoted && settings_.guards[entry_].restarts && !settings_.read_only_setup &&
+      server_.who.has_ids() && !deployment_.has_markers()) {
+    health_.record_promotion();
+  }
+  pool_.apply(servers_.on_role(id_, server_.who.replication(), promoted, sent, now), now);
+}
+
+// ---- Waiters ----
+
+void master_link::set_queue_state(bool& flag, bool is_set, core::time_point now) noexcept {
+  if (std::exchange(flag, is_set) != is_set) pool_.on_queues_changed(now);
+}
+
+void master_link::subscribe(const std::string& channel, core::time_point now) noexcept {
+  channel_ = channel;
+  start_subscriber(now);
+}
+
+void master_link::start_subscriber(core::time_point now) noexcept {
+  if (!is_up() || channel_.empty()) return;
+  std::vector<std::string> channels;
+  for (const core::voter_id v : voters_) {
+    channels.push_back(std::string(deployment_.names()[v].tag) + channel_);
+  }
+  if (!deployment_.has_markers()) channels.push_back(channel_);
+  subscriber_.listen(connector_.target(), connector_.address(), std::move(channels), now);
+}
+
+void master_link::on_subscription(core::time_point now) noexcept {
+  pool_.publish(*this);
+  set_queue_state(queues_.is_subscribed, subscriber_.is_listening(), now);
+}
+
+// ---- Reports ----
+
+std::string master_link::why_timed_out(core::nanoseconds limit) const {
+  const core::nanoseconds timeout = settings_.node_timeout;
+  if (connects_ == 0) return "not connected yet";
+  return "measured round trip " + util::in_ms(round_trip()) + ", node_timeout " +
+         util::in_ms(timeout) +
+         (limit < timeout ? ", cut to half the ttl: " + util::in_ms(limit) : "");
+}
+
+std::vector<node_warning> master_link::warnings() const {
+  std::vector<node_warning> all;
+  if (auto eviction = protocol::eviction_warning(server_.who)) all.push_back(*std::move(eviction));
+  if (auto more = deployment_.warning()) all.push_back(*std::move(more));
+  if (auto mismatch = limit_check_.warning()) all.push_back(*std::move(mismatch));
+  if (!listed().restart_guard) {
+    all.push_back({"restart_guard",
+                   "its URI has restart_guard=0, so a restart or failover can give a lock two "
+                   "holders: use that only for throw-away servers"});
+  }
+  return all;
+}
+
+node_snapshot master_link::status() const {
+  node_snapshot n;
+  node_status& s = n.status;
+  s.node = name_;
+  const answer down_reason = servers_.down_reason(id_);
+  const bool is_trying = connector_.is_trying() || (is_connecting() && deployment_.has_markers());
+  s.state = is_up()                            ? node_state::up
+            : down_reason == answer::denied    ? node_state::denied
+            : down_reason == answer::duplicate ? node_state::duplicate
+            : down_reason == answer::replica   ? node_state::replica
+            : is_trying                        ? node_state::connecting
+                                               : node_state::down;
+  s.connects = connects_;
+  s.verified = server_.who.is_verified();
+  s.server = server_.who.server;
+  s.eviction = server_.who.eviction;
+  s.last_error = last_error_.empty() ? subscriber_.last_error() : last_error_;
+  s.entry = entry_;
+  s.warnings = warnings();
+  if (!address_.host.empty()) s.address = address_.name();
+  n.process = server_.who.process();
+  n.is_listed =
+      !deployment_.has_markers() || !voters_.empty() || (is_connecting() && id_ == entry_);
+  return n;
+}
+
+}  // namespace redlock::client

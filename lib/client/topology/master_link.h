@@ -1,0 +1,234 @@
+// master_link: the voting connection to one Redis master. It reports the master's health to the
+// server table.
+//
+// Every connection begins with a handshake, which ends with a check of who the server is (D1 to
+// D3). A session of a Sentinel group or a cluster has no address at first, and may get another one
+// later.
+
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "client/topology/deployment.h"
+#include "client/topology/marker_watcher.h"
+#include "client/topology/node_queries.h"
+#include "client/transport/connector.h"
+#include "client/transport/wakeup_subscriber.h"
+#include "core/safety/server_table.h"
+
+namespace redlock::client {
+
+// Thread safety: the loop thread.
+class master_link final : private connector::listener,
+                          private command_pipeline::listener,
+                          private query_listener,
+                          private wakeup_subscriber::listener {
+ public:
+  struct services {
+    loop_context& loop;
+    const settings& config;
+    status_cache& status;
+    core::server_table& servers;
+    pool_listener& pool;
+  };
+
+  // What waiters need to know of the server.
+  struct queue_support {
+    bool is_silent = false;     // it is late or suspected (A6)
+    bool is_forbidden = false;  // it denies the list commands
+    bool is_subscribed = false;
+    bool is_loading_scripts = false;  // in its first handshake
+  };
+
+  // Where a master of a Sentinel group or a cluster is. All but the address may be empty.
+  struct location {
+    server_address address;
+    server_address name = {};       // the address by which people know it
+    server_address announcer = {};  // the witness that has named `address`
+    std::string host_name = {};     // which its certificate may have
+  };
+
+  // `entry`: in the node list.
+  master_link(const services& with, core::server_id id, std::size_t entry, deployment& of);
+
+  void connect(core::time_point now) noexcept;  // a standalone node, once: it reconnects by itself
+  // Serves these votes at this address from now on. Another address ends the connection. So does
+  // a server that has not been their owner for a while.
+  void serve(const location& at, std::vector<core::voter_id> voters, core::time_point now) noexcept;
+  // Gives up its address. `why` says why no master is known for these votes, if there are any.
+  void stay_down(const protocol::connect_error& why, std::vector<core::voter_id> voters,
+                 core::time_point now) noexcept;
+  // Closes the connection for good, and fails all commands.
+  void stop(core::time_point now) noexcept;
+  // From now on, keeps a second connection for the wake-ups on this channel.
+  void subscribe(const std::string& channel, core::time_point now) noexcept;
+  // An entry before it in the list turns out to be the same server.
+  void become_duplicate_of(core::server_id first, core::time_point now) noexcept;
+  // Connects anew if its name leads to another running server by now.
+  void check_name() { name_check_.start(); }
+
+  void send(sender& from, const core::command& c, core::voter_id v);
+  void inspect(sender& from, core::node_id n, inspect_kind kind, core::voter_id v) {
+    inspector_.enqueue(from, n, kind, v);
+  }
+  void check_health();
+  // Asks for the replication ID before the next health check. Calls at one instant count once.
+  void read_role(core::time_point now) {
+    if (std::exchange(role_asked_, now) != now) health_.read_role();
+  }
+
+  [[nodiscard]] vote_checker& checker() noexcept { return checker_; }
+  [[nodiscard]] marker_watcher& watcher() noexcept { return watcher_; }
+  [[nodiscard]] command_pipeline& commands() noexcept { return pipeline_; }
+  [[nodiscard]] const command_pipeline& commands() const noexcept { return pipeline_; }
+
+  [[nodiscard]] core::server_id id() const noexcept { return id_; }
+  [[nodiscard]] std::size_t entry() const noexcept { return entry_; }
+  [[nodiscard]] const server_address& address() const noexcept { return address_; }
+  [[nodiscard]] const std::vector<core::voter_id>& voters() const noexcept { return voters_; }
+  [[nodiscard]] bool is_up() const noexcept { return is_up_; }
+  // The first handshake has neither succeeded nor failed yet.
+  [[nodiscard]] bool is_connecting() const noexcept {
+    return servers_.state(id_) == core::server_state::connecting;
+  }
+  // The same, at its present address.
+  [[nodiscard]] bool awaits_first_handshake() const noexcept { return awaits_first_handshake_; }
+  // It has voted, or has accepted a login before it began to refuse that.
+  [[nodiscard]] bool has_worked() const noexcept {
+    return has_voted_ || (connects_ > 0 && servers_.down_reason(id_) == answer::denied && !is_up());
+  }
+  // If it is denied: whether it may accept the next credentials (D8).
+  [[nodiscard]] bool is_denial_transient() const noexcept { return is_denial_transient_; }
+  [[nodiscard]] const std::string& name() const noexcept { return name_; }
+  [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
+  [[nodiscard]] const queue_support& queue_state() const noexcept { return queues_; }
+  [[nodiscard]] core::nanoseconds round_trip() const noexcept {
+    return pipeline_.current_load().latency;
+  }
+  // For a command that it did not answer within `limit`: its round trip beside that limit.
+  [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
+  // Why `durable=1` is disregarded for this server; empty if it is not.
+  [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
+  [[nodiscard]] bool may_subscribe() const noexcept {
+    return settings_.wakeups && !subscriber_.is_denied();
+  }
+  // All but the guard, which depends on the votes.
+  [[nodiscard]] node_snapshot status() const;
+
+ private:
+  [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
+  // Of a slot that the server owns; empty outside a cluster.
+  [[nodiscard]] std::string_view own_tag() const noexcept {
+    return voters_.empty() ? "" : deployment_.names()[voters_.front()].tag;
+  }
+  void move_to(const server_address& at, std::string why, std::optional<answer> down_reason,
+               core::time_point now) noexcept;
+  void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
+  void extend_setup(core::time_point now) noexcept;
+  [[nodiscard]] bool is_expected() const noexcept {
+    return deployment_.expects(*this, deployment_.id_of(server_.who));
+  }
+  [[nodiscard]] bool register_server(core::time_point now) noexcept;
+  void finish_setup(core::time_point now) noexcept;
+  void start_subscriber(core::time_point now) noexcept;
+  [[nodiscard]] bool is_transient(const protocol::connect_error& why) const noexcept;
+  void back_off(std::string why, std::optional<answer> down_reason, core::time_point now) noexcept;
+  void disconnect(std::string why, std::optional<answer> down_reason,
+                  core::time_point now) noexcept;
+  [[nodiscard]] std::vector<node_warning> warnings() const;
+  void set_queue_state(bool& flag, bool is_set, core::time_point now) noexcept;
+
+  // connector::listener
+  void on_connecting() noexcept override { pool_.publish(*this); }
+  void on_connected(core::time_point now) noexcept override;
+  void on_reply(const redisReply& reply, core::time_point now) noexcept override;
+  void on_event_end() noexcept override { pipeline_.on_event_end(); }
+  void on_failed(protocol::connect_error why, core::time_point now) noexcept override;
+
+  // command_pipeline::listener
+  void on_script_write(request& r) noexcept override;
+  void on_write_end(core::time_point now) noexcept override { checker_.on_write_end(now); }
+  bool on_script_error(request& r, const redisReply& error, core::time_point now) noexcept override;
+  void on_script_reply(const request& to, const protocol::node_reply& r,
+                       core::time_point now) noexcept override;
+  void on_redirected(const redisReply& error, core::time_point now) noexcept override;
+  void on_silence(core::time_point now) noexcept override {
+    set_queue_state(queues_.is_silent, true, now);
+  }
+  void on_load_changed() noexcept override { status_.publish(id_, pipeline_.current_load()); }
+  void on_pending_changed(std::size_t commands) noexcept override {
+    status_.publish_pending(id_, commands);
+  }
+  void fail(protocol::connect_error why, core::time_point now) noexcept override;
+
+  // query_listener
+  bool on_clock(const std::optional<core::clock_sample>& sample,
+                core::time_point now) noexcept override;
+  bool on_marker(core::voter_id v, const std::optional<core::marker>& read,
+                 const core::clock_sample& s) noexcept override {
+    return deployment_.on_marker(*this, v, read, s);
+  }
+  void on_marker_error(core::voter_id v, const redisReply& error,
+                       core::time_point now) noexcept override;
+
+  void on_replication(const protocol::identity& seen, core::time_point sent,
+                      core::time_point now) noexcept override;
+  void on_warnings_changed() noexcept override { pool_.publish(*this); }
+
+  // wakeup_subscriber::listener
+  void on_subscription(core::time_point now) noexcept override;
+  void on_wakeup(const protocol::wakeup_message& m, core::time_point now) noexcept override {
+    pool_.on_wakeup(entry_, m, now);
+  }
+
+  loop_context& loop_;
+  const settings& settings_;
+  status_cache& status_;
+  core::server_table& servers_;
+  pool_listener& pool_;
+  deployment& deployment_;
+  const core::server_id id_;
+  const std::size_t entry_;
+
+  server_address address_;  // as announced; empty for a standalone node
+  server_address announcer_;
+  std::string announced_host_;
+  std::vector<core::voter_id> voters_;  // those with markers
+  std::string name_ = listed().name();
+  std::string last_error_;
+  queue_support queues_;
+  bool is_up_ = false;
+  bool awaits_first_handshake_ = true;
+  bool has_voted_ = false;
+  bool is_denial_transient_ = false;
+  bool was_replica_ = false;  // since it was last up
+  std::uint64_t connects_ = 0;
+  core::time_point role_asked_{};
+  core::time_point unexpected_since_ = core::never;  // the server owns none of votes_
+
+  connector connector_{loop_, settings_, *this};
+  name_check name_check_{loop_, connector_, [this](core::time_point now) {
+                           fail({"its name leads to another address now"}, now);
+                         }};
+  protocol::server_info server_;
+  protocol::handshake handshake_{server_};
+  command_pipeline pipeline_{loop_,   settings_, connector_.connection(),
+                             server_, *this,     deployment_.has_slots()};
+  vote_checker checker_{pipeline_, *this, server_.who, settings_.guards[entry_].clocks,
+                        deployment_.names()};
+  health_check health_{pipeline_, *this, server_, settings_.require_noeviction};
+  marker_watcher watcher_{pipeline_, deployment_.names()};
+  limit_mismatch_check limit_check_{pipeline_, *this, settings_, entry_};
+  inspect_reader inspector_{pipeline_};
+
+  std::string channel_;  // empty until an acquire has waited
+  wakeup_subscriber subscriber_{loop_, settings_, *this, deployment_.has_slots()};
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H

@@ -1,0 +1,152 @@
+// Queries: the plain Redis commands that a client sends to a master besides its lock scripts.
+
+#ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_QUERIES_H
+#define REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_QUERIES_H
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "client/transport/command_pipeline.h"
+#include "core/safety/lanes.h"
+#include "core/safety/voter_guard.h"
+#include "protocol/reader.h"
+
+namespace redlock::client {
+
+// Receives what the queries on one connection find out. Each function may end the connection.
+class query_listener {
+ public:
+  // TIME has been answered; `sample` is empty after an error. Returns true if the server's clock
+  // has stepped forward.
+  virtual bool on_clock(const std::optional<core::clock_sample>& sample,
+                        core::time_point now) noexcept = 0;
+  // A voter's marker was read, followed by the clock sample `s`. Returns true if the votes that the
+  // server gave before this read count.
+  virtual bool on_marker(core::voter_id v, const std::optional<core::marker>& read,
+                         const core::clock_sample& s) noexcept = 0;
+  virtual void on_marker_error(core::voter_id v, const redisReply& error,
+                               core::time_point now) noexcept = 0;
+  // `seen` is the reply to an INFO replication that was written at `sent`.
+  virtual void on_replication(const protocol::identity& seen, core::time_point sent,
+                              core::time_point now) noexcept = 0;
+  // The warning about eviction or about a ttl_limit may have changed.
+  virtual void on_warnings_changed() noexcept = 0;
+  // Must end the connection.
+  virtual void fail(protocol::connect_error why, core::time_point now) noexcept = 0;
+
+ protected:
+  ~query_listener() = default;
+};
+
+// health_check: notices on an open connection that the server's role (D2, D3) or eviction policy
+// (D10) has changed, and writes the promotion record (D7).
+//
+// Thread safety: the loop thread.
+class health_check final : private query {
+ public:
+  health_check(command_pipeline& pipeline, query_listener& l, protocol::server_info& server,
+               bool requires_noeviction) noexcept
+      : pipeline_(pipeline),
+        listener_(l),
+        server_(server),
+        requires_noeviction_(requires_noeviction) {}
+
+  // Asks only for what the server has told before, and repeats a record that it refused for now.
+  void start();
+  void read_role() { enqueue(replication); }
+  void record_promotion() { enqueue(record); }
+
+ private:
+  enum step : std::uint8_t { replication, memory, stats, record };
+
+  void enqueue(step s) { pipeline_.enqueue({.plain = this, .step = s}); }
+  void write(const request& r, core::time_point now) noexcept override;
+  void on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                core::time_point now) noexcept override;
+  void on_replication(const redisReply& reply, core::time_point sent,
+                      core::time_point now) noexcept;
+
+  command_pipeline& pipeline_;
+  query_listener& listener_;
+  protocol::server_info& server_;
+  const bool requires_noeviction_;
+  std::uint32_t checks_ = 0;
+};
+
+// limit_mismatch_check: finds out whether the clients of one server disagree on its ttl_limit
+// (D11). Two expiring keys hold the shortest guard and the longest TTL among them. They only cause
+// a warning.
+//
+// A client without a limit writes nothing, unless it finds a guard that is too short for it.
+//
+// Thread safety: the loop thread.
+class limit_mismatch_check final : private query {
+ public:
+  limit_mismatch_check(command_pipeline& pipeline, query_listener& l, const settings& config,
+                       std::size_t entry);
+
+  // Reads the notes, and then writes those that are due. `tag` is of a slot that the server owns.
+  void check(std::string_view tag);
+  void on_disconnected() noexcept { is_denied_ = false; }
+
+  [[nodiscard]] std::optional<node_warning> warning() const;
+
+ private:
+  enum step : std::uint8_t { read_guard, read_ttl, write_guard, write_ttl };
+  struct note {
+    core::milliseconds own;
+    std::optional<core::milliseconds> stored = {};
+    core::time_point refresh_at{};
+  };
+
+  void write(const request& r, core::time_point now) noexcept override;
+  void on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                core::time_point now) noexcept override;
+  void write_if_due(note& n, step with, core::time_point now);
+  [[nodiscard]] bool is_guard_too_short() const noexcept {
+    return shortest_guard_.stored && *shortest_guard_.stored < longest_ttl_.own;
+  }
+
+  command_pipeline& pipeline_;
+  query_listener& listener_;
+  const bool has_limit_;
+  const bool may_write_;
+  std::string_view tag_;
+  note shortest_guard_;
+  note longest_ttl_;
+  bool is_denied_ = false;  // on this connection; asking again would fill the ACL log
+};
+
+// What an inspection reads from one node.
+enum class inspect_kind : std::uint8_t {
+  key,    // the commands of protocol::append_inspect()
+  hash,   // the commands of protocol::append_inspect_holders()
+  queue,  // one LLEN or LINDEX
+};
+
+// inspect_reader: writes the commands that inspect a lock on one server, and joins their replies.
+//
+// Thread safety: the loop thread.
+class inspect_reader final : private query {
+ public:
+  explicit inspect_reader(command_pipeline& pipeline) noexcept : pipeline_(pipeline) {}
+
+  // `from` supplies the commands' text, and gets one result for all of their replies.
+  void enqueue(sender& from, core::node_id n, inspect_kind kind, core::voter_id v);
+
+ private:
+  // Which reply comes next. The first three end an inspection; the others precede such a reply.
+  enum step : std::uint8_t { value_again, hash_fields, queue, key_left, value, counter };
+
+  void write(const request& r, core::time_point now) noexcept override;
+  void on_reply(const request& r, const redisReply& reply, core::time_point sent,
+                core::time_point now) noexcept override;
+
+  command_pipeline& pipeline_;
+  protocol::inspect_prelude prelude_;
+};
+
+}  // namespace redlock::client
+
+#endif  // REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_QUERIES_H

@@ -1,0 +1,58 @@
+// sentinel_members: the members of a Sentinel group that its URI does not list, and where to find
+// them (V10). No I/O.
+
+#ifndef REDLOCK_LIB_PROTOCOL_SENTINEL_MEMBERS_H
+#define REDLOCK_LIB_PROTOCOL_SENTINEL_MEMBERS_H
+
+#include <string>
+#include <vector>
+
+#include "protocol/witnesses.h"
+
+namespace redlock::protocol {
+
+// For each listed address: the peers that are kept, and the addresses of its name.
+inline constexpr std::size_t sentinel_peers_max = 32;
+
+// True for a Sentinel group with one or two listed addresses.
+[[nodiscard]] bool lists_few_sentinels(const endpoint& e) noexcept;
+// True if, in addition, one of them is neither numeric nor a name for the loopback interface.
+[[nodiscard]] bool may_hide_sentinels(const endpoint& e);
+
+class sentinel_members {
+ public:
+  // The Sentinel `id` at a listed address has named its peers. If they are too few for a group of
+  // `group_size`, it may have forgotten some, and the earlier ones stay.
+  void on_peers(const server_address& listed, std::uint64_t id, std::vector<sentinel_peer> peers,
+                std::size_t group_size);
+  // The listed name has resolved to these hosts.
+  void on_hosts(const server_address& listed, std::vector<std::string> hosts);
+
+  [[nodiscard]] bool has_heard_from(const server_address& listed) const noexcept;
+  // True if this Sentinel is the one that last answered at a listed address.
+  [[nodiscard]] bool is_listed(std::uint64_t id) const noexcept;
+  [[nodiscard]] bool is_peer(std::uint64_t id) const noexcept;
+  [[nodiscard]] std::size_t peers_down() const noexcept;
+
+  // The announced addresses of the unlisted peers that are not flagged down.
+  [[nodiscard]] std::vector<server_address> announced() const;
+  // These, and the addresses of each name that has several, unless a peer there is flagged down.
+  [[nodiscard]] std::vector<server_address> candidates() const;
+  // Tells the user what to list.
+  [[nodiscard]] std::string advice() const;
+
+ private:
+  struct source {
+    server_address listed;
+    std::uint64_t id = 0;
+    std::vector<sentinel_peer> peers = {};
+    std::vector<std::string> hosts = {};
+  };
+  source& source_at(const server_address& listed);
+
+  std::vector<source> sources_;
+};
+
+}  // namespace redlock::protocol
+
+#endif  // REDLOCK_LIB_PROTOCOL_SENTINEL_MEMBERS_H

@@ -1,0 +1,57 @@
+// number: a text that is a number.
+
+#ifndef REDLOCK_LIB_UTIL_TEXT_H
+#define REDLOCK_LIB_UTIL_TEXT_H
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+namespace redlock::util {
+
+// All of the text, or nothing. A constant radix lets the compiler specialise the loop.
+template <class Number, int Radix = 10>
+[[nodiscard]] std::optional<Number> number_in(std::string_view text) noexcept {
+  Number n = 0;
+  const char* const end = text.data() + text.size();
+  const auto [after, error] = std::from_chars(text.data(), end, n, Radix);
+  if (error != std::errc{} || after != end) return {};
+  return n;
+}
+
+// Removes the text up to the first separator, and that separator. Without one, it takes all.
+constexpr std::string_view take_word(std::string_view& rest, char separator) noexcept {
+  const std::string_view word = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(rest.size(), word.size() + 1));
+  return word;
+}
+
+// compact_string: a text that is usually empty, and then takes no more than a pointer.
+class compact_string {
+ public:
+  explicit compact_string(std::string&& text)
+      : text_(text.empty() ? nullptr : std::make_unique<const std::string>(std::move(text))) {}
+
+  [[nodiscard]] bool empty() const noexcept { return text_ == nullptr; }
+  [[nodiscard]] std::string_view view() const noexcept {
+    return text_ != nullptr ? std::string_view(*text_) : std::string_view();
+  }
+
+ private:
+  std::unique_ptr<const std::string> text_;
+};
+
+// Formats a duration as "250 ms", rounded up.
+[[nodiscard]] inline std::string in_ms(std::chrono::nanoseconds t) {
+  return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(t).count()) + " ms";
+}
+
+}  // namespace redlock::util
+
+#endif  // REDLOCK_LIB_UTIL_TEXT_H
