@@ -98,7 +98,7 @@ class REDLOCK_API election {
   ///
   /// The call waits through outages and guards. If the nodes refuse a login or a permission, it
   /// fails at once unless the manager has worked before. It then reports event_kind::waiting, and
-  /// fails after 60 s of refusals. It keeps waiting if the refused password can change (rule D8).
+  /// fails after 60 s of refusals. It keeps waiting if the refused password can change.
   ///
   /// Errors:
   /// - `cancelled`: `stop` was requested.

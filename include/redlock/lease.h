@@ -37,7 +37,7 @@ inline constexpr bool gives_back_when_dropped<lease> = true;
 /// that is not polling, but can be late. Time passes between a check and the action that follows
 /// it, so where that matters, let the resource check fence() too.
 ///
-/// A lost lease stays lost (rule N4). A new acquire returns a new lease. Leases are move-only.
+/// A lost lease stays lost. A new acquire returns a new lease. Leases are move-only.
 ///
 /// Thread safety: all members from any threads at once, except move and destruction. The queries
 /// never wait for a node. held() and expires_at() read the clock once, and remaining() twice.
@@ -71,7 +71,7 @@ class [[nodiscard]] REDLOCK_API lease {
 
   /// Returns a token that is stopped when work under this lease must end.
   ///
-  /// The stop is requested exactly once, at the first of these events (rule N5):
+  /// The stop is requested exactly once, at the first of these events:
   /// - the lease is lost;
   /// - only lock_options::stop_margin is left, and no renewal has succeeded;
   /// - the lease is released.
@@ -197,7 +197,7 @@ class [[nodiscard]] REDLOCK_API lease {
   /// this one is sent.
   ///
   /// This spaces runs out, and is no guarantee: nodes that restart forget the keys, and no guard
-  /// covers that beyond options::max_ttl (rule R6). Do not adopt the token afterwards.
+  /// covers that beyond options::max_ttl. Do not adopt the token afterwards.
   ///
   /// Range: 0 to 365 days, rounded up to whole milliseconds. options::max_ttl and
   /// lock_options::max_hold do not apply.

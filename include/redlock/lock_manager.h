@@ -146,7 +146,7 @@ class REDLOCK_API lock_manager {
   /// All resources are first requested at once. If that fails and `o.wait` is not 0, they are
   /// locked one by one in name order, so that overlapping sets cannot deadlock. Those already
   /// locked are kept meanwhile. Without a wait, a set that won some of its resources retries up to
-  /// 4 times (rule S4). `o.wait` and `o.max_attempts` apply to the whole set.
+  /// 4 times. `o.wait` and `o.max_attempts` apply to the whole set.
   ///
   /// Give the most contended resource a name that sorts first, so that a set holds nothing while it
   /// waits for that one.
@@ -187,15 +187,15 @@ class REDLOCK_API lock_manager {
   /// Takes over a lock by the token that lease::detach() returned, in this process or another.
   ///
   /// It runs one renewal round under the token. It succeeds if a quorum confirms and extends the
-  /// key with enough validity left (rule G3), counted from the start of that round. The result is
+  /// key with enough validity left, counted from the start of that round. The result is
   /// an ordinary lease with the same token. It never shortens the TTL of a key, and a failed
-  /// adoption deletes none (rule T3).
+  /// adoption deletes none.
   ///
   /// `o` is as for acquire(), but `wait`, `max_attempts` and the retry policy are ignored, and
   /// `owner`, `permits` and `fenced` are refused. Pass a fence along with the token yourself.
   ///
   /// Guarded nodes have no vote, so the call can fail with `no_quorum` for a minute after a
-  /// restart. Nodes that deny INFO do vote, which is unsafe in that minute (rule T3).
+  /// restart. Nodes that deny INFO do vote, which is unsafe in that minute.
   ///
   /// Requires: the former lease was detached, no release of the token is in flight, and no other
   /// caller adopts it. Two leases with one token would both be held.
@@ -214,7 +214,7 @@ class REDLOCK_API lock_manager {
   operation<lease> adopt_async(std::string_view resource, std::string_view token,
                                const lock_options& o = {});
 
-  /// Deletes the keys of `resource` that carry `token` on every node, without a lease (rule R4).
+  /// Deletes the keys of `resource` that carry `token` on every node, without a lease.
   ///
   /// Use it to clean up after a lease that no longer exists. A lease that still holds this token
   /// notices only at its next renewal, so call lease::release() instead where you can. Other

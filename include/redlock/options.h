@@ -137,7 +137,7 @@ struct REDLOCK_API endpoint {
   std::size_t votes = 0;
 
   /// Declares that no client uses a longer TTL on this node, so that its guards last this long
-  /// instead of 60 s (rule D11). This client refuses a TTL above the smallest limit in its list.
+  /// instead of 60 s. This client refuses a TTL above the smallest limit in its list.
   ///
   /// All clients must be of version 0.4.0 or later, and give the node the same limit.
   /// docs/runbook.md says how to change it. Range: 0 (no limit), or 10 s to 60 s.
@@ -255,10 +255,10 @@ struct options {
   /// The time that a node has to reply in one round, capped at half the TTL.
   ///
   /// A slower node has no vote in that round. An attempt that wins its quorum after more than 5 s
-  /// is repeated within this time (rule G8). Range: 1 ms to 1 h.
+  /// is repeated within this time. Range: 1 ms to 1 h.
   ///
   /// At the default value, a silent minority gets less time. Once a quorum has replied, a node is
-  /// awaited until it has been silent for three of its round trips, and at least 50 ms (rule A6).
+  /// awaited until it has been silent for three of its round trips, and at least 50 ms.
   /// Any other value applies to every node in full, so a silent one can delay a contended lock.
   nanoseconds node_timeout = std::chrono::milliseconds{500};
 
@@ -283,16 +283,16 @@ struct options {
   /// The restart and clock guards last for `max(60 s, max_ttl)` plus drift, so a smaller value does
   /// not shorten them. Other clients do not learn this value. A TTL above 60 s is therefore safe
   /// across restarts and failovers only if every client of the resource sets `max_ttl` at least
-  /// that high (rule D6). endpoint::ttl_limit shortens the guards. Range: 1 ms to 365 days.
+  /// that high. endpoint::ttl_limit shortens the guards. Range: 1 ms to 365 days.
   nanoseconds max_ttl = std::chrono::seconds{60};
 
   /// If true, a restarted or promoted node cannot vote on acquires or adoptions for about a minute.
   ///
-  /// It may have forgotten locks that are still held (rules D3, D6, T3). The minute counts from:
+  /// It may have forgotten locks that are still held. The minute counts from:
   /// - the server's start, by its own uptime, so a new client does not have to wait;
-  /// - for a promoted replica, the time when the first client recorded the promotion (rule D7);
+  /// - for a promoted replica, the time when the first client recorded the promotion;
   /// - for a node that denies INFO, each new connection. Such a node still votes on adoptions;
-  /// - behind Sentinel or in a cluster, the time when the first client found the new master (V7).
+  /// - behind Sentinel or in a cluster, the time when the first client found the new master.
   ///
   /// Turn it off only if all nodes keep every write through any crash, or for throw-away nodes.
   bool restart_guard = true;
@@ -301,7 +301,7 @@ struct options {
   /// minute.
   ///
   /// Its keys expired early. Its earlier votes become void, so a lease without a quorum on the
-  /// other nodes is lost at once (rule D4). Turn it off only if no node's clock is ever stepped.
+  /// other nodes is lost at once. Turn it off only if no node's clock is ever stepped.
   bool clock_guard = true;
 
   /// The most that a node's clock may be ahead of most other nodes' clocks.
@@ -311,7 +311,7 @@ struct options {
   /// with this machine's wall clock. Range: 1 ms to 1 h.
   nanoseconds max_clock_offset = std::chrono::seconds{1};
 
-  /// If true, the managers that wait for a resource take turns, as a best effort (rule W13).
+  /// If true, the managers that wait for a resource take turns, as a best effort.
   ///
   /// Without an order, some waiters may starve. Use the same value in all clients.
   ///
@@ -408,7 +408,7 @@ struct options {
   ///
   /// Run it until lock_manager::close() has completed or, after the destructor, until the manager
   /// has nothing left on it. Without `executor`, completions and stop callbacks run on it too, in a
-  /// later iteration (rule H1).
+  /// later iteration.
   ///
   /// A blocking call on the loop's thread fails with `would_deadlock`. On another thread, it waits
   /// for you to run the loop. While the loop is not running, no lease is renewed and no stop is
@@ -421,7 +421,7 @@ struct options {
   ///
   /// lock_manager::inspect() and lock_manager::nodes() then work on a server under CLIENT PAUSE
   /// WRITE. Locks still work, but every call sends the text of its script, and this client records
-  /// no promotion (rule D7).
+  /// no promotion.
   bool read_only_setup = false;
 
   /// Internal: testing::cluster::options() sets it to replace the network and the clock. Do not
@@ -431,7 +431,7 @@ struct options {
   /// If true, commands for different locks may share one script call, which halves the nodes' load.
   ///
   /// A connection batches only after a probe has shown that keys of different slots reach one
-  /// server (rule B4). Turn it off behind a proxy that routes keys by their prefix, or that may get
+  /// server. Turn it off behind a proxy that routes keys by their prefix, or that may get
   /// more shards. The probe cannot detect these, and two clients could hold one lock.
   bool batching = true;
 
@@ -550,9 +550,9 @@ struct lock_options {
   /// The time to keep trying while other clients hold the lock. Range: 0 to wait_forever.
   ///
   /// With 0, an acquire of a held lock fails in one round trip. If rivals split the votes so that
-  /// none has a quorum, up to 4 more attempts follow within 4 node timeouts (rule G7). These
+  /// none has a quorum, up to 4 more attempts follow within 4 node timeouts. These
   /// attempts, and the first one, may overrun a short wait. Under overload, the first attempt also
-  /// waits for its turn, for as long as the nodes keep answering (rule A1).
+  /// waits for its turn, for as long as the nodes keep answering.
   nanoseconds wait = nanoseconds{0};
 
   /// The largest number of attempts, or 0 for no limit but `wait`.

@@ -28,10 +28,10 @@ enum class node_state : std::uint8_t {
   /// server that its URI says. The client still retries.
   denied,
 
-  /// The node is the same server as an earlier one in the list, and has no vote (rule D1).
+  /// The node is the same server as an earlier one in the list, and has no vote.
   duplicate,
 
-  /// The node is not a master, and has no vote (rule D2).
+  /// The node is not a master, and has no vote.
   replica,
 };
 
@@ -41,7 +41,7 @@ enum class node_state : std::uint8_t {
 /// The reason why a node is *guarded*: it temporarily has no vote on acquires and adoptions.
 ///
 /// It still gets renewals and releases. Its renewal votes count from 5 s after the client noticed
-/// the event. See rules D3, D4, N9 and T3 in docs/internals/safety.md.
+/// the event.
 enum class no_vote_reason : std::uint8_t {
   none,           ///< The node is not guarded.
   restarted,      ///< It has not run, or been known, for long enough, and may have forgotten locks.
@@ -53,7 +53,7 @@ enum class no_vote_reason : std::uint8_t {
 /// Returns "restarted", "promoted", "unverified" or "clock stepped", or an empty view for `none`.
 [[nodiscard]] REDLOCK_API std::string_view to_string(no_vote_reason g) noexcept;
 
-/// The exact reason why a master of a Sentinel group or a cluster is guarded (rules V4 to V7).
+/// The exact reason why a master of a Sentinel group or a cluster is guarded.
 ///
 /// Its no_vote_reason is `promoted` for `new_owner`, and `unverified` for the other two.
 enum class owner_guard : std::uint8_t {
@@ -97,7 +97,7 @@ struct node_status {
   std::uint64_t pending = 0;
 
   /// True if the server identified itself through INFO. Otherwise the client has to trust that it
-  /// is neither a duplicate nor a replica (rules D1, D2).
+  /// is neither a duplicate nor a replica.
   bool verified = false;
 
   /// The latest error, or empty if there was none.

@@ -166,7 +166,8 @@ owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& poll
   protocol::address_book replicas(std::chrono::seconds{1});
   std::set<std::uint64_t> master_ids;
   std::set<std::uint64_t> replica_ids;
-  std::vector<std::uint64_t> servers(polls.size());  // that have answered them
+  // The ID of the server that answered each poll.
+  std::vector<std::uint64_t> servers(polls.size());
   std::vector<std::uint64_t> masters;
   std::map<std::uint64_t, std::size_t> replies_with_list;
   std::map<std::size_t, core::witness_reply> counted;  // by poll

@@ -184,7 +184,8 @@ lock_manager::lock_manager(options o)
 
 lock_manager::~lock_manager() {
   if (runtime_->in_child()) {
-    // H3: leaked on purpose, since its threads and sockets belong to the parent.
+    // In a forked child the runtime is leaked on purpose, since its threads and sockets belong to
+    // the parent (H3).
     static_cast<void>(new (std::nothrow) std::shared_ptr<runtime>(std::move(runtime_)));
     return;
   }

@@ -1,4 +1,4 @@
-// A lease for each reader, by thread.
+// The shared_mutex keeps one lease for each reading thread.
 
 #include "redlock/shared_mutex.h"
 
@@ -9,7 +9,7 @@
 namespace redlock {
 namespace {
 
-// Else others could hold it with its writer.
+// Removes the options with which other leases could hold the lock together with the writer.
 lock_options for_a_writer(lock_options o) {
   o.owner = {};
   o.permits = 0;

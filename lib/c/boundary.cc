@@ -57,7 +57,7 @@ redlock_status report_exception(char** message) noexcept {
 }
 
 void on_callback_unwound(void* /*unused*/) noexcept {
-  // An exception goes on, and ends the process as it does in a C++ callback.
+  // An exception is left to propagate, and ends the process as it does in a C++ callback.
   if (std::uncaught_exceptions() == 0) detail::park_callback_thread();
 }
 

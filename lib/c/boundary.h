@@ -35,8 +35,8 @@ redlock_status report_exception(char** message) noexcept;
 
 void on_callback_unwound(void* unused) noexcept;
 
-// Calls a callback of the user's, which may end its thread: Python does so while it shuts down.
-// Inlined into a noexcept function, this could lose its cleanup.
+// Calls a user's callback, which may end its own thread, as Python does during its shutdown. This
+// is never inlined, since a noexcept caller could lose the cleanup for that case.
 template <class F, class... Arguments>
 [[gnu::noinline]] void call_user(F* callback, Arguments... arguments) {
   pthread_cleanup_push(on_callback_unwound, nullptr);
@@ -56,7 +56,7 @@ redlock_status guarded(char** message, F body) noexcept {
   }
 }
 
-// The same for a function that returns a handle. `make` returns a new one.
+// Runs the body of a function that returns a handle. `make` returns a new handle.
 template <class Handle, class F>
 redlock_status create(Handle** out, char** message, F make) noexcept {
   return guarded(message, [&]() -> result<void> {
@@ -80,7 +80,8 @@ redlock_status await(Handle** out, char** message, F start) noexcept {
   });
 }
 
-// The same with a callback. The handle is allocated first, so that a grant cannot be lost.
+// Starts the operation, and passes the handle to a callback. The handle is allocated first, so that
+// a failed allocation cannot lose a grant.
 template <class Handle, class F>
 redlock_status call_back(void (*callback)(void*, redlock_status, const char*, Handle*),
                          void* context, char** message, F start) noexcept {

@@ -27,7 +27,7 @@ struct redlock_options {
   redlock::election_options election;
   std::string value;  // election.value is a view of it
 
-  // An option that was set and is not for that use, or null.
+  // Each names an option that is set but has no meaning in that use; null if there is none.
   const char* not_for_manager = nullptr;
   const char* not_for_acquire = nullptr;
   const char* not_for_election = nullptr;

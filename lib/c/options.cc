@@ -138,7 +138,7 @@ const option& find_option(const char* name) {
   const auto* const found =
       std::ranges::find_if(table, [&](const option& one) { return one.name == wanted; });
   if (found != table.end()) return *found;
-  // A mistake may put a URI with its password here.
+  // Quote the name only if it is a plain word, since a mistake may put a URI with a password here.
   const bool is_word = wanted.size() <= 64 &&
                        wanted.find_first_not_of("abcdefghijklmnopqrstuvwxyz_-.") == bytes::npos;
   refuse(is_word ? "unknown option: " + std::string(wanted) : "unknown option");
@@ -160,7 +160,7 @@ void pass_on(const event& e, redlock_event_callback callback, void* context) {
   try {
     text = e.message();
   } catch (const std::bad_alloc&) {
-    text = "out of memory";  // short enough to need none
+    text = "out of memory";  // This text is short enough to need no allocation.
   }
   const redlock_event passed{.kind = to_string(e.kind).data(),  // a view of a whole literal
                              .message = text.c_str(),

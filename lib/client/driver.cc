@@ -51,13 +51,16 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   sessions_.notify_watchers(now);
   for (std::size_t i = 0; i < work_limit && timers.wake_one(timer_kind::wait, now, now); ++i) {
   }
-  // Before the timeouts: this finds the commands that the client's own pause has left unsent (A4).
+  // Write before checking timeouts. A late write shows that the client itself was paused, which
+  // puts the timeouts off (A4).
   flush(now);
   timeouts.on_read(read_until);
   if (timers.next(timer_kind::timeout) <= timeouts.now()) {
     now = loop_.now();
-    on_event(now);  // C4
-    // A timeout that is set in here lies after `now`, so this ends even if the clock went back.
+    // Expired leases are handled before any timeout (C4).
+    on_event(now);
+    // Fire only the timers that are due by `now`. Any timer that a callback sets is due after
+    // `now`, so this loop ends even if the clock went back.
     while (timers.wake_one(timer_kind::timeout, std::min(timeouts.now(), now), now)) {
     }
     flush(now);
@@ -70,8 +73,9 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
                    timeouts.reaches(timers.next(timer_kind::timeout))});
 }
 
-// The next local waiter sends its acquire right behind the release. A failed write or a withdrawn
-// command can lead to more commands.
+// Admits attempts before writing, so that the next local waiter's acquire is sent right after a
+// release. The two steps repeat, since a failed write or a withdrawn command can queue more
+// commands.
 void driver::flush(core::time_point now) noexcept {
   do {
     sessions_.admit(now);
@@ -91,7 +95,8 @@ void driver::close() {
 
 void driver::on_time(core::time_point now) noexcept {
   if (phase_ == phase::signalling) {
-    // A signal that has not got through by now is held up by the user's code.
+    // A stop signal that is still pending is held up by the user's callbacks. Release those leases
+    // anyway.
     phase_ = phase::releasing;
     sessions_.release_unsignalled(now);
     loop_.set_timeout(*this, close_by_);
@@ -102,7 +107,8 @@ void driver::on_time(core::time_point now) noexcept {
 
 void driver::finish(core::time_point now) noexcept {
   phase_ = phase::closed;
-  status_.report_to({});  // these disconnections are no events
+  // The disconnections that follow are intended, so they are not reported as events.
+  status_.report_to({});
   nodes_.stop(now);
   sessions_.clear();
   inspections_.clear();

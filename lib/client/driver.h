@@ -1,5 +1,6 @@
-// driver: assembles a client on an event loop, ends each iteration, and shuts down. It is the entry
-// point for lib/api; no other class of lib/client knows it.
+// driver: assembles the parts of a client on an event loop. It decides the order of the work at the
+// end of each loop iteration, and the steps of the shutdown. It is the entry point for lib/api; no
+// other class of lib/client knows it.
 
 #ifndef REDLOCK_LIB_CLIENT_DRIVER_H
 #define REDLOCK_LIB_CLIENT_DRIVER_H
@@ -15,11 +16,12 @@
 
 namespace redlock::client {
 
-// Thread safety: the first three accessors from any thread; all else on the loop thread.
+// Thread safety: config(), loop() and status() may be called from any thread, everything else only
+// on the loop thread.
 class driver final : private timer, private platform::loop_handler {
  public:
-  // The loop and the tracer must outlive the driver. It may be destroyed on any thread, before
-  // start() or once is_closed().
+  // The loop and the tracer must outlive the driver. The driver may be destroyed on any thread,
+  // either before start() or once is_closed().
   driver(platform::event_loop& loop, settings s, operation_tracer* tracer);
 
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
@@ -28,21 +30,22 @@ class driver final : private timer, private platform::loop_handler {
 
   void start() noexcept;
 
-  // REQUIRES for these four: not is_closing().
+  // REQUIRES for the next four functions: the driver is not closing.
   [[nodiscard]] session_table& sessions() noexcept { return sessions_; }
   [[nodiscard]] owned_locks& reentrant_locks() noexcept { return owned_locks_; }
   [[nodiscard]] std::shared_ptr<multi_lock_session> open_set(
       const core::lock_config& config, std::vector<std::string> keys,
       std::shared_ptr<lock_observer> observer);
-  // Returns the inspection, which is valid until it calls `then`, or null if it already has.
+  // Starts an inspection after `delay`. The returned pointer is valid until `then` is called.
+  // Returns null if `then` was already called during this call.
   inspection* inspect(std::string_view key, inspection::scope what, inspection::callback then,
                       core::nanoseconds delay = {});
 
-  // Writes what is queued now, instead of at the end of this iteration.
+  // Writes the queued commands now, instead of at the end of this iteration.
   void flush(core::time_point now) noexcept;
 
-  // Ends all waiting and all leases (signal, then release). Closes the loop once the releases are
-  // answered or one node timeout has passed.
+  // Ends all waits, and ends all leases by firing their stop signals and then releasing them. The
+  // loop closes once the releases are answered, or after one node timeout.
   void close();
   [[nodiscard]] bool is_closing() const noexcept { return phase_ != phase::open; }
   [[nodiscard]] bool is_closed() const noexcept { return phase_ == phase::closed; }
@@ -64,7 +67,7 @@ class driver final : private timer, private platform::loop_handler {
   owned_locks owned_locks_;
   owning_list<inspection> inspections_;
   phase phase_ = phase::open;
-  core::time_point close_by_{};
+  core::time_point close_by_{};  // When the shutdown stops waiting for the releases.
 };
 
 }  // namespace redlock::client

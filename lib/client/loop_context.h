@@ -1,4 +1,5 @@
-// scheduler: the client's view of its event loop: the time, timers, jobs and random numbers.
+// loop_context: the services that the client takes from its event loop: the time, timers, posted
+// jobs and random numbers.
 
 #ifndef REDLOCK_LIB_CLIENT_LOOP_CONTEXT_H
 #define REDLOCK_LIB_CLIENT_LOOP_CONTEXT_H
@@ -12,15 +13,16 @@
 
 namespace redlock::client {
 
-// timeout_clock: the time against which nodes time out (A4). It lags behind the real clock, so that
-// the client's own pauses are not blamed on the nodes.
+// timeout_clock: the clock against which nodes time out (A4). It lags behind the real clock until
+// the client has read the pending replies, so that the client's own pauses are not blamed on the
+// nodes.
 class timeout_clock {
  public:
-  // A timeout at this time or earlier is due.
+  // A timeout that is set for this time or earlier is due.
   [[nodiscard]] core::time_point now() const noexcept {
     return read_until_ < resumes_at_ ? std::min(read_until_, stopped_at_) : read_until_;
   }
-  // The earliest real time at which now() can reach `at`.
+  // Returns the earliest real time at which now() can reach `at`.
   [[nodiscard]] core::time_point reaches(core::time_point at) const noexcept {
     return at > stopped_at_ ? std::max(at, resumes_at_) : at;
   }
@@ -28,9 +30,9 @@ class timeout_clock {
   // The client has read all replies that arrived before `until`.
   void on_read(core::time_point until) noexcept { read_until_ = std::max(read_until_, until); }
 
-  // Commands that were queued at `queued` or later have been written by `written`. If that took
-  // long, the clock stops until the nodes have had a whole timeout. A stop is never prolonged, or a
-  // client that is always slow would time nothing out.
+  // Commands that were queued at `queued` were not written until `written`. If that took long, this
+  // clock is frozen until the nodes have had a whole `timeout` to answer. Further late writes do
+  // not prolong that, or a client that is always slow would never time anything out.
   void on_written(core::time_point queued, core::time_point written,
                   core::nanoseconds timeout) noexcept {
     if (written - queued <= timeout / 4 || written < resumes_at_) return;
@@ -39,12 +41,15 @@ class timeout_clock {
   }
 
  private:
-  core::time_point read_until_{};
+  core::time_point read_until_{};  // All replies up to this time have been read.
+  // After a late write, now() does not pass stopped_at_ until the real time is resumes_at_. This
+  // gives the nodes time to answer that write.
   core::time_point stopped_at_{};
   core::time_point resumes_at_{};
 };
 
-// Thread safety: now() and post() from any thread; all else on the loop thread.
+// Thread safety: now() and post() may be called from any thread, everything else only on the loop
+// thread.
 class loop_context {
  public:
   explicit loop_context(platform::event_loop& loop) noexcept
@@ -56,23 +61,24 @@ class loop_context {
   void set_timeout(timer& t, core::time_point at) { timers_.set(t, at, timer_kind::timeout); }
 
   [[nodiscard]] core::time_point now() const noexcept { return event_loop_.now(); }
-  // How far this machine's wall clock is ahead of now(), which was just read as `at`.
+  // Returns this machine's wall clock minus its monotonic clock. `at` must be a recent result of
+  // now().
   [[nodiscard]] core::nanoseconds wall_ahead_of(core::time_point at) const noexcept {
     return event_loop_.wall_now().time_since_epoch() - at.time_since_epoch();
   }
 
-  // Runs f later on the loop thread. False once the loop is closed.
+  // Runs f later on the loop thread. Returns false if the loop is closed.
   template <class F>
   bool post(F f) {
     platform::job j(std::move(f));
     return event_loop_.post(j);
   }
 
-  // Cheap and predictable: only for pauses.
+  // Returns a cheap random number. It is predictable, so use it only for pauses.
   [[nodiscard]] std::uint64_t jitter() noexcept { return jitter_(); }
 
-  // The random part of a token (T1). Each one is read anew: bytes that were kept for later would be
-  // the same in all copies of a process that is restored from a snapshot.
+  // Returns the random part of a token (T1). It reads the system's random source on every call,
+  // since buffered bytes would be the same in all copies of a process restored from a snapshot.
   [[nodiscard]] core::operation_id draw_base() noexcept {
     core::operation_id base;
     event_loop_.fill_random(base);

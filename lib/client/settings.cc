@@ -1,4 +1,4 @@
-// How the servers of a Sentinel group or a cluster are reached.
+// Builds the connection settings for the individual servers of a Sentinel group or a cluster.
 
 #include "client/settings.h"
 
@@ -7,7 +7,7 @@
 namespace redlock::client {
 namespace {
 
-// What the server's certificate may have. The first is sent as SNI.
+// Returns the names that the server's certificate may be issued for. The first one is sent as SNI.
 std::vector<std::string> server_names(const endpoint& listed, const server_address& at,
                                       const std::string& name, bool accepts_ip) {
   std::vector<std::string> all;
@@ -15,7 +15,8 @@ std::vector<std::string> server_names(const endpoint& listed, const server_addre
     const bool counts = !host.empty() && (may_be_numeric || !protocol::is_numeric_host(host));
     if (counts && std::ranges::count(all, host) == 0) all.push_back(host);
   };
-  // The servers may share one certificate, or each have its own.
+  // Accept both the server's own names and those in the URI, since the servers may have separate
+  // certificates or share one.
   add(at.host);
   add(name);
   add(listed.host);
@@ -36,7 +37,8 @@ platform::route_request route_within(const endpoint& listed, const server_addres
   r.to.host = at.host;
   r.to.port = at.port;
   r.to.address_map.clear();
-  // The callback is asked about the entry that the user knows.
+  // The user's callback gets the endpoint from the node list, since the user does not know the
+  // discovered address.
   if (access.credentials) {
     r.credentials = [ask = access.credentials, listed](const endpoint&) { return ask(listed); };
   }

@@ -1,4 +1,5 @@
-// settings: the options, checked and completed, that all parts of the driver use.
+// settings: the user's options after validation, with all defaults filled in. All parts of the
+// client read them.
 
 #ifndef REDLOCK_LIB_CLIENT_SETTINGS_H
 #define REDLOCK_LIB_CLIENT_SETTINGS_H
@@ -15,15 +16,22 @@
 
 namespace redlock::client {
 
-// Only the simulator changes these, so that its small worlds reach them.
+// Limits that users cannot change. The simulator lowers them, so that its small scenarios can reach
+// them.
 struct internal_limits {
-  core::milliseconds attempt = core::default_attempt_limit;          // G8
-  core::milliseconds witness_window = core::default_witness_window;  // V4
-  std::size_t work_limit = 1000;  // of each kind of work in one iteration (A5)
-  std::size_t window = 256;       // at first; even a busy master answers so many commands in 10 ms
+  // An attempt can be granted only within this time of its start (G8).
+  core::milliseconds attempt = core::default_attempt_limit;
+  // How long a poll of the witnesses confirms an owner (V4).
+  core::milliseconds witness_window = core::default_witness_window;
+  // How many items of each kind of work one loop iteration handles (A5).
+  std::size_t work_limit = 1000;
+  // The first size of the send window. Even a busy master answers this many commands in 10 ms.
+  std::size_t window = 256;
   std::size_t batch_items = protocol::batch_items_max;
-  // A6: with this node timeout, a node can be suspected after as little as `suspicion_min`.
+  // The default node timeout. Silent nodes are suspected early only if the node timeout has this
+  // value (A6).
   core::nanoseconds adaptive_timeout = core::milliseconds{500};
+  // The shortest silence after which a node can be suspected early (A6).
   core::nanoseconds suspicion_min = core::milliseconds{50};
 
   [[nodiscard]] core::nanoseconds suspicion_min_for(core::nanoseconds timeout) const noexcept {
@@ -31,19 +39,24 @@ struct internal_limits {
   }
 };
 
-// How many of the N nodes an entry of the node list stands for.
+// Returns how many nodes this entry of the node list contributes to each lock's vote.
 [[nodiscard]] inline std::size_t voters_of(const endpoint& e) noexcept {
   return e.topology == topology::cluster ? e.votes : 1;
 }
 
-// How to log in to one kind of server, and whom to trust.
+// The credentials and TLS settings for one kind of server: masters, or Sentinels.
 struct access_settings {
-  std::function<redlock::credentials(const endpoint&)> credentials;  // may block; may be none
-  bool has_callback = false;  // `credentials` is the user's, not a password file
+  // Fetches the credentials, and may block. It is empty if the URI has them.
+  std::function<redlock::credentials(const endpoint&)> credentials;
+  // True if `credentials` is the user's callback, and false if it reads a password file.
+  bool has_callback = false;
   tls_options tls;
 
-  // D8: whether rejected credentials may be followed by others. A callback may return a stale token
-  // at any time. `stated`: the endpoint's own password, which takes precedence over a file.
+  // True if rejected credentials may work later, so that a rejection should not end a wait (D8). A
+  // callback may replace credentials that have expired. A password file may get a new password, but
+  // this is assumed only if the file has worked before.
+  //
+  // `stated` is the password in the URI. If it is not empty, the file is not used.
   [[nodiscard]] bool may_change(const std::string& stated, bool has_worked) const noexcept {
     return has_callback || (credentials && stated.empty() && has_worked);
   }
@@ -53,7 +66,7 @@ struct settings {
   std::vector<endpoint> nodes;
   std::size_t quorum = 1;
   core::nanoseconds node_timeout{0};
-  core::nanoseconds suspicion_min{0};  // A6; at most node_timeout
+  core::nanoseconds suspicion_min{0};  // The shortest silence after which a node is suspected (A6).
   core::nanoseconds connect_timeout{0};
   core::nanoseconds hung_timeout{0};
   std::size_t max_locks = 0;
@@ -63,14 +76,15 @@ struct settings {
   bool read_only_setup = false;
   bool require_noeviction = false;
   internal_limits limits;
-  std::vector<core::guard_config> guards;  // one for each of `nodes`
-  core::milliseconds longest_ttl{0};       // that this client can use
+  std::vector<core::guard_config> guards;  // The guard settings for each entry of `nodes`.
+  core::milliseconds longest_ttl{0};       // The longest TTL that this client may use.
   std::string key_prefix;
-  std::string client_name;      // in tokens
-  std::string connection_name;  // the same, as CLIENT SETNAME takes it
+  std::string client_name;      // The name that tokens end with.
+  std::string connection_name;  // The same name, in a form that CLIENT SETNAME accepts.
   access_settings masters;
   access_settings sentinels;
-  // Advice for a node list that names the servers of one deployment: its URI. Empty for one entry.
+  // For error messages: the node list, rewritten as the URI of one Sentinel group or of one
+  // cluster. Both are empty if the list has only one entry.
   std::string as_sentinel_group;
   std::string as_cluster;
 
@@ -81,13 +95,15 @@ struct settings {
   }
   [[nodiscard]] bool suspects_early() const noexcept { return suspicion_min < node_timeout; }
 
-  // These take an index into `nodes`. The last two are for its Sentinel group or cluster.
-  // `name`: the host that is announced for the server, if `at` is another of its addresses.
+  // Returns how to connect to the standalone node `nodes[entry]`.
   [[nodiscard]] platform::route_request route_to(std::size_t entry) const {
     return {.to = nodes.at(entry), .credentials = masters.credentials, .tls = masters.tls};
   }
+  // Returns how to connect to the master at `at`, in the Sentinel group or cluster `nodes[entry]`.
+  // `name` is the master's announced host name, if `at` does not contain it.
   [[nodiscard]] platform::route_request route_to_master(std::size_t entry, const server_address& at,
                                                         const std::string& name = {}) const;
+  // Like route_to_master(), but for a witness.
   [[nodiscard]] platform::route_request route_to_witness(std::size_t entry,
                                                          const server_address& at,
                                                          const std::string& name = {}) const;

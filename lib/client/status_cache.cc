@@ -8,10 +8,10 @@
 namespace redlock::client {
 namespace {
 
-// Different first words of errors that are told apart for one node.
+// At most this many different error codes are counted for one node, to bound the metrics' labels.
 constexpr std::size_t errors_max = 32;
 
-// "OOM command not allowed …" is "OOM". What is no code is "other".
+// Returns the error's code, such as "OOM" for "OOM command not allowed", or "other" if it has none.
 std::string code_of(std::string_view text) {
   const std::string_view word = protocol::code_of_error(text);
   const bool is_code = !word.empty() && word.size() <= 16;
@@ -24,7 +24,8 @@ bool is_listed_before(const node_status& a, const node_status& b) noexcept {
 
 }  // namespace
 
-// A node that is down is tried again and again, of which nothing is told.
+// The state `connecting` is ignored, or a node that is down would cause events with every
+// reconnect.
 std::vector<event_kind> node_changes::on_status(const node_status& s, std::uint64_t process) {
   std::vector<event_kind> told;
   if (s.state == node_state::connecting) return told;

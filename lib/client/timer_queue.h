@@ -1,5 +1,5 @@
-// timer_queue: timers in the order in which they are due: for each kind, a binary heap of pointers
-// to timers that others own. Decides nothing, reads no clock.
+// timer_queue: keeps timers in the order in which they are due. It has one binary heap for each
+// kind of timer, with pointers to timers that other objects own. It reads no clock itself.
 
 #ifndef REDLOCK_LIB_CLIENT_TIMER_QUEUE_H
 #define REDLOCK_LIB_CLIENT_TIMER_QUEUE_H
@@ -13,15 +13,15 @@
 
 namespace redlock::client {
 
-// Decides when in an iteration a timer runs.
+// Decides at which point of a loop iteration a timer runs.
 enum class timer_kind : std::uint8_t {
-  deadline,  // before any other event (C4)
-  timeout,   // once the replies that arrived before it have been read (A4)
-  wait,      // at the end of an iteration, a limited number each time (A5)
+  deadline,  // Runs before any other event, so that no I/O delays a lease's expiry (C4).
+  timeout,   // Runs once all replies that arrived before it have been read (A4).
+  wait,      // Runs at the end of an iteration. Only a limited number run per iteration (A5).
 };
 
-// Something that can be woken. It must not move while it is scheduled. Its owner must call
-// timer_queue::clear() before it is destroyed.
+// The base of an object that wants to be called at a certain time. It must not move while it is
+// set, and its owner must call timer_queue::clear() before destroying it.
 class timer {
  public:
   virtual void on_time(core::time_point now) noexcept = 0;
@@ -32,12 +32,12 @@ class timer {
  private:
   friend class timer_queue;
   static constexpr std::uint32_t off = static_cast<std::uint32_t>(-1);
-  core::time_point at_ = core::never;  // `never` unless it is set
-  std::uint32_t heap_index_ = off;
+  core::time_point at_ = core::never;  // When the timer is due; `never` if it is not set.
+  std::uint32_t heap_index_ = off;     // Its position in the heap; `off` if it is not set.
   timer_kind kind_ = timer_kind::deadline;
 };
 
-// A timer that calls a member function, for a class that needs more than one.
+// A timer that calls a member function of its owner, for a class that needs several timers.
 template <class Owner, void (Owner::*Wake)(core::time_point) noexcept>
 class member_timer final : public timer {
  public:
@@ -50,21 +50,21 @@ class member_timer final : public timer {
 
 class timer_queue {
  public:
-  // Wakes t once, at `at`, instead of at the time set before. `never` is the same as clear().
+  // Sets t to fire once, at `at`, replacing any earlier setting. `never` clears it.
   void set(timer& t, core::time_point at, timer_kind kind = timer_kind::deadline) {
     if (at != t.at_ || kind != t.kind_) move(t, at, kind);
   }
   void clear(timer& t) noexcept;
   [[nodiscard]] bool is_set(const timer& t) const noexcept { return t.heap_index_ != timer::off; }
 
-  // The earliest; `never` if there is none.
+  // Returns when the earliest timer of this kind is due; `never` if there is none.
   [[nodiscard]] core::time_point next(timer_kind kind = timer_kind::deadline) const noexcept {
     const heap& timers = heaps_[static_cast<std::size_t>(kind)];
     return timers.empty() ? core::never : timers.front()->at_;
   }
 
-  // Removes and wakes the earliest timer of a kind, unless it is set later than `due`. False if it
-  // has woken none.
+  // Clears and fires the earliest timer of this kind, if it is due by `due`. Returns false if none
+  // is.
   bool wake_one(timer_kind kind, core::time_point due, core::time_point now) noexcept {
     if (next(kind) > due) return false;
     timer& t = *heap_of(kind).front();

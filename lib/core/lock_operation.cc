@@ -6,7 +6,7 @@ lock_operation::lock_operation(const lock_config& config, const operation_id& id
                                const node_view& nodes)
     : lock_(config, id, nodes), scheduler_(config, lock_, nodes) {}
 
-// The scheduler may add hints to the commands that the kernel sends.
+// Runs a call to the kernel, and then lets the scheduler add its queue_hints to the new commands.
 template <class Input>
 void lock_operation::run_kernel(outbox& out, Input input) noexcept {
   const std::size_t from = out.commands().size();
@@ -20,6 +20,7 @@ void lock_operation::attach_hints(outbox& out, std::size_t from) const noexcept 
   }
 }
 
+// Runs a call to the scheduler, and abandons the operation if the scheduler gives up.
 template <class Input>
 void lock_operation::run_scheduler(time_point now, outbox& out, Input input) noexcept {
   request_port port(lock_, now, out);
@@ -27,7 +28,7 @@ void lock_operation::run_scheduler(time_point now, outbox& out, Input input) noe
   if (const std::optional<errc> why = port.gave_up()) abandon(*why, now, out);
 }
 
-// Applies the time, and the votes so far.
+// Acts on the current time and on the votes so far.
 inline void lock_operation::advance(time_point now, outbox& out) noexcept {
   if (lock_.state() == lock_state::idle) start_when_due(now, out);
   if (lock_.is_over()) return;
@@ -81,7 +82,8 @@ void lock_operation::abandon(errc why, time_point now, outbox& out) noexcept {
     scheduler_.on_rollback(lock_.context().releases.possible_keys());
   }
   run_kernel(out, [&] { lock_.abandon(why, out); });
-  // The flags go first, so that leaving the queue wakes the waiters that they kept out.
+  // Delete this operation's flags before it leaves the queue. The leave can then wake the waiters
+  // that the flags kept out.
   lock_.drop(scheduler_.flagged() & lock_.context().nodes.up, out);
   request_port port(lock_, now, out);
   scheduler_.on_finished(port);
@@ -132,12 +134,14 @@ void lock_operation::release(time_point now, outbox& out) noexcept {
   if (lock_.state() == lock_state::lost) return stop_signalled(out);
   check(lock_.is_held());
   open_release(now, out);
-  advance_kernel(now, out);  // too few nodes may be up
+  // The round may have failed already, if too few nodes are up.
+  advance_kernel(now, out);
 }
 
 void lock_operation::release_after(milliseconds ttl, time_point now, outbox& out) noexcept {
   lock_.release_after(ttl, now, out);
-  advance_kernel(now, out);  // too few nodes may be up
+  // The round may have failed already, if too few nodes are up.
+  advance_kernel(now, out);
 }
 
 void lock_operation::open_release(time_point now, outbox& out) noexcept {
@@ -159,14 +163,16 @@ void lock_operation::catch_up(time_point now, outbox& out) noexcept {
   advance(now, out);
   run_kernel(out, [&] {
     lock_.resend_releases(now, out);
-    lock_.refill(now, out);  // set_nodes() may have shown that a node is back
+    // A node that needs a refill may have come back.
+    lock_.refill(now, out);
   });
 }
 
 void lock_operation::on_reply(reply r, time_point now, outbox& out) noexcept {
   lock_.filter_reply(r, now);
   if (lock_.is_pending()) scheduler_.before_reply(r, now);
-  advance(now, out);  // C4: deadlines that have passed come first
+  // Handle expired deadlines first, so that a late reply cannot prolong a lease (C4).
+  advance(now, out);
   run_scheduler(now, out, [&](request_port& port) { scheduler_.on_reply(r, port); });
   run_kernel(out, [&] { lock_.on_reply(r, now, out); });
   advance(now, out);
@@ -193,7 +199,8 @@ void lock_operation::on_nodes_changed(const node_view& nodes, time_point now,
   run_scheduler(now, out, [&](request_port& port) { scheduler_.on_nodes_changed(port); });
   run_kernel(out, [&] { lock_.resend_releases(now, out); });
   advance(now, out);
-  run_kernel(out, [&] { lock_.refill(now, out); });  // N2: a node may be back
+  // A node that needs a refill may have come back (N2).
+  run_kernel(out, [&] { lock_.refill(now, out); });
 }
 
 void lock_operation::on_clock_step(node_id n, time_point now, outbox& out) noexcept {
@@ -214,7 +221,7 @@ time_point lock_operation::next_deadline() const noexcept {
 ballot lock_operation::votes() const noexcept {
   const bool was_granted = valid_until() != time_point{};
   if (!was_granted) return scheduler_.log().votes(lock_.round());
-  // Nodes that are late for a renewal are reported as timed out, though they may still reply.
+  // Report the nodes that are late for a renewal as timed out, although they may still reply.
   ballot b = lock_.round().votes();
   if (lock_.round().is_late()) {
     for (const node_id n : b.pending()) b.cast(n, vote::fault, answer::timed_out);

@@ -1,8 +1,9 @@
 // lock_operation: one operation, from its first attempt until none of its keys is left on any node.
-// It joins the safety kernel (lock_fsm) with the waiting logic (acquire_scheduler).
+// It passes each input to the safety kernel (lock_fsm) and to the waiting logic
+// (acquire_scheduler), in the right order.
 //
-// The client calls one input at a time, sends the commands that come out, reports the result of
-// each, and calls on_timer() at next_timer(). `now` never goes back.
+// The client gives it one input at a time, sends the commands from the outbox, and reports the
+// result of each. It calls on_timer() at next_timer(). The time `now` never goes back.
 
 #ifndef REDLOCK_LIB_CORE_LOCK_OPERATION_H
 #define REDLOCK_LIB_CORE_LOCK_OPERATION_H
@@ -14,7 +15,7 @@ namespace redlock::core {
 
 class lock_operation {
  public:
-  // The kernel's state or, while that is idle, the scheduler's.
+  // The kernel's state or, while the kernel is idle, the scheduler's phase.
   enum class state : std::uint8_t {
     idle,
     queued,
@@ -28,31 +29,38 @@ class lock_operation {
     ended
   };
 
-  // Keeps a reference to `config`.
+  // `config` must outlive the operation.
   lock_operation(const lock_config& config, const operation_id& id, const node_view& nodes);
   lock_operation(lock_config&& config, const operation_id& id, const node_view& nodes) = delete;
 
-  // ---- The caller's inputs. An operation starts with one of the first four. ----
+  // ---- Inputs from the caller. An operation starts with one of the first four. ----
 
   void acquire(time_point now, outbox& out) noexcept;
   // Adopts or releases attempt k of another operation's token.
   void use_token(lock_purpose purpose, attempt_id k, time_point now, outbox& out) noexcept;
-  // Like acquire(), but only after reach_head(). Ends at once if it does not wait.
+  // Starts the operation behind others in its local queue. Its first attempt follows reach_head().
+  // If its wait is 0, it gives up at once.
   void queue(time_point now, outbox& out) noexcept;
-  // One attempt, after which it is queued unless granted. REQUIRES: idle or queued; a wait.
+  // Makes one attempt although other operations are ahead in the local queue. If it fails, the
+  // operation goes on waiting there. REQUIRES: the operation is idle or queued, and has a wait.
   void attempt_early(early_attempt how, time_point now, outbox& out) noexcept;
-  // REQUIRES: queued, or in an early attempt.
+  // The operation is now first in its local queue, and may make an attempt from `not_before` on.
+  // REQUIRES: it is queued, or in an early attempt.
   void reach_head(time_point not_before, time_point now, outbox& out) noexcept;
-  void cancel(time_point now, outbox& out) noexcept;  // does nothing after a grant
+  // Ends the wait. Does nothing once the lock has been granted.
+  void cancel(time_point now, outbox& out) noexcept;
 
-  // lock_fsm.h describes these.
+  // Raises the lease's fence to at least `fence`, and renews the lease.
   void renew(time_point now, outbox& out, std::uint64_t fence = 0) noexcept;
+  // Sets the TTL of renewals to `ttl`, and renews the lease.
   void renew_for(milliseconds ttl, time_point now, outbox& out) noexcept {
     lock_.set_renewal_ttl(ttl);
     renew(now, out);
   }
+  // This function and the rest of this section are described in lock_fsm.h, under the same names.
   void set_config(const lock_config& config, time_point now) noexcept;
-  void release(time_point now, outbox& out) noexcept;  // REQUIRES: held or lost
+  // REQUIRES: the lease is held or lost.
+  void release(time_point now, outbox& out) noexcept;
   void release_after(milliseconds ttl, time_point now, outbox& out) noexcept;
   void detach() noexcept { lock_.detach(); }
   void holder_saw_expiry(time_point now, outbox& out) noexcept;
@@ -61,15 +69,18 @@ class lock_operation {
 
   // ---- The client's inputs ----
 
-  // Early and late calls are harmless. A round times out only if its deadline is not after
-  // `read_until`: all replies that arrived before that time have been passed to on_reply().
+  // Acts on the current time; early and late calls are harmless. The open round times out if its
+  // deadline is at or before `read_until`. So the client must first pass on all replies that
+  // arrived before `read_until`.
   void on_timer(time_point read_until, time_point now, outbox& out) noexcept;
   void on_reply(reply r, time_point now, outbox& out) noexcept;
-  // `token`: the released value that the wake-up names; `w.handed` says whether it is a token.
+  // Handles a wake-up. `token` is the value of the released key, as named in the wake-up.
+  // w.has_token is true if that value has this library's token format.
   void on_wakeup(const wakeup& w, time_point now, outbox& out, std::string_view token = {});
-  void on_prompt(time_point now, outbox& out) noexcept;  // the lock may be free (W9)
-  // The changes that listens_for() asks for go to on_nodes_changed(). For all others, set_nodes()
-  // before the next input is enough.
+  // The lead says that the lock may be free, so the waiter should poll (W9).
+  void on_prompt(time_point now, outbox& out) noexcept;
+  // Says which changes the client must report to the operation at once, through on_nodes_changed().
+  // Any other change can wait for a call of set_nodes() before the next input.
   enum class interest : std::uint8_t { none, nodes, nodes_and_lead };
   [[nodiscard]] interest listens_for() const noexcept {
     if (lock_.is_pending() && where() != state::idle) return interest::nodes_and_lead;
@@ -80,16 +91,20 @@ class lock_operation {
     lock_.set_nodes(nodes);
     scheduler_.queues().set_nodes(nodes);
   }
-  // Before an input between attempts. An attempt that is not admitted shows in awaits_admission().
+  // Tells the operation whether its next attempt has room. Call this before each input while no
+  // attempt is open. After the input, scheduler().awaits_admission() shows whether an attempt is
+  // waiting for room.
   void set_admission(admission_state room) noexcept { scheduler_.set_admission(room); }
   void set_local_permits(permit_set in_use) noexcept { scheduler_.set_local_permits(in_use); }
   void set_blocker(blocker known) noexcept { scheduler_.log().set_blocker(known); }
-  // Before its first input, if its wait began earlier.
+  // Backdates the start of the wait. Call it before the first input.
   void set_start(time_point at) noexcept { scheduler_.set_start(at); }
-  // Before acquire() and release().
+  // Sets the node with the resource's queue. Call it before acquire() and before release().
   void set_lead(std::optional<node_id> n) noexcept { scheduler_.queues().set_lead(n); }
   void on_clock_step(node_id n, time_point now, outbox& out) noexcept;
-  void on_reconnected(node_id n) noexcept { lock_.on_reconnected(n); }  // changes listens_for()
+  // Node n has a new connection, and may have lost the key. Afterwards, ask listens_for() again,
+  // since the operation may now have a refill to send.
+  void on_reconnected(node_id n) noexcept { lock_.on_reconnected(n); }
   [[nodiscard]] known_waiters& others() noexcept { return scheduler_.others(); }
 
   [[nodiscard]] bool wants(const command& c, time_point now) const noexcept;
@@ -110,7 +125,9 @@ class lock_operation {
                ? by_phase[static_cast<std::size_t>(scheduler_.where())]
                : by_state[static_cast<std::size_t>(lock_.state())];
   }
-  // The timeout of the open round, any other deadline, and the earlier of the two. `never`: none.
+  // next_timeout() is the deadline of the open round. next_deadline() is the earliest of all other
+  // deadlines. next_timer() is the earlier of the two. Each is `never` if there is no such
+  // deadline.
   [[nodiscard]] time_point next_timeout() const noexcept { return lock_.next_timeout(); }
   [[nodiscard]] time_point next_deadline() const noexcept;
   [[nodiscard]] time_point next_timer() const noexcept {
@@ -119,6 +136,7 @@ class lock_operation {
   [[nodiscard]] bool has_open_attempt() const noexcept {
     return lock_.is_pending() && lock_.round().is_open();
   }
+  // True once the operation is over and has no release left to resend.
   [[nodiscard]] bool finished() const noexcept {
     return lock_.is_over() && lock_.context().releases.unconfirmed().empty();
   }
@@ -130,13 +148,15 @@ class lock_operation {
   [[nodiscard]] std::size_t nodes_held() const noexcept {
     return lock_.is_held() ? lock_.lease().nodes_held() : 0;
   }
-  // Why it gave up, was lost or was not renewed, and the votes that decided it.
+  // Why the operation gave up, lost its lease or failed to renew it.
   [[nodiscard]] errc error() const noexcept {
     return lock_.is_pending() ? scheduler_.log().error() : lock_.context().error;
   }
+  // Returns the votes that led to error().
   [[nodiscard]] ballot votes() const noexcept;
 
  private:
+  // These map the scheduler's phase and the kernel's state to a `state`.
   static constexpr std::array by_phase{state::idle,    state::queued,  state::contacting,
                                        state::pausing, state::pausing, state::pausing};
   static constexpr std::array by_state{state::idle,      state::acquiring, state::adopting,

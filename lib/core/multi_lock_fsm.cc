@@ -7,12 +7,14 @@
 namespace redlock::core {
 namespace {
 
-// Whether the error may go away by itself.
+// True if a later attempt may succeed after this error.
 bool is_transient(errc why) noexcept {
   return why == errc::held_by_other || why == errc::no_quorum || why == errc::too_slow;
 }
 
-// A set with time to wait resolves split votes in order.
+// Returns how many attempts each resource gets while the set requests all of them in parallel. More
+// than one serves only to break a split vote. A set with a long wait needs no tie-break, since it
+// afterwards waits for its resources one by one.
 std::uint32_t attempts_to_break_tie(const lock_config& config) noexcept {
   if (!needs_tie_break(config.wait, config.effective_timeout(), config.effective_timeout()))
     return 1;
@@ -60,7 +62,8 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_at_once() noexcept {
   return s;
 }
 
-// S4: every resource that was asked for has answered. True if some are to be asked for again.
+// Called when all requested resources have a result. Returns true if the set should request some of
+// them again (S4).
 bool multi_lock_fsm::plan_retry(time_point now) noexcept {
   const std::size_t missing = first_missing();
   const auto is_held = [](const part& p) { return p.where == part::state::held; };
@@ -71,7 +74,8 @@ bool multi_lock_fsm::plan_retry(time_point now) noexcept {
   requests_end_ = parts_.size();
   if (std::exchange(was_refused_, false)) {
     if (++retries_ >= tie_attempts_max_) return false;
-    // A rival needs that long to learn of its own refusal, and to let go.
+    // A rival set needs about two round trips to learn that it was refused too, and to release the
+    // resources that it has won.
     const nanoseconds pause = 2 * retries_ * std::max(round_trip_, tie_round_trip_min);
     pause_ = std::min(pause, (retry_until_ - now) / 3);
     requests_end_ = missing + 1;
@@ -95,13 +99,15 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_in_order(time_point now
   return next_renewal(now);
 }
 
-// All resources are held, but some lack the set's fence or enough validity.
+// Called when all resources are held. Returns a renewal for a resource that is not ready: it lacks
+// the set's fence, has too little validity left, or was not renewed after the set's last wait.
 std::optional<multi_lock_fsm::step> multi_lock_fsm::next_renewal(time_point now) noexcept {
   if (renewed_by_ == never && give_up_at_ != never) {
     renewed_by_ = std::max(give_up_at_, now + round_time_);
   }
-  // If one was renewed and is too old again, all are renewed together. Otherwise they could take
-  // turns at being too old.
+  // If a resource that was already renewed has too little validity again, renew all resources
+  // together. If they were renewed one at a time, another one could run short during each renewal,
+  // and the set would never be complete.
   if (std::ranges::any_of(parts_,
                           [&](const part& p) { return p.is_renewed && is_short(p, now); })) {
     for (part& p : parts_) p.is_renewed = false;
@@ -130,7 +136,8 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::request(std::size_t i,
               .max_attempts = max_attempts_ == 0 ? 0 : max_attempts_ - attempts_};
 }
 
-// The last ones first.
+// Returns a step that releases the highest-numbered resource that is held or requested. Resources
+// below `first` are left alone.
 std::optional<multi_lock_fsm::step> multi_lock_fsm::release_from(std::size_t first) noexcept {
   for (std::size_t i = parts_.size(); i-- > first;) {
     if (std::exchange(parts_[i].where, part::state::absent) == part::state::absent) continue;
@@ -149,6 +156,7 @@ std::size_t multi_lock_fsm::first_missing() const noexcept {
   return static_cast<std::size_t>(missing - parts_.begin());
 }
 
+// True if the resource has too little validity left for a grant.
 bool multi_lock_fsm::is_short(const part& p, time_point now) const noexcept {
   return p.valid_until - now <= least_validity_;
 }
@@ -185,7 +193,8 @@ void multi_lock_fsm::on_refused(std::size_t i, errc why, time_point now,
   tie_attempts_[i] += attempts;
   was_refused_ = true;
   has_fault_ = has_fault_ || why != errc::held_by_other;
-  // In order, it has waited for as long as it may.
+  // In the phase `in_order`, an acquire gets all of the set's remaining wait. So if the acquire
+  // fails, the set fails too.
   if (!is_transient(why) || phase_ == phase::in_order) cancel();
   update_phase(now);
 }
@@ -200,8 +209,9 @@ void multi_lock_fsm::on_renewed(std::size_t i, std::uint64_t fence, time_point v
   update_phase(now);
 }
 
-// Those nodes are refilled only after a renewal has succeeded (N2), which may never happen. A new
-// acquire can use them at once (S2).
+// Nodes without the key are refilled only after a successful renewal (N2), which may never come. So
+// release the resource and acquire it again: a new acquire can set the key on those nodes at once
+// (S2).
 void multi_lock_fsm::on_key_missing(std::size_t i, time_point now) noexcept {
   if (may_request_again(now)) on_expiring(i, now);
 }

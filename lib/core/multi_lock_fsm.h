@@ -1,18 +1,20 @@
-// multi_lock_fsm: acquires a set of resources, each with a lock_operation of its own (rules S).
+// multi_lock_fsm: decides in which order to acquire a set of resources, and when the whole set is
+// granted (S1 to S4). Each resource has a lock_operation of its own, which the client runs.
 //
-//     at once: asks for all ──────── all granted, with one fence ────────────► complete
-//        │ all have answered, anything else                                      ▲
+//     at_once: requests all resources ─── all granted, with one fence ───────► complete
+//        │ any other result, once all have one                                   ▲
 //        ▼                                                                       │
-//     in order: asks for the first that is missing; if none is, renews ──────────┘
+//     in_order: requests the first missing one, or else renews them ─────────────┘
 //        │ refused, out of time, or out of attempts        all renewed, with one fence
 //        ▼
-//     failed: lets go of all. A cancel, or a refusal that is final, leads here from both of these.
+//     failed: releases all. cancel(), or a permanent error, leads here from both phases.
 //
-// In order, each is taken like a lock alone, with a turn of its own. The set never waits for a
-// resource while it holds a later one, so sets cannot deadlock (S1).
+// In the second phase, the set waits for one resource at a time, like a single lock. It never waits
+// for a resource while it holds a later one, so two sets cannot deadlock (S1).
 //
-// A set that won some resources and has no time to wait retries between these two phases (S4): it
-// lets go of all behind the first missing one, pauses, asks for that one, and then for the rest.
+// A set with little or no wait retries between these two phases if it has won some resources (S4).
+// It releases those behind the first missing one, pauses, and requests the missing one and then the
+// rest.
 
 #ifndef REDLOCK_LIB_CORE_MULTI_LOCK_FSM_H
 #define REDLOCK_LIB_CORE_MULTI_LOCK_FSM_H
@@ -28,46 +30,54 @@ namespace redlock::core {
 
 class multi_lock_fsm {
  public:
-  // The resources are 0 to count - 1, in an order that all clients agree on.
+  // The resources are numbered from 0 to count - 1, in an order that all clients agree on.
   multi_lock_fsm(std::size_t count, const lock_config& config, time_point now);
 
+  // One thing that the client must do for one resource.
   struct step {
     enum class kind : std::uint8_t { acquire, renew, release };
     kind what = kind::acquire;
     std::size_t resource = 0;
-    nanoseconds wait{0};             // ask
-    std::uint32_t max_attempts = 0;  // ask
-    nanoseconds pause{0};            // ask: before the first attempt
-    std::uint64_t fence = 0;         // renew: its fence must be at least this
+    nanoseconds wait{0};             // For an acquire: how long it may wait.
+    std::uint32_t max_attempts = 0;  // For an acquire: its limit on attempts; 0 means none.
+    nanoseconds pause{0};            // For an acquire: the pause before its first attempt.
+    std::uint64_t fence = 0;         // For a renewal: the least fence that the resource must get.
   };
-  // The next thing to do; nullopt if there is none before the next event.
+  // Returns the next step, or nothing if the client has nothing to do until it reports another
+  // result or next_timer() is reached.
   [[nodiscard]] std::optional<step> next(time_point now) noexcept;
-  // Call next() by then, whatever happens.
+  // When next() must be called, even without an event.
   [[nodiscard]] time_point next_timer() const noexcept;
 
-  // `attempts`: how many this grant or refusal took.
+  // These report what has happened to resource i. `attempts` is the number of attempts that its
+  // acquire made.
   void on_granted(std::size_t i, std::uint32_t attempts, std::uint64_t fence,
                   time_point valid_until, time_point now) noexcept;
   void on_refused(std::size_t i, errc why, time_point now, std::uint32_t attempts = 1) noexcept;
   void on_renewed(std::size_t i, std::uint64_t fence, time_point valid_until,
                   time_point now) noexcept;
-  // A renewal has failed, and some nodes lack the key.
+  // A renewal of resource i has failed because some nodes lack its key.
   void on_key_missing(std::size_t i, time_point now) noexcept;
-  void on_expiring(std::size_t i, time_point now) noexcept;  // no more renewals: its time ends
+  // Resource i has reached its stop margin, and can no longer be renewed.
+  void on_expiring(std::size_t i, time_point now) noexcept;
   void on_lost(std::size_t i, time_point now) noexcept;
-  void cancel() noexcept;  // no-op once it has ended
+  // Fails the set, unless it is already complete.
+  void cancel() noexcept;
 
   [[nodiscard]] bool is_complete() const noexcept { return phase_ == phase::complete; }
   [[nodiscard]] bool has_failed() const noexcept { return phase_ == phase::failed; }
-  // Of all of them; 0 without fencing.
+  // The highest fence of all resources; 0 without fencing.
   [[nodiscard]] std::uint64_t fence() const noexcept;
 
  private:
+  // The state of one resource.
   struct part {
     enum class state : std::uint8_t { absent, requested, held, expiring };
     state where = state::absent;
-    bool is_renewed = false;   // granted or renewed since all others were granted
-    bool is_renewing = false;  // since next() has said so
+    // True once the resource was granted or renewed. It is reset when the resource needs another
+    // renewal, for example after the set has waited for another resource.
+    bool is_renewed = false;
+    bool is_renewing = false;  // True once next() has requested a renewal, until that succeeds.
     std::uint64_t fence = 0;
     time_point valid_until{};
   };
@@ -87,26 +97,31 @@ class multi_lock_fsm {
   enum class phase : std::uint8_t { at_once, retrying, in_order, complete, failed };
   phase phase_ = phase::at_once;
   std::vector<part> parts_;
-  std::size_t next_request_ = 0;   // at once, retrying: the next to ask for
-  std::size_t requests_end_;       // … and the first not to
-  std::uint32_t attempts_ = 0;     // that were refused
-  std::uint32_t max_attempts_;     // 0: no limit
-  nanoseconds least_validity_;     // that each must have left in the end (G3)
-  nanoseconds round_time_;         // the most that the nodes have for one round
-  time_point give_up_at_;          // no more asking from then on
-  time_point renewed_by_ = never;  // once it has all: when it must be complete
+  // The next resource to request, in the phases `at_once` and `retrying`.
+  std::size_t next_request_ = 0;
+  std::size_t requests_end_;    // The end of the range of resources to request.
+  std::uint32_t attempts_ = 0;  // The number of refused attempts that count towards max_attempts_.
+  std::uint32_t max_attempts_;  // 0 means no limit.
+  // Each resource must have more than this much validity left at the grant (G3).
+  nanoseconds least_validity_;
+  nanoseconds round_time_;  // The timeout of one round.
+  // When the wait ends. Phase `in_order` starts no acquire after this time.
+  time_point give_up_at_;
+  // The deadline for the renewals that come between the last resource's grant and the set's.
+  time_point renewed_by_ = never;
 
-  // S4
+  // ---- Retries of a partly won set (S4) ----
+
   nanoseconds wait_;
-  nanoseconds validity_;                     // of a grant, from the start of its attempt
-  std::uint32_t tie_attempts_max_;           // for each resource
-  std::vector<std::uint32_t> tie_attempts_;  // by resource
+  nanoseconds validity_;  // The validity of a grant, counted from the start of its attempt.
+  std::uint32_t tie_attempts_max_;           // The limit on attempts for each resource.
+  std::vector<std::uint32_t> tie_attempts_;  // The attempts so far, by resource.
   std::uint32_t retries_ = 0;
-  nanoseconds round_trip_{0};  // of the slowest grant
-  nanoseconds pause_{0};       // before the next step
-  time_point retry_until_ = never;
-  bool was_refused_ = false;  // since the last retry was planned
-  bool has_fault_ = false;    // a resource failed for another reason than a rival
+  nanoseconds round_trip_{0};       // How long the slowest grant took.
+  nanoseconds pause_{0};            // The pause before the next acquire.
+  time_point retry_until_ = never;  // The deadline for all retries.
+  bool was_refused_ = false;  // True if a resource was refused since the last retry was planned.
+  bool has_fault_ = false;    // True if an acquire has failed with any error but held_by_other.
 };
 
 }  // namespace redlock::core

@@ -31,9 +31,9 @@ class loop_handler {
  public:
   // Called when the alarm is due, and before any other event, so that deadlines come first (C4).
   virtual void on_event(time_point now) noexcept = 0;
-  // Called before the loop waits. The streams have delivered what arrived before `read_until`,
-  // which reaches the time of an alarm when that has rung. Returns the time of the next alarm, or
-  // `never`.
+  // Called before the loop waits. The streams have delivered all data that arrived before
+  // `read_until`. Once an alarm has fired, `read_until` is at least its time. Returns the time of
+  // the next alarm, or `never`.
   [[nodiscard]] virtual time_point on_iteration_end(time_point read_until,
                                                     time_point now) noexcept = 0;
 
@@ -52,10 +52,11 @@ class event_loop : public clock_source {
   // Runs the job later on the loop thread. After close(), returns false and leaves it untouched.
   virtual bool post(job& j) = 0;
 
-  // Unpredictable, since tokens are made of these (T1). REQUIRES: at most 32 words.
+  // Fills `words` with unpredictable bits, since tokens are made of them (T1). REQUIRES: at most 32
+  // words.
   virtual void fill_random(std::span<std::uint64_t> words) noexcept = 0;
 
-  // The route, if finding it cannot block.
+  // Returns the route if it can be found without blocking, and otherwise nothing.
   [[nodiscard]] virtual std::optional<route> resolve_now(const route_request& request) = 0;
   // Calls `then` later on the loop thread, unless the loop is closed by then.
   virtual void resolve(route_request request, std::function<void(route)> then) = 0;

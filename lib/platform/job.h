@@ -16,7 +16,8 @@ class job {
   explicit job(F f) : what_(std::make_unique<holder<F>>(std::move(f))) {}
   void run() { what_->run(); }
 
-  // It starts an acquire. If very many such jobs are posted, later jobs may pass them (A5).
+  // True if the job starts an acquire. If very many such jobs are posted, later jobs may overtake
+  // them (A5).
   bool is_deferrable = false;
 
  private:

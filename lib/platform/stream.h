@@ -73,8 +73,8 @@ class stream {
   virtual void close() noexcept = 0;
   [[nodiscard]] virtual bool is_in_tls_handshake() const noexcept { return false; }
 
-  // Returns the number of bytes taken. If some are left, on_writable() follows. A failed write
-  // calls the handler before it returns. REQUIRES: connected.
+  // Returns the number of bytes taken. If some are left, on_writable() follows. If the write fails,
+  // on_broken() is called before this returns. REQUIRES: the stream is connected.
   [[nodiscard]] virtual std::size_t write(std::string_view bytes, time_point now) noexcept = 0;
 };
 

@@ -5,7 +5,7 @@
 namespace redlock::protocol {
 namespace {
 
-constexpr std::size_t candidates_max = 8;  // of one master
+constexpr std::size_t candidates_max = 8;  // The most addresses that are kept for one master.
 
 }  // namespace
 
@@ -19,7 +19,8 @@ void address_book::on_report(const topology_report& report, const server_address
     add(known, {m.address, is_own ? source::own : source::other, asked, now});
     add(known,
         {m.alternative, is_own ? source::own_alternative : source::other_alternative, asked, now});
-    // It is used only after a connection has shown that it works.
+    // The listed address at which the master has answered is a candidate too. It is chosen only
+    // after a connection has shown that it works.
     if (is_own && report.reply.is_listed) add(known, {asked, source::listed, {}, now, true});
     if (m.address.host.empty()) continue;
     std::erase_if(known.candidates,
@@ -64,7 +65,8 @@ void address_book::choose(const check& reachability_of) {
     if (current == nullptr && best == nullptr && !known.candidates.empty()) {
       best = &known.candidates.front();
     }
-    // Changing the address ends the connection, so a try is not given up for an earlier one.
+    // Changing the address ends the connection. So an address that is being tried is not given up
+    // for a better one that was tried before.
     const bool stays = current != nullptr && known.state != failed &&
                        (known.state != unknown || best == nullptr || best->was_chosen);
     if (stays || best == nullptr) continue;

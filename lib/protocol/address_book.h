@@ -14,10 +14,10 @@ namespace redlock::protocol {
 
 // What the connections to an address show about one master.
 enum class reachability : std::uint8_t {
-  unknown,     // none has had a result yet
-  reachable,   // the master answers there
-  votes_only,  // it does on the voting connection, but not to polls
-  failed,      // nothing answers, or another server
+  unknown,     // No connection has had a result yet.
+  reachable,   // The master answers there.
+  votes_only,  // The master answers there on the master_link, but not to polls.
+  failed,      // Nothing answers there, or another server does.
 };
 
 class address_book {
@@ -29,14 +29,16 @@ class address_book {
 
   // Takes the masters of an accepted reply. A listed master's own address counts too.
   void on_report(const topology_report& report, const server_address& asked, core::time_point now);
-  // Keeps each address that works, and else takes the best one that has not failed.
+  // Chooses each master's address: the current one if it works, and otherwise the best one that has
+  // not failed.
   void choose(const check& reachability_of);
-  // Gives the other addresses of each master whose own has failed a further try.
+  // For each master whose chosen address has failed, lets its other addresses be tried again.
   void forget_failures() noexcept;
 
   // The host is empty if no address is known. Master 0 is one that a Sentinel has no ID for.
   [[nodiscard]] server_address address_of(std::uint64_t master) const;
-  // Its best address, whether or not that works. This is its name in messages and metrics.
+  // Returns the master's best address, whether or not it works. This is its name in messages and
+  // metrics.
   [[nodiscard]] server_address name_of(std::uint64_t master) const;
   // The best host name of the master that has this address; empty if it has none.
   [[nodiscard]] std::string host_name_at(const server_address& at) const;
@@ -49,15 +51,16 @@ class address_book {
   [[nodiscard]] bool is_unexpected(std::uint64_t server, const server_address& at) const noexcept;
 
  private:
-  // The best comes first. A master's own word counts less, since it still shows its old IP address
-  // after a restart at a new one. A listed name may lead to another node with each connection.
+  // Where an address came from, the most reliable source first. A master's own report ranks below
+  // other witnesses', since it still shows its old IP address after a restart at a new one. A
+  // listed name ranks last, since it may lead to another node with each connection.
   enum class source : std::uint8_t { other, other_alternative, own, own_alternative, listed };
   struct candidate {
     server_address at;
     source from = source::other;
     server_address announcer;
     core::time_point named_at{};
-    bool has_failed = false;  // until it is reachable
+    bool has_failed = false;  // Stays true until the address is found reachable.
     bool was_chosen = false;
   };
   struct record {

@@ -8,7 +8,8 @@
 namespace redlock::protocol {
 namespace {
 
-// Most batches have one to three different lists.
+// An item's arguments are compared with this many earlier lists, to share one. Most batches have
+// one to three different lists.
 constexpr std::size_t lists_compared_max = 4;
 
 // The number of elements after this one that belong to the same item.

@@ -35,7 +35,7 @@ class batch_writer {
   void finish(std::string& out, std::string_view name);
 
  private:
-  // Appending to a std::string costs twice as much.
+  // A byte buffer for one part of the call. Appending to a std::string would cost twice as much.
   class part {
    public:
     void append(const char* bytes, std::size_t count) {
@@ -69,9 +69,9 @@ class batch_reader {
   // `first` is the script of the first item. `reply` must outlive the reader.
   batch_reader(script first, std::size_t items, const redisReply& reply) noexcept;
 
-  // False unless it has exactly one reply for each item (G5).
+  // True if the reply has exactly one result for each item (G5).
   [[nodiscard]] bool is_valid() const noexcept { return is_valid_; }
-  // All items succeeded, and none has a fence.
+  // True if all items have succeeded, and none has a fence.
   [[nodiscard]] bool is_usual() const noexcept { return reply_.type == REDIS_REPLY_INTEGER; }
   // Valid until the next call. REQUIRES: is_valid(), and an item is left.
   [[nodiscard]] const redisReply& next() noexcept;

@@ -1,4 +1,4 @@
-// What servers say, by their own words: most errors have no code of their own.
+// Most errors of Redis have no code of their own, so they are recognised by their text.
 
 #include "protocol/errors.h"
 
@@ -32,8 +32,8 @@ bool has_code(const redisReply& reply, std::initializer_list<std::string_view> c
 }  // namespace
 
 answer classify_error(std::string_view error) noexcept {
-  // Wrong or missing password, missing rights (also as a script meets them, in the words of servers
-  // before and since 7.2), and servers that can never be a node of ours.
+  // These errors show a wrong or missing password, a missing right, or a server that can never be a
+  // node. A script reports a missing right in different words before and since Redis 7.2.
   static constexpr std::array<std::string_view, 15> denied{"NOPERM",
                                                            "without any password configured",
                                                            "no password is set",

@@ -26,8 +26,8 @@ namespace redlock::protocol {
 // Whether the error says that a key is not of the type that the command is for.
 [[nodiscard]] bool is_wrong_type(std::string_view error) noexcept;
 
-// Why AUTH was refused, for people: contains only the error code of the server's text, since some
-// servers repeat what they were sent. `hint` is added if the password was wrong.
+// Explains why AUTH was refused. The message contains only the error code from the server's text,
+// since some servers repeat the password. `hint` is added if the password was wrong.
 [[nodiscard]] std::string explain_auth(std::string_view error, std::string_view hint = {});
 
 // A static text that names a likely typing mistake, such as a trailing space; empty if none.
@@ -36,7 +36,7 @@ namespace redlock::protocol {
 // Whether the error says that the script is not in the server's cache.
 [[nodiscard]] bool is_unknown_script(const redisReply& reply) noexcept;
 
-// Whether the error says that the server, or this user, runs no script by its digest.
+// True if the error says that the server, or this user, cannot run scripts by their digest.
 [[nodiscard]] bool lacks_evalsha(const redisReply& reply) noexcept;
 
 // True for an error that lasts until an operator acts.
@@ -45,13 +45,16 @@ namespace redlock::protocol {
 // True for an error of a server that serves nobody for now, such as LOADING or BUSY.
 [[nodiscard]] bool is_not_ready(const redisReply& reply) noexcept;
 
-// True for an error that usually passes by itself: those, and refusals of writes such as OOM.
+// True for an error that usually ends by itself: those of is_not_ready(), and refused writes such
+// as OOM.
 [[nodiscard]] bool is_transient(const redisReply& reply) noexcept;
 
-// A cluster node does not serve the command's slot at present (V8). A script may have run in part.
+// True if a cluster node does not serve the command's hash slot at present (V8). A script may have
+// run in part.
 [[nodiscard]] bool is_redirection(const redisReply& reply) noexcept;
 
-// The server refused a call before it started, perhaps only because of some of its keys.
+// True if the server has refused a call before starting it, perhaps only because of some of its
+// keys.
 [[nodiscard]] bool rejects_keys(const redisReply& reply) noexcept;
 
 }  // namespace redlock::protocol

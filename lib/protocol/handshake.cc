@@ -1,4 +1,4 @@
-// Each command beside what reads its reply.
+// The commands of the handshake, each beside the function that reads its reply.
 
 #include "protocol/handshake.h"
 
@@ -19,13 +19,15 @@ namespace redlock::protocol {
 namespace {
 
 constexpr std::string_view not_ready = "the server is not ready";
-// Longer than any guard, and far from an overflow.
+// Caps the age of a promotion record. Ten years are longer than any guard, and far from an
+// overflow.
 constexpr core::milliseconds record_age_max = std::chrono::hours{24 * 365 * 10};
 
 // A node counts as distant if loading all scripts would delay the first lock noticeably: TCP's slow
 // start needs five round trips for them.
 constexpr core::milliseconds distant_round_trip{50};
-// Enough for a write with the texts of several calls, even in slow start.
+// A call that carries its script's text is assumed to take this many round trips. That covers
+// several such calls in one write, even during TCP's slow start.
 constexpr int round_trips_with_texts = 4;
 
 std::string recorded_identity(const identity& who) { return who.run_id + ' ' + who.replid; }
@@ -146,7 +148,8 @@ void handshake::ask(std::string& out, std::initializer_list<std::string_view> co
 handshake::step handshake::on_reply(const redisReply& reply, core::time_point now) {
   is_known_ = false;
   const reading read = due_[read_++];
-  // What such a server says, or leaves unsaid, must not last for the connection.
+  // A server that is loading or busy gives incomplete answers, which must not be kept for the whole
+  // connection.
   if (is_not_ready(reply) && read != &handshake::on_auth) {
     error_ = error_from_reply(not_ready, reply);
   } else {
@@ -162,7 +165,8 @@ handshake::step handshake::on_reply(const redisReply& reply, core::time_point no
 bool handshake::plan_follow_up() {
   if (was_replica_) server_.who.promoted = true;  // even if INFO no longer shows it
   writes_record_ = checks_record_ && apply_record() && !is_read_only_;
-  // The texts can instead travel with the first calls, if a round has the time for them.
+  // For a distant node, the scripts' texts travel with the first calls instead, if the node timeout
+  // allows for that.
   if (server_.round_trip > distant_round_trip &&
       server_.round_trip * round_trips_with_texts <= node_timeout_) {
     std::erase_if(to_load_, [this](std::size_t i) {
@@ -177,10 +181,10 @@ void handshake::on_auth(const redisReply& reply, core::time_point now) {
   error_ = read_auth(reply, has_password_, password_hint_);
 }
 
-// Without a name the connection is as good.
+// An error is ignored, since the connection works without a name.
 void handshake::on_name(const redisReply& /*reply*/, core::time_point /*now*/) {}
 
-// As it is without the right to look at INFO; but then nobody knows who it is.
+// A server that denies INFO can still be a node, but stays unverified.
 void handshake::on_info(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type != REDIS_REPLY_ERROR) {
     server_.who.read(text_of(reply));
@@ -245,7 +249,7 @@ void handshake::on_loaded(const redisReply& reply, core::time_point /*now*/) {
                       is_ours ? script_cache::state::cached : script_cache::state::text_only);
 }
 
-// None comes up without a first look at its clock (D4).
+// No node comes up without a first sample of its clock, which the clock guard starts from (D4).
 void handshake::on_time(const redisReply& reply, core::time_point now) {
   if (const auto shown = read_time(reply)) {
     server_.clock.shown = *shown;
@@ -259,8 +263,8 @@ void handshake::on_time(const redisReply& reply, core::time_point now) {
   }
 }
 
-// A node that refuses the probe, in whatever words, keeps no queues. An error that is known to pass
-// costs only the turns while it lasts.
+// A node that refuses the probe with any error keeps no queues. A transient error is the exception,
+// since it disturbs the queues only while it lasts.
 void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type != REDIS_REPLY_ERROR || is_transient(reply)) return;
   if (classify_error(text_of(reply)) == answer::replica) return;
@@ -270,8 +274,8 @@ void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   if (to_.topology == topology::cluster) server_.warning += "; a cluster also needs +spublish";
 }
 
-// The operator's word counts, unless the server says otherwise (D3); one that does not let us ask
-// says nothing.
+// `durable=1` is believed unless the server's settings contradict it (D3). A server that denies
+// CONFIG contradicts nothing.
 void handshake::on_config(const redisReply& reply, core::time_point /*now*/) {
   for (std::size_t i = 0; i + 1 < reply.elements; i += 2) {
     const std::string_view name = text_of(*reply.element[i]);
@@ -298,14 +302,15 @@ void handshake::disregard_durable(std::string_view setting, std::string_view val
   server_.warning = "it is not durable, as declared: " + server_.not_durable;
 }
 
-// A user without the right to read the record sees none. But a busy server may be hiding one.
+// If the user may not read the record, it counts as missing. A busy server may be hiding one,
+// however, so that fails the handshake.
 void handshake::on_record_read(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type == REDIS_REPLY_STRING) record_ = text_of(reply);
   if (is_transient(reply)) error_ = error_from_reply("GET", reply);
 }
 
-// D7. Returns true if the record must be written. A server can forget its promotion, and changes
-// its replication id when it does, so the run_id alone then identifies the record.
+// Applies the promotion record, and returns true if it must be written (D7). A server that forgets
+// its promotion also changes its replication ID, so the run ID alone identifies the record then.
 bool handshake::apply_record() {
   const identity& who = server_.who;
   if (!who.has_ids()) return false;
@@ -317,7 +322,9 @@ bool handshake::apply_record() {
   const auto shown = static_cast<std::uint64_t>(server_.clock.shown / core::milliseconds{1});
   const core::milliseconds age{shown > *since ? static_cast<std::int64_t>(shown - *since - 1) : 0};
   server_.record_age = std::min(age, record_age_max);
-  return *since > shown;  // the clock went back, and the record would stay young for that long
+  // Rewrite a record from the future. The clock has gone back, and the guard would last that much
+  // longer.
+  return *since > shown;
 }
 
 // Without a record, the guard counts from now.

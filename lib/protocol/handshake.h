@@ -24,58 +24,60 @@ struct redisReply;
 namespace redlock::protocol {
 
 struct handshake_options {
-  std::string connection_name;  // as CLIENT SETNAME takes it
+  std::string connection_name;  // The name for CLIENT SETNAME.
   std::string key_prefix;
   core::nanoseconds node_timeout{0};
   bool read_only = false;
-  bool requires_noeviction = false;  // D10
-  bool records_promotion = false;    // D7
-  bool was_replica = false;          // when this client last reached the node
+  bool requires_noeviction = false;  // True if a server that can evict keys is refused (D10).
+  bool records_promotion = false;    // True if the client may write the promotion record (D7).
+  bool was_replica = false;  // True if the server was a replica when this client last reached it.
   bool uses_queues = false;
-  std::string_view tag = {};  // in a cluster, of a slot that the server owns
+  std::string_view tag = {};  // In a cluster: the hash tag of a slot that the server owns.
 };
 
-// AUTH, or PING, which asks whether a password is needed.
+// Appends AUTH. Without a password it appends PING, whose reply shows whether one is needed.
 void append_auth(std::string& out, const credentials& who);
 
-// What each of the client's connections starts with: append_auth(), and CLIENT SETNAME.
+// Appends the first commands of every connection: append_auth(), and CLIENT SETNAME.
 void append_login(std::string& out, const credentials& who, std::string_view connection_name);
 
-// Why the reply to append_auth() is a refusal, if it is one. `hint`: from password_hint().
+// Returns the error in the reply to append_auth(), if any. `hint` comes from password_hint().
 [[nodiscard]] std::optional<connect_error> read_auth(const redisReply& reply, bool has_password,
                                                      std::string_view hint);
 
 // Writes the promotion record, unless the server has it already (D7). REQUIRES: who.has_ids().
 void append_record_promotion(std::string& out, const identity& who);
 
-// A refusal in the server's own words. It is for good if only an operator can end it.
+// Turns the server's error into a connect_error. It counts as a denial if only an operator can end
+// it.
 [[nodiscard]] connect_error error_from_reply(std::string_view what, const redisReply& reply);
 
-// What is known of a server after the set-up.
+// What is known about a server after the handshake.
 struct server_info {
   identity who;
   script_cache scripts;
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
-  bool durable = false;     // as declared, unless the server says otherwise
-  std::string not_durable;  // what it says instead: "appendfsync is everysec"
-  // The least age of its promotion record, if that applies to this process (D7).
+  bool durable = false;  // True if declared durable, unless the server's settings contradict that.
+  std::string not_durable;  // The contradicting setting, such as "appendfsync is everysec".
+  // A lower bound on the age of its promotion record, if that record is for this process (D7).
   std::optional<core::nanoseconds> record_age;
-  bool must_rewrite_record = false;  // with a transient error, so it is to be written again
-  std::string warning;               // about a server that may be a node all the same; empty: none
+  // True if writing the record has failed with a transient error.
+  bool must_rewrite_record = false;
+  std::string warning;  // A warning that does not keep the server from being a node; empty if none.
 };
 
 class handshake {
  public:
   explicit handshake(server_info& server) noexcept : server_(server) {}
 
-  // Begins anew, and appends the commands for this node.
+  // Starts a new handshake, and appends its first commands.
   void begin(std::string& out, const credentials& who, const endpoint& to,
              const handshake_options& s, core::time_point now);
 
-  // What the next reply leads to. `known`: who.process() is known now, if the server tells it.
-  // `failed`: why() says why. `follow_up`: call follow_up().
+  // The result of a reply. `known`: who.process() is now set, unless the server hides it. `failed`:
+  // why() has the reason. `follow_up`: the caller must call follow_up().
   enum class step : std::uint8_t { more, known, follow_up, failed, done };
   [[nodiscard]] step on_reply(const redisReply& reply, core::time_point now);
 
@@ -85,7 +87,8 @@ class handshake {
   [[nodiscard]] const connect_error& error() const noexcept { return *error_; }
 
   [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
-  [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }  // in that
+  // True if the follow-up loads scripts.
+  [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }
 
  private:
   using reading = void (handshake::*)(const redisReply&, core::time_point);
@@ -117,20 +120,21 @@ class handshake {
   endpoint to_;
   std::optional<connect_error> error_;
   std::string_view password_hint_;
-  std::vector<reading> due_;     // one for each command
-  std::size_t read_ = 0;         // of these
-  std::size_t next_script_ = 0;  // to be answered: of all scripts, and later of to_load_
+  std::vector<reading> due_;  // The function that reads each expected reply.
+  std::size_t read_ = 0;      // How many of those replies have arrived.
+  // The script that the next reply is about: an index of all scripts, and later of to_load_.
+  std::size_t next_script_ = 0;
   std::vector<std::size_t> to_load_;
   core::nanoseconds node_timeout_{0};
   bool is_following_up_ = false;
-  bool is_known_ = false;  // since the last reply
+  bool is_known_ = false;  // True if the latest reply has identified the server.
   bool has_password_ = false;
   bool is_read_only_ = false;
   bool requires_noeviction_ = false;
   bool was_replica_ = false;
-  bool checks_record_ = false;  // the restart guard is on
+  bool checks_record_ = false;  // True if the restart guard is on.
   bool writes_record_ = false;
-  std::string record_;  // as read; empty if there is none
+  std::string record_;  // The promotion record as it was read; empty if there is none.
 };
 
 }  // namespace redlock::protocol

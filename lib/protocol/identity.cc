@@ -10,12 +10,13 @@
 namespace redlock::protocol {
 namespace {
 
-// Nothing that a server can have seen; it only must not overflow.
+// Caps the uptime, only to prevent an overflow.
 constexpr std::int64_t uptime_max = std::int64_t{100} * 365 * 24 * 3600;
 
-constexpr int cluster_version_min = 7;  // for SPUBLISH
+constexpr int cluster_version_min = 7;  // Wake-ups in a cluster need SPUBLISH, from Redis 7.
 
-// `who` has said that it is a Sentinel or a cluster node, although `to` names something else.
+// Returns the error for a server that is a Sentinel or a cluster node, although `to` names another
+// kind.
 connect_error wrong_kind(const identity& who, const endpoint& to) {
   const bool is_sentinel = who.mode == "sentinel";
   const topology kind = is_sentinel ? topology::sentinel : topology::cluster;
@@ -32,7 +33,8 @@ connect_error wrong_kind(const identity& who, const endpoint& to) {
           .is_member_of = kind};
 }
 
-// What a Sentinel group or a cluster needs of a master.
+// Returns an error if the server does not show what the markers of a Sentinel group or a cluster
+// need.
 std::optional<connect_error> lacks_for_markers(const identity& who, topology of) {
   if (!who.has_ids()) {
     return connect_error{"it does not show run_id, role and master_replid: the user needs INFO",

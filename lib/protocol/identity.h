@@ -19,10 +19,11 @@ namespace redlock::protocol {
 struct connect_error {
   std::string message;
   redlock::answer down_reason = redlock::answer::unreachable;
-  bool is_about_credentials = false;             // the server rejected the password or token
-  bool is_about_file = false;                    // a password or certificate file cannot be used
-  bool is_transient = false;                     // a Sentinel may accept its next credentials
-  topology is_member_of = topology::standalone;  // if a standalone node turns out to be none
+  bool is_about_credentials = false;  // the server rejected the password or token
+  bool is_about_file = false;         // a password or certificate file cannot be used
+  bool is_transient = false;          // a Sentinel may accept its next credentials
+  // Set if a node that is listed as standalone belongs to a Sentinel group or a cluster.
+  topology is_member_of = topology::standalone;
 };
 
 // Says that a server belongs to a Sentinel group or a cluster, such as "it is a Sentinel".
@@ -31,7 +32,7 @@ struct connect_error {
 // What follows "redis" or "rediss" in the URI of such a node, such as "+cluster://".
 [[nodiscard]] std::string_view scheme_suffix(topology of) noexcept;
 
-// Members are empty if the server did not say, or did not let us ask.
+// What a server's INFO shows. A member is empty if the server did not show it, or denied INFO.
 struct identity {
   std::string run_id;       // drawn anew at every start of the server
   std::string node_id;      // in a cluster, from CLUSTER MYID
@@ -44,8 +45,10 @@ struct identity {
   std::string eviction;     // maxmemory-policy
   std::string aof;          // aof_enabled
   std::string promoted_at;  // second_repl_offset
-  bool promoted = true;     // it may have been a replica: false only if it says that it was none
-  bool is_loading = false;  // it then shows no append-only file, even if it has one
+  // True if it may once have been a replica. False only if INFO rules that out.
+  bool promoted = true;
+  // While it is loading, INFO shows no append-only file, even if it has one.
+  bool is_loading = false;
   std::optional<std::chrono::seconds> uptime;
   bool has_unlimited_memory = false;  // it shows maxmemory 0
   bool has_evicted = false;           // it shows evicted_keys above 0
@@ -60,18 +63,19 @@ struct identity {
   void update_eviction(std::string_view info);
 
   [[nodiscard]] bool is_verified() const noexcept { return !run_id.empty() && !role.empty(); }
-  // Whether it gives all that a promotion record names (D7).
+  // True if the server has shown both IDs that a promotion record needs (D7).
   [[nodiscard]] bool has_ids() const noexcept { return is_verified() && !replid.empty(); }
-  // Its random ids as numbers, for core/safety/node_table.h; 0: it did not say.
+  // These return the hashes of the server's IDs, for core::server_table; 0 if the server hides the
+  // ID.
   [[nodiscard]] std::uint64_t process() const noexcept;
   [[nodiscard]] std::uint64_t replication() const noexcept;
 
-  // Why the server at `to` may not be a node, and what to do (D2). `nullopt` if it may; so may a
-  // standalone server that does not say who it is, as unverified.
+  // Returns why the server at `to` may not be a node, with the remedy (D2), or nothing if it may. A
+  // standalone server that does not identify itself may, as an unverified node.
   [[nodiscard]] std::optional<connect_error> objection(const endpoint& to = {}) const;
 };
 
-// False if the server hides its policy.
+// True if the server is known to evict keys. False if it hides its policy.
 [[nodiscard]] bool can_evict(const identity& who) noexcept;
 
 [[nodiscard]] std::optional<node_warning> eviction_warning(const identity& who);

@@ -1,4 +1,5 @@
-// The limits, the parser behind them, and where its replies are built.
+// Replies are parsed by hiredis, within the limits below, and built in one reusable block of
+// memory.
 
 #include "protocol/reader.h"
 
@@ -21,14 +22,14 @@
 namespace redlock::protocol {
 namespace {
 
-// Of a reply that is not complete yet. A reply of ours has a few hundred bytes.
+// The most bytes of an incomplete reply. The replies that the client asks for have a few hundred.
 constexpr std::size_t bytes_max = std::size_t{1} << 20;
 
-// Flat arrays of at most so many elements: those who hold one lock. Nearly all replies have few:
-// our scripts and CONFIG GET answer with about a dozen, a batch with one for each item.
+// The most elements of a flat array, which is enough for the holders of one lock. Scripts and
+// CONFIG GET return about a dozen, and a batch one for each item.
 constexpr std::size_t elements_max = 2 * hash_fields_max;
 constexpr std::size_t elements_usual = 64;
-// In all rows of one reply. A Sentinel's row has about 30.
+// The most cells in all rows of one reply. A Sentinel's row has about 30.
 constexpr std::size_t cells_max = 32'768;
 
 [[gnu::cold, gnu::noinline]] void describe_error(const redisReader& failed, std::string& out) {
@@ -80,7 +81,7 @@ bool parses_resp3() {
   return redisReaderGetReply(probe.get(), &reply) == REDIS_OK;
 }
 
-// For later versions: the last members are where our header says.
+// For hiredis 1.0 and later: checks that the reader's last members are where our header says.
 bool has_our_layout() {
   redisReplyObjectFunctions functions{};
   const owned_reader probe = reader_with(&functions);
@@ -89,8 +90,8 @@ bool has_our_layout() {
 
 }  // namespace
 
-// What hiredis calls for each piece of a reply. A null result is what it takes for a failure to
-// allocate: the reply is too long for us.
+// The functions that hiredis calls for each piece of a reply. They return null if the reply exceeds
+// a limit, which hiredis treats as a failed allocation.
 class reader::builder {
  public:
   builder() {
@@ -117,7 +118,7 @@ class reader::builder {
 
   void allow_rows() noexcept { allows_rows_ = true; }
 
-  // The last reply is not needed any more.
+  // Reuses the memory of the previous reply.
   void start_anew() {
     if (elements_.size() > elements_usual) make_room(elements_usual);
     count_ = 0;
@@ -150,7 +151,8 @@ class reader::builder {
     return made;
   }
 
-  // Doubles and the like, which hiredis knows since 1.0, and a server does not send unasked.
+  // Sets the functions for RESP3 types such as doubles. hiredis has them since 1.0, and a server
+  // sends them only on request.
   template <class Functions>
   static void forbid_later_types(Functions& f) {
     if constexpr (requires { f.createDouble; }) {
@@ -202,7 +204,7 @@ class reader::builder {
     return made;
   }
 
-  // Text stays where it is until start_anew().
+  // Returns memory for a text, which does not move until start_anew().
   char* room_for(std::size_t size) {
     if (size <= short_text_.size() - short_text_used_) {
       return short_text_.data() + std::exchange(short_text_used_, short_text_used_ + size);
@@ -239,7 +241,7 @@ void reader::feed(std::string_view bytes) {
 
 const redisReply* reader::next() {
   if (!error_.empty()) return nullptr;
-  if (reader_->ridx == -1) builder_->start_anew();  // it is not in the middle of one
+  if (reader_->ridx == -1) builder_->start_anew();  // No reply is partly parsed.
   if (reader_->pos == reader_->len) return nullptr;
   void* parsed = nullptr;
   if (redisReaderGetReply(reader_, &parsed) != REDIS_OK) {

@@ -21,11 +21,11 @@ struct reply;
 
 namespace redlock::protocol {
 
-// In one reply. Half of a lock's fields may be its index, and a sample of this size still has
-// holders_seen_max holders.
+// The most hash fields in one reply. Half of a lock's fields may be its index, and a sample of this
+// size still contains holders_seen_max holders.
 inline constexpr std::size_t hash_fields_max = holders_seen_max * 12 / 5;
 
-// One for each connection: after an error nothing more can be read.
+// Each connection needs a new reader, since nothing more can be read after an error.
 class reader {
  public:
   reader();
@@ -42,7 +42,7 @@ class reader {
   // bytes are needed, or after an error.
   [[nodiscard]] const redisReply* next();
 
-  // What is wrong with the server, for people; empty if nothing is.
+  // A message on what was wrong with the server's bytes; empty if nothing was.
   [[nodiscard]] const std::string& error() const noexcept { return error_; }
 
  private:
@@ -53,7 +53,8 @@ class reader {
   std::string error_;
 };
 
-// Of a string, a status or an error; else empty. Valid as long as the reply.
+// Returns the text of a string, status or error reply, and otherwise an empty view. It is valid as
+// long as the reply.
 [[nodiscard]] std::string_view text_of(const redisReply& reply) noexcept;
 
 // copying_reader: parses replies of any size into values. The lock itself uses reader.h.

@@ -13,16 +13,17 @@
 namespace redlock::protocol {
 namespace {
 
-// A stranger's key may live for ages; the core counts in nanoseconds.
+// Caps a key's TTL. Another program's key may last for centuries, which would overflow the core's
+// nanoseconds.
 constexpr std::int64_t left_max = std::chrono::milliseconds(std::chrono::hours(24 * 365)).count();
-// The year 2200, in microseconds: what any later clock says means nothing.
+// The year 2200, in microseconds. A later clock reading is rejected, to prevent an overflow.
 constexpr std::uint64_t shown_max = 7'258'118'400'000'000;
 
 std::uint32_t count_of(std::int64_t waiting) noexcept {
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(waiting, 0, 1'000'000));
 }
 
-// Holder, and ms left of the key.
+// Reads a refusal: the holder's token, and the key's TTL in milliseconds.
 std::optional<node_reply> read_holder(const redisReply& holder, const redisReply& left) noexcept {
   if (holder.type != REDIS_REPLY_STRING || left.type != REDIS_REPLY_INTEGER) return {};
   if (left.integer == -1) {
@@ -36,7 +37,7 @@ std::optional<node_reply> read_holder(const redisReply& holder, const redisReply
                     .key_left = core::milliseconds{std::min<std::int64_t>(left.integer, left_max)}};
 }
 
-// A 1 or a 0 for each slot.
+// Reads a list with a 1 for each free permit, and a 0 for each other one.
 std::optional<core::permit_set> read_free_permits(const redisReply& list) noexcept {
   const std::string_view text = text_of(list);
   if (list.type != REDIS_REPLY_STRING || text.size() > permits_max) return {};
@@ -47,7 +48,8 @@ std::optional<core::permit_set> read_free_permits(const redisReply& list) noexce
   return free;
 }
 
-// They follow the first five elements of a refusal. False if one is no string.
+// Reads the owners that follow the first five elements of a refusal. Returns false if one is not a
+// string.
 bool read_owners(const redisReply& reply, node_reply& read) noexcept {
   if (reply.elements <= 5) return true;
   read.owners = std::span(reply.element, reply.elements).subspan(5);
@@ -79,7 +81,7 @@ std::optional<node_reply> read_acquired(const redisReply& reply) noexcept {
   return read_owners(reply, *read) ? read : std::nullopt;
 }
 
-// Of a key that was not ours: 0, or whose it is.
+// Reads the reply for a key without our token: 0 if the key is missing, or else its holder.
 std::optional<node_reply> read_other(const redisReply& reply) noexcept {
   if (reply.type == REDIS_REPLY_STRING) {
     return node_reply{.answer = answer::foreign, .text = text_of(reply)};
@@ -95,7 +97,7 @@ std::optional<node_reply> read_renewed(const redisReply& reply) noexcept {
   return read_other(reply);
 }
 
-// What the counter shows, where a plain lock says 1.
+// Reads the yes of a fenced lock, which is the counter's value where a plain lock returns 1.
 std::optional<node_reply> read_numbered(const redisReply& reply) noexcept {
   if (reply.type != REDIS_REPLY_INTEGER || reply.integer <= 0) return {};
   return node_reply{.answer = answer::yes, .fence = static_cast<std::uint64_t>(reply.integer)};
@@ -229,7 +231,8 @@ void inspect_prelude::on_value(const redisReply& reply) {
 void inspect_prelude::on_counter(const redisReply& reply) noexcept {
   const bool is_text = reply.type == REDIS_REPLY_STRING;
   counter_ = is_text ? util::number_in<std::uint64_t>(text_of(reply)).value_or(0) : 0;
-  if (counter_ >= std::uint64_t{1} << 53) counter_ = 0;  // F1
+  // A fence is always below 2^53, so another program wrote this (F1).
+  if (counter_ >= std::uint64_t{1} << 53) counter_ = 0;
 }
 
 std::optional<node_reply> inspect_prelude::read(const redisReply& last) const noexcept {

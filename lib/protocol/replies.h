@@ -20,19 +20,24 @@ namespace redlock::protocol {
 // What a node answered. The text is valid until the reply is freed.
 struct node_reply {
   redlock::answer answer = redlock::answer::error;
-  std::string_view text = {};      // holder, or the server's error
-  core::milliseconds key_left{0};  // refused; inspected: as from PTTL, so -1 without an expiry
-  std::uint32_t waiting = 0;       // join: how many are before us; release: how many wait
-  std::uint64_t fence = 0;         // yes, of a fenced lock: what its counter shows
-  bool is_shared = false;          // refused: more holders could join those in the way
-  bool is_reserved = false;  // refused, inspected: the lock or slot is reserved for a woken waiter
-  bool was_queued = false;   // join: its entry was still there
-  bool would_deadlock = false;               // refused: the holder waits for us to release
-  core::permit_set free_permits = 0;         // refused, or a join: of a semaphore
-  std::span<redisReply* const> owners = {};  // refused: strings, the owners of some holders
-  std::string_view permit_holder = {};       // refused: the token in our slot, if `text` is none
-  bool is_other_type = false;                // inspected: the key is no string
-  const redisReply* holders = nullptr;  // inspected, and several may have it: what HGETALL says
+  std::string_view text = {};  // The holder's token, or the server's error.
+  // After a refusal or an inspection: the key's TTL. An inspection gives -1 for no expiry.
+  core::milliseconds key_left{0};
+  // For a join, the number of waiters ahead. For a release, the number that wait.
+  std::uint32_t waiting = 0;
+  std::uint64_t fence = 0;  // After a yes to a fenced command: the value of the node's counter.
+  bool is_shared = false;   // After a refusal: more holders could join the present ones.
+  // After a refusal or an inspection: the lock or permit is reserved for a woken waiter.
+  bool is_reserved = false;
+  bool was_queued = false;      // For a join: the waiter's entry was already in the queue.
+  bool would_deadlock = false;  // After a refusal: the holder is waiting for this owner to release.
+  core::permit_set free_permits = 0;  // After a refusal or a join: the free permits of a semaphore.
+  // After a refusal: the owners of some holders, as strings.
+  std::span<redisReply* const> owners = {};
+  // After a refusal: the token that holds the requested permit, if `text` is not a token.
+  std::string_view permit_holder = {};
+  bool is_other_type = false;           // After an inspection: the key is not a string.
+  const redisReply* holders = nullptr;  // After the inspection of a hash: its fields and values.
 
   // The part of this reply that the core needs, as the result of the command `to`.
   [[nodiscard]] core::reply for_core(const core::command& to,
@@ -51,17 +56,18 @@ struct node_reply {
   }
 };
 
-// What the reply to a script means. `nullopt` if that script cannot reply so: then the connection
-// cannot be trusted any more (rule G5).
+// Decodes the reply to a script. Returns nothing if that script cannot give such a reply; the
+// connection can then no longer be trusted (G5).
 [[nodiscard]] std::optional<node_reply> read_reply(script what, const redisReply& reply) noexcept;
 
-// What the replies to append_inspect() mean. yes: a hash, or a string that counts as a token; the
-// text is its beginning. `nullopt` if the replies do not belong to these commands.
+// Decodes the replies to append_inspect(). The answer is yes for a hash, or for a string that
+// counts as a token, whose beginning is then in `text`. Returns nothing if the replies do not fit
+// these commands.
 [[nodiscard]] std::optional<node_reply> read_inspect(std::int64_t left,
                                                      const redisReply& value) noexcept;
 
-// What the reply to LLEN or LINDEX on a queue means. yes: the length is `waiting`, or the entry is
-// `text`. Anything else is an error.
+// Decodes the reply to LLEN or LINDEX on a queue. After a yes, `waiting` has the length, or `text`
+// the entry. Any other reply is an error.
 [[nodiscard]] node_reply read_queue(const redisReply& reply) noexcept;
 
 // Collects the replies to append_inspect() or append_inspect_holders(), in their order.
@@ -91,8 +97,9 @@ struct hash_contents {
 // The time since 1970 in a reply to TIME; `nullopt` if it is none.
 [[nodiscard]] std::optional<core::nanoseconds> read_time(const redisReply& reply) noexcept;
 
-// A message of scripts/modules/queue.lua: who is called, for which lock, the token that is
-// handed on (may be empty), and the rest as in core::wakeup. The views point into the message.
+// A wake-up, as scripts/modules/queue.lua publishes it. It names the waiter, the lock, and the
+// token that is handed over, which may be empty. The other fields are as in core::wakeup. The views
+// point into the message.
 struct wakeup_message {
   std::string_view base;
   std::string_view handed;
@@ -101,7 +108,8 @@ struct wakeup_message {
   core::permit_id free_permit = 0;
   bool is_contested = false;
   bool is_other_mode_next = false;
-  bool is_prompt = false;  // no wake-up: the waiter keeps its place, and is to poll (W9)
+  // True for a prompt: the waiter stays in the queue, and should poll (W9).
+  bool is_prompt = false;
 };
 [[nodiscard]] std::optional<wakeup_message> read_wakeup(std::string_view message) noexcept;
 

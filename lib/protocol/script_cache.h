@@ -26,7 +26,8 @@ class script_cache {
 
   // Scripts and batch scripts are numbered together, from 0 to size - 1.
   static constexpr std::size_t size = scripts.size() + batch_kinds.size();
-  // The script of a call that has so many items, of which the first needs `first`.
+  // Returns the index of the script for a call with this many items, the first of which needs
+  // `first`.
   [[nodiscard]] static constexpr std::size_t index_of(script first, std::size_t items) noexcept {
     const auto kind = items > 1 ? batch_kind_of(first) : std::nullopt;
     return kind ? scripts.size() + static_cast<std::size_t>(*kind)
@@ -36,11 +37,11 @@ class script_cache {
 
   [[nodiscard]] state at(std::size_t index) const noexcept { return entries_[index].is; }
   void set(std::size_t index, state to);
-  // These two leave a script `text_only`.
+  // Neither of these two changes a script that is `text_only`.
   void on_ran(std::size_t index) noexcept { change(index, state::missing, state::cached); }
   void on_unknown(std::size_t index) noexcept { change(index, state::cached, state::missing); }
-  // Servers lose their scripts together, and a call that had to find that out for itself could be
-  // overtaken (B3).
+  // Marks all scripts as missing, since a server loses them together. A call that had to find this
+  // out by its own NOSCRIPT could be overtaken by later calls (B3).
   void on_lost() noexcept;
   void on_digests_refused() noexcept;
 

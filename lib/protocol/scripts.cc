@@ -1,4 +1,4 @@
-// Which script does what.
+// Maps each kind of call to its script, and tracks which scripts a server has (script_cache).
 
 #include "protocol/scripts.h"
 

@@ -6,7 +6,8 @@
 namespace redlock::protocol {
 namespace {
 
-// The spelling decides, so that a name server cannot turn the rule off.
+// True unless the host is an IP address or a name for loopback. Only the spelling decides, so that
+// a name server cannot turn the search off.
 bool is_service_name(std::string host) {
   if (host.ends_with('.')) host.pop_back();
   for (char& c : host) {

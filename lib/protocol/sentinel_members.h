@@ -11,7 +11,7 @@
 
 namespace redlock::protocol {
 
-// For each listed address: the peers that are kept, and the addresses of its name.
+// The most peers, and the most IP addresses, that are kept for each listed address.
 inline constexpr std::size_t sentinel_peers_max = 32;
 
 // True for a Sentinel group with one or two listed addresses.
@@ -36,9 +36,10 @@ class sentinel_members {
 
   // The announced addresses of the unlisted peers that are not flagged down.
   [[nodiscard]] std::vector<server_address> announced() const;
-  // These, and the addresses of each name that has several, unless a peer there is flagged down.
+  // Returns announced(), and the addresses of each listed name that has several, except where a
+  // peer is flagged down.
   [[nodiscard]] std::vector<server_address> candidates() const;
-  // Tells the user what to list.
+  // Returns a message that tells the user which Sentinels to list.
   [[nodiscard]] std::string advice() const;
 
  private:

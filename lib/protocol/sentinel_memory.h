@@ -12,7 +12,7 @@ namespace redlock::protocol {
 
 class sentinel_memory {
  public:
-  // Polls that are further apart than `window` are not unbroken.
+  // A reply is remembered only until the next poll, and only if that comes within `witness_window`.
   explicit sentinel_memory(core::nanoseconds witness_window) noexcept
       : witness_window_(witness_window) {}
 

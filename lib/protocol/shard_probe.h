@@ -17,7 +17,7 @@ struct redisReply;
 
 namespace redlock::protocol {
 
-// One for each node, over all of its connections.
+// Each node has one probe, which lasts across its connections.
 class shard_probe {
  public:
   // The names are random, so this many fall into at least 32 slots, whatever the hash function.
@@ -41,9 +41,10 @@ class shard_probe {
   static constexpr core::nanoseconds first_pause = std::chrono::seconds{1};
 
   state state_ = state::unknown;
-  result result_ = result::passed;  // so far
+  result result_ = result::passed;  // The result of the replies so far.
   std::size_t replies_left_ = 0;
-  // A probe without a result is repeated ever more rarely: a service may hang up on each one.
+  // The pause after a probe without a result grows each time, since a hosted service may close the
+  // connection on every probe.
   core::time_point not_before_{};
   core::nanoseconds pause_ = first_pause;
 };

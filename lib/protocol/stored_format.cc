@@ -159,7 +159,8 @@ std::optional<queue_entry> parse_queue_entry(std::string_view text) {
   const std::string_view first = util::take_word(text, ' ');
   std::string_view channel = util::take_word(text, ' ');
   if (first.size() < base_digits || first.find_first_not_of(entry_digits) != first.npos) return {};
-  if (channel.starts_with('{')) channel.remove_prefix(channel.find('}') + 1);  // a vote's hash tag
+  // Skip the voter's hash tag.
+  if (channel.starts_with('{')) channel.remove_prefix(channel.find('}') + 1);
   if (channel.empty()) return {};
 
   queue_entry entry{.manager = std::string(channel), .is_shared = text == "r"};

@@ -52,12 +52,12 @@ struct token_parts {
   std::string_view client_name;  // of 1 to 256 bytes, any bytes
 };
 
-// The base in hexadecimal.
+// The length of the base in hexadecimal digits.
 inline constexpr std::size_t base_digits = 32;
 [[nodiscard]] std::string hexadecimal(const core::operation_id& id);
 void append_hexadecimal(std::string& to, const core::operation_id& id);
 
-// The whole token.
+// Appends the whole token.
 void append_token(std::string& to, const token_parts& parts);
 
 // Accepts only what this library writes: lower-case digits, and no leading zero in the attempt. So
@@ -102,7 +102,8 @@ inline constexpr int since_bits = 48;
 void append_waiter_hints(std::string& to, std::uint64_t since, std::string_view client_name);
 
 struct queue_entry {
-  // The same in all entries of one manager. Without a channel, the name or the base has to do.
+  // Identifies the waiter's manager: by its channel if the entry has one, or else by the client's
+  // name or the base.
   std::string manager;
   std::string client_name = {};                  // empty without hints
   std::optional<core::milliseconds> since = {};  // since 1970; empty without hints
@@ -110,7 +111,8 @@ struct queue_entry {
   std::uint32_t permits = 0;
 };
 
-// Reads an entry of any version. `nullopt` if the text is none. Malformed hints count as absent.
+// Reads a queue entry of any version. Returns nothing if the text is not one. Malformed hints count
+// as absent.
 [[nodiscard]] std::optional<queue_entry> parse_queue_entry(std::string_view text);
 
 // ---- Markers: `run_id master_replid epoch ms` (V5) ----
@@ -123,7 +125,8 @@ struct queue_entry {
 void append_write_marker(std::string& out, const std::string& key, const identity& who,
                          std::uint64_t epoch, core::milliseconds wait);
 
-// Gives `old` this identity, if it is still there and the server's clock is not past `deadline`.
+// Carries the marker `old` over to this identity, if it is unchanged and the server's clock is not
+// past `deadline` (V11).
 void append_carry_marker(std::string& out, const std::string& key, const identity& who,
                          std::uint64_t epoch, const core::marker& old, core::milliseconds deadline);
 

@@ -1,4 +1,4 @@
-// RESP, with the arguments of each script in its order.
+// Encodes commands in RESP, with the arguments of each script in the order that it expects.
 
 #include "protocol/wire.h"
 
@@ -26,7 +26,7 @@ class digits {
   std::array<char, 20> text_;
 };
 
-// A kind, a number and the end of a line.
+// The longest RESP header: a type character, a number and the line end.
 constexpr std::size_t header_max = 24;
 
 inline char* write_header(char* at, char kind, std::size_t n) noexcept {
@@ -170,7 +170,7 @@ void call_words::write(const script_call& call) {
   }
 }
 
-// Arguments that are empty are left out at the end, but for the first.
+// Empty arguments at the end are left out, except for the first argument.
 void call_words::put(std::string_view key, std::string_view second_key,
                      std::initializer_list<std::string_view> arguments) {
   std::span words(arguments.begin(), arguments.size());
@@ -207,7 +207,8 @@ void append_inspect(std::string& out, std::string_view key) {
 
 void append_inspect_holders(std::string& out, std::string_view key) {
   append_command(out, {"PTTL", key});
-  // Of more, any so many. Those that are there cannot make the reply too long to be read.
+  // A larger hash returns only a random sample, so that no number of holders can exceed the
+  // reader's limits.
   append_command(out, {"HRANDFIELD", key, std::to_string(hash_fields_max), "WITHVALUES"});
 }
 

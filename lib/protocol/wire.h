@@ -1,4 +1,4 @@
-// wire: how commands are written. Pure functions over bytes; what the replies mean, replies.h says.
+// wire: encodes commands as bytes, with pure functions. replies.h decodes the replies.
 
 #ifndef REDLOCK_LIB_PROTOCOL_WIRE_H
 #define REDLOCK_LIB_PROTOCOL_WIRE_H
@@ -20,18 +20,20 @@ struct script_call {
   script what = script::acquire;
   std::string_view key = {};
   std::string_view token = {};
-  core::milliseconds ttl{0};     // acquire, renew; release: the lease's
-  std::string_view handed = {};  // acquire, leave: the token that was handed on to us
+  core::milliseconds ttl{0};  // For an acquire or a renewal: the TTL to give the key.
+  // For an acquire or a leave: the token that a wake-up has handed over.
+  std::string_view handed = {};
   core::queueing queueing = core::queueing::none;
-  std::string_view queue = {};    // the queue's key; also probe's only one
-  std::string_view waiter = {};   // join, leave: our name in the queue
-  core::milliseconds streak{0};   // release that calls: how long handed on, unbroken
-  std::string_view counter = {};  // fenced: the counter's key
-  std::uint64_t time = 0;         // fenced: in microseconds since 1970
-  std::uint64_t fence = 0;        // fenced: the lease's number; 0: it is to get one
+  std::string_view queue = {};   // The key of the lock's queue. The probe has no other key.
+  std::string_view waiter = {};  // For a join or a leave: the waiter's queue entry.
+  // For a release that wakes a waiter: how long the streak of hand-overs has lasted.
+  core::milliseconds streak{0};
+  std::string_view counter = {};  // For a fenced lock: the key of its counter.
+  std::uint64_t time = 0;   // For a fenced lock: the least new fence, in microseconds since 1970.
+  std::uint64_t fence = 0;  // For a fenced lock: the lease's fence, or 0 to get a new one.
   core::command_options options = {};
-  std::string_view field = {};  // of a lock that several may hold: our field
-  std::string_view mode = {};   // … and how we hold it: word_of()
+  std::string_view field = {};  // For a lock that is stored as a hash: this holder's field.
+  std::string_view mode = {};   // For the same locks: its mode, from word_of().
 };
 
 // A mode, as the scripts know it: "w", "r", or "p10" for one of 10 permits.
@@ -51,7 +53,7 @@ void append_word(std::string& out, std::string_view word);
 void append_command(std::string& out, std::span<const std::string_view> arguments);
 void append_command(std::string& out, std::initializer_list<std::string_view> arguments);
 
-// TIME follows every write of votes (D4), so it is encoded once.
+// TIME follows every write that asks for votes (D4), so it is encoded only once.
 inline constexpr std::string_view time_command = "*1\r\n$4\r\nTIME\r\n";
 
 // The words after a script's name, in RESP: the same for every node that gets the same

@@ -79,8 +79,8 @@ struct cluster_line {
   bool is_migrating = false;
 };
 
-// Gives the owner's term to the votes in these ranges. False if a range is malformed, or if a vote
-// has two owners.
+// Assigns the owner's term to the voters whose hash slots are in these ranges. Returns false if a
+// range is malformed, or if a voter has two owners.
 bool assign_slots(std::string_view ranges, core::term owner, std::span<const core::hash_slot> slots,
                   std::vector<core::term>& terms) {
   while (!ranges.empty()) {

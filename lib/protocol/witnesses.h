@@ -35,16 +35,20 @@ struct sentinel_peer {
 // The reply to one poll. The caller fills in what the reply itself does not say.
 struct topology_report {
   core::witness_reply reply;
-  std::vector<announced_server> masters;            // those with slots, or the group's master
-  std::vector<announced_server> replicas;           // of a cluster
-  std::vector<announced_server> slotless_masters;   // new nodes, and replaced masters
-  std::size_t sentinels = 0;                        // that a Sentinel knows, with itself
-  std::optional<std::vector<sentinel_peer>> peers;  // if it has listed them
-  std::optional<core::milliseconds> info_age;       // of a Sentinel's last INFO from the master
-  bool is_master_down = false;  // by the Sentinels' quorum, so a failover is about to begin
-  bool is_migrating = false;    // this cluster node is giving or taking a slot
+  std::vector<announced_server> masters;           // those with slots, or the group's master
+  std::vector<announced_server> replicas;          // of a cluster
+  std::vector<announced_server> slotless_masters;  // new nodes, and replaced masters
+  std::size_t sentinels = 0;  // The number of Sentinels that this one knows, including itself.
+  // The other Sentinels, if the poll has asked for them.
+  std::optional<std::vector<sentinel_peer>> peers;
+  // The age of the Sentinel's last INFO from the master.
+  std::optional<core::milliseconds> info_age;
+  // True if the Sentinels agree that it is down, so that a failover is about to begin.
+  bool is_master_down = false;
+  bool is_migrating = false;  // this cluster node is giving or taking a slot
 
-  // Completes `reply` for the Sentinel `id` at `asked`, but for `sent`. Set `peers` first.
+  // Fills in `reply`, except for `sent`, for the Sentinel `id` at the address `asked`. Set `peers`
+  // first.
   void set_sentinel(std::uint64_t id, const server_address& asked, const endpoint& entry);
   void map_addresses(const endpoint& entry);  // applies reachable_address() to all
 };
@@ -57,8 +61,9 @@ struct topology_report {
 // Whether the entry of the node list has this address.
 [[nodiscard]] bool is_listed(const server_address& at, const endpoint& entry);
 
-// Reads the reply to SENTINEL MASTER. Returns nullopt if it is none. Sets only the term of `reply`,
-// which names no server while the Sentinel has not reached the master, or leads a failover.
+// Reads the reply to SENTINEL MASTER; returns nothing if it is malformed. Of `reply`, it sets only
+// the term. The term names no server if the Sentinel has not reached the master, or is leading a
+// failover.
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(const redisReply& reply);
 [[nodiscard]] std::optional<topology_report> read_sentinel_master(
     std::span<const std::string_view> words);

@@ -9,12 +9,13 @@
 namespace redlock::testing {
 namespace {
 
-// In virtual time. After so many rounds at one instant, each further round takes one step.
+// After this many rounds at one virtual instant, each further round moves the time by one step.
 constexpr std::uint64_t instant_rounds_max = 1000;
 constexpr std::chrono::milliseconds busy_loop_step{1};
 constexpr std::chrono::hours single_thread_wait_max{1};  // named in detail::wait_limit_text
 
-// In real time. Conditions are polled, since other threads change them without notice.
+// The real time between two checks of a condition. Conditions are polled, since other threads
+// change them without notice.
 constexpr std::chrono::microseconds poll_interval{200};
 constexpr std::chrono::milliseconds watchdog_interval{50};
 constexpr std::chrono::seconds stall_timeout{1};

@@ -25,7 +25,7 @@ class ring {
     return cells_[first_];
   }
 
-  // The element that has `i` others before it. REQUIRES: there is one.
+  // Returns the element at position i, counted from the front. REQUIRES: i < size().
   [[nodiscard]] T& operator[](std::size_t i) noexcept {
     check(i < count_);
     return cells_[at(i)];
@@ -43,7 +43,7 @@ class ring {
     T value = std::move(front());
     first_ = at(1);
     if (--count_ == 0) {
-      first_ = 0;  // the same few slots each time: they are still in the cache
+      first_ = 0;  // Reuse the first few cells, which are still in the CPU's cache.
       if (capacity_ > retained_max) shrink();
     }
     return value;
@@ -52,7 +52,7 @@ class ring {
  private:
   static constexpr std::size_t retained_max = 1024;
 
-  // The slot of the element that has `i` others before it. The number of slots is a power of 2.
+  // Returns the index in cells_ of the element at position i. The capacity is a power of 2.
   [[nodiscard]] std::size_t at(std::size_t i) const noexcept {
     return (first_ + i) & (capacity_ - 1);
   }
@@ -73,7 +73,7 @@ class ring {
   }
 
   std::vector<T> cells_;
-  std::size_t capacity_ = 0;  // of slots_, whose size() needs a division
+  std::size_t capacity_ = 0;  // A copy of cells_.size(), which would need a division.
   std::size_t first_ = 0;
   std::size_t count_ = 0;
 };

@@ -1,4 +1,4 @@
-// number: a text that is a number.
+// Small helpers for text: parsing numbers and words, compact strings, and durations in messages.
 
 #ifndef REDLOCK_LIB_UTIL_TEXT_H
 #define REDLOCK_LIB_UTIL_TEXT_H
@@ -15,7 +15,8 @@
 
 namespace redlock::util {
 
-// All of the text, or nothing. A constant radix lets the compiler specialise the loop.
+// Parses the whole text as a number, or returns nothing. A constant radix lets the compiler
+// specialise the loop.
 template <class Number, int Radix = 10>
 [[nodiscard]] std::optional<Number> number_in(std::string_view text) noexcept {
   Number n = 0;
@@ -25,7 +26,8 @@ template <class Number, int Radix = 10>
   return n;
 }
 
-// Removes the text up to the first separator, and that separator. Without one, it takes all.
+// Removes and returns the text before the first separator, and drops that separator. Without a
+// separator, it takes the whole text.
 constexpr std::string_view take_word(std::string_view& rest, char separator) noexcept {
   const std::string_view word = rest.substr(0, rest.find(separator));
   rest.remove_prefix(std::min(rest.size(), word.size() + 1));

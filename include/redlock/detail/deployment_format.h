@@ -59,7 +59,7 @@ struct voting_slot {
                                                      std::string_view replid, std::uint64_t epoch,
                                                      std::chrono::milliseconds since_1970);
 
-// True if the entry lists one or two Sentinels by name, so that clients look for the others (V10).
+// True if the entry lists one or two Sentinels by name, so that clients look for the others.
 [[nodiscard]] REDLOCK_API bool may_hide_sentinels(const endpoint& e);
 
 struct witness_poll {

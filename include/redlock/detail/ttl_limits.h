@@ -20,7 +20,7 @@ namespace redlock::detail {
 }
 
 // The longest TTL that a client with these options can use, and the one that its guards of a node
-// cover (D6, D11).
+// cover.
 [[nodiscard]] REDLOCK_API nanoseconds longest_ttl(const options& o) noexcept;
 [[nodiscard]] REDLOCK_API nanoseconds guarded_ttl(const options& o, const endpoint& e) noexcept;
 

@@ -22,7 +22,7 @@ void add_addresses(endpoint& to, const endpoint& from) {
   }
 }
 
-// The query in our own words. Sets `kind` if a parameter shows it.
+// Translates the query's parameters to ours. Sets `kind` if a parameter shows the topology.
 std::string translate_query(std::string_view query, topology& kind) {
   std::string ours;
   while (!query.empty()) {
@@ -50,7 +50,7 @@ std::string translate_query(std::string_view query, topology& kind) {
   return ours;
 }
 
-// Throws lock_error if this is no such URI.
+// Returns the equivalent endpoint. Throws lock_error if the text is not a URI of another client.
 endpoint translate(std::string_view uri) {
   const std::string scheme = util::lower_case(scheme_prefix(uri));
   if (!is_one_of(scheme, "redis:// rediss:// valkey:// valkeys:// sentinel:// sentinels://")) {

@@ -48,7 +48,7 @@ bool could_end_in_query(std::string_view text) {
 }
 
 void parse_credentials(endpoint& e, std::string_view& rest) {
-  // From the last '@': people forget to encode the ones in passwords.
+  // Split at the last '@', since people forget to encode one in a password.
   std::string_view authority = rest.substr(0, rest.find('/'));
   auto user = take_until(authority, '@', true);
   if (!user) return;

@@ -64,7 +64,8 @@ bool states_port(std::string_view uri) {
   return node && node->unix_path.empty() && uri.find(node->name()) != uri.npos;
 }
 
-// An '@' follows the gap. Tells a whole node before the gap from the first part of credentials.
+// For a gap that an '@' follows: true if the text before the gap is a whole node, and not the first
+// part of a password.
 bool is_whole_node(const list_cut& cut) {
   const auto node = try_uri(cut.before);
   if (!node) return false;

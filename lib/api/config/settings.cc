@@ -38,7 +38,7 @@ nanoseconds max_ttl_of(const options& o) {
   return o.max_ttl == default_max_ttl ? ttl_limit() : o.max_ttl;
 }
 
-// D6: other clients may use ttl_limit(), however small our own max_ttl is.
+// Other clients may use TTLs up to ttl_limit(), however small this client's max_ttl is (D6).
 milliseconds guarded_ttl_of(const options& o) {
   return std::max(ttl_limit(), std::chrono::ceil<milliseconds>(max_ttl_of(o)));
 }
@@ -62,7 +62,8 @@ core::lock_config common_config_of(const options& all, const client::internal_li
 std::size_t node_count_of(const options& o) {
   return o.nodes.size() == 1 ? client::voters_of(o.nodes.front()) : o.nodes.size();
 }
-std::size_t majority_of(const options& o) { return node_count_of(o) / 2 + 1; }  // G1
+// Any two majorities share a node (G1).
+std::size_t majority_of(const options& o) { return node_count_of(o) / 2 + 1; }
 std::size_t quorum_of(const options& o) { return o.quorum != 0 ? o.quorum : majority_of(o); }
 
 nanoseconds longest_ttl(const options& o) noexcept {
@@ -86,7 +87,8 @@ result<client::settings> settings_of(const options& o, const client::internal_li
   s.node_timeout = o.node_timeout;
   s.suspicion_min = limits.suspicion_min_for(o.node_timeout);
   s.connect_timeout = o.connect_timeout;
-  s.hung_timeout = std::max(o.hung_timeout, o.node_timeout);  // D5
+  // A connection is never given up while a round still waits for it (D5).
+  s.hung_timeout = std::max(o.hung_timeout, o.node_timeout);
   s.max_locks = o.max_locks != default_max_locks ? o.max_locks : o.max_leases;
   s.read_only_setup = o.read_only_setup;
   s.require_noeviction = o.require_noeviction;
@@ -120,7 +122,8 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
   if (auto ok = check_lock_options(all, one, mode); !ok) return ok.error();
 
   core::lock_config config = common_config_of(all, limits);
-  config.ttl = std::chrono::ceil<milliseconds>(one.ttl);  // C3
+  // Round up, so that the key outlives the lease (C3).
+  config.ttl = std::chrono::ceil<milliseconds>(one.ttl);
   config.fenced = one.fenced;
   const bool has_owner = !one.owner.empty() && mode == core::lock_mode::exclusive;
   config.mode = has_owner ? core::lock_mode::reentrant : mode;
@@ -152,7 +155,8 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
 
 result<milliseconds> renewal_ttl_of(const options& all, nanoseconds ttl) {
   if (auto ok = check_ttl(all, ttl, "the ttl of renew()"); !ok) return ok.error();
-  return std::chrono::ceil<milliseconds>(ttl);  // C3
+  // Round up, so that the key outlives the lease (C3).
+  return std::chrono::ceil<milliseconds>(ttl);
 }
 
 core::lock_config release_config_of(const options& all, const client::internal_limits& limits) {

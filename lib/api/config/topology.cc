@@ -71,7 +71,7 @@ std::string sentinel_error(const endpoint& e) {
 
 std::string topology_error(const endpoint& e) {
   using namespace std::chrono_literals;
-  // With less, a guard would end before the waits of N9 and V7 for renewals.
+  // With less than 10 s, a guard would end before the waits that N9 and V7 require of renewals.
   if (e.ttl_limit != 0s && (e.ttl_limit < 10s || e.ttl_limit > 60s)) {
     return "ttl_limit must be between 10 s and 60 s, but is " + shown(e.ttl_limit);
   }

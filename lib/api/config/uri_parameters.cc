@@ -14,7 +14,7 @@
 namespace redlock::detail {
 namespace {
 
-// In lower case and without punctuation, since clients differ in just that.
+// The names are in lower case and without punctuation, since clients differ in exactly those.
 constexpr std::pair<parameter, std::string_view> parameter_names[] = {
     {parameter::host, "host hostname server endpoint address url uri path unixsocketpath"},
     {parameter::port, "port"},

@@ -99,7 +99,7 @@ std::string too_short(const core::lock_config& c, nanoseconds validity) {
 }
 
 std::string no_room_to_renew(const core::lock_config& c, nanoseconds validity) {
-  const nanoseconds room = validity - c.renew_every;  // for a stop_margin below it
+  const nanoseconds room = validity - c.renew_every;  // A stop_margin must be shorter than this.
   if (room <= nanoseconds{0}) {
     return "lock_options::ttl must stay valid beyond its automatic renewal after " +
            shown(c.renew_every) + ", but " + shown(c.ttl) + " leaves " + shown(validity) +

@@ -58,7 +58,7 @@ void sleep_unless_stopped(const detail::runtime& rt, nanoseconds time,
 
 }  // namespace
 
-// The scope of one run(). Its end uses up a resignation, and allows the next run().
+// The scope of one run(). Its end clears a pending resignation, and allows the next run().
 class election::candidacy {
  public:
   explicit candidacy(election& of) : of_(of) {}

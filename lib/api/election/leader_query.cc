@@ -9,7 +9,8 @@
 namespace redlock::detail {
 namespace {
 
-// With a node down, a query that crosses a takeover is undecided although a quorum answers.
+// An undecided query is made up to this many times. With a node down, a query that crosses a
+// takeover is undecided although a quorum answers.
 constexpr int undecided_max = 3;
 
 std::vector<node_answer> failed_nodes(const lock_status& status) {
@@ -25,7 +26,7 @@ leader_info leader_in(const lock_status& status) {
   return {.value = std::string(status.holder()), .term = status.last_fence, .token = status.token};
 }
 
-// A term that can no longer be read is no news.
+// True if the leader has changed. A term that can no longer be read does not count as a change.
 bool is_news(const leader_info& now, const leader_info& known) {
   return now.token != known.token || (now.term && now.term != known.term);
 }

@@ -19,7 +19,7 @@ struct leader_question {
   std::stop_token stop = {};
 };
 
-// Any thread. Delivers to the waiter exactly once.
+// May be called from any thread. Delivers to the recipient exactly once.
 void query_leader(const std::shared_ptr<runtime>& rt, leader_question question,
                   recipient<leader_info> w);
 

@@ -40,7 +40,8 @@ operation<void> call(const std::shared_ptr<detail::lease_state>& state, auto wha
 void drop(std::shared_ptr<detail::lease_state> state) noexcept {
   if (state == nullptr) return;
   if (state->in_child()) {
-    // H3: leaked on purpose, since its threads and sockets belong to the parent.
+    // In a forked child the state is leaked on purpose, since its threads and sockets belong to the
+    // parent (H3).
     static_cast<void>(new (std::nothrow) std::shared_ptr<detail::lease_state>(std::move(state)));
     return;
   }

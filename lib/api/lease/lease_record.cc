@@ -36,7 +36,7 @@ class lease_record::wait_reporter final : private client::timer {
 lease_record::lease_record(runtime& rt, const std::vector<std::string>& resources)
     : runtime_(rt), entry_(resources, rt.now()) {}
 
-// It is still listed if the loop closed before it could report the end.
+// The entry is still in the inventory if the loop closed before it could report the end.
 lease_record::~lease_record() {
   if (entry_.stage != lock_inventory::stage::unlisted)
     runtime_.inventory().remove(entry_, runtime_.now(), [] {});

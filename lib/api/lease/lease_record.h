@@ -1,5 +1,5 @@
-// lease_record: updates the metrics and the roster, and reports the events of one acquire and its
-// lease.
+// lease_record: updates the metrics and the lock inventory for one acquire and its lease, and
+// reports their events.
 
 #ifndef REDLOCK_LIB_API_LEASE_LEASE_RECORD_H
 #define REDLOCK_LIB_API_LEASE_LEASE_RECORD_H
@@ -18,7 +18,7 @@ namespace redlock::detail {
 // thread may read fence() after the grant, and destroy it.
 class lease_record {
  public:
-  // Both must outlive it.
+  // Both arguments must outlive the record.
   lease_record(runtime& rt, const std::vector<std::string>& resources);
   lease_record(const lease_record&) = delete;
   lease_record& operator=(const lease_record&) = delete;
@@ -51,7 +51,7 @@ class lease_record {
   [[nodiscard]] bool is_held() const noexcept {
     return entry_.stage == lock_inventory::stage::held;
   }
-  // Of the acquire, or after the grant of the lease.
+  // The age of the acquire or, after the grant, of the lease.
   [[nodiscard]] core::nanoseconds age() const noexcept { return runtime_.now() - entry_.since; }
   [[nodiscard]] client::status_cache& status() const noexcept { return runtime_.driver().status(); }
   void report(event_kind what, core::nanoseconds lasted, core::time_point valid_until,

@@ -122,7 +122,8 @@ void lease_state::release_after(nanoseconds delay, recipient<void> w) {
 void lease_state::end_by_release(core::milliseconds delay, recipient<void> w) {
   has_let_go_ = true;
   const bool held = runtime_->now() < valid_until();
-  // R4 (1): the lease stops being held before any release is sent.
+  // The lease stops being held before any release is sent, since a rival may be granted at once
+  // (R4).
   const auto source = stop_.end(state::released, held ? failure(errc::not_held) : why_ran_out());
   if (!source) return runtime_->deliver(w, why().value_or(errc::not_held));
   // Stop callbacks may keep this thread busy, so the loop's own thread must send the release.
@@ -169,7 +170,7 @@ void lease_state::abandon() noexcept {
 }
 
 clock::time_point lease_state::valid_until() const noexcept {
-  // H3: in a forked child, every deadline has passed.
+  // In a forked child, every deadline counts as passed, since the lease is the parent's (H3).
   return validity_.poll([this] { return in_child() ? clock::time_point::max() : runtime_->now(); });
 }
 
@@ -432,8 +433,9 @@ void lease_state::start_renewal(core::milliseconds ttl) {
   }
 }
 
-// The calls with another TTL than the round's get their own round next. A round that has timed out
-// can still succeed before that one starts (N3), which says nothing about their TTL.
+// Ends the renew() calls that asked for the round's TTL. The others get a round of their own next.
+// A round that has timed out can still succeed before that one starts (N3), which says nothing
+// about their TTL.
 void lease_state::end_round(const result<void>& how) {
   if (!std::exchange(is_renewing_, false) || renewing_.empty()) return;
   const core::milliseconds ttl = renewing_.front().ttl;

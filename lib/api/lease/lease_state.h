@@ -41,7 +41,7 @@ class lease_state final : public client::lock_observer,
   // Any thread. Fails an acquire or an adoption before it has started.
   static void refuse(runtime& rt, recipient<lease> w, failure why);
 
-  // Any thread. Each delivers to the waiter exactly once.
+  // These may be called from any thread. Each delivers to the recipient exactly once.
   static void begin(const std::shared_ptr<runtime>& rt, std::vector<std::string> resources,
                     core::lock_config config, origin&& from, const std::stop_token& stop,
                     recipient<lease> w);
@@ -53,7 +53,7 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] result<std::string> detach();
   void abandon() noexcept;  // the handle is gone: releases, and reports nothing
 
-  // Any thread, without waiting.
+  // These may be called from any thread, and never wait.
   [[nodiscard]] clock::time_point valid_until() const noexcept;  // the epoch when not held
   [[nodiscard]] std::size_t nodes_held() const noexcept { return nodes_held_.load(); }
   [[nodiscard]] std::stop_token stop_token();
@@ -72,7 +72,7 @@ class lease_state final : public client::lock_observer,
   };
   using stop_hook = std::stop_callback<std::function<void()>>;
 
-  // Any thread.
+  // These may be called from any thread.
   void acquire(const core::lock_config& config, origin&& from, std::stop_token stop,
                recipient<lease> w);
   // Cuts `wait` to runtime::longest_wait(); a failure at that limit will name it.
@@ -83,7 +83,7 @@ class lease_state final : public client::lock_observer,
   // A `delay` of 0 deletes the keys.
   void end_by_release(core::milliseconds delay, recipient<void> w);
 
-  // client::lock_observer.
+  // Overrides of client::lock_observer.
   void on_acquired(const client::grant& g) noexcept override;
   void on_gave_up(failure why) noexcept override;
   void on_denied(const failure& why) noexcept override { record_.waiting(why); }
@@ -99,7 +99,7 @@ class lease_state final : public client::lock_observer,
   bool is_abandoned() const noexcept override { return has_let_go_; }
   void on_destroyed() noexcept override;
 
-  // On the loop.
+  // These run on the loop thread.
   void start(const core::lock_config& config, origin&& from, std::stop_token stop,
              std::stop_token abandoned);
   [[nodiscard]] result<void> open(const core::lock_config& config, origin&& from);
@@ -112,7 +112,7 @@ class lease_state final : public client::lock_observer,
   void end_round(const result<void>& how);
   void end_renewals(const result<void>& how);
   template <class T>
-  void deliver(recipient<T>& to, result<T> r);  // and clears `to`; skips an empty one
+  void deliver(recipient<T>& to, result<T> r);  // Also clears `to`. Does nothing if `to` is empty.
 
   const std::shared_ptr<runtime> runtime_;
   const std::vector<std::string> resources_;
@@ -121,7 +121,8 @@ class lease_state final : public client::lock_observer,
   core::operation_id operation_id_{};
   clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};
-  // A validity from here on is all that max_hold allows. Until the grant, it counts from the epoch.
+  // A validity that reaches this time has been capped by max_hold. Until the grant, the value is a
+  // duration since the epoch.
   clock::time_point capped_from_ = platform::never;
   core::milliseconds ttl_{0};
   core::attempt_id attempt_ = 0;
@@ -136,15 +137,18 @@ class lease_state final : public client::lock_observer,
 
   // Used only on the loop thread, except for the fence in record_.
   [[no_unique_address]] lease_record record_{*runtime_, resources_};
-  bool closing_ = false;      // close() waits for the release
-  bool is_renewing_ = false;  // the session has been asked for the first TTL of renewing_
+  bool closing_ = false;  // close() waits for the release
+  // True once the session has been asked to renew for the first call in renewing_.
+  bool is_renewing_ = false;
   client::session* session_ = nullptr;
-  std::unique_ptr<failure> renewal_failure_;  // of the last renewal, if it failed
+  // The failure of the last renewal; null if it succeeded.
+  std::unique_ptr<failure> renewal_failure_;
   recipient<lease> acquiring_;
-  std::vector<renewal_call> renewing_;  // those with the first one's TTL share a round
+  // The pending renew() calls. Those with the same TTL as the first share one round.
+  std::vector<renewal_call> renewing_;
   recipient<void> releasing_;
-  std::unique_ptr<stop_hook> cancel_;   // on lock_options::stop
-  std::unique_ptr<stop_hook> abandon_;  // on the caller abandoning the operation
+  std::unique_ptr<stop_hook> cancel_;   // Cancels the acquire when lock_options::stop is requested.
+  std::unique_ptr<stop_hook> abandon_;  // Cancels it when the caller abandons the operation.
 };
 
 }  // namespace redlock::detail

@@ -30,7 +30,7 @@ struct translation {
   bool has_list = false;  // of Sentinels or cluster nodes
   bool tls = false;
   endpoint deployment;      // only its topology, further addresses, group and Sentinel login
-  std::string_view advice;  // on the first part that a URI cannot express
+  std::string_view advice;  // Advice on the first setting that a URI cannot express.
 
   void advise(std::string_view text) {
     if (advice.empty()) advice = text;

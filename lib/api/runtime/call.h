@@ -41,7 +41,7 @@ class call final : public starter<T> {
   const errc in_child_;
 };
 
-// begin(waiter<T>) is called at most once, and must lead to one runtime::deliver().
+// begin(recipient<T>) is called at most once, and must lead to one runtime::deliver().
 template <class T, class F>
 operation<T> make_operation(const std::shared_ptr<runtime>& rt, F begin,
                             errc in_child = errc::shut_down) {

@@ -9,7 +9,8 @@
 namespace redlock::detail {
 namespace {
 
-constexpr std::size_t snapshot_slice = 256;  // resources
+// The most resources that a snapshot copies while it holds the mutex.
+constexpr std::size_t snapshot_slice = 256;
 
 std::chrono::nanoseconds age_of(const lock_inventory::entry* e, clock::time_point now) noexcept {
   return e == nullptr || e->since > now ? std::chrono::nanoseconds{0} : now - e->since;

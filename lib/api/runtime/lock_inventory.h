@@ -51,7 +51,7 @@ class lock_inventory {
     count();
   }
 
-  // Returns the metrics from `read`, completed by the roster's own, which take constant time.
+  // Returns the metrics from `read`, completed by the inventory's own, which take constant time.
   template <class F>
   [[nodiscard]] metrics metrics_with(F read, clock::time_point now) {
     const auto lock = lock_first();
@@ -67,7 +67,8 @@ class lock_inventory {
     std::size_t size = 0;
   };
 
-  [[nodiscard]] std::unique_lock<std::mutex> lock_first() noexcept;  // ahead of a snapshot
+  // Locks the mutex ahead of a snapshot.
+  [[nodiscard]] std::unique_lock<std::mutex> lock_first() noexcept;
   [[nodiscard]] list& list_of(stage s, bool is_election) noexcept {
     return lists_[(s == stage::held ? 0U : 2U) + (is_election ? 1U : 0U)];
   }
@@ -79,8 +80,10 @@ class lock_inventory {
   std::mutex snapshot_mutex_;     // one snapshot at a time owns cursor_
   std::atomic<int> blocked_ = 0;  // threads that wait in lock_first()
   std::mutex mutex_;              // guards the members below, and the listed entries
-  std::array<list, 4> lists_;     // holds before waits; elections apart, since the ages skip them
-  entry* cursor_ = nullptr;       // the next one that the snapshot copies
+  // The lists of leases come before those of waits. Elections have lists of their own, since the
+  // metrics for ages leave them out.
+  std::array<list, 4> lists_;
+  entry* cursor_ = nullptr;  // the next one that the snapshot copies
   histogram time_to_lock_;
   histogram hold_time_;
 };

@@ -34,7 +34,7 @@ void runtime::hand_over(std::function<void()> completion) noexcept {
   try {
     options_.executor(std::move(completion));
   } catch (...) {
-    std::terminate();  // in a handler, where it can say what was thrown
+    std::terminate();  // Called in a catch block, so that it can print the exception.
   }
 }
 

@@ -119,7 +119,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   // Called once when an operation begins; deliver() is called once when it ends.
   void begin_call() noexcept { ++calls_; }
 
-  // Runs f on the loop thread, for the waiter w. False if the driver is closed.
+  // Runs f on the loop thread, for the recipient w. Returns false if the driver is closed.
   template <class T, class F>
   [[nodiscard]] bool post(const recipient<T>& w, F f) {
     platform::job j(std::move(f));
@@ -150,7 +150,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
   // unless that loop is the user's.
   virtual void signal(std::function<void()> request) = 0;
 
-  // Starts to close. The waiter is told when everything has ended.
+  // Starts to close. The recipient is told when everything has ended.
   virtual void close(recipient<void> w) = 0;
 
   // On the loop thread only: count the leases that close() ended and whose release no quorum has
@@ -185,7 +185,8 @@ class runtime : public std::enable_shared_from_this<runtime> {
   client::driver driver_;
   std::size_t unconfirmed_ = 0;  // only on the loop thread
   std::atomic<int> calls_ = 0;
-  const std::shared_ptr<const void> handed_over_ = std::make_shared<char>();  // only counts
+  // Its use count shows how many completions the user's executor still has.
+  const std::shared_ptr<const void> handed_over_ = std::make_shared<char>();
 };
 
 // Starts the runtime that the options ask for. `caller` is an address in the code that creates the

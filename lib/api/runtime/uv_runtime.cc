@@ -60,7 +60,7 @@ class uv_runtime final : public runtime {
              platform::uv::code_pin pin);
   ~uv_runtime() override { core::check(!thread_.joinable()); }
 
-  // Starts its thread, or its part on the user's loop. May throw std::system_error.
+  // Starts the loop's thread, or attaches to the user's loop. May throw std::system_error.
   void start();
 
   [[nodiscard]] bool is_loop_thread() const noexcept override {
@@ -200,7 +200,7 @@ void uv_runtime::close(recipient<void> w) {
   });
   if (taken) return;
   if (is_loop_thread() && !gone_) {
-    closers_.push_back(w);  // its inbox is closed, its handles are not yet
+    closers_.push_back(w);  // The loop's inbox is closed, but its handles are not yet.
   } else {
     deliver(w, result<void>{});
   }

@@ -7,7 +7,8 @@
 
 namespace redlock::client {
 
-// A2. Without a quorum of voters, an attempt fails at once, and tells the caller why.
+// True if a quorum of the connections have room to send a new attempt at once (A2). It is also true
+// if too few nodes can vote, so that the attempt fails at once and tells the caller why.
 bool admission_queue::has_room(core::priority in, core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   const std::size_t retries = in == core::priority::retry ? open_retries_ : 0;
@@ -15,7 +16,8 @@ bool admission_queue::has_room(core::priority in, core::lane_id lane) const noex
   std::size_t with_room = 0;
   for (const core::node_id n : nodes.eligible()) {
     ++eligible;
-    // A master of a cluster gets the attempts of its own slots only.
+    // A cluster's master gets only the attempts for its own hash slots, so count only that share of
+    // the open attempts against its send window.
     const std::size_t share = nodes.tag(n).empty() ? core::lane_count : nodes[n].voters().size();
     const auto part = [share](std::size_t all) { return all * share / core::lane_count; };
     if (nodes[n].commands().has_room(part(open_), part(retries)) && ++with_room == settings_.quorum)
@@ -33,7 +35,8 @@ void admission_queue::prepare(ticket& t, core::lock_operation& op,
                               core::lane_id lane) const noexcept {
   const core::priority in = t.next_ = op.scheduler().next_priority();
   const bool is_next = is_empty(core::priority::urgent) && is_empty(in);
-  // A node may have answered or come up earlier in this iteration.
+  // is_stalled_ may be outdated, since a node may have answered or connected earlier in this
+  // iteration. So check that the lane is still stalled.
   const bool is_stalled = is_stalled_[lane] && stalls_at(lane) <= loop_.now();
   op.set_admission({&t == admitted_ || (is_next && has_room(in, lane)), is_stalled});
 }
@@ -78,7 +81,8 @@ void admission_queue::leave(ticket& t, core::time_point now) noexcept {
   t.stage_ = ticket::stage::idle;
 }
 
-// First attempts and retries take turns, so that neither can starve the other.
+// Urgent attempts go first. First attempts and retries then alternate, so that neither starves the
+// other.
 std::optional<core::priority> admission_queue::next_priority() const noexcept {
   using enum core::priority;
   if (queued_ == 0) return {};
@@ -102,7 +106,8 @@ std::size_t admission_queue::admit(std::size_t most, core::time_point now) noexc
   return count;
 }
 
-// A3: when fewer than a quorum of the voters will have answered for one and a half node timeouts.
+// Returns when the lane counts as stalled, unless more replies arrive. That is when fewer than a
+// quorum of its nodes have answered within one and a half node timeouts (A3).
 core::time_point admission_queue::stalls_at(core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   std::array<core::time_point, nodes_max> all{};

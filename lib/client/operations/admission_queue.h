@@ -1,5 +1,6 @@
-// admission_queue: the attempts of a client that wait for room on the nodes (rules A). An attempt's
-// timeout starts only when it leaves this queue, so a burst cannot time itself out.
+// admission_queue: holds a client's attempts back until the nodes have room for them, and decides
+// which goes next (A1 to A3). An attempt's timeout starts only when it leaves this queue, so a
+// burst of acquires cannot time itself out.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_ADMISSION_QUEUE_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_ADMISSION_QUEUE_H
@@ -25,7 +26,7 @@ class admission_queue final : private timer {
   };
 
  public:
-  // What the queue knows of one session. It must be idle when the session is destroyed.
+  // The queue's record of one session. It must be idle when the session is destroyed.
   class ticket {
    public:
     [[nodiscard]] bool is_idle() const noexcept { return stage_ == stage::idle; }
@@ -33,10 +34,14 @@ class admission_queue final : private timer {
    private:
     friend class admission_queue;
     enum class stage : std::uint8_t { idle, queued, open };
+    // While queued: its position in the list for priority_.
     std::list<queued_attempt>::iterator at_;
     stage stage_ = stage::idle;
+    // The priority with which the attempt is queued or was opened.
     core::priority priority_ = core::priority::first;
-    core::priority next_ = core::priority::first;  // of its next attempt, before the last input
+    // The priority of the operation's next attempt, saved by prepare() before an input. If that
+    // input opens the attempt, update() copies the value to priority_.
+    core::priority next_ = core::priority::first;
   };
 
   admission_queue(loop_context& loop, const settings& config, const node_pool& nodes,
@@ -46,15 +51,17 @@ class admission_queue final : private timer {
   admission_queue& operator=(const admission_queue&) = delete;
   ~admission_queue() { loop_.timers().clear(*this); }
 
-  // Before an input between attempts: tells the operation whether its next one may open.
+  // Tells the operation whether its next attempt may open. Call it before each input between
+  // attempts.
   void prepare(ticket& t, core::lock_operation& op, core::lane_id lane) const noexcept;
-  // After each input: records whether the operation's attempt waits, is open, or neither.
+  // Records whether the operation's attempt is now queued, open, or neither. Call it after each
+  // input.
   void update(ticket& t, const core::lock_operation& op, lock_session& s, core::time_point now);
   void leave(ticket& t, core::time_point now) noexcept;
 
-  // Opens the attempts that there is room for, up to `most`, and returns their number.
+  // Opens up to `most` attempts for which there is room, and returns their number.
   std::size_t admit(std::size_t most, core::time_point now) noexcept;
-  // Returns true if admit() has more to do.
+  // Sets the timer that detects a stall. Returns true if admit() has more to do.
   [[nodiscard]] bool on_iteration_end(core::time_point now) noexcept;
 
  private:
@@ -76,13 +83,14 @@ class admission_queue final : private timer {
   const node_pool& nodes_;
   status_cache& status_;
   session_listener& listener_;
+  // The queued attempts, by priority.
   std::array<std::list<queued_attempt>, core::priorities> waiting_;
-  std::size_t queued_ = 0;
-  std::size_t open_ = 0;
-  std::size_t open_retries_ = 0;
-  const ticket* admitted_ = nullptr;  // during admit()
-  bool is_retry_next_ = false;
-  std::bitset<core::lane_count> is_stalled_;
+  std::size_t queued_ = 0;                    // The number of attempts in all of those lists.
+  std::size_t open_ = 0;                      // The number of open attempts.
+  std::size_t open_retries_ = 0;              // How many of those are retries.
+  const ticket* admitted_ = nullptr;          // During admit(): the ticket that is being admitted.
+  bool is_retry_next_ = false;                // True if a retry goes before the next first attempt.
+  std::bitset<core::lane_count> is_stalled_;  // The lanes in which no quorum is answering (A3).
 };
 
 }  // namespace redlock::client

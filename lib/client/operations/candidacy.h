@@ -1,5 +1,7 @@
-// candidacy: what sets an election's acquire apart from others. It has its own label in the token,
-// and waits for a while when nodes that have worked refuse its login or its commands (D8).
+// candidacy: the extra state of an acquire that campaigns in an election. A campaign's token
+// carries a label, the candidate's value, in place of the client's name. If nodes that have worked
+// before deny the client's login or commands, an ordinary acquire fails, but a campaign keeps
+// waiting for up to 60 s (D8).
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_CANDIDACY_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_CANDIDACY_H
@@ -17,23 +19,28 @@ class candidacy {
  public:
   explicit candidacy(std::string label) noexcept : label_(std::move(label)) {}
 
-  [[nodiscard]] std::string_view label() const noexcept { return label_; }  // empty: the client's
+  // The candidate's value, which replaces the client's name in the token. If it is empty, the token
+  // keeps the client's name.
+  [[nodiscard]] std::string_view label() const noexcept { return label_; }
 
-  // While refusals are tolerated, these two turn them into faults that end no wait.
+  // While the campaign tolerates denials, these two functions make a denial look like an ordinary
+  // fault to the core, so that the wait goes on.
   void mask_denials(core::node_view& view, const lane_nodes& nodes, std::size_t quorum,
                     core::time_point now) noexcept;
   void mask_denials(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept;
 
-  // Returns the cause, once each time that refusals begin to prevent a quorum.
+  // Returns a failure to report if denials have begun to prevent a quorum since the last call.
+  // Otherwise returns nothing.
   [[nodiscard]] std::optional<failure> take_new_denial(const lane_nodes& nodes);
 
  private:
   [[nodiscard]] bool tolerates(const lane_nodes& nodes, core::time_point now) const noexcept;
 
   const std::string label_;
+  // The nodes that have denied the login, and those that have denied the last acquire.
   core::node_set denied_login_, denied_attempt_;
-  core::time_point denied_since_ = core::never;
-  bool has_new_denial_ = false;
+  core::time_point denied_since_ = core::never;  // Since when denials have prevented a quorum.
+  bool has_new_denial_ = false;  // True if take_new_denial() has something to report.
 };
 
 }  // namespace redlock::client

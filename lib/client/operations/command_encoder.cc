@@ -5,9 +5,10 @@
 namespace redlock::client {
 namespace {
 
+// Bounds the memory that recycled caches keep after a burst.
 constexpr std::size_t spare_max = 1024;
 
-// The words of all other commands are kept, since most nodes get the same.
+// True for a command that goes to only one node, so that caching its bytes would not help.
 bool is_for_one_node(const core::command& c) noexcept {
   return c.what == core::verb::join || c.what == core::verb::leave ||
          c.queue == core::queueing::wake_and_reserve || c.queue == core::queueing::wake_only;

@@ -1,5 +1,5 @@
-// config_cache: shares equal settings between sessions, and keeps hold times for the retry
-// policies.
+// config_cache: lets sessions with equal settings share one lock_config, to save memory. It also
+// keeps each key's recent hold times, for the retry policies that use them.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H
@@ -15,8 +15,8 @@ namespace redlock::client {
 
 class config_cache {
  public:
-  // Fills in the usual hold of `key` if the retry policy needs it. Consecutive calls with equal
-  // settings return the same object.
+  // Returns a shared copy of `config`, with the usual hold time of `key` filled in if its retry
+  // policy needs that. Consecutive calls with equal settings return the same object.
   std::shared_ptr<const core::lock_config> shared(core::lock_config config,
                                                   const std::string& key) {
     if (config.retry.needs_hold_times()) config.usual_hold = holds_of(key).usual();
@@ -25,11 +25,12 @@ class config_cache {
     return last_;
   }
 
-  // Permits are held side by side, so their hold times say nothing.
+  // True if hold times should be measured for this lock. They say nothing for a semaphore, whose
+  // holders overlap.
   [[nodiscard]] static bool times_holds(const core::lock_config& config) noexcept {
     return config.retry.needs_hold_times() && config.mode != core::lock_mode::permit;
   }
-  // `holder` is empty if the lock is free.
+  // Records who holds the key now. `holder` is empty if the lock is free.
   void on_holder(const std::string& key, std::string_view holder, core::time_point now) {
     holds_of(key).saw(holder.empty() ? 0 : std::hash<std::string_view>{}(holder) | 1, now);
   }
@@ -38,11 +39,13 @@ class config_cache {
   core::hold_times& holds_of(const std::string& key) {
     const auto found = holds_.find(key);
     if (found != holds_.end()) return found->second;
-    if (holds_.size() >= holds_max) holds_.erase(holds_.begin());  // only a hint is lost
+    // Evict an arbitrary key. That only loses an estimate.
+    if (holds_.size() >= holds_max) holds_.erase(holds_.begin());
     return holds_[key];
   }
 
-  static constexpr std::size_t holds_max = 1024;  // keys, a kilobyte each
+  // The most keys for which hold times are kept, at a kilobyte each.
+  static constexpr std::size_t holds_max = 1024;
 
   std::shared_ptr<const core::lock_config> last_;
   std::unordered_map<std::string, core::hold_times> holds_;

@@ -8,7 +8,9 @@
 namespace redlock::client {
 namespace {
 
-constexpr core::milliseconds no_expiry{-1};  // as PTTL says it
+// PTTL returns this for a key without an expiry.
+constexpr core::milliseconds no_expiry{-1};
+// The TTL that is reported for the holder of such a key.
 constexpr core::milliseconds endless_ttl = std::chrono::days{365};
 
 }  // namespace
@@ -45,7 +47,7 @@ void inspection::ask(core::time_point now) noexcept {
   counters_.resize(count);
   for (core::node_id n = 0; n < count; ++n) {
     if (reach.reachable().contains(n)) {
-      // What nobody answers in time has timed out, unless it is heard of otherwise.
+      // The node counts as timed out until a reply or an error arrives.
       found_.nodes[n].answer = answer::timed_out;
       pool_.send_inspect(lane_, *this, n, inspect_kind::key, now);
       pending_.insert(n);
@@ -84,7 +86,8 @@ void inspection::on_result(const core::command& c, const protocol::node_reply& r
       nodes_.view().up.contains(c.node)) {
     has_hash_.insert(c.node);
     pool_.send_inspect(lane_, *this, c.node, inspect_kind::hash, now);
-    ends_at_ = std::max(ends_at_, now + settings_.node_timeout);  // for a round trip of its own
+    // The second read gets a whole timeout of its own.
+    ends_at_ = std::max(ends_at_, now + settings_.node_timeout);
     pending_.insert(c.node);
   } else if (!ended_) {
     read(c.node, r, now);
@@ -102,7 +105,7 @@ void inspection::on_result(const core::command& c, const protocol::node_reply& r
   if (is_finished()) list_.remove_later(*this);
 }
 
-// The queues get no time of their own: without them, only hints are missing.
+// Reading the queues never extends the timeout, since the result is useful without them.
 void inspection::on_queue_read() noexcept {
   if (!awaited().empty()) return;
   if (ended_) {
@@ -140,7 +143,7 @@ void inspection::read(core::node_id n, const protocol::node_reply& r, core::time
   if (h.answer == answer::absent) h.text = "reserved for a waiter";
   if (h.holders.empty()) return;
   if (r.key_left == no_expiry && !std::exchange(h.foreign, true)) h.text = "without expiry";
-  // Another program may have shortened the key.
+  // A holder cannot outlast the key, whose TTL another program may have shortened.
   for (lock_holder& one : h.holders) one.ttl = std::min(one.ttl, h.key_ttl.value_or(one.ttl));
   h.token = h.holders.front().token;
   h.ttl = h.holders.front().ttl;
@@ -152,7 +155,8 @@ void inspection::on_time(core::time_point now) noexcept {
   core::time_point due = ends_at_;
   const bool awaits_minority =
       replies_ >= settings_.quorum && (pending_ & nodes_.view().connecting).empty();
-  if (awaits_minority && settings_.suspects_early()) {  // A6
+  // Do not wait for a silent minority for longer than it takes to suspect it (A6).
+  if (awaits_minority && settings_.suspects_early()) {
     due = std::min(due, pool_.suspected_at(lane_, awaited(), asked_at_));
   }
   if (due > loop_.timeouts().now()) {
@@ -199,7 +203,7 @@ void inspection::count() {
   for (auto& [token, on] : by_token) {
     found_.votes = std::max(found_.votes, on.size());
     if (on.size() < found_.quorum) continue;
-    // For as long as a quorum has it.
+    // Report the TTL after which fewer than a quorum of the nodes have this holder.
     std::ranges::sort(on, std::ranges::greater{}, &lock_holder::ttl);
     found_.holders.push_back(on[found_.quorum - 1]);
   }
@@ -216,7 +220,8 @@ void inspection::count() {
   }
 }
 
-// Only nodes that show the same holder, or none, can agree.
+// Returns the fence counter on which a quorum agrees. A node counts only if it shows the holder
+// that the inspection reports. If no holder is reported, only nodes without a holder count.
 std::optional<std::uint64_t> inspection::agreed_counter() const {
   std::map<std::uint64_t, std::size_t> nodes_with;
   for (core::node_id n = 0; n < counters_.size(); ++n) {
@@ -267,12 +272,15 @@ void queue_inspection::on_result(const core::command& c, const protocol::node_re
   inspection_.on_queue_read();
 }
 
-// A manager can have several entries: for each kind of lock, for each permit, and on a second node
-// (W10). Entries that were not read may repeat those of another node, so only one node's count.
+// Lists each waiting manager once. A manager can have several queue entries: one for each mode and
+// permit, and one on a second node (W10).
+//
+// `to.waiting` is the number of listed managers, plus the entries that were not read. Only the node
+// with the most unread entries is counted, since other nodes may have the same waiters.
 void queue_inspection::report(lock_status& to, core::time_point now) {
   const auto nodes_time = std::chrono::floor<core::milliseconds>(
       std::chrono::microseconds{static_cast<std::int64_t>(pool_.median_time(now))});
-  std::map<std::string_view, std::size_t> index_of;  // in to.waiters, by manager
+  std::map<std::string_view, std::size_t> index_of;  // Each manager's index in to.waiters.
   std::optional<std::size_t> unread;
   for (const queue& q : queues_) {
     if (!q.length) continue;

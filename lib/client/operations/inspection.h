@@ -1,5 +1,5 @@
-// inspection: asks all nodes who holds a resource, and who waits for it. Ends when all have
-// answered, or by time-out.
+// inspection: asks all nodes who holds a resource and who waits for it, and combines their replies
+// into a lock_status. It ends when all nodes have answered, or after a timeout.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_INSPECTION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_INSPECTION_H
@@ -19,32 +19,35 @@ namespace redlock::client {
 
 class inspection;
 
-// queue_inspection: reads the queues of one resource on its nodes, and lists the clients in them.
+// queue_inspection: reads one resource's queues on its nodes, and lists the clients in them.
 //
-// It sends LLEN, and LINDEX for each of the first entries, since the clients' ACL has no LRANGE.
-// All that it finds are hints, so an error of any kind only leaves something out.
+// It sends LLEN, and then LINDEX for each of the first entries, since the documented ACL does not
+// allow LRANGE. The result is only informative, so an error just leaves something out.
 //
-// Lives on the loop thread, and must not be destroyed while a node is pending().
+// Thread safety: the loop thread. The object must not be destroyed while a node is pending().
 class queue_inspection final : public sender {
  public:
-  // `key` must outlive it. `prefix_size` is that of options::key_prefix.
+  // `key` must outlive this object. `prefix_size` is the length of options::key_prefix.
   queue_inspection(node_pool& nodes, const std::string& key, std::size_t prefix_size,
                    inspection& of) noexcept
       : pool_(nodes), key_(key), prefix_size_(prefix_size), inspection_(of) {}
 
-  void ask(core::node_id n, core::time_point now);  // REQUIRES: the node is reachable
-  void stop() noexcept { is_stopped_ = true; }      // sends nothing more
+  // Starts to read the queue on node n. REQUIRES: the node is reachable.
+  void ask(core::node_id n, core::time_point now);
+  // Sends no further commands.
+  void stop() noexcept { is_stopped_ = true; }
+  // The nodes that still owe a reply.
   [[nodiscard]] core::node_set pending() const noexcept { return pending_; }
 
-  // Sets `waiting` and `waiters` from the replies so far.
+  // Sets `to.waiting` and `to.waiters` from the replies so far.
   void report(lock_status& to, core::time_point now);
 
  private:
   struct queue {
-    std::optional<std::size_t> length;
+    std::optional<std::size_t> length;  // Empty until LLEN has been answered.
     std::vector<protocol::queue_entry> entries;
-    std::size_t next_index = 0;  // of the entry that the next LINDEX reads
-    std::size_t unsettled = 0;   // commands
+    std::size_t next_index = 0;  // The entry that the next LINDEX reads.
+    std::size_t unsettled = 0;   // The number of commands without a result.
   };
 
   bool wants(const core::command&, core::time_point) noexcept override { return !is_stopped_; }
@@ -60,12 +63,13 @@ class queue_inspection final : public sender {
   inspection& inspection_;
   const core::lane_id lane_ = pool_.lane_of(key_);
   protocol::call_words question_;
-  std::vector<queue> queues_;  // by node
+  std::vector<queue> queues_;  // The queue on each node.
   core::node_set pending_;
   bool is_stopped_ = false;
 };
 
-// Lives on the loop thread, owned by its list, until every command it sent is settled.
+// The owning_list destroys an inspection once all its commands have a result. Thread safety: the
+// loop thread.
 class inspection final : public sender, public timer {
  public:
   using callback = std::function<void(result<lock_status>)>;
@@ -78,15 +82,15 @@ class inspection final : public sender, public timer {
   ~inspection();
 
   void start(core::nanoseconds delay, core::time_point now) noexcept;
-  void close() noexcept;  // ends it with errc::shut_down
-  // The queue_inspection has all replies of one node.
+  // Ends the inspection with errc::shut_down.
+  void close() noexcept;
+  // Called when the queue_inspection has received all the replies of one node.
   void on_queue_read() noexcept;
 
   [[nodiscard]] bool has_ended() const noexcept { return ended_; }
   [[nodiscard]] bool is_finished() const noexcept { return ended_ && awaited().empty(); }
 
-  // For its list.
-  std::uint32_t index = 0;
+  std::uint32_t index = 0;  // The owning_list uses `index` and `is_removed`.
   bool is_removed = false;
 
  private:
@@ -111,13 +115,13 @@ class inspection final : public sender, public timer {
   owning_list<inspection>& list_;
   const scope scope_;
   queue_inspection queues_{pool_, key_, settings_.key_prefix.size(), *this};
-  protocol::call_words question_;
+  protocol::call_words question_;  // The buffer for the commands that are being written.
   callback then_;
-  lock_status found_;
-  std::vector<std::uint64_t> counters_;  // by node; 0: unknown
-  core::node_set pending_;
-  core::node_set has_hash_;  // the nodes whose key is not a string, and is being read as a hash
-  std::size_t replies_ = 0;  // other than faults
+  lock_status found_;                    // The result so far.
+  std::vector<std::uint64_t> counters_;  // Each node's fence counter; 0 if unknown.
+  core::node_set pending_;               // The nodes that still owe a reply about the key.
+  core::node_set has_hash_;  // The nodes whose key is not a string, and is read again as a hash.
+  std::size_t replies_ = 0;  // The number of nodes that have answered without a fault.
   core::time_point asked_at_{};
   core::time_point ends_at_{};
   bool ended_ = false;

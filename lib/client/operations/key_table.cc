@@ -8,8 +8,11 @@
 namespace redlock::client {
 namespace {
 
+// note_others() remembers at most this many keys.
 constexpr std::size_t others_max = 1024;
-// Readers that one wake-up or grant invites. The next head of the queue invites more.
+// To bound the work, one wake-up or grant lets at most this many queued readers make an early
+// attempt. The remaining readers get their chance when the next head of the queue is woken or
+// granted.
 constexpr std::size_t invited_max = 1024;
 
 void let_readers_attempt(key_table::key_state& e, core::time_point now) noexcept {
@@ -57,7 +60,8 @@ void key_table::note_others(const std::string& key, core::node_set at) {
     if (!others_.empty()) others_.erase(key);
     return;
   }
-  if (others_.size() >= others_max) others_.erase(others_.begin());  // only a hint is lost
+  // Evict an arbitrary key. At worst, its next acquire overtakes a waiter.
+  if (others_.size() >= others_max) others_.erase(others_.begin());
   others_[key] = at;
 }
 
@@ -71,7 +75,8 @@ std::optional<core::early_attempt> key_table::enter(key_state& e, lock_session& 
   const core::lock_mode mode = s.config().mode;
   const bool waits = s.config().wait > core::nanoseconds{0};
   if (!waits && mode != core::lock_mode::exclusive) return {};
-  if (e.queues.is_empty()) e.is_taken = false;  // no waiter has kept it up to date
+  // is_taken may be outdated if the local queues are empty, since no session has been updating it.
+  if (e.queues.is_empty()) e.is_taken = false;
   if (e.queues.enter(s, mode, waits)) {
     on_competing(s);
     return {};
@@ -104,12 +109,14 @@ void key_table::invite_readers(key_state& e, core::early_attempt how) {
   on_changed(e);
 }
 
-// Several permits compete at once, so their queue cannot say which one a wake-up is for.
+// Several sessions of a semaphore compete at once, so their local queue cannot tell which session a
+// wake-up is for. They are indexed by token base instead.
 void key_table::on_competing(lock_session& s) {
   if (s.config().mode == core::lock_mode::permit) competing_[protocol::hexadecimal(s.base())] = &s;
 }
 
-// A slot belongs to the first session that uses it, so a rival's failure does not erase it.
+// Only the first session that uses a permit records it. If a second session asks for the same
+// permit and fails, the record therefore stays.
 core::permit_id key_table::change_permit(key_state& e, core::permit_id from, core::permit_id to) {
   if (from == to) return from;
   const core::permit_set others = e.queues.permits_in_use() & ~(from != 0 ? core::bit_of(from) : 0);
@@ -118,7 +125,8 @@ core::permit_id key_table::change_permit(key_state& e, core::permit_id from, cor
   return is_new ? to : 0;
 }
 
-// A writer or permit stays in front of its queue until it releases.
+// A writer or permit stays in front of its queue until it releases. A reader leaves at once, so
+// that the next reader can share the lock.
 void key_table::on_granted(key_state& e, lock_session& s, core::time_point now) {
   e.is_taken = true;
   e.queues.on_granted(s, s.config().mode);
@@ -159,7 +167,8 @@ void key_table::start_due(loop_context& loop, core::time_point now) noexcept {
     let_readers_attempt(e, now);
     e.changed = false;
     if (const core::local_queue::next_waiter turn = e.queues.next(); turn.of != nullptr) {
-      if (e.queues.is_due()) on_changed(e);  // another queue moves, too
+      // Another operation of this key is due as well, so look at the key again.
+      if (e.queues.is_due()) on_changed(e);
       const auto pause = turn.must_pause ? core::soon(loop.jitter()) : core::nanoseconds{0};
       auto& s = static_cast<lock_session&>(*turn.of);
       forget_waiter(e, s);

@@ -1,4 +1,5 @@
-// key_table: the keys that a manager's sessions want or have, and the local queues of each (W12).
+// key_table: the lock keys that a manager's sessions hold or wait for, each with its local queues.
+// It decides which local waiter competes next (W12), and which session a wake-up is for.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_KEY_TABLE_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_KEY_TABLE_H
@@ -19,49 +20,59 @@ namespace redlock::client {
 class loop_context;
 class lock_session;
 
-// Lives on the loop thread.
+// Thread safety: the loop thread.
 class key_table {
  public:
-  // What is known of one key. It does not move while a session is open for the key.
+  // The state of one key. Its address is stable while any session is open for the key.
   struct key_state {
     core::local_queues queues;
     const std::string* key = nullptr;
-    std::uint32_t sessions = 0;
+    std::uint32_t sessions = 0;  // The number of open sessions for the key.
     core::lane_id lane = 0;
-    bool changed = false;
-    bool is_taken = false;  // by the last grant, refusal or poll of any of its sessions (W15)
-    core::early_attempt invitation = core::early_attempt::none;  // to the queued readers
+    bool changed = false;  // True while the key is in changed_.
+    // True if the last grant, refusal or poll of any session showed the lock as held (W15).
+    bool is_taken = false;
+    // The early attempt that the queued readers are to make next, if any.
+    core::early_attempt invitation = core::early_attempt::none;
   };
 
-  // The entry for a new session; made if there is none.
+  // Returns the state of the key for a new session, and creates it if needed.
   [[nodiscard]] key_state& open(core::lane_id lane, std::string&& key);
   void close(key_state& e) noexcept;
 
-  // Puts a fair session in its local queue, if it belongs in one (W12). Returns nullopt if it may
-  // compete now, and otherwise the attempt that it makes before it waits in that queue.
+  // Puts a session in its local queue, if it belongs in one (W12). Returns std::nullopt if the
+  // session may compete now. Otherwise the session must wait, and the result is the early attempt
+  // to make first, or early_attempt::none.
   [[nodiscard]] std::optional<core::early_attempt> enter(key_state& e, lock_session& s);
-  // A node says that this owner holds the lock. Its waiters leave the local queue (E6).
+  // Call this when a node reports that `owner` holds the lock. That owner's waiters then leave the
+  // local queue and compete at once. Otherwise they could be stuck behind a waiter that needs their
+  // owner to release the lock (E6).
   void on_holding_owner(key_state& e, std::string_view owner);
-  // The first reader is let in, so that those behind it may try too.
+  // The first reader was woken or granted, so the readers behind it may make an early attempt.
   void invite_readers(key_state& e, core::early_attempt how);
   void on_granted(key_state& e, lock_session& s, core::time_point now);
 
-  // A permit stops using the slot `from`, and uses `to`; 0: none. Returns the next call's `from`.
+  // Records that a session now uses the permit `to` instead of `from`; 0 means none. Returns `to`,
+  // or 0 if another session already uses that permit. Pass the result as `from` in the session's
+  // next call.
   [[nodiscard]] static core::permit_id change_permit(key_state& e, core::permit_id from,
                                                      core::permit_id to);
 
-  // The session that a wake-up is for, or null if it has gone.
+  // Returns the session that a wake-up is for, or null if it no longer waits.
   [[nodiscard]] lock_session* addressee_of(const protocol::wakeup_message& m) const;
 
-  // The nodes on which other processes were last seen waiting for the key.
+  // note_others() stores the nodes on which other processes were last seen waiting for the key, and
+  // others_at() returns them.
   void note_others(const std::string& key, core::node_set at);
   [[nodiscard]] core::node_set others_at(const std::string& key) const;
 
-  // The session waits no longer, or has given the lock back: it may be another's turn.
+  // Takes a session out of its queue when it stops waiting or releases the lock, so that the next
+  // one can move up.
   void leave(key_state& e, lock_session& s, bool held, core::time_point now);
 
-  // Starts the sessions whose turn has come. Do not call it within a session's input: a started
-  // session may leave at once, and so may thousands behind it.
+  // Starts the sessions that have moved to the front of their queues. Do not call this during a
+  // session's input, or the calls could nest thousands deep: each started session may leave at
+  // once, and so start the next one.
   void start_due(loop_context& loop, core::time_point now) noexcept;
 
  private:
@@ -73,14 +84,20 @@ class key_table {
   [[nodiscard]] lock_session* queued_session_of(const key_state& e, std::string_view owner) const;
 
   std::unordered_map<std::string, key_state> all_;
-  // The sessions with an owner that are behind others, by key, owner and base.
+  // The sessions with an owner that wait behind others, by key, owner and token base.
   std::map<std::tuple<std::string_view, std::string_view, core::operation_id>, lock_session*>
       by_owner_;
-  // The competing permits, and those that left their queue to compete, by hexadecimal base.
+  // Finds the session that a wake-up is for, by its token base in hexadecimal. Only two kinds of
+  // session need this: acquires of permits, of which several compete at once, and re-entrant
+  // acquires that have skipped the local queue (E6). Any other competing session is first in its
+  // queue.
   std::map<std::string, lock_session*, std::less<>> competing_;
+  // The keys and owners that on_holding_owner() has reported. start_due() takes those owners'
+  // waiters out of the local queue, and starts them.
   std::vector<std::pair<key_state*, std::string>> holding_owners_;
-  std::vector<key_state*> changed_;
-  std::unordered_map<std::string, core::node_set> others_;  // at most others_max (key_table.cc)
+  std::vector<key_state*> changed_;  // The keys whose queues start_due() must look at.
+  // For each key, the nodes on which other processes were last seen waiting.
+  std::unordered_map<std::string, core::node_set> others_;
 };
 
 }  // namespace redlock::client

@@ -6,6 +6,8 @@
 namespace redlock::client {
 namespace {
 
+// Returns a number that identifies the token in a refusal, so that the tie-break can compare
+// rivals.
 core::holder_id holder_of(const protocol::node_reply& refusal) noexcept {
   const std::string_view value =
       refusal.permit_holder.empty() ? refusal.text : refusal.permit_holder;
@@ -43,7 +45,7 @@ lock_session::~lock_session() {
   notifier_.observer().on_destroyed();
 }
 
-// One input to the operation, and all that it leads to.
+// Gives the operation one input, and then carries out its outputs.
 template <class Input>
 void lock_session::step(operation_input traced, core::time_point now, Input input) noexcept {
   core::outbox& out = services_.outbox;
@@ -57,13 +59,14 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   const core::round_id round = op_.lock().round().id();
   input(out);
   if (op_.lock().round().id() != round) timeout_ = {};
-  // A copy, so that `traced` is not built in memory when there is no tracer.
+  // Passing a copy lets the compiler skip building `traced` when there is no tracer.
   if (services_.tracer != nullptr)
     services_.tracer->on_input(op_, operation_input(traced), out, now);
   dispatch(before, now);
 }
 
-// Most replies lead to no command, no event and no new state.
+// Carries out the outputs of an input. Each step is conditional for speed: most replies lead to no
+// command, no event and no new state.
 void lock_session::dispatch(core::lock_operation::state before, core::time_point now) noexcept {
   const core::outbox& out = services_.outbox;
   const bool has_moved = op_.where() != before;
@@ -85,7 +88,9 @@ void lock_session::dispatch(core::lock_operation::state before, core::time_point
   if (is_finished()) services_.table.remove_later(*this);
 }
 
-// A rollback is counted when its attempt ends, since earlier releases may be resent at any time.
+// Queues the commands from the outbox, and counts attempts and rollbacks for the metrics. A
+// rollback is counted only in the input that ends the attempt, so that resent releases are not
+// counted again.
 void lock_session::send_commands(core::lock_operation::state before,
                                  core::time_point now) noexcept {
   constexpr auto acquiring = core::lock_operation::state::acquiring;
@@ -135,7 +140,7 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   }
 }
 
-// Tells an acquire what it needs to open an attempt, or to give up.
+// Gives a waiting operation the current facts that it needs to open an attempt, or to give up.
 void lock_session::prepare_input(core::time_point now) noexcept {
   if (candidacy_ != nullptr || !nodes().view().denied.empty()) {
     op_.set_nodes(for_campaign(wait_coordinator::nodes_for(wait_context()), now));
@@ -173,7 +178,9 @@ void lock_session::watch_nodes() noexcept {
 }
 
 void lock_session::acquire(core::time_point now) noexcept {
-  if (op_.scheduler().is_ending()) return;  // a follower whose wait is over
+  // The wait may have ended already, while this session was queued behind another acquire of the
+  // same owner (E9).
+  if (op_.scheduler().is_ending()) return;
   coordinator_.before_acquire(wait_context());
   const auto early = config_->fair ? services_.keys.enter(key_state_, *this) : std::nullopt;
   const bool has_followed = op_.where() == core::lock_operation::state::queued;
@@ -229,7 +236,8 @@ void lock_session::release_by_token(core::time_point now) noexcept {
   });
 }
 
-// Before any input that could lead to a release: the keys may be somebody else's lease by now.
+// Ends the operation without a release if the holder has detached the lease, since its keys may
+// belong to another lease by now. Call this before any input that could send a release.
 void lock_session::notice_detached(core::time_point now) noexcept {
   if ((is_held() || is_lost()) && notifier_.observer().is_detached()) {
     step({input_kind::detach}, now, [&](core::outbox&) { op_.detach(); });
@@ -257,7 +265,8 @@ void lock_session::set_config(const core::lock_config& config, core::time_point 
 void lock_session::release(core::time_point now) noexcept {
   coordinator_.before_release(wait_context());
   step({input_kind::release}, now, [&](core::outbox& out) { op_.release(now, out); });
-  // The next local waiter starts before any reply has arrived.
+  // Record the other waiters now, since the next local waiter starts before this release is
+  // answered.
   if (op_.others().has_met_others) coordinator_.note_others(wait_context());
 }
 
@@ -311,13 +320,16 @@ void lock_session::forget_releases() noexcept {
   trace({input_kind::forget_releases});
 }
 
-// For an input that has no outputs.
+// Shows the tracer an input that produces no commands or events.
 void lock_session::trace(const operation_input& input) const noexcept {
   if (services_.tracer == nullptr) return;
   services_.tracer->on_input(op_, input, {}, services_.loop.now());
 }
 
-// A node that has never been connected has nothing of a token that this session drew itself.
+// The shutdown normally does not wait for a node that has never connected, since that node cannot
+// have this session's token. The exception is a session with a given_token_. That token comes from
+// another lease and may be on any node, so the shutdown also waits for the nodes that are still
+// connecting.
 bool lock_session::can_close(bool connected_nodes_are_idle) const noexcept {
   if (!is_ended()) return false;
   return pending_ == 0 || notifier_.observer().is_detached() ||
@@ -354,7 +366,7 @@ void lock_session::on_result(const core::command& c, const protocol::node_reply&
     key_state_.is_taken = true;
   }
   if (r.answer == answer::refused && config_cache::times_holds(*config_)) {
-    // One node is enough; two may name different holders.
+    // Take the holder from one node only, since two nodes may name different holders.
     if (c.node == *nodes().view().up.begin()) services_.config.on_holder(key(), r.text, now);
   }
   core::reply reply = r.for_core(c, nodes().table().guard_status(c.node).renewals);
@@ -377,7 +389,9 @@ void lock_session::on_round_timeout(core::time_point now) noexcept {
   const core::time_point due = timeout_.due(op_.lock());
   const core::time_point read_until = services_.loop.timeouts().now();
   if (due > read_until) return services_.loop.set_timeout(round_timer_, due);
-  apply_time(std::max(read_until, op_.next_timeout()), now);  // also before the deadline (A6)
+  // A round times out early if the nodes that it awaits are suspected (A6). But the core accepts a
+  // timeout only from the round's deadline on, so pass at least that time.
+  apply_time(std::max(read_until, op_.next_timeout()), now);
 }
 
 void lock_session::on_deadline(core::time_point now) noexcept {
@@ -414,7 +428,7 @@ failure lock_session::why_waiting() const {
       wait_coordinator::blocker(key_state_, *config_, services_.nodes) != core::blocker::holder) {
     return failure_for(errc::no_quorum);
   }
-  // Before the first vote there is no reason yet but the nodes.
+  // Before the first attempt has failed, only the nodes can be the reason for the wait.
   return failure_for(op_.error() == errc::not_held ? errc::no_quorum : op_.error());
 }
 

@@ -1,5 +1,6 @@
-// lock_session: runs a lock_operation. It carries the commands to the nodes, the replies back, and
-// the events to the observer. The core and the wait_coordinator make the decisions.
+// lock_session: runs one lock_operation. It carries the operation's commands to the nodes, the
+// replies back, and the events to the observer. It decides nothing about the lock itself: the core
+// and the wait_coordinator do.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_LOCK_SESSION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_LOCK_SESSION_H
@@ -25,15 +26,17 @@
 
 namespace redlock::client {
 
-// lease_notifier: turns the events of one operation into calls of its lock_observer.
+// lease_notifier: turns the events of one operation into calls to its lock_observer.
 class lease_notifier {
  public:
-  // The input that the operation must get next, because of the observer's answer.
+  // The input that the session must give the operation next, as a result of the observer's return
+  // value.
   enum class follow_up : std::uint8_t { none, holder_saw_expiry, stop_signalled };
 
   explicit lease_notifier(std::shared_ptr<lock_observer> to) noexcept : observer_(std::move(to)) {}
 
-  // Call it after each input. `explain` makes a failure from an errc, and `label` is the token's.
+  // Call this after each input. `explain` turns an errc into a failure. In an election, `label` is
+  // the candidate's value, which replaces the client's name in the token; otherwise it is empty.
   template <class Explain>
   [[nodiscard]] follow_up notify(core::event e, const core::lock_operation& op,
                                  std::string_view label, Explain explain) noexcept {
@@ -77,7 +80,7 @@ class lease_notifier {
 
  private:
   std::shared_ptr<lock_observer> observer_;
-  std::uint8_t nodes_held_ = 0;  // as last reported
+  std::uint8_t nodes_held_ = 0;  // The count that the observer was last told.
   bool is_closing_ = false;
 };
 
@@ -101,27 +104,27 @@ class session_listener {
   ~session_listener() = default;
 };
 
-// The collaborators of all sessions of a client. Each session has only one pointer to them, since
-// there may be a million sessions.
+// The objects that all sessions of a client share. Each session keeps just one reference to this
+// struct, since there may be a million sessions.
 struct session_services {
   loop_context& loop;
   node_pool& nodes;
   status_cache& status;
   session_listener& table;
-  operation_tracer* tracer;  // may be null
+  operation_tracer* tracer;  // Null except in the simulator.
   command_encoder encoder;
   admission_queue admission;
   key_table keys = {};
   config_cache config = {};
-  core::outbox outbox = {};
+  core::outbox outbox = {};  // Reused for every input of every session.
 };
 
-// Lives on the loop thread, owned by the registry, which retires it once it is finished and every
-// command it sent is settled.
+// Thread safety: the loop thread. The session_table owns the session, and destroys it once its
+// operation is finished and all its commands have a result.
 class lock_session final : public session, public sender, public core::local_queue::hook {
  public:
-  // `token`: one that came from elsewhere, for adopt() and release_by_token(); else empty.
-  // `name`: lock_options::owner; may be empty.
+  // `token` is another lease's token for adopt() or release_by_token(), and otherwise empty. `name`
+  // is lock_options::owner, and may be empty.
   lock_session(session_services& services, std::shared_ptr<const core::lock_config> config,
                const core::operation_id& id, std::string&& key, std::string&& token,
                std::shared_ptr<lock_observer> observer, std::string&& name);
@@ -129,25 +132,29 @@ class lock_session final : public session, public sender, public core::local_que
   lock_session& operator=(const lock_session&) = delete;
   ~lock_session();
 
-  // Makes the acquire a campaign. REQUIRES: before acquire().
+  // Makes the acquire a campaign in an election. Call it before acquire().
   void set_candidacy(std::string label) {
     candidacy_ = std::make_unique<candidacy>(std::move(label));
   }
 
-  // Call one of these three, once.
+  // Exactly one of these three functions starts the session.
   void acquire(core::time_point now) noexcept;
   void adopt(core::attempt_id k, core::time_point now) noexcept;
   void release_by_token(core::time_point now) noexcept;
 
-  // For an acquire that another of its owner may serve (E9). Its wait counts from `since`. After
-  // follow(), it only waits for the end of that wait, until acquire() is called.
+  // Makes the wait count from `since`. This is for an acquire that may share the grant of another
+  // acquire with the same owner (E9).
   void set_start(core::time_point since) noexcept { op_.set_start(since); }
+  // Waits for the grant of another acquire with the same owner (E9). The session makes no attempts
+  // until acquire() is called. It still gives up when its wait ends.
   void follow(core::time_point now) noexcept;
 
-  void on_admitted(core::time_point now) noexcept;  // by the admission queue
-  void reach_head(core::time_point not_before,
-                  core::time_point now) noexcept;  // REQUIRES: it queues
-  // Does nothing during another early attempt. REQUIRES: it queues.
+  // The admission queue has room for the session's attempt.
+  void on_admitted(core::time_point now) noexcept;
+  // The session is now first in its local queue. REQUIRES: it is in one.
+  void reach_head(core::time_point not_before, core::time_point now) noexcept;
+  // Makes an early attempt, unless one is already under way. REQUIRES: the session is in a local
+  // queue.
   void attempt_early(core::early_attempt how, core::time_point now) noexcept;
   void cancel(core::time_point now) noexcept override;
   void renew(core::time_point now) noexcept override { renew(now, 0); }
@@ -156,19 +163,22 @@ class lock_session final : public session, public sender, public core::local_que
   void release_after(core::milliseconds ttl, core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
   void notice_detached(core::time_point now) noexcept override;
-  // REQUIRES for both: is_held(). lock_fsm.h describes them.
+  // Renews the lease, and raises its fence to at least `fence`. REQUIRES: is_held().
   void renew(core::time_point now, std::uint64_t fence) noexcept;
+  // Replaces the settings, and restarts max_hold from now. REQUIRES: is_held(), and the TTL stays
+  // the same.
   void set_config(const core::lock_config& config, core::time_point now) noexcept;
   void on_nodes_changed(core::time_point now) noexcept;
   void on_clock_step(core::node_id n, core::time_point now) noexcept;
-  void on_reconnected(core::node_id n) noexcept;  // takes effect with the next on_nodes_changed()
+  // Marks node n for a refill, which the next on_nodes_changed() sends.
+  void on_reconnected(core::node_id n) noexcept;
   void on_wakeup(core::node_id from, const protocol::wakeup_message& m,
                  core::time_point now) noexcept;
 
-  // Gives up the releases that wait for a node to come back. REQUIRES: ended.
+  // Gives up the releases that are waiting for a node to reconnect. REQUIRES: is_ended().
   void forget_releases() noexcept;
 
-  // Ends whatever is under way: the waiting with errc::shut_down, a lease with on_closing().
+  // Ends a wait with errc::shut_down. For a lease, it calls the observer's on_closing().
   void close(core::time_point now) noexcept;
 
   [[nodiscard]] const std::string& key() const noexcept { return *key_state_.key; }
@@ -184,7 +194,7 @@ class lock_session final : public session, public sender, public core::local_que
   [[nodiscard]] bool is_lost() const noexcept override {
     return op_.lock().state() == core::lock_state::lost;
   }
-  // Neither under way nor held: it is over for its observer.
+  // True once the session neither waits for the lock nor holds it.
   [[nodiscard]] bool is_over() const noexcept {
     return op_.lock().state() >= core::lock_state::lost;
   }
@@ -193,18 +203,23 @@ class lock_session final : public session, public sender, public core::local_que
   [[nodiscard]] bool is_ended() const noexcept override { return op_.lock().is_over(); }
   [[nodiscard]] bool is_finished() const noexcept { return op_.finished() && pending_ == 0; }
 
-  // Whether closing need not wait for it: it was detached, or only waits for nodes that are away.
+  // True if the shutdown need not wait for this session: it has ended, and was detached or is
+  // waiting only for nodes that are down.
   [[nodiscard]] bool can_close(bool connected_nodes_are_idle) const noexcept;
 
-  // For the registry: its places in the registry's lists, and whether to remove it.
+  // The list of watchers that the session is in, or null. The session_table maintains this member
+  // and watch_index.
   watchers* watch_list = nullptr;
   std::size_t watch_index = 0;
+  // The admission_queue's record of this session.
   [[no_unique_address]] admission_queue::ticket admission;
+  // The session_table's owning_list uses `index` and `is_removed`.
   std::uint32_t index = 0;
   bool is_removed = false;
 
  private:
-  // What the registry has been told.
+  // What the session has reported to the session_table so far: nothing, on_over(), or on_ended() as
+  // well.
   enum class stage : std::uint8_t { active, over, ended };
 
   bool wants(const core::command& c, core::time_point now) noexcept override;
@@ -243,26 +258,29 @@ class lock_session final : public session, public sender, public core::local_que
     return {op_, services_.keys, key_state_, nodes()};
   }
 
-  // For its queue entry, whose text must not change: when the wait began, in ms on the nodes'
-  // clocks. It is 0 before the first join, and fills the padding behind `retired`.
+  // When the wait began, in milliseconds on the nodes' clocks; 0 before the first join. The value
+  // must not change once set: it is part of the queue entry, and a node finds the entry by its
+  // exact text.
+  //
+  // This is a bit-field so that it fits in the padding after is_removed.
   std::uint64_t waiting_since_ : protocol::since_bits = 0;
   session_services& services_;
   std::shared_ptr<const core::lock_config> config_;
   key_table::key_state& key_state_;
   core::lock_operation op_;
-  const util::compact_string given_token_;  // of adopt() or release_by_token()
+  const util::compact_string given_token_;  // The token to adopt or release; otherwise empty.
   const util::compact_string owner_name_;
-  std::unique_ptr<candidacy> candidacy_;  // null but for an election
+  std::unique_ptr<candidacy> candidacy_;  // Null except in an election.
   member_timer<lock_session, &lock_session::on_deadline> deadline_timer_{*this};
   member_timer<lock_session, &lock_session::on_round_timeout> round_timer_{*this};
-  std::unique_ptr<encoded_command> encoded_;  // null while idle, to save memory
+  std::unique_ptr<encoded_command> encoded_;  // Null while no command is pending, to save memory.
   vote_report report_;
   [[no_unique_address]] lease_notifier notifier_;
   stage stage_ = stage::active;
-  core::lock_operation::interest interest_{};  // as told to the registry
-  std::uint32_t pending_ = 0;                  // commands not yet settled
+  core::lock_operation::interest interest_{};  // The value last passed to watch_nodes().
+  std::uint32_t pending_ = 0;                  // The number of commands without a result.
   [[no_unique_address]] round_timeout timeout_;
-  core::attempt_id attempts_ = 0;  // counted in the metrics
+  core::attempt_id attempts_ = 0;  // The last attempt that was counted in the metrics.
   wait_coordinator coordinator_;
 };
 

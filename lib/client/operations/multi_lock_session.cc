@@ -6,7 +6,8 @@
 
 namespace redlock::client {
 
-// The observer of one session. Of what the set has let go of, it tells nothing more.
+// Passes the events of one resource's session on to the set. It ignores them once the set has
+// dropped that session.
 class multi_lock_session::member_observer final : public lock_observer {
  public:
   member_observer(std::shared_ptr<multi_lock_session> all, std::size_t i) noexcept
@@ -28,7 +29,8 @@ class multi_lock_session::member_observer final : public lock_observer {
     if (!is_current()) return;
     const core::attempt_id attempts = set_->drop_member(i_)->attempts();
     set_->why_ = set_->named(i_, why);
-    // A set's first pass does not wait, so it sees denials that must end no wait (D8).
+    // At first, the set requests each resource without a wait. Such a request also fails on a
+    // temporary denial, such as expired credentials. That failure must not end the set's wait (D8).
     const lane_nodes& lane = set_->nodes_.lane(set_->nodes_.lane_of(set_->keys_[i_]));
     const bool is_transient =
         why.code() == errc::bad_configuration && !lane.transiently_denied().empty();
@@ -147,9 +149,13 @@ multi_lock_session::~multi_lock_session() {
   observer_->on_destroyed();
 }
 
-// Does what the plan says, and what its end asks for.
+// Carries out the steps that the set's state machine, plan_, asks for. Once the set is granted,
+// this also applies the set's settings to each resource's session. If the set is then lost, it
+// releases the set as soon as that is allowed.
 void multi_lock_session::act() noexcept {
-  will_act_ = true;  // what follows from it is done here, too
+  // This call also handles the events that the steps below cause, so act_later() need not post
+  // another call.
+  will_act_ = true;
   const core::time_point now = loop_.now();
   while (const auto s = plan_.next(now)) carry_out(*s, now);
   loop_.timers().set(*this, plan_.next_timer());
@@ -166,7 +172,7 @@ void multi_lock_session::act() noexcept {
   }
 }
 
-// An observer must not call a session within a session's input.
+// Posts act(), because an observer must not call a session during that session's input.
 void multi_lock_session::act_later() noexcept {
   if (std::exchange(will_act_, true)) return;
   loop_.post([self = shared_from_this()] { self->act(); });
@@ -179,7 +185,9 @@ void multi_lock_session::carry_out(const core::multi_lock_fsm::step& s, core::ti
       ask(s, now);
       break;
     case core::multi_lock_fsm::step::kind::renew:
-      why_ = errc::too_slow;  // what was refused has been granted since
+      // All resources have been granted. If the set still fails, it is because these renewals took
+      // too long, so that becomes the error to report.
+      why_ = errc::too_slow;
       if (m.its_session->is_held()) m.its_session->renew(now, s.fence);
       break;
     case core::multi_lock_fsm::step::kind::release:
@@ -214,8 +222,11 @@ void multi_lock_session::ask(const core::multi_lock_fsm::step& s, core::time_poi
   plan_.on_refused(s.resource, why.code(), now);
 }
 
-// Until all are won, each must be renewed, even if the lease is to be renewed by hand: halfway to
-// its end, which leaves time for a second try. max_hold begins with the whole set (set_config()).
+// Returns the settings with which to acquire one resource of the set.
+//
+// The resource must stay held until the whole set is granted. So max_hold is off until then, and
+// renewal is automatic. If the user chose manual renewal, the resource is renewed halfway through
+// its validity, which leaves time for a retry.
 core::lock_config multi_lock_session::config_to_ask(
     const core::multi_lock_fsm::step& s) const noexcept {
   core::lock_config config = config_;
@@ -229,7 +240,7 @@ core::lock_config multi_lock_session::config_to_ask(
   return config;
 }
 
-// What an event has led to.
+// Tells the observer if the last event has completed or failed the set, and posts the next steps.
 void multi_lock_session::follow_plan() noexcept {
   if (plan_.is_complete()) {
     has_reported_ = true;
@@ -244,7 +255,8 @@ void multi_lock_session::follow_plan() noexcept {
   act_later();
 }
 
-// Returns its session. Its place is kept for when it is asked for again.
+// Forgets the session of resource i, and returns it. Its share of max_locks stays reserved, so that
+// the resource can be requested again.
 lock_session* multi_lock_session::drop_member(std::size_t i) noexcept {
   return_capacity(i);
   lock_session* const part = std::exchange(members_[i], {}).its_session;

@@ -1,6 +1,6 @@
-// multi_lock_session: several resources for one observer, with a session for each. The plan decides
-// whom to ask and when all are won; from then on they are one lease, which ends with the first of
-// them that ends.
+// multi_lock_session: acquires several resources as one lease, with a lock_session for each. Its
+// multi_lock_fsm decides which resource to request, and when the set is granted. From then on, the
+// lease ends as soon as any one resource is lost.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_MULTI_LOCK_SESSION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_MULTI_LOCK_SESSION_H
@@ -21,12 +21,14 @@ class loop_context;
 class session_table;
 class lock_session;
 
-// Lives on the loop thread, for as long as any of its sessions, which own it.
+// The lock_sessions of the set share the ownership of this object, so it lives as long as any of
+// them. Thread safety: the loop thread.
 class multi_lock_session final : public session,
                                  private timer,
                                  public std::enable_shared_from_this<multi_lock_session> {
  public:
-  // `keys`: in the order that all clients agree on. `prefix_size`: that of options::key_prefix.
+  // `keys` must be in the order that all clients agree on. `prefix_size` is the length of
+  // options::key_prefix.
   multi_lock_session(loop_context& loop, session_table& sessions, const node_pool& nodes,
                      std::size_t prefix_size, const core::lock_config& config,
                      std::vector<std::string> keys, std::shared_ptr<lock_observer> observer);
@@ -34,13 +36,15 @@ class multi_lock_session final : public session,
   multi_lock_session& operator=(const multi_lock_session&) = delete;
   ~multi_lock_session();
 
-  void acquire() noexcept { act(); }  // once
+  // Starts the session. Call it once.
+  void acquire() noexcept { act(); }
 
   void cancel(core::time_point now) noexcept override;
   void renew(core::time_point now) noexcept override;
   void release(core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
-  void notice_detached(core::time_point) noexcept override {}  // it cannot be
+  // Does nothing, since the lease of a set cannot be detached.
+  void notice_detached(core::time_point) noexcept override {}
 
   [[nodiscard]] failure why_waiting() const override;
   [[nodiscard]] bool is_held() const noexcept override;
@@ -49,17 +53,20 @@ class multi_lock_session final : public session,
 
  private:
   class member_observer;
+  // The state of one resource of the set.
   struct member {
-    member_observer* observer = nullptr;  // null: not asked for, or let go
+    member_observer* observer = nullptr;  // Null while the resource is not requested or held.
     lock_session* its_session = nullptr;
     grant granted = {};
     std::size_t nodes_held = 0;
-    bool is_unrenewed = false;           // the last renewal failed, or is awaited
-    bool has_reserved_capacity = false;  // among max_locks, while it has no session
+    bool is_unrenewed = false;  // True if its last renewal failed, or has no result yet.
+    // True if the resource counts towards max_locks although it has no session.
+    bool has_reserved_capacity = false;
   };
 
-  // While they are acquired.
+  // ---- Acquiring the set ----
   void on_time(core::time_point) noexcept override { act(); }
+  // Carries out the plan's next steps. After the grant, it also updates or releases the sessions.
   void act() noexcept;
   void act_later() noexcept;
   void carry_out(const core::multi_lock_fsm::step& s, core::time_point now);
@@ -83,15 +90,16 @@ class multi_lock_session final : public session,
   const std::shared_ptr<lock_observer> observer_;
   core::multi_lock_fsm plan_;
   std::vector<member> members_;
-  failure why_ = errc::too_slow;  // the last refusal, if there was any
-  std::size_t released_ = 0;      // how many releases have ended
-  std::optional<failure> unconfirmed_;
-  bool has_reported_ = false;  // the observer knows whether they were acquired
+  failure why_ = errc::too_slow;  // The error to report if the set fails: the last refusal, if any.
+  std::size_t released_ = 0;      // The number of resources whose release has ended.
+  std::optional<failure> unconfirmed_;  // The first release that no quorum confirmed.
+  bool has_reported_ = false;  // True once the observer knows whether the set was acquired.
   bool is_expiring_ = false;
   bool is_lost_ = false;
   bool is_closing_ = false;
-  bool may_release_ = false;  // after a loss or a close: stop was signalled, or nobody listens
-  bool will_act_ = false;     // act() is running or posted
+  // True after a loss or shutdown, once the stop signal has fired or nobody listens for it.
+  bool may_release_ = false;
+  bool will_act_ = false;  // True while act() is running or posted.
 };
 
 }  // namespace redlock::client

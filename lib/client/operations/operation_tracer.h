@@ -1,5 +1,5 @@
-// operation_tracer: sees every input and output of a client's operations. The simulator checks the
-// rules of docs/internals/safety.md with it. A production client has none.
+// operation_tracer: sees every input and output of a client's operations. The simulator uses it to
+// check the rules of docs/internals/safety.md. A production client has no tracer.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_OPERATION_TRACER_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_OPERATION_TRACER_H
@@ -11,7 +11,8 @@
 
 namespace redlock::client {
 
-// A call of the lock_operation member of that name.
+// Describes one input. Each kind is named after the function of lock_operation or lock_session that
+// takes it.
 struct operation_input {
   enum class kind : std::uint8_t {
     acquire,
@@ -40,18 +41,18 @@ struct operation_input {
     forget_releases
   };
   kind what;
-  // Its attempt, fence or node, if it takes one. For a reply: 1 if the operation discounts it (N9).
-  // For a timer: `read_until`. For renew_for and release_after: the TTL in milliseconds.
+  // The input's numeric argument, if it has one: an attempt, a fence, a node, a TTL in
+  // milliseconds, or a timer's `read_until`.
   std::uint64_t number = 0;
-  const core::reply* reply = nullptr;
-  bool is_discounted = false;
+  const core::reply* reply = nullptr;  // For on_reply: the reply.
+  bool is_discounted = false;  // For on_reply: true if its yes does not count as a vote (N9).
 };
 
 class operation_tracer {
  public:
   virtual void on_open(const core::lock_operation& op, std::string_view key, std::string_view owner,
                        std::string_view token) noexcept = 0;
-  // Called after the input, before its outputs take effect.
+  // Called after the operation has handled the input, but before its outputs are carried out.
   virtual void on_input(const core::lock_operation& op, const operation_input& input,
                         const core::outbox& out, core::time_point now) noexcept = 0;
   virtual void on_write(const core::lock_operation& op, const core::command& command,

@@ -1,4 +1,5 @@
-// owning_list: owns objects that end inside their own member functions, and destroys them later.
+// owning_list: owns objects that finish inside their own member functions, where they cannot be
+// destroyed. They mark themselves, and the list destroys them later.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_OWNING_LIST_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_OWNING_LIST_H
@@ -10,7 +11,7 @@
 
 namespace redlock::client {
 
-// T has two public members for this list: `std::uint32_t index` and `bool retired`.
+// T must have two public members for this list: `std::uint32_t index` and `bool is_removed`.
 template <class T>
 class owning_list {
  public:
@@ -19,7 +20,7 @@ class owning_list {
     return *items_.emplace_back(std::move(item));
   }
 
-  // Marks it for the next sweep(). A second call does nothing.
+  // Marks the item to be destroyed by the next sweep(). A second call does nothing.
   void remove_later(T& item) noexcept {
     if (!std::exchange(item.is_removed, true)) removed_.push_back(&item);
   }
@@ -39,7 +40,7 @@ class owning_list {
     items_.clear();
   }
 
-  // f may add and retire items.
+  // Calls f on each item. f may call add() and remove_later().
   template <class F>
   void for_each(F f) const {
     for (std::size_t i = 0; i < items_.size(); ++i) f(*items_[i]);

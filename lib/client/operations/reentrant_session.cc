@@ -7,7 +7,7 @@
 
 namespace redlock::client {
 
-// ---- hold ----
+// ---- shared_acquire ----
 
 shared_acquire::shared_acquire(owned_lock& lock, const core::lock_config& config)
     : lock_(lock),
@@ -19,7 +19,8 @@ shared_acquire::shared_acquire(owned_lock& lock, const core::lock_config& config
 
 template <class F>
 void shared_acquire::for_idle_followers(F f) {
-  const auto end = list_->end();  // list_ changes if this hold ends
+  // Save the end now, since f may move this acquire to another list.
+  const auto end = list_->end();
   auto next = end;
   while ((*std::prev(next))->role_ == role::idle) --next;
   while (next != end) f(**next++);
@@ -86,13 +87,15 @@ void shared_acquire::proceed(core::time_point now) {
   const shared_acquire& leader = *list_->front();
   const bool has_own_pace = !config_.fair && config_.retry != leader.config_.retry;
   if (role_ < role::trying && (&leader == this || has_own_pace)) {
-    // The idle ones must stay at the end of the list.
+    // Move this acquire to the place right behind the leader, since the idle acquires must stay at
+    // the tail of the list.
     if (&leader != this) list_->splice(std::next(list_->begin()), *list_, position_);
     role_ = role::trying;
     last_arrival_served_ = lock_.arrivals_;
     session_->acquire(now);
   } else {
-    // Start all followers, or an idle one would stay ahead of one that follows.
+    // This acquire follows the first one in the list. Start all idle acquires together, so that no
+    // started acquire ends up behind an idle one.
     start_followers(now);
   }
 }
@@ -158,8 +161,11 @@ void shared_acquire::end_later() {
 void shared_acquire::on_acquired(const grant& g) noexcept {
   grant_ = g;
   is_granted_ = true;
-  if (members_.empty()) return end_later();      // it shares another hold by now
-  reentrant_session& first = *members_.front();  // before the grant there is only one
+  // This acquire's only member has meanwhile joined another grant of the same owner, so the new
+  // grant is not needed.
+  if (members_.empty()) return end_later();
+  // Before the grant, there is only one member.
+  reentrant_session& first = *members_.front();
   if (lock_.has_lost()) {
     refuse(first, owned_lock::lost_before());
     return end_later();
@@ -186,7 +192,8 @@ void shared_acquire::join_grant(shared_acquire& other) {
 void shared_acquire::on_gave_up(failure why) noexcept {
   const bool has_waited = list_ == &lock_.waiting_like(config_);
   if (has_waited && role_ == role::trying) share_failure(why);
-  // A follower has asked no node, but its leader has.
+  // An acquire that only followed another one (its leader) has asked no node. Report the details
+  // from the leader's attempts instead.
   if (has_waited && session_->attempts() == 0 && list_->front()->role_ == role::waiting) {
     failure its = list_->front()->session_->why_waiting();
     if (its.code() == why.code()) why = std::move(its);
@@ -250,7 +257,7 @@ void reentrant_session::cancel(core::time_point now) noexcept {
 
 void reentrant_session::renew(core::time_point now) noexcept { acquire_->session_->renew(now); }
 
-// The last one releases the lock.
+// Only the last member's release goes to the nodes.
 void reentrant_session::release(core::time_point now) noexcept {
   if (is_lost()) {
     stop_signalled(now);
@@ -261,7 +268,7 @@ void reentrant_session::release(core::time_point now) noexcept {
     const std::unique_ptr<reentrant_session> self = from.take_out(*this);
     observer_->on_released(true, {});
     observer_->on_destroyed();
-    // While the manager closes, the others may have waited for this one.
+    // During a shutdown, the release may have been waiting only for this member's stop signal.
     if (from.is_signalled()) from.session_->stop_signalled(now);
   }
 }
@@ -303,7 +310,8 @@ result<reentrant_session*> owned_lock::enter(const core::lock_config& config,
   if (has_lost()) return lost_before();
   lost_.clear();
   auto made = std::make_unique<reentrant_session>(std::move(observer));
-  // One that has all that is asked for; with a fence, that with the greatest number (E4).
+  // Prefer a held lock that satisfies the new settings. For a fenced acquire, prefer the highest
+  // fence (E4).
   const auto is_better = [&config](const shared_acquire& a, const shared_acquire& b) {
     const bool suits = !a.objection(config);
     return suits != !b.objection(config) ? suits : config.fenced && a.grant_.fence > b.grant_.fence;

@@ -1,6 +1,7 @@
-// round_timeout: moves the timeout of an open round. It comes later while the round's commands wait
-// behind others of the same client (A2), and earlier if only suspected nodes owe a reply (A6). The
-// round's start and its yes votes never change, so no validity depends on this.
+// round_timeout: decides when an open round really times out. The timeout is later than the round's
+// deadline if the round's commands have waited behind other commands of the same client (A2). It is
+// earlier if only suspected nodes still owe a reply (A6). Moving the timeout affects no lease's
+// validity, since it changes neither the round's start nor its yes votes.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_ROUND_TIMEOUT_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_ROUND_TIMEOUT_H
@@ -10,7 +11,7 @@
 
 namespace redlock::client {
 
-// The time from which the commands of the open round are of no use.
+// Returns the time from which the commands of the open round can no longer help.
 [[nodiscard]] inline core::time_point last_useful_time(const core::lock_fsm& lock) noexcept {
   if (lock.is_pending()) return lock.round().deadline();
   if (lock.round().kind() == core::round_kind::release) return core::never;
@@ -18,16 +19,19 @@ namespace redlock::client {
   return lock.is_held() ? until - lock.context().config->stop_margin : until;
 }
 
-// For one round: the session starts with a new one whenever a round opens.
+// The session resets this object whenever a new round opens.
 class round_timeout {
  public:
-  // When to call on_timeout(); `never` without an open round.
+  // Returns when to call on_timeout(); `never` if no round is open.
   [[nodiscard]] core::time_point due(const core::lock_fsm& lock) const noexcept {
     return is_moved() && lock.round().is_open() ? until_ : lock.next_timeout();
   }
 
-  // After each input. The other nodes get at least as long again as the quorum has taken, since a
-  // stall may have delayed them all.
+  // Call this after each input. If a quorum has replied but the round is undecided, it sets an
+  // earlier timeout, to check whether the remaining nodes are suspected.
+  //
+  // The check waits for as long again as the quorum took to reply, since a stall may have delayed
+  // all nodes.
   void on_input(const core::lock_fsm& lock, const node_pool& nodes, core::time_point now) noexcept {
     if (lock.round().is_late()) until_ = {};
     if (is_moved() || !awaits_minority(lock) || !nodes.suspects_early()) return;
@@ -36,7 +40,8 @@ class round_timeout {
     if (now + grace < lock.round().deadline()) until_ = now + grace;
   }
 
-  // A late write that the round may wait for gets a whole timeout.
+  // Restarts the timeout if the round's request has now been written to at least a quorum, and this
+  // write comes more than a quarter of a node timeout after the round's start.
   void on_write(const core::lock_fsm& lock, const core::command& c, const node_pool& nodes,
                 core::lane_id lane, core::time_point now) noexcept {
     if (!applies(lock, now) || !is_request(lock, c)) return;
@@ -47,7 +52,8 @@ class round_timeout {
     }
   }
 
-  // May put due() off: for a node that is not suspected, or that answers but was not asked yet.
+  // Call this when due() is reached. It may postpone due() in two cases: an awaited node is not
+  // suspected after all, or the request has yet to be written to a node that is answering.
   void on_timeout(const core::lock_fsm& lock, const node_pool& nodes, core::lane_id lane,
                   core::time_point now) noexcept {
     const core::quorum_round& round = lock.round();
@@ -64,8 +70,11 @@ class round_timeout {
 
  private:
   [[nodiscard]] bool is_moved() const noexcept { return until_ != core::time_point{}; }
-  // True if a quorum has replied without settling the round. Nothing would retry an adoption, and a
-  // round that raises its fence (F2) waits for the quorum itself.
+  // True if a quorum has replied, but the round still waits for other nodes. Such a round may time
+  // out early (A6).
+  //
+  // Always false for an adoption, since nothing would retry it after an early timeout. Also false
+  // while the round is raising its fence, since it then waits for nodes within the quorum (F2).
   [[nodiscard]] static bool awaits_minority(const core::lock_fsm& lock) noexcept {
     const core::quorum_round& round = lock.round();
     if (!round.is_open()) return false;
@@ -73,7 +82,7 @@ class round_timeout {
     return !round.votes().no().empty() && round.votes().has_quorum_of_replies() &&
            !round.is_late() && (lock.state() == core::lock_state::acquiring || lock.is_held());
   }
-  // Only if the round can still be won.
+  // Restarts the timeout, but only if the answering nodes can still complete a quorum.
   void prolong(const core::lock_fsm& lock, core::node_set answering,
                core::time_point now) noexcept {
     const core::lease_config& config = *lock.context().config;
@@ -81,21 +90,24 @@ class round_timeout {
     if ((votes.yes() | (votes.pending() & answering)).size() < config.quorum) return;
     until_ = now + config.effective_timeout();
   }
-  // Attempts and adoptions wait before their round opens (A1). The deadline of a late renewal is
-  // that of its retry (N3).
+  // True if late writes may extend this round. They do not extend an attempt or adoption, since
+  // those wait for room before their round opens (A1). Nor do they extend a renewal whose timeout
+  // was already reported (N3).
   [[nodiscard]] static bool applies(const core::lock_fsm& lock, core::time_point now) noexcept {
     return !lock.is_pending() && lock.round().is_open() && !lock.round().is_late() &&
            now < last_useful_time(lock);
   }
+  // True if `c` is the open round's own request to its node.
   [[nodiscard]] static bool is_request(const core::lock_fsm& lock,
                                        const core::command& c) noexcept {
     if (lock.round().kind() != core::round_kind::release) return lock.round().includes(c);
-    // A repeated release is late because of its node, not because of a backlog.
+    // A resent release must not extend the round. Its delay comes from a failure of its node, not
+    // from the client's backlog.
     return c.what == core::verb::release && c.attempt == lock.context().attempt && !c.is_resent;
   }
 
-  core::time_point until_{};  // replaces the round's deadline, unless it is the epoch
-  core::node_set written_;
+  core::time_point until_{};  // Replaces the round's deadline, unless it is time_point{}.
+  core::node_set written_;    // The nodes to which the round's request has been written.
 };
 
 }  // namespace redlock::client

@@ -1,4 +1,5 @@
-// session: acquires, renews and releases one lease for a lock_observer, on the loop thread.
+// The interface between a lease in lib/api and the client. A `session` acquires, renews and
+// releases one lease, and reports to a `lock_observer`. Both are called only on the loop thread.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_SESSION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_SESSION_H
@@ -11,83 +12,98 @@
 
 namespace redlock::client {
 
-// Why a lease is lost that no node disowns.
+// The explanation for a lease that has expired although no node denied having its key.
 inline constexpr const char* ran_out = "its time ran out before a renewal was confirmed";
 
+// The result of a successful acquire or adoption.
 struct grant {
-  core::operation_id id{};  // with the attempt, the token
+  core::operation_id id{};  // The token's base.
   core::attempt_id attempt = 0;
   std::uint64_t fence = 0;
   core::time_point valid_until{};
-  std::string_view label = {};  // in the token, if it is not the client's name
+  // In an election, the candidate's value, which replaces the client's name in the token.
+  std::string_view label = {};
 };
 
-// lock_observer: receives the news of a session, on the loop thread. Its functions must return at
-// once, and may call a session only through a posted job.
+// lock_observer: receives the events of a session. Its functions must return at once, and may call
+// the session only from a posted job.
 class lock_observer {
  public:
   virtual ~lock_observer() = default;
 
-  // Exactly one of these two ends the acquire, or the adoption.
+  // Exactly one of these two ends an acquire or adoption.
   virtual void on_acquired(const grant& g) noexcept = 0;
   virtual void on_gave_up(failure why) noexcept = 0;
-  // The acquire has to wait for the lock, or for the nodes. May be called many times.
+  // The acquire has to wait for the lock or for the nodes. This may be called many times.
   virtual void on_waiting() noexcept {}
-  // A campaign waits although the nodes refuse it (D8).
+  // The nodes deny the client's login or commands, but the acquire keeps waiting. This is called
+  // only for a candidate in an election (D8).
   virtual void on_denied(const failure& /*why*/) noexcept {}
 
-  // Whether the handle considers itself held. If not, no renewal is written for it (N1, R5).
+  // True if the user's lease object still counts as held. Once this is false, no renewal is written
+  // (N1, R5).
   [[nodiscard]] virtual bool is_held() const noexcept = 0;
 
-  // Whether the handle was detached, so that nothing may be released (R5).
+  // True if the user has detached the lease, so that its keys must not be released (R5).
   [[nodiscard]] virtual bool is_detached() const noexcept { return false; }
 
-  // `in_part`: another resource of the lease failed its last renewal, or still waits for one. False
-  // if the observer has seen the validity end before: then the lease is lost (N4).
+  // How much of a lease is renewed. A set is renewed only `in_part` while the latest renewal of one
+  // of its resources has failed or is still pending.
   enum class renewed : std::uint8_t { in_part, as_a_whole };
+  // Returns false if the holder has already seen the lease expire. The lease is then lost, since an
+  // expiry is final (N4).
   [[nodiscard]] virtual bool on_renewed(core::time_point valid_until, renewed how) noexcept = 0;
   virtual void on_renew_failed(failure why) noexcept = 0;
   virtual void on_nodes_held(std::size_t count) noexcept = 0;
 
-  // The observer must signal stop; the lease is still held.
+  // The observer must fire the stop signal. The lease is still held.
   virtual void on_expiring() noexcept = 0;
 
-  // The lease has ended. The observer must signal stop, and then call session::stop_signalled(). If
-  // nobody listens for the signal, it returns true instead.
+  // The lease has ended. Returns true if nobody listens for the stop signal. Otherwise the observer
+  // must fire the signal, and then call session::stop_signalled().
   [[nodiscard]] virtual bool on_lost(failure why) noexcept = 0;
 
-  // The requested release has ended, confirmed by a quorum or not. `votes` returns what the nodes
-  // said, if anybody wants to know.
+  // A requested release has ended. `confirmed` is true if a quorum has confirmed it. Calling
+  // `votes` builds a failure that lists each node's answer.
   virtual void on_released(bool confirmed, const std::function<failure()>& votes) noexcept = 0;
 
-  // The manager is closing and the lease is held. Otherwise as on_lost().
+  // The manager is closing while the lease is held. The observer must fire the stop signal, and
+  // then call session::stop_signalled(). If nobody listens for the signal, the observer returns
+  // true instead.
   [[nodiscard]] virtual bool on_closing() noexcept = 0;
 
-  // Whether nobody relies on the lease any more that was lost.
+  // True once the user has released or destroyed a lost lease.
   [[nodiscard]] virtual bool is_abandoned() const noexcept { return true; }
 
-  // The session is gone after this.
+  // The session is being destroyed, and must not be called again.
   virtual void on_destroyed() noexcept = 0;
 };
 
 class session {
  public:
-  virtual void cancel(core::time_point now) noexcept = 0;   // ends the waiting; else does nothing
-  virtual void renew(core::time_point now) noexcept = 0;    // REQUIRES: is_held()
-  virtual void release(core::time_point now) noexcept = 0;  // REQUIRES: is_held() or is_lost()
-  virtual void stop_signalled(core::time_point now) noexcept = 0;   // after on_lost(), on_closing()
-  virtual void notice_detached(core::time_point now) noexcept = 0;  // ends it if the observer is
+  // Ends the wait. Does nothing once the lock has been granted.
+  virtual void cancel(core::time_point now) noexcept = 0;
+  // REQUIRES: is_held().
+  virtual void renew(core::time_point now) noexcept = 0;
+  // REQUIRES: is_held() or is_lost().
+  virtual void release(core::time_point now) noexcept = 0;
+  // The stop signal has fired, after on_lost() or on_closing().
+  virtual void stop_signalled(core::time_point now) noexcept = 0;
+  // Ends the session without a release if its observer is_detached().
+  virtual void notice_detached(core::time_point now) noexcept = 0;
 
-  // REQUIRES for both: is_held(); a plain or fenced lock on one resource, which alone overrides
-  // them. lock_fsm.h describes them.
+  // Renews the lease with another TTL. Only plain and fenced locks on one resource support this.
+  // REQUIRES: is_held().
   virtual void renew_for(core::milliseconds /*ttl*/, core::time_point /*now*/) noexcept {
     core::check(false);
   }
+  // Ends the lease, but extends its keys to `ttl` instead of deleting them. Only plain and fenced
+  // locks on one resource support this. REQUIRES: is_held().
   virtual void release_after(core::milliseconds /*ttl*/, core::time_point /*now*/) noexcept {
     core::check(false);
   }
 
-  // What an acquire that is under way would fail with now.
+  // Returns the failure that a waiting acquire would report if it gave up now.
   [[nodiscard]] virtual failure why_waiting() const = 0;
 
   [[nodiscard]] virtual bool is_held() const noexcept = 0;

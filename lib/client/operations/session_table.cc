@@ -18,7 +18,7 @@ void watchers::enter(lock_session& s) {
 void watchers::leave(lock_session& s) noexcept {
   watchers* const list = std::exchange(s.watch_list, nullptr);
   if (list == nullptr) return;
-  // The last session fills the gap. If the gap is among the untold, that session is told twice.
+  // The last session fills the gap. It may then be told a second time, which is harmless.
   lock_session* const last = list->all_.back();
   list->all_.pop_back();
   if (last != &s) {
@@ -75,7 +75,9 @@ void session_table::watch_nodes(lock_session& s, core::lock_operation::interest 
 }
 
 void session_table::on_ended(lock_session& s) noexcept {
-  // The memory of unconfirmed releases is bounded (R2).
+  // Ended sessions stay in memory to resend their releases. To bound that memory, this session
+  // gives up its releases if more than max_locks sessions have already stopped waiting or holding
+  // (R2).
   if (sessions_.size() - active_ > max_locks_) s.forget_releases();
 }
 
@@ -100,7 +102,8 @@ void session_table::on_queues_changed(core::time_point now) noexcept {
   lead_watchers_.notify_some(now);
 }
 
-// A waiter that has gone also leaves the node's queue, which then wakes the next one.
+// A wake-up for a session that has stopped waiting can be dropped. That session has sent a leave,
+// which wakes the next waiter.
 void session_table::on_wakeup(core::node_id from, const protocol::wakeup_message& m,
                               core::time_point now) noexcept {
   if (lock_session* const waiter = services_.keys.addressee_of(m)) waiter->on_wakeup(from, m, now);
@@ -113,7 +116,8 @@ void session_table::notify_watchers(core::time_point now) noexcept {
 
 void session_table::admit(core::time_point now) noexcept {
   std::size_t count = 0;
-  do {  // an admitted attempt may end at once, which moves its local queue
+  // Repeat, since an admitted attempt may end at once and let the next local waiter move up.
+  do {
     services_.keys.start_due(services_.loop, now);
     count = services_.admission.admit(work_limit_ - admitted_, now);
     admitted_ += count;

@@ -1,5 +1,5 @@
-// session_table: owns the lock sessions of a client, limits their number, and tells them about
-// changes of the nodes.
+// session_table: owns the lock sessions of a client, enforces max_locks, and tells the sessions
+// about changes of the nodes.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_SESSION_TABLE_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_SESSION_TABLE_H
@@ -15,26 +15,26 @@
 
 namespace redlock::client {
 
-// watchers: sessions that are to be told when something changes. Thousands are told in slices, one
-// in each iteration of the loop, so that other work does not wait for all of them.
+// watchers: a list of sessions that must be told when the nodes change. Only a limited number are
+// told in each loop iteration, so that thousands of waiters do not delay other work (A5).
 class watchers {
  public:
   explicit watchers(std::size_t work_limit) noexcept : work_limit_(work_limit) {}
 
-  // Moves a session from the list where it stands to this one.
+  // Adds a session, and removes it from any other list of watchers.
   void enter(lock_session& s);
   static void leave(lock_session& s) noexcept;
 
-  // All sessions that are here now are to be told again.
+  // Marks every session in the list as needing to be told that the nodes have changed.
   void mark_all() noexcept { unnotified_ = all_.size(); }
-  // Tells a slice of them.
+  // Tells as many marked sessions as the work limit allows.
   void notify_some(core::time_point now) noexcept;
   [[nodiscard]] bool has_unnotified() const noexcept { return unnotified_ > 0; }
 
  private:
   const std::size_t work_limit_;
   std::vector<lock_session*> all_;
-  std::size_t unnotified_ = 0;  // how many, from the front
+  std::size_t unnotified_ = 0;  // The sessions in all_ below this index have yet to be told.
 };
 
 // Thread safety: the loop thread.
@@ -43,29 +43,37 @@ class session_table final : public node_pool::listener, private session_listener
   session_table(loop_context& loop, const settings& config, node_pool& nodes, status_cache& status,
                 operation_tracer* tracer);
 
-  // Arguments as for lock_session. Null if there are max_locks already: too_many() says so.
-  // REQUIRES: not is_closing().
+  // Creates a session; lock_session describes the arguments. Returns null if max_locks is reached,
+  // and too_many() is then the failure to report. REQUIRES: the table is not closing.
   [[nodiscard]] lock_session* open(const core::lock_config& config, const core::operation_id& id,
                                    std::string key, std::string token,
                                    std::shared_ptr<lock_observer> its_observer,
                                    std::string name = {});
   [[nodiscard]] static failure too_many();
   [[nodiscard]] bool has_capacity() const noexcept { return active_ + reserved_ < max_locks_; }
-  // One place less for open(), until it is given up.
+  // Reserves one unit of max_locks for something that has no session of its own, until
+  // return_capacity().
   void reserve_capacity() noexcept { ++reserved_; }
   void return_capacity() noexcept { --reserved_; }
 
-  // The work at the end of an iteration, in this order. admit() may be repeated, and
-  // end_iteration() returns true if work is left for the next one.
+  // Tells a limited number of sessions that the nodes have changed; the rest follow in later loop
+  // iterations. The driver calls this at the end of each iteration.
   void notify_watchers(core::time_point now) noexcept;
+  // Starts the local waiters that are due, and admits queued attempts. The driver calls this after
+  // notify_watchers(), once or several times.
   void admit(core::time_point now) noexcept;
+  // Destroys the removed sessions. Returns true if work is left for the next loop iteration. The
+  // driver calls this after the last admit().
   [[nodiscard]] bool end_iteration(core::time_point now) noexcept;
 
-  // The steps of a shutdown. close() ends all waits, and signals all leases.
+  // The next functions are the steps of a shutdown. close() ends all waits, and fires the stop
+  // signals of all leases.
   void close(core::time_point now) noexcept;
   [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
+  // Releases the leases whose stop signal is still pending.
   void release_unsignalled(core::time_point now) noexcept;
-  [[nodiscard]] bool can_close() const noexcept;  // no reply is worth waiting for
+  // True if no outstanding reply is worth waiting for.
+  [[nodiscard]] bool can_close() const noexcept;
   void clear() noexcept { sessions_.clear(); }
 
  private:
@@ -82,12 +90,13 @@ class session_table final : public node_pool::listener, private session_listener
 
   const std::size_t max_locks_;
   const std::size_t work_limit_;
-  std::size_t admitted_ = 0;  // in this iteration
+  std::size_t admitted_ = 0;  // The number of attempts admitted in this iteration.
   session_services services_;
-  watchers node_watchers_;    // told when a node connects or disconnects
-  watchers lead_watchers_;    // told of that, and when a node falls silent
-  std::size_t active_ = 0;    // sessions that wait or hold
-  std::size_t reserved_ = 0;  // places for sessions to come
+  watchers node_watchers_;  // The sessions to tell when a node connects or disconnects.
+  // The sessions to tell when a node connects or disconnects, or the lead may change.
+  watchers lead_watchers_;
+  std::size_t active_ = 0;    // The number of sessions that wait for a lock or hold one.
+  std::size_t reserved_ = 0;  // The units of max_locks taken by reserve_capacity().
   bool is_closing_ = false;
   owning_list<lock_session> sessions_;
 };

@@ -1,5 +1,3 @@
-// Joins the ballot of an operation with what is known about each node.
-
 #include "client/operations/vote_report.h"
 
 #include "client/operations/session.h"
@@ -16,7 +14,8 @@ std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
          util::in_ms(op.config().ttl);
 }
 
-// W15: a holder can be presumed after an early attempt that failed for another reason.
+// True if the operation only presumes that the lock is held, and has no refusal from the nodes to
+// report. Either it made no attempt, or its early attempt failed without being refused (W15).
 bool lacks_refusal(const core::lock_operation& op) {
   if (op.attempt() == 0) return true;
   const core::ballot b = op.votes();
@@ -25,7 +24,8 @@ bool lacks_refusal(const core::lock_operation& op) {
   return op.scheduler().log().presumes_holder() && !was_refused;
 }
 
-// The faults that an attempt would have met, had it left its queue (A3, W15).
+// Returns the faults that an attempt would meet now, for an operation that gave up in a queue
+// without making one (A3, W15).
 core::ballot faults_without_attempt(const core::lock_config& config, const lane_nodes& lane,
                                     core::time_point now) {
   core::ballot b(config.nodes, config.quorum);
@@ -47,7 +47,7 @@ core::ballot faults_without_attempt(const core::lock_config& config, const lane_
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
   if (c.what == core::verb::join || c.what == core::verb::leave) return;
-  // A successful rollback must not overwrite the reason why the attempt failed.
+  // The reply to a successful rollback must not overwrite the reason why the attempt failed.
   if (c.what == core::verb::release && r.text.empty()) return;
   if (said_ == nullptr) said_ = std::make_unique<std::vector<remark>>();
   if (said_->size() <= c.node) said_->resize(c.node + std::size_t{1});
@@ -98,13 +98,16 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
       one.text = lane[n].why_timed_out(op.config().effective_timeout());
       if (lane[n].is_up() && b.has_quorum_of_replies() &&
           lane[n].commands().suspicion_time() < op.config().effective_timeout()) {
-        one.text += ", or less once a quorum has replied";  // A6
+        // A suspected node times out early (A6).
+        one.text += ", or less once a quorum has replied";
       }
     } else if (a == answer::unsent && lane[n].is_up()) {
       one.text = "its replies to earlier commands took too long, or the client was paused";
     } else if (absent) {
       one.text = lane[n].last_error();
-    } else if (a != answer::yes && n < said.size() && said[n].answer == a) {  // not later ones
+    } else if (a != answer::yes && n < said.size() && said[n].answer == a) {
+      // Use the node's stored reply only if its answer matches the vote. A reply with another
+      // answer belongs to a later command.
       one.text = said[n].text;
       one.left = said[n].key_left;
     }

@@ -1,5 +1,5 @@
-// vote_report: remembers the text of each node's last reply to an operation, and builds its
-// failures.
+// vote_report: builds an operation's failures, with an explanation for each node. For that, it
+// remembers the text of each node's last reply.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_VOTE_REPORT_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_VOTE_REPORT_H
@@ -19,11 +19,12 @@ class vote_report {
     if (!r.text.empty() || said_ != nullptr) remember(c, r);
   }
 
-  // The code, with the answers in the vote that decided it.
+  // Returns a failure with this code, and with each node's answer in the round that decided it.
   [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                                 core::time_point now) const;
 
  private:
+  // The parts of one node's last reply that a failure can show.
   struct remark {
     std::string text;
     core::milliseconds key_left{0};
@@ -31,7 +32,8 @@ class vote_report {
   };
   void remember(const core::command& c, const protocol::node_reply& r);
 
-  std::unique_ptr<std::vector<remark>> said_;  // by node; null until a reply has a text
+  // One remark for each node. It is null until a reply has a text, to keep uncontended locks small.
+  std::unique_ptr<std::vector<remark>> said_;
 };
 
 }  // namespace redlock::client

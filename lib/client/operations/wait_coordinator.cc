@@ -9,7 +9,8 @@ std::optional<core::node_id> wait_coordinator::choose_lead(const context& c) con
   return core::queue_to_join(c.nodes.lead_of(*c.key_state.key), others_at_, c.nodes.view().queues);
 }
 
-// A lease needs no lead before its release, and finding one for each of many would take long.
+// Only a waiting operation chooses its lead now. A lease needs none until its release, and there
+// may be very many leases.
 core::node_view wait_coordinator::changed_nodes_for(const context& c) noexcept {
   if (c.op.lock().is_pending()) lead_ = choose_lead(c);
   core::node_view view = nodes_for(c);
@@ -20,7 +21,8 @@ core::node_view wait_coordinator::changed_nodes_for(const context& c) noexcept {
 void wait_coordinator::before_acquire(const context& c) noexcept {
   others_at_ = c.keys.others_at(*c.key_state.key);
   c.op.others().expect_others(others_at_);
-  // Without a wait, it needs the lead only once it is refused or releases.
+  // An acquire without a wait needs the lead only if it is refused, or when it releases. Its lead
+  // is chosen then.
   if (c.op.config().wait > core::nanoseconds{0}) find_lead(c);
 }
 
@@ -29,14 +31,17 @@ void wait_coordinator::before_early_attempt(core::early_attempt how,
   if (how == core::early_attempt::woken_reader && lead_) c.op.others().expect_others({*lead_});
 }
 
-// A distant lead may have answered the previous release only after this acquire began (W13).
+// Prepares the hand-over. A release reserves the lock only if the operation knows of other waiters.
+// The manager may have learned of some after this acquire began, from a slow reply to its previous
+// release. So this tells the operation about them, or they would be overtaken again (W13).
 void wait_coordinator::before_release(const context& c) noexcept {
   find_lead(c);
   core::node_set& reserved = c.op.others().reserved;
   if (!knew_of_others(c)) reserved = reserved | c.keys.others_at(*c.key_state.key);
 }
 
-// E6: the local waiters of an owner that holds the lock leave their queue.
+// A reply may name owners that hold the lock. Local waiters with one of those owners then leave the
+// local queue, and compete on the nodes at once (E6).
 void wait_coordinator::before_reply(const core::reply& r, std::span<const redisReply* const> owners,
                                     std::string_view owner, const context& c) {
   for (const redisReply* const one : owners) {
@@ -56,7 +61,9 @@ void wait_coordinator::after_reply(const core::reply& r, const context& c) const
   if (is_release && to.queue != core::queueing::none && !to.options.prompts_waiter) {
     return note_others(c);
   }
-  // These replies come too late for this operation, but not for the manager's next one (W13).
+  // If the reply shows that another client waits on this node, record that for the manager's next
+  // operation (W13). The lead shows it by a late refusal because of a reservation. The reply to a
+  // rollback shows it by reporting waiters.
   const bool is_late_refusal = r.is_reserved && to.what == core::verb::acquire &&
                                to.node == lead_ && c.op.lock().state() >= core::lock_state::lost;
   if (is_late_refusal || (is_release && to.options.prompts_waiter && r.waiting > 0)) {
@@ -65,7 +72,8 @@ void wait_coordinator::after_reply(const core::reply& r, const context& c) const
   }
 }
 
-// An owner's early attempt is refused on a free lock too (E6).
+// Records whether the lock is held, but only if the votes prove it. For example, an attempt to
+// re-enter is refused on a free lock too (E6).
 void wait_coordinator::after_failed_attempt(const context& c) noexcept {
   const core::attempt_log& log = c.op.scheduler().log();
   const bool has_result = c.op.lock().round().votes().result() != core::verdict::pending;
@@ -90,7 +98,9 @@ core::blocker wait_coordinator::blocker(const key_table::key_state& e,
   return e.is_taken ? core::blocker::holder : core::blocker::unknown;
 }
 
-// A release that reserved nothing must not erase what an earlier one has learned meanwhile (W13).
+// Records on which nodes other clients wait. A release asks all nodes for their waiters only if the
+// operation already knew of some. Otherwise an empty result proves nothing, and must not erase what
+// another release has reported (W13).
 void wait_coordinator::note_others(const context& c) const {
   const core::node_set at = c.op.others().waiters_at;
   if (!at.empty() || knew_of_others(c)) c.keys.note_others(*c.key_state.key, at);
@@ -106,8 +116,9 @@ void wait_coordinator::invite_readers(const context& c) noexcept {
   }
 }
 
-// A node finds a queue entry by its text, which says whether the waiter can subscribe. If that has
-// changed since the last join, the old entry is removed, without passing a turn on.
+// A node finds a queue entry by its text, which includes whether the waiter can subscribe. If that
+// has changed since the last join, a new join would not find the old entry. This function then
+// returns a leave that removes the old entry, and wakes nobody.
 std::optional<core::command> wait_coordinator::set_queue_entry(core::command& c,
                                                                const lane_nodes& nodes) noexcept {
   const core::node_id n = c.node;

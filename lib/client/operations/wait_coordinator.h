@@ -1,5 +1,6 @@
-// wait_coordinator: connects one operation with the other waiters of its manager, and with what the
-// manager knows about the queues on the nodes (D8, E6, W6, W10, W12, W13, W15).
+// wait_coordinator: shares knowledge between one operation and the other operations of its manager.
+// It chooses the operation's lead, and passes on where other clients wait, which permits are in
+// use, and whether the lock was last seen held (E6, W10, W12, W13, W15).
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_WAIT_COORDINATOR_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_WAIT_COORDINATOR_H
@@ -12,7 +13,8 @@ namespace redlock::client {
 
 class wait_coordinator {
  public:
-  // The collaborators. They are passed to each call, since there may be a million sessions.
+  // The objects that the coordinator works on. They are passed to each call instead of being
+  // stored, since there may be a million sessions.
   struct context {
     core::lock_operation& op;
     key_table& keys;
@@ -20,7 +22,9 @@ class wait_coordinator {
     const lane_nodes& nodes;
   };
 
-  // To a waiting operation, a node that may accept the next credentials is only unreachable (D8).
+  // Returns the nodes as the operation should see them. For an acquire with a wait, a denied node
+  // counts as unreachable if it may soon accept the client's credentials again. The wait then goes
+  // on (D8).
   [[nodiscard]] static core::node_view nodes_for(const context& c) noexcept {
     core::node_view view = c.nodes.view();
     if (!view.denied.empty() && c.op.config().wait > core::nanoseconds{0} &&
@@ -29,31 +33,37 @@ class wait_coordinator {
     }
     return view;
   }
-  // The same with the lead, after the nodes have changed.
+  // Like nodes_for(), but also chooses the lead again. Call it after the nodes have changed.
   [[nodiscard]] core::node_view changed_nodes_for(const context& c) noexcept;
 
-  // Each of these comes before the operation's input of that name.
-  void before_acquire(const context& c) noexcept;  // also before reach_head()
+  // Call this just before the operation's acquire() or reach_head().
+  void before_acquire(const context& c) noexcept;
+  // Call this just before the operation's attempt_early().
   void before_early_attempt(core::early_attempt how, const context& c) const noexcept;
+  // Call this just before the operation releases the lock.
   void before_release(const context& c) noexcept;
+  // Call this just before the operation's on_reply().
   void before_reply(const core::reply& r, std::span<const redisReply* const> owners,
                     std::string_view owner, const context& c);
   void find_lead(const context& c) noexcept { c.op.set_lead(lead_ = choose_lead(c)); }
 
   void after_reply(const core::reply& r, const context& c) const;
   static void after_failed_attempt(const context& c) noexcept;
-  // Shows the manager's other permits which slot this one holds or asks for (E7).
+  // Tells the manager's other acquires which permit this one holds or asks for, so that they choose
+  // another (E7).
   void publish_permit(const context& c);
-  // What keeps the operation out, as far as the manager knows (W15).
+  // Returns what keeps the operation from the lock, as far as its manager knows (W15).
   [[nodiscard]] static core::blocker blocker(const key_table::key_state& e,
                                              const core::lock_config& config,
                                              const node_pool& pool) noexcept;
-  // The readers behind the first share its wake-up, or follow its grant (W12).
+  // Lets the queued readers attempt too, when the first reader is woken or granted (W12).
   static void invite_readers(const context& c) noexcept;
-  // Tells the manager's next operation where others wait.
+  // Records on which nodes other clients wait, for the manager's next operation on this key.
   void note_others(const context& c) const;
 
-  // Completes a join or leave. Returns a command that must be sent first, if any (W6).
+  // Sets `is_polling` in the join or leave `c`. That option marks the queue entry of a waiter that
+  // cannot subscribe. If the option has changed since the last join, returns a leave that removes
+  // the old entry. The caller must send that leave before `c` (W6).
   [[nodiscard]] std::optional<core::command> set_queue_entry(core::command& c,
                                                              const lane_nodes& nodes) noexcept;
 
@@ -63,11 +73,13 @@ class wait_coordinator {
     return !others_at_.empty() || c.op.others().has_met_others;
   }
 
-  core::node_set others_at_;  // when it began to compete
-  core::node_set joined_at_;  // it has sent a join there
-  core::node_set polls_at_;   // the last of them had `is_polling`
+  core::node_set others_at_;  // The nodes with other waiters when this operation began to compete.
+  core::node_set joined_at_;  // The nodes to which it has sent a join.
+  // The nodes in joined_at_ where the queue entry says that the waiter cannot subscribe.
+  core::node_set polls_at_;
   std::optional<core::node_id> lead_;
-  core::permit_id permit_ = 0;  // as published
+  // The permit that publish_permit() has recorded for this operation; 0 if none.
+  core::permit_id permit_ = 0;
 };
 
 }  // namespace redlock::client

@@ -1,4 +1,5 @@
-// A Redis Cluster: each vote is a hash slot (V1), and the masters are the witnesses (V3).
+// The deployment for a Redis Cluster. Each voter is a hash slot (V1), and the cluster's masters are
+// the witnesses (V3).
 
 #include <hiredis/hiredis.h>
 

@@ -1,5 +1,6 @@
-// deployment: one entry of the node list. It knows which server and key each of its votes has.
-// standalone.cc, sentinel.cc and cluster.cc implement it, and no other class asks which it is.
+// deployment: one entry of the node list. It decides which server and which key each of its nodes
+// uses. standalone.cc, sentinel.cc and cluster.cc implement it, and no other class asks which kind
+// of deployment it is dealing with.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_DEPLOYMENT_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_DEPLOYMENT_H
@@ -13,8 +14,8 @@ namespace redlock::client {
 
 class master_link;
 
-// The node_pool, as its links and deployments see it. It decides everything that concerns more than
-// one server.
+// The interface through which links and deployments call the node_pool. The pool decides everything
+// that concerns more than one server.
 class pool_listener {
  public:
   // ---- Called by a master_link ----
@@ -25,9 +26,9 @@ class pool_listener {
   virtual void on_queues_changed(core::time_point now) noexcept = 0;
   // The link's status() has changed.
   virtual void publish(const master_link& s) = 0;
-  // Decides whether this link may use the server that it has reached, and disconnects the links
-  // that must give way, so that no server votes twice (D1). `tries` counts its failed connections
-  // in a row.
+  // Decides whether link `s` may use the server that it has reached. So that no server votes twice,
+  // this may disconnect other links to the same server (D1). `tries` is the number of connections
+  // of `s` that have failed in a row.
   virtual core::server_table::registration register_server(core::server_id s, std::uint32_t tries,
                                                            core::time_point now) noexcept = 0;
   [[nodiscard]] virtual const std::string& name_of(core::server_id s) const noexcept = 0;
@@ -46,7 +47,7 @@ class pool_listener {
   ~pool_listener() = default;
 };
 
-// Thread safety: the loop thread. It must live until the loop is closed.
+// Thread safety: the loop thread. A deployment must live until the loop is closed.
 class deployment {
  public:
   struct services {
@@ -54,51 +55,58 @@ class deployment {
     const settings& config;
     const core::server_table& servers;
     pool_listener& pool;
-    std::size_t entry;  // in the node list
+    std::size_t entry;  // The deployment's index in the node list.
   };
+  // Where the commands for one voter go.
   struct route {
     master_link* link = nullptr;
     core::voter_id voter = 0;
-    std::string_view tag = {};                 // the hash tag of its keys (V2)
-    const core::voter_guard* guard = nullptr;  // null if the vote cannot move to another server
-    bool is_discovering = false;               // commands wait until its server is known
+    std::string_view tag = {};  // The hash tag for its keys; empty outside a cluster (V2).
+    // Null for a standalone node, which never changes its server.
+    const core::voter_guard* guard = nullptr;
+    bool is_discovering = false;  // True while commands must wait for the search for its master.
   };
 
   virtual ~deployment() = default;
 
-  // These never change. The names are indexed by vote, and empty without markers.
+  // Returns the key names of each voter, which never change. A standalone node has no markers, and
+  // returns an empty list.
   [[nodiscard]] virtual std::span<const voter_names> names() const noexcept { return {}; }
   [[nodiscard]] bool has_markers() const noexcept { return !names().empty(); }
   [[nodiscard]] bool has_slots() const noexcept { return has_markers() && !names()[0].tag.empty(); }
 
-  virtual void set_first_link(master_link& s) = 0;  // before all of the following
+  // Gives the deployment its first link. This precedes all of the following calls.
+  virtual void set_first_link(master_link& s) = 0;
   virtual void start(core::time_point now) noexcept = 0;
   virtual void stop() noexcept {}
 
-  // `index` counts this entry's nodes in the lane.
+  // Returns the route of this entry's `index`-th node in the lane.
   [[nodiscard]] virtual route route_of(core::lane_id lane, std::size_t index) const noexcept = 0;
-  // The ID by which witnesses name this server; 0 without witnesses.
+  // Returns the hashed ID by which witnesses name this server; 0 for a standalone node.
   [[nodiscard]] virtual std::uint64_t id_of(const protocol::identity& server) const noexcept = 0;
-  // False if the witnesses name only other servers for the votes of this session.
+  // True if link `s` may stay connected to the server with the ID `server`. It may unless the
+  // witnesses name other owners for all voters of the link.
   [[nodiscard]] virtual bool expects(const master_link& /*s*/,
                                      std::uint64_t /*server*/) const noexcept {
     return true;
   }
-  // More about a guard than its reason says; may be empty.
+  // Returns extra text on why this voter has no vote; may be empty.
   [[nodiscard]] virtual std::string explain(core::voter_id v,
                                             const core::guard::status& status) const = 0;
-  // Applies to each of its masters.
+  // Returns a warning that applies to all masters of this deployment, if there is one.
   [[nodiscard]] virtual std::optional<node_warning> warning() const { return {}; }
 
   virtual void on_servers_changed(core::time_point /*now*/) noexcept {}
-  virtual void on_redirected(core::time_point /*now*/) noexcept {}  // V8
-  // Returns true if the votes that preceded this marker count (V4, V5).
+  // A master has answered with MOVED or the like, so an owner may have changed (V8).
+  virtual void on_redirected(core::time_point /*now*/) noexcept {}
+  // Handles a marker that a link has read. Returns true if the votes that the server gave before
+  // this read are valid (V4, V5).
   virtual bool on_marker(const master_link& /*from*/, core::voter_id /*v*/,
                          const std::optional<core::marker>& /*read*/,
                          const core::clock_sample& /*s*/) noexcept {
     return false;
   }
-  // The marker could not be read or written.
+  // The voter's marker could not be read or written.
   virtual void on_marker_error(core::voter_id /*v*/, std::string_view /*text*/,
                                core::time_point /*now*/) noexcept {}
 };

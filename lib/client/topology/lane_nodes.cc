@@ -25,7 +25,8 @@ bool lane_nodes::update_queues() noexcept {
     if (flags.is_silent) queues_.silent.insert(n);
     if (flags.is_forbidden) queues_.forbidden.insert(n);
     if (flags.is_subscribed) queues_.subscribed.insert(n);
-    // Finding an owner takes a connection of its own, before the handshake can begin.
+    // `loading_scripts` marks the nodes that need extra time to connect. A node whose master is
+    // still being looked up is one of them, since the client must first connect to a witness.
     const bool is_discovering = routes_[n].guard != nullptr && before.connecting.contains(n);
     if (flags.is_loading_scripts || is_discovering) queues_.loading_scripts.insert(n);
   }

@@ -1,5 +1,5 @@
-// lane_nodes: the N nodes as the operations of one lane see them. The node_pool keeps it up to
-// date.
+// lane_nodes: the nodes that vote on the locks of one lane, as its operations see them. The
+// node_pool keeps it up to date.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_LANE_NODES_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_LANE_NODES_H
@@ -24,38 +24,40 @@ class lane_nodes {
   }
   [[nodiscard]] const core::node_table& table() const noexcept { return table_; }
   [[nodiscard]] const core::node_view& view() const noexcept { return view_; }
-  // Those that may vote on an acquire.
+  // Returns the nodes that are up and unguarded, and so can vote on an acquire.
   [[nodiscard]] core::node_set eligible() const noexcept {
     return table_.known().up - table_.known().guarded;
   }
   [[nodiscard]] std::optional<core::node_id> lead_of(std::string_view key) const noexcept {
     return queues_.lead_of(core::hash_of(key), table_);
   }
-  // The hash tag of the node's keys; empty outside of a cluster (V2).
+  // Returns the hash tag for the keys of node n; empty outside a cluster (V2).
   [[nodiscard]] std::string_view tag(core::node_id n) const noexcept { return routes_[n].tag; }
 
-  // Those of view().denied that may accept the next credentials. They end no wait (D8).
+  // Returns the denied nodes whose error may go away by itself, for example during a password
+  // rotation. Such a denial must not end a wait (D8).
   [[nodiscard]] core::node_set transiently_denied() const noexcept;
-  // Whether the client's login and permissions have been right at some time.
+  // True if any node has ever accepted this client's login and commands.
   [[nodiscard]] bool has_worked() const noexcept;
-  [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;  // of the responsive nodes
-  // Those that are up, and have not owed a reply in silence since this time.
+  // Returns the longest round trip among the nodes that are up and not silent.
+  [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;
+  // Returns the nodes that are up, except those that have been silent since `since` or earlier.
   [[nodiscard]] core::node_set answering(core::time_point since) const noexcept;
-  // More about a guard than its reason says; may be empty.
+  // Returns extra text on why node n cannot vote; may be empty.
   [[nodiscard]] std::string explain_guard(core::node_id n) const;
 
  private:
   friend class node_pool;
 
   struct route : deployment::route {
-    const deployment* entry = nullptr;
-    std::size_t index = 0;  // among the nodes of that entry
+    const deployment* entry = nullptr;  // The deployment that the node belongs to.
+    std::size_t index = 0;              // Its index among that deployment's nodes in this lane.
   };
 
-  // Takes over the present routes of the deployments, and reviews the table.
+  // Fetches the current routes from the deployments, and updates the table.
   core::node_table::effects update(core::lane_id lane, const core::server_table::effects& e,
                                    core::time_point now) noexcept;
-  // Returns true if waiters would see a difference.
+  // Updates view_. Returns true if the nodes that can keep a queue or send wake-ups have changed.
   bool update_queues() noexcept;
 
   core::node_table table_;

@@ -14,7 +14,8 @@ void marker_watcher::watch(core::voter_id v, const core::marker& valid) {
   keys_.push(v);
 }
 
-// A marker that has changed or left would fail the verification of all others.
+// Redis cannot unwatch a single key, so this ends the watch for all voters. The marker of v must
+// not stay watched: if it changed or moved, verify() would fail for all the other markers too.
 void marker_watcher::forget(core::voter_id v) {
   if (voters_[v].requested) end_watch(unwatch);
 }
@@ -62,7 +63,8 @@ void marker_watcher::on_reply(const request& r, const redisReply& reply, core::t
     const bool is_untouched = r.step == exec && reply.type == REDIS_REPLY_ARRAY;
     if (r.step == exec) is_verifying_ = false;
     for (voter& one : voters_) {
-      if (one.watch.until != core::time_point{}) continue;  // from an earlier verification
+      // Keep the result of a watch that an earlier EXEC has already verified.
+      if (one.watch.until != core::time_point{}) continue;
       one.watch = is_untouched ? core::marker_watch{one.watch.since, sent} : core::marker_watch{};
     }
   }

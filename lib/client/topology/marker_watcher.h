@@ -1,7 +1,9 @@
-// marker_watcher: uses WATCH to prove that a cluster node has not touched its markers. Every way of
-// moving a slot deletes or writes its marker, so such a slot has not left the node (V11).
+// marker_watcher: uses WATCH to prove that nothing has touched the markers on one cluster node.
+// Every way of moving a hash slot deletes or writes its marker, so an untouched marker shows that
+// the slot has not left the node (V11).
 //
-// A connection has only one watch for all its keys, and verifying it ends it.
+// Redis has one watch for all keys of a connection, and verifying it with EXEC ends it for all of
+// them.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_MARKER_WATCHER_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_MARKER_WATCHER_H
@@ -17,15 +19,18 @@ namespace redlock::client {
 // Thread safety: the loop thread.
 class marker_watcher final : private query {
  public:
-  // `names` is indexed by vote.
+  // `names` has one element for each voter.
   marker_watcher(command_pipeline& pipeline, std::span<const voter_names> names)
       : pipeline_(pipeline), names_(names), voters_(names.size()) {}
 
-  // Call it whenever the vote's marker is found valid. Does nothing if that marker is watched.
+  // Starts to watch the voter's marker, unless this same marker is already watched. Call it
+  // whenever the marker is found valid.
   void watch(core::voter_id v, const core::marker& valid);
-  // The vote has moved to another server.
+  // The voter has moved to another server.
   void forget(core::voter_id v);
-  // Sets `until` for all watched markers, or clears their watches if any was touched.
+  // Asks the server whether any watched marker was touched. If none was, the reply sets
+  // marker_watch::until for every voter, which records how long its marker is proven untouched.
+  // Otherwise the reply clears the watches.
   void verify();
   void on_disconnected() noexcept;
 
@@ -35,12 +40,13 @@ class marker_watcher final : private query {
 
  private:
   enum step : std::uint8_t { watch_key, unwatch, multi, exec };
-  // The pipeline keeps the order within a group only. With the first, the marker reads of the same
-  // write come later.
+  // The pipeline sorts the commands of one write by voter. All requests of this class use the first
+  // voter, so that they keep their order, and precede the marker reads of the same write.
   static constexpr std::uint8_t first_voter = 0;
   struct voter {
-    std::optional<core::marker> requested;  // follows the order of the commands
-    core::marker_watch watch;               // follows the order of the replies
+    // The marker being watched, according to the commands sent so far.
+    std::optional<core::marker> requested;
+    core::marker_watch watch;  // The watch, according to the replies so far.
   };
 
   void end_watch(step with);
@@ -51,9 +57,10 @@ class marker_watcher final : private query {
   command_pipeline& pipeline_;
   const std::span<const voter_names> names_;
   std::vector<voter> voters_;
-  util::ring<core::voter_id> keys_;  // of the WATCH commands that are queued
+  util::ring<core::voter_id> keys_;  // The voters of the WATCH commands that are still queued.
   bool is_verifying_ = false;
-  bool is_denied_ = false;  // on this connection; asking again would fill the ACL log
+  // True once this connection was denied WATCH. Asking again would fill the ACL log.
+  bool is_denied_ = false;
 };
 
 }  // namespace redlock::client

@@ -64,7 +64,9 @@ void master_link::serve(const location& at, std::vector<core::voter_id> voters,
     connector_.set_server_names(
         settings_.route_to_master(entry_, address_, announced_host_).server_names);
   }
-  // The witnesses may only lag behind a restart. If not, a new connection may lead elsewhere.
+  // Reconnect if the witnesses have named a different server from the connected one for a whole
+  // witness window. The address may lead to the right server by now. A shorter mismatch is
+  // tolerated, since the witnesses can lag behind after a server restarts.
   unexpected_since_ = !is_up_ || is_expected() ? core::never : std::min(unexpected_since_, now);
   if (now - settings_.guards[entry_].witness_window >= unexpected_since_) {
     fail({another_server}, now);
@@ -145,16 +147,19 @@ void master_link::on_setup_reply(const redisReply& reply, core::time_point now) 
   }
 }
 
-// A distant node may have used up connect_timeout before the follow-up, and scripts take several
-// round trips more. So each of its few commands gets that time anew.
+// Gives each reply in the handshake's second phase, which loads the scripts, a new connect_timeout.
+// A distant node may have used up the first timeout, and loading the scripts takes several more
+// round trips.
 void master_link::extend_setup(core::time_point now) noexcept {
   connector_.set_deadline(now + settings_.connect_timeout);
 }
 
-// D1: a server counts for one entry only. Returns false, and disconnects, if that is another.
+// Returns false, and disconnects, if another entry of the node list is using this server (D1).
 bool master_link::register_server(core::time_point now) noexcept {
   if (servers_.may_have_voted_for_later_entry(id_)) {
-    // A round that had to wait for this node asks once more.
+    // A later entry of the node list has reached the same server, so an open round may already have
+    // asked the server under that entry. Withdraw the queued commands, so that the server cannot
+    // vote twice.
     while (pipeline_.has_queued()) pipeline_.fail_queued(last_error_, now);
   }
   const core::server_table::registration a =
@@ -196,7 +201,8 @@ void master_link::finish_setup(core::time_point now) noexcept {
                           .record_age = server_.record_age,
                           .id = deployment_.id_of(server_.who)},
                          server_.clock, loop_.wall_ahead_of(now), now);
-  pipeline_.open();  // first, so that the latency is published before the state
+  // Open the pipeline first, so that the latency is published before the state becomes `up`.
+  pipeline_.open();
   limit_check_.check(own_tag());
   start_subscriber(now);
   pool_.apply(e, now);
@@ -221,15 +227,16 @@ void master_link::on_failed(protocol::connect_error why, core::time_point now) n
   fail(std::move(why), now);
 }
 
-// D8. A file that has never worked is taken to be wrong, and one that has worked to be in the
-// middle of a rotation.
+// True if the error may go away without an operator, and so must not end a wait (D8). A password or
+// certificate file that has worked before is assumed to be in the middle of a rotation. One that
+// never has is assumed to be wrong.
 bool master_link::is_transient(const protocol::connect_error& why) const noexcept {
   if (why.is_about_file) return connects_ > 0;
   return why.is_transient || (why.is_about_credentials &&
                               settings_.masters.may_change(listed().password, connects_ > 0));
 }
 
-// Every way in which a connection ends, or does not come about.
+// Ends a connection or a failed attempt to connect, and schedules the reconnect.
 void master_link::fail(protocol::connect_error why, core::time_point now) noexcept {
   is_denial_transient_ = is_transient(why);
   was_replica_ = was_replica_ || why.down_reason == answer::replica;
@@ -248,7 +255,8 @@ void master_link::stop(core::time_point now) noexcept {
   disconnect("the lock_manager was closed", answer::unreachable, now);
 }
 
-// Without an absence, the server keeps its state in the table.
+// If `down_reason` is empty, the server keeps its state in the server table, so commands go on
+// waiting for it.
 void master_link::disconnect(std::string why, std::optional<answer> down_reason,
                              core::time_point now) noexcept {
   is_up_ = false;
@@ -259,7 +267,8 @@ void master_link::disconnect(std::string why, std::optional<answer> down_reason,
   limit_check_.on_disconnected();
   last_error_ = std::move(why);
   queues_ = {.is_forbidden = queues_.is_forbidden};
-  // In this order: the sender of a lost command must already know that the node is down.
+  // Update the tables first. An operation must know that the node is down when it learns that its
+  // command was lost.
   pool_.apply(down_reason ? servers_.on_down(id_, *down_reason)
                           : core::server_table::effects{.has_changed = true},
               now);
@@ -277,7 +286,8 @@ void master_link::send(sender& from, const core::command& c, core::voter_id v) {
                      .voter = v});
 }
 
-// Reading the markers of idle and guarded votes starts their next guard when its cause occurs.
+// The health check also reads the markers of idle and guarded voters. A new guard then starts when
+// its cause occurs, and not only at the next vote (V5).
 void master_link::check_health() {
   for (const core::voter_id v : voters_) checker_.read_marker(v);
   checker_.read_clock();
@@ -300,14 +310,17 @@ bool master_link::on_script_error(request& r, const redisReply& error,
     return false;
   if (protocol::connect_error why = protocol::error_from_reply("authentication", error);
       is_transient(why)) {
-    fail(std::move(why), now);  // the credentials expired on an open connection
+    // The credentials have expired on an open connection, so reconnect with new ones.
+    fail(std::move(why), now);
   } else if (c.what == core::verb::join && protocol::is_denied(error)) {
     last_error_ = "the fair queue: " + std::string(text);
     server_.allows_queues = false;
     set_queue_state(queues_.is_forbidden, true, now);
   }
-  // The queue's key must not hold up a release. The right to it may have been revoked since the
-  // handshake, and a service may reject keys of different slots in any words.
+  // Resend a failed release without the queue's key, so that the queue can never block a release.
+  // That key can cause the failure in two ways: the right to it may have been revoked, or a hosted
+  // service may reject keys of different hash slots in one call. Such a service may use any error
+  // text.
   return c.what == core::verb::release &&
          std::exchange(c.queue, core::queueing::none) != core::queueing::none;
 }
@@ -316,11 +329,13 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
                                   core::time_point now) noexcept {
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
-  connector_.backoff().reset();  // a handshake alone does not prove that the server works
+  // Reset the back-off only now, since a server can accept a handshake and still fail every script.
+  connector_.backoff().reset();
   if (queues_.is_silent) set_queue_state(queues_.is_silent, false, now);
   checker_.on_script_reply(to, r, now);
   if (r.answer == answer::replica && is_up_) {
-    // It was a master at the handshake, so the name may lead to another server by now.
+    // The server has been demoted since the handshake. Reconnect, since its name may lead to the
+    // new master.
     fail({"not a master any more: " + std::string(r.text), answer::replica}, now);
   }
 }
@@ -341,7 +356,8 @@ void master_link::on_marker_error(core::voter_id v, const redisReply& error,
   deployment_.on_marker_error(v, text, now);
   if (pipeline_.detect_redirection(error, now)) return;
   status_.count_error(id_, text);
-  // A monitoring user can inspect locks without it.
+  // A client that may not read markers can never vote. A read-only client stays connected, since it
+  // can inspect locks without them.
   if (protocol::is_denied(error) && !settings_.read_only_setup) {
     fail(protocol::error_from_reply("the marker " + deployment_.names()[v].marker_key, error), now);
   }
@@ -358,7 +374,7 @@ void master_link::on_replication(const protocol::identity& seen, core::time_poin
   if (const auto objection = server_.who.objection(connector_.target().to)) {
     return fail(*objection, now);
   }
-  // Later clients may find no trace of it in INFO (D7).
+  // Record the promotion, since INFO may no longer show it to later clients (D7).
   if (promoted && settings_.guards[entry_].restarts && !settings_.read_only_setup &&
       server_.who.has_ids() && !deployment_.has_markers()) {
     health_.record_promotion();

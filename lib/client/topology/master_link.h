@@ -1,9 +1,9 @@
-// master_link: the voting connection to one Redis master. It reports the master's health to the
-// server table.
+// master_link: the connection that carries lock commands to one Redis master. It decides when the
+// connection has failed, and reports the master's identity, clock and health to the server table.
 //
-// Every connection begins with a handshake, which ends with a check of who the server is (D1 to
-// D3). A session of a Sentinel group or a cluster has no address at first, and may get another one
-// later.
+// Each connection begins with a handshake, which also checks who the server is (D1 to D3). A link
+// of a Sentinel group or a cluster has no address at first, and gets a new one when its master
+// changes.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
@@ -36,39 +36,41 @@ class master_link final : private connector::listener,
     pool_listener& pool;
   };
 
-  // What waiters need to know of the server.
+  // What waiters need to know about this server.
   struct queue_support {
-    bool is_silent = false;     // it is late or suspected (A6)
-    bool is_forbidden = false;  // it denies the list commands
-    bool is_subscribed = false;
-    bool is_loading_scripts = false;  // in its first handshake
+    bool is_silent = false;           // True if it is late with a reply, or suspected (A6).
+    bool is_forbidden = false;        // True if its ACL denies the list commands.
+    bool is_subscribed = false;       // True if its wake-ups reach this client.
+    bool is_loading_scripts = false;  // True while its first handshake is loading the scripts.
   };
 
-  // Where a master of a Sentinel group or a cluster is. All but the address may be empty.
+  // Where a master of a Sentinel group or a cluster is. All fields but `address` may be empty.
   struct location {
     server_address address;
-    server_address name = {};       // the address by which people know it
-    server_address announcer = {};  // the witness that has named `address`
-    std::string host_name = {};     // which its certificate may have
+    server_address name = {};       // The address to show in messages and metrics.
+    server_address announcer = {};  // The witness that announced `address`.
+    std::string host_name = {};     // A host name that its certificate may be issued for.
   };
 
-  // `entry`: in the node list.
+  // `entry` is the index of the link's deployment in the node list.
   master_link(const services& with, core::server_id id, std::size_t entry, deployment& of);
 
-  void connect(core::time_point now) noexcept;  // a standalone node, once: it reconnects by itself
-  // Serves these votes at this address from now on. Another address ends the connection. So does
-  // a server that has not been their owner for a while.
+  // Connects to a standalone node. Call it once; the link reconnects by itself.
+  void connect(core::time_point now) noexcept;
+  // From now on, the link carries these voters' commands to this address. It reconnects if the
+  // address has changed, or if the connected server has owned none of the voters for a witness
+  // window.
   void serve(const location& at, std::vector<core::voter_id> voters, core::time_point now) noexcept;
-  // Gives up its address. `why` says why no master is known for these votes, if there are any.
+  // Disconnects, and forgets the address. `why` explains why no master is known for these voters.
   void stay_down(const protocol::connect_error& why, std::vector<core::voter_id> voters,
                  core::time_point now) noexcept;
   // Closes the connection for good, and fails all commands.
   void stop(core::time_point now) noexcept;
-  // From now on, keeps a second connection for the wake-ups on this channel.
+  // From now on, the link keeps a second connection, to receive wake-ups on this channel.
   void subscribe(const std::string& channel, core::time_point now) noexcept;
-  // An entry before it in the list turns out to be the same server.
+  // Disconnects, because an earlier entry of the node list leads to the same server (D1).
   void become_duplicate_of(core::server_id first, core::time_point now) noexcept;
-  // Connects anew if its name leads to another running server by now.
+  // Reconnects if the link's host name now resolves to another server that is running.
   void check_name() { name_check_.start(); }
 
   void send(sender& from, const core::command& c, core::voter_id v);
@@ -76,7 +78,8 @@ class master_link final : private connector::listener,
     inspector_.enqueue(from, n, kind, v);
   }
   void check_health();
-  // Asks for the replication ID before the next health check. Calls at one instant count once.
+  // Reads the replication ID now, ahead of the next health check. Several calls with the same `now`
+  // send one command.
   void read_role(core::time_point now) {
     if (std::exchange(role_asked_, now) != now) health_.read_role();
   }
@@ -91,17 +94,18 @@ class master_link final : private connector::listener,
   [[nodiscard]] const server_address& address() const noexcept { return address_; }
   [[nodiscard]] const std::vector<core::voter_id>& voters() const noexcept { return voters_; }
   [[nodiscard]] bool is_up() const noexcept { return is_up_; }
-  // The first handshake has neither succeeded nor failed yet.
+  // True until the link's very first handshake has succeeded or failed.
   [[nodiscard]] bool is_connecting() const noexcept {
     return servers_.state(id_) == core::server_state::connecting;
   }
-  // The same, at its present address.
+  // True until a handshake at the link's current address has succeeded or failed.
   [[nodiscard]] bool awaits_first_handshake() const noexcept { return awaits_first_handshake_; }
-  // It has voted, or has accepted a login before it began to refuse that.
+  // True if the server has ever voted. Also true if the server now denies the login, but has
+  // accepted it before.
   [[nodiscard]] bool has_worked() const noexcept {
     return has_voted_ || (connects_ > 0 && servers_.down_reason(id_) == answer::denied && !is_up());
   }
-  // If it is denied: whether it may accept the next credentials (D8).
+  // For a link that is denied: true if the server may accept the next credentials (D8).
   [[nodiscard]] bool is_denial_transient() const noexcept { return is_denial_transient_; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
@@ -109,19 +113,21 @@ class master_link final : private connector::listener,
   [[nodiscard]] core::nanoseconds round_trip() const noexcept {
     return pipeline_.current_load().latency;
   }
-  // For a command that it did not answer within `limit`: its round trip beside that limit.
+  // Returns the error text for a request that has timed out after `limit`. The text shows the
+  // measured round trip and the node timeout.
   [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
-  // Why `durable=1` is disregarded for this server; empty if it is not.
+  // Returns why `durable=1` is ignored for this server; empty if the setting is not ignored.
   [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
   [[nodiscard]] bool may_subscribe() const noexcept {
     return settings_.wakeups && !subscriber_.is_denied();
   }
-  // All but the guard, which depends on the votes.
+  // Returns the server's status without the guard fields. The node_pool fills those in from the
+  // guards of the nodes that this link serves.
   [[nodiscard]] node_snapshot status() const;
 
  private:
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
-  // Of a slot that the server owns; empty outside a cluster.
+  // Returns the hash tag of a slot that the server owns; empty outside a cluster.
   [[nodiscard]] std::string_view own_tag() const noexcept {
     return voters_.empty() ? "" : deployment_.names()[voters_.front()].tag;
   }
@@ -142,14 +148,14 @@ class master_link final : private connector::listener,
   [[nodiscard]] std::vector<node_warning> warnings() const;
   void set_queue_state(bool& flag, bool is_set, core::time_point now) noexcept;
 
-  // connector::listener
+  // Overrides of connector::listener.
   void on_connecting() noexcept override { pool_.publish(*this); }
   void on_connected(core::time_point now) noexcept override;
   void on_reply(const redisReply& reply, core::time_point now) noexcept override;
   void on_event_end() noexcept override { pipeline_.on_event_end(); }
   void on_failed(protocol::connect_error why, core::time_point now) noexcept override;
 
-  // command_pipeline::listener
+  // Overrides of command_pipeline::listener.
   void on_script_write(request& r) noexcept override;
   void on_write_end(core::time_point now) noexcept override { checker_.on_write_end(now); }
   bool on_script_error(request& r, const redisReply& error, core::time_point now) noexcept override;
@@ -165,7 +171,7 @@ class master_link final : private connector::listener,
   }
   void fail(protocol::connect_error why, core::time_point now) noexcept override;
 
-  // query_listener
+  // Overrides of query_listener.
   bool on_clock(const std::optional<core::clock_sample>& sample,
                 core::time_point now) noexcept override;
   bool on_marker(core::voter_id v, const std::optional<core::marker>& read,
@@ -179,7 +185,7 @@ class master_link final : private connector::listener,
                       core::time_point now) noexcept override;
   void on_warnings_changed() noexcept override { pool_.publish(*this); }
 
-  // wakeup_subscriber::listener
+  // Overrides of wakeup_subscriber::listener.
   void on_subscription(core::time_point now) noexcept override;
   void on_wakeup(const protocol::wakeup_message& m, core::time_point now) noexcept override {
     pool_.on_wakeup(entry_, m, now);
@@ -194,10 +200,11 @@ class master_link final : private connector::listener,
   const core::server_id id_;
   const std::size_t entry_;
 
-  server_address address_;  // as announced; empty for a standalone node
+  server_address address_;  // The master's announced address; empty for a standalone node.
   server_address announcer_;
   std::string announced_host_;
-  std::vector<core::voter_id> voters_;  // those with markers
+  // The voters that this link serves; empty for a standalone node.
+  std::vector<core::voter_id> voters_;
   std::string name_ = listed().name();
   std::string last_error_;
   queue_support queues_;
@@ -205,10 +212,13 @@ class master_link final : private connector::listener,
   bool awaits_first_handshake_ = true;
   bool has_voted_ = false;
   bool is_denial_transient_ = false;
-  bool was_replica_ = false;  // since it was last up
-  std::uint64_t connects_ = 0;
-  core::time_point role_asked_{};
-  core::time_point unexpected_since_ = core::never;  // the server owns none of votes_
+  // True if the server has been seen as a replica since the link was last up.
+  bool was_replica_ = false;
+  std::uint64_t connects_ = 0;     // The number of successful handshakes.
+  core::time_point role_asked_{};  // When read_role() last sent a command.
+  // When the connected server began to differ from the one that the witnesses name for this link;
+  // `never` if it does not differ.
+  core::time_point unexpected_since_ = core::never;
 
   connector connector_{loop_, settings_, *this};
   name_check name_check_{loop_, connector_, [this](core::time_point now) {
@@ -225,7 +235,7 @@ class master_link final : private connector::listener,
   limit_mismatch_check limit_check_{pipeline_, *this, settings_, entry_};
   inspect_reader inspector_{pipeline_};
 
-  std::string channel_;  // empty until an acquire has waited
+  std::string channel_;  // The channel for wake-ups; empty until an acquire has waited.
   wakeup_subscriber subscriber_{loop_, settings_, *this, deployment_.has_slots()};
 };
 

@@ -91,13 +91,16 @@ void node_pool::enqueue(const deferred_command& p) {
   }
 }
 
-// Queues the commands whose node has been found, and returns those that cannot be sent.
+// Queues the deferred commands whose master has been found. Returns those that can no longer be
+// sent.
 std::vector<node_pool::deferred_command> node_pool::send_deferred() {
   std::vector<deferred_command> unsent;
   for (const deferred_command& p : std::exchange(deferred_, {})) {
     const core::node_table& table = lanes_[p.lane].table();
     const core::node_id n = p.command.node;
-    // D1: the round may have asked the same server as another node meanwhile.
+    // While this command was deferred, its round may have reached the same server through another
+    // address, further down in the node list. Do not send the command then, since one server must
+    // not vote twice (D1).
     const bool may_send =
         table.known().up.contains(n) && !servers_.may_have_voted_for_later_entry(table.server(n));
     if (may_send || table.known().connecting.contains(n)) {
@@ -114,12 +117,14 @@ bool node_pool::flush(core::time_point now) noexcept {
   for (const auto& s : links_) has_work = s->commands().take_flush_request() || has_work;
   if (!has_work) return false;
   const core::time_point queued = std::min(std::exchange(queued_since_, core::never), now);
-  // The lead comes first, since it wakes the next waiter.
+  // Write to the lead first, so that the next waiter is woken as early as possible.
   links_[std::exchange(write_first_, core::server_id{0})]->commands().flush(now);
   for (const auto& s : links_) s->commands().flush(now);
   const core::time_point written = loop_.now();
   loop_.timeouts().on_written(queued, written, settings_.node_timeout);
-  // A shorter pause of the client times no round out, but would make the nodes look silent (A6).
+  // Report the write again, this time against the shortest silence after which a node is suspected.
+  // A pause of the client can be too short to time out a round, but long enough to make the nodes
+  // look suspected (A6).
   loop_.timeouts().on_written(queued, written, settings_.suspicion_min);
   return true;
 }
@@ -170,7 +175,8 @@ void node_pool::on_queues_changed(core::time_point now) noexcept {
   if (has_changed) listener_->on_queues_changed(now);
 }
 
-// A server's status shows the longest guard among its votes.
+// Publishes a server's status. If it serves several voters, the status shows the longest of their
+// guards.
 void node_pool::publish(const master_link& s) {
   node_snapshot n = s.status();
   const lane_nodes* worst_lane = nullptr;
@@ -200,14 +206,18 @@ core::server_table::registration node_pool::register_server(core::server_id s, s
     if (one->commands().is_busy()) busy.push_back(one->id());
   }
   core::server_table::registration a = servers_.check_registration(s, busy, tries);
-  // The earlier entry may have been connected while its name was stale.
+  // This link is a duplicate of an earlier entry of the node list. That entry may have reached the
+  // server only through an outdated DNS result, so resolve its name again.
   if (a.duplicate_of) links_[*a.duplicate_of]->check_name();
   for (const core::server_id other : a.displaced) links_[other]->become_duplicate_of(s, now);
   return a;
 }
 
-// The hash tag in the key tells which of the lane's nodes has sent it. An entry with several votes
-// is the only one, so an entry's first node has the entry's number.
+// Works out which node has sent a wake-up. In a cluster, the hash tag in the key identifies the
+// node.
+//
+// `entry` is also the ID of the entry's first node. This holds because an entry with several voters
+// must be the only entry in the node list.
 void node_pool::on_wakeup(std::size_t entry, const protocol::wakeup_message& m,
                           core::time_point now) noexcept {
   const endpoint& from = settings_.nodes[entry];
@@ -249,7 +259,7 @@ core::time_point node_pool::suspected_at(core::lane_id l, core::node_set nodes,
   core::time_point at = asked;
   for (const core::node_id n : nodes) {
     const command_pipeline& commands = lane[n].commands();
-    // A node that is up and owes no reply is about to be asked.
+    // A node that is up and owes no reply is about to be asked, so its silence counts from now.
     const core::time_point since =
         lane.view().up.contains(n) ? std::min(commands.silent_since(), loop_.now()) : asked;
     at = std::max(at, since + commands.suspicion_time());

@@ -1,5 +1,5 @@
-// node_pool: the sessions of all servers. It routes each command by its lane and node, and keeps
-// the tables of servers and lanes up to date.
+// node_pool: owns the links to all masters. It routes each command to a link by its lane and node,
+// and keeps the server table and the lanes up to date.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_POOL_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_NODE_POOL_H
@@ -17,6 +17,7 @@ namespace redlock::client {
 // Thread safety: the loop thread.
 class node_pool final : private timer, private pool_listener {
  public:
+  // Receives the changes that operations must know about.
   class listener {
    public:
     virtual void on_nodes_changed(std::span<const core::node_table::effects> by_lane,
@@ -36,50 +37,53 @@ class node_pool final : private timer, private pool_listener {
   void on_closing() noexcept;
   void stop(core::time_point now) noexcept;
 
-  // There is one lane, unless the node list has a cluster (V1). `key` includes the prefix.
+  // There is one lane, unless the node list has a cluster (V1).
   [[nodiscard]] std::size_t lane_count() const noexcept { return lanes_.size(); }
+  // `key` includes the key prefix.
   [[nodiscard]] core::lane_id lane_of(std::string_view key) const noexcept {
     return lanes_.size() == 1 ? 0 : core::lane_of(key.substr(settings_.key_prefix.size()));
   }
   [[nodiscard]] const lane_nodes& lane(core::lane_id l) const noexcept { return lanes_[l]; }
 
-  // These queue a command until flush(). REQUIRES: its node is up or fresh.
+  // These two queue a command until the next flush(). REQUIRES: its node is up or connecting.
   void send(core::lane_id l, sender& from, const core::command& c, core::time_point now);
   void send_inspect(core::lane_id l, sender& from, core::node_id n, inspect_kind kind,
                     core::time_point now);
-  // Returns false if there was nothing to write.
+  // Writes the queued commands of all links. Returns false if there was nothing to write.
   bool flush(core::time_point now) noexcept;
 
-  // Whether the connected servers, but for a suspected minority (A6), have answered all commands.
+  // True if no connected server has commands left to answer. With suspects_early(), suspected
+  // servers are ignored, as long as each lane has a quorum of idle nodes (A6).
   [[nodiscard]] bool is_idle() const noexcept;
   [[nodiscard]] bool suspects_early() const noexcept { return settings_.suspects_early(); }
-  // When all of `nodes` will be suspected, unless one answers first (A6). A node that is still
-  // connecting counts as silent since `asked`.
+  // Returns when all of `nodes` will be suspected, unless one answers first (A6). A node that is
+  // still connecting counts as silent since `asked`.
   [[nodiscard]] core::time_point suspected_at(core::lane_id l, core::node_set nodes,
                                               core::time_point asked) const noexcept;
-  // The nodes of a lane that are up, and have not owed a reply in silence for a node timeout.
+  // Returns the nodes of a lane that are up, except those that have owed a reply and sent nothing
+  // for a node timeout.
   [[nodiscard]] core::node_set answering_nodes(core::lane_id l) const noexcept {
     return lanes_[l].answering(loop_.timeouts().now() - settings_.node_timeout);
   }
-  // The channel on which this client receives wake-ups.
+  // Returns the random ID that is part of the name of this client's wake-up channel.
   [[nodiscard]] const std::string& channel() const noexcept { return channel_; }
 
-  // The median of the servers' wall clocks, in microseconds since 1970. It is the same for the same
-  // `now`, so that locks that are taken together get the same fence.
+  // Returns the median of the servers' wall clocks, in microseconds since 1970. The result is
+  // cached for one value of `now`, so that locks that are taken together get the same fence.
   [[nodiscard]] std::uint64_t median_time(core::time_point now) noexcept;
-  // The wall clock of one server, since 1970.
+  // Returns the estimated wall clock of one server, since 1970.
   [[nodiscard]] core::nanoseconds time_on(const master_link& s,
                                           core::time_point now) const noexcept {
     return now.time_since_epoch() + servers_.wall_ahead(s.id(), loop_.wall_ahead_of(now));
   }
 
  private:
-  // A command for a node whose owner is still being looked for.
+  // A command that waits until the master of its node has been found.
   struct deferred_command {
     sender* from;
     core::command command;
     core::lane_id lane;
-    std::optional<inspect_kind> inspection = {};  // empty for a lock command
+    std::optional<inspect_kind> inspection = {};  // Empty for a lock command.
   };
 
   void enqueue(const deferred_command& p);
@@ -87,7 +91,7 @@ class node_pool final : private timer, private pool_listener {
   void update(const core::server_table::effects& e, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
-  // pool_listener
+  // Overrides of pool_listener.
   void apply(const core::server_table::effects& e, core::time_point now) noexcept override;
   void on_queues_changed(core::time_point now) noexcept override;
   void publish(const master_link& s) override;
@@ -107,16 +111,20 @@ class node_pool final : private timer, private pool_listener {
   listener* listener_ = nullptr;
   core::server_table servers_;
   const master_link::services services_{loop_, settings_, status_, servers_, *this};
-  std::vector<std::unique_ptr<deployment>> deployments_;  // by entry
-  std::vector<std::unique_ptr<master_link>> links_;       // by server; never removed
+  std::vector<std::unique_ptr<deployment>> deployments_;  // One for each entry of the node list.
+  // One for each server_id. Links are reused, but never removed.
+  std::vector<std::unique_ptr<master_link>> links_;
   std::vector<lane_nodes> lanes_;
+  // When the next guard or confirmation of any lane ends.
   core::time_point update_at_ = core::never;
   std::vector<deferred_command> deferred_;
   const std::string channel_;
-  bool has_waited_ = false;  // an acquire has joined a queue
-  core::server_id write_first_ = 0;
-  core::time_point queued_since_ = core::never;  // of the commands since the last flush()
-  core::time_point median_at_{};
+  // True once any acquire has joined a queue, so that the links subscribe.
+  bool has_waited_ = false;
+  core::server_id write_first_ = 0;  // The link that the next flush() writes first.
+  // When the oldest command since the last flush() was queued.
+  core::time_point queued_since_ = core::never;
+  core::time_point median_at_{};  // The `now` for which median_time_ was computed.
   std::uint64_t median_time_ = 0;
 };
 

@@ -10,7 +10,8 @@
 namespace redlock::client {
 namespace {
 
-// As long as the leases of a client with the largest limit.
+// The TTL of the notes, the two keys that limit_mismatch_check writes. It equals the largest
+// allowed ttl_limit, so a note lasts as long as any lease of a client with a limit.
 constexpr core::milliseconds note_lifetime = std::chrono::seconds{60};
 
 std::string duration_text(core::milliseconds t) {
@@ -23,7 +24,8 @@ std::string duration_text(core::milliseconds t) {
 
 void health_check::start() {
   if (!server_.who.role.empty()) enqueue(replication);
-  // These replies are long, so a mere warning is refreshed only every 5 s or so.
+  // The replies to INFO memory are long. Without require_noeviction they only serve for a warning,
+  // so ask for them only about every 5 s.
   constexpr std::uint32_t checks_per_refresh = 6;
   const bool is_due = ++checks_ % checks_per_refresh == 0 || requires_noeviction_;
   if (is_due && !server_.who.eviction.empty()) {
@@ -62,7 +64,8 @@ void health_check::on_reply(const request& r, const redisReply& reply, core::tim
 void health_check::on_replication(const redisReply& reply, core::time_point sent,
                                   core::time_point now) noexcept {
   const std::string_view text = protocol::text_of(reply);
-  // The next handshake treats it as a server that does not tell who it is.
+  // The right to INFO was revoked. Reconnect, so that the handshake treats the server as
+  // unverified.
   if (protocol::is_denied(reply)) return listener_.fail({"INFO: " + std::string(text)}, now);
   if (reply.type == REDIS_REPLY_ERROR) return;
   protocol::identity seen;

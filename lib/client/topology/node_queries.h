@@ -22,7 +22,7 @@ class query_listener {
   virtual bool on_clock(const std::optional<core::clock_sample>& sample,
                         core::time_point now) noexcept = 0;
   // A voter's marker was read, followed by the clock sample `s`. Returns true if the votes that the
-  // server gave before this read count.
+  // server gave before this read are valid.
   virtual bool on_marker(core::voter_id v, const std::optional<core::marker>& read,
                          const core::clock_sample& s) noexcept = 0;
   virtual void on_marker_error(core::voter_id v, const redisReply& error,
@@ -39,8 +39,8 @@ class query_listener {
   ~query_listener() = default;
 };
 
-// health_check: notices on an open connection that the server's role (D2, D3) or eviction policy
-// (D10) has changed, and writes the promotion record (D7).
+// health_check: notices on an open connection that the server's role (D2, D3) or its eviction
+// policy (D10) has changed. It also writes the promotion record (D7).
 //
 // Thread safety: the loop thread.
 class health_check final : private query {
@@ -52,7 +52,9 @@ class health_check final : private query {
         server_(server),
         requires_noeviction_(requires_noeviction) {}
 
-  // Asks only for what the server has told before, and repeats a record that it refused for now.
+  // Queues the periodic INFO commands. A section that the server did not answer in the handshake is
+  // left out. Also writes the promotion record again, if the last write failed with a transient
+  // error.
   void start();
   void read_role() { enqueue(replication); }
   void record_promotion() { enqueue(record); }
@@ -71,14 +73,16 @@ class health_check final : private query {
   query_listener& listener_;
   protocol::server_info& server_;
   const bool requires_noeviction_;
-  std::uint32_t checks_ = 0;
+  std::uint32_t checks_ = 0;  // The number of calls of start() so far.
 };
 
-// limit_mismatch_check: finds out whether the clients of one server disagree on its ttl_limit
-// (D11). Two expiring keys hold the shortest guard and the longest TTL among them. They only cause
-// a warning.
+// limit_mismatch_check: finds out whether the clients of one server disagree about its ttl_limit
+// (D11). The clients share two expiring keys on the server, called notes. One note holds the
+// shortest guard of any client, and the other holds the longest TTL of any client. A mismatch only
+// causes a warning.
 //
-// A client without a limit writes nothing, unless it finds a guard that is too short for it.
+// A client without a ttl_limit writes nothing, unless it finds a guard that is too short for its
+// own TTLs.
 //
 // Thread safety: the loop thread.
 class limit_mismatch_check final : private query {
@@ -86,7 +90,8 @@ class limit_mismatch_check final : private query {
   limit_mismatch_check(command_pipeline& pipeline, query_listener& l, const settings& config,
                        std::size_t entry);
 
-  // Reads the notes, and then writes those that are due. `tag` is of a slot that the server owns.
+  // Reads the two shared keys (the notes), and then writes those that need an update. `tag` is the
+  // hash tag of a slot that the server owns.
   void check(std::string_view tag);
   void on_disconnected() noexcept { is_denied_ = false; }
 
@@ -94,16 +99,19 @@ class limit_mismatch_check final : private query {
 
  private:
   enum step : std::uint8_t { read_guard, read_ttl, write_guard, write_ttl };
+  // An expiring key that the clients of a server share. It holds either their shortest guard or
+  // their longest TTL.
   struct note {
-    core::milliseconds own;
-    std::optional<core::milliseconds> stored = {};
-    core::time_point refresh_at{};
+    core::milliseconds own;                         // This client's value.
+    std::optional<core::milliseconds> stored = {};  // The value last read from the server.
+    core::time_point refresh_at{};  // When to write the note again, before it expires.
   };
 
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
                 core::time_point now) noexcept override;
   void write_if_due(note& n, step with, core::time_point now);
+  // True if another client's guard is shorter than this client's longest TTL.
   [[nodiscard]] bool is_guard_too_short() const noexcept {
     return shortest_guard_.stored && *shortest_guard_.stored < longest_ttl_.own;
   }
@@ -115,17 +123,19 @@ class limit_mismatch_check final : private query {
   std::string_view tag_;
   note shortest_guard_;
   note longest_ttl_;
-  bool is_denied_ = false;  // on this connection; asking again would fill the ACL log
+  // True once this connection was denied the keys. Asking again would fill the ACL log.
+  bool is_denied_ = false;
 };
 
 // What an inspection reads from one node.
 enum class inspect_kind : std::uint8_t {
-  key,    // the commands of protocol::append_inspect()
-  hash,   // the commands of protocol::append_inspect_holders()
-  queue,  // one LLEN or LINDEX
+  key,    // The lock's key, with protocol::append_inspect().
+  hash,   // The holders in its hash, with protocol::append_inspect_holders().
+  queue,  // The lock's queue, with one LLEN or LINDEX.
 };
 
-// inspect_reader: writes the commands that inspect a lock on one server, and joins their replies.
+// inspect_reader: writes the commands that inspect a lock on one server, and combines their replies
+// into one result.
 //
 // Thread safety: the loop thread.
 class inspect_reader final : private query {
@@ -136,7 +146,9 @@ class inspect_reader final : private query {
   void enqueue(sender& from, core::node_id n, inspect_kind kind, core::voter_id v);
 
  private:
-  // Which reply comes next. The first three end an inspection; the others precede such a reply.
+  // Says which reply is expected. A request gets one or more replies. Its last reply is
+  // `value_again`, `hash_fields` or `queue`, and completes the result. The replies `key_left`,
+  // `value` and `counter` come earlier.
   enum step : std::uint8_t { value_again, hash_fields, queue, key_left, value, counter };
 
   void write(const request& r, core::time_point now) noexcept override;

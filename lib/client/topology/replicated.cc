@@ -34,14 +34,16 @@ void replicated::stop() noexcept {
   for (voter& v : voters_) v.is_discovering = false;
 }
 
-// An update opens and closes connections, so it must not run inside one of their events.
+// Schedules an update for the end of the iteration. An update opens and closes connections, so it
+// must not run inside a connection's callback.
 void replicated::update_soon(core::time_point now) noexcept {
   if (is_running_ && !loop_.timers().is_set(*this)) {
     loop_.timers().set(*this, now, timer_kind::wait);
   }
 }
 
-// A4: the client's own pause is not blamed on the witnesses. Commands wait for the next polls.
+// The client itself was paused, so the confirmations of the owners may expire through no fault of
+// the witnesses. Commands wait for the next polls instead of failing (A4).
 void replicated::on_paused(core::time_point now) noexcept {
   for (voter& v : voters_)
     v.is_discovering =
@@ -62,7 +64,8 @@ void replicated::on_time(core::time_point now) noexcept {
   pool_.on_routes_changed(now);
 }
 
-// One session serves all votes at one address. Another one stands for the votes without an address.
+// Gives each address one link, which serves all voters there. One further link, without an address,
+// stands for the voters whose owner is unknown.
 void replicated::assign_links(core::time_point now) noexcept {
   struct group {
     server_address at;
@@ -156,11 +159,13 @@ void replicated::start_marker_action(core::voter_id id, core::time_point now) no
   }
 }
 
-// A search ends when the vote is ready, or when no outstanding reply could make it so.
+// True once commands need no longer wait for this voter: it is ready to vote, or no outstanding
+// reply could make it ready.
 bool replicated::is_discovered(const voter& v, core::time_point now) const noexcept {
   if (v.link->address().host.empty()) return !witnesses_.awaits_first_replies();
   if (!v.link->is_up()) return !v.link->awaits_first_handshake();
-  // D4: its clock is ahead of ours, but another master's may show that ours is behind.
+  // If this master's clock is ahead of the client's, wait until the other masters have connected.
+  // Their clocks may show that it is the client's clock that is wrong (D4).
   if (servers_.is_ahead_of_client(v.link->id()) &&
       std::ranges::any_of(links_, &master_link::is_connecting)) {
     return false;
@@ -173,16 +178,17 @@ bool replicated::on_marker(const master_link& from, core::voter_id id,
                            const std::optional<core::marker>& read,
                            const core::clock_sample& s) noexcept {
   voter& v = voters_[id];
-  if (v.link != &from) return false;  // V8
+  // The voter has moved to another link, so this server's votes no longer count (V8).
+  if (v.link != &from) return false;
   const bool was_marked = v.guard.is_marked(server_of(v));
   const core::voter_guard::reading reading = v.guard.on_marker(server_of(v), read, s);
   if (std::exchange(v.awaits_marker, false) || reading.is_new) update_soon(s.received);
   if (!reading.is_new) return reading.counts;
   v.marker_error.clear();
-  // Another client may have seen a change first.
+  // A valid marker has changed, so another client may have seen a new owner first. Poll soon.
   if (was_marked) witnesses_.poll_soon(s.received);
   if (read && read->of.replication != server_of(v).replication) v.link->read_role(s.received);
-  // Before any vote under the new marker can arrive.
+  // Update the guards now, before any vote under the new marker can arrive.
   if (was_marked || !v.is_discovering) pool_.on_routes_changed(s.received);
   return reading.counts;
 }

@@ -1,6 +1,6 @@
-// replicated: what a Sentinel group and a cluster have in common. It points each vote at the
-// session of its owner, and has the markers read and written. core::directory and core::voter_guard
-// decide which votes count (rules V).
+// replicated: the common base of a Sentinel group and a cluster. It assigns each voter a link to
+// the master that the witnesses name, and tells that link when to read or write the voter's marker.
+// core::directory and core::voter_guard decide which votes count (V3 to V15).
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_REPLICATED_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_REPLICATED_H
@@ -13,12 +13,13 @@
 
 namespace redlock::client {
 
-// Thread safety: the loop thread. It must live until the loop is closed.
+// Thread safety: the loop thread. The object must live until the loop is closed.
 class replicated : public deployment, private timer, private witness_group::listener {
  protected:
   static constexpr const char* no_address = "its master announces no usable address";
 
-  // There is one vote for each of `slots`.
+  // Creates one voter for each of `slots`. `masters_witness` is true if the masters are themselves
+  // the witnesses, as in a cluster.
   replicated(const services& with, std::span<const core::hash_slot> slots, bool masters_witness);
 
   [[nodiscard]] route route_of_voter(core::voter_id id) const noexcept {
@@ -35,14 +36,18 @@ class replicated : public deployment, private timer, private witness_group::list
  private:
   struct voter {
     core::voter_guard guard;
-    master_link* link = nullptr;  // without an address, if no owner is known
-    bool is_discovering = true;   // commands wait: at the start, and after a pause
-    bool awaits_marker = false;
-    std::string marker_error = {};  // of the latest task
+    // The link to the voter's owner. It is never null after the start. While no owner is known, the
+    // link has no address.
+    master_link* link = nullptr;
+    // True while commands wait for the witnesses: at the start, and after a pause of the client.
+    bool is_discovering = true;
+    bool awaits_marker = false;     // True while a read of the marker is under way.
+    std::string marker_error = {};  // The error of the latest read or write of the marker.
   };
 
   [[nodiscard]] virtual std::string why_no_master(core::voter_id v) const = 0;
-  // `failures` says why witnesses do not reply, and may be empty.
+  // Explains why no owner is confirmed. `failures` says why witnesses do not reply, and may be
+  // empty.
   [[nodiscard]] virtual std::string why_no_majority(const std::string& failures) const = 0;
 
   void update_soon(core::time_point now) noexcept;
@@ -62,7 +67,7 @@ class replicated : public deployment, private timer, private witness_group::list
   bool is_stuck(core::time_point now) const noexcept override;
   bool polls_masters() const noexcept override { return has_slots(); }
 
-  // deployment
+  // Overrides of deployment.
   std::span<const voter_names> names() const noexcept override { return names_; }
   void set_first_link(master_link& s) override;
   void start(core::time_point now) noexcept override;
@@ -84,7 +89,8 @@ class replicated : public deployment, private timer, private witness_group::list
   witness_group witnesses_;
   std::vector<voter_names> names_;
   std::vector<voter> voters_;
-  std::vector<master_link*> links_;  // unused ones are kept for reuse
+  // All links of this deployment. Unused ones are kept for reuse.
+  std::vector<master_link*> links_;
   bool is_running_ = false;
 };
 

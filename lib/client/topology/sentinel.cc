@@ -1,5 +1,5 @@
-// A Sentinel group: one vote, which belongs to the master that the Sentinels name (V3, V10,
-// V13, V15).
+// The deployment for a Sentinel group. It has one voter, which belongs to the master that the
+// Sentinels name (V3, V10, V13, V15).
 
 #include <hiredis/hiredis.h>
 
@@ -12,7 +12,7 @@
 namespace redlock::client {
 namespace {
 
-// A lasting refusal. Asking again would fill the ACL log.
+// True if the Sentinel denies or lacks the command. Asking again would only fill its ACL log.
 bool is_permanent_denial(const redisReply& reply) noexcept {
   return protocol::is_denied(reply) ||
          protocol::text_of(reply).find("subcommand") != std::string_view::npos;
@@ -34,8 +34,8 @@ class sentinel_witness final : public witness_link {
 
   void append_poll(connection& to, bool is_first) override {
     if (is_first) {
-      // Unlike its run ID, this ID survives a restart, so a Sentinel with two addresses counts
-      // once.
+      // Identify the Sentinel, so that one with two addresses counts once. Unlike its run ID, this
+      // ID survives a restart.
       protocol::append_command(to.out(), {"SENTINEL", "MYID"});
       id_.reset();
       memory_ = protocol::sentinel_memory(guard_config_.witness_window);
@@ -65,7 +65,8 @@ class sentinel_witness final : public witness_link {
     }
   }
 
-  // Only a lasting refusal exempts the group from V10.
+  // Only a permanent denial lets the client go on without the Sentinel's peers (V10). Any other
+  // error fails the poll.
   void on_peers(const redisReply& reply, core::time_point now) noexcept {
     if (reply.type == REDIS_REPLY_ARRAY) {
       peers_ = protocol::read_sentinel_peers(reply);
@@ -89,12 +90,12 @@ class sentinel_witness final : public witness_link {
   const bool needs_peers_;
   member_timer<witness_link, &witness_link::poll> info_timer_{*this};
 
-  // On this connection.
+  // These three are reset for each connection.
   bool asks_for_peers_ = false;
   std::optional<std::uint64_t> id_;
   protocol::sentinel_memory memory_{guard_config_.witness_window};
 
-  // Of the current poll.
+  // The peers that the Sentinel has listed in the current poll.
   std::optional<std::vector<protocol::sentinel_peer>> peers_;
 };
 

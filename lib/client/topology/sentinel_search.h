@@ -1,5 +1,5 @@
-// sentinel_search: finds the Sentinels that a URI does not list, and decides whose replies reach
-// the directory (V10). Where the rule cannot apply, it supplies the warning.
+// sentinel_search: finds the Sentinels of a group that its URI does not list, and decides whose
+// replies count (V10). If the client cannot ask the whole group, it supplies a warning.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_SENTINEL_SEARCH_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_SENTINEL_SEARCH_H
@@ -14,7 +14,7 @@
 
 namespace redlock::client {
 
-// Thread safety: the loop thread. It must live until the loop is closed.
+// Thread safety: the loop thread. A sentinel_search must live until the loop is closed.
 class sentinel_search {
  public:
   sentinel_search(platform::event_loop& loop, const settings& config, std::size_t entry,
@@ -24,18 +24,23 @@ class sentinel_search {
         entry_(config.nodes[entry]),
         directory_(owners) {}
 
+  // Learns of peers from a Sentinel's reply. Only a `member`'s reply counts towards a majority.
   membership on_report(const witness_link& from, const protocol::topology_report& report);
-  // Resolves the listed names again, at most once in a witness window.
+  // Resolves the URI's host names again, at most once in a witness window.
   void refresh_names(core::time_point now);
 
-  // A Sentinel that seems to have no unlisted peers may have forgotten them. So a new client
-  // confirms no term until all addresses() have replied or failed, and then calls end_probe().
+  // True while a new client is checking for Sentinels that the URI does not list (V10). It checks
+  // if the listed Sentinels report no others, since they may have forgotten some. No term is
+  // confirmed during the check.
   [[nodiscard]] bool is_probing() const noexcept { return is_probing_ && !needs_peers(); }
+  // The witness_group calls this once every address in addresses() has replied or failed.
   void end_probe() noexcept { is_probing_ = false; }
 
-  // The addresses to poll besides the listed ones.
+  // Returns the addresses to poll besides those in the URI.
   [[nodiscard]] std::vector<server_address> addresses() const;
-  // Empty unless a term needs unlisted Sentinels, and the listed ones have replied.
+  // Returns an error text which says that no majority of the group's Sentinels names the owner.
+  // Returns an empty string if the client needs no unlisted Sentinels, or if a listed Sentinel has
+  // not replied.
   [[nodiscard]] std::string why_no_majority() const;
   [[nodiscard]] std::optional<node_warning> warning() const;
 
@@ -49,9 +54,11 @@ class sentinel_search {
   const endpoint& entry_;
   core::directory& directory_;
   protocol::sentinel_members members_;
-  std::array<std::size_t, 2> reported_{};  // the group's size, by listed address
+  // The group's size, as each listed address reports it. The search applies only to a URI with one
+  // or two addresses.
+  std::array<std::size_t, 2> reported_{};
   bool is_probing_ = false;
-  std::size_t lookups_ = 0;  // in progress
+  std::size_t lookups_ = 0;  // The number of name lookups in progress.
   core::time_point next_lookup_{};
 };
 

@@ -1,4 +1,4 @@
-// A single master: one vote, always at the listed address.
+// The deployment for a standalone master. It has one node, which is always at the listed address.
 
 #include "client/topology/master_link.h"
 

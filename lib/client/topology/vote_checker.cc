@@ -7,7 +7,8 @@
 namespace redlock::client {
 namespace {
 
-// Returns the gate's callback. `fault` explains every answer but yes and guarded.
+// Returns the callback through which the gate delivers held votes. `fault` is the error text for
+// any result but yes and guarded.
 auto to_sender(std::string_view fault, core::time_point now) noexcept {
   return [fault, now, r = protocol::node_reply{}](const auto& vote, answer verdict) mutable {
     r.answer = verdict;
@@ -25,7 +26,8 @@ void vote_checker::write_marker(core::voter_id v, std::uint64_t epoch, core::mil
   send_write(v);
 }
 
-// The command is made now, since the server may show another identity before it is sent.
+// The command is encoded now and not when it is written, since the server's identity could change
+// in between.
 void vote_checker::carry_marker(core::voter_id v, std::uint64_t epoch, const core::marker& old,
                                 core::milliseconds deadline) {
   writes_[v].clear();
@@ -42,7 +44,9 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
   if (r.step == marker_read) return gate_.require_check(r.voter);
   std::string& out = pipeline_.out();
   if (r.step == marker_write) {
-    if (writes_[r.voter].empty()) return;  // an earlier request has sent the latest command
+    // Several write requests for one voter can be queued, but only the latest command is kept. If
+    // it is gone, an earlier request has already sent it.
+    if (writes_[r.voter].empty()) return;
     out += std::exchange(writes_[r.voter], {});
   } else {
     gate_.begin_check([&](core::voter_id v) {
@@ -54,7 +58,7 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
   pipeline_.expect_reply(r, now);
 }
 
-// A marker of another type counts as missing, and is overwritten.
+// A marker key of the wrong type counts as missing, so that it is overwritten.
 void vote_checker::on_reply(const request& r, const redisReply& reply, core::time_point sent,
                             core::time_point now) noexcept {
   if (r.step == clock_read) return on_clock(reply, sent, now);

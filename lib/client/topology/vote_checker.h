@@ -1,6 +1,7 @@
-// vote_checker: the I/O of one connection's vote_gate. It reads the markers and the clock behind
-// the votes of each write, and reports those votes to their senders (D4, V5). It also writes
-// markers.
+// vote_checker: does the I/O for one connection's core::vote_gate, which holds votes back until
+// they are checked. After the lock commands of each write, the checker reads the markers and the
+// server's clock. When those replies arrive, it passes the held votes on to their senders (D4, V5).
+// It also writes markers.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
@@ -15,22 +16,22 @@
 
 namespace redlock::client {
 
-// The names that belong to one vote with a marker.
+// The key names of one voter that has a marker.
 struct voter_names {
   explicit voter_names(std::string_view hash_tag)
       : tag(hash_tag), marker_key(protocol::marker_key(tag)) {
     protocol::append_command(read_marker, {"GET", marker_key});
   }
 
-  std::string_view tag;  // empty on a server without hash slots
+  std::string_view tag;  // Its hash tag; empty outside a cluster.
   std::string marker_key;
-  std::string read_marker;  // the command
+  std::string read_marker;  // The encoded GET command for its marker.
 };
 
 // Thread safety: the loop thread.
 class vote_checker final : private query {
  public:
-  // `names` is indexed by vote, and empty if there are no markers. A request's group is its vote.
+  // `names` has one element for each voter, and is empty for a standalone node.
   vote_checker(command_pipeline& pipeline, query_listener& l, const protocol::identity& server,
                bool checks_clock, std::span<const voter_names> names)
       : pipeline_(pipeline),
@@ -44,7 +45,7 @@ class vote_checker final : private query {
   void read_marker(core::voter_id v) {
     pipeline_.enqueue({.plain = this, .voter = v, .step = marker_read});
   }
-  // These two read the marker again afterwards.
+  // Each of these two also reads the marker again after the write.
   void write_marker(core::voter_id v, std::uint64_t epoch, core::milliseconds wait);
   void carry_marker(core::voter_id v, std::uint64_t epoch, const core::marker& old,
                     core::milliseconds deadline);
@@ -61,6 +62,7 @@ class vote_checker final : private query {
 
  private:
   enum step : std::uint8_t { clock_read, marker_read, marker_write };
+  // A yes that gate_ holds back until the server's clock and marker have been checked.
   struct vote {
     sender* from = nullptr;
     core::command command;
@@ -77,7 +79,8 @@ class vote_checker final : private query {
   query_listener& listener_;
   const protocol::identity& server_;
   const std::span<const voter_names> names_;
-  std::vector<std::string> writes_;  // by vote: the next command that writes its marker
+  // For each voter: the encoded command that is queued to write its marker.
+  std::vector<std::string> writes_;
   core::vote_gate<vote> gate_;
 };
 

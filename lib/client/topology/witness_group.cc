@@ -6,7 +6,9 @@
 namespace redlock::client {
 namespace {
 
+// A message names at most this many failed witnesses, to stay readable.
 constexpr std::size_t failures_named_max = 3;
+// Bounds the extra connections that a client opens when no master replies.
 constexpr std::size_t replicas_polled_max = 8;
 
 }  // namespace
@@ -39,16 +41,20 @@ void witness_group::on_time(core::time_point now) noexcept {
     listener_.on_replies_missing(now);
 }
 
-// At most four times as often as usual, so that many clients do not add to the trouble.
+// Keeps the polls at least a quarter of the usual interval apart. Otherwise many clients together
+// would overload servers that are already in trouble.
 void witness_group::poll_soon(core::time_point now) noexcept {
   if (next_poll_ == core::never) return;
   next_poll_ = std::min(next_poll_, std::max(now, polled_at_ + guard_config_.poll_every() / 4));
   loop_.timers().set(*this, next_poll_);
 }
 
-// A connection may have been made while its address led to the wrong server, or to one that has
-// left since. A new client would not have it. So all connections are suspect while no vote is
-// usable, and one is while it makes an address look good at which the voting connection fails.
+// Polls each witness, or replaces its connection if that may be stale. A connection is stale if its
+// address now belongs to another server.
+//
+// If the deployment is_stuck(), all connections may be stale. Otherwise a connection may be stale
+// if it works while the master_link to the same address fails. Connections are replaced only after
+// such signs have lasted for two witness windows.
 void witness_group::poll_or_reconnect(core::time_point now) {
   const bool is_stuck = listener_.is_stuck(now);
   const auto is_suspect = [&](const auto& s) {
@@ -108,8 +114,8 @@ bool witness_group::has_tried(const server_address& at) const noexcept {
 }
 
 void witness_group::update(core::time_point now) noexcept {
-  // A review can come due before the poll timer. It must not blame the witnesses for replies that
-  // expired during the client's own pause (A4).
+  // After a pause of the client, this can run before the poll timer. Handle the pause first, so
+  // that the witnesses are not blamed for replies that expired during it (A4).
   if (has_paused(now)) on_time(now);
   const auto was_tried = [this](const server_address& at) { return has_tried(at); };
   if (!listener_.is_probing() || std::ranges::all_of(listener_.unlisted_witnesses(), was_tried)) {
@@ -139,7 +145,8 @@ void witness_group::update(core::time_point now) noexcept {
   loop_.timers().set(slow_timer_, next_slow);
 }
 
-// The listed addresses are always polled, so that seeds of different clusters are noticed.
+// The addresses in the URI are always polled, so that the client notices if they lead to different
+// clusters.
 std::vector<server_address> witness_group::addresses_to_poll() const {
   const endpoint& listed = settings_.nodes[entry_];
   std::vector<server_address> all;

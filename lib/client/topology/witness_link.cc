@@ -35,7 +35,8 @@ void witness_link::stop() noexcept {
 
 void witness_link::reconnect() {
   connector_.look_up_again([this](const platform::route& /*found*/, core::time_point now) {
-    if (expects_ != step::idle) return;  // the reply that is due may be needed
+    // Keep a connection on which a reply is due, since that reply may be needed.
+    if (expects_ != step::idle) return;
     connector_.back_off(now);
     expects_ = step::none;
     server_ = 0;
@@ -75,7 +76,8 @@ void witness_link::on_reply(const redisReply& reply, core::time_point now) noexc
       return on_failed({"the server spoke out of turn"}, now);
     case step::login:
       return on_login(reply, now);
-    case step::name:  // the connection is as good without one
+    case step::name:
+      // An error in CLIENT SETNAME is harmless, so the reply is ignored.
       expects_ = step::poll;
       return;
     case step::poll:

@@ -1,5 +1,5 @@
-// witness_link: polls one Sentinel or cluster node (V3). It has a connection of its own, so that
-// no backlog of lock commands can delay a poll.
+// witness_link: polls one Sentinel or cluster node (V3). It has a connection of its own, so that no
+// backlog of lock commands can delay a poll.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_LINK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_LINK_H
@@ -13,10 +13,12 @@ namespace redlock::client {
 
 class witness_group;
 
-// Only the reply of a member reaches the directory (V10).
+// Whether a Sentinel's reply counts (V10). Only the reply of a `member` counts. A `duplicate` has
+// replied at a discovered address, but is already polled at an address from the URI. An `unknown`
+// Sentinel is not a peer of any listed Sentinel.
 enum class membership : std::uint8_t { member, duplicate, unknown };
 
-// Thread safety: the loop thread. It must live until the loop is closed.
+// Thread safety: the loop thread. The object must live until the loop is closed.
 class witness_link : private connector::listener {
  public:
   struct services {
@@ -28,41 +30,44 @@ class witness_link : private connector::listener {
 
   virtual ~witness_link() = default;
 
-  // It connects, polls once, and reconnects by itself. `name`: as for route_to_witness().
-  // REQUIRES: it is unused.
+  // Connects and polls once. From then on, the link reconnects by itself. `name` is the witness's
+  // announced host name, if `at` does not contain it. REQUIRES: the link is unused.
   void start(const server_address& at, const std::string& name, core::time_point now) noexcept;
-  void rename(const std::string& name);  // a name may be announced later than the address
+  // Sets the host name for TLS, which may be announced later than the address.
+  void rename(const std::string& name);
   virtual void stop() noexcept;
-  // Does nothing without a connection, or while a reply is due.
+  // Sends a poll, unless there is no connection or a reply is still due.
   void poll(core::time_point now) noexcept;
 
-  // Only the reply to a poll from now on ends is_fresh(). Does nothing without a connection.
+  // Makes awaits_first_reply() true again, until a poll sent after `now` is answered. Does nothing
+  // without a connection.
   void refresh(core::time_point now) noexcept;
 
-  // Connects anew, unless the name server fails: the address may lead to another server by now.
+  // Resolves the host name again and replaces the connection, since the name may lead to another
+  // server by now. The connection stays if the lookup fails, or if a reply is still due.
   void reconnect();
 
-  // The host is empty while the session is unused.
+  // The witness's address. Its host is empty while the link is unused.
   [[nodiscard]] const server_address& address() const noexcept { return address_; }
-  // What its name resolved to. REQUIRES: it is connected.
+  // The IP addresses that the host name resolved to. REQUIRES: the link is connected.
   [[nodiscard]] const std::vector<std::string>& hosts() const noexcept {
     return connector_.hosts();
   }
-  // It has neither replied nor failed since start() or refresh().
+  // True if the witness has neither replied nor failed since start() or refresh().
   [[nodiscard]] bool awaits_first_reply() const noexcept { return awaits_first_reply_; }
-  // The ID in the latest reply on this connection; 0 before that.
+  // The witness's ID from its latest reply on this connection; 0 before the first.
   [[nodiscard]] std::uint64_t server() const noexcept { return server_; }
-  // True if the latest reply on this connection is that of a Sentinel in a failover.
+  // True if the latest reply on this connection came from a Sentinel that leads a failover.
   [[nodiscard]] bool leads_failover() const noexcept { return server_ != 0 && leads_failover_; }
-  // From when on the first connection is overdue; `never` once it has been made, or has failed.
+  // When the first connection counts as overdue; `never` once it has been made or has failed.
   [[nodiscard]] core::time_point slow_at() const noexcept { return slow_at_; }
-  // Why it has not answered the latest poll; empty if it has.
+  // Why the witness has not answered the latest poll; empty if it has.
   [[nodiscard]] const std::optional<protocol::connect_error>& failure() const noexcept {
     return failure_;
   }
 
  protected:
-  // `kind` names such a server in messages.
+  // `kind` is what messages call such a server, for example "Sentinel".
   witness_link(const services& with, std::string kind)
       : settings_(with.config),
         entry_(with.entry),
@@ -72,9 +77,10 @@ class witness_link : private connector::listener {
 
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
-  [[nodiscard]] bool has_replied() const noexcept { return has_replied_; }  // at any address
+  // True if this link has ever had a reply, at any address.
+  [[nodiscard]] bool has_replied() const noexcept { return has_replied_; }
   [[nodiscard]] core::time_point polled_at() const noexcept { return polled_at_; }
-  // One of these two ends each poll.
+  // The subclass ends each poll by calling one of these two.
   void on_report(protocol::topology_report report, core::time_point now) noexcept;
   void on_bad_reply(const std::string& command, const redisReply& reply,
                     core::time_point now) noexcept {
@@ -82,10 +88,11 @@ class witness_link : private connector::listener {
   }
 
  private:
-  // The next reply.
+  // Which reply is expected next. `none`: there is no connection. `idle`: no reply is due.
   enum class step : std::uint8_t { none, login, name, poll, idle };
 
-  virtual void append_poll(connection& to, bool is_first) = 0;  // on this connection
+  // Appends the commands of one poll. `is_first` is true for the first poll on a connection.
+  virtual void append_poll(connection& to, bool is_first) = 0;
   virtual void on_poll_reply(const redisReply& reply, core::time_point now) noexcept = 0;
   virtual void explain_denied_login(protocol::connect_error& /*why*/) const {}
 
@@ -94,7 +101,7 @@ class witness_link : private connector::listener {
   [[nodiscard]] protocol::connect_error explain(const std::string& command,
                                                 const redisReply& error) const;
 
-  // connector::listener
+  // Overrides of connector::listener.
   void on_connecting() noexcept override {}
   void on_connected(core::time_point now) noexcept override;
   void on_reply(const redisReply& reply, core::time_point now) noexcept override;

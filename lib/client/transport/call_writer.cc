@@ -1,5 +1,3 @@
-// Chooses the script for each call, and names it by digest or by text.
-
 #include "client/transport/call_writer.h"
 
 namespace redlock::client {

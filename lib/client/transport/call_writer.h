@@ -1,5 +1,5 @@
-// call_writer: writes the script calls for one node, and joins neighbours of one kind into a batch
-// (B1). It never reorders calls.
+// call_writer: writes the script calls for one node, and joins consecutive calls of the same kind
+// into a batch (B1). It never reorders calls.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_CALL_WRITER_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_CALL_WRITER_H
@@ -16,20 +16,23 @@ namespace redlock::client {
 // Thread safety: the loop thread.
 class call_writer {
  public:
-  // Both must outlive the writer.
+  // `scripts` and `out` must outlive the writer.
   call_writer(protocol::script_cache& scripts, std::string& out, std::size_t items_max) noexcept
       : scripts_(scripts), out_(out), batch_(items_max) {}
 
   void allow_batches(bool is_allowed) noexcept { allows_batches_ = is_allowed; }
-  // True once if, since the last call, two calls were written singly that could have been a batch.
+  // True if two script calls could have shared a batch, but batches were not allowed yet. Reading
+  // the result resets it.
   [[nodiscard]] bool take_missed_batch() noexcept {
     return std::exchange(has_missed_batch_, false);
   }
 
-  // Returns true if the command has joined the call of the previous one. The last command of a
-  // write may join a batch, but starts none.
+  // Writes a script call, or adds it to the open batch. Returns true if the call is in the same
+  // batch as the previous call. Set `is_last` if no further call follows in this write. Such a call
+  // may join the open batch, but does not start a new one.
   [[nodiscard]] bool append(protocol::script what, const protocol::call_words& words, bool is_last);
-  // Writes the open batch. Call it before anything else is appended to `out`, or `out` is sent.
+  // Writes the open batch. Call this before anything else is appended to `out`, and before `out` is
+  // sent.
   void finish() {
     if (batch_.size() > 0) write_batch();
     previous_.reset();
@@ -42,9 +45,12 @@ class call_writer {
   std::string& out_;
   bool allows_batches_ = false;
   bool has_missed_batch_ = false;
-  std::optional<protocol::batch_kind> previous_;  // of the last call, while batches are not allowed
+  // The kind of batch that the previous script call could have joined. It is set only while batches
+  // are not allowed, to detect a missed batch.
+  std::optional<protocol::batch_kind> previous_;
   protocol::batch_writer batch_;
-  protocol::script first_ = protocol::script::acquire;  // in the batch
+  // The script of the open batch's first item.
+  protocol::script first_ = protocol::script::acquire;
 };
 
 }  // namespace redlock::client

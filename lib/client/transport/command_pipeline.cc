@@ -1,5 +1,3 @@
-// Writing commands, reading replies, and noticing silence.
-
 #include "client/transport/command_pipeline.h"
 
 #include <hiredis/hiredis.h>
@@ -9,9 +7,10 @@
 namespace redlock::client {
 namespace {
 
-// Bytes in one write.
+// A write is sent once it has this many bytes, so that the node can start on a long burst.
 constexpr std::size_t write_max = std::size_t{64} * 1024;
-// Commands in one write to a server with hash slots. With 32 of them, a batch then has 32 items.
+// The most commands in one write to a cluster node. Each voter needs its own batches, so if the
+// node owns 32 voters, a full write has about 32 commands for each batch.
 constexpr std::size_t unsorted_max = 1024;
 
 }  // namespace
@@ -29,10 +28,14 @@ command_pipeline::command_pipeline(loop_context& loop, const settings& config, c
 
 void command_pipeline::open() noexcept {
   is_open_ = true;
-  connection_.trim();                                      // the handshake may have loaded scripts
-  calls_.allow_batches(has_slots_ && settings_.batching);  // one slot needs no probe
+  // Free the large buffer that loading the scripts may have left.
+  connection_.trim();
+  // Allow batches at once in a cluster, since a batch there stays within one hash slot. Other
+  // connections must first pass the test for a sharding proxy (B4).
+  calls_.allow_batches(has_slots_ && settings_.batching);
   probe_.on_connected();
-  needs_flush_ = true;  // commands may have waited for the first handshake
+  // Commands may have been queued during the first handshake.
+  needs_flush_ = true;
   measure(server_.round_trip);
   publish_load();
 }
@@ -57,7 +60,8 @@ void command_pipeline::fail_all(std::string_view why, core::time_point now) noex
   fail_queued(why, now);
 }
 
-// Only what is there now: a node that is still fresh may be asked for more.
+// Fails only the commands that are queued now. Their senders may queue more, if the node is still
+// connecting.
 void command_pipeline::fail_queued(std::string_view why, core::time_point now) noexcept {
   for (send_queue<request> old = std::exchange(queue_, {}); !old.empty();) {
     report_result(old.pop(old.next(false)), {.answer = answer::unsent, .text = why}, now);
@@ -100,7 +104,8 @@ void command_pipeline::flush(core::time_point now) noexcept {
     end_write(now);
     connection_.write(now);
     if (!is_open_ || connection_.is_blocked()) return;
-    now = loop_.now();  // so much takes its time, and some of the rest may be late by now
+    // Encoding this much takes time, so some of the remaining commands may be too late by now.
+    now = loop_.now();
   }
   end_write(now);
   if (connection_.out().empty()) return;
@@ -108,21 +113,27 @@ void command_pipeline::flush(core::time_point now) noexcept {
   listener_.on_pending_changed(pending_.size());
 }
 
-// A4: renewals that the window held back are late if the client was slow to use the node's replies.
+// Postpones the timeouts if the client itself has delayed renewals (A4). A renewal that waits for
+// the send window can be written as soon as a reply arrives. If it is written much later, the
+// client was paused, and the node is not to blame.
 void command_pipeline::note_renewal_delay(bool are_held_back, core::time_point now) noexcept {
   const core::time_point since = std::exchange(held_back_at_, are_held_back ? now : core::never);
   if (since <= connection_.heard_at())
     loop_.timeouts().on_written(since, now, settings_.node_timeout);
 }
 
-// The command takes its place in the window at once. Queries without a sender take none until
-// they are written, or a small window could pass marker reads more slowly than they arrive.
+// Collects a request for append_by_slot(). A request with a sender counts towards the send window
+// at once, so that flush() stops when the window is full.
+//
+// A request without a sender, such as a marker read, counts only once it is written. Otherwise a
+// small window could let fewer of them out than the regular health checks add.
 void command_pipeline::add_unsorted(const request& req) {
   if (req.from != nullptr) window_.add(req.priority);
   unsorted_.push_back(req);
 }
 
-// A batch holds one slot (V2). The commands for one key have the same slot, and keep their order.
+// Writes the collected requests, sorted by hash slot, since a batch must stay within one slot (V2).
+// Commands for the same key have the same slot, and so keep their order.
 void command_pipeline::append_by_slot(core::time_point now) noexcept {
   if (unsorted_.size() > 2) std::ranges::stable_sort(unsorted_, {}, &request::voter);
   for (const request& req : unsorted_) {
@@ -131,7 +142,8 @@ void command_pipeline::append_by_slot(core::time_point now) noexcept {
   for (std::size_t i = 0; i < unsorted_.size(); ++i) {
     request& req = unsorted_[i];
     const bool ends_slot = i + 1 == unsorted_.size() || unsorted_[i + 1].voter != req.voter;
-    // Settling another command may have ended this one's round (R3).
+    // Call wants() again, since the result of an earlier command in this loop may have closed this
+    // command's round (R3).
     if (req.from == nullptr || req.from->wants(req.command, now)) {
       append(req, ends_slot, now);
     } else {
@@ -148,7 +160,8 @@ inline void command_pipeline::append(request& req, bool is_last, core::time_poin
   add_pending(req, calls_.append(req.script, req.from->on_write(req.command, now), is_last), now);
 }
 
-// The probe comes last, so that it delays no other command (B4).
+// Finishes a write, and appends the shard probe if it is due. The probe tests whether all keys
+// reach one server, which batches require (B4). It goes last, so that it delays no other command.
 void command_pipeline::end_write(core::time_point now) noexcept {
   if (!unsorted_.empty()) append_by_slot(now);
   calls_.finish();
@@ -184,7 +197,8 @@ inline command_pipeline::sent command_pipeline::take_answered() noexcept {
 }
 
 void command_pipeline::on_event_end() noexcept {
-  if (!queue_.empty() || !rejected_.empty()) needs_flush_ = true;  // there may be room by now
+  // The replies may have made room in the window.
+  if (!queue_.empty() || !rejected_.empty()) needs_flush_ = true;
   publish_load();
 }
 
@@ -200,7 +214,7 @@ void command_pipeline::on_reply(const redisReply& reply, core::time_point now) n
   const std::size_t items = items_of_oldest_call();
   const bool is_error = reply.type == REDIS_REPLY_ERROR;
   if (is_error && (fail_if_redirected(items, reply, now) || reject_call(items, reply))) return;
-  // Its text may have followed the call that was rejected (B5).
+  // A call that succeeds after a NOSCRIPT shows that the server has its script again (B5).
   if (!is_error && !rejected_.empty()) server_.scripts.on_ran(script_of_oldest_call(items));
   if (items == 1) return on_item_reply(reply, now);
   if (is_error) {
@@ -220,7 +234,7 @@ std::size_t command_pipeline::script_of_oldest_call(std::size_t items) noexcept 
   return protocol::script_cache::index_of(pending_.front().req.script, items);
 }
 
-// For the oldest pending command, whether it was sent alone or in a batch.
+// Handles the reply to the oldest pending command, whether that was sent alone or in a batch.
 void command_pipeline::on_item_reply(const redisReply& reply, core::time_point now) noexcept {
   if (reply.type == REDIS_REPLY_ERROR) {
     if (fail_if_redirected(1, reply, now)) return;
@@ -257,7 +271,7 @@ void command_pipeline::on_batch_reply(std::size_t items, const redisReply& reply
   }
 }
 
-// The call may have run in part, so the error is a fault for every item, and never a refusal (B2).
+// The batch may have run in part, so the error is a fault for every item, and never a refusal (B2).
 void command_pipeline::on_batch_error(std::size_t items, const redisReply& error,
                                       core::time_point now) noexcept {
   request first = pending_.front().req;
@@ -273,7 +287,8 @@ bool command_pipeline::detect_redirection(const redisReply& reply, core::time_po
   return true;
 }
 
-// V8: a redirection is a transient fault.
+// A redirection is never followed, since only the witnesses may name an owner. It counts as a
+// transient fault (V8).
 bool command_pipeline::fail_if_redirected(std::size_t items, const redisReply& error,
                                           core::time_point now) noexcept {
   if (!detect_redirection(error, now)) return false;
@@ -295,8 +310,12 @@ inline void command_pipeline::deliver(const protocol::node_reply& r,
   listener_.on_script_reply(answered.req, r, now);
 }
 
-// True if the node did not start the oldest call, and may accept it in another form. The batch
-// scripts catch every error, so a denial of a batch concerns one of its keys.
+// Returns true if the oldest call was rejected without running, and may succeed in another form:
+// with the script's text, or as single commands. In that case, keeps the call's commands for a
+// resend.
+//
+// An error about keys proves that no command of a batch has run, because a running batch script
+// catches all errors.
 bool command_pipeline::reject_call(std::size_t items, const redisReply& error) noexcept {
   const bool is_batch = items > 1;
   if (protocol::is_unknown_script(error)) {
@@ -316,7 +335,8 @@ bool command_pipeline::reject_call(std::size_t items, const redisReply& error) n
   return true;
 }
 
-// All later commands have been answered by now, so those that the node ran are known (B3).
+// Resends the rejected commands, now that all later commands have been answered. A command from a
+// batch is dropped instead if the node has run a later command for the same key (B3).
 void command_pipeline::resend_rejected(core::time_point now) noexcept {
   for (auto& [one, is_overtaken] : rejected_.take()) {
     if ((is_overtaken && one.was_batched) || !one.req.from->wants(one.req.command, now)) {
@@ -343,7 +363,8 @@ void command_pipeline::publish_load() noexcept {
   listener_.on_load_changed();
 }
 
-// A node that is late or suspected stops being a lead (A6). A hung one gets a new connection (D5).
+// Watches a node that owes replies. If it is late or suspected, it stops being a lead (A6). If it
+// has hung, the connection is replaced (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
   if (pending_.empty()) return connection_.trim();
   const core::time_point read_until = loop_.timeouts().now();
@@ -354,7 +375,7 @@ void command_pipeline::on_time(core::time_point now) noexcept {
     listener_.fail({"the server has stopped answering"}, now);
     return;
   }
-  // Also while it is silent: it may answer, and then fall silent again.
+  // Keep checking a silent node, since it may answer and then fall silent again.
   const core::time_point next = read_until >= late ? now + suspicion_time() : late;
   loop_.set_timeout(*this, std::min(hung, next));
   if (read_until >= late) listener_.on_silence(now);

@@ -1,8 +1,9 @@
-// command_pipeline: writes the commands for one node, and matches its replies to them.
+// command_pipeline: decides when to write the commands for one node, and matches the node's replies
+// to them.
 //
-// The commands queued in one iteration leave in one write, and neighbours of one kind in one script
-// call where that is safe (rules B). While the socket is full, or too many replies are outstanding,
-// they stay queued and can still be withdrawn.
+// All commands that are queued in one loop iteration leave in one write. Consecutive ones of the
+// same kind share a script call where that is safe (B1 to B5). While the socket or the send window
+// is full, commands stay queued and can still be withdrawn.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_COMMAND_PIPELINE_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_COMMAND_PIPELINE_H
@@ -31,20 +32,23 @@ namespace redlock::client {
 
 class query;
 
+// One command in the pipeline: either a lock script, or the plain commands of a query.
 struct request {
-  sender* from = nullptr;  // may be null for a query
-  query* plain = nullptr;  // null for a script call
+  sender* from = nullptr;  // Gets the result. It may be null for a query.
+  query* plain = nullptr;  // The query that writes this request; null for a script call.
   core::command command = {};
   client::send_priority priority = client::send_priority::urgent;
   protocol::script script = protocol::script::acquire;
-  std::uint8_t voter = 0;  // on a server with hash slots, only requests of one group share a batch
-  std::uint8_t step = 0;   // tells the requests of one query apart
+  // The voter that it is for. In a cluster, only requests of one voter share a batch.
+  std::uint8_t voter = 0;
+  std::uint8_t step = 0;  // Tells the different requests of one query apart.
 };
 
-// Writes plain commands instead of a script call, and reads their replies itself.
+// A part of the client that writes plain Redis commands instead of a lock script, and reads their
+// replies itself.
 class query {
  public:
-  // Appends any number of commands, and calls command_pipeline::expect_reply() for each.
+  // Appends any number of commands to command_pipeline::out(), and calls expect_reply() for each.
   virtual void write(const request& r, core::time_point now) noexcept = 0;
   virtual void on_reply(const request& r, const redisReply& reply, core::time_point sent,
                         core::time_point now) noexcept = 0;
@@ -53,19 +57,20 @@ class query {
   ~query() = default;
 };
 
-// resend_list: the commands that a node rejected without running them, until all later commands are
-// answered. Only then is it known which of them can be resent without changing a key's order (B3).
+// resend_list: holds the commands that a node has rejected without running them, until all later
+// commands are answered. Only then is it known which can be resent without changing the order of
+// the commands on a key (B3).
 template <class Command>
 class resend_list {
  public:
   struct item {
     Command command;
-    bool is_overtaken = false;  // the node has run a later command for its key
+    bool is_overtaken = false;  // True if the node has run a later command for the same key.
   };
 
   [[nodiscard]] bool empty() const noexcept { return items_.empty(); }
 
-  // Call these two in the order of the replies.
+  // Call these two in the order in which the replies arrive.
   void on_rejected(const Command& c, std::string_view key) {
     positions_.emplace(key, items_.size());
     items_.push_back({c});
@@ -76,53 +81,64 @@ class resend_list {
     positions_.erase(first, last);
   }
 
-  // Empties the list. The oldest command comes first.
+  // Empties the list, and returns its commands, oldest first.
   [[nodiscard]] std::vector<item> take() noexcept {
-    decltype(positions_)().swap(positions_);  // clear() would keep the buckets
+    // Swapping frees the map's buckets, which clear() would keep.
+    decltype(positions_)().swap(positions_);
     return std::exchange(items_, {});
   }
 
  private:
   std::vector<item> items_;
-  std::unordered_multimap<std::string, std::size_t> positions_;  // in entries_, by key
+  // The indices into items_, by lock key.
+  std::unordered_multimap<std::string, std::size_t> positions_;
 };
 
 // Thread safety: the loop thread.
 class command_pipeline final : private timer, private query {
  public:
-  // The functions that get a reply may end the connection.
+  // The pipeline's owner. It may end the connection from within any callback that passes it a
+  // reply.
   class listener {
    public:
-    virtual void on_script_write(request& r) noexcept = 0;         // may still change it
-    virtual void on_write_end(core::time_point now) noexcept = 0;  // may append plain commands
-    // Returns true if it has changed the request, so that sending it again can succeed.
+    // A script call is about to be written. The listener may still change it.
+    virtual void on_script_write(request& r) noexcept = 0;
+    // The buffered commands are about to be written to the socket. The listener may still append
+    // commands that are not script calls.
+    virtual void on_write_end(core::time_point now) noexcept = 0;
+    // A script call has failed. Returns true if the listener has changed the request, so that it
+    // should be sent again.
     virtual bool on_script_error(request& r, const redisReply& error,
                                  core::time_point now) noexcept = 0;
-    // Must pass the reply on to the sender, now or later.
+    // The listener must pass this reply on to the request's sender, now or later.
     virtual void on_script_reply(const request& to, const protocol::node_reply& r,
                                  core::time_point now) noexcept = 0;
     // The server does not serve the command's hash slot at present (V8).
     virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
-    virtual void on_silence(core::time_point now) noexcept = 0;  // it is late or suspected
+    // The node is late with a reply, or suspected (A6).
+    virtual void on_silence(core::time_point now) noexcept = 0;
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
-    // Must end the connection.
+    // The listener must end the connection.
     virtual void fail(protocol::connect_error why, core::time_point now) noexcept = 0;
 
    protected:
     ~listener() = default;
   };
 
-  // `has_slots`: the server takes keys of only one hash slot in a call, and may redirect it.
+  // `has_slots` is true for a cluster node. Such a node requires all keys of a call to be in one
+  // hash slot, and may redirect the call.
   command_pipeline(loop_context& loop, const settings& config, connection& to,
                    protocol::server_info& server, listener& l, bool has_slots);
 
-  // Commands are written only between these two calls. open() follows a handshake.
+  // Commands are written only between open() and close(). Call open() after each handshake.
   void open() noexcept;
   void close() noexcept;
-  // Ends the commands that were not written as `unsent`. Their senders may queue new ones.
+  // Ends all commands that have not been written with answer::unsent. Their senders may queue new
+  // ones.
   void fail_queued(std::string_view why, core::time_point now) noexcept;
-  // The same, and ends those that were written as `unreachable`. REQUIRES: closed.
+  // Like fail_queued(), but also ends the written commands, with answer::unreachable. REQUIRES: the
+  // pipeline is closed.
   void fail_all(std::string_view why, core::time_point now) noexcept;
 
   void enqueue(const request& r) {
@@ -130,30 +146,34 @@ class command_pipeline final : private timer, private query {
                 r.priority == send_priority::renewals ? r.from->renewal_due() : core::time_point{});
     needs_flush_ = true;
   }
-  // These two are for query::write() and listener::on_write_end().
+  // Returns the buffer to which plain commands are appended. Call it only from query::write() or
+  // listener::on_write_end().
   [[nodiscard]] std::string& out() {
     calls_.finish();
     return connection_.out();
   }
+  // Notes that a command was appended to out(), and that its reply belongs to `r`. Call it only
+  // from query::write() or listener::on_write_end().
   void expect_reply(const request& r, core::time_point now) noexcept { add_pending(r, false, now); }
-  // Returns true, and tells the listener, if the reply sends the command to another server.
+  // Returns true, and tells the listener, if the reply redirects the command to another server.
   [[nodiscard]] bool detect_redirection(const redisReply& reply, core::time_point now) noexcept;
   // Ends the connection, since its replies no longer match the commands.
   void on_unexpected_reply(core::time_point now) noexcept {
     listener_.fail({"the server's reply does not belong to the command"}, now);
   }
-  // The client is closing, so releases and last extensions that it kept back would never be sent.
+  // Lifts the send window for releases and last extensions. The client is closing, so any that were
+  // held back would never be sent.
   void on_closing() noexcept {
     window_.lift_for_closing();
     needs_flush_ = true;
   }
 
-  // True once for each time that flush() has got new work.
+  // True if new work for flush() has come up since take_flush_request() was last called.
   [[nodiscard]] bool take_flush_request() noexcept { return std::exchange(needs_flush_, false); }
-  // Writes as much of the queue as the window and the socket allow.
+  // Writes as many queued commands as the send window and the socket allow.
   void flush(core::time_point now) noexcept;
 
-  // From the connection.
+  // The owner forwards these two calls from the connection.
   void on_reply(const redisReply& reply, core::time_point now) noexcept;
   void on_event_end() noexcept;
 
@@ -161,43 +181,47 @@ class command_pipeline final : private timer, private query {
   [[nodiscard]] bool is_busy() const noexcept {
     return !queue_.empty() || !pending_.empty() || !rejected_.empty();
   }
-  // Whether an attempt would be written at once, and its window takes more than the attempts and
-  // retries that are open (A2).
+  // True if one more attempt would be written at once (A2). `attempts` is the number of attempts
+  // that are already open on this node, and `retries` is how many of those are retries.
   [[nodiscard]] bool has_room(std::size_t attempts, std::size_t retries) const noexcept {
     const std::size_t ahead =
         window_.under_way() + queue_.size() - queue_.size_of(send_priority::background);
     return std::max(ahead, attempts) < window_.size() && !connection_.is_blocked() &&
            (retries == 0 || retries < window_.size_for_retries());
   }
-  // Since when the node has owed a reply and sent nothing; `never` if it owes none.
+  // Returns since when the node has owed a reply and sent nothing; `never` if it owes none.
   [[nodiscard]] core::time_point silent_since() const noexcept {
     return pending_.empty() ? core::never : std::max(waiting_since_, connection_.heard_at());
   }
-  // The silence after which the node is suspected to be away (A6).
+  // Returns how long the node may be silent before it is suspected (A6).
   [[nodiscard]] core::nanoseconds suspicion_time() const noexcept {
     return std::clamp(3 * load_.latency, settings_.suspicion_min, settings_.node_timeout);
   }
-  // When that is reached, unless the node answers first; `never` if it owes no reply.
+  // Returns when the node will be suspected, unless it answers first; `never` if it owes no reply.
   [[nodiscard]] core::time_point suspected_at() const noexcept {
     return pending_.empty() ? core::never : silent_since() + suspicion_time();
   }
   [[nodiscard]] const load& current_load() const noexcept { return load_; }
 
  private:
+  // A command that was written, and awaits its reply.
   struct sent {
     request req;
-    bool joins_previous = false;  // both are items of one batch
-    std::uint32_t position = 0;   // in the window
-    core::time_point at{};
+    bool joins_previous = false;  // True if it is in the same batch as the command before it.
+    // The number of commands that awaited a reply right after this one was written.
+    std::uint32_t position = 0;
+    core::time_point at{};  // When it was written.
   };
-  // A command that the node did not run, and that can be sent in another form (B3).
+  // A command that the node did not run, but may accept when it is resent differently: with the
+  // script's text, outside a batch, or without the queue's key (B3).
   struct rejected {
     request req;
     bool was_batched = false;
   };
 
   void on_time(core::time_point now) noexcept override;
-  // query: the probe that decides whether batches are safe (B4).
+  // These two functions send the shard probe and read its replies. The probe checks that all keys
+  // reach a single server, and not a sharding proxy. Only then are batches allowed (B4).
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent_at,
                 core::time_point now) noexcept override;
@@ -232,18 +256,20 @@ class command_pipeline final : private timer, private query {
   listener& listener_;
 
   const bool has_slots_;
-  std::vector<request> unsorted_;  // with slots: the requests of one write, until they are sorted
+  // For a cluster node: the requests of the current write, until they are sorted by hash slot.
+  std::vector<request> unsorted_;
 
   bool is_open_ = false;
   bool needs_flush_ = false;
-  send_queue<request> queue_;
-  util::ring<sent> pending_;
+  send_queue<request> queue_;  // The commands that have not been written yet.
+  util::ring<sent> pending_;   // The commands that await a reply, oldest first.
   call_writer calls_;
   protocol::shard_probe probe_;
-  resend_list<rejected> rejected_;  // nothing is written until these have been resent
+  resend_list<rejected> rejected_;  // While this list is not empty, no new command is written.
   send_window window_;
-  core::time_point held_back_at_ = core::never;  // when a flush last left renewals in the queue
-  core::time_point waiting_since_{};  // when a command was last written while no answer was due
+  // When a flush last left renewals in the queue because the window was full.
+  core::time_point held_back_at_ = core::never;
+  core::time_point waiting_since_{};  // When the node last went from owing no reply to owing one.
   load load_;
 };
 

@@ -1,5 +1,3 @@
-// The write buffer, and the loop over the replies.
-
 #include "client/transport/connection.h"
 
 #include <utility>
@@ -45,9 +43,11 @@ void connection::on_connected(core::time_point now) noexcept {
 }
 
 void connection::on_data(std::string_view bytes, core::time_point now) noexcept {
-  constexpr std::size_t replies_per_clock_read = 16;  // about 20 µs
+  // Handling this many replies takes about 20 µs, after which the time is read again.
+  constexpr std::size_t replies_per_clock_read = 16;
   heard_at_ = now;
-  const std::shared_ptr<protocol::reader> replies = reader_;  // a reply may end the connection
+  // Keep the reader alive, since handling a reply may close the connection.
+  const std::shared_ptr<protocol::reader> replies = reader_;
   replies->feed(bytes);
   const std::uint64_t number = number_;
   for (std::size_t count = 1; number == number_; ++count) {

@@ -16,7 +16,9 @@ const char* why_slow(platform::lookup_step step) noexcept {
 
 void connector::start(platform::route_request to, core::time_point now) noexcept {
   core::check(state_ == state::idle);
-  to.progress = target_.progress;  // a lookup for the previous target may still hold this one up
+  // A lookup for the previous target may still be running, and the new lookup has to wait for it.
+  // Keep its `progress`, so that a timeout can report which step is slow.
+  to.progress = target_.progress;
   target_ = std::move(to);
   ++starts_;
   backoff_.reset();
@@ -40,7 +42,8 @@ void connector::connect(core::time_point now) noexcept {
   loop_.set_timeout(*this, now + settings_.connect_timeout);
   listener_.on_connecting();
   if (auto found = loop_.event_loop().resolve_now(target_)) return on_route(*std::move(found), now);
-  // One lookup at a time. A late result is still used, or a slow name server would never do.
+  // Run only one lookup at a time, and use its result even if it is late. Otherwise a slow name
+  // server would never allow a connection.
   if (std::exchange(is_resolving_, true)) return;
   using enum platform::lookup_step;
   target_.progress =
@@ -77,7 +80,7 @@ void connector::try_next_address(core::time_point now) noexcept {
   state_ = state::connecting;
   std::string why = "no address to connect to";
   while (next_address_ < route_.addresses.size()) {
-    // Each address gets its share of the time: one that swallows everything must not take it all.
+    // Each address gets a share of the time, so that one that never answers cannot use all of it.
     const auto left = static_cast<std::int64_t>(route_.addresses.size() - next_address_);
     loop_.set_timeout(*this, now + (deadline_ - now) / left);
     connection_.close();
@@ -115,7 +118,7 @@ void connector::on_connected(core::time_point now) noexcept {
   state_ = state::connected;
   ++connections_;
   has_reply_ = false;
-  // The client's own pause may have used the time up (A4).
+  // If a pause of the client has used up the time, the handshake gets a new connect_timeout (A4).
   set_deadline(now < deadline_ ? deadline_ : now + settings_.connect_timeout);
   listener_.on_connected(now);
 }

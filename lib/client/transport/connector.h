@@ -1,11 +1,11 @@
-// connector: keeps a connection to one address open. It looks the address up, connects, and tries
-// again after a pause. Its listener speaks the protocol, and decides when the connection has
+// connector: keeps a connection to one server open. It resolves the name, tries each address, and
+// reconnects after a pause. Its listener speaks the protocol, and decides when the connection has
 // failed.
 //
 //      start()          address known
 //   idle ────► resolving ──────────► connecting ────────► connected
-//                  ▲                     │ failed             │ broken, too slow, or rest()
-//                  └── pause over ── resting ◄────────────────┘
+//                  ▲                     │ failed             │ broken, too slow, or back_off()
+//                  └─ pause over ─ backing_off ◄──────────────┘
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_CONNECTOR_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_CONNECTOR_H
@@ -21,11 +21,12 @@
 
 namespace redlock::client {
 
-// reconnect_backoff: the pause before the next attempt to connect. It doubles with each failure,
-// and half of it is random, so that clients that lost a server together do not return together.
+// reconnect_backoff: computes the pause before the next attempt to connect. The pause doubles with
+// each failure. Half of it is random, so that clients that lost a server together do not all return
+// together.
 class reconnect_backoff {
  public:
-  // 5 ms to 1 s.
+  // Counts a failure, and returns a pause of 5 ms to 1 s.
   [[nodiscard]] nanoseconds next(std::uint64_t random) noexcept {
     constexpr nanoseconds shortest = std::chrono::milliseconds{10};
     constexpr nanoseconds longest = std::chrono::milliseconds{1000};
@@ -33,24 +34,26 @@ class reconnect_backoff {
     return core::between(most / 2, most, random);
   }
 
-  [[nodiscard]] std::uint32_t failures() const noexcept { return failures_; }  // in a row
+  // The number of failures in a row.
+  [[nodiscard]] std::uint32_t failures() const noexcept { return failures_; }
   void reset() noexcept { failures_ = 0; }
 
  private:
   std::uint32_t failures_ = 0;
 };
 
-// Thread safety: the loop thread. It must live until the loop is closed.
+// Thread safety: the loop thread. A connector must live until the loop is closed.
 class connector final : private timer, private connection::listener {
  public:
   class listener {
    public:
     virtual void on_connecting() noexcept = 0;
-    // The deadline is set to the rest of connect_timeout.
+    // The listener must finish its handshake within the rest of connect_timeout, or call
+    // set_deadline().
     virtual void on_connected(core::time_point now) noexcept = 0;
     virtual void on_reply(const redisReply& reply, core::time_point now) noexcept = 0;
     virtual void on_event_end() noexcept = 0;
-    // Must call rest() or stop().
+    // The listener must call back_off() or stop().
     virtual void on_failed(protocol::connect_error why, core::time_point now) noexcept = 0;
 
    protected:
@@ -60,24 +63,29 @@ class connector final : private timer, private connection::listener {
   connector(loop_context& loop, const settings& config, listener& l)
       : loop_(loop), settings_(config), listener_(l) {}
 
-  // The listener may be called before this returns. REQUIRES: idle.
+  // Starts to connect. The listener may be called before this returns. REQUIRES: the connector is
+  // idle.
   void start(platform::route_request to, core::time_point now) noexcept;
-  // These two close the connection.
+  // Both close the connection. back_off() reconnects after a pause, and stop() does not.
   void back_off(core::time_point now) noexcept;
   void stop() noexcept;
-  // Applies from the next lookup on.
+  // Sets the names for TLS, from the next lookup on.
   void set_server_names(std::vector<std::string> names) noexcept {
     target_.server_names = std::move(names);
   }
-  // Gives up this server for the name's next address, if there is one. The listener gets `why` if
-  // none of those answers. It may be called before this returns.
+  // Tries the host name's next address. Returns false if there is none.
+  //
+  // If none of the remaining addresses answers, the listener's on_failed() is called, possibly
+  // before this function returns. on_failed() receives the error from an earlier address that
+  // answered with one, or else `why`.
   [[nodiscard]] bool try_elsewhere(const protocol::connect_error& why,
                                    core::time_point now) noexcept;
-  // Looks the name up beside the open connection. Calls `then` if that succeeds, and the connection
-  // is still open.
+  // Resolves the name again, and leaves the connection open. Calls `then` if the lookup succeeds
+  // and the same connection is still open.
   void look_up_again(std::function<void(const platform::route&, core::time_point)> then);
 
-  // The connection fails at this time, unless the deadline is changed. REQUIRES: connected.
+  // Makes the connection fail at this time, unless the deadline is changed first. REQUIRES: it is
+  // connected.
   void set_deadline(core::time_point at) noexcept { loop_.set_timeout(*this, at); }
 
   [[nodiscard]] client::connection& connection() noexcept { return connection_; }
@@ -87,12 +95,17 @@ class connector final : private timer, private connection::listener {
   }
   [[nodiscard]] bool is_connected() const noexcept { return state_ == state::connected; }
   [[nodiscard]] const platform::route_request& target() const noexcept { return target_; }
-  // REQUIRES for these four: connected. The hosts are empty if no name was looked up.
+  // Returns the IP address that is connected; empty if no name was resolved. REQUIRES:
+  // is_connected().
   [[nodiscard]] std::string host() const {
     return route_.hosts.size() == route_.addresses.size() ? route_.hosts[next_address_ - 1] : "";
   }
+  // Returns all IP addresses of the host name; empty if no name was resolved. REQUIRES:
+  // is_connected().
   [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
+  // REQUIRES: is_connected().
   [[nodiscard]] const credentials& login() const noexcept { return route_.who; }
+  // REQUIRES: is_connected().
   [[nodiscard]] const std::any& address() const noexcept {
     return route_.addresses[next_address_ - 1];
   }
@@ -106,7 +119,7 @@ class connector final : private timer, private connection::listener {
   void on_no_address_left(protocol::connect_error why, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
-  // connection::listener
+  // Overrides of connection::listener.
   void on_connected(core::time_point now) noexcept override;
   void on_reply(const redisReply& reply, core::time_point now) noexcept override {
     has_reply_ = true;
@@ -119,33 +132,39 @@ class connector final : private timer, private connection::listener {
   const settings& settings_;
   listener& listener_;
   platform::route_request target_;
+  // Counts the calls of start(), to recognise a lookup for an earlier target.
   std::uint64_t starts_ = 0;
   state state_ = state::idle;
+  // Counts the connections, to recognise a lookup for an earlier one.
   std::uint64_t connections_ = 0;
   bool is_resolving_ = false;
   bool is_looking_up_again_ = false;
-  bool has_reply_ = false;  // on this connection
-  platform::route route_;
-  std::size_t next_address_ = 0;
-  std::optional<protocol::connect_error>
-      first_error_;              // of the first server of route_ that answered
-  core::time_point deadline_{};  // of connecting and the handshake
+  bool has_reply_ = false;        // True once the server has replied on this connection.
+  platform::route route_;         // The result of the last lookup.
+  std::size_t next_address_ = 0;  // The index in route_ of the address to try next.
+  // The error from the first address in route_ at which a server answered.
+  std::optional<protocol::connect_error> first_error_;
+  core::time_point deadline_{};  // When connecting and the handshake must be over.
   reconnect_backoff backoff_;
   client::connection connection_{loop_.event_loop(), *this};
 };
 
-// name_check: finds out whether the name of an open connection leads to another running server now.
+// name_check: finds out whether the host name of an open connection now leads to another server
+// that is running.
 //
-// A connection is not given up for an address that is dead. Its server would still count as the
-// entry's (D1), so that no other entry could use it either.
+// The check tries the new address first, so that a working connection is never given up for a dead
+// address. Giving it up would also block the old server. That server would stay registered to this
+// entry of the node list, so no other entry could use it (D1).
 //
-// Thread safety: the loop thread. It must live until the loop is closed.
+// Thread safety: the loop thread. The object must live until the loop is closed.
 class name_check final : private connection::listener {
  public:
   name_check(loop_context& loop, connector& of, std::function<void(core::time_point)> on_moved)
       : connector_(of), on_moved_(std::move(on_moved)), trial_(loop.event_loop(), *this) {}
 
-  // Each call tries one of the name's addresses, in turn.
+  // Resolves the host name again. If the result no longer includes the connected address, this
+  // opens a trial connection to one of the new addresses. Successive calls try those addresses in
+  // turn.
   void start() {
     connector_.look_up_again([this](const platform::route& found, core::time_point /*now*/) {
       stop();
@@ -153,7 +172,7 @@ class name_check final : private connection::listener {
       static_cast<void>(trial_.open(found.addresses[trials_++ % found.addresses.size()]));
     });
   }
-  // Call it when the connection ends.
+  // Call this when the checked connection ends.
   void stop() noexcept { trial_.close(); }
 
  private:
@@ -167,7 +186,7 @@ class name_check final : private connection::listener {
 
   connector& connector_;
   const std::function<void(core::time_point)> on_moved_;
-  connection trial_;
+  connection trial_;  // The trial connection to the new address.
   std::size_t trials_ = 0;
 };
 

@@ -1,5 +1,5 @@
-// send_queue: the commands that wait to be written to one node, and their order. They can still be
-// withdrawn here.
+// send_queue: holds the commands that wait to be written to one node, and decides their order. A
+// command can still be withdrawn while it is here.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_SEND_QUEUE_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_SEND_QUEUE_H
@@ -17,16 +17,19 @@
 
 namespace redlock::client {
 
+// The classes of commands, in the order in which they are written (A2).
 enum class send_priority : std::uint8_t {
-  urgent,      // first releases, joins, leaves, TIME and INFO: only their own kind holds them back
-  renewals,    // and last extensions: before acquires, so that holders keep their locks
-  acquires,    // and inspections
-  background,  // refills, and releases sent again: a few at a time, but always some
+  // Releases (unless resent), joins, leaves, TIME and INFO. They have their own send window.
+  urgent,
+  // Renewals and last extensions. They precede acquires, so that holders keep their locks.
+  renewals,
+  acquires,    // Acquires and inspections.
+  background,  // Refills and resent releases. Their number is limited, but they never starve.
 };
 inline constexpr std::size_t send_priorities = 4;
 
-// deadline_queue: a queue that gives out the element with the earliest deadline, and equal ones in
-// arrival order. Like a ring, it keeps its memory except after a burst.
+// deadline_queue: a queue that returns the element with the earliest deadline, and those with equal
+// deadlines in arrival order. It keeps its memory for reuse, except after a burst.
 template <class T, class Deadline>
 class deadline_queue {
  public:
@@ -55,6 +58,7 @@ class deadline_queue {
   }
 
  private:
+  // A larger buffer is freed once the queue is empty.
   static constexpr std::size_t retained_max = 1024;
 
   struct item {
@@ -72,11 +76,11 @@ class deadline_queue {
   std::uint64_t arrivals_ = 0;
 };
 
-// T: a command.
+// T is the type of a command.
 template <class T>
 class send_queue {
  public:
-  // Renewals leave in the order of `due`, the other ranks in arrival order.
+  // Renewals leave the queue in the order of `due`, and all other commands in arrival order.
   void push(send_priority r, const T& command, core::time_point due = {}) {
     if (r == send_priority::renewals) {
       renewals_.push(command, due);
@@ -92,8 +96,8 @@ class send_queue {
   }
   [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
 
-  // The first rank that has commands; but if background commands are due, only urgent ones go
-  // before them. REQUIRES: not empty.
+  // Returns the highest priority that has commands. With `background_is_due`, background commands
+  // go ahead of all but urgent ones. REQUIRES: the queue is not empty.
   [[nodiscard]] send_priority next(bool background_is_due) const noexcept {
     const bool urgent = !waiting_[index(send_priority::urgent)].empty();
     const bool background = !waiting_[index(send_priority::background)].empty();
@@ -102,7 +106,7 @@ class send_queue {
     while (size_of(static_cast<send_priority>(r)) == 0) ++r;
     return static_cast<send_priority>(r);
   }
-  // The next command of a rank. REQUIRES: there is one.
+  // Returns the next command of this priority. REQUIRES: there is one.
   [[nodiscard]] const T& front(send_priority r) noexcept {
     return r == send_priority::renewals ? renewals_.front() : waiting_[index(r)].front();
   }
@@ -116,9 +120,10 @@ class send_queue {
     return static_cast<std::size_t>(r);
   }
 
-  std::array<util::ring<T>, send_priorities> waiting_;  // that of the renewals stays empty
+  // One queue for each priority. The one for renewals stays empty, since they are in renewals_.
+  std::array<util::ring<T>, send_priorities> waiting_;
   deadline_queue<T, core::time_point> renewals_;
-  std::size_t size_ = 0;  // of all
+  std::size_t size_ = 0;  // The number of commands of all priorities.
 };
 
 }  // namespace redlock::client

@@ -1,5 +1,6 @@
-// window: how many commands may be under way to one node (A2). It keeps the node busy, but lets no
-// long queue form there, which would delay renewals, other clients, and the commands themselves.
+// send_window: decides how many commands may await a reply from one node (A2). The window is large
+// enough to keep the node busy. It is small enough that no long queue forms there, which would
+// delay renewals and other clients.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_SEND_WINDOW_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_SEND_WINDOW_H
@@ -16,26 +17,34 @@ namespace redlock::client {
 
 class send_window {
  public:
-  static constexpr std::size_t most = 8192;
-  static constexpr std::size_t background_min = 16;  // however full the window is
+  static constexpr std::size_t most = 8192;  // The largest size of the window.
+  // This many background commands may be under way even if the window is full, so that refills
+  // never starve.
+  static constexpr std::size_t background_min = 16;
+  // At most this many background commands are under way, so that they leave room for others.
   static constexpr std::size_t background_max = 256;
 
-  // `least`: the first size. Only replies that come close to the timeout cut it below that.
+  // `least` is the initial size. The window shrinks below this size only if a reply takes more than
+  // delay_max_ longer than the shortest round trip.
   send_window(std::size_t least, core::nanoseconds node_timeout) noexcept
       : least_(least), node_timeout_(node_timeout) {}
 
-  // Returns the command's place among those under way, from 1.
+  // Counts a command as under way. Returns its position, which is the number of commands now under
+  // way, including this one.
   std::uint32_t add(send_priority r) noexcept {
     ++of(r);
     return static_cast<std::uint32_t>(++under_way_);
   }
+  // Stops counting a command, without adapting the size.
   void remove(send_priority r) noexcept {
     --under_way_;
     --of(r);
   }
+  // Stops counting a command, and adapts the size to the time that its reply `took`.
   void on_answered(send_priority r, std::uint32_t position, core::nanoseconds took) noexcept;
 
-  // Urgent commands have a window of their own, so they and renewals do not hold each other back.
+  // Urgent commands have a window of their own, so that they and renewals cannot hold each other
+  // back.
   [[nodiscard]] bool is_full_for(send_priority r) const noexcept {
     if (r == send_priority::urgent) return of(r) >= std::max(size_, 4 * least_) && !is_lifted_;
     if (r == send_priority::renewals)
@@ -50,15 +59,16 @@ class send_window {
   }
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::size_t under_way() const noexcept { return under_way_; }
-  // The share of the waiters' retries: an eighth of the least size, or that size for every 10 ms of
-  // the round trip. Polling then keeps no queue on the node.
+  // Returns how many retries of waiters may be open at once, so that they do not build a queue on
+  // the node. The limit is `least_` for every 10 ms of the shortest round trip. It is at least an
+  // eighth of `least_`, and at most size().
   [[nodiscard]] std::size_t size_for_retries() const noexcept {
     const auto micros =
         std::min(shortest_, core::nanoseconds{core::milliseconds{1000}}).count() / 1000;
     return std::clamp(least_ * static_cast<std::size_t>(micros) / 10'000, narrowest(), size_);
   }
 
-  // Forgets what it learned from the lost connection.
+  // Forgets the measurements of a connection that has ended.
   void start_anew() noexcept {
     size_ = least_;
     shortest_ = core::nanoseconds::max();
@@ -66,10 +76,13 @@ class send_window {
   }
 
  private:
-  // Beside a short round trip, the client's own work on a batch would look like a queue.
+  // A reply counts as in time if it is at most this much slower than the fastest reply. Without
+  // this allowance, the client's own work on a batch would look like queueing on a nearby node.
+  // delay_max_ caps the allowance.
   static constexpr core::nanoseconds delay_min = core::milliseconds{4};
 
-  // A node that was idle answers one batch faster than it can for long.
+  // The least time that a node is assumed to need for one command. This caps the measured
+  // throughput, since a node that was idle answers one batch at a rate that it cannot sustain.
   static constexpr core::nanoseconds command_time_min = std::chrono::microseconds{8};
 
   void set_shortest(core::nanoseconds took) noexcept {
@@ -87,17 +100,23 @@ class send_window {
 
   const std::size_t least_;
   const core::nanoseconds node_timeout_;
-  core::nanoseconds shortest_ = core::nanoseconds::max();  // the shortest round trip
-  core::nanoseconds delay_max_{0}, in_time_{0};            // both follow from it
+  core::nanoseconds shortest_ = core::nanoseconds::max();  // The shortest round trip so far.
+  // Both are computed from shortest_. delay_max_ is the longest acceptable queueing delay. A reply
+  // that takes longer than in_time_ is late.
+  core::nanoseconds delay_max_{0}, in_time_{0};
   std::size_t size_ = least_;
-  std::size_t under_way_ = 0;
+  std::size_t under_way_ = 0;  // The number of commands that await a reply.
   std::array<std::size_t, send_priorities> by_priority_{};
-  std::size_t excused_ = 0;  // of those under way, written before the window shrank
-  bool is_lifted_ = false;   // for urgent commands and renewals
+  // The number of unanswered commands that were written before the window last shrank. Their late
+  // replies do not shrink the window again.
+  std::size_t excused_ = 0;
+  // True during a shutdown, when urgent commands and renewals ignore the window.
+  bool is_lifted_ = false;
 };
 
-// A reply is in time if queues delayed it by no more than a round trip. The node has answered
-// `place` commands within `took`, which shows how many it can answer in time.
+// Adapts the window to the node's throughput, which is `position` commands per `took`. The target
+// size is the number of commands that the node can answer within in_time_. A reply within in_time_
+// can only widen the window. A later reply can only narrow it.
 inline void send_window::on_answered(send_priority r, std::uint32_t position,
                                      core::nanoseconds took) noexcept {
   remove(r);
@@ -112,7 +131,8 @@ inline void send_window::on_answered(send_priority r, std::uint32_t position,
     size_ = std::max(size_, std::min(supported, twice));
   } else {
     const std::size_t floor = std::min(took - shortest_ > delay_max_ ? narrowest() : least_, size_);
-    if (size_ == floor && position <= floor) set_shortest(took);  // the path may have become longer
+    // Replies are late even in the smallest window, so the network path may have become longer.
+    if (size_ == floor && position <= floor) set_shortest(took);
     size_ = std::max(std::clamp(supported, size_ / 2, size_), floor);
     excused_ = under_way_;
   }

@@ -1,4 +1,4 @@
-// A request to one server, and the two parties that can write it and get its reply.
+// sender: the interface through which a command_pipeline calls back the owner of a command.
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_SENDER_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_SENDER_H
@@ -9,27 +9,28 @@
 
 namespace redlock::client {
 
-// Called on the loop thread only. on_result() is called exactly once for each command, never
-// inside the call that sent it. The sender must live until then.
+// All functions are called on the loop thread. on_result() is called exactly once for each command,
+// but never from within the call that queued it. The sender must live until then.
 class sender {
  public:
-  // Asked right before a command is written, and again before it is written a second time because
-  // the node did not know the script. A command that is no longer wanted is never sent.
+  // Returns false to withdraw a command, which is then never sent. This is asked right before each
+  // write, including a resend after the node has rejected the command.
   [[nodiscard]] virtual bool wants(const core::command& c, core::time_point now) noexcept = 0;
 
-  // Called right before each write of a command: from then on the node may have executed it (R1).
-  // Returns the words after the script's name, or all words of an inspection; valid
+  // Called right before each write of a command. From then on, the node may have run it (R1).
+  // Returns the script's arguments, or the complete commands of an inspection. They must stay valid
   // until any sender's next on_write().
   [[nodiscard]] virtual const protocol::call_words& on_write(const core::command& c,
                                                              core::time_point now) noexcept = 0;
 
-  // The renewals of all senders are written in the order of these times (A2).
+  // Returns the time by which this sender's renewal is needed. Renewals are written in the order of
+  // this time, so that the most urgent lease goes first (A2).
   [[nodiscard]] virtual core::time_point renewal_due() const noexcept { return {}; }
 
-  // The lock that its commands change; empty if they only read.
+  // Returns the lock key that this sender's commands change; empty if they only read.
   [[nodiscard]] virtual std::string_view changed_key() const noexcept { return {}; }
 
-  // The result of the command: the node's reply, `unreachable` or `unsent` (types.h).
+  // Delivers the command's result: the node's reply, answer::unreachable or answer::unsent.
   virtual void on_result(const core::command& c, const protocol::node_reply& r,
                          core::time_point now) noexcept = 0;
 

@@ -11,7 +11,7 @@
 namespace redlock::client {
 namespace {
 
-// A connection that has died without a sign is found out within two of these.
+// The interval between PINGs. A connection that has died silently is noticed within two intervals.
 constexpr core::nanoseconds ping_every = core::milliseconds{5000};
 
 }  // namespace
@@ -55,7 +55,8 @@ void wakeup_subscriber::connect(core::time_point now) noexcept {
   if (std::exchange(asks_, true)) return;
   loop_.event_loop().resolve(target_, [this](platform::route found) {
     asks_ = false;
-    if (state_ != state::asking && state_ != state::backing_off) return;  // a late result counts
+    // Use the result even if it arrives after the timeout, as long as the subscriber is still on.
+    if (state_ != state::asking && state_ != state::backing_off) return;
     const core::time_point later = loop_.now();
     loop_.set_timeout(*this, later + settings_.connect_timeout);
     if (!found.error.empty()) return back_off(std::move(found.error), false, later);
@@ -86,7 +87,8 @@ void wakeup_subscriber::append_subscriptions() {
   }
 }
 
-// The slot has moved, or is not served for now. The next ping repeats the subscriptions.
+// Called when a channel's hash slot has moved, or is not being served. Brings the next ping
+// forward, since ping() also repeats the subscriptions.
 void wakeup_subscriber::subscribe_again_soon(core::time_point now) noexcept {
   if (!std::exchange(lacks_channel_, true) && is_listening()) {
     loop_.set_timeout(*this, now + settings_.guards.front().poll_every());
@@ -105,7 +107,8 @@ void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) 
   if (has_slots_ && protocol::is_redirection(reply)) return subscribe_again_soon(now);
   if (state_ != state::greeting) return;
   const bool to_auth = greeted_ == 0;
-  const bool to_name = greeted_ == 1;  // without one, it is as good
+  // An error in CLIENT SETNAME is harmless.
+  const bool to_name = greeted_ == 1;
   ++greeted_;
   if (reply.type != REDIS_REPLY_ERROR || to_name) return;
   const std::string said(protocol::text_of(reply));
@@ -117,7 +120,8 @@ void wakeup_subscriber::on_reply(const redisReply& reply, core::time_point now) 
 }
 
 void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now) noexcept {
-  if (reply.elements != 3) return;  // to a PING
+  // The reply to a PING has two elements, and needs no handling.
+  if (reply.elements != 3) return;
   const std::string_view kind = protocol::text_of(*reply.element[0]);
   if ((kind == "subscribe" || kind == "ssubscribe") && state_ == state::greeting) {
     state_ = state::listening;

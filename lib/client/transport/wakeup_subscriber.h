@@ -1,12 +1,13 @@
-// wakeup_subscriber: a second connection to one master, for wake-ups (in RESP2, a connection that
-// subscribes can do nothing else). It is opened when an acquire first waits in a queue, to the
-// address that the node has found. Wake-ups are only hints: without this connection, waiters poll.
+// wakeup_subscriber: a second connection to one master, which receives wake-ups. It must be
+// separate because, in RESP2, a subscribed connection can run no other commands. It opens when an
+// acquire first waits in a queue, and uses the address that the master_link has found. Without it,
+// waiters still get the lock by polling.
 //
 //      listen()   credentials, certificates     connected           subscribed
 //   off ────► asking ────────────────► connecting ───────────► greeting ───────────► listening
 //    ▲          ▲                                                  │ failed, broken, silent    │
-//    │ stop()   └─────────────────────────────── pause over ── resting ◄───────────────────────┘
-//    └── also when it is refused: until the node itself connects again
+//    │ stop()   └───────────────────────────── pause over ── backing_off ◄─────────────────────┘
+//    └── also after a denial, until the master_link has connected again
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_WAKEUP_SUBSCRIBER_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_WAKEUP_SUBSCRIBER_H
@@ -25,7 +26,7 @@ struct redisReply;
 
 namespace redlock::client {
 
-// Lives on the loop thread, owned by its node.
+// Thread safety: the loop thread. The subscriber is a part of a master_link.
 class wakeup_subscriber final : public timer, private connection::listener {
  public:
   class listener {
@@ -43,15 +44,16 @@ class wakeup_subscriber final : public timer, private connection::listener {
   wakeup_subscriber& operator=(const wakeup_subscriber&) = delete;
   ~wakeup_subscriber();
 
-  // If it is on, only adds the channels. Their names lack the prefix. A server with hash slots has
-  // one for each.
+  // Subscribes to `channels`, and first connects if there is no connection yet. The channel names
+  // are given without protocol::wakeup_prefix. A cluster node needs one channel for each of its
+  // voters.
   void listen(const platform::route_request& to, const std::any& address,
               std::vector<std::string> channels, core::time_point now) noexcept;
   void stop() noexcept;
 
   [[nodiscard]] bool is_denied() const noexcept { return is_denied_; }
   [[nodiscard]] bool is_listening() const noexcept { return state_ == state::listening; }
-  // Why it is not listening; empty if it is, or if nothing has gone wrong yet.
+  // Returns why the subscriber is not listening; empty if it is, or if nothing has failed yet.
   [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
 
  private:
@@ -81,11 +83,11 @@ class wakeup_subscriber final : public timer, private connection::listener {
   credentials who_;
   std::string last_error_;
   reconnect_backoff backoff_;
-  core::time_point pinged_at_{};
-  bool is_denied_ = false;      // by the last attempt to subscribe
-  bool lacks_channel_ = false;  // the server has refused or ended a subscription
-  bool asks_ = false;           // on a thread of its own
-  std::uint8_t greeted_ = 0;    // replies so far to what on_connected() sends
+  core::time_point pinged_at_{};  // When the last PING was sent.
+  bool is_denied_ = false;        // True if the server denied the last attempt to subscribe.
+  bool lacks_channel_ = false;    // True if a cluster node has refused or ended a subscription.
+  bool asks_ = false;  // True while another thread is fetching the credentials and certificates.
+  std::uint8_t greeted_ = 0;  // The number of replies to the commands of on_connected() so far.
   connection connection_;
 };
 

@@ -1,7 +1,7 @@
-// ballot: one vote among the nodes (rules G1, G4, G5).
+// ballot: counts the votes of the nodes on one request, and decides whether it has won.
 //
-// It is won when a quorum has said yes, and lost as soon as that is impossible. It does not wait
-// for a quorum of refusals, which may never come.
+// A ballot is won when a quorum has said yes, and lost as soon as that has become impossible. It
+// does not wait for a quorum of refusals, which may never come (G1, G4, G5).
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_BALLOT_H
 #define REDLOCK_LIB_CORE_SAFETY_BALLOT_H
@@ -10,6 +10,7 @@
 
 namespace redlock::core {
 
+// A `fault` is any result but a clear yes or no, such as a timeout, an error or a guard.
 enum class vote : std::uint8_t { yes, no, fault };
 enum class verdict : std::uint8_t { pending, won, lost };
 
@@ -21,7 +22,7 @@ class ballot {
     check(quorum > nodes / 2 && quorum <= nodes);
   }
 
-  // The first vote of a node counts; later ones change nothing.
+  // Records the vote of node n, and the answer behind it. Only a node's first vote counts.
   constexpr void cast(node_id n, vote v, answer said) noexcept {
     check(n < nodes_);
     if (!pending().contains(n)) return;
@@ -30,7 +31,8 @@ class ballot {
     count();
   }
 
-  // Turns a yes that proved invalid (D3, D4) into a fault. Other votes stand.
+  // Turns the yes of node n into a fault, for example after its clock has stepped (D3, D4). Does
+  // nothing if the node has not said yes.
   constexpr void retract(node_id n, answer why) noexcept {
     check(n < nodes_);
     if (!yes_.contains(n)) return;
@@ -45,16 +47,18 @@ class ballot {
   [[nodiscard]] constexpr node_set yes() const noexcept { return yes_; }
   [[nodiscard]] constexpr node_set no() const noexcept { return no_; }
   [[nodiscard]] constexpr node_set faults() const noexcept { return faults_; }
+  // Returns the nodes that have not voted yet.
   [[nodiscard]] constexpr node_set pending() const noexcept {
     return node_set::first(nodes_) - (yes_ | no_ | faults_);
   }
+  // True if the yes and no votes together number at least a quorum.
   [[nodiscard]] constexpr bool has_quorum_of_replies() const noexcept {
     return (yes_ | no_).size() >= quorum_;
   }
   [[nodiscard]] constexpr std::size_t nodes() const noexcept { return nodes_; }
   [[nodiscard]] constexpr std::size_t quorum() const noexcept { return quorum_; }
 
-  // REQUIRES: n has voted.
+  // Returns the answer behind the vote of node n. REQUIRES: the node has voted.
   [[nodiscard]] constexpr answer said(node_id n) const noexcept {
     check(!pending().contains(n));
     return answers_[n];
@@ -73,23 +77,22 @@ class ballot {
   node_set yes_{};
   node_set no_{};
   node_set faults_{};
-  std::array<answer, nodes_max> answers_{};
+  std::array<answer, nodes_max> answers_{};  // The answer behind each vote, by node.
 };
 
-// Acquire and renew: only answer::yes counts (G5).
+// Classifies the answer to an acquire or a renewal. Only answer::yes is a yes (G5).
 [[nodiscard]] vote vote_of(answer a) noexcept;
 
-// Release: a node confirms it by deleting the key, and also by saying that the key is gone, or
-// another's.
+// Classifies the answer to a release. Any answer that is not a fault confirms it, since the key is
+// then either gone or another holder's.
 [[nodiscard]] vote vote_of_release(answer a) noexcept;
 
-// Whether only an operator can make this node vote again.
+// True if a node that gives this answer cannot vote again until an operator acts.
 [[nodiscard]] bool is_permanent(answer a) noexcept;
 
-// Why a vote was lost. held_by_other: others hold the lock, even if a node is dead as well.
-// no_quorum: so many nodes failed that no quorum is possible. bad_configuration: the same, and only
-// an operator can help.
-// REQUIRES: lost.result() == verdict::lost.
+// Returns the error to report for a lost ballot. The error is bad_configuration if the permanent
+// faults alone rule out a quorum, or else no_quorum if all faults together do. Otherwise it is
+// held_by_other. REQUIRES: lost.result() == verdict::lost.
 [[nodiscard]] errc error_of(const ballot& lost) noexcept;
 
 }  // namespace redlock::core

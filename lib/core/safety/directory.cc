@@ -6,6 +6,7 @@
 namespace redlock::core {
 namespace {
 
+// True if the witness knows more than half of these masters, and so belongs to their cluster.
 bool knows_most(const witness_reply& reply, const std::vector<std::uint64_t>& masters) noexcept {
   const auto knows = [&reply](std::uint64_t id) {
     return std::ranges::binary_search(reply.node_ids, id);
@@ -15,7 +16,8 @@ bool knows_most(const witness_reply& reply, const std::vector<std::uint64_t>& ma
 
 }  // namespace
 
-// V3: a witness counts once, however many addresses lead to it.
+// Replies are stored by the witness's ID, so that a witness with several addresses counts once
+// (V3).
 bool directory::on_reply(witness_reply reply) {
   check(reply.terms.size() == owners_.size());
   if (owners_witness_ && !reply.is_listed && !is_from_known_cluster(reply)) return false;
@@ -36,16 +38,21 @@ bool directory::on_reply(witness_reply reply) {
   return true;
 }
 
-// V3: another cluster may have taken over an address that a master once had. A cluster to which a
-// listed address has led is forgotten when none does any more, unless it is the one in use.
+// True if the reply comes from the cluster in which this client takes its locks, or from a cluster
+// that has recently replied at an address in the user's node list (V3).
+//
+// Addresses get reused, so an address that a cluster announces may lead to an unrelated cluster.
 bool directory::is_from_known_cluster(const witness_reply& reply) const noexcept {
   return knows_most(reply, home_) ||
          std::ranges::any_of(seeds_, [&](const seed& s) { return knows_most(reply, s.masters); });
 }
 
-// The cluster in use changes only after all its nodes have fallen silent.
+// Chooses the home cluster: the one in which this client takes its locks. The choice can change
+// only when no node of the current home cluster replies any more.
 void directory::update_home(time_point now) {
-  // Until there is one, nothing else tells the client's cluster from others.
+  // `seeds_` holds the replies from addresses in the user's node list. Until the home cluster is
+  // known, only these replies identify the user's cluster. So keep the latest of them, however old
+  // they are.
   const time_point latest = home_.empty() && !seeds_.empty() ? seeds_.back().sent : now;
   std::erase_if(seeds_, [&](const seed& s) { return s.sent + witness_window_ <= latest; });
   const auto is_home = [this](const witness_reply& r) { return knows_most(r, home_); };
@@ -68,8 +75,13 @@ void directory::raise_group_size(std::size_t to) noexcept {
   group_size_ = std::max(group_size_, to);
 }
 
-// V10: an isolated Sentinel that has forgotten its peers must not become a majority. A size below
-// the number of replies shows that the Sentinels have yet to find each other again.
+// Sets the assumed number of Sentinels to the largest group size that any of them reports (V10).
+//
+// At least half of the assumed number must have replied. Otherwise an isolated Sentinel that has
+// forgotten its peers would be a majority by itself.
+//
+// The reported size must also be at least the number of replies. A smaller size means that the
+// Sentinels have not found each other yet.
 void directory::update_group_size() noexcept {
   std::size_t reported = 0;
   for (const witness_reply& r : replies_) reported = std::max(reported, r.group_size);
@@ -102,7 +114,7 @@ void directory::update(voter_id v, time_point now) noexcept {
     if (confirmed) found = confirmed;
   }
   if (found) {
-    // A confirmation lasts for its window, so that news may spread without a gap in the votes.
+    // Never shorten a confirmation, so that the votes have no gap while the witnesses catch up.
     if (found->of == known.of) {
       found->confirmed_until = std::max(found->confirmed_until, known.confirmed_until);
     }
@@ -114,17 +126,22 @@ void directory::update(voter_id v, time_point now) noexcept {
   }
 }
 
-// In a cluster, `claim` is the owner's own reply.
+// Returns the ownership if a majority of the witnesses name the same term as `claim` does. In a
+// cluster, `claim` must be the owner's own reply.
 std::optional<ownership> directory::confirm(voter_id v, const witness_reply& claim) const noexcept {
   const std::size_t majority = claim.witnesses / 2 + 1;
-  // V6: an old and a new owner could each count themselves, and share no witness.
+  // A marker may be written only if a majority names the term, not counting the owner (V6).
+  // Otherwise an old and a new owner could each reach a majority by counting itself, with no
+  // witness in common. In a cluster of one or two masters, all the other masters suffice.
   const std::size_t others_needed = std::min(majority, claim.witnesses - (owners_witness_ ? 1 : 0));
   ownership result{.of = claim.terms[v]};
   if (others_needed == 0) result.named_by_others_since = claim.sent;
   std::size_t all = 0;
   std::size_t others = 0;
   std::size_t members = 0;
-  std::optional<time_point> group_since;  // a majority of the whole group has named it (V10)
+  // Set once a majority of all Sentinels, listed in the URI or not, have named the term (V10). The
+  // value is when the oldest of their polls was sent.
+  std::optional<time_point> group_since;
   for (const witness_reply& r : replies_) {
     if (!r.is_witness || r.masters != claim.masters || r.terms[v] != result.of) continue;
     if (++members == group_size_ / 2 + 1) group_since = r.sent;
@@ -145,7 +162,8 @@ std::optional<ownership> directory::confirm(voter_id v, const witness_reply& cla
   return result;
 }
 
-// This only decides where releases go, and which server the client connects to.
+// Returns the term with the highest epoch that any witness names. This guess never makes a vote
+// count. It only decides which server the client connects to, and so where releases go.
 term directory::best_guess(voter_id v) const noexcept {
   const term known = owners_[v].of;
   term best;

@@ -6,17 +6,20 @@
 namespace redlock::core {
 namespace {
 
-// A node's clock has stepped if it seems to run a tenth faster than the client's. That is far more
-// than any drift. A step below 80 ms between two regular samples goes unnoticed.
+// A server's clock counts as stepped if it gains more than 1/rate_bound of the elapsed time. That
+// is far more than any drift. Regular samples are 800 ms apart, so a step below 80 ms goes
+// unnoticed.
 constexpr int rate_bound = 10;
 
-// A clock not sampled for so long counts as unwatched.
+// The longest time between two clock samples that does not count as a gap. The threshold for a step
+// grows with that time, so a large step could go unnoticed in a gap.
 constexpr nanoseconds watch_gap = std::chrono::seconds{1};
 
-// TIME truncates, so a clock is up to this much later than it shows.
+// TIME rounds down to microseconds, so the true time can be this much later than the reply says.
 constexpr nanoseconds clock_resolution = std::chrono::microseconds{1};
 
-// By how much the line above which no sample may lie has risen since time 0.
+// Returns how much a clock's offset may grow from time 0 to `at` without counting as a step. Only
+// differences matter: rise(b) - rise(a) is the growth allowed between a and b.
 nanoseconds rise(time_point at) noexcept { return at.time_since_epoch() / rate_bound; }
 
 }  // namespace
@@ -26,7 +29,7 @@ void guard::on_set_up(const handshake_info& server, time_point now) noexcept {
   has_markers_ = server.has_markers;
   const bool was_seen = std::exchange(was_seen_, true);
   if (!server.is_identified) {
-    // Any new connection may lead to another process.
+    // Without a run ID, every new connection could be hiding a restart.
     unverified_at_ = now;
     born_by_.reset();
     return;
@@ -34,20 +37,21 @@ void guard::on_set_up(const handshake_info& server, time_point now) noexcept {
   unverified_at_.reset();
   if (server.is_new_process) replaced_at_ = now;
   if (server.is_new_process || !born_by_) noticed_at_ = now;
-  // The uptime follows the server's wall clock, so the youngest age that a process has given
-  // counts.
+  // The uptime follows the server's wall clock, and can jump. To be safe, keep the latest start
+  // time that this process has ever implied.
   const time_point born_by = now - server.uptime;
   born_by_ = born_by_ && !server.is_new_process ? std::max(*born_by_, born_by) : born_by;
-  // The guard outlasts the server's memory of the promotion, which ends with its backlog or a
-  // restart.
+  // INFO stops showing a promotion when the server restarts or drops its backlog. So promoted_at_
+  // is never cleared, and changes only for a new promotion.
   const bool is_new = !promoted_at_ || server.is_new_process || server.is_new_promotion;
   const nanoseconds age = server.record_age.value_or(nanoseconds{0});
   if (server.promoted && is_new) {
-    // D7: the record only stands in for a change that this client did not see.
+    // Backdate the promotion by the age of its record only on the first contact with the server. A
+    // client that knew the server before counts from its own observation (D7).
     promoted_at_ = was_seen ? now : now - age;
     noticed_at_ = now;
   } else if (!server.promoted && server.record_age && age < length()) {
-    // The promotion has vanished from INFO, but a client has seen it.
+    // INFO no longer shows a promotion, but another client has recorded one recently.
     promoted_at_ =
         server.is_new_process ? now : std::max(promoted_at_.value_or(now - age), now - age);
     if (is_new) noticed_at_ = now;
@@ -83,7 +87,9 @@ clock_change guard::on_sample(const clock_sample& s) noexcept {
   return seen;
 }
 
-// Whether the clock may have stepped unnoticed while a live key was set.
+// True if a clock step may have gone unnoticed, and could still matter. A step can go unnoticed
+// during a gap in the samples. It matters for max_ttl after the gap, since a lease whose key
+// expired early could be held for that long.
 bool guard::is_unwatched(time_point now) const noexcept {
   if (!ahead_at_least_ || stepped_at_ >= watched_since_) return false;
   return now < watched_since_ + config_.max_ttl;
@@ -128,13 +134,15 @@ guard::status guard::current() const noexcept {
     if (born_by_) extend(no_vote_reason::restarted, *born_by_ + age);
     if (replaced_at_) extend(no_vote_reason::restarted, *replaced_at_ + longest);
   }
-  // Durability does not help where another server may have taken its place (D3).
+  // Even a durable server is guarded after a promotion, since it may have lagged behind its master
+  // (D3).
   if (guards_restarts && promoted_at_) extend(no_vote_reason::promoted, *promoted_at_ + longest);
   if (stepped_at_) extend(no_vote_reason::clock_stepped, *stepped_at_ + longest);
   if (ahead_of_client_) extend(no_vote_reason::clock_stepped, *ahead_of_client_ + longest);
   const time_point verified_until = worst.until;
 
-  // N9: by then, every attempt that has a vote from before the event is over.
+  // The server may have forgotten a vote for a rival's attempt. If it voted for our renewal too,
+  // both could reach a quorum. After `pause`, that attempt must be over (N9).
   const nanoseconds pause =
       config_.attempt_limit + drift_of(config_.attempt_limit, config_.drift_factor);
   const time_point if_kept = std::min(noticed_at_ + pause, verified_until);

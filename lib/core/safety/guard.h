@@ -1,6 +1,6 @@
-// guard: from when one node may vote. It has no vote while it may have forgotten a live lock (D3),
-// or for a while after its clock stepped forward (D4). The longest TTL sets the length (D6). A
-// guard lasts over all connections to its node.
+// guard: decides from when the votes of one server count. A server has no vote while it may have
+// forgotten a live lock: after a restart or promotion (D3), or after its clock has stepped forward
+// (D4). The guard lasts as long as the longest TTL (D6), and carries over to new connections.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_GUARD_H
 #define REDLOCK_LIB_CORE_SAFETY_GUARD_H
@@ -14,105 +14,133 @@
 
 namespace redlock::core {
 
-// How often a node's clock is sampled. It counts as unwatched after a second without a sample (D4).
+// The interval between two readings of a node's clock. It must stay below one second, since a clock
+// step could go unnoticed in a longer gap (D4).
 inline constexpr nanoseconds sample_every = milliseconds{800};
 
-// For how long a poll of the witnesses confirms an owner (V4). All clients must use the same time.
+// How long a poll of the witnesses confirms an owner. All clients must use the same value, since a
+// new owner waits this long for the old one's votes to end (V4, V7).
 inline constexpr milliseconds default_witness_window{3000};
 
-// The settings of the guards of one entry of the node list.
+// The guard settings for one entry of the node list.
 struct guard_config {
-  bool restarts = true;     // D3, V7
-  bool clocks = true;       // D4
-  milliseconds max_ttl{0};  // that the guards cover (D6, D11)
+  bool restarts = true;     // True if restarts, promotions and new owners are guarded (D3, V7).
+  bool clocks = true;       // True if clock steps are guarded (D4).
+  milliseconds max_ttl{0};  // The longest TTL that a guard must outlast (D6, D11).
   double drift_factor = 0.01;
+  // After a gap in its samples, a clock counts as stepped if it is more than this far ahead of the
+  // other clocks.
   nanoseconds max_clock_offset{0};
-  milliseconds attempt_limit = default_attempt_limit;  // G8
+  // The longest time in which an attempt can still be granted (G8).
+  milliseconds attempt_limit = default_attempt_limit;
   milliseconds witness_window = default_witness_window;
-  bool writes_markers = true;
+  bool writes_markers = true;  // False for a client that only reads.
 
-  // 800 ms, so that a confirmation outlasts two lost polls.
+  // The interval between polls of the witnesses: 800 ms by default, so that a confirmation survives
+  // two lost polls.
   [[nodiscard]] nanoseconds poll_every() const noexcept {
     return nanoseconds{witness_window} * 4 / 15;
   }
 };
 
-// What a server said about itself when a connection was set up.
+// What a server has told the client about itself during the handshake.
 struct handshake_info {
-  // Whether it said anything at all. If not, only `durable` is meaningful below.
+  // False if INFO was denied or incomplete. Then only `durable` and `has_markers` have a meaning.
   bool is_identified = false;
-  bool is_new_process = false;    // it is another process than last time
-  bool promoted = false;          // it may have been a replica
-  bool is_new_promotion = false;  // if so: it may have been promoted since last time
+  bool is_new_process = false;  // True if its run ID differs from the previous one.
+  bool promoted = false;        // True if the server may once have been a replica.
+  // True if that promotion may have happened since the previous handshake.
+  bool is_new_promotion = false;
   std::chrono::seconds uptime{0};
-  bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
-  // The least age of its promotion record, if it has one for this process (D7).
+  // True if the user has declared that the server loses no data in a crash, and the server's
+  // settings confirm that.
+  bool durable = false;
+  // A lower bound on the age of the promotion record, if the server has one for this process (D7).
   std::optional<nanoseconds> record_age = {};
-  bool has_markers = false;  // they take the place of D3 (V5)
+  // True for a master of a Sentinel group or cluster. Its markers replace the restart guard (V5).
+  bool has_markers = false;
 };
 
-// A node's clock showed `shown` at some instant between `sent` and `received`.
+// One reading of a server's clock. The clock showed `shown` at some instant between `sent` and
+// `received`, which are times on the client's clock.
 struct clock_sample {
-  nanoseconds shown{0};  // since 1970
+  nanoseconds shown{0};  // The server's time since 1970.
   time_point sent{};
   time_point received{};
 };
 
 enum class clock_change : std::uint8_t {
   none,
-  forward,  // voids the node's votes before this sample
-  back,     // costs liveness only: keys live longer
+  forward,  // Keys may have expired early, so the server's earlier votes are void.
+  back,     // Keys live longer than intended, which delays other clients but is safe.
 };
 
 class guard {
  public:
-  // An acquire vote counts from `until` on. `why` is the reason that lasts longest, or none if
-  // there never was any.
+  // When the server's votes count again.
   struct status {
+    // The cause of the guard that ends last; `none` if there has never been one.
     no_vote_reason reason = no_vote_reason::none;
-    time_point until{};
-    time_point adoptions_until{};  // the same, if being unverified were no reason (T3)
-    renewal_guard renewals = {};
-    owner_guard ownership = owner_guard::none;  // set by voter_guard
+    time_point until{};  // Votes on acquires count from this time on.
+    // Votes on adoptions count from this time on. Unlike `until`, this ignores a guard that exists
+    // only because the server is unverified (T3).
+    time_point adoptions_until{};
+    renewal_guard renewals = {};  // From when votes on renewals count.
+    // Why a voter's owner has no vote. Only voter_guard sets this.
+    owner_guard ownership = owner_guard::none;
   };
 
   explicit guard(const guard_config& config) noexcept : config_(config) {}
 
-  // Takes over what another entry's guard knows of the same server (D1).
+  // Copies the state of `other`, but not its settings. `other` guards the same server, which the
+  // client has also reached at another address (D1).
   void learn_from(const guard& other) noexcept {
     const guard_config own = config_;
     *this = other;
     config_ = own;
   }
 
+  // Starts or extends the guard according to a new handshake.
   void on_set_up(const handshake_info& server, time_point now) noexcept;
-  // Promoted since on_set_up(), on the same connection.
+  // The server has been promoted since the handshake, without losing its connection.
   void on_promoted(time_point now) noexcept;
+  // Notes that the client has seen the server as a replica. The guard after a promotion then starts
+  // when this client sees the promotion, and not at the time in the promotion record (D7).
   void on_seen_as_replica() noexcept { was_seen_ = true; }
 
+  // Compares a clock reading with the earlier ones, and starts a guard after a forward step.
   [[nodiscard]] clock_change on_sample(const clock_sample& s) noexcept;
 
-  // Whether an unwatched clock is so far ahead of the others that it counts as gone forward. Call
-  // it after any node's first sample after a gap, for as long as an earlier step could matter.
+  // Returns true, and starts a guard, if the clock may have stepped during a gap in its samples.
+  // That is assumed if its offset is too far ahead of `median`, the median clock offset of all
+  // servers.
+  //
+  // Whenever one server is sampled after a gap, call this for every server (D4).
   [[nodiscard]] bool compare(nanoseconds median, time_point now) noexcept;
 
-  // The same while no other clock was sampled, with the client's wall clock. The next compare()
-  // replaces this verdict.
+  // Like compare(), but compares with the client's wall clock. Use it while no other server has
+  // been sampled. The next compare() overrides the result.
   [[nodiscard]] bool compare_alone(nanoseconds wall, time_point now) noexcept;
+  // True while the server is guarded only on the evidence of compare_alone().
   [[nodiscard]] bool is_ahead_of_client() const noexcept { return ahead_of_client_.has_value(); }
 
   [[nodiscard]] status current() const noexcept;
 
-  // How far the node's clock is ahead of the client's, at most; empty if never sampled. The median
-  // uses this bound: by the lower one, a near node would seem ahead of two distant ones.
+  // Returns an upper bound on the clock offset, which is the server's time minus the client's. The
+  // result is empty before the first sample.
+  //
+  // The median of the servers' offsets uses these upper bounds. Lower bounds would not work, since
+  // a long round trip makes them too low. A nearby server would then seem to be ahead of two
+  // distant ones.
   [[nodiscard]] std::optional<nanoseconds> ahead_at_most() const noexcept { return ahead_at_most_; }
-  // The size of the last step, negative if it went back; 0 if there was none.
+  // The size of the last clock step: negative for a backward step, and 0 if there was none.
   [[nodiscard]] nanoseconds step() const noexcept { return step_; }
-  // Whether the last sample was the first, or came after a gap in which nobody watched the clock.
+  // True if the last sample was the first one, or followed a gap in the sampling.
   [[nodiscard]] bool was_unwatched() const noexcept {
     return last_sample_ && watched_since_ == *last_sample_;
   }
-  // Whether the last sample took so long that a clock which is too far ahead may not have shown it.
+  // True if the last sample's round trip was so long that the sample may have failed to reveal a
+  // clock that is too far ahead.
   [[nodiscard]] bool is_imprecise() const noexcept {
     return last_sample_ && *ahead_at_most_ - *ahead_at_least_ > config_.max_clock_offset / 16;
   }
@@ -124,31 +152,41 @@ class guard {
   [[nodiscard]] nanoseconds length() const noexcept;
 
   guard_config config_;
-  time_point noticed_at_{};  // when we learned of the latest restart, promotion or step (N9)
+  // When the client learned of the latest restart, promotion or step. Renewal votes count 5 s later
+  // (N9).
+  time_point noticed_at_{};
 
-  // D3
+  // ---- Restarts and promotions (D3) ----
+
   bool durable_ = false;
   bool has_markers_ = false;
-  bool was_seen_ = false;  // in any state: a later promotion is one that we saw ourselves
-  std::optional<time_point> born_by_;        // by its own uptime, it has run since then
-  std::optional<time_point> replaced_at_;    // when we saw that it is another process than before
-  std::optional<time_point> promoted_at_;    // when we found that it had been a replica
-  std::optional<time_point> unverified_at_;  // when it was last set up without identifying itself
+  // True once the client has reached this server, as a master or as a replica. The client sees any
+  // later promotion itself, and need not rely on the promotion record.
+  bool was_seen_ = false;
+  // The latest time at which the process can have started, according to its uptime.
+  std::optional<time_point> born_by_;
+  std::optional<time_point> replaced_at_;  // When the client saw that the run ID had changed.
+  std::optional<time_point> promoted_at_;  // When the promotion was first seen.
+  // The time of the last handshake, if the server did not identify itself in it.
+  std::optional<time_point> unverified_at_;
 
-  // D4. No sample may lie above this line, which goes through the lowest earlier sample and rises
-  // by the rate bound. We store its height at time 0.
+  // Used to detect a forward clock step (D4). At time t, a clock offset above step_threshold_ + t /
+  // 10 counts as a step. The second term allows the offset to grow by a tenth of the elapsed time.
+  // Each sample yields such a threshold, and this member keeps the lowest.
   std::optional<nanoseconds> step_threshold_;
-  std::optional<nanoseconds> ahead_at_least_;  // by the last sample
+  // These two bound the server's clock offset, according to the last sample.
+  std::optional<nanoseconds> ahead_at_least_;
   std::optional<nanoseconds> ahead_at_most_;
-  std::optional<time_point> last_sample_;  // the last sample
-  time_point watched_since_{};
-  std::optional<time_point> stepped_at_;
-  std::optional<time_point> ahead_of_client_;  // by compare_alone()
+  std::optional<time_point> last_sample_;  // When the last sample arrived.
+  time_point watched_since_{};             // The first sample after the latest gap.
+  std::optional<time_point> stepped_at_;   // When the latest forward step was noticed.
+  // When compare_alone() found the clock too far ahead.
+  std::optional<time_point> ahead_of_client_;
   nanoseconds step_{0};
 };
 
-// The median; for an even number, the lower of the two in the middle. Sorts the offsets. REQUIRES:
-// not empty.
+// Returns the median, or for an even count the lower of the two middle values. Reorders `offsets`.
+// REQUIRES: `offsets` is not empty.
 [[nodiscard]] nanoseconds lower_median(std::span<nanoseconds> offsets) noexcept;
 
 }  // namespace redlock::core

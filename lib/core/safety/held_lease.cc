@@ -30,8 +30,8 @@ void key_tracker::on_success(node_set missed) noexcept {
   doublings_ = 0;
 }
 
-// The pause counts from the reply, so that refills are at least a round trip apart. Nodes that fail
-// during a pause share it.
+// The pause before the next refill counts from this reply, so that refills are at least a round
+// trip apart. All nodes share one pause: a refill that fails during the pause does not restart it.
 void key_tracker::on_refill_failed(node_id n, time_point now) noexcept {
   constexpr std::uint8_t doublings_max = 20;
   missing.insert(n);
@@ -65,16 +65,20 @@ void held_lease::on_success() noexcept {
   confirmed_at_ = round_.start();
   lacks_quorum_ = false;
   renew_at_ = never;
-  if (round_.ttl() == config().ttl) schedule_renewal();  // a shorter one was the last (N7)
+  // Schedule no further renewal if max_hold has shortened this round's TTL, since the lease must
+  // then end with this validity (N7).
+  if (round_.ttl() == config().ttl) schedule_renewal();
 }
 
-// The key may have been set through another address of the same server (D1).
+// A node that confirms the key needs a release later, even if no acquire was written to it. The key
+// may have been set through another address of the same server (D1).
 void held_lease::confirm(node_id n, time_point until) noexcept {
   keys_.confirm(n, until);
   context_.releases.add_possible_keys({n});
 }
 
-// Nothing is released here: the holder must be told before another client can get in (N5).
+// This sends no release. The holder must get its stop signal before another client can take the
+// lock (N5).
 void held_lease::lose(time_point now, outbox& out) noexcept {
   context_.state = lock_state::lost;
   context_.error = errc::lost;
@@ -102,7 +106,8 @@ bool held_lease::may_extend(time_point now) const noexcept {
 
 time_point held_lease::next_timer() const noexcept {
   if (is_expiring()) return valid_until_;
-  // The input that showed this had another event to report.
+  // The lease is lost or the renewal is decided, but the last input could not report that, since it
+  // already had an event. Return a time in the past, so that the timer fires at once.
   if (round_.is_key_lost() || round_.is_decided()) return {};
   const time_point at = std::min(signal_at(), round_.is_open() ? never : renew_at_);
   return refills_to_repeat().empty() ? at : std::min(at, keys_.extra_refills_at());
@@ -110,8 +115,9 @@ time_point held_lease::next_timer() const noexcept {
 
 // ---- Renewal ----
 
-// N6: from the confirmed start, so that lateness does not add up. Up to a tenth earlier, so that
-// leases that were taken together renew apart. Rounded, so that close renewals share a write.
+// The interval counts from the start of the last successful round, so that delays do not add up
+// (N6). The renewal comes up to a tenth early, to spread leases that were granted together. Its
+// time is rounded, so that renewals that are close together share one write.
 void held_lease::schedule_renewal() noexcept {
   if (!renews()) return;
   const nanoseconds every = config().renew_every;
@@ -123,7 +129,8 @@ void held_lease::on_config_changed(time_point now) noexcept {
   hold_end_ = config().max_hold > nanoseconds{0} ? now + config().max_hold : never;
   const time_point before = std::exchange(renew_at_, never);
   schedule_renewal();
-  const bool has_failed = round_.id() != success_round();  // N3
+  // After a failed renewal, the retry that is already planned must not be put off (N3).
+  const bool has_failed = round_.id() != success_round();
   if (has_failed && renew_at_ != never) renew_at_ = std::min(renew_at_, before);
 }
 
@@ -132,10 +139,11 @@ void held_lease::raise_fence(std::uint64_t fence, time_point now) noexcept {
   renew_at_ = now;
 }
 
-// N1: the votes of a round count only for the TTL that it has sent.
+// A change of the TTL closes the open round, since its votes say nothing about another TTL (N1).
 void held_lease::set_renewal_ttl(milliseconds ttl) noexcept {
   if (ttl == renewal_ttl_) return;
-  check(!renews() && ttl > milliseconds{0} && ttl <= config().max_ttl);  // D6
+  // The guards cover no TTL above max_ttl (D6).
+  check(!renews() && ttl > milliseconds{0} && ttl <= config().max_ttl);
   round_.close();
   renewal_ttl_ = ttl;
   longest_ttl_ = std::max(longest_ttl_, renewal_ttl_);
@@ -148,13 +156,14 @@ void held_lease::renew(time_point now, outbox& out) noexcept {
     out.emit(event::renew_failed);
   } else if (!round_.is_open() || (round_.is_late() && may_renew_without_the_silent())) {
     restart_renewal(now, out);
-  } else if (round_.is_late()) {  // this caller gets a timeout of its own
+  } else if (round_.is_late()) {
+    // The open round has already reported its timeout. This caller gets a timeout of its own.
     round_.set_late(false);
     round_.set_deadline(now + config().effective_timeout());
   }
 }
 
-// Nodes that missed the last success get the key first (N2).
+// Refills go first, so that nodes that missed the last successful round can vote in this one (N2).
 void held_lease::restart_renewal(time_point now, outbox& out) noexcept {
   round_.close();
   refill(now, out);
@@ -163,18 +172,23 @@ void held_lease::restart_renewal(time_point now, outbox& out) noexcept {
 
 void held_lease::open_renewal(time_point now, outbox& out) noexcept {
   milliseconds ttl = renewal_ttl_;
-  if (hold_end_ != never) {  // N7
+  // Shorten the TTL, so that the key does not outlast max_hold (N7).
+  if (hold_end_ != never) {
     ttl = std::clamp(std::chrono::floor<milliseconds>(hold_end_ - now), milliseconds{1}, ttl);
   }
   round_.open(round_kind::renew, ttl, never, now, out);
-  check_renewal(now, out);  // too few nodes may be up
+  // The round may have failed already, if too few nodes are up.
+  check_renewal(now, out);
 }
 
 void held_lease::check_renewal(time_point now, outbox& out) noexcept {
-  if (out.has_event()) return;  // the next input reports the result
+  // An input can report only one event. If it already has one, leave the renewal's result to the
+  // next input.
+  if (out.has_event()) return;
   if (round_.is_decided()) return finish_renewal(now, out);
   if (!round_.has_timed_out()) return;
-  // N3: the round stays open, since asking a silent node again would only add to its work.
+  // After a timeout the round stays open, since asking a silent node again would only add to its
+  // backlog (N3).
   if (!round_.is_late()) {
     round_.set_late(true);
     context_.error = errc::no_quorum;
@@ -187,7 +201,8 @@ void held_lease::check_renewal(time_point now, outbox& out) noexcept {
 
 void held_lease::finish_renewal(time_point now, outbox& out) noexcept {
   if (round_.has_won()) {
-    // N1. The script never shortens a TTL either, so commands may run in any order.
+    // The validity never shrinks. The script never shortens a TTL either, so renewals may run in
+    // any order (N1).
     valid_until_ = std::max(valid_until_, config().valid_until(round_.start(), round_.ttl()));
     out.emit(event::renewed);
     on_success();
@@ -201,18 +216,19 @@ void held_lease::finish_renewal(time_point now, outbox& out) noexcept {
   refill(now, out);
 }
 
-// A node that lacks the key counts only if a refill is due there.
+// True if a new round could win without the nodes that still owe a reply. A node that lacks the key
+// counts only if it will be refilled first.
 bool held_lease::may_renew_without_the_silent() const noexcept {
   const node_set lacking = round_.without_key() - keys_.refill_due;
   return (context_.nodes.up - context_.releases.unanswered() - lacking).size() >= config().quorum;
 }
 
-// Retries come sooner as the time runs out, but never in a busy loop.
+// Retries come sooner as the stop signal gets closer, but at least 1 ms apart.
 time_point held_lease::retry_at(time_point now) const noexcept {
   return now + std::max<nanoseconds>((signal_at() - now) / 4, milliseconds{1});
 }
 
-// When a quorum is back, leases renew soon, but not all at the same moment.
+// When a quorum is back, renew soon. The delay is random, so that not all leases renew at once.
 void held_lease::on_nodes_changed(time_point now) noexcept {
   const bool lacked = std::exchange(lacks_quorum_, context_.nodes.up.size() < config().quorum);
   if (!lacked || lacks_quorum_ || !renews() || is_expiring()) return;
@@ -226,15 +242,16 @@ bool held_lease::lacks_nodes() const noexcept {
   return lacks_quorum_ || !keys_.missing.empty() || !(keys_.refill_due - context_.nodes.up).empty();
 }
 
-// N9: every attempt with a vote that the node has forgotten must have been over (G8) when this yes
-// was requested.
+// A restarted node may have voted for a rival's attempt and forgotten that vote. So the node's yes
+// counts only if the command was sent after the rival's attempt can no longer be granted (N9, G8).
 std::optional<bool> held_lease::trusts(const reply& yes) const noexcept {
   const std::optional<time_point> start = start_of(yes.to);
   if (!start) return {};
   return *start >= (keys_.kept.contains(yes.to.node) ? yes.guard.until_if_kept : yes.guard.until);
 }
 
-// A time no later than the command was sent. Empty if it is older than the last success.
+// Returns a lower bound on the time at which the command was sent, or nothing if the command is
+// older than the last successful round.
 std::optional<time_point> held_lease::start_of(const command& c) const noexcept {
   if (c.round == round_.id()) return round_.start();
   if (c.round >= success_round()) return confirmed_at_;
@@ -243,7 +260,8 @@ std::optional<time_point> held_lease::start_of(const command& c) const noexcept 
 
 // ---- Refills ----
 
-// N2: outside of rounds, and once per success and node.
+// Each node that missed a successful round gets one refill (N2). Refills are sent only between
+// rounds, so that a failed renewal has nothing to roll back.
 void held_lease::refill(time_point now, outbox& out) noexcept {
   if (!may_extend(now) || round_.is_open()) return;
   for (const node_id n : keys_.refill_due& context_.nodes.up) {
@@ -251,10 +269,12 @@ void held_lease::refill(time_point now, outbox& out) noexcept {
     keys_.refill_due.erase(n);
     round_.on_refilled({n});
     command c = round_.command_for(n, verb::refill);
-    // The lease may rest on an earlier round with a longer TTL.
+    // The refill has the TTL of the last round, which may be shorter than that of an earlier round.
+    // Lengthen the TTL if the key would expire before the lease does.
     if (config().valid_until(confirmed_at_, c.ttl) < valid_until_)
       c.ttl = ttl_to_last(confirmed_at_);
-    // Setting a key that has survived a reconnection would suspend the node's renewal vote (N9).
+    // On an unverified node that has kept its key, only extend the key. Setting it anew would cost
+    // the node its renewal vote for 5 s (N9).
     c.options.extends_only = (context_.nodes.unverified & keys_.kept).contains(n);
     send_refill(c, out);
   }
@@ -267,7 +287,8 @@ void held_lease::refill(time_point now, outbox& out) noexcept {
   }
 }
 
-// N8: the key must last as long as the lease is valid, and no longer than on the other nodes.
+// Returns the TTL for a key that is set at `from`. The key covers the rest of the lease's validity,
+// but does not outlast the keys on the other nodes (N8).
 milliseconds held_lease::ttl_to_last(time_point from) const noexcept {
   const nanoseconds left = valid_until_ - from;
   const auto at_most = std::chrono::ceil<milliseconds>(left + config().drift(longest_ttl_));
@@ -284,11 +305,14 @@ bool held_lease::wants_refill(const command& c) const noexcept {
   return c.round == refill_round_ && (!c.is_extra_refill || may_repeat_refill(c.node));
 }
 
-// N8
+// True if node n may get an extra refill now. The latest round must have succeeded, and the node
+// must be up and unguarded (N8).
 bool held_lease::may_repeat_refill(node_id n) const noexcept {
   const node_availability& nodes = context_.nodes;
   if (round_.id() != success_round() || !(nodes.up - nodes.guarded).contains(n)) return false;
-  // If a quorum may have lost the key, a renewal must find that out. Refills would hide it.
+  // A node that never had the key may always be refilled. A node that has lost it may be refilled
+  // only while a quorum is still known to have it. Otherwise the lease may already be lost, and the
+  // refills would hide that from the next renewal.
   const node_set confirmed = keys_.confirmed_until(valid_until_);
   const node_set unbroken = (confirmed & nodes.up) - keys_.missing;
   return !confirmed.contains(n) || unbroken.size() >= config().quorum;
@@ -302,8 +326,8 @@ node_set held_lease::refills_to_repeat() const noexcept {
   return nodes;
 }
 
-// A reply outside of the open round changes no validity (N1). A yes shows that the node has the
-// key.
+// A reply outside the open round never extends the lease (N1). A yes only shows that the node has
+// the key.
 void held_lease::on_late_reply(const reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   if (r.answer != answer::yes) {
@@ -316,7 +340,8 @@ void held_lease::on_late_reply(const reply& r, time_point now) noexcept {
   }
   const std::optional<time_point> start = start_of(r.to);
   if (!start || (r.to.what == verb::acquire && context_.nodes.guarded.contains(n))) return;
-  if (r.fence >= round_.fence()) keys_.refill_due.erase(n);  // F2
+  // A node with a lower fence still needs the refill, which raises its counter (F2).
+  if (r.fence >= round_.fence()) keys_.refill_due.erase(n);
   keys_.missing.erase(n);
   confirm(n, r.to.is_extra_refill ? valid_until_ : config().valid_until(*start, r.to.ttl));
 }

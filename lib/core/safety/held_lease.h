@@ -1,4 +1,5 @@
-// held_lease: the validity of a granted lease, its renewals and refills, and its loss (rules N).
+// held_lease: decides how long a granted lease is valid, when it is renewed and refilled, and when
+// it is lost (N1 to N9).
 //
 //                    stop_margin is reached              valid_until is reached
 //     grant() ► held ───────────────────────► expiring ─────────────────────────► lost
@@ -6,7 +7,7 @@
 //                ├─┘                                                                │
 //                └── out of time, or no quorum can have the key (N3, D4) ───────────┘
 //
-// Only grant() and a renewal that a quorum has confirmed move valid_until().
+// Only the grant, and a renewal that a quorum has confirmed, can move valid_until().
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_HELD_LEASE_H
 #define REDLOCK_LIB_CORE_SAFETY_HELD_LEASE_H
@@ -18,33 +19,39 @@
 
 namespace redlock::core {
 
-// key_tracker: which nodes are known to have a lease's key, and which are due for a refill (N2, N8,
-// N9).
+// key_tracker: records which nodes are known to have the lease's key, and which need a refill.
 class key_tracker {
  public:
   explicit key_tracker(std::size_t nodes) : confirmed_(nodes) {}
 
-  // The node has confirmed that the key lasts until `until`.
+  // Node n has confirmed that its key lasts at least until `until`.
   void confirm(node_id n, time_point until) noexcept;
-  // The node's confirmations are void (D1, D4).
+  // Forgets the confirmations of node n, because its clock has stepped (D4) or because it is the
+  // same server as another node (D1).
   void void_confirmations(node_id n) noexcept;
+  // Returns the nodes whose key is confirmed to last until `t`.
   [[nodiscard]] node_set confirmed_until(time_point t) const noexcept;
 
-  // A round has succeeded without these nodes. Each gets one refill (N2).
+  // A round has succeeded without the nodes in `missed`. Each of them gets one refill (N2).
   void on_success(node_set missed) noexcept;
-  // Such a refill has failed, or the node has a new connection. It gets extra refills (N8).
+  // Marks node n for extra refills, because a refill has failed there (N8).
   void on_refill_failed(node_id n, time_point now) noexcept;
+  // Marks node n for extra refills, because the client has reconnected to it (N8).
   void on_reconnected(node_id n) noexcept;
+  // The earliest time for the next extra refills.
   [[nodiscard]] time_point extra_refills_at() const noexcept { return extra_refills_at_; }
 
-  node_set kept;        // have had the key since a yes that counted, without a refill (N9)
-  node_set refill_due;  // missed the last successful round, and were not refilled since
-  node_set missing;     // may lack the key in spite of that refill
+  // The nodes that have had the key without a break since they gave a yes that counted. A refill
+  // that may set the key anew counts as a break (N9).
+  node_set kept;
+  // The nodes that missed the last successful round, and have not been refilled since.
+  node_set refill_due;
+  node_set missing;  // The nodes that may lack the key, and so get extra refills.
 
  private:
-  std::uint8_t doublings_ = 0;
+  std::uint8_t doublings_ = 0;  // How often the pause between extra refills has doubled.
   time_point extra_refills_at_{};
-  std::vector<time_point> confirmed_;
+  std::vector<time_point> confirmed_;  // For each node, until when its key is confirmed.
 };
 
 class held_lease {
@@ -52,34 +59,44 @@ class held_lease {
   held_lease(lock_context& context, quorum_round& round)
       : context_(context), round_(round), keys_(context.config->nodes) {}
 
-  // The open round has won the lock.
+  // Starts the lease, after the open round has won the lock.
   void grant(time_point until, outbox& out) noexcept;
 
-  // REQUIRES for these: the lease is held. lock_fsm.h describes them.
+  // Implements lock_fsm::advance() for a held lease. The next three functions also implement the
+  // lock_fsm functions of the same names. REQUIRES, for all four: the lease is held.
   void advance(time_point now, outbox& out) noexcept;
   void renew(time_point now, outbox& out) noexcept;
   void set_renewal_ttl(milliseconds ttl) noexcept;
   void raise_fence(std::uint64_t fence, time_point now) noexcept;
+  // Applies the new settings after lock_fsm::set_config(). REQUIRES: the lease is held.
   void on_config_changed(time_point now) noexcept;
+  // Lets a waiting renewal use the nodes that are back. REQUIRES: the lease is held.
   void on_nodes_changed(time_point now) noexcept;
+  // Takes a reply to a refill, or to a round that has already closed.
   void on_late_reply(const reply& r, time_point now) noexcept;
   void lose(time_point now, outbox& out) noexcept;
   [[nodiscard]] time_point next_timer() const noexcept;
+  // True if this queued refill should still be written.
   [[nodiscard]] bool wants_refill(const command& c) const noexcept;
+  // True if the lease has a renewal or a refill to make as soon as a node reconnects.
   [[nodiscard]] bool lacks_nodes() const noexcept;
 
-  void refill(time_point now, outbox& out) noexcept;  // does nothing unless it may_extend()
-  // Whether a renewal or refill may be sent, or counted, at `now` (N1, N5, R5).
+  // Sends the refills that are due, unless may_extend() is false.
+  void refill(time_point now, outbox& out) noexcept;
+  // True if the lease may send a renewal or refill at `now`, and count the votes on it. False once
+  // the stop signal is due, or the lease is lost or released (N1, N5, R5).
   [[nodiscard]] bool may_extend(time_point now) const noexcept;
-  // Whether a yes to a renewal or refill counts as a vote (N9). Empty if its round is outdated.
+  // Decides whether a yes to a renewal or refill counts as a vote, given the node's guard (N9). The
+  // result is empty if the command is older than the last successful round.
   [[nodiscard]] std::optional<bool> trusts(const reply& yes) const noexcept;
 
   [[nodiscard]] time_point valid_until() const noexcept { return valid_until_; }
   [[nodiscard]] time_point confirmed_at() const noexcept { return confirmed_at_; }
+  // The number of nodes whose key is confirmed to last as long as the lease.
   [[nodiscard]] std::size_t nodes_held() const noexcept {
     return keys_.confirmed_until(valid_until_).size();
   }
-  // A lost lease is released by then, even if the holder's code never lets the stop signal finish.
+  // The deadline for releasing a lost lease, in case the holder's stop callbacks never return.
   [[nodiscard]] time_point release_lost_at() const noexcept { return release_lost_at_; }
   [[nodiscard]] key_tracker& keys() noexcept { return keys_; }
 
@@ -105,19 +122,21 @@ class held_lease {
   [[nodiscard]] time_point signal_at() const noexcept {
     return valid_until_ - config().stop_margin;
   }
+  // The ID of the last successful round.
   [[nodiscard]] round_id success_round() const noexcept { return refill_round_ - 1; }
 
   lock_context& context_;
   quorum_round& round_;
   key_tracker keys_;
   time_point valid_until_{};
-  time_point confirmed_at_{};  // the start of the last successful round
-  time_point renew_at_ = never;
-  time_point hold_end_ = never;  // N7
+  time_point confirmed_at_{};    // The start of the last successful round.
+  time_point renew_at_ = never;  // When the next renewal is due.
+  time_point hold_end_ = never;  // When max_hold ends the lease (N7).
   time_point release_lost_at_ = never;
+  // The TTL for the next renewal, and the longest TTL that this lease has used.
   milliseconds renewal_ttl_{0}, longest_ttl_{0};
-  round_id refill_round_ = 0;  // the id of the refills that follow that round
-  bool lacks_quorum_ = false;  // too few nodes are up to renew
+  round_id refill_round_ = 0;  // The round ID of the refills after the last successful round.
+  bool lacks_quorum_ = false;  // True if too few nodes were up for a renewal.
 };
 
 }  // namespace redlock::core

@@ -6,7 +6,8 @@
 namespace redlock::core {
 namespace {
 
-// docs/internals/storage.md says how these slots were chosen.
+// The number and hash tag of each lane's slots. They were chosen so that a lane's slots rarely
+// share a master, and the load is even (docs/internals/storage.md).
 constexpr hash_slot slot_table[lane_count][slots_per_lane] = {
     {{973, "{q56}"}, {8599, "{b4k}"}, {15380, "{g09}"}},
     {{1000, "{19w}"}, {8768, "{k94}"}, {15327, "{p6b}"}},
@@ -44,7 +45,8 @@ constexpr hash_slot slot_table[lane_count][slots_per_lane] = {
 
 }  // namespace
 
-// The top five bits of a product, since the low bits of FNV-1a ignore the high bits of each byte.
+// Multiplies the hash by a constant, and takes the top five bits of the product. The low bits of
+// FNV-1a would spread names badly, since they do not depend on the high bits of each byte.
 lane_id lane_of(std::string_view resource) noexcept {
   return static_cast<lane_id>(hash_of(resource) * 0x9e3779b97f4a7c15U >> 59);
 }

@@ -17,7 +17,7 @@ time_point lease_config::valid_until(time_point start, milliseconds key_ttl) con
   return start + key_ttl - drift(key_ttl);
 }
 
-// The node may take a timeout to run the command.
+// The TTL starts only when the node runs the command. The result allows one timeout for that delay.
 time_point lease_config::expired_by(time_point written, milliseconds key_ttl) const noexcept {
   return written + effective_timeout() + key_ttl + drift(key_ttl);
 }

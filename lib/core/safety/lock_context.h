@@ -1,4 +1,4 @@
-// lock_context: the state that the parts of a lock_fsm share.
+// lock_context: the state that lock_fsm shares with its quorum_round and its held_lease.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_LOCK_CONTEXT_H
 #define REDLOCK_LIB_CORE_SAFETY_LOCK_CONTEXT_H
@@ -9,17 +9,18 @@
 
 namespace redlock::core {
 
-// In the order of an operation's life, which comparisons rely on. lock_fsm.h shows the transitions.
+// The states are in the order of an operation's life, and code compares them with < and >.
+// lock_fsm.h shows the transitions.
 enum class lock_state : std::uint8_t {
-  idle,       // before and between attempts
-  acquiring,  // an attempt is under way
-  adopting,   // a renewal under a token from another lease is under way (T3)
+  idle,       // No attempt is open.
+  acquiring,  // An attempt is open.
+  adopting,   // The operation is renewing a token from another lease, to take it over (T3).
   held,
-  expiring,  // held, but the stop signal has fired, so nothing extends the lease (N5)
-  lost,      // the release waits for the stop signal (N5)
+  expiring,  // Still held, but the stop signal has fired, so the lease is not renewed (N5).
+  lost,      // The lease has ended. Its release waits until the stop signal has fired (N5).
   releasing,
-  ended,     // only owed releases are left
-  detached,  // the keys stay, and may be another lease's, so none is released
+  ended,     // The operation is over, but may still be resending releases.
+  detached,  // The operation is over and releases nothing, since another lease may use its keys.
 };
 
 struct lock_context {
@@ -28,15 +29,15 @@ struct lock_context {
   jitter random;
   release_tracker releases;
   node_availability nodes;
-  attempt_id attempt = 0;  // the latest
-  permit_id permit = 0;    // of that attempt
+  attempt_id attempt = 0;  // The number of the latest attempt.
+  permit_id permit = 0;    // The permit that the latest attempt asks for; 0 for other locks.
   lock_state state = lock_state::idle;
-  errc error = errc::not_held;  // the reason for the latest failure
+  errc error = errc::not_held;  // The reason for the latest failure.
 
   [[nodiscard]] bool is_held() const noexcept {
     return state == lock_state::held || state == lock_state::expiring;
   }
-  // Whether so many nodes are in the set that the others cannot form a quorum.
+  // True if the nodes outside `some` are too few to form a quorum.
   [[nodiscard]] bool blocks_quorum(node_set some) const noexcept {
     return some.size() > config->nodes - config->quorum;
   }

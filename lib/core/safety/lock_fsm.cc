@@ -25,7 +25,8 @@ void lock_fsm::use_token(lock_purpose purpose, attempt_id k, time_point now) noe
   if (only_releases()) expect_keys_everywhere(now);
 }
 
-// The token's earlier holder may have set the key on any node, with any TTL that a client may use.
+// The token's earlier holder may have set the key on any node, with any allowed TTL. So every node
+// needs a release, for as long as such a key could last.
 void lock_fsm::expect_keys_everywhere(time_point now) noexcept {
   const node_set all = node_set::first(config().nodes);
   const time_point until = config().expired_by(now, std::max(config().ttl, config().max_ttl));
@@ -43,7 +44,8 @@ void lock_fsm::start_attempt(const attempt_request& request, time_point now, out
   check(config().mode != lock_mode::permit ||
         (request.permit >= 1 && request.permit <= config().permits));
   context_.state = lock_state::acquiring;
-  ++context_.attempt;  // T1
+  // Each attempt has a token of its own, so that a late rollback cannot delete a later key (T1).
+  ++context_.attempt;
   context_.permit = request.permit;
   context_.releases.take_possible_keys();
   lease_.keys().kept = {};
@@ -63,8 +65,12 @@ lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
   return finish_release(out);
 }
 
-// G3, G8: the end of validity, unless the round that has won took too long. After the attempt
-// limit, a node may have forgotten its vote and count for a rival's renewal.
+// Returns the end of the validity for a round that has won, or nothing if it won too late. It is
+// too late if too little validity is left (G3), or if the round has taken more than attempt_limit,
+// which is 5 s (G8).
+//
+// The second limit exists because a node can restart and forget its vote. Other clients trust such
+// a node again after 5 s (N9), so the forgotten vote must not be used later than that.
 std::optional<time_point> lock_fsm::validity_to_grant(time_point now) noexcept {
   const time_point until = config().valid_until(round_.start(), round_.ttl());
   exceeded_attempt_limit_ = now - round_.start() > config().attempt_limit;
@@ -83,7 +89,8 @@ lock_fsm::outcome lock_fsm::finish_attempt(time_point now, outbox& out) noexcept
   }
   round_.close();
   context_.state = lock_state::idle;
-  roll_back(out);  // R1: before any pause
+  // Roll back before any pause, so that the keys do not block other clients (R1).
+  roll_back(out);
   out.defer_attempt();
   return outcome::attempt_failed;
 }
@@ -99,7 +106,8 @@ lock_fsm::outcome lock_fsm::finish_adoption(time_point now, outbox& out) noexcep
       abandon(errc::too_slow, out);
       return outcome::none;
     }
-    round_.open(round_kind::adopt, config().ttl, round_.deadline(), now, out);  // G8
+    // The quorum came after the attempt limit, so ask again within the same deadline (G8).
+    round_.open(round_kind::adopt, config().ttl, round_.deadline(), now, out);
     if (!round_.is_decided()) return outcome::none;
   }
   const errc why = round_.renewal_error();
@@ -109,7 +117,7 @@ lock_fsm::outcome lock_fsm::finish_adoption(time_point now, outbox& out) noexcep
   return outcome::none;
 }
 
-// A failed adoption releases nothing, since the keys may belong to a live lease (T3).
+// A failed adoption releases nothing, since its keys may belong to a lease that is still live (T3).
 void lock_fsm::abandon(errc why, outbox& out) noexcept {
   if (!is_pending()) return;
   if (state() == lock_state::acquiring) roll_back(out);
@@ -120,7 +128,8 @@ void lock_fsm::abandon(errc why, outbox& out) noexcept {
 }
 
 void lock_fsm::on_handed_over(std::string_view value, bool is_token) {
-  // The writer of any other value may use it again.
+  // Only this library's tokens are known never to be used again after their release. Another
+  // program may reuse its value for a new lock, which must not be taken over.
   handed_token_ = util::compact_string(std::string(is_token ? value : std::string_view()));
 }
 
@@ -141,7 +150,8 @@ void lock_fsm::holder_saw_expiry(time_point now, outbox& out) noexcept {
   if (is_held()) lease_.lose(now, out);
 }
 
-// Nothing is released, even if the lease is lost by now: another lease may have adopted the token.
+// This releases nothing, even if the lease is already lost: another lease may have adopted the
+// token.
 void lock_fsm::detach() noexcept {
   check(is_held() || state() == lock_state::lost);
   context_.state = lock_state::detached;
@@ -155,7 +165,7 @@ void lock_fsm::release(node_set awaited, time_point now, outbox& out) noexcept {
   check(is_held() || (state() == lock_state::idle && only_releases()));
   context_.state = lock_state::releasing;
   round_.open_release(awaited, now);
-  // Nodes without the key are asked too, since their replies count towards the quorum.
+  // Nodes without the key get the release too, since their replies count towards the quorum.
   const node_set nodes = context_.releases.take_possible_keys() | context_.nodes.reachable();
   for (const node_id n : node_set::first(config().nodes)) {
     context_.releases.extend_key_expiry(n, round_.deadline());
@@ -185,7 +195,7 @@ void lock_fsm::stop_signalled(outbox& out) noexcept {
   roll_back(out);
 }
 
-// R1: releases the current attempt wherever it may have set the key.
+// Releases the current attempt on every node where it may have set the key (R1).
 void lock_fsm::roll_back(outbox& out) noexcept {
   for (const node_id n : context_.releases.take_possible_keys()) send_release(n, out);
 }
@@ -204,7 +214,8 @@ void lock_fsm::resend_releases(time_point now, outbox& out) noexcept {
   }
 }
 
-// The script also deletes a key that carries the token itself, so the token must be spent (R5).
+// The release script would also delete a live key with this token, so this runs only after the
+// operation has ended (R5).
 void lock_fsm::drop(node_set nodes, outbox& out) noexcept {
   if (state() != lock_state::ended) return;
   for (const node_id n : nodes& context_.nodes.reachable()) {
@@ -234,7 +245,8 @@ void lock_fsm::set_nodes(const node_availability& nodes) noexcept {
   const node_set came_up = nodes.up - context_.nodes.up;
   context_.nodes = nodes;
   if (!came_up.empty()) context_.releases.on_up(came_up);
-  for (const node_id n : nodes.duplicate) lease_.keys().void_confirmations(n);  // D1
+  // If two nodes have turned out to be the same server, its key must not count twice (D1).
+  for (const node_id n : nodes.duplicate) lease_.keys().void_confirmations(n);
 }
 
 void lock_fsm::on_nodes_changed(time_point now) noexcept {
@@ -245,7 +257,8 @@ void lock_fsm::on_reconnected(node_id n) noexcept {
   if (is_held()) lease_.keys().on_reconnected(n);
 }
 
-// D4: the node's earlier votes are void. Its replies to a release still count.
+// The node's keys may have expired early, so its earlier votes are void (D4). An operation that is
+// already releasing or over ignores the step, since it no longer relies on its keys.
 void lock_fsm::on_clock_step(node_id n, time_point now, outbox& out) noexcept {
   check(n < config().nodes);
   if (state() >= lock_state::releasing) return;
@@ -302,7 +315,8 @@ void lock_fsm::filter_reply(reply& r, time_point now) noexcept {
     if (is_first ? !round_.guarded_nodes(kind).contains(n) : lease_.trusts(r) == true)
       kept.insert(n);
   }
-  // This comes before advance(), which would otherwise start to renew a lease that is lost.
+  // Record the reply to a renewal before advance() runs. The reply may show that the lease is lost,
+  // and advance() could otherwise start another renewal.
   if (r.to.what == verb::renew && (!is_held() || lease_.may_extend(now))) {
     round_.on_renewal_reply(r);
     if (vote_of(r.answer) == vote::no) kept.erase(n);
@@ -312,7 +326,8 @@ void lock_fsm::filter_reply(reply& r, time_point now) noexcept {
 void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   const node_id n = r.to.node;
   if (r.to.what == verb::release) {
-    // R2: a vote whose master is being looked up stays fresh when its connection breaks.
+    // If the connection broke, resend the release only once the node is up (R2). reachable() is not
+    // enough here: it includes a voter whose master is still being looked up.
     const node_set connected =
         r.answer == answer::unreachable ? context_.nodes.up : context_.nodes.reachable();
     context_.releases.on_released(r, connected.contains(n),
@@ -322,12 +337,13 @@ void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
   } else if (r.to.what < verb::release) {
     on_key_reply(r, now);
   }
-  if (is_held() && round_.is_key_lost()) return;  // advance() loses the lease next
+  // Send nothing more for a lease that the next advance() will declare lost.
+  if (is_held() && round_.is_key_lost()) return;
   round_.ask_when_free(n, out);
   lease_.refill(now, out);
 }
 
-// A reply to a command that sets or extends the key.
+// Handles the reply to an acquire, renewal, refill or raise.
 void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   release_tracker& releases = context_.releases;
@@ -337,7 +353,10 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
     releases.on_key_set(r.to, now + r.to.ttl + config().drift(r.to.ttl), now);
   }
   if (r.to.attempt != context_.attempt) return;
-  // Even a renewal may have extended a key that was set through another address (D1).
+  // A command that was lost with its connection may have run, so the node needs a release.
+  //
+  // This includes renewals. If the node list has two addresses of one server, a renewal through one
+  // address can extend a key that was set through the other (D1).
   if (r.answer == answer::unreachable) releases.add_possible_keys({n});
   if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) releases.remove_possible_key(n);
   if (round_.includes(r.to)) {

@@ -1,6 +1,7 @@
 // lock_fsm: the safety kernel of one operation. It alone decides whether a lease is held, until
-// when and with which fence, and it alone sends commands that set, extend or delete a holder's key.
-// It does not know when to try. Inputs are calls, outputs are values, and `now` never goes back.
+// when and with which fence. It alone sends the commands that set, extend or delete a holder's key.
+// The waiting logic tells it when to make an attempt. It does no I/O: commands and events go into
+// an outbox, and the caller passes in the time, which never goes back.
 //
 //            start_attempt()             a quorum in time (G3, G8)
 //     idle ─────────────────► acquiring ───────────────────────────► held, expiring (held_lease.h)
@@ -12,13 +13,14 @@
 //                                        ▲                                          │
 //                                        └────────────── stop_signalled() ──────────┘
 //
-// With a token from another lease, the operation never makes an acquire attempt (T1):
+// An operation with a token from another lease never makes an acquire attempt (T1):
 //
 //     adopt:    idle ── start_attempt() ──► adopting ──► held, or detached if it fails (T3)
 //     release:  idle ── release() ──► releasing
-// detach() leads from held or lost to detached, and release_after() from held through releasing to
-// detached. An ended operation still resends its releases until they are confirmed or the keys must
-// have expired (R2).
+//
+// detach() leads from `held` or `lost` to `detached`. release_after() leads there through
+// `releasing`. An `ended` operation resends its releases until they are confirmed, or until the
+// keys must have expired (R2).
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_LOCK_FSM_H
 #define REDLOCK_LIB_CORE_SAFETY_LOCK_FSM_H
@@ -34,79 +36,103 @@ enum class lock_purpose : std::uint8_t {
   acquire,
   adopt,
   release_token,
-  // Releases a value that is not in the token format. Its writer may use it again, so each node is
-  // asked only once, and only while the caller waits (R2).
+  // Releases a value that is not in this library's token format. The program that wrote the value
+  // may use it again for a new lock. So the release is never resent, and is written only while the
+  // caller waits for the result (R2).
   release_value,
 };
 
-// What the caller of start_attempt() may choose.
+// The properties of an attempt that the waiting logic may choose.
 struct attempt_request {
-  time_point deadline = never;  // can only shorten the attempt
-  permit_id permit = 0;         // of a semaphore, the same on all nodes (E7)
+  time_point deadline = never;  // Can shorten the attempt's timeout, but not extend it.
+  permit_id permit = 0;         // The permit of a semaphore to ask all nodes for (E7).
 };
 
 class lock_fsm {
  public:
-  // Keeps a reference to `config`.
+  // `config` must outlive this object.
   lock_fsm(const lease_config& config, const operation_id& id, const node_availability& nodes);
   lock_fsm(const lock_fsm&) = delete;
   lock_fsm& operator=(const lock_fsm&) = delete;
 
-  // ---- Requests that are safe at any time. They do nothing to a granted lease. ----
+  // ---- Requests of the waiting logic. They cannot affect a granted lease. ----
 
+  // Opens an attempt or an adoption. Does nothing unless the state is `idle`.
   void start_attempt(const attempt_request& request, time_point now, outbox& out) noexcept;
-  // Ends an operation that has not been granted, and rolls back its attempt.
+  // Ends an operation that has not been granted, and rolls back its open attempt.
   void abandon(errc why, outbox& out) noexcept;
-  // Deletes the reservations and flags of an ended operation on these nodes.
+  // Deletes this operation's reservations and flags on these nodes. Does nothing unless the state
+  // is `ended`.
   void drop(node_set nodes, outbox& out) noexcept;
 
   // ---- The holder's calls ----
 
-  // Works with attempt k of another operation's token. REQUIRES: before any attempt; k > 0.
+  // Makes this operation adopt or release attempt k of another operation's token. REQUIRES: k > 0,
+  // and no attempt has been made.
   void use_token(lock_purpose purpose, attempt_id k, time_point now) noexcept;
-  // Starts a renewal, or joins the one under way. REQUIRES: held, after advance().
+  // Starts a renewal, or joins the open one. REQUIRES: the lease is held, and advance() was just
+  // called.
   void renew(time_point now, outbox& out) noexcept { lease_.renew(now, out); }
-  // Sets the TTL of later renewals, and drops a round with another one. REQUIRES: held; renewed on
-  // request only, unless it is the lease's own TTL; at most max_ttl.
+  // Sets the TTL of later renewals. If this changes the TTL, any open round is closed.
+  //
+  // REQUIRES: the lease is held, and `ttl` is at most max_ttl. To change the TTL, automatic renewal
+  // must be off.
   void set_renewal_ttl(milliseconds ttl) noexcept { lease_.set_renewal_ttl(ttl); }
-  // Makes a renewal due that raises the lease's fence to at least `fence` (S3). REQUIRES: held.
+  // Schedules a renewal that raises the lease's fence to at least `fence`, so that a set of
+  // resources gets one common fence (S3). REQUIRES: the lease is held.
   void raise_fence(std::uint64_t fence, time_point now) noexcept;
-  // max_hold counts from now. REQUIRES: held; the same ttl.
+  // Replaces the settings, and restarts max_hold from now. REQUIRES: the lease is held, and the TTL
+  // stays the same.
   void set_config(const lease_config& config, time_point now) noexcept;
-  // Reports its result once a quorum and `awaited` have replied, or after a node timeout. REQUIRES:
-  // held, or idle with a token to release.
+  // Sends the releases. The result is reported once a quorum and all nodes in `awaited` have
+  // replied, or after a node timeout. REQUIRES: the lease is held, or the operation only releases
+  // another lease's token (see use_token()).
   void release(node_set awaited, time_point now, outbox& out) noexcept;
-  // Ends the lease, and extends its keys to `ttl` instead of deleting them (R6). REQUIRES: held.
+  // Ends the lease, but extends its keys to `ttl` instead of deleting them (R6). REQUIRES: the
+  // lease is held.
   void release_after(milliseconds ttl, time_point now, outbox& out) noexcept;
-  void detach() noexcept;  // REQUIRES: held or lost
-  // The holder's thread has seen the validity end first (N4).
+  // Ends the operation and leaves its keys alone. REQUIRES: the lease is held or lost.
+  void detach() noexcept;
+  // Marks the lease as lost, because the holder's thread has already seen it expire. A lease that
+  // was seen to expire must never be held again (N4).
   void holder_saw_expiry(time_point now, outbox& out) noexcept;
-  void stop_signalled(outbox& out) noexcept;  // after event::lost
-  void forget_releases() noexcept;            // those to nodes that are down; REQUIRES: over
+  // Releases a lost lease, now that its stop signal has fired.
+  void stop_signalled(outbox& out) noexcept;
+  // Gives up the releases to nodes that are down. REQUIRES: is_over().
+  void forget_releases() noexcept;
 
   // ---- Time, nodes and replies ----
 
   enum class outcome : std::uint8_t { none, granted, attempt_failed, released };
-  // Applies the time and the votes so far.
+  // Acts on the current time and on the votes so far: grants, fails, renews or loses the lease.
   outcome advance(time_point now, outbox& out) noexcept;
+  // Times the open round out if its deadline is at or before `read_until`. The client has read all
+  // replies that arrived before that time.
   void on_timer(time_point read_until) noexcept { round_.on_timer(read_until); }
   void refill(time_point now, outbox& out) noexcept { lease_.refill(now, out); }
   void resend_releases(time_point now, outbox& out) noexcept;
 
   void set_nodes(const node_availability& nodes) noexcept;
-  void on_nodes_changed(time_point now) noexcept;  // after set_nodes()
+  // Call this after set_nodes(), so that a waiting renewal can use the nodes that are back.
+  void on_nodes_changed(time_point now) noexcept;
   void on_reconnected(node_id n) noexcept;
   void on_clock_step(node_id n, time_point now, outbox& out) noexcept;
-  // A wake-up names a released value, which this operation may take over if it is a token (T2).
+  // A wake-up has named the value that the previous holder released. `is_token` is true if the
+  // value is in this library's token format. Only then may the next attempt take over keys that
+  // still carry the value (T2).
   void on_handed_over(std::string_view value, bool is_token);
 
-  // Whether a command that no node has run yet should still be written (R3, R5, N1).
+  // True if a queued command should still be written. The result is false, for example, once the
+  // command's round has closed or the lease has ended (R3, R5, N1).
   [[nodiscard]] bool wants(const command& c, time_point now) const noexcept;
   void on_written(const command& c, time_point now) noexcept;
-  // Each reply goes through screen(), which may discount it, then advance() and on_reply().
+  // For each reply, call filter_reply(), then advance(), and then on_reply(). filter_reply() turns
+  // a yes that must not count into answer::guarded.
   void filter_reply(reply& r, time_point now) noexcept;
   void on_reply(const reply& r, time_point now, outbox& out) noexcept;
-  // The same for all nodes (F1). `read` returns the time in microseconds. REQUIRES: fenced.
+  // Returns the hint of a fenced attempt: the current time, which the nodes use as the least value
+  // of the fence. All nodes get the same hint (F1). `read` returns the time in microseconds.
+  // REQUIRES: the lock is fenced.
   template <class Clock>
   [[nodiscard]] std::uint64_t fence_hint(Clock read) noexcept {
     return round_.fence_hint(read);
@@ -115,18 +141,24 @@ class lock_fsm {
 
   // ---- Queries ----
 
-  [[nodiscard]] time_point next_deadline() const noexcept;  // when to call advance() at the latest
-  [[nodiscard]] time_point next_timeout() const noexcept {  // when to call on_timer() before that
+  // The latest time at which advance() must be called again.
+  [[nodiscard]] time_point next_deadline() const noexcept;
+  // When on_timer() must be called for the open round.
+  [[nodiscard]] time_point next_timeout() const noexcept {
     return round_.is_open() ? round_.deadline() : never;
   }
-  [[nodiscard]] bool discounts(const reply& r) const noexcept;  // a yes that is no vote (N9)
-  [[nodiscard]] bool waits_for_nodes() const noexcept;  // has work for a node that is not up
+  // True if `r` is a yes to a renewal that does not count, because its node is guarded (N9).
+  [[nodiscard]] bool discounts(const reply& r) const noexcept;
+  // True if a release, renewal or refill is waiting for a node to reconnect.
+  [[nodiscard]] bool waits_for_nodes() const noexcept;
   [[nodiscard]] lock_state state() const noexcept { return context_.state; }
   [[nodiscard]] bool is_pending() const noexcept { return state() < lock_state::held; }
-  // As of the last input. The holder also compares the clock with valid_until (lease_validity.h).
+  // True if the lease was held at the last input. The holder's thread also checks the clock itself,
+  // in lease_validity.h.
   [[nodiscard]] bool is_held() const noexcept { return context_.is_held(); }
   [[nodiscard]] bool is_over() const noexcept { return state() >= lock_state::ended; }
-  [[nodiscard]] std::uint64_t fence() const noexcept { return round_.fence(); }  // 0: none
+  // The lease's fence; 0 if it has none.
+  [[nodiscard]] std::uint64_t fence() const noexcept { return round_.fence(); }
   [[nodiscard]] lock_purpose purpose() const noexcept { return purpose_; }
   [[nodiscard]] bool only_releases() const noexcept { return purpose_ > lock_purpose::adopt; }
   [[nodiscard]] const lock_context& context() const noexcept { return context_; }
@@ -149,10 +181,11 @@ class lock_fsm {
 
   lock_context context_;
   quorum_round round_{context_};
-  util::compact_string handed_token_{{}};
+  util::compact_string handed_token_{{}};  // The token from the latest wake-up; may be empty.
   [[no_unique_address]] held_lease lease_{context_, round_};
   lock_purpose purpose_ = lock_purpose::acquire;
-  bool exceeded_attempt_limit_ = false;  // the last quorum that it won came too late (G8)
+  // True if the latest quorum came too late to be granted (G8).
+  bool exceeded_attempt_limit_ = false;
 };
 
 }  // namespace redlock::core

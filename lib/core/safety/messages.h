@@ -1,7 +1,7 @@
-// What passes between the core and the client: commands, replies and events.
+// The values that pass between the core and the client: commands, replies and events.
 //
-// Commands and replies also carry fields for the waiters' queue. The kernel passes them through,
-// and no value of theirs lets a client past a live holder.
+// Commands and replies also carry fields for the queue of waiters. The kernel only passes these
+// through, and no value in them lets a client take a lock from a live holder.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_MESSAGES_H
 #define REDLOCK_LIB_CORE_SAFETY_MESSAGES_H
@@ -12,25 +12,26 @@
 
 namespace redlock::core {
 
-// The first four set or extend the key.
+// What a command does on a node. Code relies on the order: the first four set or extend the key.
 enum class verb : std::uint8_t {
-  acquire,  // take the key if it is free, or carries an earlier attempt of this operation
-  renew,    // extend the key if it carries the token
-  refill,   // take the key for a lease that a quorum already holds
-  raise,    // extend the key, and raise the counter to this round's fence (F2)
-  release,  // delete the key if it carries the token, or that of an earlier attempt
-  join,     // enter the queue; the reply says whether the key is free
-  leave,    // leave the queue, and pass an unused wake-up on
+  acquire,  // Takes the key if it is free, or if an earlier attempt of this operation set it.
+  renew,    // Extends the key if it carries the token.
+  refill,   // Sets the key for a lease that a quorum already holds.
+  raise,    // Extends the key, and raises the node's fence counter to this round's fence (F2).
+  release,  // Deletes the key if it carries the token, or that of an earlier attempt.
+  join,     // Enters the queue of waiters. The reply says whether the key is free.
+  leave,    // Leaves the queue, and passes an unused turn on to the next waiter.
 };
 
-// What a command does with the queue on its node.
+// What a command does with the queue of waiters on its node.
 enum class queueing : std::uint8_t {
   none,
   // Acquire, refill or leave: the command names the token that a wake-up has handed over (T2).
   take_over,
   // Release: report the number of waiters.
   count_waiters,
-  // Release: report that number, and reserve the key for the waiter that another node wakes.
+  // Release: report the number of waiters, and reserve the key for the waiter that another node
+  // wakes.
   reserve,
   // Release: wake the first waiter, and reserve the key for it.
   wake_and_reserve,
@@ -44,65 +45,88 @@ enum class queueing : std::uint8_t {
   join_if_waiters,
 };
 
+// Switches for the Lua scripts. The comment on each switch first names the commands that use the
+// switch.
 struct command_options {
-  // Acquires and refills.
-  bool sets_flag : 1 = false;  // if readers or permits refuse it (E3)
+  // Acquire: if readers or permits hold the lock and so refuse the acquire, set a flag that keeps
+  // further readers or permits out (E3).
+  bool sets_flag : 1 = false;
+  // Acquire, refill: take the lock even if another waiter has set a flag.
   bool ignores_flags : 1 = false;
-  // Takes a reservation (W4). On a release: its acquire did so. On a leave: it was granted.
+  // Acquire, refill: true if the waiter has the turn, and so may take a reserved key (W4).
+  //
+  // Release: true if the operation had the turn when it asked for the lock.
   bool has_turn : 1 = false;
-  bool flags_for_next : 1 = false;  // sets a flag for the waiter of another mode behind it (E5)
-  bool reenters_only : 1 = false;   // is refused unless its owner holds the lock (E6)
-  bool is_unqueued : 1 = false;     // waits without a queue
-  // Set by the kernel.
-  bool extends_only : 1 = false;  // a refill that does not set a missing key (N9)
-  bool is_by_token : 1 = false;   // a release that does not know the kind of lock
-  // Releases.
-  bool ignores_stale_key : 1 = false;  // wakes a waiter even if the key is another's (W3)
-  bool overtook : 1 = false;           // a woken waiter may still be on its way (W13)
-  bool keeps_flag : 1 = false;         // the operation is still waiting (E3)
-  bool prompts_waiter : 1 = false;     // only prompts the first waiter, if it deletes the key (W9)
-  // Joins and leaves.
-  bool returns_turn : 1 = false;  // gives back the reservation that it could not use (W7)
-  bool is_polling : 1 = false;    // the queue entry says that the waiter cannot subscribe (W6)
+  // Acquire: set a flag for the next waiter in the queue, which wants another mode (E5).
+  bool flags_for_next : 1 = false;
+  // Acquire: succeed only if the same owner already holds the lock (E6).
+  bool reenters_only : 1 = false;
+  bool is_unqueued : 1 = false;  // Acquire: the caller waits, but in no queue.
+  // Refill: extend the key, but do not set a missing one (N9). Only the kernel sets this.
+  bool extends_only : 1 = false;
+  // Release: the caller has only a token, and does not know the kind of lock. Only the kernel sets
+  // this.
+  bool is_by_token : 1 = false;
+  // Release: wake a waiter even if the key has another token, which is probably a leftover (W3).
+  bool ignores_stale_key : 1 = false;
+  // Release: wake no waiter, because this lease overtook a waiter that was already woken and may
+  // still be about to make its attempt (W13).
+  bool overtook : 1 = false;
+  // Release: leave this operation's flag in place, since it is still waiting (E3).
+  bool keeps_flag : 1 = false;
+  // Release: this is a rollback. If the release deletes the key, send the first waiter a prompt
+  // instead of a wake-up (W9).
+  bool prompts_waiter : 1 = false;
+  // Join: give back the reservation that the waiter could not use (W7).
+  bool returns_turn : 1 = false;
+  // Join, leave: true if the queue entry is for a waiter that polls because it cannot subscribe to
+  // wake-ups (W6).
+  bool is_polling : 1 = false;
 
-  // Leave: the waiter has no unused turn, so the node need not wake the next one.
+  // Leave: true if the node should only remove the entry. Otherwise it also wakes the next waiter,
+  // if the lock is free.
   bool passes_no_turn : 1 = false;
 
-  std::uint8_t unused : 1 = 0;  // fills the 16 bits, so that all can be compared at once
+  // Fills up the 16 bits, so that all options can be compared at once.
+  std::uint8_t unused : 1 = 0;
 
   friend bool operator==(command_options a, command_options b) noexcept {
     return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);
   }
 };
 
-// The part of an acquire, refill or release that the kernel leaves to its caller.
+// The part of an acquire, refill or release that the waiting logic may choose.
 struct queue_hints {
   queueing queue = queueing::none;
   command_options options = {};
-  std::uint32_t streak_ms = 0;  // release: how long hand-overs have continued (W11)
+  // For a release: how long the current streak of hand-overs has lasted (W11).
+  std::uint32_t streak_ms = 0;
 };
 
+// One command for one node.
 struct command {
   node_id node = 0;
   verb what = verb::acquire;
   queueing queue = queueing::none;
   lock_mode mode = lock_mode::exclusive;
-  attempt_id attempt = 0;
-  round_id round = 0;  // the round, or the series of refills, that the command belongs to
+  attempt_id attempt = 0;  // The attempt whose token the command carries.
+  round_id round = 0;      // The round, or the series of refills, that the command belongs to.
   // True for a release that is sent again. It is written after other commands.
   bool is_resent : 1 = false;
-  // True for a refill beyond the one that follows each successful round (N8).
+  // True for an extra refill, which is sent after a failed refill or a reconnect (N8). False for
+  // the ordinary refill after a successful round.
   bool is_extra_refill : 1 = false;
-  bool fenced : 1 = false;  // true if the command updates the lock's fence counter
-  permit_id permit = 0;     // which permit of a semaphore; 0 for other locks
+  bool fenced : 1 = false;  // True if the command updates the lock's fence counter.
+  permit_id permit = 0;     // The permit of a semaphore; 0 for other locks.
   command_options options = {};
-  std::uint32_t join_id = 0;    // numbers the joins of one operation, from 1
-  std::uint32_t streak_ms = 0;  // for a release: as in queue_hints
-  milliseconds ttl{0};          // the TTL that the command gives the key
+  std::uint32_t join_id = 0;    // For a join: its number within the operation, from 1.
+  std::uint32_t streak_ms = 0;  // For a release: copied from queue_hints.
+  milliseconds ttl{0};          // The TTL that the command gives the key.
   // The fence that the node's counter must at least reach. With 0, the node draws a new one (F1).
   std::uint64_t fence = 0;
 
-  // Hints change neither the verb, token, slot, key TTL and fence, nor the kernel's options.
+  // Adds the waiting logic's queue_hints. They cannot change the verb, token, permit, TTL or fence,
+  // or the two options that only the kernel sets.
   void attach(queue_hints hints) noexcept {
     hints.options.extends_only = options.extends_only;
     hints.options.is_by_token = options.is_by_token;
@@ -112,44 +136,56 @@ struct command {
   }
 };
 
-// A node's renewal vote counts only if it was requested at or after these times (N9).
+// The time from which a guarded node's votes on renewals count. A vote counts only if its renewal
+// was sent at or after this time (N9).
 struct renewal_guard {
   time_point until{};
-  time_point until_if_kept{};  // for a key that the node has kept since a vote that counted
+  // Used instead of `until` if the node has kept the key ever since its last yes that counted.
+  time_point until_if_kept{};
 };
 
-// The result of a command. Every command gets exactly one. With `unreachable`, the connection broke
-// after the write, so the command may have run or may yet run. With `unsent`, it never will.
+// The result of a command; every command gets exactly one. answer::unreachable means that the
+// connection broke after the write, so the command may have run, or may still run. answer::unsent
+// means that the command was not written, and will never run.
 struct reply {
-  command to;
-  redlock::answer answer = redlock::answer::error;  // to a join: `absent` if the key is free
-  milliseconds key_left{0};           // refused: the TTL of the other key; 0 if unknown
-  std::uint32_t waiting = 0;          // join: waiters ahead; release: waiters queued or woken
-  std::uint64_t fence = 0;            // yes to a fenced command: the counter
-  bool is_shared = false;             // refused: a flag would keep more holders out
-  bool is_reserved = false;           // refused: by a reservation
-  bool was_queued = false;            // join: its entry was still there
-  bool would_deadlock = false;        // refused: the holder waits for this owner (E3)
-  permit_set free_permits = 0;        // refused, or a join: those of this node
-  std::uint64_t holder = 0;           // a refused acquire: identifies the token in its way (G7)
-  nanoseconds slowest_round_trip{0};  // a refused acquire: of the slowest responsive node
-  renewal_guard guard = {};           // of the node, as known now
+  command to;  // The command that this is the result of.
+  // For a join, `absent` means that the key is free.
+  redlock::answer answer = redlock::answer::error;
+  milliseconds key_left{0};  // After a refusal: the TTL of the key in the way; 0 if unknown.
+  // For a join, the number of waiters ahead. For a release, the number that are queued or woken.
+  std::uint32_t waiting = 0;
+  std::uint64_t fence = 0;  // After a yes to a fenced command: the value of the node's counter.
+  // After a refusal: true if readers or permits hold the lock. The waiter can then set a flag to
+  // keep further ones out.
+  bool is_shared = false;
+  bool is_reserved = false;  // After a refusal: the lock is reserved for a woken waiter.
+  bool was_queued = false;   // For a join: the waiter's entry was already in the queue.
+  // After a refusal: true if the holder is itself waiting for the requesting owner to release (E3).
+  bool would_deadlock = false;
+  // After a refusal or a join: the permits that are free on this node.
+  permit_set free_permits = 0;
+  // After a refused acquire: identifies the token in the way, for the tie-break (G7).
+  std::uint64_t holder = 0;
+  // After a refused acquire: the round trip of the slowest node that is responding.
+  nanoseconds slowest_round_trip{0};
+  renewal_guard guard = {};  // The node's guard at the time of the reply.
 };
 
-// What the caller or holder must be told.
+// An outcome of an input that the caller of the acquire, or the holder of the lease, must be told
+// about.
 enum class event : std::uint8_t {
   none,
   acquired,
   gave_up,
   renewed,
-  renew_failed,  // the lease is still held
-  expiring,      // stop_margin is reached: signal stop; the lease is still held
-  lost,          // signal stop, then call stop_signalled()
-  released,      // a quorum has confirmed the release
-  unconfirmed,   // released, but no quorum replied in time
+  renew_failed,  // A renewal has failed, but the lease is still held.
+  expiring,      // The stop margin is reached. Fire the stop signal; the lease is still held.
+  lost,          // Fire the stop signal, and then call stop_signalled().
+  released,      // A quorum has confirmed the release.
+  unconfirmed,   // The lease has ended, but no quorum has confirmed the release in time.
 };
 
-// The outputs of one input: commands, and at most one event.
+// Collects the outputs of one input: any number of commands, and at most one event.
 class outbox {
  public:
   void clear() noexcept {
@@ -165,7 +201,8 @@ class outbox {
     check(!has_event());
     emitted_ = e;
   }
-  // An input that has ended an attempt, or sent a join, leaves the next attempt to a later input.
+  // Forbids a new attempt during the current input. This is called after a rollback or a join, so
+  // that the number of commands from one input stays bounded.
   void defer_attempt() noexcept { defers_attempt_ = true; }
   [[nodiscard]] bool defers_attempt() const noexcept { return defers_attempt_; }
 
@@ -177,8 +214,8 @@ class outbox {
   [[nodiscard]] bool has_event() const noexcept { return emitted_ != event::none; }
 
  private:
-  // An input opens at most one round, releases at most one token, refills or raises at most once,
-  // leaves every queue at most once, and joins the lead's at most twice.
+  // One input can send each node a round's request, a release, a refill or raise, and a leave. It
+  // can also send the lead two joins.
   std::array<command, 4 * nodes_max + 2> commands_;
   std::size_t count_ = 0;
   event emitted_ = event::none;

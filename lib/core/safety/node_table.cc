@@ -31,7 +31,7 @@ node_table::effects node_table::update(const server_table::effects& of_servers,
   return e;
 }
 
-// Adds the node to the sets of known_ that it belongs in.
+// Works out the guard of node n, and adds the node to the sets of known_ that it belongs in.
 void node_table::classify(node_id n, time_point now) noexcept {
   node& one = nodes_[n];
   const voter_guard* const owned = one.next.guard;
@@ -45,7 +45,8 @@ void node_table::classify(node_id n, time_point now) noexcept {
   if (is_connecting) known_.connecting.insert(n);
   if (state == server_state::ready) {
     if (!is_connecting) known_.up.insert(n);
-    // A fresh node is guarded too, since its replies to earlier commands may still arrive.
+    // Check the guard even if the node counts as connecting, since its server may still reply to
+    // earlier commands.
     if (one.status.until <= now) return;
     known_.guarded.insert(n);
     if (one.status.adoptions_until <= now) known_.unverified.insert(n);

@@ -25,16 +25,19 @@ void quorum_round::reset(round_kind kind, milliseconds ttl, time_point deadline,
 void quorum_round::open(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
                         outbox& out) noexcept {
   reset(kind, ttl, deadline, now);
-  // Nothing repeats a last extension, so the slowest node must not miss it by R3.
+  // A last extension is never repeated, so it waits for all nodes. If the round closed at the
+  // quorum, the commands that are still unwritten for slow nodes would be dropped (R3).
   if (kind == round_kind::last_extension) awaited_ = votes_.pending();
   if (fence_ && kind == round_kind::acquire) fence_->begin();
   if (is_raising_) fence_->ask_again();
   void_guarded_votes();
-  if (votes_.result() != verdict::pending && !may_prove_loss()) return;  // no reply would matter
+  // Send nothing if too many nodes are down or guarded for any reply to matter.
+  if (votes_.result() != verdict::pending && !may_prove_loss()) return;
   command c = command_for(0, request());
   for (const node_id n : votes_.pending()) {
     c.node = n;
-    // Otherwise the backlog of a stopped node would grow with every attempt (R4).
+    // Skip a node that still owes a reply, or a stopped node's backlog would grow with every
+    // attempt (R4).
     if (context_.releases.is_busy(n, c.what)) {
       unasked_.insert(n);
     } else {
@@ -57,7 +60,8 @@ round_id quorum_round::close_as_success() noexcept {
 void quorum_round::ask_when_free(node_id n, outbox& out) noexcept {
   if (!is_open() || !unasked_.contains(n) || context_.releases.is_busy(n, request())) return;
   unasked_.erase(n);
-  // It may have lost its vote meanwhile (D3, D4).
+  // If the node has become guarded meanwhile, it already counts as a fault, and is not asked (D3,
+  // D4).
   if (votes_.pending().contains(n)) send(command_for(n, request()), out);
 }
 
@@ -83,7 +87,9 @@ void quorum_round::apply_changes(outbox& out) noexcept {
   void_guarded_votes();
   for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, why_not_asked(n));
   unasked_ = unasked_ & reachable;
-  if (assigns_fence() && has_won()) {  // F2: the nodes that gave a lower fence get the highest
+  // Send the highest fence to the nodes that returned a lower one, so that a quorum accepts it
+  // (F2).
+  if (assigns_fence() && has_won()) {
     for (const node_id n : fence_->take_behind(votes_.yes() & reachable)) {
       send(command_for(n, verb::raise), out);
     }
@@ -91,14 +97,15 @@ void quorum_round::apply_changes(outbox& out) noexcept {
   if (is_open() && kind_ != round_kind::renew && has_timed_out_) time_out();
 }
 
-// A new process finds every unverified node guarded, and could never adopt there.
+// Unverified nodes may vote on an adoption. A newly started client finds every unverified node
+// guarded, so it could otherwise never adopt a lease on such nodes (T3).
 node_set quorum_round::guarded_nodes(round_kind kind) const noexcept {
   if (kind == round_kind::acquire) return context_.nodes.guarded;
   if (kind == round_kind::adopt) return context_.nodes.guarded - context_.nodes.unverified;
   return {};
 }
 
-// This covers both a vote that was given before the guard began, and one that is on its way.
+// Voids a guarded node's yes, whether it has already arrived or is still on its way.
 void quorum_round::void_guarded_votes() noexcept {
   for (const node_id n : guarded_nodes(kind_)) {
     votes_.retract(n, answer::guarded);
@@ -120,7 +127,7 @@ void quorum_round::on_vote(const reply& r) noexcept {
   const node_id n = r.to.node;
   const answer a = r.answer == answer::unsent ? why_not_asked(n) : r.answer;
   votes_.cast(n, vote_of(a), a);
-  // The node's earlier yes was for a lower fence.
+  // A failed raise voids the node's earlier yes, which was for a lower fence.
   if (r.to.what == verb::raise && a != answer::yes) votes_.retract(n, a);
   if (assigns_fence() && votes_.yes().contains(n)) fence_->on_counter(n, r.fence);
 }
@@ -131,7 +138,7 @@ void quorum_round::on_release_reply(const reply& r) noexcept {
   votes_.cast(r.to.node, vote_of_release(a), a);
 }
 
-// N3: "not yours" counts in whichever renewal it was said.
+// A reply that the node lacks the key counts even if it belongs to an earlier round (N3).
 void quorum_round::on_renewal_reply(const reply& r) noexcept {
   if (r.answer == answer::yes) without_key_.erase(r.to.node);
   if (vote_of(r.answer) != vote::no) return;
@@ -142,7 +149,8 @@ void quorum_round::on_renewal_reply(const reply& r) noexcept {
 void quorum_round::raise_fence(std::uint64_t fence) noexcept {
   fence_->raise(fence);
   is_raising_ = true;
-  close();  // it would confirm the lower fence
+  // Close the open renewal, which would only confirm the lower fence.
+  close();
 }
 
 bool quorum_round::assigns_fence() const noexcept {
@@ -155,7 +163,7 @@ node_set quorum_round::acks() const noexcept {
 
 bool quorum_round::is_decided() const noexcept {
   if (!is_open() || votes_.result() == verdict::pending) return false;
-  // A failed round waits for the replies that decide its reason (G4, N3).
+  // A round that has failed still waits for replies that could change its error code (G4, N3).
   if (!has_won()) return is_late_ || has_timed_out_ || (!may_prove_loss() && !may_prove_outage());
   if (assigns_fence()) return acks().size() >= context_.config->quorum;
   return (awaited_ & votes_.pending()).empty();
@@ -163,13 +171,15 @@ bool quorum_round::is_decided() const noexcept {
 
 bool quorum_round::is_key_lost() const noexcept { return context_.blocks_quorum(without_key_); }
 
-// Whether the missing replies to any kind of renewal could show that it is disowned.
+// True if the missing replies to a renewal, adoption or last extension could show that the key is
+// lost.
 bool quorum_round::may_prove_loss() const noexcept {
   return is_open() && kind_ != round_kind::acquire && kind_ != round_kind::release &&
          !is_key_lost() && context_.blocks_quorum(without_key_ | votes_.pending());
 }
 
-// Whether the missing replies to a failed attempt decide between contention and an outage.
+// True if the error of a failed attempt still depends on the missing replies. It could become
+// either held_by_other or no_quorum.
 bool quorum_round::may_prove_outage() const noexcept {
   return kind_ == round_kind::acquire && !votes_.has_quorum_of_replies() &&
          !context_.blocks_quorum(votes_.no()) && !context_.blocks_quorum(votes_.faults());
@@ -184,12 +194,13 @@ errc quorum_round::renewal_error() const noexcept {
 bool quorum_round::wants(const command& c, time_point now) const noexcept {
   if (!includes(c)) return false;
   if (kind_ != round_kind::acquire) return !guarded_nodes(kind_).contains(c.node);
-  // The reply to an acquire in the last quarter would come too late.
+  // An acquire that is written in the last quarter of its round would be answered too late.
   if (now >= (c.what == verb::acquire ? last_quarter() : deadline_)) return false;
   return c.what == verb::raise || !guarded_nodes(kind_).contains(c.node);
 }
 
-// Why a node was not asked. A reachable node had too long a backlog, or the client was paused (A4).
+// Returns why a command for node n was not written. For a node that is reachable and not guarded,
+// the result is answer::unsent: the node's backlog was too long, or the client was paused (A4).
 answer quorum_round::why_not_asked(node_id n) const noexcept {
   const node_availability& nodes = context_.nodes;
   if (nodes.guarded.contains(n)) return answer::guarded;

@@ -1,5 +1,6 @@
-// quorum_round: sends one request to all nodes and counts their votes (G1 to G5, F2). An operation
-// has one round at a time. The votes of a closed round can still be read.
+// quorum_round: sends one request to all nodes, counts their votes, and decides when the result is
+// final (G1 to G5, F2). An operation has one round at a time. The votes of a closed round can still
+// be read.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_QUORUM_ROUND_H
 #define REDLOCK_LIB_CORE_SAFETY_QUORUM_ROUND_H
@@ -15,20 +16,22 @@ namespace redlock::core {
 
 // fencing: chooses a fence that is greater than that of every earlier grant (F1, F2).
 //
-// Each node increases its counter when it grants the lock, and returns the value. The fence is the
-// highest of these, and counts once a quorum has accepted exactly that value. Every later quorum
-// then includes a node that returns a greater one.
+// Each node increases its counter when it grants the lock, and returns the new value. The fence is
+// the highest of these values. It counts once a quorum has accepted exactly that value, because
+// every later quorum then includes a node that will return a greater one.
 class fencing {
  public:
   explicit fencing(std::size_t nodes) : counters_(nodes) {}
 
-  // An attempt begins.
+  // Forgets everything about the previous attempt.
   void begin() noexcept {
     std::ranges::fill(counters_, 0);
     value_ = hint_ = 0;
     asked_ = {};
   }
-  // All nodes get the hint that `read` returned when the attempt was first written.
+  // Returns the attempt's hint, which is the least value that a node may choose as the fence. Only
+  // the first call in an attempt gets the time from `read`, so that all nodes receive the same
+  // hint.
   template <class Clock>
   [[nodiscard]] std::uint64_t hint(Clock read) noexcept {
     if (hint_ == 0) hint_ = read();
@@ -36,8 +39,9 @@ class fencing {
   }
 
   void raise(std::uint64_t value) noexcept { value_ = std::max(value_, value); }
-  void ask_again() noexcept { asked_ = {}; }  // forgets the raises that have no reply
-  // The node has the key, and its counter shows `number`.
+  // Forgets which nodes were sent a raise, so that a new round asks them again.
+  void ask_again() noexcept { asked_ = {}; }
+  // Node n has the key, and its fence counter shows `value`.
   void on_counter(node_id n, std::uint64_t value) noexcept {
     counters_[n] = value;
     raise(value);
@@ -45,7 +49,7 @@ class fencing {
   }
 
   [[nodiscard]] std::uint64_t value() const noexcept { return value_; }
-  // The nodes that have accepted exactly number().
+  // Returns the nodes whose counter is exactly value().
   [[nodiscard]] node_set agreed() const noexcept {
     node_set nodes;
     for (node_id n = 0; n < counters_.size(); ++n) {
@@ -53,7 +57,8 @@ class fencing {
     }
     return nodes;
   }
-  // Returns those of `nodes` that need a raise now, and notes that they were asked.
+  // Returns the members of `nodes` whose counter must be raised, except those with an unanswered
+  // raise. The caller must send a raise to each node in the result.
   [[nodiscard]] node_set take_behind(node_set nodes) noexcept {
     const node_set behind = nodes - agreed() - asked_;
     asked_ = asked_ | behind;
@@ -61,10 +66,10 @@ class fencing {
   }
 
  private:
-  std::vector<std::uint64_t> counters_;  // 0: unknown
-  std::uint64_t value_ = 0;
-  std::uint64_t hint_ = 0;
-  node_set asked_;
+  std::vector<std::uint64_t> counters_;  // Each node's fence counter; 0 if unknown.
+  std::uint64_t value_ = 0;              // The fence: the highest counter so far.
+  std::uint64_t hint_ = 0;               // The hint that this attempt sends to all nodes.
+  node_set asked_;                       // The nodes that have yet to answer a raise.
 };
 
 enum class round_kind : std::uint8_t { closed, acquire, adopt, renew, release, last_extension };
@@ -73,62 +78,72 @@ class quorum_round {
  public:
   explicit quorum_round(lock_context& context);
 
-  // Opens a round of any kind but a release, and asks the nodes. It ends after a node timeout or at
-  // `deadline`, whichever comes first.
+  // Opens a round of any kind but a release, and sends its request. The round times out after the
+  // node timeout or at `deadline`, whichever comes first.
   void open(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
             outbox& out) noexcept;
-  // The caller sends the releases. The round also waits for the replies of `awaited`.
+  // Opens a round for releases that the caller sends itself. Even after a quorum has replied, the
+  // round waits for the nodes in `awaited`.
   void open_release(node_set awaited, time_point now) noexcept;
   void close() noexcept { kind_ = round_kind::closed; }
-  // Closes a round that has won. Returns a round id for its refills.
+  // Closes a round that has won. Returns a new round ID, for the refills that follow it.
   [[nodiscard]] round_id close_as_success() noexcept;
 
-  // Applies a timeout, and changes of the nodes.
+  // Updates the votes after a timeout or a change of the nodes, and sends any raises that are due.
   void advance(outbox& out) noexcept {
     if (fence_ || has_timed_out_ || !(context_.nodes.guarded | unasked_).empty())
       apply_changes(out);
   }
-  // The client has passed on all replies that arrived before `read_until`. Only this call times a
-  // round out, so a reply that waits in a socket is no timeout (G4).
+  // `read_until` is the time up to which the client has read all replies. Only this call times a
+  // round out, so a reply that is waiting in a socket never causes a timeout (G4).
   void on_timer(time_point read_until) noexcept {
     if (read_until >= deadline_) has_timed_out_ = true;
   }
   [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
-  void on_vote(const reply& r) noexcept;  // REQUIRES: includes(r.to)
+  // Counts a reply to this round. REQUIRES: includes(r.to).
+  void on_vote(const reply& r) noexcept;
   void on_release_reply(const reply& r) noexcept;
-  void on_renewal_reply(const reply& r) noexcept;  // of any round
+  // Notes whether the node has the key, from its reply to a renewal of any round.
+  void on_renewal_reply(const reply& r) noexcept;
   void on_refilled(node_set nodes) noexcept { without_key_ = without_key_ - nodes; }
+  // Voids the yes of node n.
   void retract(node_id n) noexcept { votes_.retract(n, answer::guarded); }
-  // Sends the request to a node that owed an earlier reply when the round opened (R4).
+  // Sends the round's request to node n, if the node was skipped because it owed a reply to an
+  // earlier command, and has now given that reply (R4).
   void ask_when_free(node_id n, outbox& out) noexcept;
-  // Makes renewals carry this fence, and succeed only once a quorum has accepted it (S3).
+  // Makes the following renewals carry this fence. They succeed only once a quorum has accepted it
+  // (S3).
   void raise_fence(std::uint64_t fence) noexcept;
 
-  // A renewal stays open after its deadline, which only says when to look at it again (N3).
+  // Moves the round's deadline. For a renewal that has timed out but is still open, `at` is the
+  // time at which the lease checks the round again (N3).
   void set_deadline(time_point at) noexcept {
     deadline_ = at;
     has_timed_out_ = false;
   }
   void set_late(bool late) noexcept { is_late_ = late; }
-  [[nodiscard]] bool is_late() const noexcept { return is_late_; }  // its timeout was reported
+  // True for a renewal that is still open, although its timeout has been reported.
+  [[nodiscard]] bool is_late() const noexcept { return is_late_; }
 
-  // Whether the open round's result is final.
+  // True if the open round's result is final.
   [[nodiscard]] bool is_decided() const noexcept;
   [[nodiscard]] bool has_won() const noexcept { return votes_.result() == verdict::won; }
-  // The nodes whose replies it still waits for.
+  // Returns the nodes whose replies the round is still waiting for.
   [[nodiscard]] node_set awaited() const noexcept {
     return has_won() ? awaited_ & votes_.pending() : votes_.pending();
   }
-  // The nodes that said yes and, if the round assigns a fence, have accepted it.
+  // Returns the nodes that said yes and, if this round assigns a fence, have accepted that fence.
   [[nodiscard]] node_set acks() const noexcept;
-  // The nodes whose last reply to a renewal was that they lack the key, unless refilled since.
+  // Returns the nodes that lacked the key at their last renewal, and have not been refilled since.
   [[nodiscard]] node_set without_key() const noexcept { return without_key_; }
+  // True if so many nodes lack the key that no quorum can have it.
   [[nodiscard]] bool is_key_lost() const noexcept;
+  // The error to report for a renewal or adoption that has failed.
   [[nodiscard]] errc renewal_error() const noexcept;
-  // Whether an acquire, raise or renewal is still worth writing (R3).
+  // True if a queued acquire, raise or renewal is still worth writing (R3).
   [[nodiscard]] bool wants(const command& c, time_point now) const noexcept;
   [[nodiscard]] command command_for(node_id n, verb what) const noexcept;
-  // The nodes that have no vote in a round of this kind (D3, D4, T3).
+  // Returns the nodes whose guard denies them a vote in a round of this kind (D3, D4, T3).
   [[nodiscard]] node_set guarded_nodes(round_kind kind) const noexcept;
 
   [[nodiscard]] round_kind kind() const noexcept { return kind_; }
@@ -139,8 +154,10 @@ class quorum_round {
   [[nodiscard]] round_id id() const noexcept { return id_; }
   [[nodiscard]] const ballot& votes() const noexcept { return votes_; }
   [[nodiscard]] milliseconds ttl() const noexcept { return ttl_; }
-  [[nodiscard]] time_point start() const noexcept { return start_; }  // before any write (G2)
+  // When the round was opened. This precedes every write, so validity can count from it (G2).
+  [[nodiscard]] time_point start() const noexcept { return start_; }
   [[nodiscard]] time_point deadline() const noexcept { return deadline_; }
+  // The start of the last quarter of the round's time.
   [[nodiscard]] time_point last_quarter() const noexcept {
     return deadline_ - (deadline_ - start_) / 4;
   }
@@ -165,16 +182,16 @@ class quorum_round {
   [[nodiscard]] answer why_not_asked(node_id n) const noexcept;
 
   lock_context& context_;
-  std::unique_ptr<fencing> fence_;  // null without fencing
+  std::unique_ptr<fencing> fence_;  // Null unless the lock is fenced.
   [[no_unique_address]] ballot votes_;
   round_kind kind_ = round_kind::closed;
   bool has_timed_out_ = false;
   bool is_late_ = false;
-  bool is_raising_ = false;  // no quorum has accepted the fence of raise_fence() yet
+  bool is_raising_ = false;  // True until a quorum has accepted the fence of raise_fence().
   round_id id_ = 0;
-  round_id last_id_ = 0;  // given to a round or to refills
-  node_set unasked_;
-  node_set awaited_;
+  round_id last_id_ = 0;  // The last ID given to a round or to a series of refills.
+  node_set unasked_;  // The nodes that get the request once they have answered an earlier command.
+  node_set awaited_;  // The nodes to wait for even after a quorum has said yes.
   node_set without_key_;
   milliseconds ttl_{0};
   time_point start_{};

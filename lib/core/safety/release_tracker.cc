@@ -3,7 +3,8 @@
 namespace redlock::core {
 namespace {
 
-// Resending ends when the key expires. The pause stops growing after so many doublings.
+// The pause between resends stops doubling here. The key's expiry usually ends the resending much
+// earlier.
 constexpr std::uint8_t resend_doublings_max = 12;
 
 }  // namespace
@@ -71,7 +72,7 @@ void pending_release::finish() noexcept {
   resend_at_ = never;
 }
 
-// A renewal creates no key.
+// A renewal cannot create a key, so it does not by itself make a release necessary.
 void release_tracker::on_written(const command& c, time_point expired_by) noexcept {
   if (c.what != verb::renew) possible_keys_.insert(c.node);
   extend_key_expiry(c.node, expired_by);

@@ -1,6 +1,6 @@
-// request_port: the only handle that the waiting logic has on the kernel. It can read the state,
-// join and leave queues, and give up. It has no access to the outbox, so it can neither send a
-// command that affects a holder's key nor report a grant.
+// request_port: the only handle that the waiting logic has on the kernel. Through it, the waiting
+// logic can read the kernel's state, join and leave queues, and give up. The port hides the outbox,
+// so the waiting logic can neither touch a holder's key nor report a grant.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H
 #define REDLOCK_LIB_CORE_SAFETY_REQUEST_PORT_H
@@ -9,7 +9,7 @@
 
 namespace redlock::core {
 
-// Lives for one input.
+// A port is created for one input, and must not be kept.
 class request_port {
  public:
   request_port(lock_fsm& lock, time_point now, outbox& out) noexcept
@@ -20,17 +20,19 @@ class request_port {
   [[nodiscard]] bool may_attempt() const noexcept { return !out_.defers_attempt(); }
   [[nodiscard]] std::uint64_t random() noexcept { return lock_.random()(); }
 
-  // REQUIRES for these three: the node is reachable. The reply to a join carries `id` as its round.
+  // Sends a join, whose reply carries `id` as its join_id. REQUIRES: node n is reachable.
   void join(node_id n, queueing how, std::uint32_t id, bool returns_turn) noexcept {
     send({.node = n, .what = verb::join, .queue = how, .join_id = id},
          {.returns_turn = returns_turn});
     out_.defer_attempt();
   }
+  // Sends a leave. REQUIRES: node n is reachable.
   void leave(node_id n, queueing how, bool was_granted) noexcept {
     send({.node = n, .what = verb::leave, .queue = how}, {.passes_no_turn = was_granted});
   }
-  // Joins at the front, ahead of this input's release on that node. Without such a release, it
-  // sends nothing and returns false.
+  // Sends a join for the front of the queue, ordered before the release that this input sends to
+  // node n. If there is no such release, it sends nothing and returns false. REQUIRES: node n is
+  // reachable.
   bool join_before_release(node_id n, std::uint32_t id, bool returns_turn) noexcept {
     const auto is_release = [n](const command& c) {
       return c.node == n && c.what == verb::release;
@@ -43,7 +45,7 @@ class request_port {
     return true;
   }
 
-  // Asks for lock_fsm::abandon(), which leaves a granted lease alone.
+  // Requests lock_fsm::abandon(), which has no effect on a granted lease.
   void give_up(errc why) noexcept { gave_up_ = why; }
   [[nodiscard]] std::optional<errc> gave_up() const noexcept { return gave_up_; }
 

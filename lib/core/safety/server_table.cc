@@ -15,7 +15,9 @@ server_id server_table::add(std::size_t entry) {
   return static_cast<server_id>(servers_.size() - 1);
 }
 
-// The difference between two servers' clocks is no step. The process stays known, for D1.
+// The guard is reset, since the difference between the clocks of the old and the new server would
+// otherwise look like a step. The run ID is kept, since the old server may have voted in a round
+// that is still open (D1).
 void server_table::on_moved(server_id s, bool has_address) noexcept {
   check(servers_[s].state != server_state::ready);
   servers_[s].has_address = has_address;
@@ -23,7 +25,8 @@ void server_table::on_moved(server_id s, bool has_address) noexcept {
   servers_[s].heard = {};
 }
 
-// What is known of a server goes with it from one address to another (D1).
+// If the client already knows this server at another address, s takes over the state of the guard
+// from there (D1).
 void server_table::on_introduced(server_id s, std::uint64_t process) noexcept {
   servers_[s].process = process;
   const record& latest = servers_[latest_of_server(s)];
@@ -91,7 +94,9 @@ server_table::effects server_table::on_clock(server_id s, const clock_sample& sa
   return e;
 }
 
-// V11: INFO shows a promotion for more than a second, so only a missed sample could hide one.
+// Resets master_since to `now` if the server was promoted, or if a promotion may have been missed
+// (V11). INFO shows a promotion only for a limited time. So one may have been missed if a regular
+// check of the role was left out.
 server_table::effects server_table::on_role(server_id s, std::uint64_t replication,
                                             bool was_promoted, time_point sent,
                                             time_point now) noexcept {
@@ -133,8 +138,9 @@ void server_table::on_sample(server_id s, const clock_sample& sample, nanosecond
   if (!is_compared_) compare_clocks(wall, now, e);
 }
 
-// D4: with the median of the servers sampled so far. If the node list has one entry, one server can
-// be a quorum (V9), so the client's wall clock stands in until there is a second.
+// Compares each clock with the median of the servers sampled so far (D4). With a single entry in
+// the node list, one server can be a whole quorum (V9). The client's wall clock then stands in for
+// the median until a second server is sampled.
 void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
   offsets_.clear();
   for (server_id s = 0; s < servers_.size(); ++s) {
@@ -150,7 +156,8 @@ void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) 
       note_step(s, now, e);
     }
   }
-  // The comparison is repeated after a slow sample: one of 0.8 s could hide a step of 1.7 s.
+  // A sample with a long round trip is imprecise, and can hide a clock step. If any server's latest
+  // sample is imprecise, compare the clocks again after the next sample.
   is_compared_ = true;
   for (const record& node : servers_) is_compared_ = is_compared_ && !node.guard.is_imprecise();
 }

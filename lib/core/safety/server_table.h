@@ -1,14 +1,15 @@
-// server_table: what one client knows of the servers that it connects to: which take commands,
-// their guards (D3, D4), and which are the same server (D1).
+// server_table: what one client knows about each server that it connects to. It decides which
+// servers take commands, how long they are guarded (D3, D4), and whether two addresses lead to the
+// same server (D1).
 //
-//            on_set_up()
-//     fresh ───────────► ready ◄─────────────► away, for a reason
-//        │                      on_down(), on_set_up()    ▲
-//        └────────────────────────────────────────────────┘
-//                     on_down(): the first set-up has failed
+//                 on_set_up()         on_down(), on_set_up()
+//     connecting ────────────► ready ◄──────────────────────► disconnected
+//          │                                                       ▲
+//          └────── on_down(): the first handshake has failed ──────┘
 //
-// Each entry of the node list has one server, and a cluster gets more as they are found. The client
-// carries out the effects that an input returns, and calls on_timer() at next_timer().
+// Each entry of the node list starts with one server, and a cluster gets more as its masters are
+// found. The client carries out the effects that each input returns, and calls on_timer() at
+// next_timer().
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_SERVER_TABLE_H
 #define REDLOCK_LIB_CORE_SAFETY_SERVER_TABLE_H
@@ -31,59 +32,72 @@ enum class server_state : std::uint8_t { connecting, ready, disconnected };
 
 class server_table {
  public:
-  // What a server says about itself when a connection to it is set up. Its random ids are hashed to
-  // numbers.
+  // What a server has told the client about itself during the handshake.
   struct server {
-    std::uint64_t replication = 0;               // also drawn anew when a replica becomes a master
-    bool promoted = false;                       // it may have been a replica
-    std::optional<std::chrono::seconds> uptime;  // `nullopt`: it did not say who it is
-    bool durable = false;  // declared to lose nothing in a crash, unless its settings differ
-    std::optional<nanoseconds> record_age = {};  // at least, if it has a promotion record (D7)
-    std::uint64_t id = 0;  // as witnesses name it; 0: it is standalone, and has no markers
+    // The hash of its replication ID, which changes when a replica is promoted.
+    std::uint64_t replication = 0;
+    bool promoted = false;                       // True if the server may once have been a replica.
+    std::optional<std::chrono::seconds> uptime;  // Empty if the server did not identify itself.
+    // True if the user has declared that it loses no data in a crash, and its settings agree.
+    bool durable = false;
+    // A lower bound on the age of its promotion record, if it has one (D7).
+    std::optional<nanoseconds> record_age = {};
+    // The hash of the ID by which witnesses name the server; 0 for a standalone server.
+    std::uint64_t id = 0;
   };
 
   // What the client must do after an input.
   struct effects {
-    server_list stepped = {};    // their clocks went forward: tell every operation (D4)
-    server_list connected = {};  // they have a new connection: tell every lease (N8)
-    server_list to_sample = {};  // ask them for their clock and role
-    bool has_changed = false;    // a state or a guard has: review the node tables
+    // These servers' clocks have stepped forward. Tell every operation (D4).
+    server_list stepped = {};
+    // These servers have a new connection. Tell every lease, so that it refills them (N8).
+    server_list connected = {};
+    server_list to_sample = {};  // Ask these servers for their clock and role.
+    bool has_changed = false;    // A state or a guard has changed. Update the node tables.
   };
 
-  // There is one config for each entry. The first servers have the numbers of their entries.
+  // `configs` has one element for each entry of the node list. Server i starts as the server of
+  // entry i.
   explicit server_table(std::vector<guard_config> configs);
 
+  // Adds a further server for this entry of the node list.
   server_id add(std::size_t entry);
-  // It stands for another address from now on, or for none. REQUIRES: it is not up.
+  // The address of server s has changed or, without `has_address`, has been removed. The server's
+  // guard is reset. REQUIRES: the server is not up.
   void on_moved(server_id s, bool has_address) noexcept;
 
-  // The connection that is being set up leads to this process; 0: it does not say.
+  // The handshake with server s has shown this hashed run ID; 0 if the server hides it.
   void on_introduced(server_id s, std::uint64_t process) noexcept;
   void on_seen_as_replica(server_id s) noexcept { servers_[s].guard.on_seen_as_replica(); }
-  // It takes commands from now on. `first`: its clock, as seen during the set-up. `wall`: how far
-  // our wall clock is ahead of the clock of `now`.
+  // The handshake has succeeded, so the server takes commands. `first` is the clock sample from the
+  // handshake. `wall` is the client's wall clock minus `now`.
   effects on_set_up(server_id s, const server& info, const clock_sample& first, nanoseconds wall,
                     time_point now) noexcept;
-  effects on_down(server_id s, answer why) noexcept;  // unreachable, denied, duplicate or replica
+  // The connection has ended or failed. `why` is unreachable, denied, duplicate or replica.
+  effects on_down(server_id s, answer why) noexcept;
 
-  // What it says while it is up.
+  // Takes a clock sample from a server that is up. `wall` is as for on_set_up().
   effects on_clock(server_id s, const clock_sample& sample, nanoseconds wall,
                    time_point now) noexcept;
+  // Call this if the TIME command of a clock sample has failed. It ends the wait for that sample,
+  // so that the next one can be requested.
   void on_no_clock(server_id s) noexcept { servers_[s].is_sampling = false; }
-  // It is a master, in answer to a request sent at `sent`. `was_promoted`: it may have been a
-  // replica since the previous answer.
+  // The server has confirmed that it is a master, in reply to an INFO sent at `sent`.
+  // `was_promoted` is true if it may have been a replica since its previous reply.
   effects on_role(server_id s, std::uint64_t replication, bool was_promoted, time_point sent,
                   time_point now) noexcept;
 
-  [[nodiscard]] time_point next_timer() const noexcept;  // `never`: no sample is planned
+  // When the next clock sample is due; `never` if none is planned.
+  [[nodiscard]] time_point next_timer() const noexcept;
   effects on_timer(time_point now) noexcept;
 
   [[nodiscard]] server_state state(server_id s) const noexcept { return servers_[s].state; }
-  // Why it takes no commands while it is away.
+  // Why a disconnected server takes no commands.
   [[nodiscard]] answer down_reason(server_id s) const noexcept { return servers_[s].down_reason; }
-  // True if it is away, and its server counts for another entry (D1).
+  // True if server s is disconnected because another entry of the node list uses the same server
+  // (D1).
   [[nodiscard]] bool is_duplicate(server_id s) const noexcept;
-  // Of its last connection.
+  // Returns what the server said about itself on its latest connection.
   [[nodiscard]] server_identity identity(server_id s) const noexcept {
     const record& r = servers_[s];
     return {r.id, r.process, r.last_replication, r.master_since};
@@ -92,60 +106,71 @@ class server_table {
     return servers_[s].guard.current();
   }
 
-  // True if its clock is ahead of ours, and no other server has been sampled (D4).
+  // True if the server is guarded because its clock is ahead of the client's, and no other server
+  // has been sampled to compare it with (D4).
   [[nodiscard]] bool is_ahead_of_client(server_id s) const noexcept {
     return servers_[s].guard.is_ahead_of_client();
   }
 
-  // How far the servers' wall clocks are ahead of the clock of `now`: the median, so that no few
-  // wrong ones matter. A server that was never seen counts as having ours, which is `wall` ahead.
+  // Returns the offset of the servers' wall clocks from the client's boot clock. The result is the
+  // median of all servers, so that a few wrong clocks do not matter. `wall` is the offset of the
+  // client's own wall clock, and stands in for servers that were never sampled.
   [[nodiscard]] nanoseconds wall_ahead(nanoseconds wall) const noexcept;
-  // The same of one server.
+  // Returns the same offset for one server.
   [[nodiscard]] nanoseconds wall_ahead(server_id s, nanoseconds wall) const noexcept {
     return servers_[s].guard.ahead_at_most().value_or(wall);
   }
 
-  // A server counts once, for the first of its entries, even while that is down: its vote may
-  // already count in a round under way (D1).
+  // The result of check_registration(). If several entries of the node list lead to one server, the
+  // server votes only as the first of them. That holds even while the first entry is disconnected,
+  // since the vote that the server gave as that entry may still count in an open round (D1).
   struct registration {
-    std::optional<server_id> duplicate_of = {};  // the server counts for this one, not for s
-    server_list displaced = {};                  // the server no longer counts for these
-    std::optional<server_id> still_used_by =
-        {};  // still counts for this one; s must reconnect later
+    // Set if an earlier entry uses the same server. The registering link must not use it then.
+    std::optional<server_id> duplicate_of = {};
+    server_list displaced = {};  // The links of later entries that must disconnect from the server.
+    // Set if a later entry is still using the server. The registering link must reconnect later.
+    std::optional<server_id> still_used_by = {};
     [[nodiscard]] bool is_accepted() const noexcept { return !duplicate_of && !still_used_by; }
   };
-  // Whether the server counts for s, whose set-up has ended. No round may ask a server as two
-  // entries. If it counted for a later one, it still does while that is `busy` with commands, for a
-  // limited number of `tries`. REQUIRES: if may_have_voted_for_later_entry(s), the commands that
-  // waited for s were withdrawn.
+  // Decides whether link s may use the server that its handshake has just reached. One server must
+  // never vote as two nodes, so only the first entry of the node list that leads to it may use it.
+  //
+  // If the link of another entry has to give way to s, that link is disconnected. But if it is in
+  // `busy`, because it has outstanding commands, s must reconnect instead. After s has made a few
+  // such `tries`, even a busy link gives way.
+  //
+  // REQUIRES: if may_have_voted_for_later_entry(s), the commands queued for s have been withdrawn.
   [[nodiscard]] registration check_registration(server_id s, const server_list& busy,
                                                 std::uint32_t tries) const;
+  // True if a later entry of the node list has reached the same server as s.
   [[nodiscard]] bool may_have_voted_for_later_entry(server_id s) const noexcept;
 
  private:
   struct record {
-    std::size_t entry = 0;
+    std::size_t entry = 0;  // The entry of the node list that the server belongs to.
     bool has_address = true;
     server_state state = server_state::connecting;
     answer down_reason = answer::unreachable;
+    // The hash of the ID by which witnesses name the server; 0 for a standalone server.
     std::uint64_t id = 0;
-    std::uint64_t process = 0;
+    std::uint64_t process = 0;  // The hashed run ID from the latest handshake; 0 if hidden.
 
     core::guard guard;
-    std::uint64_t last_process = 0, last_replication = 0;  // by the last that said who it is
-    time_point master_since{};                             // see server_identity
-    time_point role_asked{};
+    // The hashed run ID and replication ID from the last time that the server identified itself.
+    std::uint64_t last_process = 0, last_replication = 0;
+    time_point master_since{};  // Since when the server has provably been a master.
+    time_point role_asked{};    // When the last answered INFO was sent.
     time_point next_sample{};
-    time_point heard{};  // when its clock was last seen, or it was set up
-    bool is_sampling = false;
+    time_point heard{};        // When the last clock sample arrived.
+    bool is_sampling = false;  // True while a requested clock sample is outstanding.
 
     [[nodiscard]] bool is_same_server(const record& other) const noexcept {
       return process != 0 && process == other.process;
     }
   };
 
-  // Of the records of the same server as s, the one heard last; s itself if the server has not said
-  // who it is.
+  // Several records can describe the same server process. Of the records for the process of s,
+  // returns the one with the newest clock sample. Returns s if the server hides its run ID.
   [[nodiscard]] server_id latest_of_server(server_id s) const noexcept;
   void on_sample(server_id s, const clock_sample& sample, nanoseconds wall, time_point now,
                  effects& e) noexcept;
@@ -154,8 +179,10 @@ class server_table {
 
   std::vector<guard_config> configs_;
   std::vector<record> servers_;
-  mutable std::vector<nanoseconds> offsets_;  // room for a median
-  bool is_compared_ = false;  // each clock with the others, since the last began to be watched
+  mutable std::vector<nanoseconds> offsets_;  // A reusable buffer for computing medians.
+  // True if each clock has been compared with the median. A gap in any server's samples resets
+  // this.
+  bool is_compared_ = false;
 };
 
 }  // namespace redlock::core

@@ -1,4 +1,5 @@
-// The value types of the core: time, nodes, identifiers and kinds of lock.
+// The basic types of the core: time, sets of nodes, identifiers, kinds of lock, hashes and random
+// numbers.
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_TYPES_H
 #define REDLOCK_LIB_CORE_SAFETY_TYPES_H
@@ -20,7 +21,8 @@
 
 namespace redlock::core {
 
-// The core uses only the type. clock::now() is not linked into it, so it cannot read a clock.
+// The core uses only the clock's type. clock::now() is not linked into it, so it cannot read the
+// time.
 using time_point = clock::time_point;
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
@@ -28,16 +30,17 @@ using util::check;
 
 inline constexpr time_point never = time_point::max();
 
-using node_id = std::uint8_t;  // 0 … nodes-1
+// A node's index in its lane, from 0.
+using node_id = std::uint8_t;
 
-// A set of nodes.
+// A set of nodes, stored as one bit for each.
 class node_set {
  public:
   constexpr node_set() noexcept = default;
   constexpr node_set(std::initializer_list<node_id> members) noexcept {
     for (const node_id n : members) insert(n);
   }
-  // The nodes 0 … count-1.
+  // Returns the nodes 0 to count - 1.
   static constexpr node_set first(std::size_t count) noexcept {
     check(count <= nodes_max);
     return node_set((std::uint32_t{1} << count) - 1);
@@ -48,7 +51,8 @@ class node_set {
   [[nodiscard]] constexpr bool contains(node_id n) const noexcept { return (bits_ & bit(n)) != 0; }
   [[nodiscard]] constexpr bool empty() const noexcept { return bits_ == 0; }
   [[nodiscard]] constexpr std::size_t size() const noexcept {
-    std::size_t count = 0;  // std::popcount is a call where the processor may lack it
+    // std::popcount would be a library call on processors that may lack the instruction.
+    std::size_t count = 0;
     for (std::uint32_t left = bits_; left != 0; left &= left - 1) ++count;
     return count;
   }
@@ -92,55 +96,62 @@ class node_set {
   std::uint32_t bits_ = 0;
 };
 
-// What the client knows of its nodes. A node in none of the sets has no connection.
+// What the client knows about its nodes. A node that is in none of these sets has no connection.
 struct node_availability {
-  node_set up = {};          // connected and set up
-  node_set connecting = {};  // commands wait for its first handshake, or for its witnesses
-  node_set denied = {};      // not up, for a reason that an operator must fix
-  node_set duplicate = {};   // not up: the same server as an earlier node in the list (D1)
-  node_set replica = {};     // not up: not a master (D2)
-  node_set guarded = {};     // connected, but without a vote on acquires (D3, D4)
-  node_set unverified = {};  // guarded only because they do not identify themselves
+  node_set up = {};  // The node is connected, and its handshake has succeeded.
+  // The node's first handshake, or the search for its master, is under way. Commands for the node
+  // wait until that has ended.
+  node_set connecting = {};
+  node_set denied = {};      // The node is not up, for a reason that an operator must fix.
+  node_set duplicate = {};   // The node is not up, because an earlier node is the same server (D1).
+  node_set replica = {};     // The node is not up, because it is not a master (D2).
+  node_set guarded = {};     // The node is connected, but has no vote on acquires (D3, D4).
+  node_set unverified = {};  // The node is guarded, but only because it does not identify itself.
 
-  // The nodes that commands may be sent to.
+  // Returns the nodes that commands may be sent to.
   [[nodiscard]] constexpr node_set reachable() const noexcept { return up | connecting; }
 
   friend bool operator==(const node_availability&, const node_availability&) = default;
 };
 
-// Drawn once from the system's random source. With an attempt number, it forms a token (T1).
+// The base of a token: 128 bits from the system's random source, drawn for each operation (T1).
 using operation_id = std::array<std::uint64_t, 2>;
-using attempt_id = std::uint32_t;  // 1, 2, … within one operation
-using round_id = std::uint32_t;    // 1, 2, … within one operation
+// Numbers the attempts of one operation, from 1.
+using attempt_id = std::uint32_t;
+// Numbers the rounds of one operation, from 1.
+using round_id = std::uint32_t;
 
-using permit_id = std::uint8_t;  // of a semaphore: 1 … permits_max; 0: none
+// Numbers the permits of a semaphore, from 1. 0 means none.
+using permit_id = std::uint8_t;
 using permit_count = std::uint8_t;
-using permit_set = std::uint64_t;  // bit_of() each
+// A set of permits, stored as a bit mask. bit_of() returns the bit for one permit.
+using permit_set = std::uint64_t;
 constexpr permit_set bit_of(permit_id one) noexcept {
   check(one >= 1 && one <= permits_max);
   return permit_set{1} << (one - 1);
 }
 
-// Which other leases may hold the lock at the same time (rules E).
+// The kinds of lock. They differ in which other leases may hold the lock at the same time.
 enum class lock_mode : std::uint8_t {
-  exclusive,  // none
-  reentrant,  // those of the same owner
-  shared,     // those of the same owner, and other readers
-  permit,     // those on other slots of the same semaphore
+  exclusive,  // Excludes all other leases.
+  reentrant,  // Admits other leases of the same owner.
+  shared,     // Admits other readers, and leases of the same owner.
+  permit,     // Admits holders of other permits of the same semaphore.
 };
 constexpr bool is_writer(lock_mode mode) noexcept {
   return mode == lock_mode::exclusive || mode == lock_mode::reentrant;
 }
 
-// FNV-1a, 64 bits. The lanes depend on it, so it is part of the stored format.
+// Hashes a name or an ID with 64-bit FNV-1a. A resource's lane depends on this function, so it is
+// part of the stored format and must never change.
 [[nodiscard]] constexpr std::uint64_t hash_of(std::string_view text) noexcept {
   std::uint64_t h = 14695981039346656037U;
   for (const char c : text) h = (h ^ static_cast<unsigned char>(c)) * 1099511628211U;
   return h;
 }
 
-// jitter: random numbers (splitmix64) for pauses that must differ between clients; never for a
-// token.
+// jitter: a fast generator (splitmix64) for pauses that must differ between clients. Its numbers
+// are predictable, so it must never be used for a token.
 class jitter {
  public:
   explicit constexpr jitter(std::uint64_t seed) noexcept : state_(seed) {}
@@ -156,7 +167,7 @@ class jitter {
   std::uint64_t state_;
 };
 
-// Uniform in [from, to].
+// Maps `random` to a duration between `from` and `to`, both included.
 [[nodiscard]] constexpr std::chrono::nanoseconds between(std::chrono::nanoseconds from,
                                                          std::chrono::nanoseconds to,
                                                          std::uint64_t random) noexcept {

@@ -1,5 +1,5 @@
-// vote_gate: holds back the yes votes of one connection until a later check shows that they count.
-// A check reads the markers of those votes (V5), and then the server's clock (D4).
+// vote_gate: holds back the yes votes on one connection until a later check shows that they count.
+// A check reads the marker of each voter that has voted (V5), and then the server's clock (D4).
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_VOTE_GATE_H
 #define REDLOCK_LIB_CORE_SAFETY_VOTE_GATE_H
@@ -14,28 +14,33 @@
 
 namespace redlock::core {
 
-// `Vote` identifies a reply to the caller. The functions that take `deliver` call deliver(Vote,
-// answer) for each held vote, in order. Any callback may call on_disconnected().
+// `Vote` is any type with which the caller identifies a reply.
+//
+// A function with a `deliver` parameter calls deliver(Vote, answer) for each held vote, oldest
+// first. It is safe to call on_disconnected() from within any callback.
 template <class Vote>
 class vote_gate {
  public:
   vote_gate(bool checks_clock, bool has_markers) noexcept
       : is_active_(checks_clock || has_markers), has_markers_(has_markers) {}
 
-  // ---- In the order of the commands ----
+  // ---- Called as commands are written ----
 
   void on_written(verb what, voter_id v) {
     if (is_gated(what)) require_check(v);
   }
+  // Makes the next check read the marker of voter v.
   void require_check(voter_id v) {
     is_check_due_ = true;
     if (!has_markers_ || is_due_[v]) return;
     is_due_[v] = true;
     due_.push_back(v);
   }
-  // If true, the current write must end with a check.
+  // True if the current write to the socket must end with a check: the reads of any markers that
+  // are due, and then TIME.
   [[nodiscard]] bool is_check_due() const noexcept { return is_check_due_; }
-  // Must precede every read of the clock. Calls read_marker(voter_id) for each marker that is due.
+  // Begins a check. Calls read_marker(voter_id) for each marker that the check must read. Call this
+  // just before writing each TIME command.
   template <class Read>
   void begin_check(Read read_marker) {
     for (const voter_id v : due_) read_marker(v);
@@ -44,23 +49,27 @@ class vote_gate {
     is_check_due_ = false;
   }
 
-  // ---- In the order of the replies ----
+  // ---- Called as replies arrive ----
 
+  // True if this reply must wait for the next check, instead of being passed on.
   [[nodiscard]] bool must_hold(verb what, answer a) const noexcept {
     return a == answer::yes && is_gated(what);
   }
   void hold(voter_id v, const Vote& vote) { held_.push({vote, v}); }
-  // `value` is empty if the marker is missing or malformed. A failed read is not reported.
+  // Stores a marker for the next on_clock(). `value` is empty if the marker is missing or
+  // malformed. Do not call this if the read has failed.
   void on_marker(voter_id v, const std::optional<marker>& value) {
     markers_.emplace_back(v, value);
   }
 
-  // is_valid(voter_id, marker) says whether the votes before that marker count.
+  // Ends a check, and delivers the held votes. is_valid(voter_id, marker) is called for each marker
+  // that was read. It must return true if the votes that the voter gave before that read count.
   template <class Validate, class Deliver>
   void on_clock(bool has_stepped, Validate is_valid, Deliver deliver) {
     std::bitset<voters_max> read;
     std::bitset<voters_max> valid;
-    for (std::size_t i = 0; i < markers_.size(); ++i) {  // a callback may clear the list
+    // This loop uses an index because a callback may clear the list.
+    for (std::size_t i = 0; i < markers_.size(); ++i) {
       const auto [v, value] = markers_[i];
       read[v] = true;
       valid[v] = is_valid(v, value);
@@ -71,6 +80,7 @@ class vote_gate {
       return read[v] ? answer::guarded : answer::error;
     });
   }
+  // TIME has failed, so none of the held votes counts.
   template <class Deliver>
   void on_clock_error(Deliver deliver) {
     drain(deliver, [](voter_id) { return answer::error; });
@@ -94,12 +104,14 @@ class vote_gate {
     }
   }
 
-  const bool is_active_;
+  const bool is_active_;  // False if there is nothing to check, so that votes pass at once.
   const bool has_markers_;
   bool is_check_due_ = false;
-  std::vector<voter_id> due_;  // their markers belong to the next check
-  std::bitset<voters_max> is_due_;
-  std::vector<std::pair<voter_id, std::optional<marker>>> markers_;  // since the last clock reply
+  std::vector<voter_id> due_;       // The voters whose markers the next check must read.
+  std::bitset<voters_max> is_due_;  // The same voters, as a set.
+  // The markers that were read since the last TIME.
+  std::vector<std::pair<voter_id, std::optional<marker>>> markers_;
+  // The yes votes that wait for a check, oldest first.
   util::ring<std::pair<Vote, voter_id>> held_;
 };
 

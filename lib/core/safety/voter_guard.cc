@@ -6,7 +6,7 @@
 namespace redlock::core {
 namespace {
 
-// Longer than any guard, and far from an overflow.
+// Caps a marker's age. Ten years are longer than any guard, and far from an overflow.
 constexpr milliseconds marker_age_max = std::chrono::hours{24 * 365 * 10};
 
 constexpr guard::status no_vote(owner_guard why) noexcept {
@@ -15,8 +15,8 @@ constexpr guard::status no_vote(owner_guard why) noexcept {
 
 }  // namespace
 
-// V5. A marker other than the known one voids the votes even if it is valid, since they may have
-// been given before it was written.
+// If the marker has changed since the last read, the votes that preceded this read are void, even
+// if the new marker is valid. They may have been given before the new marker was written (V5).
 voter_guard::reading voter_guard::on_marker(const server_identity& server,
                                             std::optional<marker> read,
                                             const clock_sample& s) noexcept {
@@ -45,19 +45,24 @@ voter_guard::marker_action voter_guard::next_action(const server_identity& serve
     valid_ = {marker_, server.master_since, owner_.confirmed_until - config_->witness_window};
     return marker_action::none;
   }
-  // V6. Older polls would be safe, but another client may have written the marker for a newer term.
+  // Write the marker only if the other witnesses have named the owner (V6). Their polls must have
+  // been sent after this client saw the marker change. This is not needed for safety. It keeps the
+  // client from overwriting a marker that another client has just written for a newer term.
   const bool may_write = config_->writes_markers && owner_.named_by_others_since >= invalid_since_;
   const bool writes = may_write && read_for_ == expected(server) && now >= next_write_;
   if (!writes && !is_first && now < next_read_) return marker_action::none;
   next_read_ = now + config_->poll_every();
   if (!writes) return marker_action::read_marker;
   const marker_action next = how_to_write(server, watch, now);
-  // The verification ends the watch, so it is not repeated.
+  // Allow one write per poll interval. verify_watch does not count as a write, so the real write
+  // can follow it at once.
   if (next != marker_action::verify_watch) next_write_ = next_read_;
   return next;
 }
 
-// V11. Had another owner been marked meanwhile, its votes could not have begun to count (V7).
+// Chooses between writing a new marker and carrying the old one over, which keeps its age (V11).
+// Carrying over is allowed only shortly after the witnesses last confirmed the old marker's term.
+// In that short time, no other owner's votes can have begun to count (V7).
 voter_guard::marker_action voter_guard::how_to_write(const server_identity& server,
                                                      const marker_watch* watch,
                                                      time_point now) const noexcept {
@@ -66,7 +71,9 @@ voter_guard::marker_action voter_guard::how_to_write(const server_identity& serv
                            server.master_since == valid_.master_since && !owner_.is_failing_over;
   if (!was_watched) return marker_action::write_marker;
   if (watch == nullptr || marker_->of.epoch == owner_.of.epoch) return marker_action::carry_over;
-  // The slot may have left and returned, unless the watch spans the polls for both epochs.
+  // The epoch has changed, so the hash slot may have left this server and returned. Only an
+  // unbroken WATCH on the marker rules that out. The WATCH must have begun before a poll that named
+  // the old epoch. It must also have lasted until after a poll that named the new epoch.
   if (watch->since > valid_.polled) return marker_action::write_marker;
   if (watch->until == time_point{}) return marker_action::verify_watch;
   return watch->until >= expected_since_ ? marker_action::carry_over : marker_action::write_marker;
@@ -76,8 +83,9 @@ guard::status voter_guard::current(const server_identity& server, guard::status 
                                    time_point now) const noexcept {
   if (!is_confirmed(server, now)) return no_vote(owner_guard::unconfirmed);
   if (!is_marked(server)) return no_vote(owner_guard::unmarked);
-  // V7: the previous owner may vote for one more window. A forward step makes a marker look older,
-  // so the same wait follows a step.
+  // Extend the guard of a new owner by one witness window, since the previous owner's votes may
+  // count for that long (V7). Extend the guard after a forward clock step too, since the step makes
+  // the marker look older than it is.
   const milliseconds window = config_->witness_window;
   const auto with_drift = [this](milliseconds t) { return t + drift_of(t, config_->drift_factor); };
   if (clock.reason != no_vote_reason::none) {

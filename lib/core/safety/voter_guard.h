@@ -1,6 +1,7 @@
-// voter_guard: when one vote of a Sentinel group or a cluster counts. The witnesses must confirm
-// its server as the owner (V4), and its marker must name that owner (V5) and be old enough (V7). A
-// marker keeps its age if the server has provably lost nothing (V11).
+// voter_guard: decides when the votes of one voter of a Sentinel group or a cluster count. The
+// witnesses must confirm the voting server as the owner (V4). The voter's marker must name that
+// owner (V5), and be old enough (V7). The guard also decides when to write the marker, and whether
+// the new marker may keep the age of the old one (V11).
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_VOTER_GUARD_H
 #define REDLOCK_LIB_CORE_SAFETY_VOTER_GUARD_H
@@ -12,16 +13,19 @@
 
 namespace redlock::core {
 
-// What a server has said on the voting connection. IDs are hashed to numbers; 0: it did not say.
+// What a server has said about itself on the connection that carries the votes. Each ID is a hash,
+// and 0 if the server did not say.
 struct server_identity {
-  std::uint64_t id = 0;  // as witnesses name it
-  std::uint64_t process = 0;
-  std::uint64_t replication = 0;
-  // Since then it was a master on one connection, without a promotion or a missed sample.
+  std::uint64_t id = 0;           // The ID by which witnesses name the server.
+  std::uint64_t process = 0;      // Its run ID.
+  std::uint64_t replication = 0;  // Its replication ID.
+  // Since this time, the server has provably been a master: on one connection, without a promotion
+  // and without a gap in the checks of its role.
   time_point master_since{};
 };
 
-// Says since when a server process has owned a vote, without a break in its data.
+// The value of a marker key. It says since when one server process has owned a voter without losing
+// data.
 struct marker {
   struct identity {
     std::uint64_t process = 0;
@@ -31,18 +35,20 @@ struct marker {
     friend bool operator==(const identity&, const identity&) = default;
   };
   identity of;
-  milliseconds written{0};  // by the server's clock, since 1970
+  milliseconds written{0};  // When it was written, on the server's clock, since 1970.
 
   friend bool operator==(const marker&, const marker&) = default;
 };
 
-// A cluster node has not written or deleted a marker between these times, so its slot has stayed.
+// A period in which WATCH has shown that nothing wrote or deleted a marker. So its hash slot cannot
+// have left the server in that period (V11).
 struct marker_watch {
   time_point since = never;
-  time_point until{};  // the epoch, until the watch has been verified
+  // The end of the period. It is time_point{} until the watch has been verified.
+  time_point until{};
 };
 
-// The functions take the identity of the server that the vote is sent to.
+// Each `server` parameter is the identity of the server that the voter's commands currently go to.
 class voter_guard {
  public:
   enum class marker_action : std::uint8_t {
@@ -53,37 +59,42 @@ class voter_guard {
     carry_over
   };
 
-  // The configuration must outlive the guard.
+  // `config` must outlive the guard.
   explicit voter_guard(const guard_config& config) noexcept : config_(&config) {}
 
   void on_owner(const ownership& owner) noexcept { owner_ = owner; }
   [[nodiscard]] const ownership& owner() const noexcept { return owner_; }
 
   struct reading {
-    bool counts = false;  // the votes that the server gave before it
-    bool is_new = false;  // vote() may have changed
+    bool counts = false;  // True if the votes that the server gave before this read count.
+    bool is_new = false;  // True if the marker has changed, so current() may have too.
   };
-  // `read` is empty if the marker is missing or malformed. `s` follows it on the same connection.
+  // Processes a marker that the client has just read. `read` is empty if the marker is missing or
+  // malformed. `s` is the clock sample that followed the read on the same connection.
   reading on_marker(const server_identity& server, std::optional<marker> read,
                     const clock_sample& s) noexcept;
 
-  // What the client must do now to get a marker. Call it after each poll and each change of the
-  // server. All tasks end with a read. `watch` is null if the vote is not a hash slot.
+  // Returns what the client must do now to get a valid marker. The guard assumes that the client
+  // carries the action out. Every action ends by reading the marker. Call this after each poll of
+  // the witnesses and each change of the server. `watch` is null outside a cluster.
   [[nodiscard]] marker_action next_action(const server_identity& server, const marker_watch* watch,
                                           time_point now) noexcept;
-  // The marker as last read, and by the server's clock, until when it may be carried over.
+  // Returns the marker as it was last read.
   [[nodiscard]] const std::optional<marker>& last_read() const noexcept { return marker_; }
+  // Returns the deadline for carrying over the marker that was last read, on the server's clock. To
+  // carry a marker over is to update its epoch or replication ID without resetting its age (V11).
   [[nodiscard]] milliseconds carry_deadline() const noexcept {
     return read_at_ + std::chrono::floor<milliseconds>(config_->poll_every());
   }
 
-  // `clock`: the standing of the server by D4.
+  // Returns when the voter's votes count. `clock` is the status of the server's clock guard (D4).
   [[nodiscard]] guard::status current(const server_identity& server, guard::status clock,
                                       time_point now) const noexcept;
 
   [[nodiscard]] bool is_confirmed(const server_identity& server, time_point now) const noexcept {
     return server.id == owner_.of.server && now < owner_.confirmed_until;
   }
+  // True if the marker names this server in its current term.
   [[nodiscard]] bool is_marked(const server_identity& server) const noexcept {
     return marker_ && marker_->of == expected(server);
   }
@@ -96,24 +107,26 @@ class voter_guard {
   [[nodiscard]] marker_action how_to_write(const server_identity& server, const marker_watch* watch,
                                            time_point now) const noexcept;
 
-  // The last time that a marker was valid.
+  // The last occasion on which the marker was valid and its owner confirmed.
   struct validity {
     std::optional<marker> of;
-    time_point master_since{};
-    time_point polled{};  // its term was confirmed by polls sent since then
+    time_point master_since{};  // The server's master_since on that occasion.
+    time_point polled{};  // The confirmation came from polls that were sent at or after this time.
   };
 
   const guard_config* config_;
   ownership owner_;
-  std::optional<marker> marker_;  // as last read
-  milliseconds read_at_{0};       // by the server's clock
+  std::optional<marker> marker_;  // The marker as it was last read.
+  milliseconds read_at_{0};       // When it was read, on the server's clock.
   validity valid_;
-  time_point expected_since_{};  // when asked_for_ last changed
-  time_point marked_by_{};       // it was written no later than this
-  time_point invalid_since_{};   // when a valid marker was last found changed
-  marker::identity asked_for_;   // what was expected at the last task, and at the last read
-  marker::identity read_for_;
-  time_point next_read_{};
+  time_point expected_since_{};  // When the result of expected() last changed.
+  // The latest time, on the client's clock, at which the marker can have been written.
+  time_point marked_by_{};
+  time_point invalid_since_{};  // When a read last showed that a valid marker had changed.
+  marker::identity asked_for_;  // The identity that was expected at the last next_action().
+  marker::identity read_for_;   // The identity that was expected at the last read.
+  time_point next_read_{};      // The earliest time for the next regular read of the marker.
+  // The earliest time for the next write of the marker.
   time_point next_write_{};
 };
 

@@ -6,13 +6,17 @@ namespace redlock::core {
 
 namespace {
 
-// A flag lasts twice as long (E3).
+// The longest pause of a waiter that has set a flag. A flag lasts twice as long, so the next
+// attempt renews it in time (E3).
 constexpr nanoseconds flag_renewal = milliseconds{250};
-// One in so many releases looks for waiters on all nodes (W2).
+// One out of this many releases counts the waiters on all nodes, so that queues on nodes other than
+// the lead are found (W2).
 constexpr std::uint64_t releases_per_full_count = 8;
-// A client that is paused in every attempt must still come to an end (A4).
+// Limits reopened attempts, so that an acquire ends even if the client is paused during every one
+// (A4).
 constexpr std::uint8_t reopened_max = 3;
 
+// Returns the nodes that are up and would have a vote in the operation's next round.
 node_set eligible_nodes(const lock_fsm& lock) noexcept {
   const node_set up = lock.context().nodes.up;
   if (lock.only_releases()) return up;
@@ -20,7 +24,7 @@ node_set eligible_nodes(const lock_fsm& lock) noexcept {
   return up - lock.round().guarded_nodes(adopts ? round_kind::adopt : round_kind::acquire);
 }
 
-// Whether the attempt could have won, had the client written it in time to the nodes that are up.
+// True if the attempt could have won, had the client written it in time to all nodes that are up.
 bool was_left_unsent(const lock_fsm& lock) noexcept {
   const ballot& votes = lock.round().votes();
   node_set unsent;
@@ -42,7 +46,8 @@ acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& 
       log_(config.nodes, config.quorum),
       queues_(nodes) {}
 
-// Runs an input of the waiter, which returns when to retry.
+// Calls `input` with a waiter_fsm::context. The time that `input` returns becomes the time of the
+// next attempt.
 template <class Input>
 void acquire_scheduler::run_waiter(request_port& port, Input input) noexcept {
   const node_view view = nodes();
@@ -56,7 +61,7 @@ void acquire_scheduler::run_waiter(request_port& port, Input input) noexcept {
                                 .may_queue = may_queue(),
                                 .has_limit = is_limited(),
                                 .has_flag = !flagged_.empty()});
-  // W15: the wait is over, so nothing limits the advice. It must not put off the last attempt.
+  // Once the wait is over, the waiter may bring the last attempt forward, but not put it off (W15).
   retry_at_ = is_ending() ? std::min(retry_at_, requested) : requested;
 }
 
@@ -83,7 +88,9 @@ void acquire_scheduler::queue(request_port& port) noexcept {
   skip_attempt(port);
 }
 
-// A limit on attempts is used up in a local queue too, or the operation could wait forever.
+// Counts a try for an operation in a local queue, although the operation makes no attempt.
+// Otherwise an acquire that is limited only by its number of attempts could wait in that queue for
+// ever.
 void acquire_scheduler::skip_attempt(request_port& port) noexcept {
   if (is_limited()) ++tries_;
   if (is_limited() || wait_budget() == nanoseconds{0}) pause(port);
@@ -98,10 +105,13 @@ void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noe
   contact(port.now());
 }
 
-// If it has reached the head of its local queue meanwhile, its ordinary attempt follows at once.
+// After a failed early attempt, the operation returns to its local queue. If it has become first
+// there meanwhile, its ordinary attempt follows at once.
 void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
   if (is_ending()) return give_up(log_.error(), port);
-  // A re-entry is refused on a free lock too, and any refusal may be outdated by the wait's end.
+  // Two kinds of refusal do not prove that the lock is held when the wait ends. An attempt to
+  // re-enter is refused even if the lock is free. A refusal that comes before the end of the wait
+  // may become outdated.
   log_.on_early_attempt_failed(early_ == early_attempt::reentry || port.now() < give_up_at());
   early_ = early_attempt::none;
   if (port.now() >= give_up_at() || (!is_behind_ && !has_attempts_left())) {
@@ -127,13 +137,16 @@ void acquire_scheduler::reach_head(time_point not_before, request_port& port) no
   if (retry_at_ <= port.now()) contact(port.now());
 }
 
-// No node is asked before a quorum can be, or the first handshakes are over.
+// True once an attempt should no longer wait for connections: a quorum can vote, or the first
+// handshakes have ended or run out of time.
 bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
   return eligible_nodes(lock_).size() >= config_->quorum ||
          lock_.context().nodes.connecting.empty() || now >= handshakes_until();
 }
 
-// B5: a distant node needs several round trips to load the scripts.
+// Returns when the operation stops waiting for the first handshakes. It allows a second
+// connect_timeout while scripts are being loaded, which takes a distant node several round trips
+// (B5).
 time_point acquire_scheduler::handshakes_until() const noexcept {
   return connected_by_ + (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
 }
@@ -157,7 +170,8 @@ bool acquire_scheduler::pauses_first(request_port& port) noexcept {
 
 std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexcept {
   const time_point now = port.now();
-  // An attempt stops waiting for admission if its nodes have to connect again.
+  // If the nodes have to connect again, the attempt leaves the admission queue and waits for the
+  // connections instead.
   if (phase_ == phase::contacting && !is_contact_over(now)) awaits_admission_ = false;
   if (awaits_admission_) return attempt_if_admitted(port);
 
@@ -173,16 +187,17 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   return {};
 }
 
-// Applies the time to an operation that waits behind others of its manager.
+// Acts on the current time for an operation that waits behind others of its manager.
 void acquire_scheduler::poll_local_queue(request_port& port) noexcept {
   if (port.now() >= give_up_at()) end_wait(port);
   if (phase_ == phase::queued && port.now() >= retry_at_) skip_attempt(port);
 }
 
-// Applies the time to an operation that waits for connections. Returns true if its attempt is due.
+// Acts on the current time for an operation that waits for connections. Returns true if its attempt
+// is due.
 bool acquire_scheduler::poll_contact(request_port& port) noexcept {
   const time_point now = port.now();
-  // Only the first attempt is made even after the end of the wait (G4).
+  // The first attempt is made even if the wait has already ended, but later attempts are not (G4).
   if (attempts() > 0 && now >= give_up_at()) end_wait(port);
   if (phase_ != phase::contacting) return false;
   if (is_contact_over(now)) return !pauses_first(port);
@@ -200,7 +215,9 @@ time_point acquire_scheduler::next_timer() const noexcept {
   return std::min(attempt_at(), waiter_.next_timer(may_queue(), lock_.round().deadline()));
 }
 
-// A1. An attempt that continues a try takes the room of the one before.
+// Opens the attempt that is due, if the nodes have room (A1). Gives up if the operation has waited
+// too long for room. An attempt that continues a try or a tie-break needs no new room, since it
+// replaces the previous attempt.
 std::optional<attempt_request> acquire_scheduler::attempt_if_admitted(request_port& port) noexcept {
   const bool is_admitted =
       admission_.has_room || lock_.only_releases() || continues_try() || breaks_tie();
@@ -217,7 +234,8 @@ std::optional<attempt_request> acquire_scheduler::attempt_if_admitted(request_po
 attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_point now) noexcept {
   // The wait does not cap the first attempt, or a very short wait would fail on a free lock (G4).
   time_point deadline = is_first_attempt_next() ? never : give_up_at();
-  // All attempts of one try share one timeout, unless the process was paused beyond it (E7, G8).
+  // All attempts of one try share one deadline. If that has already passed, because the process was
+  // paused, the attempt gets a new timeout (E7, G8).
   const time_point try_ends = lock_.round().deadline();
   if (continues_try() && now < try_ends) deadline = std::min(deadline, try_ends);
   if (!continues_try() && !is_reopening()) ++tries_;
@@ -231,12 +249,14 @@ attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_poin
   return {.deadline = deadline, .permit = chooser_ ? chooser_->chosen() : permit_id{0}};
 }
 
-// A4
+// Repeats an attempt that did not reach the nodes because the client itself was paused. The
+// repetition does not count as a new try (A4).
 void acquire_scheduler::reopen(request_port& port) noexcept {
   ++reopened_;
   phase_ = phase::pausing;
   cause_ = cause::unsent;
-  if (!breaks_tie()) tie_.reset();  // its time has not begun
+  // Drop a tie-break that is not active yet, so that its time counts from the new attempt.
+  if (!breaks_tie()) tie_.reset();
   awaits_admission_ = true;
   run_waiter(port, [&](const auto& c) {
     waiter_.keep_turn(c);
@@ -256,14 +276,16 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const time_point now = port.now();
   const bool is_cut_short = was_cut_short(now);
   const bool is_unsent = !is_cut_short && reopened_ < reopened_max && was_left_unsent(lock_);
-  // The client's own pause kept the attempt from the nodes, so it does not count as a failure (A4).
+  // The attempt did not reach the nodes because the client itself was paused, so it does not count
+  // as a failure (A4).
   if (is_unsent && (was_first_attempt() || now < give_up_at())) return reopen(port);
 
-  // Neither kind of attempt says anything about the lock, so the previous result stands.
+  // An attempt that was unsent or cut short says nothing about the lock, so the previous result
+  // stands.
   log_.on_failed(lock_.context().error, lock_.round(),
                  /*is_conclusive=*/!is_cut_short && !is_unsent);
   const errc why = log_.error();
-  // Waiting cannot cure these two.
+  // Waiting cannot cure a bad configuration or a deadlock, so give up at once.
   if (why == errc::bad_configuration || why == errc::would_deadlock) return give_up(why, port);
   phase_ = phase::pausing;
   rolled_back_by_ = now + config_->effective_timeout();
@@ -296,12 +318,15 @@ void acquire_scheduler::plan_next_attempt(errc why, request_port& port) noexcept
   }
 }
 
-// G7. A waiter that has met the queue is served by that.
+// True if a refused attempt needs a tie-break, because the wait is too short for ordinary retries
+// (G7). A waiter that knows of others in the queue needs none, since the queue orders them.
 bool acquire_scheduler::may_break_tie(nanoseconds round_trip) const noexcept {
   if (!has_attempts_left() || (may_queue() && waiter_.others.knows_others())) return false;
   return needs_tie_break(wait_budget(), round_trip, config_->effective_timeout());
 }
 
+// Waits for the late votes of a refused attempt, and then either schedules a retry or accepts the
+// refusal.
 void acquire_scheduler::decide_tie(request_port& port) noexcept {
   const bool expects_votes =
       !lock_.context().releases.unanswered().empty() && port.now() < tie_->counts_until();
@@ -320,7 +345,7 @@ void acquire_scheduler::wait_or_give_up(request_port& port) noexcept {
   run_waiter(port, [&](const auto& c) { return waiter_.on_attempt_failed(log_.error(), c); });
 }
 
-// Lets the retry policy time the next attempt, if there is to be one.
+// Asks the retry policy when to make the next attempt, or ends the wait if there is to be none.
 void acquire_scheduler::pause(request_port& port) noexcept {
   const time_point now = port.now();
   lacks_quorum_ = eligible_nodes(lock_).size() < config_->quorum;
@@ -338,6 +363,7 @@ void acquire_scheduler::pause(request_port& port) noexcept {
   retry_at_ = std::min(now + *span, limits().pause_until(now));
 }
 
+// Gives up, unless a last attempt is needed to find out which error to report (W15).
 void acquire_scheduler::end_wait(request_port& port) noexcept {
   if (const std::optional<errc> why = log_.end_wait()) return give_up(*why, port);
   early_ = early_attempt::last;
@@ -365,8 +391,9 @@ void acquire_scheduler::on_finished(request_port& port) noexcept {
 void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.what != verb::acquire) return;
   if (!tie_) {
-    // Most acquires meet no refusal, so the tie_break is created only when it may be needed. That
-    // includes a yes to an earlier attempt, which the round would not remember.
+    // Most acquires need no tie_break, so it is created only at a refusal or a late yes. A late yes
+    // is a yes to an earlier attempt. The current round ignores it, so the tie_break must record
+    // it.
     const bool is_late_yes = r.answer == answer::yes && r.to.attempt != attempts();
     if (!is_late_yes && vote_of(r.answer) != vote::no) return;
     if (!start_tie_break()) return;
@@ -375,8 +402,9 @@ void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.attempt == attempts()) tie_->on_vote(r, now);
 }
 
-// Creates the tie_break and returns true, if the current attempt belongs to the first try and the
-// wait is short enough to need one.
+// Creates tie_ if the open attempt may need a tie-break, and returns true if it did so. Only the
+// first try can need one, and only if the wait is too short for ordinary retries. An early attempt
+// never needs one.
 bool acquire_scheduler::start_tie_break() noexcept {
   const bool is_repetition = repeats() || reopened_ > 0;
   const bool is_first_try = was_first_attempt() || (is_repetition && tries_ == 1);
@@ -429,7 +457,7 @@ void acquire_scheduler::follow_lead(request_port& port) noexcept {
   run_waiter(port, [&](const auto& c) { return waiter_.on_lead_changed(c); });
 }
 
-// When a quorum is back, waiters retry soon, but not all at the same moment.
+// When a quorum is back, retry soon. The delay is random, so that not all waiters retry at once.
 void acquire_scheduler::on_nodes_changed(request_port& port) noexcept {
   const bool lacked = lacks_quorum_;
   lacks_quorum_ = eligible_nodes(lock_).size() < config_->quorum;
@@ -445,7 +473,9 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
     const bool is_rollback = phase_ == phase::attempting && !lock_.only_releases();
     return is_rollback ? hints_for_rollback(c) : handover_.hints_for(c, waiter_.has_turn());
   }
-  // E3: an operation that has its turn, or holds the lock, ignores flags.
+  // A reader or permit ignores other waiters' flags in three cases (E3): it has the turn, it
+  // follows a woken reader of the same manager, or the command is a refill of a lock that it
+  // already holds.
   const bool is_acquire = c.what == verb::acquire;
   const bool waits = !is_early() && wait_budget() > nanoseconds{0};
   const bool passes_flags = waiter_.has_turn() || early_ == early_attempt::woken_reader;
@@ -458,8 +488,10 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
                       .is_unqueued = is_acquire && waits && !may_queue()}};
 }
 
-// W9: a waiter may have mistaken this key on the lead for a holder's. If no join or leave of this
-// operation follows, the rollback prompts that waiter.
+// Decides whether the rollback must prompt the first waiter (W9). That waiter may have seen this
+// attempt's key on the lead, and concluded that the lock is held. It needs a prompt once the key is
+// gone. The rollback sends the prompt only if this operation will send no join or leave, since
+// those also prompt the waiter.
 queue_hints acquire_scheduler::hints_for_rollback(const command& c) const noexcept {
   const bool is_last =
       lock_.is_over() ? !waiter_.was_woken() : is_early() || wait_budget() == nanoseconds{0};
@@ -487,7 +519,8 @@ node_set acquire_scheduler::on_release_finished(request_port& port) noexcept {
 
 // ---- Limits ----
 
-// A token from another lease gets only one round. A tie-break suspends the wait.
+// Returns the length of the wait that applies now. It is 0 for an adoption or a release by token,
+// during a tie-break, and for the extra attempt after the wait has ended.
 nanoseconds acquire_scheduler::wait_budget() const noexcept {
   const bool waits = lock_.purpose() == lock_purpose::acquire && !breaks_tie() && !is_ending();
   return waits ? config_->wait : nanoseconds{0};
@@ -497,18 +530,22 @@ time_point acquire_scheduler::give_up_at() const noexcept {
   if (breaks_tie()) return tie_->deadline();
   const nanoseconds budget = wait_budget();
   if (budget == nanoseconds{0} || budget >= never - started_) return never;
-  // A first attempt may overrun the wait (G4), and so may its repetition (G8).
+  // If an attempt won too late, its repetition keeps the deadline of the original attempt, even if
+  // that is after the end of the wait (G4, G8).
   return std::max(started_ + budget, repeats() ? lock_.round().deadline() : started_);
 }
 
-// While the nodes answer, a first attempt waits for admission whatever the wait is (A1, A3).
+// Returns when the operation gives up waiting in the admission queue. A first attempt never gives
+// up while a quorum is answering, even if its wait is over (A1, A3).
 time_point acquire_scheduler::admission_until() const noexcept {
   if (admission_.is_stalled) return wait_budget() == nanoseconds{0} ? started_ : give_up_at();
   return is_first_attempt_next() ? never : give_up_at();
 }
 
-// An attempt waits until a quorum has confirmed the last rollback (R4). Otherwise, where a round
-// trip takes half a timeout, every attempt after a failed one would fail too.
+// Returns when the next attempt may start. A node gets no acquire until it has answered the last
+// rollback (R4), so the attempt is put off until a quorum has answered. Otherwise that delay would
+// use up part of the attempt's timeout. With a round trip of half the timeout, every attempt after
+// a failed one would then fail too.
 time_point acquire_scheduler::attempt_at() const noexcept {
   if (continues_try()) return retry_at_;
   if (tie_ && tie_->is_counting()) return tie_->counts_until();
@@ -519,6 +556,8 @@ time_point acquire_scheduler::attempt_at() const noexcept {
   return std::max(retry_at_, std::min(rolled_back_by_, limits().last_start()));
 }
 
+// True if the acquire can end by running out of attempts, and not only by reaching the end of its
+// wait.
 bool acquire_scheduler::is_limited() const noexcept {
   return config_->max_attempts != 0 || config_->retry.policy == retry_policy::spin;
 }

@@ -1,6 +1,6 @@
 // acquire_scheduler: decides when an operation makes its attempts, and when it gives up (G4, G7,
-// E7, rules W). It reads the kernel's state and acts only through a request_port, so none of this
-// can affect exclusion.
+// E7, W1 to W15). It can only read the kernel's state and act through a request_port, so a mistake
+// in it cannot break exclusion.
 //
 //             start()                 a quorum is set up               granted, or given up
 //     idle ─────────────► contacting ────────────────────► attempting ─────────────────────► done
@@ -8,8 +8,9 @@
 //       │ queue()             │ reach_head(), attempt_early()   ▼ │ or waiter_fsm ends it
 //       └───────► queued ─────┘                               pausing
 //
-// `queued` is behind other operations of this process (local_queue.h). A failed early attempt leads
-// back there. An attempt that is due stays in `contacting` or `pausing` until it is admitted.
+// In `queued`, the operation waits behind others of its manager (local_queue.h). A failed early
+// attempt leads back there. An attempt that is due stays in `contacting` or `pausing` until it is
+// admitted.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
 #define REDLOCK_LIB_CORE_WAITING_ACQUIRE_SCHEDULER_H
@@ -27,35 +28,39 @@
 
 namespace redlock::core {
 
-// Attempts of one priority leave the queue in arrival order.
+// The priority of an attempt in the client's admission queue (A1). Attempts of equal priority leave
+// it in arrival order.
 enum class priority : std::uint8_t {
-  urgent,  // a waiter whose turn has come, and an attempt that is reopened
-  first,   // first attempts, and the early attempts of readers
-  retry,   // other attempts of a waiter
+  urgent,  // The attempt of a waiter whose turn has come, or a reopened attempt.
+  first,   // A first attempt, or the early attempt of a reader.
+  retry,   // Any other attempt of a waiter.
 };
 inline constexpr std::size_t priorities = 3;
 
+// What the admission queue tells an operation before each input.
 struct admission_state {
-  bool has_room = true;     // for the operation's next attempt
-  bool is_stalled = false;  // no quorum answers (A3)
+  bool has_room = true;     // True if the operation's next attempt may open now.
+  bool is_stalled = false;  // True if no quorum has answered for a while (A3).
 };
 
-// wait_limits: the times that follow from an acquire's wait (G4).
+// wait_limits: computes the deadlines that follow from an acquire's wait (G4).
 struct wait_limits {
-  time_point start;
-  nanoseconds wait;     // 0 for a single try
-  time_point end;       // when it gives up; `never` for a single try
-  nanoseconds timeout;  // of one attempt
+  time_point start;     // When the wait began.
+  nanoseconds wait;     // Its length; 0 for an acquire that does not wait.
+  time_point end;       // When the wait or tie-break ends; `never` if no such deadline applies.
+  nanoseconds timeout;  // The timeout of one attempt.
 
-  // The last ordinary attempt needs enough time that a busy machine does not make a held lock look
-  // like nodes that do not reply.
+  // Returns when the last ordinary attempt starts, which is up to 10 ms before the end of the wait.
+  // With less time, the replies could come too late on a busy machine, and the acquire would report
+  // silent nodes instead of a held lock.
   [[nodiscard]] time_point last_start() const noexcept {
     return end == never ? never
                         : end - std::min<nanoseconds>({timeout, milliseconds{10}, wait / 10});
   }
 
-  // The latest end of a pause that includes `now`. Two more attempts start just before the end of
-  // the wait, for a lock that is freed late.
+  // Returns the latest end for a pause that begins at `now`. Pauses are cut short so that an
+  // attempt starts at last_start(), and again 3 ms and 1 ms before the wait ends. The last two
+  // attempts catch a lock that is freed late.
   [[nodiscard]] time_point pause_until(time_point now) const noexcept {
     for (const time_point at : {last_start(), end - milliseconds{3}, end - milliseconds{1}}) {
       if (now < at) return at;
@@ -63,7 +68,8 @@ struct wait_limits {
     return end;
   }
 
-  // How long it waits for connections. Before the first attempt, that is at least a timeout.
+  // Returns the time until which the acquire waits for connections to the nodes. Before the first
+  // attempt (`is_first`), that is at least one timeout after the start.
   [[nodiscard]] time_point contact_until(bool is_first) const noexcept {
     return is_first ? std::max(end, start + timeout) : end;
   }
@@ -73,41 +79,55 @@ class acquire_scheduler {
  public:
   enum class phase : std::uint8_t { idle, queued, contacting, attempting, pausing, done };
 
-  // Keeps references to `config` and `lock`.
+  // `config` and `lock` must outlive the scheduler.
   acquire_scheduler(const lock_config& config, const lock_fsm& lock, const node_view& nodes);
 
-  // lock_operation.h describes these four. They are followed by poll().
+  // These four implement the inputs of lock_operation that start a wait or move it on. Call poll()
+  // after each.
   void start(request_port& port) noexcept;
   void queue(request_port& port) noexcept;
   void attempt_early(early_attempt how, request_port& port) noexcept;
   void reach_head(time_point not_before, request_port& port) noexcept;
 
-  // Applies the time, and returns the attempt that is due now. REQUIRES: the kernel is idle.
+  // Acts on the current time, and returns the attempt that is due, if any. REQUIRES: the kernel is
+  // idle.
   [[nodiscard]] std::optional<attempt_request> poll(request_port& port) noexcept;
-  [[nodiscard]] time_point next_timer() const noexcept;  // REQUIRES: the same
+  // When poll() must be called next. REQUIRES: the kernel is idle.
+  [[nodiscard]] time_point next_timer() const noexcept;
 
-  // What the kernel has done. on_rollback() comes before the hints for its releases are asked.
+  // The kernel is rolling an attempt back on these nodes. Call this before calling hints_for() for
+  // the releases of that rollback.
   void on_rollback(node_set nodes) noexcept {
-    if (!flagged_.empty()) flagged_ = flagged_ | nodes;  // unless their replies say otherwise
+    // Any of these nodes may have set the operation's flag, until its reply shows otherwise.
+    if (!flagged_.empty()) flagged_ = flagged_ | nodes;
   }
   void on_attempt_failed(request_port& port) noexcept;
-  void on_finished(request_port& port) noexcept;  // granted, or given up
+  // The operation was granted, or has given up.
+  void on_finished(request_port& port) noexcept;
+  // Returns what one of the kernel's commands should also do with the queue of waiters.
   [[nodiscard]] queue_hints hints_for(const command& c) const noexcept;
-  [[nodiscard]] bool wants_join(node_id n) const noexcept;  // one that is not written yet
-  // Plans the hand-over, and returns the nodes whose replies the release should wait for.
+  // True if a queued join for node n should still be written.
+  [[nodiscard]] bool wants_join(node_id n) const noexcept;
+  // Plans the hand-over to the next waiter. Returns the nodes whose replies the release should wait
+  // for.
   [[nodiscard]] node_set on_release(time_point now) noexcept;
-  // Returns the nodes whose reservations no waiter will use.
+  // Ends the hand-over. Returns the nodes whose reservations must be deleted, since no waiter will
+  // use them.
   [[nodiscard]] node_set on_release_finished(request_port& port) noexcept;
 
-  // A reply is shown before and after the time has been applied.
+  // For each reply, the operation calls before_reply(), then handles any deadlines that have
+  // passed, and then calls on_reply().
   void before_reply(const reply& r, time_point now) noexcept;
   void on_reply(const reply& r, request_port& port) noexcept;
-  void on_wakeup(const wakeup& w, request_port& port) noexcept;  // REQUIRES: accepts_wakeups()
+  // REQUIRES: accepts_wakeups().
+  void on_wakeup(const wakeup& w, request_port& port) noexcept;
   void on_prompt() noexcept {
     if (phase_ == phase::pausing) waiter_.on_prompt();
   }
   void on_nodes_changed(request_port& port) noexcept;
-  void follow_lead(request_port& port) noexcept;  // after queue_view::take_lead_change()
+  // Moves the waiter to the new lead's queue. Call it when queue_view::take_lead_change() returns
+  // true.
+  void follow_lead(request_port& port) noexcept;
 
   void set_config(const lock_config& config) noexcept { config_ = &config; }
   void set_admission(admission_state state) noexcept { admission_ = state; }
@@ -128,7 +148,7 @@ class acquire_scheduler {
   [[nodiscard]] bool is_early() const noexcept { return early_ != early_attempt::none; }
   [[nodiscard]] time_point started() const noexcept { return started_; }
   [[nodiscard]] bool awaits_admission() const noexcept { return awaits_admission_; }
-  // The priority of the next attempt.
+  // Returns the priority of the next attempt in the admission queue.
   [[nodiscard]] priority next_priority() const noexcept {
     const bool is_due = cause_ == cause::reached_head || is_reopening();
     if (is_due || waiter_.where() == waiter_fsm::state::woken) return priority::urgent;
@@ -136,31 +156,39 @@ class acquire_scheduler {
     const bool is_retry = is_early() ? early_ == early_attempt::reentry : waits && attempts() > 0;
     return is_retry ? priority::retry : priority::first;
   }
-  // It is waiting for the lock or for the nodes, and not merely for the result of a try.
+  // True if the operation is waiting for the lock or for the nodes, and not just for the result of
+  // its current try.
   [[nodiscard]] bool is_waiting() const noexcept {
     return phase_ == phase::queued || is_between_tries() ||
            (awaits_admission_ && admission_.is_stalled);
   }
+  // True if the wait is over, and the operation only makes one last attempt to find out which error
+  // to report (W15).
   [[nodiscard]] bool is_ending() const noexcept { return early_ == early_attempt::last; }
   [[nodiscard]] bool is_reopening() const noexcept { return cause_ == cause::unsent; }
   [[nodiscard]] bool accepts_wakeups() const noexcept {
     return !is_early() && (phase_ == phase::attempting || phase_ == phase::pausing);
   }
-  // The next attempt belongs to the same try, for another slot (E7) or after a late quorum (G8).
+  // True if the next attempt asks for another permit of the semaphore (E7).
   [[nodiscard]] bool tries_another_permit() const noexcept {
     return chooser_ && chooser_->has_another();
   }
+  // True if the next attempt belongs to the same try: for another permit, or after a quorum that
+  // came too late (G8).
   [[nodiscard]] bool continues_try() const noexcept { return repeats() || tries_another_permit(); }
-  // It is resolving what may be a split vote, also beyond its wait (G7).
+  // True while the operation resolves a possible split vote, which may take longer than its wait
+  // (G7).
   [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
 
  private:
-  // Why the next attempt is made, if not by the retry policy.
+  // Why the next attempt is due, if it is not timed by the retry policy.
   enum class cause : std::uint8_t {
     none,
-    reached_head,  // of its local queue
-    unsent,        // the client's own pause kept the last one from the nodes (A4)
-    won_too_late,  // the last one won too late (G8); this lasts through the repetition
+    reached_head,  // The operation has become first in its local queue.
+    unsent,        // A pause of the client kept the last attempt from being written (A4).
+    // The last attempt won its quorum after the attempt limit, and must be repeated (G8). This
+    // cause stays set while the repeated attempt is open.
+    won_too_late,
   };
 
   void contact(time_point now) noexcept;
@@ -203,33 +231,41 @@ class acquire_scheduler {
   }
   [[nodiscard]] bool repeats() const noexcept { return cause_ == cause::won_too_late; }
   [[nodiscard]] attempt_id attempts() const noexcept { return lock_.context().attempt; }
-  // These two do not count reopened attempts, which never reached the nodes.
+  // True if the next attempt is the first. Attempts that had to be reopened do not count, since the
+  // client's own pause kept them from reaching a quorum.
   [[nodiscard]] bool is_first_attempt_next() const noexcept { return attempts() == reopened_; }
+  // True if the latest attempt was the first. Attempts that had to be reopened do not count.
   [[nodiscard]] bool was_first_attempt() const noexcept { return attempts() == reopened_ + 1U; }
 
   const lock_config* config_;
   const lock_fsm& lock_;
-  std::unique_ptr<permit_chooser> chooser_;  // null but for a semaphore
-  std::unique_ptr<tie_break> tie_;  // null before the first refusal, and after the tie-break
+  std::unique_ptr<permit_chooser> chooser_;  // Null unless the lock is a semaphore.
+  // Null unless a tie-break may be needed. It is created when a node refuses, or when a yes to an
+  // earlier attempt arrives. It is destroyed when the tie-break ends.
+  std::unique_ptr<tie_break> tie_;
   waiter_fsm waiter_;
-  time_point started_ = never;
-  time_point retry_at_{};
-  time_point connected_by_{};    // when it stops waiting for first handshakes
-  time_point rolled_back_by_{};  // when nodes that have not confirmed a rollback count as silent
+  time_point started_ = never;  // When the wait began.
+  time_point retry_at_{};       // When the next attempt is due.
+  time_point connected_by_{};   // When the operation stops waiting for the first handshakes.
+  // When the operation stops waiting for the nodes to answer the last rollback.
+  time_point rolled_back_by_{};
   [[no_unique_address]] attempt_log log_;
   admission_state admission_;
   phase phase_ = phase::idle;
   cause cause_ = cause::none;
-  early_attempt early_ = early_attempt::none;
-  std::uint8_t reopened_ = 0;  // attempts that the client itself left unsent (A4)
+  early_attempt early_ = early_attempt::none;  // The kind of early attempt under way, if any.
+  std::uint8_t reopened_ = 0;                  // The number of attempts that were reopened (A4).
   queue_view queues_;
   pacing pacing_;
-  node_set flagged_;         // where its flag may keep other kinds out (E3)
-  std::uint32_t tries_ = 0;  // including those skipped in a local queue
+  node_set flagged_;  // The nodes on which this operation's flag may be set (E3).
+  // The number of tries so far. If attempts are limited, it includes the tries that fell due while
+  // the operation waited in its local queue.
+  std::uint32_t tries_ = 0;
   [[no_unique_address]] handover handover_;
-  bool is_behind_ : 1 = false;         // others are ahead of it in its local queue
-  bool lacks_quorum_ : 1 = false;      // too few nodes could vote when it last looked
-  bool awaits_admission_ : 1 = false;  // its attempt is due, but not open yet (A1)
+  bool is_behind_ : 1 = false;     // True while other operations are ahead in the local queue.
+  bool lacks_quorum_ : 1 = false;  // True if too few nodes could vote at the last check.
+  // True while an attempt is due, but has no room to open (A1).
+  bool awaits_admission_ : 1 = false;
 };
 
 }  // namespace redlock::core

@@ -24,7 +24,8 @@ errc attempt_log::end_by_outage() noexcept {
   return errc::no_quorum;
 }
 
-// W15. Callers skip their work on held_by_other, so that answer needs evidence.
+// Reports held_by_other only if there is evidence of a holder (W15). An application that gets this
+// error assumes that the holder does the work, and skips it.
 std::optional<errc> attempt_log::end_wait() noexcept {
   if (!presumes_holder() || blocker_ == blocker::holder) return error_;
   if (blocker_ == blocker::outage) return end_by_outage();

@@ -1,5 +1,5 @@
-// attempt_log: what an acquire has learned from its failed attempts, and so what it reports if it
-// gives up (G4, W15).
+// attempt_log: records what an acquire has learned from its failed attempts, and decides which
+// error it reports when it gives up (G4, W15).
 
 #ifndef REDLOCK_LIB_CORE_WAITING_ATTEMPT_LOG_H
 #define REDLOCK_LIB_CORE_WAITING_ATTEMPT_LOG_H
@@ -11,11 +11,11 @@ namespace redlock::core {
 
 class attempt_log {
  public:
-  // What why() rests on.
+  // What error() is based on.
   enum class evidence : std::uint8_t {
-    votes,            // of its own attempt
-    presumed_holder,  // other operations seemed to be ahead of it
-    outage,           // it gave up in a queue, because no quorum answered (A3)
+    votes,            // The votes on one of the operation's own attempts.
+    presumed_holder,  // Other operations seemed to be ahead, so the nodes were not asked.
+    outage,           // The operation gave up in a queue, because no quorum was answering (A3).
   };
 
   attempt_log(std::size_t nodes, std::size_t quorum) noexcept : votes_(nodes, quorum) {}
@@ -25,9 +25,10 @@ class attempt_log {
     would_deadlock_ = false;
   }
   void on_refusal(const reply& r) noexcept;
-  // An attempt that was cut short or not sent is not conclusive, so the one before it stands.
+  // Records a failed attempt. `is_conclusive` is false if the attempt was cut short or never sent.
+  // The result of the previous attempt then stays in place.
   void on_failed(errc why, const quorum_round& round, bool is_conclusive) noexcept;
-  // `may_mislead`: a refusal of this attempt does not prove that the lock is held.
+  // `may_mislead` is true if a refusal of this attempt does not prove that the lock is held.
   void on_early_attempt_failed(bool may_mislead) noexcept {
     const bool is_presumed = error_ == errc::held_by_other && may_mislead;
     evidence_ = is_presumed ? evidence::presumed_holder : evidence::votes;
@@ -38,8 +39,10 @@ class attempt_log {
   }
   void set_blocker(blocker known) noexcept { blocker_ = known; }
 
-  // Both return the error to report. Without one, it must make a last attempt to find out.
+  // Records that no quorum is answering, and returns the error for that.
   [[nodiscard]] errc end_by_outage() noexcept;
+  // Returns the error to report at the end of the wait. If the result is empty, the operation must
+  // make one last attempt to find out which error applies.
   [[nodiscard]] std::optional<errc> end_wait() noexcept;
 
   [[nodiscard]] errc error() const noexcept { return error_; }
@@ -47,10 +50,13 @@ class attempt_log {
   [[nodiscard]] bool presumes_holder() const noexcept {
     return evidence_ == evidence::presumed_holder;
   }
-  // Those of the last conclusive attempt, as of its end.
+  // The votes on the last conclusive attempt, as they were when it ended.
   [[nodiscard]] const ballot& last_votes() const noexcept { return votes_; }
-  // The same, with later changes while `latest` is still that attempt. A vote that a guard has
-  // voided since would no longer explain why().
+  // Returns the votes on the last conclusive attempt. They include late votes if `latest` is still
+  // that attempt's round.
+  //
+  // Exception: if a guard has voided a yes since the attempt ended, this returns last_votes(). The
+  // changed votes would no longer explain error().
   [[nodiscard]] const ballot& votes(const quorum_round& latest) const noexcept {
     const bool is_same = round_ == latest.id() && (votes_.yes() - latest.votes().yes()).empty();
     return round_ == 0 || is_same ? latest.votes() : votes_;
@@ -60,12 +66,13 @@ class attempt_log {
 
  private:
   nanoseconds key_left_{0};
-  round_id round_ = 0;  // of votes_
+  round_id round_ = 0;  // The round that votes_ belongs to.
   errc error_ = errc::not_held;
   [[no_unique_address]] ballot votes_;
   evidence evidence_ = evidence::votes;
   blocker blocker_ = blocker::holder;
-  bool would_deadlock_ = false;  // E3
+  // True if a node has reported a deadlock for the latest attempt (E3).
+  bool would_deadlock_ = false;
 };
 
 }  // namespace redlock::core

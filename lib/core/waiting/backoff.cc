@@ -8,12 +8,14 @@ namespace {
 constexpr nanoseconds shortest = milliseconds{1};
 constexpr nanoseconds pause_max = std::chrono::hours{1};
 
-// Within 50 %, so that clients that failed together do not retry together.
+// Returns `middle` plus or minus up to 50 %, so that clients that failed together do not retry
+// together.
 nanoseconds about(nanoseconds middle, std::uint64_t random) noexcept {
   return between(std::max(shortest, middle / 2), std::max(shortest, middle / 2 * 3), random);
 }
 
-// Ends a few random milliseconds after the other key expires, so that waiters do not all meet then.
+// Cuts the pause `wanted` short, so that it ends just after the holder's key expires. A few random
+// milliseconds keep the waiters from all retrying at that instant.
 nanoseconds no_later_than(nanoseconds key_left, nanoseconds wanted, std::uint64_t random) noexcept {
   if (key_left <= nanoseconds{0}) return wanted;
   return std::min(wanted, key_left + between(shortest, 4 * shortest, random >> 32));
@@ -46,7 +48,7 @@ std::optional<nanoseconds> pacing::next(const backoff& how, const pause_request&
   return how.max;
 }
 
-// The last pause ends with the budget.
+// Returns a short pause that ends within the spin budget, or nothing once the budget is used up.
 std::optional<nanoseconds> pacing::spin(const backoff& how, const pause_request& at,
                                         std::uint64_t random) noexcept {
   const nanoseconds left = how.spin_budget - at.waited;
@@ -55,7 +57,7 @@ std::optional<nanoseconds> pacing::spin(const backoff& how, const pause_request&
   return std::min(left, about(how.spin_interval, random));
 }
 
-// Full jitter.
+// Returns a random pause between 1 ms and a ceiling that doubles each time ("full jitter").
 nanoseconds pacing::exponential(const backoff& how, std::uint64_t random) noexcept {
   constexpr std::uint32_t doublings_max = 63;
   backed_off_ = std::min(backed_off_ + 1, doublings_max);

@@ -1,4 +1,5 @@
-// How long to pause before the next attempt. No clock; the randomness is an argument.
+// The retry policies, which decide how long an acquire pauses between attempts. They read no clock,
+// and get their random numbers as arguments.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_BACKOFF_H
 #define REDLOCK_LIB_CORE_WAITING_BACKOFF_H
@@ -10,32 +11,31 @@
 
 namespace redlock::core {
 
-// The policy and its numbers, within the limits of options.h.
+// A retry policy and its parameters, as described for lock_options in options.h.
 struct backoff {
   retry_policy policy = retry_policy::hybrid;
-  nanoseconds delay{0};  // at least 1 ms
-  nanoseconds max{0};    // at least delay
+  nanoseconds delay{0};  // At least 1 ms.
+  nanoseconds max{0};    // At least `delay`.
   nanoseconds spin_interval = milliseconds{5};
   nanoseconds spin_budget = milliseconds{200};
-  std::uint32_t spin_tries = 0;  // 0: no limit but the budget
+  std::uint32_t spin_tries = 0;  // With 0, only spin_budget limits the spinning.
   nanoseconds short_hold = milliseconds{50};
   nanoseconds long_hold = milliseconds{200};
-  pause_function own = nullptr;  // of retry_policy::custom
-  void* context = nullptr;
+  pause_function own = nullptr;  // The user's function, for retry_policy::custom.
+  void* context = nullptr;       // The user's argument for that function.
 
   friend bool operator==(const backoff&, const backoff&) = default;
 
-  // Whether the policy depends on how long the resource is usually held.
+  // True if the policy needs to know how long the resource is usually held.
   [[nodiscard]] bool needs_hold_times() const noexcept {
     return policy == retry_policy::adaptive || policy == retry_policy::custom;
   }
 };
 
-// The pauses of one operation, one after the other.
+// pacing: computes the successive pauses of one operation.
 class pacing {
  public:
-  // The next pause; `nullopt` if the policy gives up. At least 1 ms; at most about `max`, or 1.5
-  // times delay (fixed), or 1.5 times spin_interval, or what the user's function says.
+  // Returns the next pause, which is at least 1 ms, or nothing if the policy gives up.
   [[nodiscard]] std::optional<nanoseconds> next(const backoff& how, const pause_request& at,
                                                 std::uint64_t random) noexcept;
 
@@ -46,18 +46,20 @@ class pacing {
   [[nodiscard]] nanoseconds hybrid(const backoff& how, const pause_request& at,
                                    std::uint64_t random) noexcept;
 
-  std::uint32_t spun_ = 0;
-  std::uint32_t backed_off_ = 0;
+  std::uint32_t spun_ = 0;        // The number of short pauses so far.
+  std::uint32_t backed_off_ = 0;  // The number of exponential pauses so far.
 };
 
-// A short random pause, for when an obstacle has gone for all clients at once.
+// Returns a random pause of 1 to 20 ms, for clients that would otherwise all retry at the same
+// moment.
 [[nodiscard]] nanoseconds soon(std::uint64_t random) noexcept;
 
-// hold_times: how long a resource is usually held, as one process sees it; for
-// retry_policy::adaptive. This is a guess, and affects only the pauses between attempts.
+// hold_times: estimates how long a resource is usually held, from what this process sees of it. The
+// estimate affects only the pauses of the adaptive and custom retry policies.
 class hold_times {
  public:
-  // `holder` was seen to have the resource: any number that identifies it, or 0 for nobody.
+  // Records who holds the resource now. `holder` is any number that identifies the holder, or 0 if
+  // it is free.
   void saw(std::uint64_t holder, time_point now) noexcept {
     if (holder == holder_) return;
     if (holder_ != 0) note(now - since_);
@@ -65,8 +67,7 @@ class hold_times {
     since_ = now;
   }
 
-  // The time that 99 of 100 holds did not exceed, of the last `kept`; 0 if no hold was seen from
-  // its beginning to its end yet.
+  // Returns the 99th percentile of the recent hold times, or 0 before a whole hold has been seen.
   [[nodiscard]] nanoseconds usual() const noexcept {
     if (count_ == 0) return nanoseconds{0};
     auto sorted = times_;
@@ -85,10 +86,10 @@ class hold_times {
     count_ = std::min(count_ + 1, samples_max);
   }
 
-  std::array<nanoseconds, samples_max> times_{};
-  std::size_t next_ = 0;
+  std::array<nanoseconds, samples_max> times_{};  // A ring buffer of the latest hold times.
+  std::size_t next_ = 0;                          // Where the next hold time goes in it.
   std::size_t count_ = 0;
-  std::uint64_t holder_ = 0;
+  std::uint64_t holder_ = 0;  // The current holder, which was first seen at since_.
   time_point since_{};
 };
 

@@ -4,7 +4,9 @@ namespace redlock::core {
 
 namespace {
 
-// W10: a queue that had waiters last time comes first, or each queue would serve only itself.
+// Chooses the node that wakes the next waiter. The default is the node that woke this operation, or
+// else the lead. If waiters were seen on a different node, that node is chosen instead, so that its
+// queue does not starve (W10).
 std::optional<node_id> choose_wake_node(const known_waiters& seen,
                                         const node_view& nodes) noexcept {
   const bool is_up = seen.woken_by && nodes.reachable().contains(*seen.woken_by);
@@ -35,7 +37,9 @@ handover_plan plan_handover(const known_waiters& seen, const node_view& nodes,
 
   const bool is_recent = facts.now - facts.confirmed_at < 2 * reserved_for;
   plan.overtook = met_reservation && is_recent && !facts.has_unused_wakeup;
-  // Without such a sign, another key on the waker is the attempt of a waiter that was overtaken.
+  // The wake node's key may carry another token. Treat that key as stale only if there is a sign
+  // that it is. Without such a sign, the key probably belongs to an attempt that is about to win
+  // (W3).
   plan.suspects_stale_key =
       !plan.overtook && (knows_others || seen.was_refused_by_lead || !is_recent || !facts.was_held);
   return plan;
@@ -45,13 +49,15 @@ node_set handover::begin(const handover_plan& plan, known_waiters& seen) noexcep
   plan_ = plan;
   if (plan.expects_waiter) {
     seen.has_met_others = true;
-    seen.waiters_at.insert(*plan.wake_node);  // until its reply says otherwise
+    // Assume a waiter there until that node's reply says otherwise.
+    seen.waiters_at.insert(*plan.wake_node);
   }
   return plan.awaits_wake_node ? node_set{*plan.wake_node} : node_set{};
 }
 
 queue_hints handover::hints_for(const command& release, bool had_turn) const noexcept {
-  if (release.is_resent) return {};  // it must not wake a second waiter (W3)
+  // A resent release leaves the queue alone, or it could wake a second waiter (W3).
+  if (release.is_resent) return {};
   if (release.node != plan_.wake_node) return {.queue = plan_.on_others};
   return {.queue = plan_.on_wake_node,
           .options = {.has_turn = had_turn,
@@ -69,7 +75,9 @@ void handover::on_reply(const reply& r, known_waiters& seen) noexcept {
   }
 }
 
-// W3, W10: if no waiter was woken, one in another queue gets the reservations, or they are dropped.
+// Handles a release that has woken nobody. If another node is known to have a waiter, this wakes
+// that waiter, which can use the reservations (W10). Otherwise it returns the nodes whose
+// reservations must be deleted (W3).
 node_set handover::end(known_waiters& seen, node_set queues, request_port& port) const noexcept {
   if (!seen.knows_others() || has_woken_next_) return {};
   const node_set wake_node = plan_.wake_node ? node_set{*plan_.wake_node} : node_set{};

@@ -1,9 +1,9 @@
-// lead: which node keeps the queue of a resource. All clients choose the same node without asking
-// each other: the one with the highest weight of those that can keep a queue (rendezvous hashing).
-// When a node comes or goes, only the resources that it leads move.
+// Chooses the lead of a resource: the node that keeps its queue of waiters. All clients choose the
+// same node without talking to each other, by rendezvous hashing: the node with the highest weight
+// for this key wins. When a node comes or goes, only the resources that it leads move.
 //
-// Clients may still choose differently while a node restarts, or is down for only one of them. That
-// costs turns; exclusion does not depend on it.
+// Clients can still disagree while a node restarts, or is down for only some of them. That can
+// delay a waiter, but cannot affect exclusion.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_LEAD_H
 #define REDLOCK_LIB_CORE_WAITING_LEAD_H
@@ -17,7 +17,8 @@
 
 namespace redlock::core {
 
-// Mixes the hashes of a node's identity and a lock key. All clients must compute the same weight.
+// Mixes the hashes of a node's identity and of a lock key. All clients must compute the same
+// weight.
 [[nodiscard]] constexpr std::uint64_t lead_weight(std::uint64_t identity,
                                                   std::uint64_t key) noexcept {
   std::uint64_t h = identity ^ std::rotl(key, 32);
@@ -26,13 +27,17 @@ namespace redlock::core {
   return h ^ (h >> 31);
 }
 
-// Which of a client's nodes can keep a queue.
+// The facts that decide which nodes of a lane can keep a queue.
 struct queue_nodes {
-  std::vector<std::uint64_t> names;  // the hash of each address, for servers without an identity
-  node_set silent = {};              // are late or suspected (A6)
-  node_set forbidden = {};           // deny the list commands
-  node_set subscribed = {};
-  node_set loading_scripts = {};  // in their first handshake, or they need time to be found
+  // The hash of each node's address. The hash is used instead of the run ID if a server hides its
+  // run ID.
+  std::vector<std::uint64_t> names;
+  node_set silent = {};      // The nodes that are late with a reply, or suspected (A6).
+  node_set forbidden = {};   // The nodes whose ACL denies the list commands.
+  node_set subscribed = {};  // The nodes whose wake-ups reach this client.
+  // The nodes that need extra time to come up: to load the scripts, or for the search for their
+  // master.
+  node_set loading_scripts = {};
 
   [[nodiscard]] node_view view(const node_table& table) const noexcept {
     return {table.known(),
@@ -41,13 +46,15 @@ struct queue_nodes {
             {},
             !loading_scripts.empty()};
   }
-  // `key`: the hash of the lock key.
+  // Returns the lead, or nothing if no node can keep a queue. `key` is the hash of the lock key.
   [[nodiscard]] std::optional<node_id> lead_of(std::uint64_t key,
                                                const node_table& table) const noexcept;
 };
 
-// Where to wait (W10): on another node if others were seen waiting there, since they may not reach
-// this client's lead. `able`: the nodes that can keep a queue now.
+// Chooses the node whose queue to join. That is the lead, unless other waiters were seen on another
+// node. Those waiters may be unable to reach this client's lead, so the client joins them (W10).
+// `others_at` are the nodes on which waiters were seen, and `able` are those that can keep a queue
+// now.
 [[nodiscard]] std::optional<node_id> queue_to_join(std::optional<node_id> lead, node_set others_at,
                                                    node_set able) noexcept;
 

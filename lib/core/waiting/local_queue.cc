@@ -5,7 +5,8 @@
 namespace redlock::core {
 namespace {
 
-// How long a process may hand a resource on within itself before it pauses for other processes.
+// After passing a lock among its own waiters for this long, a manager pauses briefly, so that other
+// processes can get it.
 constexpr nanoseconds local_streak_max = milliseconds{100};
 
 }  // namespace

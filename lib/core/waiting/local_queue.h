@@ -1,6 +1,6 @@
-// local_queue: the operations of one process that want the same resource in the same way
-// (W12). One at a time competes for it on the nodes, or has it; for a semaphore, as many as there
-// are permits. The others wait behind, first in, first out.
+// local_queue: orders the operations of one manager that want the same resource in the same mode
+// (W12). Only the operation in front competes on the nodes or holds the lock. For a semaphore, as
+// many are in front as it has permits. The others wait behind, first in, first out.
 //
 //                 enter()                    next()
 //     outside ─────────────► behind ─────────────────────► in front
@@ -8,7 +8,8 @@
 //        │          nobody is in front, or it does not wait      │
 //        └──────────────────────── leave() ◄────────────────────┘
 //
-// This saves the nodes work, and keeps the waiters in order. Exclusion does not depend on it.
+// This keeps the load on the nodes independent of the number of local waiters. Exclusion does not
+// depend on it.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUE_H
 #define REDLOCK_LIB_CORE_WAITING_LOCAL_QUEUE_H
@@ -22,10 +23,11 @@ namespace redlock::core {
 
 class local_queue {
  public:
-  // One operation's place in the queue. It must have left before it is destroyed.
+  // The part of an operation that links the operation into a queue. A hook must leave its queue
+  // before it is destroyed.
   class hook {
    public:
-    // `width`: it competes while fewer than so many are in front.
+    // `limit` is how many operations may be in front together: 1, or a semaphore's permits.
     explicit hook(std::uint8_t limit = 1) noexcept : limit_(limit) {}
     hook(const hook&) = delete;
     hook& operator=(const hook&) = delete;
@@ -41,38 +43,44 @@ class local_queue {
     enum class stage : std::uint8_t { outside, behind, in_front, holding };
     stage stage_ = stage::outside;
     std::uint8_t limit_;
-    hook* before_ = nullptr;
+    hook* before_ = nullptr;  // The neighbours in the list of operations that wait behind.
     hook* after_ = nullptr;
   };
 
-  // Whether it may compete now. Else it waits behind the others or, if `waits` is false, must give
-  // up.
+  // Returns true if the operation may compete now. Otherwise it is queued behind the others or, if
+  // `waits` is false, must give up.
   [[nodiscard]] bool enter(hook& h, bool waits) noexcept;
-  void enter_in_front(hook& h) noexcept;  // beside any that are there
-  void enter_behind(hook& h) noexcept;    // even if none is in front
+  // Puts the operation in front, even if its limit of operations in front is already reached.
+  void enter_in_front(hook& h) noexcept;
+  // Adds the operation to those that wait behind, even if no operation is in front.
+  void enter_behind(hook& h) noexcept;
 
-  // It was granted.
+  // The operation has got the lock.
   void on_granted(hook& h) noexcept;
-  // It no longer wants the resource. `held`: it had the resource until now. No-op if it is outside.
+  // Removes the operation, if it is in the queue. `held` is true if it held the lock until now.
   void leave(hook& h, bool held, time_point now) noexcept;
 
-  // The place whose turn it is, or null. If `late`, it must pause first.
+  // The result of next(). `of` is the operation that has just moved to the front, or null if none
+  // has. If `must_pause` is true, the operation should pause briefly, to give other processes a
+  // chance.
   struct next_waiter {
     hook* of = nullptr;
     bool must_pause = false;
   };
   [[nodiscard]] next_waiter next() noexcept;
 
-  // Whether an operation in front holds the lock, or makes a single attempt.
+  // True if the operation in front holds the lock, or is an acquire without a wait. False if no
+  // operation is in front.
   [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
-  // Whether the leases in front leave no room for a place of this width.
+  // True if at least `limit` operations of this queue hold the lock.
   [[nodiscard]] bool is_full(std::uint8_t limit) const noexcept { return holding_ >= limit; }
-  // The place in front that still waits for the resource, or null. REQUIRES: widths of 1.
+  // Returns the operation in front that is still waiting for the lock, or null. REQUIRES: all
+  // limits are 1.
   [[nodiscard]] hook* waiter() const noexcept { return waiter_; }
 
   [[nodiscard]] hook* first_behind() const noexcept { return first_; }
 
-  // Whether next() would return a place.
+  // True if next() would move an operation to the front.
   [[nodiscard]] bool is_due() const noexcept {
     return first_ != nullptr && in_front_ < first_->limit_;
   }
@@ -81,65 +89,68 @@ class local_queue {
  private:
   void unlink(hook& h) noexcept;
 
-  hook* first_ = nullptr;  // of those behind
+  hook* first_ = nullptr;  // The first and the last of the operations that wait behind.
   hook* last_ = nullptr;
-  hook* waiter_ = nullptr;  // in front, and still waiting for the resource
+  hook* waiter_ = nullptr;  // The operation that competes on the nodes, and has no lock yet.
 
-  // Since when the resource has been handed on within this process; `never` if it has not.
+  // Since when the lock has been passed on within this manager; `never` if it has not.
   time_point local_streak_start_ = never;
-  std::uint32_t in_front_ = 0;
-  std::uint32_t holding_ : 31 = 0;  // of those in front
-  bool must_pause_ : 1 = false;
+  std::uint32_t in_front_ = 0;      // The number of operations in front.
+  std::uint32_t holding_ : 31 = 0;  // How many of them hold the lock.
+  bool must_pause_ : 1 = false;     // True if the next operation to move up must pause first.
 };
 
-// One attempt by an operation that keeps its place in a local queue (W12).
+// The reasons for an attempt by an operation that is not yet first in its local queue (W12).
 enum class early_attempt : std::uint8_t {
   none,
-  reentry,       // only if its owner holds the lock
-  reader,        // beside the first reader of the queue
-  woken_reader,  // the same, when that one was woken
-  last,          // at the end of its wait, to learn why it has failed (W15)
+  reentry,  // Its owner may already hold the lock. The nodes grant the attempt only in that case.
+  reader,   // It is a reader, and may be able to share the lock with the first reader.
+  woken_reader,  // It is a reader, and the first reader has been woken.
+  last,          // Its wait is over, and it must find out which error to report (W15).
 };
 
-// What a manager knows about a lock, for an operation that has not asked the nodes itself (W15).
+// What a manager knows about why its waiters cannot get a lock. An operation that gives up without
+// having asked the nodes chooses its error from this value (W15).
 enum class blocker : std::uint8_t { unknown, holder, outage };
 
-// local_queues: the queues of one process for one resource: writers, readers and permits. No waiter
-// is stuck behind another kind that must wait longer (W12). A place keeps the mode with which it
-// has entered.
+// local_queues: the three local queues of one manager for one resource: for writers, readers and
+// permits. They are separate so that no waiter is stuck behind one of another mode that must wait
+// longer (W12). All calls for one operation must pass the same mode.
 class local_queues {
  public:
   using hook = local_queue::hook;
 
-  // As local_queue::enter(). Readers and permits stay queued while a local writer holds the lock.
-  // REQUIRES: readers and permits wait.
+  // Returns true if the operation may compete now, and otherwise queues it. No reader or permit
+  // competes while a local writer holds the lock. REQUIRES: `waits` is true for those two.
   [[nodiscard]] bool enter(hook& h, lock_mode mode, bool waits);
-  // For an adoption, which does not queue.
+  // Enters an adoption, which never waits behind others.
   void enter_in_front(hook& h) noexcept { writers_.enter_in_front(h); }
   void on_granted(hook& h, lock_mode mode) noexcept;
   void leave(hook& h, lock_mode mode, bool held, time_point now) noexcept;
 
-  // A place whose turn it is. There may be more.
+  // Moves one operation to the front, if any queue has one that is due. Call it again for more.
   [[nodiscard]] local_queue::next_waiter next() noexcept;
   [[nodiscard]] bool is_due() const noexcept;
   [[nodiscard]] bool is_empty() const noexcept;
 
-  // Whether leases of this process keep an operation out. `permits`: 0 but for a semaphore.
+  // True if this manager's own leases keep a new operation from getting the lock. `permits` is the
+  // size of the semaphore that the operation asks for; 0 for other locks.
   [[nodiscard]] bool is_full(permit_count permits) const noexcept {
     return writers_.is_full(1) ||
            (shared_ != nullptr && shared_->permits.is_full(permits == 0 ? 1 : permits));
   }
-  // The competing writer and reader, or null.
+  // Returns the writer and the reader that are competing on the nodes. Each may be null.
   [[nodiscard]] std::array<hook*, 2> waiters() const noexcept;
 
-  // The slots that the process holds or asks for. A hint, which may lack some.
+  // The permits that this manager holds or is asking for. The set is only advice, and may lack
+  // some.
   [[nodiscard]] permit_set permits_in_use() const noexcept {
     return shared_ != nullptr ? shared_->permits_in_use : 0;
   }
   void set_permits_in_use(permit_set in_use) { sharing_queues().permits_in_use = in_use; }
 
-  // Null if no reader or permit has waited, or while an operation of this process has the lock
-  // alone.
+  // Returns the queue of readers. It is null if no reader or permit has ever waited, or while a
+  // local writer holds the lock.
   [[nodiscard]] const local_queue* readers() const noexcept {
     return shared_ != nullptr && !writers_.is_held() ? &shared_->readers : nullptr;
   }
@@ -156,7 +167,8 @@ class local_queues {
   [[nodiscard]] sharing& sharing_queues();
 
   local_queue writers_;
-  std::unique_ptr<sharing> shared_;  // made for the first of them
+  // Created for the first reader or permit, to keep plain locks small.
+  std::unique_ptr<sharing> shared_;
 };
 
 }  // namespace redlock::core

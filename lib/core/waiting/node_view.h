@@ -1,4 +1,5 @@
-// The nodes as the waiting logic sees them: what the kernel knows, and their queues.
+// The state of the nodes for the waiting logic: which nodes are available, and which can keep a
+// queue or send wake-ups.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_NODE_VIEW_H
 #define REDLOCK_LIB_CORE_WAITING_NODE_VIEW_H
@@ -10,23 +11,27 @@
 
 namespace redlock::core {
 
-// The nodes as a waiter sees them.
+// The availability of the nodes, together with what a waiter needs to know about their queues.
 struct node_view : node_availability {
-  node_set subscribed = {};          // their wake-ups reach this client
-  node_set queues = {};              // can keep a queue
-  std::optional<node_id> lead = {};  // of one resource; none without fairness
-  bool is_loading_scripts = false;   // a fresh node is
+  node_set subscribed = {};          // The nodes whose wake-ups reach this client.
+  node_set queues = {};              // The nodes that can keep a queue.
+  std::optional<node_id> lead = {};  // The lead of one resource; empty without fairness.
+  bool is_loading_scripts = false;   // True if a connecting node needs extra time to come up.
 };
 
-// What one operation knows about the queues on the nodes, and which node is its lead.
+// queue_view: one operation's copy of the queue fields of a node_view. It notices when the lead
+// changes.
 class queue_view {
  public:
   explicit queue_view(const node_view& nodes) noexcept : lead_(nodes.lead) { set_nodes(nodes); }
 
-  // Takes no new lead, but drops one that is down: with many waiters, this one may get a reply or a
-  // timer before it is told of the next lead.
+  // Copies the queue fields of `nodes`, except the lead. Also drops the current lead if it is no
+  // longer reachable. That cannot wait until the client reports the new lead: with many waiters,
+  // this operation may handle a reply or a timer first.
   void set_nodes(const node_view& nodes) noexcept;
-  void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }  // while it is in no queue
+  // Sets the lead of an operation that is not in any node's queue.
+  void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }
+  // Sets the lead. If it differs, the next take_lead_change() returns true.
   void change_lead(std::optional<node_id> lead) noexcept {
     if (std::exchange(lead_, lead) != lead) has_new_lead_ = true;
   }

@@ -5,6 +5,7 @@
 namespace redlock::core {
 namespace {
 
+// Returns a random member of `candidates`.
 permit_id any_of(permit_set candidates, std::uint64_t random) noexcept {
   permit_set left = candidates;
   for (auto skip = random % static_cast<std::uint64_t>(std::popcount(left)); skip > 0; --skip) {
@@ -38,7 +39,9 @@ bool permit_chooser::choose_another(const ballot& votes) noexcept {
   return has_another_;
 }
 
-// A node that said yes, or has not answered, may have any other slot free.
+// Returns the permits, other than the chosen one, that may be free on a quorum. Only a refusal
+// reports which permits are free. On a node that said yes or has not answered, every permit is
+// assumed to be free.
 permit_set permit_chooser::perhaps_free(const ballot& votes) const noexcept {
   const std::size_t unknown = (votes.yes() | votes.pending()).size();
   permit_set some = 0;

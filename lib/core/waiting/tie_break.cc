@@ -38,7 +38,8 @@ void tie_break::on_refused(time_point now) noexcept {
 
 bool tie_break::is_refusal_final() const noexcept {
   if (retries_ == tie_retries_max) return true;
-  // The holder of this slot says nothing about the vote on the slot before.
+  // If the try has moved on to another permit, the refusal is not final. One rival may hold the new
+  // permit on a quorum, but the vote on the earlier permit may still have been split.
   if (has_changed_permit_) return false;
   for (const node_id n : refused_) {
     if (held_by(holders_[n]).size() >= quorum_) return true;
@@ -48,13 +49,15 @@ bool tie_break::is_refusal_final() const noexcept {
 
 std::optional<time_point> tie_break::decide(time_point now) noexcept {
   counts_until_ = never;
-  // Without a vote it was in no rival's way, and the rivals that have the votes retry.
+  // If this client won no vote, it is not part of a split vote, and the refusal stands. The rivals
+  // that won votes will break the tie among themselves.
   if (!has_won_vote_ || is_refusal_final()) return {};
-  // If a silent node made this attempt last, another split would cost as much: leave more room.
+  // Pause longer after a slow attempt. If a silent node caused the delay, the next attempt will be
+  // slow too, so avoiding another split vote is worth a longer pause.
   const nanoseconds unit = std::max({round_trip_, (now - attempt_start_) / 16, tie_round_trip_min});
   const time_point latest = deadline_ - std::min(2 * unit, timeout_);
   if (now >= latest) return {};
-  // One round trip for the rivals' rollbacks, and two for each rival that goes first.
+  // Wait one round trip for the rivals' rollbacks, and two more for each rival that goes first.
   ++retries_;
   return std::min(now + unit * (1 + 2 * rivals_ahead()) * retries_, latest);
 }
@@ -67,6 +70,7 @@ node_set tie_break::held_by(holder_id rival) const noexcept {
   return where;
 }
 
+// Counts the distinct rivals whose token sorts before this client's.
 std::uint32_t tie_break::rivals_ahead() const noexcept {
   std::uint32_t ahead = 0;
   for (const node_id n : refused_) {

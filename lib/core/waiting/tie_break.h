@@ -1,7 +1,8 @@
-// tie_break: decides whether a refused attempt was a split vote, and when to try again (G7).
+// tie_break: decides whether a refused attempt was a split vote, and when to retry it (G7).
 //
-// Rivals that share the votes all roll back. Each has seen the others' tokens in the refusals, so
-// they agree on an order without talking to each other, and retry one after the other.
+// In a split vote, each rival wins some nodes, and all roll back. Each has seen the others' tokens
+// in the refusals. So they can agree on an order without talking to each other, and retry one after
+// another.
 
 #ifndef REDLOCK_LIB_CORE_WAITING_TIE_BREAK_H
 #define REDLOCK_LIB_CORE_WAITING_TIE_BREAK_H
@@ -13,19 +14,21 @@
 
 namespace redlock::core {
 
-// Stands for the value of a key: equal for equal values, and ordered alike by all clients.
+// A number that stands for a token. A token gives the same number on every client, so that all
+// rivals arrive at the same order.
 using holder_id = std::uint64_t;
 constexpr holder_id holder_id_of(const operation_id& id, attempt_id attempt) noexcept {
   return id[0] + attempt;
 }
 
-// The limits of a tie-break, for one lock (G7) and for a set (S4).
+// A tie-break ends after this many retries or this many node timeouts, so that an acquire without a
+// wait still returns soon. Sets use the same limits (G7, S4).
 inline constexpr std::uint32_t tie_retries_max = 4;
 inline constexpr int tie_timeouts_max = 4;
-// Shorter round trips are lost in scheduling noise.
+// Round trips count as at least this long, since shorter pauses would be lost in scheduling noise.
 inline constexpr nanoseconds tie_round_trip_min = milliseconds{1};
 
-// Whether `wait` may end before the ordinary retries of a waiter have resolved a split vote.
+// True if `wait` is so short that it may end before ordinary retries have resolved a split vote.
 [[nodiscard]] constexpr bool needs_tie_break(nanoseconds wait, nanoseconds round_trip,
                                              nanoseconds timeout) noexcept {
   return wait <= 32 * round_trip && wait < tie_timeouts_max * timeout;
@@ -33,28 +36,31 @@ inline constexpr nanoseconds tie_round_trip_min = milliseconds{1};
 
 class tie_break {
  public:
-  // `timeout`: the node time-out. `start`: of the first attempt.
+  // `timeout` is the node timeout, and `start` the start of the first attempt.
   tie_break(holder_id self, std::size_t quorum, nanoseconds timeout, time_point start) noexcept;
 
-  // `is_same_try`: it asks for another slot of a semaphore (E7).
+  // `is_same_try` is true if the attempt only asks for another permit of a semaphore (E7).
   void on_attempt(bool is_same_try, time_point now) noexcept;
-  // A reply to the latest attempt, before or after that was decided.
+  // Takes a reply to the latest attempt, even one that arrives after the attempt has failed.
   void on_vote(const reply& r, time_point now) noexcept;
-  // A yes to any attempt, however late: that key may have been in a rival's way.
+  // Notes that a node has said yes to one of this operation's attempts, even if the reply came
+  // late. The key that the node set may have blocked a rival.
   void on_won_vote() noexcept { has_won_vote_ = true; }
-  // The try was refused and rolled back: counting its late votes begins.
+  // The try was refused and rolled back. This starts the wait for its late votes.
   void on_refused(time_point now) noexcept;
 
-  // From on_refused() on, the operation runs until deadline() instead of the end of its wait.
+  // True from on_refused() on. The operation then runs until deadline(), instead of the end of its
+  // wait.
   [[nodiscard]] bool is_active() const noexcept { return is_active_; }
   [[nodiscard]] time_point deadline() const noexcept { return deadline_; }
   [[nodiscard]] nanoseconds round_trip() const noexcept { return round_trip_; }
 
+  // True while the tie-break waits for late votes.
   [[nodiscard]] bool is_counting() const noexcept { return counts_until_ != never; }
   [[nodiscard]] time_point counts_until() const noexcept { return counts_until_; }
-  // Whether no late vote could lead to a retry.
+  // True if no late vote could lead to a retry: one rival has a quorum, or the retries are used up.
   [[nodiscard]] bool is_refusal_final() const noexcept;
-  // Ends the counting. Returns when to try again; `nullopt` if the refusal stands.
+  // Stops waiting for late votes. Returns when to retry, or nothing if the refusal stands.
   [[nodiscard]] std::optional<time_point> decide(time_point now) noexcept;
 
  private:
@@ -67,10 +73,11 @@ class tie_break {
   time_point deadline_;
   time_point attempt_start_;
   time_point counts_until_ = never;
-  nanoseconds round_trip_{0};        // of the slowest vote of this attempt
-  nanoseconds usual_round_trip_{0};  // of the slowest node
-  node_set refused_;
-  std::array<holder_id, nodes_max> holders_{};  // where refused
+  nanoseconds round_trip_{0};        // How long the slowest vote on this attempt took.
+  nanoseconds usual_round_trip_{0};  // The smoothed round trip of the slowest node.
+  node_set refused_;                 // The nodes that have refused this attempt.
+  // For each of those nodes, the token that it reported.
+  std::array<holder_id, nodes_max> holders_{};
   std::uint32_t retries_ = 0;
   bool has_won_vote_ = false;
   bool has_changed_permit_ = false;

@@ -10,30 +10,33 @@ namespace {
 // A woken waiter passes its turn on after this many failed attempts in a row, so that one badly
 // connected client cannot stall the queue (W8).
 constexpr std::uint8_t failed_turns_max = 3;
-// The same limit if other holders defeated the attempts, which is not the waiter's fault.
+// Replaces failed_turns_max if other holders refused the attempts, since that is not the waiter's
+// fault.
 constexpr std::uint8_t outvoted_turns_max = 16;
 // After passing its turn, a waiter stays out of the queue for this long, and twice as long each
 // further time, so that it does not waste the next turn too (W8).
 constexpr nanoseconds first_stay_out = milliseconds{50};
 
-// After a split vote, a waiter polls this many times within milliseconds, while its rivals roll
-// back.
+// After a possible split vote, a waiter makes up to this many polls a few milliseconds apart, since
+// its rivals are about to roll back.
 constexpr std::uint8_t quick_polls_max = 3;
 
-// A waiter awaits the reply to a join for at least this long. A lead that needs longer could not
-// deliver a wake-up within the reservation anyway (W5).
+// How long a waiter normally awaits the reply to a join before its next attempt. A lead that needs
+// longer could not deliver a wake-up before the reservation expires anyway (W5).
 constexpr nanoseconds join_timeout = 2 * reserved_for;
-// A slow lead gets this many of its recent reply times instead.
+// For a slow lead, the waiter instead waits this many times the lead's recent reply time.
 constexpr int join_reply_times = 4;
 
-// Waiters with more than this many ahead of them poll less often, or a long queue would overload
-// its lead. Their pause grows with each waiter ahead, up to a limit that keeps a dead lead noticed
-// (W6).
+// A waiter with more waiters ahead than this polls less often, so that a long queue does not
+// overload its lead (W6).
 constexpr std::uint32_t front_waiters_max = 8;
+// Such a waiter pauses between polls for up to this long for each waiter ahead of it.
 constexpr nanoseconds far_poll_per_waiter = milliseconds{30};
+// The longest pause between polls, so that the waiter still notices a dead lead.
 constexpr nanoseconds far_poll_max = std::chrono::seconds{5};
 
-// This many wake-ups are followed by an attempt at once. Later ones are rate-limited (W14).
+// A waiter makes an attempt at once after each of its first wake-ups, up to this number. After
+// further wake-ups, its attempts are rate-limited (W14).
 constexpr std::uint8_t unlimited_wakeups = 3;
 
 // Pauses stop growing at 64 times their first length, so that a waiter never sleeps for long.
@@ -45,11 +48,12 @@ nanoseconds short_pause(std::uint8_t doublings, request_port& port) noexcept {
   return pause * (1 << std::min<int>(doublings, pause_doublings_max));
 }
 
-// These two convert times for the narrow members of waiter_fsm.
+// Returns `t` in milliseconds, wrapped to 32 bits to fit in waiter_fsm::joined_at_.
 std::uint32_t wrapped_ms(time_point t) noexcept {
   return static_cast<std::uint32_t>(t.time_since_epoch() / milliseconds{1});
 }
 
+// Returns `span` in milliseconds, capped at far_poll_max to fit in waiter_fsm::reply_time_.
 std::uint16_t capped_ms(nanoseconds span) noexcept {
   return static_cast<std::uint16_t>(std::min(span, far_poll_max) / milliseconds{1});
 }
@@ -70,8 +74,9 @@ nanoseconds far_poll_after(const reply& r, nanoseconds reply_time, std::uint64_t
   return std::min(pause, r.key_left + pause / 8);
 }
 
-// Returns after how many failed attempts a woken waiter passes its turn on. If the attempt came
-// within the reservation and other holders refused it, the next waiter would do no better (W8).
+// Returns the number of failed attempts after which a woken waiter passes its turn on (W8). The
+// limit is higher if the waiter was not at fault: its attempt ended before the reservation expired,
+// and refusals alone ruled out a quorum. The next waiter would then do no better.
 std::uint8_t tolerated_failures(const waiter_fsm::context& c) noexcept {
   const lock_fsm& lock = c.port.lock();
   const bool was_outvoted = lock.context().blocks_quorum(c.last_votes.no());
@@ -81,13 +86,14 @@ std::uint8_t tolerated_failures(const waiter_fsm::context& c) noexcept {
 
 // True if a woken waiter should pause briefly, to give clients that do not queue a chance.
 bool gives_way(const wakeup& w, request_port& port) noexcept {
-  // A writer has flagged the lock, and may be in no queue. More readers would starve it (E5).
+  // A reader or permit gives way if a waiter of another mode has set its flag. That waiter may not
+  // be in any queue, so a stream of woken readers or permits could starve it (E5).
   if (w.is_contested && !is_writer(port.lock().context().config->mode)) return true;
   // The lock is reserved for this waiter, so no other client could use the pause.
   if (w.has_token) return false;
   // The release has left the lock free. Pause after a long streak of hand-overs (W11), and
-  // otherwise one time in four: if the waiter always paused, a releaser that returns at once would
-  // always win.
+  // otherwise one time in four. If the waiter always paused, it would always lose to a releaser
+  // that acquires the lock again at once.
   return w.streak >= streak_max || port.random() % 4 == 0;
 }
 
@@ -95,10 +101,11 @@ bool gives_way(const wakeup& w, request_port& port) noexcept {
 
 nanoseconds poll_after(std::uint32_t ahead, bool is_subscribed, nanoseconds key_left,
                        std::uint64_t random) noexcept {
-  // Without wake-ups, only a poll finds a reservation, and must do so well before it expires.
+  // A waiter that is not subscribed gets no wake-up, and finds its reservation only by polling. So
+  // it must poll well before a reservation expires.
   if (!is_subscribed) return between(milliseconds{10}, milliseconds{20}, random);
-  // One of the first waiters should poll soon after an unused reservation has expired. The others
-  // poll later, but still poll, since the lead may be gone.
+  // A waiter near the front should poll soon after an unused reservation has expired. Waiters
+  // further back poll later. They must still poll, since the lead may have failed.
   constexpr nanoseconds step = milliseconds{20};
   const nanoseconds last = reserved_for + step * std::min(ahead + 1, front_waiters_max);
   const nanoseconds pause = between(reserved_for, last, random);
@@ -141,8 +148,9 @@ time_point waiter_fsm::on_attempt_failed(errc why, context c) noexcept {
     // An ordinary attempt has failed. The waiter joins the queue once a quorum has replied (W5).
     state_ = state::refused;
   } else if (why != errc::too_slow && ++failed_turns_ < tolerated_failures(c)) {
-    // The waiter was woken, and keeps its turn. It rejoins ahead of its own rollback, since a
-    // release between the rollback and the join would find no trace of it (W7).
+    // The waiter was woken, and keeps its turn. It sends its join before its rollback. Otherwise a
+    // release could arrive between the two, and would find neither the waiter's key nor its queue
+    // entry (W7).
     state_ = state::turn_failed;
     if (has_heard_quorum(c) && was_woken_by_lead(c)) {
       send_join(*others.woken_by, queueing::join_front, c, /*before_rollback=*/true);
@@ -154,8 +162,8 @@ time_point waiter_fsm::on_attempt_failed(errc why, context c) noexcept {
   return join_when_due(c);
 }
 
-// The waiter's rollback may free the key on the lead. It rejoins at the front, so that newcomers
-// still see that it is next (W13).
+// Rejoins the lead's queue at the front. Rolling back the failed attempt may free the key on the
+// lead, and newcomers must then see that this waiter is next (W13).
 void waiter_fsm::keep_turn(const context& c) noexcept {
   if (!was_woken_by_lead(c)) return;
   const node_id lead = *others.woken_by;
@@ -179,7 +187,8 @@ time_point waiter_fsm::join_when_due(const context& c) noexcept {
   if (was_woken()) end_failed_turn(c);
   if (!may_join(c)) return c.retry_at;
 
-  // The waiter may have missed a wake-up before it subscribed, or the lead has prompted it (W9).
+  // Poll now if the waiter has only just subscribed, since it may have missed a wake-up before.
+  // Also poll if the lead has sent a prompt (W9).
   const bool has_just_subscribed =
       !was_subscribed_ && !listed_.empty() && c.nodes.subscribed.contains(*c.nodes.lead);
   const bool must_poll = has_just_subscribed || (is_prompted_ && !is_first_);
@@ -201,8 +210,8 @@ time_point waiter_fsm::join_when_due(const context& c) noexcept {
 }
 
 // Ends the turn of a woken waiter whose attempt has failed. If a quorum has replied, the waiter may
-// rejoin at the front (W7). If none has by the attempt's deadline, the next waiter gets the turn
-// (W8).
+// rejoin the queue at the front (W7). If no quorum has replied by the attempt's deadline, the next
+// waiter gets the turn (W8).
 void waiter_fsm::end_failed_turn(const context& c) noexcept {
   if (has_heard_quorum(c)) {
     turn_ = turn::none;
@@ -211,8 +220,8 @@ void waiter_fsm::end_failed_turn(const context& c) noexcept {
   }
 }
 
-// A waiter sends no join while its turn lasts, while the reply to its last join is due, or shortly
-// after it has passed its turn on.
+// True if join_when_due() may send a join. It sends none while the waiter has the turn from a
+// wake-up, while the last join is unanswered, or shortly after the waiter has passed its turn on.
 bool waiter_fsm::may_join(const context& c) const noexcept {
   return c.may_queue && !was_woken() && awaited_join_ == 0 && c.port.now() >= stays_out_until_;
 }
@@ -231,8 +240,9 @@ time_point waiter_fsm::join(queueing how, const context& c) noexcept {
   send_join(lead, how, c);
   awaited_join_ = last_join_;
 
-  // Put the next attempt off until the lead can have replied. Otherwise a waiter whose round trip
-  // is longer than its pause would never stop retrying.
+  // Put the next attempt off until the lead has had time to reply. Otherwise, if the round trip is
+  // longer than the retry pause, every reply would come too late, and the waiter would keep making
+  // attempts instead of waiting in the queue.
   const time_point now = c.port.now();
   joined_at_ = wrapped_ms(now);
   const nanoseconds patience =
@@ -261,8 +271,9 @@ bool waiter_fsm::send_join(node_id n, queueing how, const context& c,
   return true;
 }
 
-// Clients that cannot reach this waiter's lead queue on another node, and could keep the lock among
-// themselves. So the waiter tries one more node each time, and joins there if others wait (W10).
+// Joins the queue of one more node, but only if other clients wait there (W10). Clients that cannot
+// reach this waiter's lead use another node's queue. Without this join, they could keep the lock
+// among themselves.
 void waiter_fsm::join_elsewhere(const context& c) noexcept {
   const node_set candidates = c.nodes.queues - listed_;
   if (candidates.empty()) return;
@@ -277,7 +288,8 @@ time_point waiter_fsm::on_joined(const reply& r, const context& c) noexcept {
   if (was_awaited) {
     awaited_join_ = 0;
     reply_time_ = capped_ms(milliseconds{wrapped_ms(c.port.now()) - joined_at_});
-    // The entry had gone, so a wake-up may be on its way, and this join has added the entry again.
+    // The poll did not find the waiter's entry, and has added it again. The lead may have removed
+    // the entry to send a wake-up that has not arrived yet.
     if (is_rejoining_ && !r.was_queued) may_have_rejoined_ = true;
     is_rejoining_ = false;
   }
@@ -288,14 +300,15 @@ time_point waiter_fsm::on_joined(const reply& r, const context& c) noexcept {
   if (has_no_entry && r.to.join_id == last_join_) listed_.erase(r.to.node);
   if (!c.is_pausing || !was_awaited || state_ == state::woken) return c.retry_at;
 
-  // A reservation that a waiter with the turn finds is its own: its attempt did not reach the lead.
+  // A waiter joins at the front only if it had the turn. If that join finds a reservation, the
+  // reservation was made for this waiter, whose attempt did not reach the lead to take it.
   const bool is_own_reservation = r.is_reserved && r.to.queue == queueing::join_front;
   if (r.answer == answer::absent || is_own_reservation) return on_key_free(r, c);
   return r.answer == answer::refused ? on_key_taken(r, c) : c.retry_at;
 }
 
-// The key is free on the lead, so the waiter retries at once. If that happens again and again,
-// other nodes are refusing it, and it pauses for longer each time (W5).
+// The key is free on the lead, so the waiter retries at once. If the key is free there repeatedly,
+// other nodes must be refusing the attempts, so the waiter pauses for longer each time (W5).
 time_point waiter_fsm::on_key_free(const reply& r, const context& c) noexcept {
   is_first_ = r.waiting == 0;
   if (!is_first_) others.has_met_others = true;
@@ -315,8 +328,8 @@ time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
   const std::optional<std::uint32_t> ahead_before = std::exchange(ahead_, r.waiting);
   const bool is_first_poll = !ahead_before;
   const bool has_moved_up = is_first_poll || r.waiting < *ahead_before;
-  // Readers or permits hold the lock. Only an attempt can set or renew the flag that keeps more of
-  // them out (E3).
+  // If readers or permits hold the lock, the waiter needs a flag to keep further ones out (E3). A
+  // poll cannot set or renew that flag, so the waiter must make an attempt.
   const bool lacks_flag = !c.has_flag && !has_tried_flag_;
   const bool must_flag = r.is_shared && (!is_first_poll || lacks_flag);
   if (must_flag) has_tried_flag_ = true;
@@ -328,12 +341,15 @@ time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
     // Perhaps no client has a quorum, and the rivals are about to roll back.
     poll_at_ = now + short_pause(quick_retries_++, c.port);
   } else if (has_moved_up && !must_flag) {
-    // The queue works, so wait for the wake-up. The poll only backs it up.
+    // The waiter is new in the queue or has moved up, so it waits for its wake-up. The next poll is
+    // only a fallback in case the wake-up is lost.
     quick_retries_ = 0;
     poll_at_ = now + poll_after(r.waiting, is_subscribed, r.key_left, c.port.random());
     if (is_far) poll_at_ = now + far_poll_after(r, milliseconds{reply_time_}, c.port.random());
   } else {
-    // Attempt now: to set the flag, or because the lock may be free on all nodes but the lead.
+    // Polling cannot help, so make an attempt now. The waiter may need to set its flag, which only
+    // an attempt can do. Or the queue has not moved, so the lead may be the only node on which the
+    // key is still taken.
     return now;
   }
   return c.has_limit ? c.retry_at : c.retry_limit;
@@ -353,8 +369,8 @@ time_point waiter_fsm::on_lead_changed(context c) noexcept {
 // ---- Turns ----
 
 time_point waiter_fsm::on_wakeup(const wakeup& w, const context& c) noexcept {
-  // The node removes the entry of a waiter that it wakes. A poll that crossed the wake-up adds the
-  // entry again, and the waiter must then remove it later (W9).
+  // A node removes the entry of a waiter that it wakes. But a poll that was sent before the wake-up
+  // arrived may have added the entry again, and the waiter must then remove it later (W9).
   if (!may_have_rejoined_ && !is_rejoining_) listed_.erase(w.from);
   state_ = state::woken;
   others.woken_by = w.from;
@@ -368,8 +384,8 @@ time_point waiter_fsm::on_wakeup(const wakeup& w, const context& c) noexcept {
   return std::min(std::max(c.port.now() + pause, earliest_attempt(c)), c.retry_limit);
 }
 
-// Limits the rate of attempts after many wake-ups (W14). The gap is at most half a reservation, so
-// that a useful wake-up among many useless ones is still answered in time.
+// Limits the rate of attempts after many wake-ups (W14). Two attempts are never kept more than 50
+// ms apart, so that the waiter can still answer a useful wake-up before its reservation expires.
 time_point waiter_fsm::earliest_attempt(const context& c) const noexcept {
   if (wakeups_ <= unlimited_wakeups) return {};
   const milliseconds gap{1 << std::min(wakeups_ - unlimited_wakeups, pause_doublings_max)};
@@ -381,7 +397,8 @@ void waiter_fsm::on_finished(request_port& port, bool was_granted) noexcept {
   leave_queues(port, was_granted);
   const bool is_permit = port.lock().context().config->mode == lock_mode::permit;
   const bool is_woken = state_ == state::woken;
-  // A second wake-up during the winning attempt means that another permit is free.
+  // A granted waiter has an unused turn only if it was woken again during its winning attempt on a
+  // semaphore. That wake-up means that another permit is free.
   const bool has_unused_turn = was_granted ? is_woken && is_permit : is_woken || was_woken();
   if (has_unused_turn) pass_turn(port);
 }

@@ -1,5 +1,6 @@
-// waiter_fsm: one operation's place in the queues on the nodes (W4 to W10, W14). It only advises
-// when to make the next attempt.
+// waiter_fsm: decides when one operation joins, polls and leaves the queues on the nodes, and what
+// it does with a wake-up (W4 to W10, W14). It makes no attempts itself, but tells the
+// acquire_scheduler when the next one is due.
 //
 //                    it fails               a quorum has replied: join
 //     attempting ───────────────► refused ─────────────────────────────► queued ◄─┐ poll
@@ -17,14 +18,17 @@
 
 namespace redlock::core {
 
-// It is this operation's turn, says the queue of a node (W2).
+// A node's message that it is this operation's turn (W2).
 struct wakeup {
   node_id from = 0;
-  bool has_token = true;            // the keys are reserved for it; otherwise they are free
-  bool is_contested = false;        // a writer, perhaps in no queue, has left its flag (E3)
-  bool is_other_mode_next = false;  // in the queue, behind those woken with it (E5)
-  nanoseconds streak{0};            // how long hand-overs have continued (W11)
-  permit_id free_permit = 0;        // of a semaphore: one that is free there
+  // True if the wake-up hands over a released token, under which the key is reserved for this
+  // waiter. False if the release has left the key free.
+  bool has_token = true;
+  bool is_contested = false;  // True if a waiter of another mode has set its flag (E3).
+  // True if the next waiter in the queue wants the lock in another mode (E5).
+  bool is_other_mode_next = false;
+  nanoseconds streak{0};      // How long the current streak of hand-overs has lasted (W11).
+  permit_id free_permit = 0;  // For a semaphore: a permit that is free on that node.
 };
 
 // How long a waiter near the front of the queue pauses between two polls (W6). `ahead` is the
@@ -36,38 +40,43 @@ class waiter_fsm {
  public:
   enum class state : std::uint8_t { attempting, refused, turn_failed, queued, woken };
 
-  // The pause between two tries.
+  // What the waiter needs to know from its acquire_scheduler for one call.
   struct context {
     request_port& port;
     const node_view& nodes;
-    const ballot& last_votes;  // of the attempt before
-    time_point retry_at;
-    time_point retry_limit;  // leaves time for a last attempt
-    bool is_pausing;         // if not, an attempt is under way or follows at once
-    bool may_queue;          // it waits, and there is a lead
-    bool has_limit;          // on attempts, so that the retry policy times them
-    bool has_flag;           // on some node (E3)
+    const ballot& last_votes;  // The votes on the previous attempt.
+    time_point retry_at;       // When the next attempt is currently planned.
+    time_point retry_limit;    // The latest time for that attempt, so that it fits into the wait.
+    bool is_pausing;           // False if an attempt is open, or follows at once.
+    bool may_queue;            // True if the operation has a wait, and the resource has a lead.
+    // True if the number of attempts is limited. The retry policy then decides when to retry.
+    bool has_limit;
+    bool has_flag;  // True if the operation may have set a flag on some node (E3).
   };
 
-  // These return when the next attempt is due.
+  // The next six functions each return the time at which the next attempt is due.
   [[nodiscard]] time_point on_attempt_failed(errc why, context c) noexcept;
   [[nodiscard]] time_point on_joined(const reply& r, const context& c) noexcept;
   [[nodiscard]] time_point on_wakeup(const wakeup& w, const context& c) noexcept;
   [[nodiscard]] time_point on_lead_changed(context c) noexcept;
   [[nodiscard]] time_point join_when_due(const context& c) noexcept;
   [[nodiscard]] time_point join(queueing how, const context& c) noexcept;
-  // When to call join_when_due(). `answered_by`: the deadline of the last attempt.
+  // Returns when join_when_due() must be called. `answered_by` is the deadline of the last attempt.
   [[nodiscard]] time_point next_timer(bool may_queue, time_point answered_by) const noexcept;
 
   void on_attempt() noexcept;
-  void on_vote(const reply& r, bool is_lead) noexcept;  // also a late one
-  // The attempt was refused, and the next one follows without a pause.
+  // Takes a yes or no to the latest attempt, even one that arrives after the attempt has failed.
+  void on_vote(const reply& r, bool is_lead) noexcept;
+  // Puts a woken waiter back at the front of the queue, since the wake-up has removed its entry.
+  // Call this if its attempt has failed and the next one follows at once.
   void keep_turn(const context& c) noexcept;
   void on_prompt() noexcept { is_prompted_ = !is_first_ && !listed_.empty(); }
   void on_finished(request_port& port, bool was_granted) noexcept;
 
   [[nodiscard]] state where() const noexcept { return state_; }
-  [[nodiscard]] bool was_woken() const noexcept { return turn_ == turn::woken; }  // for its attempt
+  // True if the latest attempt followed a wake-up.
+  [[nodiscard]] bool was_woken() const noexcept { return turn_ == turn::woken; }
+  // True if the waiter may take a reservation.
   [[nodiscard]] bool has_turn() const noexcept {
     return turn_ != turn::none || state_ == state::woken;
   }
@@ -79,7 +88,7 @@ class waiter_fsm {
   known_waiters others;
 
  private:
-  // Why the latest attempt may take reservations (W4).
+  // Why the latest attempt may take a reservation; `none` if it may not (W4).
   enum class turn : std::uint8_t { none, first_in_queue, woken };
 
   bool send_join(node_id n, queueing how, const context& c, bool before_rollback = false) noexcept;
@@ -94,31 +103,46 @@ class waiter_fsm {
   [[nodiscard]] bool has_heard_quorum(const context& c) const noexcept;
   [[nodiscard]] time_point earliest_attempt(const context& c) const noexcept;
 
-  time_point poll_at_ = never;
-  time_point stays_out_until_{};  // of the queues (W8)
-  node_set heard_;                // have replied to the attempt
-  node_set listed_;               // may have its queue entry
-  std::uint32_t last_join_ = 0;
-  std::uint32_t awaited_join_ = 0;      // that the lead has not answered
-  std::optional<std::uint32_t> ahead_;  // waiters, by the last reply since it joined anew
-  // In milliseconds and narrow, since every lease has them.
-  std::uint32_t joined_at_ = 0;   // when the awaited join was sent; wraps around
-  std::uint16_t reply_time_ = 0;  // of the last join, or of the slowest node at a later refusal
+  time_point poll_at_ = never;  // When to poll the lead next.
+  // After passing its turn on, the waiter joins no queue before this time (W8).
+  time_point stays_out_until_{};
+  node_set heard_;               // The nodes that have replied to the latest attempt.
+  node_set listed_;              // The nodes whose queue may have an entry for this waiter.
+  std::uint32_t last_join_ = 0;  // The ID of the latest join.
+  // The ID of the join that the lead has yet to answer; 0 if none.
+  std::uint32_t awaited_join_ = 0;
+  // The number of waiters ahead, from the last poll. It is empty before the first poll after each
+  // attempt.
+  std::optional<std::uint32_t> ahead_;
+  // When the awaited join was sent, in milliseconds; the value wraps around. joined_at_ and
+  // reply_time_ use small integer types to save memory, since every lease contains a waiter_fsm.
+  std::uint32_t joined_at_ = 0;
+  // An estimate of the lead's reply time, in milliseconds. The reply to a join sets it. A refusal
+  // raises it to the round trip of the slowest node, if that is longer.
+  std::uint16_t reply_time_ = 0;
   state state_ = state::attempting;
   turn turn_ = turn::none;
-  node_id last_other_queue_ = 0;        // the last node that join_elsewhere() asked
-  std::uint8_t wakeups_ = 0;            // in all
-  std::uint8_t failed_turns_ = 0;       // in a row
-  std::uint8_t passed_turns_ = 0;       // in all
-  std::uint8_t quick_retries_ = 0;      // in a row, for a key that seemed free or split
-  bool is_first_ : 1 = false;           // in the queue, with the key free
-  bool is_prompted_ : 1 = false;        // since it last joined (W9)
-  bool is_rejoining_ : 1 = false;       // the awaited join may cross a wake-up (W9)
-  bool may_have_rejoined_ : 1 = false;  // a join has added the entry that a wake-up removed
-  bool was_subscribed_ : 1 = false;     // when it last joined
-  bool has_new_lead_ : 1 = false;       // since it last joined
-  bool has_tried_flag_ : 1 = false;     // it has made an attempt only to set one
-  bool has_reservation_ : 1 = false;    // perhaps, from the wake-up for its attempt
+  node_id last_other_queue_ = 0;   // The node that join_elsewhere() tried last.
+  std::uint8_t wakeups_ = 0;       // The number of wake-ups so far.
+  std::uint8_t failed_turns_ = 0;  // The number of failed attempts after a wake-up, in a row.
+  std::uint8_t passed_turns_ = 0;  // How often the waiter has passed its turn on.
+  // The number of quick retries and quick polls in a row. The waiter retries quickly when it finds
+  // the key free on the lead. It polls quickly after a possible split vote.
+  std::uint8_t quick_retries_ = 0;
+  bool is_first_ : 1 = false;     // True if the last poll found the key free and nobody ahead.
+  bool is_prompted_ : 1 = false;  // True if the lead has sent a prompt since the last join (W9).
+  // True while a poll awaits its reply. A poll is a join by a waiter that may already be queued. If
+  // the lead wakes the waiter meanwhile, the poll may add the waiter's entry again (W9).
+  bool is_rejoining_ : 1 = false;
+  // True if a join may have restored an entry that a wake-up removed.
+  bool may_have_rejoined_ : 1 = false;
+  // True if the client was subscribed to the lead at the last join.
+  bool was_subscribed_ : 1 = false;
+  bool has_new_lead_ : 1 = false;    // True if the lead has changed since the last join.
+  bool has_tried_flag_ : 1 = false;  // True once the waiter has made an attempt just to set a flag.
+  // True if the reservation from a wake-up may still exist, because no join has given it back.
+  bool has_reservation_ : 1 = false;
+  // True if the latest wake-up said that the next waiter wants the lock in another mode (E5).
   bool is_other_mode_next_ : 1 = false;
 };
 

@@ -95,7 +95,7 @@ void blocking_stream::wait(short events) {
   if (seen <= 0) throw std::runtime_error("the server did not answer in time");
 }
 
-// A number of bytes; 0 if it cannot be done now.
+// Returns the number of bytes transferred, or 0 if the socket is not ready. Throws on an error.
 std::size_t blocking_stream::checked(const char* what, std::ptrdiff_t result) const {
   if (result >= 0) return static_cast<std::size_t>(result);
   if (result == -EAGAIN) return 0;

@@ -24,7 +24,7 @@ bool inbox::put(job& j, poster who) {
   }
   if (j.is_deferrable) --slice_left_;
   jobs_.push_back(std::move(j));
-  // Under the lock: close() must not take the handle away in between.
+  // Wake the loop under the lock, so that close() cannot take the handle away meanwhile.
   if (who == poster::another_thread && wake_ != nullptr && !std::exchange(woken_, true)) {
     uv_async_send(wake_);
   }

@@ -21,35 +21,36 @@ namespace redlock::platform::uv {
 // do no harm.
 class inbox {
  public:
-  // Who posts. Only another thread has to wake the loop: the loop itself looks here before it
-  // sleeps, and a helper will run the loop next, or call wake().
+  // The thread that posts a job. Only another thread has to wake the loop. The loop checks the
+  // inbox before it sleeps, and a helper either runs the loop next or calls wake().
   enum class poster : unsigned char { another_thread, the_loop, a_helper };
 
-  // The deferrable jobs of one iteration. Further ones wait, in order, and other jobs pass them.
+  // The most deferrable jobs in one iteration. Further ones wait in order, and other jobs overtake
+  // them.
   static constexpr std::size_t slice = 1000;
-  // All jobs of one iteration.
+  // The most jobs of any kind in one iteration.
   static constexpr std::size_t jobs_max = 2 * slice;
 
   // From now until close(), wakes the loop through `wake`.
   void open(uv_async_s* wake) noexcept;
 
-  // False if the inbox is closed: the job was not taken, and is destroyed.
+  // Returns false, and destroys the job, if the inbox is closed.
   template <class F>
   bool post(F f, poster who = poster::another_thread) {
     job j(std::move(f));
     return put(j, who);
   }
-  // The same, but a job that was not taken is left as it is.
+  // Like post(), but leaves the job untouched if the inbox is closed.
   bool put(job& j, poster who);
 
-  // Wakes the loop if a job is left here that a helper has posted.
+  // Wakes the loop if a job that a helper has posted is still waiting.
   void wake() noexcept;
 
   // Runs the jobs that were posted before the call, in order and up to the iteration's limit. True
   // if more have come meanwhile.
   bool drain() noexcept;
 
-  // Gives the next slice to drain(). Returns true if there are jobs for it.
+  // Releases the next slice of deferred jobs to drain(). Returns true if any jobs are waiting.
   [[nodiscard]] bool end_iteration();
 
   // Runs the jobs that are left. From now on, refuses all jobs.
@@ -62,10 +63,10 @@ class inbox {
   std::size_t slice_left_ = slice;  // 0 while there are deferred jobs
   // These three belong to the loop thread.
   std::vector<job> running_;  // keeps its memory
-  std::size_t next_ = 0;      // in running_
+  std::size_t next_ = 0;      // The index of the next job in running_.
   std::size_t jobs_left_ = jobs_max;
   uv_async_s* wake_ = nullptr;
-  bool woken_ = false;  // since the last drain()
+  bool woken_ = false;  // True if the loop has been woken since the last drain().
   bool closed_ = false;
 };
 

@@ -63,12 +63,14 @@ class loop::alarm {
  public:
   // Throws std::system_error if the system gives no working timer.
   explicit alarm(loop& owner) : loop_(owner) {
-    auto poll = std::make_unique<uv_poll_t>();  // while there is no descriptor to be left behind
+    // Allocated first, so that a failure cannot leak the descriptor.
+    auto poll = std::make_unique<uv_poll_t>();
     fd_ = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
     if (fd_ < 0) throw std::system_error(errno, std::system_category(), "timerfd_create");
     try {
       const itimerspec off{};
-      if (timerfd_settime(fd_, 0, &off, nullptr) != 0) {  // set() could not report this
+      // Test the timer now, since set() cannot report an error.
+      if (timerfd_settime(fd_, 0, &off, nullptr) != 0) {
         throw std::system_error(errno, std::system_category(), "timerfd_settime");
       }
       throw_if_failed(uv_poll_init(loop_.uv(), poll.get(), fd_), "uv_poll_init");
@@ -83,16 +85,17 @@ class loop::alarm {
                 }) == 0);
   }
   ~alarm() {
-    poll_.reset();  // before its descriptor
+    poll_.reset();  // The poll handle must close before its descriptor.
     ::close(fd_);
   }
 
   // Sets the alarm to `at` if that is earlier than its present time; never postpones it.
   void set(time_point at) noexcept {
-    // One that rings too early costs a look; setting it again for every change would cost more.
+    // An alarm that fires too early costs one iteration, which is cheaper than a system call for
+    // every change.
     if (at >= armed_) return;
     armed_ = at;
-    // Zero would switch it off.
+    // A time of zero would turn the timer off.
     const auto since_boot = std::max(at.time_since_epoch(), nanoseconds{1});
     const auto seconds = std::chrono::floor<std::chrono::seconds>(since_boot);
     itimerspec when{};
@@ -117,7 +120,7 @@ class loop::alarm {
 };
 
 void loop::loop_deleter::operator()(uv_loop_s* loop) const noexcept {
-  // Runs once more, for handles that were closed and not yet given back.
+  // Run the loop until libuv has finished closing all handles.
   while (uv_loop_close(loop) == UV_EBUSY) uv_run(loop, UV_RUN_NOWAIT);
   delete loop;
 }
@@ -146,7 +149,7 @@ loop::loop(uv_loop_s* users) : uv_(users) {
   const int error = uv_async_init(uv_, async.get(), [](uv_async_t* handle) {
     auto* self = static_cast<loop*>(handle->data);
     if (self->closed_) return;
-    self->begin_event(clock::now());  // first of all, what has run out meanwhile (C4)
+    self->begin_event(clock::now());  // Handle expired deadlines first (C4).
     self->mail_->drain();
   });
   throw_if_failed(error, "uv_async_init");
@@ -169,7 +172,7 @@ std::chrono::system_clock::time_point loop::wall_now() const noexcept {
 }
 
 void loop::fill_random(std::span<std::uint64_t> words) noexcept {
-  // Up to 256 bytes come whole and without failure once check_random_source() has passed.
+  // After check_random_source() has passed, a read of up to 256 bytes cannot fail or be short.
   util::check(::getrandom(words.data(), words.size_bytes(), 0) ==
               static_cast<ssize_t>(words.size_bytes()));
 }
@@ -203,18 +206,22 @@ void loop::begin_event(time_point now) noexcept {
 }
 
 void loop::on_iteration_end() noexcept {
-  // What has ended runs first, and then what that has asked for, so that both leave in one write.
+  // Run the completions first, and then the calls that they have made, so that all commands leave
+  // in one write.
   const std::shared_ptr<inbox> mail = mail_;
-  begin_event(clock::now());  // a loop of the user's may not have run for long (C4)
+  // A user's loop may not have run for a long time, so deadlines may have expired (C4).
+  begin_event(clock::now());
   if (mail->drain()) mail->drain();
   const time_point now = clock::now();
   const time_point alarm_at = handler_->on_iteration_end(std::exchange(polled_at_, now), now);
-  awake_ = false;  // from here on, who posts has to wake it: a handle of the user's may come later
+  // From here on, a poster must wake the loop, since a callback of the user's may still run in this
+  // iteration.
+  awake_ = false;
   if (!closed_) alarm_->set(mail->end_iteration() ? now : alarm_at);
   if (at_iteration_end_) at_iteration_end_();
 }
 
-// Gives everything back to the loop, which then ends, if it is our own.
+// Closes all handles. If the loop is our own, it then ends.
 void loop::close() noexcept {
   closed_ = true;
   mail_->close();
@@ -222,8 +229,8 @@ void loop::close() noexcept {
   if (own_) {
     wake_.reset();
   } else {
-    // The handle that stands for all of ours: libuv calls back for what was closed in one iteration
-    // in one go, and for what was closed first at last.
+    // This handle's callback stands for all our handles. libuv runs the close callbacks of one
+    // iteration together, and that of the first closed handle last.
     uv_close(reinterpret_cast<uv_handle_t*>(wake_.release()), [](uv_handle_t* handle) {
       auto* self = static_cast<loop*>(handle->data);
       delete reinterpret_cast<uv_async_t*>(handle);

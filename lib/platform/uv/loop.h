@@ -39,7 +39,7 @@ class loop final : public event_loop {
   // On the user's loop, f is called after close(), once no handle is left. It may destroy this.
   void when_gone(std::function<void()> f) { when_gone_ = std::move(f); }
 
-  // Any thread.
+  // ---- These may be called from any thread ----
 
   [[nodiscard]] time_point now() const noexcept override { return clock::now(); }
   [[nodiscard]] std::chrono::system_clock::time_point wall_now() const noexcept override;
@@ -49,19 +49,19 @@ class loop final : public event_loop {
   // Whether close() has left a lookup running.
   [[nodiscard]] bool has_detached_threads() const noexcept { return lookups_.has_detached(); }
 
-  // Our own loop: its thread calls this, which returns once nothing is left on the loop.
+  // Runs our own loop on its own thread. Returns once no handle is left on the loop.
   void run() noexcept { shared_->run(); }
-  // Our own loop: a thread that has nothing else to do may run it. False if another thread runs it
-  // now. Else this is the loop thread until leave().
+  // Lets an idle thread run our own loop. Returns false if another thread is running it. Otherwise
+  // the caller is the loop thread until it calls leave().
   [[nodiscard]] bool enter() noexcept { return shared_ && shared_->enter(); }
-  // Waits for an event until then at the longest, and runs one iteration. False if the time is up,
-  // or the loop has ended.
+  // Waits for an event, at most until `until`, and runs one iteration. Returns false if the time is
+  // up, or the loop has ended.
   bool iterate(time_point until = never) noexcept { return shared_->iterate(until); }
   void leave() noexcept { shared_->leave(); }
-  // Wakes the loop for the jobs of a helper that did not enter.
+  // Wakes the loop for the jobs of a thread that has posted them but could not enter().
   void wake() noexcept { mail_->wake(); }
 
-  // The loop thread.
+  // ---- These may be called only on the loop thread ----
 
   void open(loop_handler& handler) noexcept override;
   void close() noexcept override;
@@ -70,7 +70,7 @@ class loop final : public event_loop {
   void resolve(route_request request, std::function<void(route)> then) override;
   [[nodiscard]] std::unique_ptr<stream> make_stream(stream::handler& handler) override;
 
-  // For its streams.
+  // These two are for the loop's streams.
   void begin_event(time_point now) noexcept;  // call it first in every event
   [[nodiscard]] uv_loop_s* uv() noexcept { return uv_; }
   // The connections read into this, one after the other. It is too large for the stack of a user's
@@ -90,11 +90,13 @@ class loop final : public event_loop {
   void on_iteration_end() noexcept;
 
   loop_handler* handler_ = nullptr;
-  std::unique_ptr<uv_loop_s, loop_deleter> own_;  // null: it is the user's
+  std::unique_ptr<uv_loop_s, loop_deleter> own_;  // Null if the loop is the user's.
   uv_loop_s* uv_;
-  std::unique_ptr<shared_loop> shared_;  // null: it is the user's
-  std::atomic<std::thread::id> thread_;  // that runs the user's loop
-  bool awake_ = false;  // only on the loop thread: it will look into its inbox before it sleeps
+  std::unique_ptr<shared_loop> shared_;  // Null if the loop is the user's.
+  std::atomic<std::thread::id> thread_;  // The thread that runs the user's loop.
+  // True while the loop is certain to check its inbox before it sleeps. Used only on the loop
+  // thread.
+  bool awake_ = false;
   bool closed_ = false;
   time_point polled_at_{};  // the latest poll returned at this time or later
   std::shared_ptr<inbox> mail_ = std::make_shared<inbox>();

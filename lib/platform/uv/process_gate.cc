@@ -1,4 +1,5 @@
-// Only atomics, which need no destructor at exit, and which a child can reset.
+// The state consists only of atomics, which need no destructor at exit, and which a child process
+// can reset.
 
 #include "platform/uv/process_gate.h"
 
@@ -19,7 +20,7 @@ struct gate_state {
   std::chrono::milliseconds patience;
   std::atomic<int> inside = 0;
   std::atomic<int> forks = 0;
-  std::atomic<clock::time_point> entered_at = {};  // the latest section
+  std::atomic<clock::time_point> entered_at = {};  // When the latest section began.
 };
 
 constinit std::array<gate_state, 3> gates{
@@ -57,7 +58,8 @@ void in_child() noexcept {
   for (gate_state& g : gates) g.forks = g.inside = 0;
 }
 
-// At load time, since a handler that is added during a fork() does not run for it.
+// The handlers are added at load time, since one that is added during a fork() does not run for
+// that fork.
 [[maybe_unused]] const int fork_handlers = ::pthread_atfork(before_fork, in_parent, in_child);
 
 }  // namespace
@@ -75,7 +77,8 @@ process_gate::process_gate(gate_section kind) noexcept : kind_(kind) {
 
 process_gate::~process_gate() { --gate_of(kind_).inside; }
 
-// Not at load time: handlers run in reverse order, and this one must precede OpenSSL's.
+// This cannot happen at load time: exit handlers run in reverse order, and this one must run before
+// OpenSSL's.
 void guard_sections_at_exit() noexcept {
   const process_gate gate(gate_section::setup);
   if (!has_exit_handler.exchange(true) && std::atexit(before_exit) != 0) has_exit_handler = false;

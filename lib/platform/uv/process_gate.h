@@ -33,7 +33,8 @@ class process_gate {
 // first, exit() frees its state, while a detached thread may still need it.
 void guard_sections_at_exit() noexcept;
 
-// True from then on. A section that finds it false can use OpenSSL until it ends.
+// True once that exit handler has started. A section that finds this false may use OpenSSL until
+// the section ends.
 [[nodiscard]] bool is_exiting() noexcept;
 
 }  // namespace redlock::platform::uv

@@ -30,7 +30,8 @@ void resolve(const std::string& host, std::uint16_t port, route& result) {
   }
 }
 
-// The user's code among it: whatever it throws, only this node goes without.
+// Runs a step of the lookup, which may be user code. An exception fails only this node's
+// connection.
 template <class Ask>
 bool succeeds(const char* without, route& result, Ask ask) noexcept {
   try {

@@ -1,5 +1,5 @@
-// Does off the loop what may block before a connection can be made: getaddrinfo(), the user's
-// function for credentials, and reading certificates.
+// Runs the steps before a connection that may block, on other threads than the loop's:
+// getaddrinfo(), the user's callback for credentials, and reading certificates.
 
 #ifndef REDLOCK_LIB_PLATFORM_UV_RESOLVER_H
 #define REDLOCK_LIB_PLATFORM_UV_RESOLVER_H
@@ -24,7 +24,7 @@
 
 namespace redlock::platform::uv {
 
-// Thrown by whatever will have no answer before an operator acts.
+// An error that lasts until an operator acts.
 class misconfigured final : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
@@ -33,7 +33,7 @@ class misconfigured final : public std::runtime_error {
 // Blocks for as long as the name server, the user's function and the file system take.
 [[nodiscard]] route look_up(const route_request& what);
 
-// Nothing if the lookup could block.
+// Returns the route, or nothing if the lookup could block.
 [[nodiscard]] std::optional<route> look_up_now(const route_request& what);
 
 // Runs each lookup on a thread of its own. It never waits for a lookup, since a name server may be

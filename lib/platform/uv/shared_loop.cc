@@ -1,5 +1,5 @@
-// How threads take turns at the loop. Its descriptor is an epoll of libuv's, which another epoll
-// can watch without taking anything from it.
+// Threads take turns at running the loop. libuv's descriptor is an epoll instance, which a second
+// one can watch without consuming its events.
 
 #include "platform/uv/shared_loop.h"
 
@@ -17,10 +17,11 @@
 namespace redlock::platform::uv {
 namespace {
 
-// After so many events without a guest, the loop's own thread stays in the loop.
+// After this many events without a guest, the loop's own thread stops giving way and stays in the
+// loop.
 constexpr int way_max = 100;
 
-// What a guest does at most before it leaves: the work of others may never end.
+// The most iterations that a guest runs before it leaves, since other callers' work may never end.
 constexpr int last_iterations = 8;
 
 }  // namespace
@@ -45,7 +46,8 @@ shared_loop::~shared_loop() {
   ::close(events_);
 }
 
-// Only while nobody runs the loop: whoever does sees the events himself.
+// The loop's descriptor is watched only while no thread runs the loop. A thread that runs it sees
+// the events itself.
 void shared_loop::watch(bool on) noexcept {
   epoll_event of_loop{.events = on ? std::uint32_t{EPOLLIN} : 0, .data = {}};
   util::check(epoll_ctl(events_, EPOLL_CTL_MOD, uv_backend_fd(loop_), &of_loop) == 0);
@@ -64,13 +66,13 @@ void shared_loop::run() noexcept {
   running_.unlock();
 }
 
-// Until an event comes that no guest takes care of.
+// Leaves the loop to guests, until an event arrives that none of them handles.
 void shared_loop::give_way() noexcept {
   --way_;
   runner_ = std::thread::id();
   watch(true);
   running_.unlock();
-  do {  // if it cannot have the loop then, another guest has, who takes care of the event
+  do {  // If the loop is taken at that point, another guest has it and will handle the event.
     epoll_event event;
     epoll_wait(events_, &event, 1, -1);
     eventfd_t times = 0;
@@ -80,8 +82,8 @@ void shared_loop::give_way() noexcept {
   runner_ = std::this_thread::get_id();
 }
 
-// Waits outside of uv_run(), which may first do what this thread is waiting for, and then would
-// wait for an event all the same.
+// Waits outside uv_run(). That function could finish the work that this thread is waiting for, and
+// then still block for an event.
 bool shared_loop::iterate(time_point until) noexcept {
   if (!is_unsettled_ && uv_backend_timeout(loop_) != 0) {
     int most = -1;
@@ -96,7 +98,7 @@ bool shared_loop::iterate(time_point until) noexcept {
   return uv_run(loop_, UV_RUN_NOWAIT) != 0;
 }
 
-// Until all that has happened is done with, without waiting for more.
+// Runs iterations until all work that has begun is finished, without waiting for new events.
 bool shared_loop::settle() noexcept {
   bool is_alive = true;
   do {
@@ -110,12 +112,12 @@ bool shared_loop::enter() noexcept {
   if (!running_.try_lock()) return false;
   if (!is_open_) {
     running_.unlock();
-    eventfd_write(bell_, 1);  // its own thread may have found it locked
+    eventfd_write(bell_, 1);  // Wake the loop's own thread, which may have found the loop locked.
     return false;
   }
   watch(false);
   runner_ = std::this_thread::get_id();
-  is_open_ = uv_run(loop_, UV_RUN_NOWAIT) != 0;  // what it has posted
+  is_open_ = uv_run(loop_, UV_RUN_NOWAIT) != 0;  // Run the jobs that the guest has posted.
   return true;
 }
 

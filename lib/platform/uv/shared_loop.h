@@ -1,5 +1,6 @@
-// shared_loop: a loop that its own thread runs, or another one that would only wait for it (rule
-// H1). This saves a switch of threads, which takes longer than a master takes to answer.
+// shared_loop: a loop that is run either by its own thread or by a guest: a caller's thread that
+// would otherwise just wait for it (H1). That saves a switch of threads, which takes longer than a
+// master takes to answer.
 //
 //                    nothing to do                    enter()
 //     its own thread ─────────────▶ nobody runs it ─────────────▶ a guest
@@ -25,8 +26,8 @@ namespace redlock::platform::uv {
 
 class shared_loop {
  public:
-  // `is_unsettled`: whether the loop needs another iteration to finish what it has begun.
-  // Throws std::system_error if the system gives no descriptor.
+  // `is_unsettled` is true whenever the loop needs another iteration to finish its work. Throws
+  // std::system_error if no descriptor is available.
   shared_loop(uv_loop_s* loop, const bool& is_unsettled);
   shared_loop(const shared_loop&) = delete;
   shared_loop& operator=(const shared_loop&) = delete;
@@ -38,10 +39,10 @@ class shared_loop {
   // For any other thread: true if nobody ran the loop, so that this thread runs it until leave().
   // It has then already run one iteration, without waiting.
   [[nodiscard]] bool enter() noexcept;
-  // Waits for an event, but no longer than that, and runs one iteration. False if the time is up,
-  // or nothing is left on the loop.
+  // Waits for an event, at most until `until`, and runs one iteration. Returns false if the time is
+  // up, or no handle is left on the loop.
   bool iterate(time_point until = never) noexcept;
-  void leave() noexcept;  // in bounded time
+  void leave() noexcept;  // Ends the guest's turn. This takes a bounded time.
 
   // Thread safety: any thread.
   [[nodiscard]] bool is_run_here() const noexcept {

@@ -15,14 +15,14 @@ namespace redlock::platform::uv {
 namespace {
 
 void set(int fd, int level, int name, int value) noexcept {
-  // Each makes the connection better, none is needed; a unix socket has none of them.
+  // Errors are ignored, since no option is essential, and a Unix socket supports none of them.
   static_cast<void>(::setsockopt(fd, level, name, &value, sizeof value));
 }
 
 void tune(int fd) noexcept {
   set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-  // A peer that vanished without a word while the connection was idle is noticed in 25 seconds;
-  // with commands pending, the rule for hung connections is faster.
+  // Keep-alives notice within 25 seconds that an idle connection's peer has vanished. While
+  // commands are pending, hung_timeout notices that sooner.
   set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
   set(fd, IPPROTO_TCP, TCP_KEEPIDLE, 10);
   set(fd, IPPROTO_TCP, TCP_KEEPINTVL, 5);

@@ -12,7 +12,8 @@ namespace redlock::platform::uv {
 namespace {
 
 constexpr const char* unwatched = "cannot watch the socket";
-// In one iteration. A server that never stops sending must not occupy the loop.
+// The most reads in one iteration, so that a server that never stops sending cannot occupy the
+// loop.
 constexpr int reads_max = 32;
 
 class socket_stream final : public stream {

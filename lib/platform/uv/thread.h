@@ -16,7 +16,8 @@ std::thread quiet_thread(F f) {
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);  // a thread inherits the mask of its maker
+  // A new thread inherits the signal mask of its creator.
+  pthread_sigmask(SIG_SETMASK, &all, &before);
   struct restore {
     const sigset_t* mask;
     ~restore() { pthread_sigmask(SIG_SETMASK, mask, nullptr); }

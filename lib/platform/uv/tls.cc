@@ -19,7 +19,7 @@
 namespace redlock::platform::uv {
 namespace {
 
-// What the socket said last, for OpenSSL does not pass it on.
+// Keeps the socket's last result, since OpenSSL does not pass it on.
 struct wire {
   stream_socket* over = nullptr;
   int error = 0;
@@ -50,7 +50,8 @@ long control(BIO* /*bio*/, int command, long /*number*/, void* /*pointer*/) noex
 
 using bio_method = std::unique_ptr<BIO_METHOD, void (*)(BIO_METHOD*)>;
 
-// It takes no type index: a process has only 127, and a plug-in would use one up with each load.
+// The method reserves no type index: a process has only 127, and a plug-in would use one up each
+// time it is loaded.
 bio_method socket_method() {
   bio_method made(BIO_meth_new(BIO_TYPE_SOURCE_SINK, "redlock"), BIO_meth_free);
   if (made == nullptr) throw std::bad_alloc();
@@ -88,7 +89,7 @@ int verify_name(int is_valid, X509_STORE_CTX* check) noexcept {
   return 1;
 }
 
-// The alerts by which a server says that it does not take our certificate, or misses it.
+// The alerts with which a server says that the client's certificate is unacceptable or missing.
 constexpr std::array certificate_alerts{SSL_AD_BAD_CERTIFICATE,     SSL_AD_UNSUPPORTED_CERTIFICATE,
                                         SSL_AD_CERTIFICATE_REVOKED, SSL_AD_CERTIFICATE_EXPIRED,
                                         SSL_AD_CERTIFICATE_UNKNOWN, SSL_AD_UNKNOWN_CA,
@@ -181,7 +182,7 @@ tls_session::tls_session(const security& s, stream_socket& over) {
   } else {
     X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     if (X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) != 1) {
-      throw std::bad_alloc();  // any name would do
+      throw std::bad_alloc();  // Going on without the name would accept any certificate.
     }
     // This is SSL_set_tlsext_host_name() without its C cast.
     SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
@@ -217,8 +218,9 @@ std::ptrdiff_t tls_session::send(std::string_view bytes) noexcept {
   if (code == 1) return static_cast<std::ptrdiff_t>(sent);
   const bool writes = SSL_get_error(parts_->session.get(), code) == SSL_ERROR_WANT_WRITE;
   const std::ptrdiff_t how = outcome(code);
-  // It has tried to read: half a message of the handshake, or the end of the stream. No server that
-  // means well makes it; to wait for it would be to spin on a socket that can be written.
+  // OpenSSL has tried to read during a write: it met half a handshake message, or the end of the
+  // stream. No correct server causes this, and waiting would spin on a socket that is writable. So
+  // the connection counts as broken.
   return how == 0 || (how == -EAGAIN && !writes) ? -EPIPE : how;
 }
 
@@ -230,7 +232,7 @@ std::ptrdiff_t tls_session::receive(std::span<char> into) noexcept {
   return code == 1 ? static_cast<std::ptrdiff_t>(got) : outcome(code);
 }
 
-// Of a call that has not done what it was to do, as stream would tell it.
+// Converts the result of a failed OpenSSL call to the convention of stream_socket.
 std::ptrdiff_t tls_session::outcome(int code) noexcept {
   const int kind = SSL_get_error(parts_->session.get(), code);
   const unsigned long error = ERR_peek_last_error();
@@ -250,7 +252,7 @@ std::ptrdiff_t tls_session::outcome(int code) noexcept {
   }
 }
 
-// [OpenSSL 1.1.1 takes 10.0.0.5.example.com for an address, too.]
+// This does not ask OpenSSL, whose version 1.1.1 takes 10.0.0.5.example.com for an address.
 bool is_ip_address(const std::string& host) noexcept {
   in6_addr bytes;
   return ::inet_pton(AF_INET, host.c_str(), &bytes) == 1 ||

@@ -23,20 +23,20 @@ namespace redlock::platform::uv {
 
 [[nodiscard]] bool has_tls() noexcept;
 
-// Whom to trust and what to show, as the files were when they were read. For any number of
-// sessions, on any threads.
+// The trusted certificates and the client's own, as they were when their files were read. Any
+// number of sessions on any threads may share them.
 using certificates = std::shared_ptr<ssl_ctx_st>;
 
 // Reads the files, but parses them only if no result for the same texts is still in use. Blocks as
 // long as the file system does. Throws misconfigured with a message that names the file.
 [[nodiscard]] certificates read_certificates(const tls_options& o);
 
-// How to secure a connection: not at all, if there are no certificates.
+// The TLS settings of one connection. Without certificates, the connection uses no TLS.
 struct security {
   certificates with = {};
   // Its certificate must have one of these host names or IP addresses. The first is sent as SNI.
   std::vector<std::string> names = {};
-  std::string advice = {};  // follows the error if it has none
+  std::string advice = {};  // Appended to the error if the certificate has none of them.
 };
 
 class tls_session {
@@ -47,12 +47,13 @@ class tls_session {
   tls_session& operator=(const tls_session&) = delete;
   ~tls_session();
 
-  // Goes on as far as it can without waiting. Call it again once the socket can be read, or
-  // written.
+  // Continues the handshake as far as possible without waiting. Call it again once the socket is
+  // readable or writable, as the result says.
   enum class handshake : std::uint8_t { done, reads, writes, failed };
   [[nodiscard]] handshake shake_hands() noexcept;
 
-  // As those of stream; after the handshake. What -EPROTO means, error() says.
+  // These work like the functions of stream_socket, once the handshake is done. After -EPROTO,
+  // error() has the details.
   [[nodiscard]] std::ptrdiff_t send(std::string_view bytes) noexcept;
   [[nodiscard]] std::ptrdiff_t receive(std::span<char> into) noexcept;
 
@@ -60,7 +61,7 @@ class tls_session {
   [[nodiscard]] const stream_error& error() const noexcept { return error_; }
 
  private:
-  struct parts;  // what OpenSSL makes
+  struct parts;  // The OpenSSL objects.
 
   [[nodiscard]] std::ptrdiff_t outcome(int code) noexcept;
 

@@ -26,7 +26,8 @@ void check_openssl() {
 struct context {
   explicit context(tls_files from) : files(std::move(from)) {
     check_openssl();
-    // Nobody waits for the threads that read files, so OpenSSL must not be taken away at exit.
+    // The threads that read certificate files may still run at exit, so OpenSSL must not clean up
+    // then.
     OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
     ERR_clear_error();
     made.reset(SSL_CTX_new(TLS_client_method()));
@@ -34,7 +35,7 @@ struct context {
     SSL_CTX& to = *made;
     SSL_CTX_set_min_proto_version(&to, TLS1_2_VERSION);
     SSL_CTX_set_options(&to, SSL_OP_NO_RENEGOTIATION);
-    // What the socket did not take is passed again, from wherever it is by then.
+    // After a partial write, the rest is passed again, and its buffer may have moved by then.
     SSL_CTX_set_mode(&to, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_CTX_set_verify(&to, files.verifies ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
     // A trusted certificate need not be a root: it may be an intermediate, or the server's own.

@@ -24,7 +24,7 @@ template <class T>
 using owned = std::unique_ptr<T, void (*)(T*)>;
 using pem_items = STACK_OF(X509_INFO);
 
-// OpenSSL would ask on the terminal.
+// Without this callback, OpenSSL would ask for the passphrase on the terminal.
 int refuse_passphrase(char*, int, int, void*) noexcept { return -1; }
 
 tls_files::file read_pem(const std::string& role, const std::string& path) {
@@ -46,7 +46,7 @@ tls_files::file read_pem(const std::string& role, const std::string& path) {
   return read;
 }
 
-// As OpenSSL chooses it.
+// Returns the path of the system's trust store, chosen in the same way as by OpenSSL.
 std::string system_path(const char* variable, const char* fallback) {
   const char* const set = ::secure_getenv(variable);
   return set != nullptr ? set : fallback;

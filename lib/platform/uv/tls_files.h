@@ -12,13 +12,13 @@ struct ssl_ctx_st;
 
 namespace redlock::platform::uv {
 
-// All that a TLS context is made of. Equal ones give equal contexts.
+// The contents of all files that a TLS context is made from. Equal contents give equal contexts.
 struct tls_files {
   // Reads the files that `o` names, or the system's. Calls nothing that locks OpenSSL. Blocks like
   // read_input_file(). Throws misconfigured with a message that names the file and the cause.
   explicit tls_files(const tls_options& o);
 
-  // Throws misconfigured likewise.
+  // Loads the contents into a context. Throws misconfigured, as the constructor does.
   void load_into(ssl_ctx_st& to) const;
 
   friend bool operator==(const tls_files&, const tls_files&) = default;
