@@ -41,5 +41,12 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(first_finding([SPINS, FAILS]), "sh: suite.name")
 
 
+class Kinds(unittest.TestCase):
+    def test_only_files_in_the_folder_of_scripts_are_scripts(self) -> None:
+        for file, is_script in (("scripts/renew.lua", True), ("scripts.cc", False)):
+            mutant = RUN["Mutant"]("name", f"lib/protocol/{file}", "", "", False)
+            self.assertEqual(mutant.is_script, is_script)
+
+
 if __name__ == "__main__":
     unittest.main()
