@@ -1,6 +1,7 @@
 // The client's own pauses are not blamed on the nodes (A4). The test runs the loop, and so decides
 // where it pauses.
 
+#include <array>
 #include <thread>
 
 #include "user_loop.h"
@@ -18,6 +19,13 @@ struct a_paused_client : testing::Test {
     return o;
   }
   static void pause() { std::this_thread::sleep_for(timeout * 3 / 2); }
+  [[nodiscard]] bool await_idle() {
+    return loop.run_until([&] {
+      return std::ranges::all_of(locks.nodes(), [](const node_status& n) {
+        return n.state == node_state::up && n.pending == 0;
+      });
+    });
+  }
 
   // Starts one operation of each kind, lets `interrupt` pause, and expects all of them to succeed.
   template <class F>
@@ -26,11 +34,7 @@ struct a_paused_client : testing::Test {
     lease released = loop.end_of(locks.acquire_async("released", {.wait = 10s})).value();
     const std::string token =
         loop.end_of(locks.acquire_async("adopted", {.wait = 10s})).value().detach().value();
-    ASSERT_TRUE(loop.run_until([&] {
-      return std::ranges::all_of(locks.nodes(), [](const node_status& n) {
-        return n.state == node_state::up && n.pending == 0;
-      });
-    }));
+    ASSERT_TRUE(await_idle());
     const std::uint64_t connects = locks.nodes().front().connects;
     pending acquire(locks.acquire_async("free", {.max_attempts = 1}));
     pending adoption(locks.adopt_async("adopted", token));
@@ -74,13 +78,25 @@ TEST_F(a_paused_client, finishes_connecting) {
 
 TEST_F(a_paused_client, gets_no_lease_that_ran_out_while_the_replies_waited) {
   ASSERT_TRUE(succeeded(loop.end_of(locks.acquire_async("first", {.wait = 10s}))));
-  for (std::size_t n = 0; n < 3; ++n) nodes[n].stop();
-  pending acquire(locks.acquire_async("short", {.ttl = timeout}));
-  uv_run(loop.get(), UV_RUN_NOWAIT);
-  for (std::size_t n = 0; n < 3; ++n) nodes[n].cont();
-  pause();
-  ASSERT_TRUE(loop.run_until([&] { return acquire.ended(); }));
-  EXPECT_TRUE(failed_with(errc::too_slow, acquire.take()));
+  // A busy machine can pause the client before it writes the attempt. That attempt is rightly
+  // reopened (A4), so the test starts again unless all nodes have run it during the pause.
+  for (int round = 0; round < 10; ++round) {
+    ASSERT_TRUE(await_idle());
+    std::array<std::size_t, 3> sets{};
+    for (std::size_t n = 0; n < 3; ++n) sets[n] = nodes[n].calls("set");
+    for (std::size_t n = 0; n < 3; ++n) nodes[n].stop();
+    pending acquire(locks.acquire_async("short" + std::to_string(round), {.ttl = timeout}));
+    uv_run(loop.get(), UV_RUN_NOWAIT);
+    bool has_run = !acquire.ended();
+    for (std::size_t n = 0; n < 3; ++n) nodes[n].cont();
+    pause();
+    for (std::size_t n = 0; n < 3; ++n) has_run = has_run && nodes[n].calls("set") > sets[n];
+    ASSERT_TRUE(loop.run_until([&] { return acquire.ended(); }));
+    if (!has_run) continue;
+    EXPECT_TRUE(failed_with(errc::too_slow, acquire.take()));
+    return;
+  }
+  FAIL() << "no attempt was written before its pause";
 }
 
 }  // namespace
