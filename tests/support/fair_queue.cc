@@ -61,15 +61,6 @@ bool crowd::hears_of(std::string_view error) {
   });
 }
 
-testing::AssertionResult crowd::is_served_in_order() {
-  for (std::size_t i = 0; i < acquires_.size(); ++i) {
-    result<lease> held = acquires_[i].take();
-    if (!held) return succeeded(held) << " (number " << i << ")";
-    if (const auto released = held->release(); !released) return succeeded(released);
-  }
-  return testing::AssertionSuccess();
-}
-
 testing::AssertionResult crowd::is_served() {
   std::vector<bool> done(acquires_.size());
   for (std::size_t left = done.size(); left > 0; --left) {
@@ -82,6 +73,7 @@ testing::AssertionResult crowd::is_served() {
     });
     if (!found) return testing::AssertionFailure() << left << " wait in vain";
     done[next] = true;
+    served_.push_back(next);
     const result<lease> held = acquires_[next].take();
     if (!held) return succeeded(held) << " (number " << next << ")";
   }  // who let go of it

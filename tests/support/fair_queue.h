@@ -49,15 +49,16 @@ class crowd {
   [[nodiscard]] bool hears_of(std::string_view error);
   [[nodiscard]] std::size_t size() const noexcept { return acquires_.size(); }
 
-  // Whether each of them gets the lock in the order in which they came, and gives it back.
-  [[nodiscard]] testing::AssertionResult is_served_in_order();
-  // The same, in any order.
+  // Whether each of them gets the lock, in any order, and gives it back.
   [[nodiscard]] testing::AssertionResult is_served();
+  // Their indexes, in the order in which is_served() saw them get the lock.
+  [[nodiscard]] const std::vector<std::size_t>& served() const noexcept { return served_; }
 
  private:
   masters& nodes_;
   std::deque<lock_manager> managers_;
   std::deque<pending<lease>> acquires_;
+  std::vector<std::size_t> served_;
 };
 
 }  // namespace redlock::live
