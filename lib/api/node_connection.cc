@@ -16,6 +16,11 @@
 
 namespace redlock::detail {
 
+connect_cause cause_of(const std::runtime_error& error) noexcept {
+  const auto* const refused = dynamic_cast<const connect_failure*>(&error);
+  return refused != nullptr ? refused->cause : connect_cause::other;
+}
+
 struct node_connection::parts {
   parts(const client::settings& all, platform::route_request to)
       : request(std::move(to)), stream(all.connect_timeout) {

@@ -37,10 +37,8 @@ struct REDLOCK_API connect_failure : std::runtime_error {
   connect_cause cause;
 };
 
-[[nodiscard]] inline connect_cause cause_of(const std::runtime_error& error) noexcept {
-  const auto* const refused = dynamic_cast<const connect_failure*>(&error);
-  return refused != nullptr ? refused->cause : connect_cause::other;
-}
+// Not inline, so that this header compiles with -fno-rtti.
+[[nodiscard]] REDLOCK_API connect_cause cause_of(const std::runtime_error& error) noexcept;
 
 // Thread safety: one thread at a time.
 class REDLOCK_API node_connection {
