@@ -1,8 +1,6 @@
-// Maps each kind of call to its script, and tracks which scripts a server has (script_cache).
+// Maps each kind of call to the text of its script.
 
 #include "protocol/scripts.h"
-
-#include "protocol/script_cache.h"
 
 namespace redlock::protocol {
 
@@ -58,23 +56,6 @@ std::string_view text_of(script s) noexcept {
 std::string_view text_of(batch_kind kind) noexcept {
   if (kind == batch_kind::acquire) return script_text::acquire_batch;
   return kind == batch_kind::renew ? script_text::renew_batch : script_text::release_batch;
-}
-
-std::string_view script_cache::text_at(std::size_t index) noexcept {
-  return index < scripts.size() ? text_of(scripts[index])
-                                : text_of(batch_kinds[index - scripts.size()]);
-}
-
-void script_cache::set(std::size_t index, state to) {
-  entries_.at(index) = {to, name_by_digest(digest_of(text_at(index)))};
-}
-
-void script_cache::on_lost() noexcept {
-  for (std::size_t i = 0; i < size; ++i) on_unknown(i);
-}
-
-void script_cache::on_digests_refused() noexcept {
-  for (entry& e : entries_) e.is = state::text_only;
 }
 
 }  // namespace redlock::protocol
