@@ -210,8 +210,7 @@ void multi_lock_fsm::on_renewed(std::size_t i, std::uint64_t fence, time_point v
 }
 
 // Nodes without the key are refilled only after a successful renewal (N2), which may never come. So
-// release the resource and acquire it again: a new acquire can set the key on those nodes at once
-// (S2).
+// release the resource and acquire it again: a new acquire sets the key on those nodes too (S2).
 void multi_lock_fsm::on_key_missing(std::size_t i, time_point now) noexcept {
   if (may_request_again(now)) on_expiring(i, now);
 }

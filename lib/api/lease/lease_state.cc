@@ -122,8 +122,7 @@ void lease_state::release_after(nanoseconds delay, recipient<void> w) {
 void lease_state::end_by_release(core::milliseconds delay, recipient<void> w) {
   has_let_go_ = true;
   const bool held = runtime_->now() < valid_until();
-  // The lease stops being held before any release is sent, since a rival may be granted at once
-  // (R4).
+  // End the lease before any release is sent, since a rival may be granted at once (R4).
   const auto source = stop_.end(state::released, held ? failure(errc::not_held) : why_ran_out());
   if (!source) return runtime_->deliver(w, why().value_or(errc::not_held));
   // Stop callbacks may keep this thread busy, so the loop's own thread must send the release.

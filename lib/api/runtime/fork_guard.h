@@ -1,5 +1,5 @@
-// fork_guard: tells whether this process is a forked child of the one that made the guard (rule
-// H3).
+// fork_guard: tells whether this process is a forked child of the one that made the guard. A child
+// must not hold or release its parent's locks (H3).
 
 #ifndef REDLOCK_LIB_API_RUNTIME_FORK_GUARD_H
 #define REDLOCK_LIB_API_RUNTIME_FORK_GUARD_H

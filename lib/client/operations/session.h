@@ -40,8 +40,8 @@ class lock_observer {
   // only for a candidate in an election (D8).
   virtual void on_denied(const failure& /*why*/) noexcept {}
 
-  // True if the user's lease object still counts as held. Once this is false, no renewal is written
-  // (N1, R5).
+  // True if the user's lease object still counts as held. Once this is false, no renewal is
+  // written, since it would keep the lock for a holder that has stopped (N1, R5).
   [[nodiscard]] virtual bool is_held() const noexcept = 0;
 
   // True if the user has detached the lease, so that its keys must not be released (R5).

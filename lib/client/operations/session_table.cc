@@ -76,8 +76,8 @@ void session_table::watch_nodes(lock_session& s, core::lock_operation::interest 
 
 void session_table::on_ended(lock_session& s) noexcept {
   // Ended sessions stay in memory to resend their releases. To bound that memory, this session
-  // gives up its releases if more than max_locks sessions have already stopped waiting or holding
-  // (R2).
+  // gives up its releases if more than max_locks sessions have already stopped waiting or holding.
+  // Its keys then expire by themselves (R2).
   if (sessions_.size() - active_ > max_locks_) s.forget_releases();
 }
 

@@ -16,8 +16,7 @@ bool knows_most(const witness_reply& reply, const std::vector<std::uint64_t>& ma
 
 }  // namespace
 
-// Replies are stored by the witness's ID, so that a witness with several addresses counts once
-// (V3).
+// Replies are stored by witness ID, so that a witness with several addresses counts once (V3).
 bool directory::on_reply(witness_reply reply) {
   check(reply.terms.size() == owners_.size());
   if (owners_witness_ && !reply.is_listed && !is_from_known_cluster(reply)) return false;

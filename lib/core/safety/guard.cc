@@ -134,8 +134,7 @@ guard::status guard::current() const noexcept {
     if (born_by_) extend(no_vote_reason::restarted, *born_by_ + age);
     if (replaced_at_) extend(no_vote_reason::restarted, *replaced_at_ + longest);
   }
-  // Even a durable server is guarded after a promotion, since it may have lagged behind its master
-  // (D3).
+  // Even a durable server is guarded after a promotion, since replication may have lagged (D3).
   if (guards_restarts && promoted_at_) extend(no_vote_reason::promoted, *promoted_at_ + longest);
   if (stepped_at_) extend(no_vote_reason::clock_stepped, *stepped_at_ + longest);
   if (ahead_of_client_) extend(no_vote_reason::clock_stepped, *ahead_of_client_ + longest);

@@ -152,8 +152,8 @@ class guard {
   [[nodiscard]] nanoseconds length() const noexcept;
 
   guard_config config_;
-  // When the client learned of the latest restart, promotion or step. Renewal votes count 5 s later
-  // (N9).
+  // When the client learned of the latest restart, promotion or step. Renewal votes count 5 s
+  // later, when any attempt with a forgotten vote must be over (N9).
   time_point noticed_at_{};
 
   // ---- Restarts and promotions (D3) ----

@@ -60,8 +60,7 @@ round_id quorum_round::close_as_success() noexcept {
 void quorum_round::ask_when_free(node_id n, outbox& out) noexcept {
   if (!is_open() || !unasked_.contains(n) || context_.releases.is_busy(n, request())) return;
   unasked_.erase(n);
-  // If the node has become guarded meanwhile, it already counts as a fault, and is not asked (D3,
-  // D4).
+  // Skip a node that has become guarded meanwhile, since its vote would not count (D3, D4).
   if (votes_.pending().contains(n)) send(command_for(n, request()), out);
 }
 
@@ -87,8 +86,7 @@ void quorum_round::apply_changes(outbox& out) noexcept {
   void_guarded_votes();
   for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, why_not_asked(n));
   unasked_ = unasked_ & reachable;
-  // Send the highest fence to the nodes that returned a lower one, so that a quorum accepts it
-  // (F2).
+  // Raise the nodes that returned a lower fence, so that a quorum accepts the highest one (F2).
   if (assigns_fence() && has_won()) {
     for (const node_id n : fence_->take_behind(votes_.yes() & reachable)) {
       send(command_for(n, verb::raise), out);

@@ -111,8 +111,8 @@ class quorum_round {
   // Sends the round's request to node n, if the node was skipped because it owed a reply to an
   // earlier command, and has now given that reply (R4).
   void ask_when_free(node_id n, outbox& out) noexcept;
-  // Makes the following renewals carry this fence. They succeed only once a quorum has accepted it
-  // (S3).
+  // Makes the following renewals carry this fence. They succeed only once a quorum has accepted it,
+  // so that no later grant can get a lower fence (S3).
   void raise_fence(std::uint64_t fence) noexcept;
 
   // Moves the round's deadline. For a renewal that has timed out but is still open, `at` is the

@@ -57,8 +57,8 @@ class pending_release {
   [[nodiscard]] bool is_finished() const noexcept {
     return stage_ == stage::finished || stage_ == stage::silent;
   }
-  // True while the node has not answered the release. Until then, the node gets no further acquire
-  // (R4).
+  // True while the node has not answered the release. Until then, the node gets no further acquire,
+  // so that a stopped node collects no backlog (R4).
   [[nodiscard]] bool awaits_reply() const noexcept {
     return stage_ == stage::sent || stage_ == stage::silent;
   }

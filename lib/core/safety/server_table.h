@@ -94,8 +94,8 @@ class server_table {
   [[nodiscard]] server_state state(server_id s) const noexcept { return servers_[s].state; }
   // Why a disconnected server takes no commands.
   [[nodiscard]] answer down_reason(server_id s) const noexcept { return servers_[s].down_reason; }
-  // True if server s is disconnected because another entry of the node list uses the same server
-  // (D1).
+  // True if server s is disconnected because another entry of the node list uses the same server,
+  // which must not vote twice (D1).
   [[nodiscard]] bool is_duplicate(server_id s) const noexcept;
   // Returns what the server said about itself on its latest connection.
   [[nodiscard]] server_identity identity(server_id s) const noexcept {

@@ -12,8 +12,7 @@ constexpr nanoseconds flag_renewal = milliseconds{250};
 // One out of this many releases counts the waiters on all nodes, so that queues on nodes other than
 // the lead are found (W2).
 constexpr std::uint64_t releases_per_full_count = 8;
-// Limits reopened attempts, so that an acquire ends even if the client is paused during every one
-// (A4).
+// Limits reopened attempts, so that an acquire ends even if the client pauses in each one (A4).
 constexpr std::uint8_t reopened_max = 3;
 
 // Returns the nodes that are up and would have a vote in the operation's next round.
@@ -145,8 +144,7 @@ bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
 }
 
 // Returns when the operation stops waiting for the first handshakes. It allows a second
-// connect_timeout while scripts are being loaded, which takes a distant node several round trips
-// (B5).
+// connect_timeout while scripts are being loaded, since that takes several round trips (B5).
 time_point acquire_scheduler::handshakes_until() const noexcept {
   return connected_by_ + (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
 }

@@ -176,8 +176,7 @@ class acquire_scheduler {
   // True if the next attempt belongs to the same try: for another permit, or after a quorum that
   // came too late (G8).
   [[nodiscard]] bool continues_try() const noexcept { return repeats() || tries_another_permit(); }
-  // True while the operation resolves a possible split vote, which may take longer than its wait
-  // (G7).
+  // True while the operation resolves a possible split vote, which may outlast its wait (G7).
   [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
 
  private:

@@ -38,8 +38,7 @@ handover_plan plan_handover(const known_waiters& seen, const node_view& nodes,
   const bool is_recent = facts.now - facts.confirmed_at < 2 * reserved_for;
   plan.overtook = met_reservation && is_recent && !facts.has_unused_wakeup;
   // The wake node's key may carry another token. Treat that key as stale only if there is a sign
-  // that it is. Without such a sign, the key probably belongs to an attempt that is about to win
-  // (W3).
+  // that it is. Without such a sign, the key probably belongs to a winning attempt (W3).
   plan.suspects_stale_key =
       !plan.overtook && (knows_others || seen.was_refused_by_lead || !is_recent || !facts.was_held);
   return plan;
