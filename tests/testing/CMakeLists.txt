@@ -4,7 +4,7 @@ redlock_test(cluster_test
   SOURCES calls_test.cc faults_test.cc lease_timing_test.cc lifetime_test.cc setup_test.cc
           messages_test.cc
           time_test.cc ttl_limit_test.cc
-          node_loss_test.cc admission_test.cc local_waiters_test.cc
+          node_loss_test.cc admission_test.cc local_waiters_test.cc fair_order_test.cc
           release_after_test.cc renew_ttl_test.cc stopped_test.cc election_test.cc
           extension_burst_test.cc default_timeout_test.cc
           local_locks_test.cc waiter_hints_test.cc
