@@ -9,12 +9,15 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 
 #include "support/authority.h"
 #include "support/live.h"
 
 namespace redlock::live {
 namespace {
+
+namespace fs = std::filesystem;
 
 // The thread sanitizer aborts when a child's thread reuses the stack of a parent's.
 #ifdef __SANITIZE_THREAD__
@@ -69,12 +72,74 @@ class tls_setup : public testing::Test {
 
 TEST_F(tls_setup, picks_up_a_renewed_trust_store_that_other_connections_have_shared) {
   const authority stranger;
-  std::filesystem::copy(stranger.file(), store_);
+  fs::copy(stranger.file(), store_);
   ::setenv("SSL_CERT_FILE", store_.c_str(), 1);
   lock_manager locks(trusting(""));
   EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("r")));
   std::ofstream(store_) << std::ifstream(ca_.file()).rdbuf();
   EXPECT_TRUE(eventually([&] { return succeeded(locks.acquire("r")); }));
+}
+
+// The system trusts `ca_` through a hash link in its second directory. The link leads into a secret
+// that is mounted as in Kubernetes. A connection keeps the shared context in use.
+class tls_trust_directory : public tls_setup {
+ protected:
+  tls_trust_directory() {
+    for (const char* name : {"empty", "trusted", "first"}) fs::create_directory(at(name));
+    fs::copy(ca_.file(), at("first/ca.pem"));
+    fs::create_directory_symlink("first", at("..data"));
+    fs::create_symlink("../..data/ca.pem", at("trusted") / ca_.hash_name());
+    ::setenv("SSL_CERT_FILE", at("missing.pem").c_str(), 1);
+    ::setenv("SSL_CERT_DIR", (at("empty").string() + ":" + at("trusted").string()).c_str(), 1);
+    EXPECT_TRUE(all_up(connected_.emplace(trusting(""))));
+  }
+  ~tls_trust_directory() override { ::unsetenv("SSL_CERT_DIR"); }
+
+  [[nodiscard]] fs::path at(const char* name) const { return dir_.path() / name; }
+
+  void expect_old_ca_to_be_refused() const {
+    EXPECT_TRUE(failed_with(errc::bad_configuration, lock_manager(trusting("")).acquire("r")));
+  }
+
+  void expect_only_new_ca_to_be_trusted() const {
+    redis_server renewed(
+        {.certificate = new_ca_.issue("server", "IP:127.0.0.1"), .authority = new_ca_.file()});
+    options o = trusting("");
+    o.nodes = {renewed.tls_uri()};
+    EXPECT_TRUE(succeeded(lock_manager(o).acquire("r")));
+    expect_old_ca_to_be_refused();
+  }
+
+  const authority new_ca_;
+  std::optional<lock_manager> connected_;
+};
+
+TEST_F(tls_trust_directory, follows_a_ca_that_is_rewritten_in_place) {
+  const auto before = fs::last_write_time(at("first/ca.pem"));
+  std::ofstream(at("first/ca.pem")) << std::ifstream(new_ca_.file()).rdbuf();
+  fs::last_write_time(at("first/ca.pem"), before);
+  expect_only_new_ca_to_be_trusted();
+}
+
+TEST_F(tls_trust_directory, follows_a_ca_that_is_replaced_by_a_rename) {
+  fs::copy(new_ca_.file(), at("draft"));
+  fs::rename(at("draft"), at("first/ca.pem"));
+  expect_only_new_ca_to_be_trusted();
+}
+
+TEST_F(tls_trust_directory, follows_a_swapped_link_on_the_way_to_a_ca) {
+  fs::create_directory(at("second"));
+  fs::copy(new_ca_.file(), at("second/ca.pem"));
+  fs::create_directory_symlink("second", at("draft"));
+  fs::rename(at("draft"), at("..data"));
+  expect_only_new_ca_to_be_trusted();
+}
+
+TEST_F(tls_trust_directory, stops_trusting_a_removed_ca_at_the_next_reconnect) {
+  fs::remove(at("first/ca.pem"));
+  expect_old_ca_to_be_refused();
+  server_.require({"CLIENT", "KILL", "TYPE", "normal"});
+  EXPECT_TRUE(eventually([&] { return connected_->nodes()[0].state == node_state::denied; }));
 }
 
 TEST_F(tls_setup, names_a_slow_file_and_does_not_hold_up_a_fork) {

@@ -75,6 +75,12 @@ authority::authority() : parts_(std::make_unique<parts>()) {
 
 authority::~authority() = default;
 
+std::string authority::hash_name() const {
+  char name[32];
+  std::snprintf(name, sizeof name, "%08lx.0", X509_subject_name_hash(parts_->certificate.get()));
+  return name;
+}
+
 std::string authority::issue(const std::string& name, const std::string& subjects,
                              std::chrono::seconds left) const {
   const owned<EVP_PKEY> key = new_key();

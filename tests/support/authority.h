@@ -21,6 +21,9 @@ class authority {
   // Its own certificate.
   [[nodiscard]] std::string file() const { return dir_.path() / "ca.pem"; }
 
+  // The name by which OpenSSL finds that certificate in a directory. All authorities have the same.
+  [[nodiscard]] std::string hash_name() const;
+
   // Writes NAME.pem: a certificate for these subjects ("IP:127.0.0.1,DNS:localhost"), that is valid
   // from a day ago until `left` from now, and its private key. Returns the path. What was there
   // before is replaced.

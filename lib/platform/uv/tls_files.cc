@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
+#include <functional>
 #include <memory>
 #include <system_error>
 
@@ -52,14 +54,45 @@ std::string system_path(const char* variable, const char* fallback) {
   return set != nullptr ? set : fallback;
 }
 
-// Changes when a certificate is added to one of these directories, or removed.
+// True for the names that OpenSSL looks up in a directory, such as 5ed36f99.0.
+bool is_hash_name(std::string_view name) {
+  constexpr std::size_t hash_digits = 8;
+  return name.find_first_not_of("0123456789abcdef") == hash_digits && name[hash_digits] == '.';
+}
+
+std::string change_time(const struct stat& status) {
+  return std::to_string(status.st_ctim.tv_sec) + '.' + std::to_string(status.st_ctim.tv_nsec);
+}
+
+// Describes the file behind all links. Its time alone could miss a change within one clock tick.
+// Its text alone could miss a change that was undone after OpenSSL had read the file.
+std::string version_of_file(const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return "none";
+  try {
+    const std::size_t digest = std::hash<std::string>{}(read_input_file(path, file_extent::all));
+    return change_time(status) + ' ' + std::to_string(digest);
+  } catch (const std::system_error&) {
+    return "unreadable";
+  }
+}
+
+// Changes when a certificate in one of these directories is added, replaced or removed. A context
+// keeps each certificate that it has found there, so it must not be shared after such a change.
 std::string version_of_directories(const std::string& list) {
   std::string version = list;
   for (std::string_view rest = list; !rest.empty();) {
+    const std::string directory(util::take_word(rest, ':'));
+    // A directory that may be searched but not listed has only this time.
     struct stat status {};
-    ::stat(std::string(util::take_word(rest, ':')).c_str(), &status);
-    version +=
-        ' ' + std::to_string(status.st_mtim.tv_sec) + '.' + std::to_string(status.st_mtim.tv_nsec);
+    ::stat(directory.c_str(), &status);
+    version += ' ' + change_time(status);
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+         entry.increment(error)) {
+      const std::string name = entry->path().filename();
+      if (is_hash_name(name)) version += ' ' + name + ' ' + version_of_file(entry->path());
+    }
   }
   return version;
 }
