@@ -36,6 +36,7 @@ add_executable(redlock_tool
   redlock/main.cc
   redlock/output/error_text.cc
   redlock/output/json.cc
+  redlock/output/message_queue.cc
   redlock/output/status_text.cc
   redlock/output/streams.cc
   redlock/output/table.cc

@@ -55,6 +55,7 @@ if cli11.found() and fmt.found() and json.found()
     'redlock/main.cc',
     'redlock/output/error_text.cc',
     'redlock/output/json.cc',
+    'redlock/output/message_queue.cc',
     'redlock/output/status_text.cc',
     'redlock/output/streams.cc',
     'redlock/output/table.cc',

@@ -13,6 +13,10 @@ redlock_test(diagnosis_test
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 
+redlock_test(message_queue_test SOURCES message_queue_test.cc ${tool}/output/message_queue.cc
+  LINK live_fixture LABEL unit)
+target_include_directories(message_queue_test PRIVATE ${tool})
+
 set(subjects change_gate doctor_servers)
 if(REDLOCK_TLS)
   list(APPEND subjects deployment replicas tls)

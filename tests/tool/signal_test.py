@@ -8,6 +8,7 @@ import contextlib
 import os
 import pty
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -278,6 +279,83 @@ class Interrupting(Case):
         step = "read x; sleep 100 & echo $! >ready"
         self.expect_ctrl_c_to_end_script(self.run_line("--wait-for-children"), step, is_lent=False)
         self.assertTrue(is_gone(numbers_in("ready")[0]))
+
+
+class StalledOutput(Case):
+    """Nobody reads what redlock writes."""
+
+    def filled(self, reader: int, writer: int) -> int:
+        self.addCleanup(os.close, reader)
+        self.addCleanup(os.close, writer)
+        os.set_blocking(writer, False)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                os.write(writer, b"x" * 4096)
+        os.set_blocking(writer, True)
+        return writer
+
+    def full_pipe(self) -> int:
+        return self.filled(*os.pipe())
+
+    def full_socket(self) -> int:
+        return self.filled(*(end.detach() for end in socket.socketpair()))
+
+    def stopped_terminal(self) -> int:
+        reader, writer = pty.openpty()
+        termios.tcflow(writer, termios.TCOOFF)
+        return self.filled(reader, writer)
+
+    def spawn_into(self, sink: int, line: list[str]) -> subprocess.Popen[bytes]:
+        process = subprocess.Popen(line, stdout=sink, stderr=sink, start_new_session=True)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def expect_max_hold_to_work(self, sink: int) -> None:
+        line = [*self.run_line("--ttl=1m", "--max-hold=100ms"), "sleep", "100"]
+        self.assertEqual(self.spawn_into(sink, line).wait(30), 74)
+        self.assert_released()
+        self.assertTrue(os.get_blocking(sink))
+
+    def test_max_hold_works_with_a_full_pipe(self) -> None:
+        self.expect_max_hold_to_work(self.full_pipe())
+
+    def test_max_hold_works_with_a_full_socket(self) -> None:
+        self.expect_max_hold_to_work(self.full_socket())
+
+    def test_max_hold_works_with_a_stopped_terminal(self) -> None:
+        self.expect_max_hold_to_work(self.stopped_terminal())
+
+    def test_a_forced_release_ends_the_job(self) -> None:
+        sink = self.full_pipe()
+        holder = self.spawn_into(sink, [*self.run_line("--ttl=6s"), "sh", "-c", IDLE])
+        await_true(is_idle)
+        self.spawn_into(sink, ["redlock", "release", "--force", "--yes", self.resource]).wait(30)
+        self.assertEqual(holder.wait(30), 74)
+
+    def test_a_warning_holds_up_neither_the_job_nor_a_signal(self) -> None:
+        line = [*self.run_line("--once-per=1h"), "sh", "-c", IDLE]
+        process = self.spawn_into(self.full_pipe(), line)
+        await_true(is_idle)
+        process.terminate()
+        self.assertEqual(process.wait(30), 143)
+        self.assert_released()
+
+    def test_a_signal_releases_a_token_that_cannot_be_printed(self) -> None:
+        line = ["redlock", "acquire", "--wait=30s", "--ttl=1m", self.resource]
+        process = self.spawn_into(self.full_pipe(), line)
+        status = ["redlock", "status", self.resource]
+        await_true(lambda: subprocess.run(status, capture_output=True, check=False).returncode == 0)
+        process.terminate()
+        self.assertEqual(process.wait(30), 143)
+        self.assert_released()
+
+    def test_a_closed_reader_does_not_change_the_exit_code(self) -> None:
+        reader, writer = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, writer)
+        self.assertEqual(self.spawn_into(writer, ["redlock", "run"]).wait(30), 64)
+        self.expect_max_hold_to_work(writer)
 
 
 if __name__ == "__main__":

@@ -39,14 +39,9 @@ struct perform {
   int operator()(const sandbox_request& r) const { return sandbox(r); }
 };
 
-}  // namespace
-
-int main(int argc, char** argv) {
-  occupy_standard_descriptors();
+int perform_and_report(int argc, char** argv) {
   try {
-    const int code = std::visit(perform{}, parse_command_line(argc, argv));
-    if (code == exit_code::interrupted) die_of_interrupt();
-    return code;
+    return std::visit(perform{}, parse_command_line(argc, argv));
   } catch (const failed& e) {
     warn(e.what());
     return e.code();
@@ -60,4 +55,14 @@ int main(int argc, char** argv) {
     warn(e.what());
     return exit_code::internal;
   }
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  occupy_standard_descriptors();
+  const int code = perform_and_report(argc, argv);
+  flush_errors();  // last, so that a stalled reader delays no release
+  if (code == exit_code::interrupted) die_of_interrupt();
+  return code;
 }

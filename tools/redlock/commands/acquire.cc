@@ -54,6 +54,10 @@ int acquire(const acquire_request& r) {
   auto& granted = std::get<result<lease>>(outcome);
   if (!granted) throw failed_on(r.resource, granted.error());
   fill_up(locks, *granted, r.nodes);
+  // Signals are blocked, so none could end a print() into a full pipe.
+  while (!await_output(signals.fd())) {
+    if (const auto signal = signals.next_terminating()) return exit_code_of_signal(*signal);
+  }
   // Printed before it is given away: a token that nobody could read is released.
   print(r.json ? as_json(*granted) : std::string(granted->token()) + "\n");
   if (r.lock.fenced && !r.json) warn("fence " + std::to_string(granted->fence()));

@@ -132,7 +132,7 @@ int run(const run_request& r) {
   program what = prepare(r.command);      // a command that cannot run needs no lock
   what.remove_variable("REDLOCK_FENCE");  // of a run around this one, for another resource
 
-  // Both must exist before the library starts its threads.
+  // Both must exist before the library or a message starts a thread.
   signal_queue signals;
   watched_job work(what,
                    {.stop_margin = r.lock.stop_margin,

@@ -71,7 +71,8 @@ void announce(const server_set& servers, const std::string& uris) {
     text += fmt::format("node {}: {} pid {}{}\n", ++i, s.address(), s.pid(),
                         s.role().empty() ? "" : " (" + s.role() + ")");
   }
-  if (!print_error(text)) throw failed(exit_code::output, "cannot write to standard error");
+  print_error(text);
+  if (!flush_errors()) throw failed(exit_code::output, "cannot write to standard error");
 }
 
 // Puts the directory of this very program before all others in PATH, ours and what comes of it: CMD

@@ -2,15 +2,30 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <poll.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <chrono>
+#include <string>
 #include <system_error>
 
 #include "exit_code.h"
+#include "output/message_queue.h"
+#include "process/signals.h"
 
 namespace redlock::tool {
 namespace {
+
+constexpr std::size_t error_bytes_max = std::size_t{1} << 20;
+constexpr std::chrono::seconds error_patience{1};
+
+message_queue& error_queue() {
+  // Never destroyed, because a thread of the library may still warn at exit.
+  static auto* const queue = new message_queue(STDERR_FILENO, error_bytes_max);
+  return *queue;
+}
 
 bool write_all(int fd, std::string_view text) noexcept {
   while (!text.empty()) {
@@ -39,11 +54,33 @@ void print(std::string_view text) {
   }
 }
 
-bool print_error(std::string_view text) noexcept { return write_all(STDERR_FILENO, text); }
+bool await_output(int other) {
+  // A descriptor that is not open for writing never has room, and print() reports it.
+  if ((::fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) == O_RDONLY) return true;
+  std::array<pollfd, 2> both{{{STDOUT_FILENO, POLLOUT, 0}, {other, POLLIN, 0}}};
+  if (::poll(both.data(), both.size(), -1) < 0 && errno != EINTR) throw system_failure("poll");
+  return both[0].revents != 0;
+}
 
-bool warn(std::string_view text) noexcept {
+void print_error(std::string_view text) noexcept {
   try {
-    return print_error(fmt::format("redlock: {}\n", text));
+    error_queue().push(std::string(text));
+  } catch (const std::bad_alloc&) {
+    // The tool's work matters more than the message.
+  }
+}
+
+void warn(std::string_view text) noexcept {
+  try {
+    print_error(fmt::format("redlock: {}\n", text));
+  } catch (const std::bad_alloc&) {
+    // As in print_error().
+  }
+}
+
+bool flush_errors() noexcept {
+  try {
+    return error_queue().flush(error_patience, is_termination_pending);
   } catch (const std::bad_alloc&) {
     return false;
   }

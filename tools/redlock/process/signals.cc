@@ -36,6 +36,15 @@ bool is_terminating(int signal) noexcept {
   return is_fatal_by_default(signal) && !stays_ignored(signal);
 }
 
+bool is_termination_pending() noexcept {
+  sigset_t pending;
+  if (::sigpending(&pending) != 0) return false;
+  for (int s = 1; s <= SIGRTMAX; ++s) {
+    if (s != SIGPIPE && sigismember(&pending, s) == 1 && is_terminating(s)) return true;
+  }
+  return false;
+}
+
 bool is_suspending(int signal) noexcept {
   return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
 }

@@ -67,6 +67,9 @@ class signal_queue {
 // Whether `signal` would end a child that has no handler for it.
 [[nodiscard]] bool is_terminating(int signal) noexcept;
 
+// Whether a terminating signal other than SIGPIPE has arrived, and no signal_queue has read it.
+[[nodiscard]] bool is_termination_pending() noexcept;
+
 // Whether `signal` is SIGTSTP, SIGTTIN or SIGTTOU.
 [[nodiscard]] bool is_suspending(int signal) noexcept;
 
