@@ -14,6 +14,7 @@ add_executable(redlock_tool
   redlock/commands/doctor.cc
   redlock/commands/list.cc
   redlock/commands/nodes.cc
+  redlock/commands/once_per.cc
   redlock/commands/release.cc
   redlock/commands/run.cc
   redlock/commands/sandbox.cc

@@ -33,6 +33,7 @@ if cli11.found() and fmt.found() and json.found()
     'redlock/commands/doctor.cc',
     'redlock/commands/list.cc',
     'redlock/commands/nodes.cc',
+    'redlock/commands/once_per.cc',
     'redlock/commands/release.cc',
     'redlock/commands/run.cc',
     'redlock/commands/sandbox.cc',

@@ -404,7 +404,7 @@ it_leaves_the_keys_for_the_period_of_once_per() {
 }
 
 it_warns_if_once_per_cannot_keep_the_keys() {
-  start_job 'exec "$WORKER" a' --once-per 1h --ttl 1m --quiet
+  start_job 'exec "$WORKER" a' --once-per 1h --ttl 6s --quiet
   kill_servers 1
   touch finish
   expect_exit 0

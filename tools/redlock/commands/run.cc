@@ -13,6 +13,7 @@
 
 #include "arguments/duration.h"
 #include "arguments/request.h"
+#include "commands/once_per.h"
 #include "commands/waiting.h"
 #include "exit_code.h"
 #include "output/error_text.h"
@@ -78,7 +79,8 @@ void release_at(lease& l, clock::time_point keys_until, const run_request& r) {
 }
 
 // Runs the job, ends the lease unless it was lost, and returns the exit code.
-int run_under(lease& l, watched_job& work, const run_request& r, signal_queue& signals) {
+int run_under(lock_manager& locks, lease& l, watched_job& work, const run_request& r,
+              signal_queue& signals) {
   const auto since = clock::now();
   event over;
   const auto token = l.stop_token();
@@ -122,7 +124,10 @@ int run_under(lease& l, watched_job& work, const run_request& r, signal_queue& s
                            status == exit_code::signal_base + SIGHUP ||
                            status == exit_code::signal_base + SIGQUIT;
   if (!is_unwanted) keep(l, over, time_after(since, r.hold_at_least), signals);
-  release_at(l, is_unwanted ? since : since + r.once_per, r);
+  const auto keys_until = is_unwanted ? since : since + r.once_per;
+  // The keys of the grant already cover a period of up to one TTL.
+  if (keys_until - since > r.lock.ttl) await_quorum(locks, l, r.lock.ttl, keys_until, signals);
+  release_at(l, keys_until, r);
   return is_overdue ? exit_code::lost : status;
 }
 
@@ -178,7 +183,7 @@ int run(const run_request& r) {
   work.set_variable("REDLOCK_RESOURCE", granted->resource());
   work.set_variable("REDLOCK_TOKEN", granted->token());
   if (r.lock.fenced) work.set_variable("REDLOCK_FENCE", std::to_string(granted->fence()));
-  return run_under(*granted, work, r, signals);
+  return run_under(locks, *granted, work, r, signals);
 }
 
 }  // namespace redlock::tool
