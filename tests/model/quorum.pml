@@ -3,7 +3,7 @@
    Each of two clients makes one attempt. Time and faults play no part here; guards.pml combines
    them with node lists that differ.
 
-   Bounds. Nodes: 2 to 5. Clients: 2. Also: one duplicate address and one replica. */
+   Bounds. Nodes: 2 to 5. Clients: 2. Also: one duplicate address, one reconnect and one replica. */
 
 #include "common.pml"
 
@@ -11,6 +11,7 @@ mtype:rule = {
   G1_majority,          /* off: half of the nodes are enough */
   G1_fixed_quorum,      /* off: unreachable nodes lower the quorum */
   D1_one_vote,          /* off: a server votes once for each of its addresses */
+  D1_not_asked_again,   /* off: a round asks a node again after its reconnect */
   D2_no_replica_vote,
   D9_lists_differ_by_one /* off: the second client has replaced a node in its list */
 };
@@ -26,6 +27,7 @@ mtype:goal = { granted_with_longer_list, granted_with_shorter_list };
 byte list[2];
 byte key[N] = FREE;
 bool has_alias[2]; /* clients may resolve an address differently */
+bool was_cut_off[2]; /* address 0 led to another server when the round began, and then reconnects */
 bool is_replica;   /* of server 0 */
 byte yes[2], unreachable[2];
 bool is_held[2];
@@ -33,7 +35,9 @@ bool is_held[2];
 #define server(n) (has_alias[c] && n == ALIAS -> 0 : n)
 #define counted(c) (on(G1_fixed_quorum) -> list[c] : list[c] & ~unreachable[c])
 #define has_quorum(c) (2 * size(yes[c]) + !on(G1_majority) > size(counted(c)))
-#define may_vote(n) ((server(n) == n || !on(D1_one_vote)) && \
+#define is_known_duplicate(n) (server(n) != n && !was_cut_off[c])
+#define may_vote(n) ((!is_known_duplicate(n) || !on(D1_one_vote)) && \
+                     (n != 0 || !was_cut_off[c] || !on(D1_not_asked_again)) && \
                      (server(n) != 0 || !is_replica || !on(D2_no_replica_vote)))
 
 proctype link(byte c, n) {
@@ -72,6 +76,7 @@ init {
     fi;
     if :: skip :: has_alias[0] = true fi;
     if :: skip :: has_alias[1] = true fi;
+    if :: skip :: was_cut_off[0] = true fi;
     if :: skip :: is_replica = true fi;
     run client(0); run client(1); run replication();
     for (n : 0 .. N - 1) {
