@@ -45,7 +45,8 @@ class runtime;
 ///
 /// A new manager connects in the background. Until this *first contact* has succeeded or failed, a
 /// call can take up to options::connect_timeout longer, even if it has no wait. It can take twice
-/// that time while a node is loading the library's scripts.
+/// that time while a node is loading the library's scripts. Every call but lease::release_after()
+/// waits in the same way for the first reconnect after a working connection was closed.
 ///
 /// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
 /// Create a new manager in the child.

@@ -268,9 +268,11 @@ struct options {
   /// the node has to load. Range: 1 ms to 1 h.
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
-  /// The silence after which a connection with pending commands is closed and reopened.
+  /// The silence after which a node with pending commands counts as down.
   ///
-  /// `node_timeout` applies instead if it is longer. Range: 1 ms to 1 h.
+  /// The client then makes a new connection. Leases are renewed over the old one until the new one
+  /// works, and the old one stays if it answers first. `node_timeout` applies instead if it is
+  /// longer. Range: 1 ms to 1 h.
   nanoseconds hung_timeout = std::chrono::seconds{1};
 
   /// The largest assumed difference between the rates of two clocks.
@@ -329,9 +331,10 @@ struct options {
   /// If true, a waiter is woken through Pub/Sub when its turn comes.
   ///
   /// This uses a second connection to each node, opened when an acquire first waits. A waiter still
-  /// polls every 100 to 260 ms, or less often far back in the queue, in case a wake-up is lost. If
-  /// the option is false, or a node refuses that connection, waiters poll every 10 to 20 ms, which
-  /// is slower and loads the nodes more. It has no effect without `fairness`.
+  /// polls every 100 to 260 ms, or less often far back in the queue, in case a wake-up is lost.
+  /// While the holder stays the same, that pause grows to 2 s. If the option is false, or a node
+  /// refuses that connection, waiters poll every 10 to 20 ms, which is slower and loads the nodes
+  /// more. It has no effect without `fairness`.
   bool wakeups = true;
 
   /// The prefix of lock keys: a lock's key is `key_prefix + resource`.

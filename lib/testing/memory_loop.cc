@@ -44,6 +44,7 @@ platform::route route_for(const platform::route_request& request, std::vector<st
     address.host = host;
     found.addresses.emplace_back(std::move(address));
   }
+  if (found.hosts.empty()) found.error = "cannot resolve " + request.to.host;
   try {
     if (request.credentials) found.who = request.credentials(request.to);
   } catch (const std::exception& e) {

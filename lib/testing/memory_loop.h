@@ -72,7 +72,7 @@ class memory_loop : public platform::virtual_loop {
   // Runs the job once now() has reached `at`, never inside this call. Jobs must run one at a time,
   // and those that are due at once in order. Called from any thread that calls post().
   virtual void schedule(platform::time_point at, platform::job j) = 0;
-  // The hosts that a name resolves to.
+  // The hosts that a name resolves to. With none, the lookup fails.
   [[nodiscard]] virtual std::vector<std::string> hosts_of(const std::string& name) const {
     return {name};
   }

@@ -47,7 +47,7 @@ struct a_pipeline : testing::Test,
     server.reply("$" + std::to_string(text.size()) + "\r\n" + text + "\r\n");
   }
 
-  void on_connected(at /*now*/) noexcept override { pipeline.open(); }
+  void on_connected(at /*now*/) noexcept override { pipeline.open(server.link()); }
   void on_reply(const redisReply& r, at now) noexcept override { pipeline.on_reply(r, now); }
   void on_event_end(at /*now*/) noexcept override {}
   void on_broken(protocol::connect_error why, at now) noexcept override { fail(why, now); }
@@ -63,6 +63,7 @@ struct a_pipeline : testing::Test,
     events += "redirected;";
   }
   void on_silence(at /*now*/) noexcept override {}
+  void on_hung(at /*now*/) noexcept override {}
   void on_load_changed() noexcept override {}
   void on_pending_changed(std::size_t /*commands*/) noexcept override {}
   bool on_clock(const std::optional<core::clock_sample>& /*s*/, at /*now*/) noexcept override {

@@ -21,7 +21,7 @@ class one_who_waits {
 
   void hear_all() {
     for (const node_id n : nodes_.up)
-      waiter.on_vote({.to = {.node = n}, .answer = answer::yes}, n == nodes_.lead);
+      waiter.on_vote({.to = {.node = n}, .answer = answer::yes}, n == nodes_.lead, {});
   }
   void lose(errc why = errc::held_by_other) {
     say([&](const auto& c) { return waiter.on_attempt_failed(why, c); });
@@ -56,6 +56,7 @@ class one_who_waits {
     until_ = input(waiter_fsm::context{.port = port,
                                        .nodes = nodes_,
                                        .last_votes = lock_.round().votes(),
+                                       .key_left = {},
                                        .retry_at = until_,
                                        .retry_limit = time_point{1h},
                                        .is_pausing = true,

@@ -35,7 +35,7 @@ TEST(a_late_end_of_the_old_connection, does_not_end_the_new_one) {
   }
 }
 
-// Many things fail with one connection: each operation under way, and the connection itself.
+// Many things fail with one connection: each attempt under way, and the connection itself.
 TEST(a_connection_with_many_operations_under_way, is_made_anew_once_when_it_ends) {
   masters nodes(1);
   paths ways(nodes);
@@ -51,7 +51,7 @@ TEST(a_connection_with_many_operations_under_way, is_made_anew_once_when_it_ends
   ways[0].pass(direction::replies);
   for (pending<lease>& one : under_way) {
     const result<lease> r = one.take();
-    EXPECT_TRUE(failed_with(errc::no_quorum, r));
+    EXPECT_TRUE(succeeded(r));  // at its second attempt (A7)
   }
   ASSERT_TRUE(eventually([&] { return locks.nodes()[0].connects == 2; }));
   EXPECT_TRUE(nodes.become_empty());

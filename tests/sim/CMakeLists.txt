@@ -79,6 +79,11 @@ redlock_test(scripted_test
     owners/run_id_test.cc owners/ttl_limit_test.cc
   LINK sim_world LABEL sim)
 
+redlock_test(trouble_test
+  SOURCES trouble/hung_connection_test.cc trouble/idle_waiter_test.cc
+    trouble/random_trouble_test.cc trouble/reconnect_test.cc
+  LINK sim_world LABEL sim)
+
 # The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.
 # They follow those of short_sim. The long stages add new seeds for each commit.
 add_dependencies(sim redlock-sim)

@@ -122,6 +122,7 @@ enum class exemption : std::uint8_t {
   // One case of a timing check is excused.
   clock_step,          // the input was a step, which a release ignores
   resend_under_way,    // A4, V8
+  reconnect,           // a connection broke shortly before the call, or during it (A7)
   late_start,          // the client was paused when the call was made (A5)
   late_renewal_write,  // its timeout counts from the write (A2)
   unwritten_renewal,   // the same, before that write
@@ -141,11 +142,11 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "restarted_twin",     "unverified_adoption", "kept_key",
     "inherited_key",      "last_extension",      "handed_token",
     "forgotten_releases", "closed_unfinished",   "delayed_command",
-    "clock_step",         "resend_under_way",    "late_start",
-    "late_renewal_write", "unwritten_renewal",   "refused_reentry",
-    "new_master",         "fence_raises",        "holding_owner",
-    "joining_readers",    "readers_on_a_node",   "room_for_both",
-    "distant_lead",
+    "clock_step",         "resend_under_way",    "reconnect",
+    "late_start",         "late_renewal_write",  "unwritten_renewal",
+    "refused_reentry",    "new_master",          "fence_raises",
+    "holding_owner",      "joining_readers",     "readers_on_a_node",
+    "room_for_both",      "distant_lead",
 });
 static_assert(static_cast<std::size_t>(exemption::distant_lead) + 1 == exemption_words.size());
 

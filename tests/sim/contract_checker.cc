@@ -81,11 +81,13 @@ void contract_checker::watch(public_call& call) {
   if (call.end != no_time || run_.is_over || !host_.is_alive()) return;
   real deadline = deadline_of(call);
   if (deadline <= run_.now()) {
-    deadline += late_start_of(call);
+    const ns reconnects = reconnect_time_of(call);
+    deadline += late_start_of(call) + reconnects;
     if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
     if (!std::exchange(call.was_extended, true)) {
       const bool is_unwritten = !delay_of(call).unwritten_on.empty();
-      run_.seen.saw_exempt(check::call_deadline, call.kind == call_kind::acquire
+      run_.seen.saw_exempt(check::call_deadline, reconnects != 0 ? exemption::reconnect
+                                                 : call.kind == call_kind::acquire
                                                      ? exemption::late_start
                                                  : is_unwritten ? exemption::unwritten_renewal
                                                                 : exemption::late_renewal_write);
@@ -117,6 +119,17 @@ real contract_checker::deadline_of(const public_call& call) const {
   const real end = std::max(call.start + wait, host_.resumes_at()) + rounds * timeout +
                    (call.start < ready ? 2 * connecting : 0);
   return end + (end - call.start) / 100 + callback_delay_max;  // the client's clock may be slow
+}
+
+// A7: a call waits for the first reconnect as for a first contact, and may then need another round.
+// A reconnect consists of a pause of 10 ms, a lookup, and a connection with its handshake.
+ns contract_checker::reconnect_time_of(const public_call& call) const {
+  if (call.kind == call_kind::release_after || call.kind == call_kind::close) return 0;
+  const ns connecting = options_.connect_timeout.count();
+  const bool was_cut_off = std::ranges::any_of(host_.paths, [&](const path& p) {
+    return p.closed_at >= 0 && p.closed_at + 10 * ms + 2 * connecting >= call.start;
+  });
+  return was_cut_off ? connecting + options_.node_timeout.count() : 0;
 }
 
 // How long after the call its wait or its timeout may have begun.
@@ -346,7 +359,12 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
-      return std::ranges::any_of(over.links, [](const auto& one) { return !one->is_open(); });
+      if (host_.lookups_fail_until > 0) return true;
+      return std::ranges::any_of(over.links, [this](const auto& one) {
+        // D5. The client's clock may be fast.
+        const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
+        return !one->is_open() || one->longest_silence() >= hung;
+      });
     case answer::timed_out:
     case answer::unsent:
       // A wait cuts its last attempts, and the attempts for a permit share one timeout (E7).

@@ -69,6 +69,7 @@ class contract_checker {
 
   void watch(public_call& call);
   [[nodiscard]] real deadline_of(const public_call& call) const;
+  [[nodiscard]] ns reconnect_time_of(const public_call& call) const;
   [[nodiscard]] ns late_start_of(const public_call& call) const;
   [[nodiscard]] renewal_delay delay_of(const public_call& call) const;
   void check_failure(const public_call& call, const failure& why);

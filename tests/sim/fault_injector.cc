@@ -25,6 +25,9 @@ constexpr std::array weights{
     weight{fault::cut_wakeups, &fault_profile::cut_wakeups},
     weight{fault::stop_node, &fault_profile::stop_node},
     weight{fault::slow_node, &fault_profile::slow_node},
+    weight{fault::refuse, &fault_profile::refuse},
+    weight{fault::fail_lookup, &fault_profile::fail_lookup},
+    weight{fault::lose_flows, &fault_profile::lose_flows},
     weight{fault::crash_node, &fault_profile::crash_node},
     weight{fault::flush_scripts, &fault_profile::flush_scripts},
     weight{fault::out_of_memory, &fault_profile::out_of_memory},
@@ -150,6 +153,12 @@ void fault_injector::afflict_client(fault f, std::size_t client, const server& s
       p.user.denied_until = end;
       if (run_.random.of_1000(500)) p.sever_all();
       return;
+    case fault::fail_lookup:
+      host.lookups_fail_until = end;
+      return;
+    case fault::lose_flows:
+      for (const auto& one : p.links) one->fall_silent(end);
+      return;
     case fault::deny_queues:
       p.user.may_use_queues = false;
       return;
@@ -170,6 +179,9 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
   switch (f) {
     case fault::stop_node:
       s.stopped = end;
+      return;
+    case fault::refuse:
+      s.refuses = end;
       return;
     case fault::slow_node:
       s.slow = end;

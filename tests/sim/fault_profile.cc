@@ -70,6 +70,9 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(part),
     REDLOCK_SIM_KNOB(stop_node),
     REDLOCK_SIM_KNOB(slow_node),
+    REDLOCK_SIM_KNOB(refuse),
+    REDLOCK_SIM_KNOB(fail_lookup),
+    REDLOCK_SIM_KNOB(lose_flows),
     REDLOCK_SIM_KNOB(crash_node),
     REDLOCK_SIM_KNOB(flush_scripts),
     REDLOCK_SIM_KNOB(out_of_memory),
@@ -237,6 +240,14 @@ void draw_faults(fault_profile& w, chance& c) {
     maybe(field, 400);
   }
   maybe(&fault_profile::clock_forward, 100);
+}
+
+// Old connections that fall silent, and new ones that cannot be made (D5).
+void draw_connection_faults(fault_profile& w, chance& c) {
+  if (w.fault_gap_ms == 0 || w.cut + w.stop_node + w.block + w.split == 0) return;
+  for (knob_value* const weight : {&w.refuse, &w.fail_lookup, &w.lose_flows}) {
+    if (c.of_1000(200)) *weight = c.between(1, 10);
+  }
 }
 
 // Half of all worlds have guards, and half of those what guards are there for: restarts and steps
@@ -672,6 +683,7 @@ fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {
   if (c.of_1000(20)) draw_busy_client(w, c);
   if (c.of_1000(50)) draw_extreme_world(w, c);
   if (c.of_1000(2)) draw_crowd(w, c);
+  draw_connection_faults(w, c);
   return w;
 }
 
@@ -698,8 +710,8 @@ fault_profile fault_profile::fitted_to_topology() const noexcept {
 }
 
 bool fault_profile::cleans_up() const noexcept {
-  const bool in_time =
-      slow == 0 && sick == 0 && block == 0 && part == 0 && stop_node == 0 && slow_node == 0;
+  const bool in_time = slow == 0 && sick == 0 && block == 0 && part == 0 && stop_node == 0 &&
+                       slow_node == 0 && lose_flows == 0;
   const bool late_in_time = after_cut == 0 || delay_max() / ms + late_ms < node_timeout_ms;
   const bool clocks_agree = clock_back == 0 && clock_forward == 0;
   return keys_stand() && holders_only == 0 && clocks_agree && in_time && late_in_time;

@@ -120,7 +120,10 @@ struct fault_profile {
   knob_value part = 0;      // all links of some clients to some nodes, both directions
   knob_value stop_node = 0;
   knob_value slow_node = 0;
-  knob_value crash_node = 0;  // and restart with its memory
+  knob_value refuse = 0;       // a server takes no new connections, and serves the others
+  knob_value fail_lookup = 0;  // one client can resolve no name
+  knob_value lose_flows = 0;   // a NAT forgets one client's connections to one server
+  knob_value crash_node = 0;   // and restart with its memory
   knob_value flush_scripts = 0;
   knob_value out_of_memory = 0;
   knob_value errors = 0;  // LOADING, BUSY, MISCONF
@@ -224,7 +227,8 @@ struct fault_profile {
   // Whether every client can read a promotion record, and nothing distorts its age.
   [[nodiscard]] bool has_usable_records() const noexcept {
     return twins + disagree + deny_queues + deny + errors + clock_back + clock_forward +
-               wrong_walls + pause + suspend + slow + slow_node + block + part + fragment ==
+               wrong_walls + pause + suspend + slow + slow_node + block + part + fragment + refuse +
+               fail_lookup + lose_flows ==
            0;
   }
   [[nodiscard]] core::milliseconds longest_ttl() const noexcept {

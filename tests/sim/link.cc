@@ -30,6 +30,13 @@ bool is_for_idle_marker(testing::command_words words) {
   return key.find('{') != key.npos && std::ranges::none_of(lock_keys, is_in_lane_of);
 }
 
+// Each server has its own phase.
+real next_read(const server& s, real now) {
+  if (s.cycle == 0) return now;
+  const ns phase = s.cycle * s.id * 3 / 7;
+  return (now + phase + s.cycle - 1) / s.cycle * s.cycle - phase;
+}
+
 }  // namespace
 
 void path::sever_all() const {
@@ -41,6 +48,10 @@ bool path::has_subscriber() const {
 }
 
 real path::silent_since() const {
+  // The older of two open connections is the one in use (D5).
+  const auto in_use = std::ranges::find_if(
+      links, [](const auto& one) { return one->carries_locks() && one->is_open(); });
+  if (in_use != links.end()) return (*in_use)->silent_since();
   const auto latest = std::find_if(links.rbegin(), links.rend(),
                                    [](const auto& one) { return one->carries_locks(); });
   return latest == links.rend() ? 0 : (*latest)->silent_since();
@@ -57,7 +68,11 @@ void link::finish_connecting() {
   if (!is_open_) return;
   const real unblocked = std::max(path_.blocked_out, path_.blocked_back);
   if (unblocked > run_.now()) return run_.at(unblocked, [this] { finish_connecting(); });
-  if (path_.to.down > run_.now()) return port_->broken("cannot connect: Connection refused");
+  if (std::max(path_.to.down, path_.to.refuses) > run_.now())
+    return port_->broken("cannot connect: Connection refused");
+  // A server that is held up accepts the connection afterwards, and reads it only after the others.
+  const real accepted = std::max(path_.to.stopped, next_read(path_.to, run_.now()));
+  if (accepted > run_.now()) readable_at_ = accepted + ms;
   port_->connected();
 }
 
@@ -112,7 +127,8 @@ void link::transmit(std::string commands) {
 
 void link::deliver_next() {
   if (!is_open_) return;
-  const real unblocked = std::max(path_.blocked_out, path_.to.stopped);
+  const real unblocked = std::max({path_.blocked_out, path_.to.stopped, muted_until_, readable_at_,
+                                   next_read(path_.to, run_.now())});
   if (unblocked > run_.now()) return run_.at(unblocked, [this] { deliver_next(); });
   std::string replies = execute(in_transit_.front());
   in_transit_.pop_front();
@@ -156,9 +172,13 @@ void link::check_texts(const testing::resp_value& reply) {
 }
 
 void link::reply(std::string bytes, bool completes_answer) {
-  last_reply_ = std::max({last_reply_, run_.now() + travel_time(), path_.blocked_back});
+  last_reply_ =
+      std::max({last_reply_, run_.now() + travel_time() + path_.to.lag, path_.blocked_back});
   run_.at(last_reply_, [this, bytes = std::move(bytes), completes_answer]() mutable {
+    if (muted_until_ != 0) return;
+    longest_silence_ = longest_silence();
     if (completes_answer) --unanswered_;
+    has_answered_ = true;
     silent_since_ = run_.now();
     port_->receive(std::move(bytes));
   });
@@ -175,6 +195,7 @@ void link::push(std::string bytes) {
 void link::close() {
   const fault_profile& p = run_.profile;
   is_open_ = false;
+  if (carries_locks_ && has_answered_) path_.closed_at = run_.now();
   for (std::string& commands : std::exchange(in_transit_, {})) {
     if (!run_.random.of_1000(p.after_cut)) {
       run_.seen.saw(fault::lost);
@@ -209,6 +230,11 @@ void link::sever() {
   const real noticed =
       std::max(run_.now(), last_reply_) + run_.random.upto(run_.profile.delay_us * us);
   run_.at(noticed, [this] { port_->broken("the server closed the connection"); });
+}
+
+void link::fall_silent(real until) {
+  if (!is_open_ || !has_sent_ || std::exchange(muted_until_, until) != 0) return;
+  run_.at(until, [this] { sever(); });
 }
 
 void link::unsubscribe() {

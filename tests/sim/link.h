@@ -4,6 +4,7 @@
 #ifndef REDLOCK_TESTS_SIM_LINK_H
 #define REDLOCK_TESTS_SIM_LINK_H
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <set>
@@ -24,12 +25,13 @@ struct path {
   account user = {};
   // The ends of the faults that last. `deaf`: wake-ups are lost.
   real blocked_out = 0, blocked_back = 0, deaf = 0;
-  real last_error = -1;                           // when the server last replied with one
+  real closed_at = -1;   // when the client last ended a working connection for lock commands
+  real last_error = -1;  // when the server last replied with one
   std::vector<std::shared_ptr<link>> links = {};  // all that it has had
 
   void sever_all() const;
   [[nodiscard]] bool has_subscriber() const;
-  // Since when the latest connection for lock commands has owed a reply and delivered nothing.
+  // Since when the connection that carries lock commands has owed a reply and delivered nothing.
   // no_time if it owes none.
   [[nodiscard]] real silent_since() const;
 };
@@ -45,6 +47,8 @@ class link final : public testing::transport, private testing::memory_node::peer
 
   // The server's end goes away: unread commands are lost, and the client notices later.
   void sever();
+  // Nothing gets through on this connection until then, when it breaks. New connections work.
+  void fall_silent(real until);
   // The server drops the subscription, and the client is not told.
   void unsubscribe();
   [[nodiscard]] bool is_open() const noexcept { return is_open_; }
@@ -52,6 +56,9 @@ class link final : public testing::transport, private testing::memory_node::peer
   [[nodiscard]] bool carries_locks() const noexcept { return carries_locks_; }
   [[nodiscard]] real silent_since() const noexcept {
     return unanswered_ == 0 ? no_time : silent_since_;
+  }
+  [[nodiscard]] ns longest_silence() const noexcept {
+    return std::max(longest_silence_, unanswered_ == 0 ? 0 : run_.now() - silent_since_);
   }
 
  private:
@@ -79,9 +86,12 @@ class link final : public testing::transport, private testing::memory_node::peer
   real last_request_ = 0, last_reply_ = 0;  // arrival times
   std::size_t unanswered_ = 0;              // pieces whose replies have not reached the client
   real silent_since_ = 0;
+  ns longest_silence_ = 0;  // of those that have ended
+  real readable_at_ = 0, muted_until_ = 0;
   bool carries_locks_ = false;
   bool is_open_ = true;
   bool has_sent_ = false;
+  bool has_answered_ = false;
   bool is_subscribed_ = false;
 };
 

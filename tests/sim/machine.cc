@@ -55,6 +55,7 @@ class machine::loop final : public testing::memory_loop {
 
  private:
   [[nodiscard]] std::vector<std::string> hosts_of(const std::string& name) const override {
+    if (on_.lookups_fail_until > run_.now()) return {};
     return on_.names.contains(name) ? on_.names.at(name) : std::vector{name};
   }
 

@@ -59,6 +59,7 @@ class machine {
   const std::string name;
   const skewed_clock clock;
   std::map<std::string, std::vector<std::string>> names;  // the hosts that a name resolves to
+  real lookups_fail_until = 0;
 
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped

@@ -48,8 +48,9 @@ struct round_record {
   ns start = 0;
   ns ttl = 0;
   core::node_set asked = {}, answered = {}, yes = {}, no = {};
-  core::node_set to_ask = {};  // not yet: they owe an answer (R4)
-  core::node_set gone = {};    // of these, those that have been without a connection since
+  core::node_set to_ask = {};   // not yet: they owe an answer (R4)
+  core::node_set gone = {};     // of these, those that have been without a connection since
+  core::node_set cut_off = {};  // it may wait for their reconnect (A7)
   bool open = false;
   bool timed_out = false;  // the client has read all replies that came before its deadline
   bool is_late = false;    // a renewal has timed out, perhaps early (A6), and stays open

@@ -92,7 +92,9 @@ class server {
   std::function<std::optional<testing::resp_value>(testing::command_words)> intercept;
   skewed_clock clock;
   // The ends of the faults that last.
-  real down = 0, stopped = 0, slow = 0, out_of_memory = 0, errors = 0;
+  real down = 0, stopped = 0, slow = 0, refuses = 0, out_of_memory = 0, errors = 0;
+  ns lag = 0;    // added to the time of each reply
+  ns cycle = 0;  // not 0: other clients' commands take so long, and it reads only between them
   // When it last forgot keys or stepped its clock in a way that a guard can notice.
   real forgot = no_time, stepped = no_time;
   real busy = 0;  // when it will have run the commands that have arrived

@@ -112,7 +112,7 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   expect(!disowned_before_ || is != state::held, "N3",
          "so many nodes disown the lease that no quorum can be, and it is not lost");
   if (lost_before_ && round_.what == core::verb::renew) round_.open = false;
-  if (is == state::acquiring && was_ != state::acquiring) begin_attempt(nodes, now);
+  if (is == state::acquiring && was_ != state::acquiring) begin_attempt(c.attempt(), nodes, now);
   if (is == state::adopting && was_ != state::adopting) try_end_ = now + timeout();
   if (!held_once_ && round_.open) {  // D3, D4, T3
     round_.yes = round_.yes - guarded_nodes(nodes);
@@ -120,6 +120,7 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
     round_.answered = round_.answered | (round_.asked & guarded_nodes(nodes));
     round_.to_ask = round_.to_ask - guarded_nodes(nodes);
   }
+  follow_reconnects(c, nodes, now);
   round_.gone = round_.gone | (round_.to_ask - (nodes.up | nodes.connecting));
   const bool releases = is == state::releasing || is == state::ended;
   if (takes_back_ && releases && released_at_ == 0) released_at_ = now;
@@ -151,13 +152,14 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   if (is == state::held) {
     expect(now < hold_.valid_until, "C4", "held past the end of its validity");
     expect(expiring_ || now < signal_at(), "N5", "the stop signal is late");
-    judge_refilled(nodes, now);
+    // A round has sent nothing so far if all its nodes were reconnecting (A7).
+    if (c.lock().round().cut_off().empty()) judge_refilled(nodes, now);
     if (!expiring_) refills_.judge_extra_due(c, hold_, load_, nodes, now, found_);
   }
   if (is == state::releasing) {
-    expect(
-        read_until_ < released_at_ + timeout() || found_.exempts(exemption::clock_step, stepped_),
-        "R4", "a release outlives its time-out");
+    expect(read_until_ < released_at_ + timeout() + reconnect_time(released_at_) ||
+               found_.exempts(exemption::clock_step, stepped_),
+           "R4", "a release outlives its time-out");
   }
   if (c.scheduler().is_reopening() && std::exchange(last_reopened_, c.attempt()) != c.attempt())
     ++reopened_;
@@ -177,6 +179,29 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
   won_before_ = round_.open && acks().size() >= config_.quorum;
   disowned_before_ = is == state::held && is_key_lost();
   lost_before_ = hold_.renew_failed && round_.open && is_surely_lost() && !may_prove_loss();
+}
+
+// A7: a renewal or adoption waits for reconnects, and is then replaced by a round that does not.
+void timing_checker::follow_reconnects(const core::lock_operation& c, const core::node_view& nodes,
+                                       ns now) {
+  if (!nodes.reconnecting.empty()) saw_reconnect_at_ = now;
+  if (round_.what == core::verb::renew)
+    round_.cut_off = round_.cut_off | (round_.to_ask & nodes.reconnecting);
+  round_.cut_off = round_.cut_off & (nodes.up | nodes.expected());
+  const ns start = local(c.attempt_start());
+  const ns before = std::exchange(round_start_, start);
+  if (c.where() != state::adopting) return;
+  if (was_ == state::adopting && start > before && saw_reconnect_at_ >= before &&
+      round_.yes.size() < config_.quorum) {
+    expect(!std::exchange(follows_reconnect_, true), "A7", "an adoption is repeated twice");
+    try_end_ = now + timeout();
+    hold_.has_key = {};
+    round_ = {};
+  } else if (!follows_reconnect_ && reconnect_time(start) != 0 &&
+             local(c.next_timeout()) == start + timeout() + reconnect_time(start)) {
+    try_end_ = local(c.next_timeout());
+    round_.timed_out = read_until_ >= try_end_;
+  }
 }
 
 // No path leads back (N4), and nothing but the picture of lock_operation.h.
@@ -286,6 +311,11 @@ void timing_checker::judge_validity(const core::lock_operation& c, core::event t
   hold_.valid_until = until;
 }
 
+// The first contact has a whole node timeout, and so has the reconnect after a first attempt (A7).
+ns timing_checker::least_end(const core::lock_operation& c) const noexcept {
+  return c.where() == state::contacting || repeats_first(c) ? started_ + timeout() : 0;
+}
+
 // Deadlines that no peer can put off. A client that stood still settles with its first input.
 void timing_checker::judge_patience(const core::lock_operation& c, ns now) {
   const state is = c.where();
@@ -300,9 +330,10 @@ void timing_checker::judge_patience(const core::lock_operation& c, ns now) {
            "a retry waits for admission beyond its budget");
     return;
   }
-  // First contact has a whole node timeout.
-  const ns least = is == state::contacting ? started_ + timeout() : 0;
-  expect(!limited() || now < std::max(budget_end(), least), "G4", "an acquire outlives its budget");
+  // A reopened first attempt is made in any case, but not in the input that has rolled it back.
+  const bool is_due = repeats_first(c) && local(c.next_timer()) <= now;
+  expect(!limited() || is_due || now < std::max(budget_end(), least_end(c)), "G4",
+         "an acquire outlives its budget");
   expect(is != state::contacting || now < contact_end(), "G4",
          "first contact outlives its time-out");
 }
@@ -324,23 +355,27 @@ void timing_checker::judge_timer(const core::lock_operation& c, ns now) {
       expect(at <= contact_end(), "G4", "no timer for first contact");
       break;
     case state::acquiring:
-    case state::adopting:
       expect(at <= round_.start + timeout(), "G4", "no timer for an attempt");
       break;
+    case state::adopting:
+      expect(at <= try_end_, "G4", "no timer for an adoption");
+      break;
     case state::pausing:
-      expect(!limited() || at <= budget_end(), "G4", "no timer for its budget");
+      expect(!limited() || at <= std::max({budget_end(), least_end(c), repeats_first(c) ? now : 0}),
+             "G4", "no timer for its budget");
       [[fallthrough]];
     case state::lost:
       expect(at != no_time, "G4", "waits, and no timer would end it");
       break;
     case state::held: {
       const bool renews = config_.renew_every > core::nanoseconds{0} && !expiring_ && !hold_.capped;
+      const ns round_time = timeout() + reconnect_time(round_start_);
       const bool in_round = round_.what == core::verb::renew && round_.open;
       expect(at <= (expiring_ ? hold_.valid_until : signal_at()), "N5",
              "no timer for the stop signal");
       if (renews && !in_round && hold_.renew_failed) {
         // Or it has been, and all nodes owe an answer: they are asked when they give it.
-        const ns pause = std::max({(signal_at() - now) / 4, ms, timeout()});
+        const ns pause = std::max({(signal_at() - now) / 4, ms, round_time});
         expect(at <= now + pause, "N3", "a renewal that failed is not tried again");
       }
       // A round sends nothing while all nodes owe the answer to a refill.
@@ -349,14 +384,16 @@ void timing_checker::judge_timer(const core::lock_operation& c, ns now) {
         // It may be early by a tenth. From then on it may have found nobody to ask.
         const ns due = hold_.success.start + config_.renew_every.count();
         const ns early = config_.renew_every.count() / 10;
-        expect(at <= (now < due - early && !raises_ && !has_begun ? due
-                                                                  : std::max(due, now + timeout())),
-               "N6", "a renewal is due later than its interval after the confirmed start");
+        expect(
+            at <= (now < due - early && !raises_ && !has_begun ? due
+                                                               : std::max(due, now + round_time)),
+            "N6", "a renewal is due later than its interval after the confirmed start");
       }
       break;
     }
     case state::releasing:
-      expect(at <= released_at_ + timeout(), "R4", "no timer for a release");
+      expect(at <= released_at_ + timeout() + reconnect_time(released_at_), "R4",
+             "no timer for a release");
       break;
     case state::ended:
       expect(c.finished() || at != no_time, "R2", "owes a release, and no timer ends that");
@@ -402,7 +439,8 @@ void timing_checker::judge_write(const core::command& cmd, ns now) {
 
 // Votes.
 
-void timing_checker::on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept {
+void timing_checker::on_reply(const core::reply& r, core::node_set guarded,
+                              core::node_set reconnecting, ns now) noexcept {
   if (last_extension_) return last_extension_->on_reply(r);
   const core::node_id n = r.to.node;
   if (r.to.what == core::verb::join) places_.on_join_reply(r);
@@ -442,6 +480,9 @@ void timing_checker::on_reply(const core::reply& r, core::node_set guarded, ns n
   }
   if (r.to.what != round_.what || r.to.round != round_.id) return;  // G5
   if (round_.answered.contains(n) || is_past(now)) return;
+  const bool was_lost = r.answer == answer::unreachable || r.answer == answer::unsent;
+  if (was_lost && round_.what == core::verb::renew && reconnecting.contains(n))
+    round_.cut_off.insert(n);
   round_.answered.insert(n);
   if (r.answer == answer::yes) round_.yes.insert(n);
   if (r.answer == answer::yes) note_number(n, r.fence);
@@ -474,9 +515,7 @@ ns timing_checker::deadline() const noexcept {
   const ns late = round_.start + timeout();
   if (adopts_ && !held_once_) return try_end_;
   if (round_.what == core::verb::renew) return signal_at();  // while a quorum may still answer
-  // attempts_ misses those that failed at once, and only a command shows an attempt's number.
-  const core::attempt_id least_number = round_.id != 0 ? round_.attempt : last_attempt_ + 1;
-  const bool first = attempts_ <= reopened_ + 1 && least_number <= reopened_ + 1;
+  const bool first = attempts_ <= reopened_ + 1;
   const ns last = round_.what == core::verb::acquire ? std::min(late, try_end_) : late;
   return limited() && !first ? std::min(last, budget_end()) : last;
 }
@@ -512,7 +551,8 @@ bool timing_checker::may_prove_outage() const noexcept {
 
 // A node that has not been asked yet does not count once it is disconnected.
 bool timing_checker::is_surely_lost() const noexcept {
-  return is_lost(round_.to_ask & (seen_.up | seen_.connecting));
+  const core::node_set hung = held_once_ ? seen_.hung : core::node_set{};  // D5
+  return is_lost((round_.to_ask & (seen_.up | seen_.connecting | hung)) | round_.cut_off);
 }
 
 // Commands.
@@ -522,7 +562,9 @@ void timing_checker::judge_commands(const core::lock_operation& c, const core::o
   const state is = c.where();
   const bool may_join = is == state::pausing && config_.fair && config_.wait > core::nanoseconds{0};
   for (const core::command& cmd : out.commands()) {
-    expect(nodes.up.contains(cmd.node) || nodes.connecting.contains(cmd.node), "R3",
+    const bool renews_on_hung =
+        cmd.what == core::verb::renew && is == state::held && nodes.hung.contains(cmd.node);  // D5
+    expect(nodes.reachable().contains(cmd.node) || renews_on_hung, "R3",
            "a command for a node without a connection");
     places_.judge_command(cmd, may_join, released_at_ != 0 && !was_lost_, found_);
     if (cmd.what == core::verb::join || cmd.what == core::verb::leave) continue;
@@ -558,8 +600,9 @@ void timing_checker::judge_commands(const core::lock_operation& c, const core::o
 }
 
 // Its first command may come later, if all nodes owe an answer.
-void timing_checker::begin_attempt(const core::node_view& nodes, ns now) noexcept {
-  ++attempts_;
+void timing_checker::begin_attempt(core::attempt_id number, const core::node_view& nodes,
+                                   ns now) noexcept {
+  attempts_ = number;
   began_early_ = is_early_;
   const bool is_another = !goes_on_ || now >= try_end_;
   if (is_another) try_end_ = now + timeout();
@@ -589,7 +632,8 @@ void timing_checker::open(const core::command& cmd, const core::node_view& nodes
             .answered = {},
             .yes = {},
             .no = {},
-            .to_ask = nodes.up | nodes.connecting,
+            .to_ask = nodes.up | nodes.connecting | (held_once_ ? nodes.hung : core::node_set{}),
+            .cut_off = nodes.reconnecting,
             .open = true,
             .greatest = raises_ ? number_ : 0};
 }
@@ -597,7 +641,7 @@ void timing_checker::open(const core::command& cmd, const core::node_view& nodes
 void timing_checker::judge_acquire(const core::command& cmd, const core::node_view& nodes, ns now) {
   expect(!nodes.guarded.contains(cmd.node), "D3", "a guarded node is asked");
   expect(was_ > state::contacting || (nodes.up - nodes.guarded).size() >= config_.quorum ||
-             nodes.connecting.empty() || now >= contact_end(),
+             nodes.expected().empty() || now >= contact_end(),
          "D1", "nodes are asked before first contact is over");
   if (cmd.round != round_.id) {
     expect(round_.open && round_.id == 0, "G5", "two attempts at a time");
@@ -649,6 +693,7 @@ void timing_checker::judge_refill(const core::command& cmd, ns now) {
 
 // Another may begin, whatever the silent would still say; and before it what the nodes missed.
 bool timing_checker::may_begin_anew(ns now) const noexcept {
+  if (!(round_.cut_off & seen_.up).empty()) return true;  // A7
   return hold_.renew_failed && (may_be_lost() || is_late(now));
 }
 

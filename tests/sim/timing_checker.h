@@ -54,7 +54,8 @@ class timing_checker {
   void on_reconnected(core::node_id n, ns now) noexcept { refills_.on_reconnected(n, now); }
   void on_timer(ns read_until) noexcept;
   void on_wakeup(core::node_id from) noexcept { places_.on_wakeup(from); }
-  void on_reply(const core::reply& r, core::node_set guarded, ns now) noexcept;
+  void on_reply(const core::reply& r, core::node_set guarded, core::node_set reconnecting,
+                ns now) noexcept;
 
   // After every input, with all that came of it.
   void judge(const core::lock_operation& c, const core::outbox& out, const core::node_view& nodes,
@@ -86,7 +87,7 @@ class timing_checker {
                    ns now);
   void judge_refill(const core::command& cmd, ns now);
   void judge_release(const core::command& cmd, state is);
-  void begin_attempt(const core::node_view& nodes, ns now) noexcept;
+  void begin_attempt(core::attempt_id number, const core::node_view& nodes, ns now) noexcept;
   void open(const core::command& cmd, const core::node_view& nodes, ns now) noexcept;
   [[nodiscard]] bool is_busy(core::node_id n) const noexcept {
     return load_.owes_vote(n) || (round_.what == core::verb::acquire && load_.owes_release(n));
@@ -122,11 +123,20 @@ class timing_checker {
   [[nodiscard]] bool may_be_lost() const noexcept { return is_lost(round_.to_ask - round_.gone); }
   [[nodiscard]] bool may_begin_anew(ns now) const noexcept;
   [[nodiscard]] bool limited() const noexcept;  // by a wait budget, or that of a tie-break
+  [[nodiscard]] bool repeats_first(const core::lock_operation& c) const noexcept {
+    return c.scheduler().is_reopening() && c.attempt() == reopened_;
+  }
+  [[nodiscard]] ns least_end(const core::lock_operation& c) const noexcept;
   [[nodiscard]] ns budget_end() const noexcept;
   [[nodiscard]] ns timeout() const noexcept;
   [[nodiscard]] ns renewal_ttl(ns now) const noexcept;
   [[nodiscard]] ns signal_at() const noexcept;
   [[nodiscard]] ns deadline() const noexcept;
+  void follow_reconnects(const core::lock_operation& c, const core::node_view& nodes, ns now);
+  // The extra time of a round that began at `start`, if a node has been reconnecting since (A7).
+  [[nodiscard]] ns reconnect_time(ns start) const noexcept {
+    return saw_reconnect_at_ >= start ? config_.connect_timeout.count() : 0;
+  }
   [[nodiscard]] bool is_past(ns now) const noexcept;
   [[nodiscard]] ns contact_end() const noexcept {
     return contacted_ + config_.connect_timeout.count() * (seen_.is_loading_scripts ? 2 : 1);  // B5
@@ -149,13 +159,16 @@ class timing_checker {
   ns contacted_ = 0;   // when it could first ask
   ns read_until_ = 0;  // as of its last timer
   ns released_at_ = 0;
-  core::node_view nodes_;  // before this input
-  core::node_view seen_;   // with it
-  bool goes_on_ = false;   // the next attempt belongs to the same try (E7)
-  ns try_end_ = 0;         // when that must have settled
-  ns repeats_until_ = 0;   // while it repeats an overdue attempt, perhaps beyond its wait (G8)
+  ns saw_reconnect_at_ = -1;        // its last input while a node was reconnecting
+  ns round_start_ = 0;              // of its latest round, even one that has sent nothing
+  bool follows_reconnect_ = false;  // that round has replaced one that waited for a reconnect
+  core::node_view nodes_;           // before this input
+  core::node_view seen_;            // with it
+  bool goes_on_ = false;            // the next attempt belongs to the same try (E7)
+  ns try_end_ = 0;                  // when that must have settled
+  ns repeats_until_ = 0;  // while it repeats an overdue attempt, perhaps beyond its wait (G8)
   core::attempt_id last_attempt_ = 0;
-  std::size_t attempts_ = 0;       // begun
+  core::attempt_id attempts_ = 0;  // begun
   core::attempt_id reopened_ = 0;  // of these (A4)
   core::attempt_id last_reopened_ = 0;
   round_record round_;  // the last acquire or renew round

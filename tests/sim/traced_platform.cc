@@ -277,7 +277,7 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
 
 void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now) {
   const core::node_set guarded = c.op.scheduler().nodes().guarded;
-  c.timing.on_reply(r, guarded, now);
+  c.timing.on_reply(r, guarded, c.op.scheduler().nodes().reconnecting, now);
   run_.seen.saw(r.to.what, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);

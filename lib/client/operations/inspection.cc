@@ -46,24 +46,34 @@ void inspection::ask(core::time_point now) noexcept {
   found_.nodes.resize(count);
   counters_.resize(count);
   for (core::node_id n = 0; n < count; ++n) {
-    if (reach.reachable().contains(n)) {
-      // The node counts as timed out until a reply or an error arrives.
-      found_.nodes[n].answer = answer::timed_out;
-      pool_.send_inspect(lane_, *this, n, inspect_kind::key, now);
-      pending_.insert(n);
-      if (scope_ == scope::with_waiters) queues_.ask(n, now);
+    if ((reach.up | reach.expected()).contains(n)) {
+      ask_node(n, now);
     } else {
       found_.nodes[n].answer = nodes_.table().down_reason(n);
       found_.nodes[n].text = nodes_[n].last_error();
     }
   }
-  const auto contact = settings_.connect_timeout * (reach.connecting.empty()   ? 0
+  const auto contact = settings_.connect_timeout * (reach.expected().empty()   ? 0
                                                     : reach.is_loading_scripts ? 2
                                                                                : 1);
   asked_at_ = now;
   ends_at_ = now + contact + settings_.node_timeout;
   loop_.set_timeout(*this, ends_at_);
   if (pending_.empty()) end();
+}
+
+void inspection::ask_node(core::node_id n, core::time_point now) noexcept {
+  // The node counts as timed out until a reply or an error arrives.
+  found_.nodes[n].answer = answer::timed_out;
+  pool_.send_inspect(lane_, *this, n, inspect_kind::key, now);
+  pending_.insert(n);
+  if (scope_ == scope::with_waiters) queues_.ask(n, now);
+}
+
+// True if the read was lost with a healthy connection. It is then repeated, but only once (A7).
+bool inspection::was_cut_off(core::node_id n, const protocol::node_reply& r) const noexcept {
+  return (r.answer == answer::unreachable || r.answer == answer::unsent) &&
+         nodes_.view().reconnecting.contains(n) && !asked_again_.contains(n);
 }
 
 const protocol::call_words& inspection::on_write(const core::command& c,
@@ -89,6 +99,11 @@ void inspection::on_result(const core::command& c, const protocol::node_reply& r
     // The second read gets a whole timeout of its own.
     ends_at_ = std::max(ends_at_, now + settings_.node_timeout);
     pending_.insert(c.node);
+  } else if (!ended_ && was_cut_off(c.node, r)) {
+    asked_again_.insert(c.node);
+    has_hash_.erase(c.node);
+    ends_at_ = std::max(ends_at_, asked_at_ + settings_.connect_timeout + settings_.node_timeout);
+    ask_node(c.node, now);
   } else if (!ended_) {
     read(c.node, r, now);
     if (r.answer == answer::unsent && !nodes_[c.node].is_up()) {
@@ -233,6 +248,7 @@ std::optional<std::uint64_t> inspection::agreed_counter() const {
 
 void queue_inspection::ask(core::node_id n, core::time_point now) {
   queues_.resize(pool_.lane(lane_).size());
+  if (queues_[n].length) return;
   pending_.insert(n);
   send(n, now);
 }

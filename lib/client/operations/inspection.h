@@ -32,7 +32,8 @@ class queue_inspection final : public sender {
                    inspection& of) noexcept
       : pool_(nodes), key_(key), prefix_size_(prefix_size), inspection_(of) {}
 
-  // Starts to read the queue on node n. REQUIRES: the node is reachable.
+  // Starts to read the queue on node n, unless that has begun. REQUIRES: the node is up or
+  // expected.
   void ask(core::node_id n, core::time_point now);
   // Sends no further commands.
   void stop() noexcept { is_stopped_ = true; }
@@ -101,6 +102,8 @@ class inspection final : public sender, public timer {
   void on_time(core::time_point now) noexcept override;
   [[nodiscard]] core::node_set awaited() const noexcept { return pending_ | queues_.pending(); }
   void ask(core::time_point now) noexcept;
+  void ask_node(core::node_id n, core::time_point now) noexcept;
+  [[nodiscard]] bool was_cut_off(core::node_id n, const protocol::node_reply& r) const noexcept;
   void end() noexcept;
   void read(core::node_id n, const protocol::node_reply& r, core::time_point now);
   void count();
@@ -120,8 +123,9 @@ class inspection final : public sender, public timer {
   lock_status found_;                    // The result so far.
   std::vector<std::uint64_t> counters_;  // Each node's fence counter; 0 if unknown.
   core::node_set pending_;               // The nodes that still owe a reply about the key.
-  core::node_set has_hash_;  // The nodes whose key is not a string, and is read again as a hash.
-  std::size_t replies_ = 0;  // The number of nodes that have answered without a fault.
+  core::node_set has_hash_;     // The nodes whose key is not a string, and is read again as a hash.
+  core::node_set asked_again_;  // The nodes whose read was repeated after a reconnect.
+  std::size_t replies_ = 0;     // The number of nodes that have answered without a fault.
   core::time_point asked_at_{};
   core::time_point ends_at_{};
   bool ended_ = false;

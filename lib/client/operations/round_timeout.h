@@ -48,7 +48,9 @@ class round_timeout {
     written_.insert(c.node);
     const core::lease_config& config = *lock.context().config;
     if (written_.size() >= config.quorum && now - lock.round().start() > config.node_timeout / 4) {
-      prolong(lock, nodes.answering_nodes(lane), now);
+      // The client has just read its sockets, so silence can be judged by the real time. The clock
+      // for timeouts may lag, and would let the writes to a minority prolong the round repeatedly.
+      prolong(lock, nodes.lane(lane).answering(now - config.node_timeout), now);
     }
   }
 
@@ -64,7 +66,8 @@ class round_timeout {
     }
     if (!applies(lock, now)) return;
     const core::node_set answering = nodes.answering_nodes(lane);
-    const core::node_set unwritten = lock.round().votes().pending() - written_;
+    // A node whose connection has broken may never get this round's request (A7).
+    const core::node_set unwritten = round.votes().pending() - written_ - round.cut_off();
     if (!(unwritten & answering).empty()) prolong(lock, answering, now);
   }
 

@@ -11,6 +11,7 @@ namespace redlock::client {
 namespace {
 
 constexpr const char* another_server = "it is not the server that the witnesses name";
+constexpr const char* has_hung = "the server has stopped answering";
 
 send_priority priority_of(const core::command& c) noexcept {
   switch (c.what) {
@@ -67,7 +68,8 @@ void master_link::serve(const location& at, std::vector<core::voter_id> voters,
   // Reconnect if the witnesses have named a different server from the connected one for a whole
   // witness window. The address may lead to the right server by now. A shorter mismatch is
   // tolerated, since the witnesses can lag behind after a server restarts.
-  unexpected_since_ = !is_up_ || is_expected() ? core::never : std::min(unexpected_since_, now);
+  unexpected_since_ =
+      !is_up_ || is_expected(server_) ? core::never : std::min(unexpected_since_, now);
   if (now - settings_.guards[entry_].witness_window >= unexpected_since_) {
     fail({another_server}, now);
   } else if (has_new_voters) {
@@ -92,7 +94,7 @@ void master_link::move_to(const server_address& at, std::string why,
   if (at.host.empty()) name_ = listed().name();
   awaits_first_handshake_ = !at.host.empty();
   was_replica_ = false;
-  disconnect(std::move(why), down_reason, now);
+  disconnect(std::move(why), take_down(down_reason), now);
   servers_.on_moved(id_, !at.host.empty());
 }
 
@@ -100,7 +102,7 @@ void master_link::move_to(const server_address& at, std::string why,
 
 void master_link::on_connected(core::time_point now) noexcept {
   handshake_.begin(
-      connector_.connection().out(), connector_.login(), connector_.target().to,
+      connector_.new_connection().out(), connector_.login(), connector_.target().to,
       {.connection_name = settings_.connection_name,
        .key_prefix = settings_.key_prefix,
        .node_timeout = settings_.node_timeout,
@@ -111,47 +113,50 @@ void master_link::on_connected(core::time_point now) noexcept {
        .uses_queues = settings_.fairness,
        .tag = own_tag()},
       now);
-  connector_.connection().write(now);
+  connector_.new_connection().write(now);
 }
 
-void master_link::on_reply(const redisReply& reply, core::time_point now) noexcept {
-  if (is_up_) {
-    pipeline_.on_reply(reply, now);
-  } else {
-    on_setup_reply(reply, loop_.now());
-  }
-}
-
-void master_link::on_setup_reply(const redisReply& reply, core::time_point now) noexcept {
+void master_link::on_setup_reply(const redisReply& reply, core::time_point /*now*/) noexcept {
+  // The handshake takes a clock sample, which needs the exact time.
+  const core::time_point now = loop_.now();
   switch (handshake_.on_reply(reply, now)) {
     case protocol::handshake::step::more:
-      if (handshake_.is_following_up()) extend_setup(now);
+      // Each reply in the second phase, which loads the scripts, gets a new connect_timeout. A
+      // distant node may have used up the first, and the scripts take several more round trips.
+      if (handshake_.is_following_up()) connector_.extend_setup(now);
       break;
     case protocol::handshake::step::known:
-      servers_.on_introduced(id_, server_.who.process());
+      if (!is_hung()) servers_.on_introduced(id_, new_server_.who.process());
       break;
     case protocol::handshake::step::follow_up:
-      extend_setup(now);
+      connector_.extend_setup(now);
       if (is_connecting() && handshake_.loads_scripts())
         set_queue_state(queues_.is_loading_scripts, true, now);
-      handshake_.follow_up(connector_.connection().out());
-      connector_.connection().write(now);
+      handshake_.follow_up(connector_.new_connection().out());
+      connector_.new_connection().write(now);
       break;
     case protocol::handshake::step::failed:
-      on_failed(handshake_.error(), now);
+      // The status of a node that is down describes the server that was found.
+      if (!is_hung()) server_ = new_server_;
+      on_setup_failed(handshake_.error(), now);
       break;
     case protocol::handshake::step::done:
-      if (!is_expected() && connector_.try_elsewhere({another_server}, now)) break;
-      if (register_server(now)) finish_setup(now);
+      if (is_expected(new_server_) || !connector_.try_elsewhere({another_server}, now))
+        switch_connection(now);
       break;
   }
 }
 
-// Gives each reply in the handshake's second phase, which loads the scripts, a new connect_timeout.
-// A distant node may have used up the first timeout, and loading the scripts takes several more
-// round trips.
-void master_link::extend_setup(core::time_point now) noexcept {
-  connector_.set_deadline(now + settings_.connect_timeout);
+void master_link::switch_connection(core::time_point now) noexcept {
+  if (is_hung()) {
+    // The new connection may lead to another process, and the old one may still deliver commands.
+    // So the old one ends like a broken one, before the new server is known to any table (D5).
+    connector_.close_connection();
+    disconnect(has_hung, take_down(answer::unreachable), now);
+    servers_.on_introduced(id_, new_server_.who.process());
+  }
+  server_ = new_server_;
+  if (register_server(now)) finish_setup(now);
 }
 
 // Returns false, and disconnects, if another entry of the node list is using this server (D1).
@@ -190,7 +195,7 @@ void master_link::finish_setup(core::time_point now) noexcept {
   ++connects_;
   was_replica_ = false;
   if (!server_.warning.empty()) last_error_ = server_.warning;
-  connector_.set_deadline(core::never);
+  connector_.use_new_connection(now);
   queues_ = {.is_forbidden = !server_.allows_queues};
   const core::server_table::effects e =
       servers_.on_set_up(id_,
@@ -202,16 +207,14 @@ void master_link::finish_setup(core::time_point now) noexcept {
                           .id = deployment_.id_of(server_.who)},
                          server_.clock, loop_.wall_ahead_of(now), now);
   // Open the pipeline first, so that the latency is published before the state becomes `up`.
-  pipeline_.open();
+  pipeline_.open(connector_.connection());
   limit_check_.check(own_tag());
   start_subscriber(now);
   pool_.apply(e, now);
 }
 
-// ---- The end of a connection ----
-
-void master_link::on_failed(protocol::connect_error why, core::time_point now) noexcept {
-  if (!address_.host.empty() && !is_up_) {
+void master_link::on_setup_failed(protocol::connect_error why, core::time_point now) noexcept {
+  if (!address_.host.empty()) {
     if (why.down_reason == answer::replica) servers_.on_seen_as_replica(id_);
     if (connector_.try_elsewhere(why, now)) return;
     why.message = (announcer_.host.empty() ? "the master at " + address_.name()
@@ -224,8 +227,34 @@ void master_link::on_failed(protocol::connect_error why, core::time_point now) n
     why.message = std::string(protocol::describe_member(why.is_member_of)) +
                   ": if all nodes belong together, write " + joined;
   }
-  fail(std::move(why), now);
+  // A replica at this address may be the hung server itself, whose votes must then not count (D2).
+  if (!is_hung() || why.down_reason == answer::replica) return fail(std::move(why), now);
+  connector_.retry_later(now);
+  last_error_ = has_hung + ("; a new connection failed: " + why.message);
+  pool_.publish(*this);
 }
+
+// ---- A hung connection ----
+
+// The connection stays open, since a server that is merely slow would be too slow for a handshake
+// too. Other trouble, such as a failing lookup, can also rule out a new connection.
+void master_link::on_hung(core::time_point now) noexcept {
+  is_up_ = false;
+  last_error_ = has_hung;
+  queues_.is_silent = true;
+  pool_.apply(servers_.on_hung(id_), now);
+  if (is_hung()) connector_.replace(now);
+}
+
+void master_link::resume(core::time_point now) noexcept {
+  connector_.stop_replacing();
+  is_up_ = true;
+  pipeline_.resume(now);
+  start_subscriber(now);
+  pool_.apply(servers_.on_answering(id_), now);
+}
+
+// ---- The end of a connection ----
 
 // True if the error may go away without an operator, and so must not end a wait (D8). A password or
 // certificate file that has worked before is assumed to be in the middle of a rotation. One that
@@ -240,24 +269,35 @@ bool master_link::is_transient(const protocol::connect_error& why) const noexcep
 void master_link::fail(protocol::connect_error why, core::time_point now) noexcept {
   is_denial_transient_ = is_transient(why);
   was_replica_ = was_replica_ || why.down_reason == answer::replica;
-  back_off(std::move(why.message), why.down_reason, now);
+  // Proxies and idle timeouts close healthy connections all the time, and credentials expire. The
+  // next connection usually works, so calls wait for it (A7).
+  const bool may_pass = why.down_reason == answer::unreachable || is_denial_transient_;
+  if (!is_up_ || !may_pass || !connector_.is_healthy(now))
+    return back_off(std::move(why.message), why.down_reason, now);
+  connector_.back_off(now);
+  disconnect(std::move(why.message), servers_.on_reconnecting(id_), now);
 }
 
 void master_link::back_off(std::string why, std::optional<answer> down_reason,
                            core::time_point now) noexcept {
   connector_.back_off(now);
   awaits_first_handshake_ = awaits_first_handshake_ && !down_reason;
-  disconnect(std::move(why), down_reason, now);
+  disconnect(std::move(why), take_down(down_reason), now);
 }
 
 void master_link::stop(core::time_point now) noexcept {
   connector_.stop();
-  disconnect("the lock_manager was closed", answer::unreachable, now);
+  disconnect("the lock_manager was closed", take_down(answer::unreachable), now);
 }
 
-// If `down_reason` is empty, the server keeps its state in the server table, so commands go on
-// waiting for it.
-void master_link::disconnect(std::string why, std::optional<answer> down_reason,
+// Without a `reason`, the server keeps its state in the server table, so commands go on waiting for
+// it.
+core::server_table::effects master_link::take_down(std::optional<answer> reason) noexcept {
+  return reason ? servers_.on_down(id_, *reason) : core::server_table::effects{.has_changed = true};
+}
+
+// `e` is the result of reporting the end of the connection to the server table.
+void master_link::disconnect(std::string why, const core::server_table::effects& e,
                              core::time_point now) noexcept {
   is_up_ = false;
   pipeline_.close();
@@ -269,14 +309,17 @@ void master_link::disconnect(std::string why, std::optional<answer> down_reason,
   queues_ = {.is_forbidden = queues_.is_forbidden};
   // Update the tables first. An operation must know that the node is down when it learns that its
   // command was lost.
-  pool_.apply(down_reason ? servers_.on_down(id_, *down_reason)
-                          : core::server_table::effects{.has_changed = true},
-              now);
+  pool_.apply(e, now);
   checker_.on_disconnected(last_error_, now);
   pipeline_.fail_all(last_error_, now);
 }
 
 // ---- Commands and replies ----
+
+void master_link::on_reply(const redisReply& reply, core::time_point now) noexcept {
+  if (!is_up_) resume(now);
+  pipeline_.on_reply(reply, now);
+}
 
 void master_link::send(sender& from, const core::command& c, core::voter_id v) {
   pipeline_.enqueue({.from = &from,
@@ -343,6 +386,10 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
 bool master_link::on_clock(const std::optional<core::clock_sample>& sample,
                            core::time_point now) noexcept {
   if (!sample) servers_.on_no_clock(id_);
+  // An idle client sends no scripts, so a prompt clock sample must also show that the node can lead
+  // again (A6).
+  if (queues_.is_silent && sample && now - sample->sent < pipeline_.suspicion_time())
+    set_queue_state(queues_.is_silent, false, now);
   const core::server_table::effects seen =
       sample ? servers_.on_clock(id_, *sample, loop_.wall_ahead_of(now), now)
              : core::server_table::effects{};

@@ -4,6 +4,9 @@
 // Each connection begins with a handshake, which also checks who the server is (D1 to D3). A link
 // of a Sentinel group or a cluster has no address at first, and gets a new one when its master
 // changes.
+//
+// A hung connection stays in use until a new one has finished its handshake, or until it answers
+// after all (D5). The new one carries no lock command, and changes nothing here, before the switch.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
@@ -98,6 +101,14 @@ class master_link final : private connector::listener,
   [[nodiscard]] bool is_connecting() const noexcept {
     return servers_.state(id_) == core::server_state::connecting;
   }
+  // True while the first reconnect after a healthy connection is under way (A7).
+  [[nodiscard]] bool is_reconnecting() const noexcept {
+    return servers_.state(id_) == core::server_state::reconnecting;
+  }
+  // True if the connection is open, but the server has been silent for hung_timeout (D5).
+  [[nodiscard]] bool is_hung() const noexcept {
+    return servers_.state(id_) == core::server_state::hung;
+  }
   // True until a handshake at the link's current address has succeeded or failed.
   [[nodiscard]] bool awaits_first_handshake() const noexcept { return awaits_first_handshake_; }
   // True if the server has ever voted. Also true if the server now denies the login, but has
@@ -133,27 +144,32 @@ class master_link final : private connector::listener,
   }
   void move_to(const server_address& at, std::string why, std::optional<answer> down_reason,
                core::time_point now) noexcept;
-  void on_setup_reply(const redisReply& reply, core::time_point now) noexcept;
-  void extend_setup(core::time_point now) noexcept;
-  [[nodiscard]] bool is_expected() const noexcept {
-    return deployment_.expects(*this, deployment_.id_of(server_.who));
+  [[nodiscard]] bool is_expected(const protocol::server_info& server) const noexcept {
+    return deployment_.expects(*this, deployment_.id_of(server.who));
   }
+  void switch_connection(core::time_point now) noexcept;
   [[nodiscard]] bool register_server(core::time_point now) noexcept;
   void finish_setup(core::time_point now) noexcept;
   void start_subscriber(core::time_point now) noexcept;
   [[nodiscard]] bool is_transient(const protocol::connect_error& why) const noexcept;
   void back_off(std::string why, std::optional<answer> down_reason, core::time_point now) noexcept;
-  void disconnect(std::string why, std::optional<answer> down_reason,
+  void disconnect(std::string why, const core::server_table::effects& e,
                   core::time_point now) noexcept;
+  [[nodiscard]] core::server_table::effects take_down(std::optional<answer> reason) noexcept;
+  void resume(core::time_point now) noexcept;
   [[nodiscard]] std::vector<node_warning> warnings() const;
   void set_queue_state(bool& flag, bool is_set, core::time_point now) noexcept;
 
   // Overrides of connector::listener.
   void on_connecting() noexcept override { pool_.publish(*this); }
   void on_connected(core::time_point now) noexcept override;
+  void on_setup_reply(const redisReply& reply, core::time_point now) noexcept override;
+  void on_setup_failed(protocol::connect_error why, core::time_point now) noexcept override;
   void on_reply(const redisReply& reply, core::time_point now) noexcept override;
   void on_event_end() noexcept override { pipeline_.on_event_end(); }
-  void on_failed(protocol::connect_error why, core::time_point now) noexcept override;
+  void on_broken(protocol::connect_error why, core::time_point now) noexcept override {
+    fail(std::move(why), now);
+  }
 
   // Overrides of command_pipeline::listener.
   void on_script_write(request& r) noexcept override;
@@ -165,6 +181,7 @@ class master_link final : private connector::listener,
   void on_silence(core::time_point now) noexcept override {
     set_queue_state(queues_.is_silent, true, now);
   }
+  void on_hung(core::time_point now) noexcept override;
   void on_load_changed() noexcept override { status_.publish(id_, pipeline_.current_load()); }
   void on_pending_changed(std::size_t commands) noexcept override {
     status_.publish_pending(id_, commands);
@@ -224,8 +241,9 @@ class master_link final : private connector::listener,
   name_check name_check_{loop_, connector_, [this](core::time_point now) {
                            fail({"its name leads to another address now"}, now);
                          }};
-  protocol::server_info server_;
-  protocol::handshake handshake_{server_};
+  protocol::server_info server_;      // What is known about the server of the connection in use.
+  protocol::server_info new_server_;  // What the handshake on the new connection has shown so far.
+  protocol::handshake handshake_{new_server_};
   command_pipeline pipeline_{loop_,   settings_, connector_.connection(),
                              server_, *this,     deployment_.has_slots()};
   vote_checker checker_{pipeline_, *this, server_.who, settings_.guards[entry_].clocks,

@@ -59,7 +59,7 @@ void node_pool::stop(core::time_point now) noexcept {
 
 void node_pool::send(core::lane_id l, sender& from, const core::command& c, core::time_point now) {
   const lane_nodes::route& to = lanes_[l].routes_[c.node];
-  if (lanes_[l].view().up.contains(c.node)) {
+  if ((lanes_[l].view().up | lanes_[l].view().hung).contains(c.node)) {
     to.link->send(from, c, to.voter);
   } else {
     enqueue({&from, c, l});
@@ -77,12 +77,19 @@ void node_pool::send_inspect(core::lane_id l, sender& from, core::node_id n, ins
   enqueue({&from, {.node = n}, l, kind});
 }
 
+// True if the command may wait for its node to come up. Only an inspection waits for a reconnect.
+// A lock command must not, since the new server may have voted in its round as another node (D1).
+bool node_pool::may_wait(const deferred_command& p) const noexcept {
+  const core::node_availability& known = lanes_[p.lane].table().known();
+  return (p.inspection ? known.expected() : known.connecting).contains(p.command.node);
+}
+
 void node_pool::enqueue(const deferred_command& p) {
   const lane_nodes& nodes = lanes_[p.lane];
   const lane_nodes::route& to = nodes.routes_[p.command.node];
   if (!nodes.table().known().up.contains(p.command.node)) {
-    core::check(nodes.table().known().connecting.contains(p.command.node));
-    if (to.guard != nullptr) return deferred_.push_back(p);
+    core::check(may_wait(p));
+    if (to.guard != nullptr || to.link->is_reconnecting()) return deferred_.push_back(p);
   }
   if (p.inspection) {
     to.link->inspect(*p.from, p.command.node, *p.inspection, to.voter);
@@ -103,7 +110,7 @@ std::vector<node_pool::deferred_command> node_pool::send_deferred() {
     // not vote twice (D1).
     const bool may_send =
         table.known().up.contains(n) && !servers_.may_have_voted_for_later_entry(table.server(n));
-    if (may_send || table.known().connecting.contains(n)) {
+    if (may_send || may_wait(p)) {
       enqueue(p);
     } else {
       unsent.push_back(p);

@@ -45,7 +45,8 @@ class node_pool final : private timer, private pool_listener {
   }
   [[nodiscard]] const lane_nodes& lane(core::lane_id l) const noexcept { return lanes_[l]; }
 
-  // These two queue a command until the next flush(). REQUIRES: its node is up or connecting.
+  // These two queue a command until the next flush(). REQUIRES: its node is up or connecting. A
+  // lock command may also be for a hung node, and an inspection for a reconnecting one.
   void send(core::lane_id l, sender& from, const core::command& c, core::time_point now);
   void send_inspect(core::lane_id l, sender& from, core::node_id n, inspect_kind kind,
                     core::time_point now);
@@ -78,7 +79,7 @@ class node_pool final : private timer, private pool_listener {
   }
 
  private:
-  // A command that waits until the master of its node has been found.
+  // A command that waits until the master of its node has been found, or has reconnected.
   struct deferred_command {
     sender* from;
     core::command command;
@@ -86,6 +87,7 @@ class node_pool final : private timer, private pool_listener {
     std::optional<inspect_kind> inspection = {};  // Empty for a lock command.
   };
 
+  [[nodiscard]] bool may_wait(const deferred_command& p) const noexcept;
   void enqueue(const deferred_command& p);
   [[nodiscard]] std::vector<deferred_command> send_deferred();
   void update(const core::server_table::effects& e, core::time_point now) noexcept;

@@ -120,7 +120,13 @@ std::optional<std::uint64_t> replicated::connected_master_at(
     const server_address& at) const noexcept {
   const auto found = std::ranges::find(links_, at, &master_link::address);
   if (found == links_.end() || (*found)->awaits_first_handshake()) return {};
-  return (*found)->is_up() ? servers_.identity((*found)->id()).id : 0;
+  // Another address would end the connection. So the present one keeps its standing during a first
+  // reconnect, and while a hung server may merely be slow (A7, D5).
+  const master_link& link = **found;
+  const bool may_be_slow =
+      link.is_hung() && link.commands().silent_since() > loop_.now() - guard_config_.witness_window;
+  const bool is_connected = link.is_up() || link.is_reconnecting() || may_be_slow;
+  return is_connected ? servers_.identity(link.id()).id : 0;
 }
 
 bool replicated::is_stuck(core::time_point now) const noexcept {
@@ -163,7 +169,7 @@ void replicated::start_marker_action(core::voter_id id, core::time_point now) no
 // reply could make it ready.
 bool replicated::is_discovered(const voter& v, core::time_point now) const noexcept {
   if (v.link->address().host.empty()) return !witnesses_.awaits_first_replies();
-  if (!v.link->is_up()) return !v.link->awaits_first_handshake();
+  if (!v.link->is_up()) return !v.link->awaits_first_handshake() && !v.link->is_reconnecting();
   // If this master's clock is ahead of the client's, wait until the other masters have connected.
   // Their clocks may show that it is the client's clock that is wrong (D4).
   if (servers_.is_ahead_of_client(v.link->id()) &&

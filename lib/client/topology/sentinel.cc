@@ -22,13 +22,12 @@ class sentinel_witness final : public witness_link {
  public:
   explicit sentinel_witness(const services& with)
       : witness_link(with, "Sentinel"),
-        loop_(with.loop),
         guard_config_(with.config.guards[with.entry]),
         needs_peers_(guard_config_.restarts && protocol::may_hide_sentinels(listed())) {}
 
  private:
   void stop() noexcept override {
-    loop_.timers().clear(info_timer_);
+    loop().timers().clear(info_timer_);
     witness_link::stop();
   }
 
@@ -58,7 +57,7 @@ class sentinel_witness final : public witness_link {
       report->peers = std::move(peers_);
       report->set_sentinel(*id_, address(), listed());
       memory_.complete(*report, polled_at(), now);
-      loop_.timers().set(info_timer_, memory_.next_info());
+      loop().timers().set(info_timer_, memory_.next_info());
       on_report(*std::move(report), now);
     } else {
       on_bad_reply("SENTINEL MASTER", reply, now);
@@ -85,7 +84,10 @@ class sentinel_witness final : public witness_link {
                        config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
 
-  loop_context& loop_;
+  // The choice of the Sentinel is harmless only if a majority of the whole group must agree with it
+  // (V10).
+  bool may_change_witness() const noexcept override { return asks_for_peers_; }
+
   const core::guard_config& guard_config_;
   const bool needs_peers_;
   member_timer<witness_link, &witness_link::poll> info_timer_{*this};

@@ -49,8 +49,8 @@ void witness_group::poll_soon(core::time_point now) noexcept {
   loop_.timers().set(*this, next_poll_);
 }
 
-// Polls each witness, or replaces its connection if that may be stale. A connection is stale if its
-// address now belongs to another server.
+// Polls each witness, and replaces its connection if that may be stale. A connection is stale if
+// its address now belongs to another server.
 //
 // If the deployment is_stuck(), all connections may be stale. Otherwise a connection may be stale
 // if it works while the master_link to the same address fails. Connections are replaced only after
@@ -65,11 +65,8 @@ void witness_group::poll_or_reconnect(core::time_point now) {
   if (!has_suspect || is_due) reconnect_at_ = core::never;
   if (has_suspect) reconnect_at_ = std::min(reconnect_at_, now + 2 * guard_config_.witness_window);
   for (const auto& s : links_) {
-    if (is_due && is_suspect(s)) {
-      s->reconnect();
-    } else {
-      s->poll(now);
-    }
+    if (is_due && is_suspect(s)) s->reconnect(now);
+    s->poll(now);
   }
 }
 
@@ -101,7 +98,9 @@ protocol::reachability witness_group::reachability_of(std::uint64_t master,
   const witness_link* const witness = found != links_.end() ? found->get() : nullptr;
   const std::optional<std::uint64_t> voter = listener_.connected_master_at(at);
   if (voter.value_or(0) != 0 && voter != master) return failed;
-  if (witness != nullptr && witness->server() == master) return reachable;
+  // A witness's old connection says nothing for an address at which all new connections fail.
+  const bool is_gone = witness != nullptr && witness->refuses_connections() && voter == 0U;
+  if (witness != nullptr && witness->server() == master && !is_gone) return reachable;
   const bool polls_fail = witness != nullptr && (witness->server() != 0 || witness->failure() ||
                                                  now >= witness->slow_at());
   if (voter == master) return polls_fail ? votes_only : reachable;

@@ -25,6 +25,7 @@ void witness_link::rename(const std::string& name) {
 
 void witness_link::stop() noexcept {
   connector_.stop();
+  loop_.timers().clear(*this);
   address_ = {};
   expects_ = step::none;
   awaits_first_reply_ = false;
@@ -33,47 +34,84 @@ void witness_link::stop() noexcept {
   failure_.reset();
 }
 
-void witness_link::reconnect() {
-  connector_.look_up_again([this](const platform::route& /*found*/, core::time_point now) {
-    // Keep a connection on which a reply is due, since that reply may be needed.
-    if (expects_ != step::idle) return;
-    connector_.back_off(now);
-    expects_ = step::none;
-    server_ = 0;
-  });
+// ---- New connections ----
+
+// The name may lead to several Sentinels, of which this one may be cut off from its peers. So the
+// new connection goes to the next address, if the witness may change (V10).
+void witness_link::reconnect(core::time_point now) noexcept {
+  if (!connector_.has_connection()) return;
+  if (may_change_witness()) connector_.set_first_address(first_address::next);
+  connector_.replace(now);
 }
 
+// A replacement must pass a trial login first, since the state of a poll belongs to one connection.
 void witness_link::on_connected(core::time_point now) noexcept {
+  if (!connector_.has_connection()) return send_first_poll(now);
+  protocol::append_auth(connector_.new_connection().out(), connector_.login());
+  connector_.new_connection().write(now);
+}
+
+void witness_link::on_setup_reply(const redisReply& reply, core::time_point now) noexcept {
+  connector_.has_connection() ? on_trial_reply(reply, now) : on_reply(reply, now);
+}
+
+void witness_link::on_trial_reply(const redisReply& reply, core::time_point now) noexcept {
+  const std::string& password = connector_.login().password;
+  if (auto why = protocol::read_auth(reply, !password.empty(), protocol::password_hint(password)))
+    return on_replacement_failed(*why, now);
+  connector_.close_connection();
+  loop_.timers().clear(*this);
+  server_ = 0;
+  connector_.extend_setup(now);
+  send_first_poll(now);
+}
+
+void witness_link::on_setup_failed(protocol::connect_error why, core::time_point now) noexcept {
+  connector_.has_connection() ? on_replacement_failed(why, now) : fail(std::move(why), now);
+}
+
+void witness_link::on_replacement_failed(const protocol::connect_error& why,
+                                         core::time_point now) noexcept {
+  if (connector_.try_elsewhere(why, now)) return;
+  if (is_hung()) return connector_.retry_later(now);
+  connector_.stop_replacing();
+  refuses_connections_ = true;
+}
+
+// ---- Polls ----
+
+void witness_link::send_first_poll(core::time_point now) noexcept {
   slow_at_ = core::never;
-  protocol::append_login(connector_.connection().out(), connector_.login(),
-                         settings_.connection_name);
-  send_poll(step::login, now);
+  refuses_connections_ = false;
+  connection& to = connector_.new_connection();
+  protocol::append_login(to.out(), connector_.login(), settings_.connection_name);
+  send_poll(to, step::login, now);
 }
 
 void witness_link::poll(core::time_point now) noexcept {
   if (expects_ != step::idle) return;
-  connector_.set_deadline(now + settings_.hung_timeout);
-  send_poll(step::poll, now);
+  loop_.set_timeout(*this, now + settings_.hung_timeout);
+  send_poll(connector_.connection(), step::poll, now);
 }
 
 void witness_link::refresh(core::time_point now) noexcept {
-  if (expects_ == step::none) return;
+  if (address_.host.empty() || (failure_ && (expects_ == step::none || is_hung()))) return;
   awaits_first_reply_ = true;
   refreshed_at_ = now;
 }
 
-void witness_link::send_poll(step first_reply, core::time_point now) noexcept {
-  append_poll(connector_.connection(), first_reply == step::login);
+void witness_link::send_poll(connection& to, step first_reply, core::time_point now) noexcept {
+  append_poll(to, first_reply == step::login);
   polled_at_ = now;
   expects_ = first_reply;
-  connector_.connection().write(now);
+  to.write(now);
 }
 
 void witness_link::on_reply(const redisReply& reply, core::time_point now) noexcept {
   switch (expects_) {
     case step::none:
     case step::idle:
-      return on_failed({"the server spoke out of turn"}, now);
+      return fail({"the server spoke out of turn"}, now);
     case step::login:
       return on_login(reply, now);
     case step::name:
@@ -92,7 +130,7 @@ void witness_link::on_login(const redisReply& reply, core::time_point now) noexc
   expects_ = step::name;
   if (!why) return;
   if (why->down_reason == answer::denied) explain_denied_login(*why);
-  on_failed(*std::move(why), now);
+  fail(*std::move(why), now);
 }
 
 void witness_link::on_report(protocol::topology_report report, core::time_point now) noexcept {
@@ -102,14 +140,21 @@ void witness_link::on_report(protocol::topology_report report, core::time_point 
   const std::uint64_t id = report.reply.from;
   leads_failover_ = report.reply.is_failing_over;
   if (const char* const why = group_.on_report(*this, std::move(report), now)) {
-    return on_failed({why}, now);
+    return fail({why}, now);
+  }
+  if (!connector_.has_connection()) connector_.use_new_connection(now);
+  if (is_hung()) connector_.stop_replacing();
+  // After a broken connection, return to this witness, since the first address may be useless.
+  if (!connector_.is_trying()) {
+    connector_.set_first_address(may_change_witness() ? first_address::same
+                                                      : first_address::as_resolved);
   }
   expects_ = step::idle;
   awaits_first_reply_ = polled_at_ < refreshed_at_;
   has_replied_ = true;
   server_ = id;
   failure_.reset();
-  connector_.set_deadline(core::never);
+  loop_.timers().clear(*this);
   connector_.backoff().reset();
   if (awaits_first_reply_) poll(now);
 }
@@ -134,10 +179,35 @@ protocol::connect_error witness_link::explain(const std::string& command,
   return protocol::error_from_reply(command, error);
 }
 
-void witness_link::on_failed(protocol::connect_error why, core::time_point now) noexcept {
+// ---- Failures ----
+
+void witness_link::on_time(core::time_point now) noexcept {
+  server_ = 0;
+  report_failure({"the server has stopped answering"}, now);
+  connector_.replace(now);
+}
+
+// The end of a healthy connection is no failure of the witness, unless the first reconnect fails
+// too (A7).
+void witness_link::on_broken(protocol::connect_error why, core::time_point now) noexcept {
+  if (failure_ || !connector_.is_healthy(now)) return fail(std::move(why), now);
   expects_ = step::none;
-  if (std::exchange(server_, 0) == 0 && connector_.try_elsewhere(why, now)) return;
+  server_ = 0;
+  loop_.timers().clear(*this);
   connector_.back_off(now);
+}
+
+// Ends the connection on which the latest poll was sent.
+void witness_link::fail(protocol::connect_error why, core::time_point now) noexcept {
+  expects_ = step::none;
+  server_ = 0;
+  if (!connector_.has_connection() && connector_.try_elsewhere(why, now)) return;
+  loop_.timers().clear(*this);
+  connector_.back_off(now);
+  report_failure(std::move(why), now);
+}
+
+void witness_link::report_failure(protocol::connect_error why, core::time_point now) noexcept {
   awaits_first_reply_ = false;
   slow_at_ = core::never;
   why.message = kind_ + ' ' + address_.name() + ": " + why.message;

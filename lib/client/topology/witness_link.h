@@ -1,5 +1,6 @@
 // witness_link: polls one Sentinel or cluster node (V3). It has a connection of its own, so that no
-// backlog of lock commands can delay a poll.
+// backlog of lock commands can delay a poll. Like a master_link, it keeps a connection until
+// another one works (D5).
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_LINK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_LINK_H
@@ -19,7 +20,7 @@ class witness_group;
 enum class membership : std::uint8_t { member, duplicate, unknown };
 
 // Thread safety: the loop thread. The object must live until the loop is closed.
-class witness_link : private connector::listener {
+class witness_link : private connector::listener, private timer {
  public:
   struct services {
     loop_context& loop;
@@ -40,12 +41,12 @@ class witness_link : private connector::listener {
   void poll(core::time_point now) noexcept;
 
   // Makes awaits_first_reply() true again, until a poll sent after `now` is answered. Does nothing
-  // without a connection.
+  // for a witness that has failed.
   void refresh(core::time_point now) noexcept;
 
   // Resolves the host name again and replaces the connection, since the name may lead to another
-  // server by now. The connection stays if the lookup fails, or if a reply is still due.
-  void reconnect();
+  // server by now. The connection stays if no new one can be made.
+  void reconnect(core::time_point now) noexcept;
 
   // The witness's address. Its host is empty while the link is unused.
   [[nodiscard]] const server_address& address() const noexcept { return address_; }
@@ -57,6 +58,8 @@ class witness_link : private connector::listener {
   [[nodiscard]] bool awaits_first_reply() const noexcept { return awaits_first_reply_; }
   // The witness's ID from its latest reply on this connection; 0 before the first.
   [[nodiscard]] std::uint64_t server() const noexcept { return server_; }
+  // True if the connection works, but the latest attempt to replace it has failed.
+  [[nodiscard]] bool refuses_connections() const noexcept { return refuses_connections_; }
   // True if the latest reply on this connection came from a Sentinel that leads a failover.
   [[nodiscard]] bool leads_failover() const noexcept { return server_ != 0 && leads_failover_; }
   // When the first connection counts as overdue; `never` once it has been made or has failed.
@@ -69,13 +72,15 @@ class witness_link : private connector::listener {
  protected:
   // `kind` is what messages call such a server, for example "Sentinel".
   witness_link(const services& with, std::string kind)
-      : settings_(with.config),
+      : loop_(with.loop),
+        settings_(with.config),
         entry_(with.entry),
         kind_(std::move(kind)),
         group_(with.group),
         connector_(with.loop, with.config, *this) {}
 
   [[nodiscard]] const endpoint& listed() const noexcept { return settings_.nodes[entry_]; }
+  [[nodiscard]] loop_context& loop() const noexcept { return loop_; }
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
   // True if this link has ever had a reply, at any address.
   [[nodiscard]] bool has_replied() const noexcept { return has_replied_; }
@@ -84,7 +89,7 @@ class witness_link : private connector::listener {
   void on_report(protocol::topology_report report, core::time_point now) noexcept;
   void on_bad_reply(const std::string& command, const redisReply& reply,
                     core::time_point now) noexcept {
-    on_failed(explain(command, reply), now);
+    fail(explain(command, reply), now);
   }
 
  private:
@@ -95,8 +100,18 @@ class witness_link : private connector::listener {
   virtual void append_poll(connection& to, bool is_first) = 0;
   virtual void on_poll_reply(const redisReply& reply, core::time_point now) noexcept = 0;
   virtual void explain_denied_login(protocol::connect_error& /*why*/) const {}
+  // True if any of the host name's addresses will do, although they lead to different witnesses.
+  [[nodiscard]] virtual bool may_change_witness() const noexcept { return false; }
 
-  void send_poll(step first_reply, core::time_point now) noexcept;
+  void send_first_poll(core::time_point now) noexcept;
+  void send_poll(connection& to, step first_reply, core::time_point now) noexcept;
+  void on_trial_reply(const redisReply& reply, core::time_point now) noexcept;
+  void on_replacement_failed(const protocol::connect_error& why, core::time_point now) noexcept;
+  void fail(protocol::connect_error why, core::time_point now) noexcept;
+  void report_failure(protocol::connect_error why, core::time_point now) noexcept;
+  [[nodiscard]] bool is_hung() const noexcept { return failure_ && connector_.has_connection(); }
+  // Fires when a poll has gone unanswered for hung_timeout.
+  void on_time(core::time_point now) noexcept override;
   void on_login(const redisReply& reply, core::time_point now) noexcept;
   [[nodiscard]] protocol::connect_error explain(const std::string& command,
                                                 const redisReply& error) const;
@@ -104,10 +119,13 @@ class witness_link : private connector::listener {
   // Overrides of connector::listener.
   void on_connecting() noexcept override {}
   void on_connected(core::time_point now) noexcept override;
+  void on_setup_reply(const redisReply& reply, core::time_point now) noexcept override;
+  void on_setup_failed(protocol::connect_error why, core::time_point now) noexcept override;
   void on_reply(const redisReply& reply, core::time_point now) noexcept override;
   void on_event_end() noexcept override {}
-  void on_failed(protocol::connect_error why, core::time_point now) noexcept override;
+  void on_broken(protocol::connect_error why, core::time_point now) noexcept override;
 
+  loop_context& loop_;
   const settings& settings_;
   const std::size_t entry_;
   const std::string kind_;
@@ -119,6 +137,7 @@ class witness_link : private connector::listener {
   bool awaits_first_reply_ = false;
   bool has_replied_ = false;
   bool leads_failover_ = false;
+  bool refuses_connections_ = false;
   std::uint64_t server_ = 0;
   core::time_point slow_at_ = core::never;
   core::time_point polled_at_{};

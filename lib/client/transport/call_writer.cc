@@ -20,14 +20,14 @@ bool call_writer::append(protocol::script what, const protocol::call_words& word
     batch_.add(words);
   } else {
     scripts_.name_call(protocol::script_cache::index_of(what, 1),
-                       [&](std::string_view name) { protocol::append_call(out_, name, words); });
+                       [&](std::string_view name) { protocol::append_call(*out_, name, words); });
   }
   return false;
 }
 
 void call_writer::write_batch() {
   scripts_.name_call(protocol::script_cache::index_of(first_, batch_.size()),
-                     [this](std::string_view name) { batch_.finish(out_, name); });
+                     [this](std::string_view name) { batch_.finish(*out_, name); });
 }
 
 }  // namespace redlock::client

@@ -18,8 +18,10 @@ class call_writer {
  public:
   // `scripts` and `out` must outlive the writer.
   call_writer(protocol::script_cache& scripts, std::string& out, std::size_t items_max) noexcept
-      : scripts_(scripts), out_(out), batch_(items_max) {}
+      : scripts_(scripts), out_(&out), batch_(items_max) {}
 
+  // Replaces `out`, for a new connection. REQUIRES: no batch is open.
+  void write_to(std::string& out) noexcept { out_ = &out; }
   void allow_batches(bool is_allowed) noexcept { allows_batches_ = is_allowed; }
   // True if two script calls could have shared a batch, but batches were not allowed yet. Reading
   // the result resets it.
@@ -42,7 +44,7 @@ class call_writer {
   void write_batch();
 
   protocol::script_cache& scripts_;
-  std::string& out_;
+  std::string* out_;
   bool allows_batches_ = false;
   bool has_missed_batch_ = false;
   // The kind of batch that the previous script call could have joined. It is set only while batches

@@ -19,17 +19,19 @@ command_pipeline::command_pipeline(loop_context& loop, const settings& config, c
                                    protocol::server_info& server, listener& l, bool has_slots)
     : loop_(loop),
       settings_(config),
-      connection_(to),
+      connection_(&to),
       server_(server),
       listener_(l),
       has_slots_(has_slots),
       calls_(server.scripts, to.out(), config.limits.batch_items),
       window_(config.limits.window, config.node_timeout) {}
 
-void command_pipeline::open() noexcept {
+void command_pipeline::open(connection& to) noexcept {
+  connection_ = &to;
+  calls_.write_to(to.out());
   is_open_ = true;
   // Free the large buffer that loading the scripts may have left.
-  connection_.trim();
+  connection_->trim();
   // Allow batches at once in a cluster, since a batch there stays within one hash slot. Other
   // connections must first pass the test for a sharding proxy (B4).
   calls_.allow_batches(has_slots_ && settings_.batching);
@@ -37,6 +39,7 @@ void command_pipeline::open() noexcept {
   // Commands may have been queued during the first handshake.
   needs_flush_ = true;
   measure(server_.round_trip);
+  if (server_.round_trip > settings_.node_timeout) ++load_.timeouts;
   publish_load();
 }
 
@@ -49,7 +52,7 @@ void command_pipeline::fail_all(std::string_view why, core::time_point now) noex
   while (!pending_.empty()) {
     const sent lost = pending_.pop();
     window_.remove(lost.req.priority);
-    if (now - lost.at > settings_.node_timeout) ++load_.timeouts;
+    count_timeout(lost.at, now);
     report_result(lost.req, {.answer = answer::unreachable, .text = why}, now);
   }
   for (const auto& one : rejected_.take())
@@ -74,7 +77,7 @@ void command_pipeline::report_result(const request& req, const protocol::node_re
 }
 
 void command_pipeline::flush(core::time_point now) noexcept {
-  if (!is_open_ || connection_.is_blocked()) return;
+  if (!is_open_ || connection_->is_blocked()) return;
   if (!rejected_.empty()) {
     if (!pending_.empty()) return;
     resend_rejected(now);
@@ -87,7 +90,7 @@ void command_pipeline::flush(core::time_point now) noexcept {
     }
     const request& next = queue_.front(r);
     const bool wanted = next.from == nullptr || next.from->wants(next.command, now);
-    const bool is_held_back = wanted && window_.is_full_for(r);
+    const bool is_held_back = wanted && window_.is_full_for(r) && !may_pass_window(r, now);
     if (r == send_priority::renewals) note_renewal_delay(is_held_back, now);
     if (is_held_back) break;
     request req = queue_.pop(r);
@@ -100,17 +103,24 @@ void command_pipeline::flush(core::time_point now) noexcept {
     } else {
       append(req, queue_.empty(), now);
     }
-    if (connection_.out().size() < write_max && unsorted_.size() < unsorted_max) continue;
+    if (connection_->out().size() < write_max && unsorted_.size() < unsorted_max) continue;
     end_write(now);
-    connection_.write(now);
-    if (!is_open_ || connection_.is_blocked()) return;
+    connection_->write(now);
+    if (!is_open_ || connection_->is_blocked()) return;
     // Encoding this much takes time, so some of the remaining commands may be too late by now.
     now = loop_.now();
   }
   end_write(now);
-  if (connection_.out().empty()) return;
-  connection_.write(now);
+  if (connection_->out().empty()) return;
+  connection_->write(now);
   listener_.on_pending_changed(pending_.size());
+}
+
+// True for a renewal while the node is far slower than the send window allows. The cause is then
+// not this client's load, and a narrow window would only lose the leases that wait behind it (A2).
+bool command_pipeline::may_pass_window(send_priority r, core::time_point now) noexcept {
+  return r == send_priority::renewals && window_.under_way() < send_window::most &&
+         !pending_.empty() && now - pending_.front().at > window_.slowest_own_reply();
 }
 
 // Postpones the timeouts if the client itself has delayed renewals (A4). A renewal that waits for
@@ -118,7 +128,7 @@ void command_pipeline::flush(core::time_point now) noexcept {
 // client was paused, and the node is not to blame.
 void command_pipeline::note_renewal_delay(bool are_held_back, core::time_point now) noexcept {
   const core::time_point since = std::exchange(held_back_at_, are_held_back ? now : core::never);
-  if (since <= connection_.heard_at())
+  if (since < connection_->heard_at())
     loop_.timeouts().on_written(since, now, settings_.node_timeout);
 }
 
@@ -192,7 +202,7 @@ void command_pipeline::add_pending(const request& r, bool joins_previous,
 
 inline command_pipeline::sent command_pipeline::take_answered() noexcept {
   sent oldest = pending_.pop();
-  window_.on_answered(oldest.req.priority, oldest.position, connection_.heard_at() - oldest.at);
+  window_.on_answered(oldest.req.priority, oldest.position, connection_->heard_at() - oldest.at);
   return oldest;
 }
 
@@ -307,6 +317,7 @@ inline void command_pipeline::deliver(const protocol::node_reply& r,
   const sent answered = take_answered();
   if (!rejected_.empty()) rejected_.on_executed(answered.req.from->changed_key());
   measure(now - answered.at);
+  count_timeout(answered.at, now);
   listener_.on_script_reply(answered.req, r, now);
 }
 
@@ -355,7 +366,19 @@ inline void command_pipeline::measure(core::nanoseconds took) noexcept {
   core::nanoseconds& smoothed = load_.latency;
   smoothed = smoothed == core::nanoseconds{0} ? took : (smoothed * 7 + took) / 8;
   load_.reply_time.add(took);
-  if (took > settings_.node_timeout) ++load_.timeouts;
+}
+
+inline void command_pipeline::count_timeout(core::time_point written,
+                                            core::time_point now) noexcept {
+  if (now - written > settings_.node_timeout && written >= counted_before_) ++load_.timeouts;
+}
+
+// Counts the overdue commands now, since a hung connection may stay open for a long time.
+void command_pipeline::on_hung(core::time_point now) noexcept {
+  for (std::size_t i = 0; i < pending_.size(); ++i) count_timeout(pending_[i].at, now);
+  counted_before_ = now - settings_.node_timeout;
+  publish_load();
+  listener_.on_hung(now);
 }
 
 void command_pipeline::publish_load() noexcept {
@@ -364,17 +387,16 @@ void command_pipeline::publish_load() noexcept {
 }
 
 // Watches a node that owes replies. If it is late or suspected, it stops being a lead (A6). If it
-// has hung, the connection is replaced (D5).
+// has hung, the listener prepares another connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
-  if (pending_.empty()) return connection_.trim();
+  if (pending_.empty()) return connection_->trim();
+  // Renewals that the window has held back may pass it by now.
+  if (queue_.size_of(send_priority::renewals) > 0) needs_flush_ = true;
   const core::time_point read_until = loop_.timeouts().now();
   const core::time_point hung = silent_since() + settings_.hung_timeout;
   const core::time_point late =
       std::min(pending_.front().at + settings_.node_timeout, suspected_at());
-  if (read_until >= hung) {
-    listener_.fail({"the server has stopped answering"}, now);
-    return;
-  }
+  if (read_until >= hung) return on_hung(now);
   // Keep checking a silent node, since it may answer and then fall silent again.
   const core::time_point next = read_until >= late ? now + suspicion_time() : late;
   loop_.set_timeout(*this, std::min(hung, next));

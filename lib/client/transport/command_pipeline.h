@@ -117,6 +117,9 @@ class command_pipeline final : private timer, private query {
     virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
     // The node is late with a reply, or suspected (A6).
     virtual void on_silence(core::time_point now) noexcept = 0;
+    // The node has been silent for hung_timeout (D5). The pipeline stays open, but watches the node
+    // again only after resume().
+    virtual void on_hung(core::time_point now) noexcept = 0;
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
     // The listener must end the connection.
@@ -131,8 +134,11 @@ class command_pipeline final : private timer, private query {
   command_pipeline(loop_context& loop, const settings& config, connection& to,
                    protocol::server_info& server, listener& l, bool has_slots);
 
-  // Commands are written only between open() and close(). Call open() after each handshake.
-  void open() noexcept;
+  // Commands are written only between open() and close(). Call open() after each handshake, with
+  // the new connection.
+  void open(connection& to) noexcept;
+  // Call this when a hung node answers.
+  void resume(core::time_point now) noexcept { loop_.set_timeout(*this, now + suspicion_time()); }
   void close() noexcept;
   // Ends all commands that have not been written with answer::unsent. Their senders may queue new
   // ones.
@@ -150,7 +156,7 @@ class command_pipeline final : private timer, private query {
   // listener::on_write_end().
   [[nodiscard]] std::string& out() {
     calls_.finish();
-    return connection_.out();
+    return connection_->out();
   }
   // Notes that a command was appended to out(), and that its reply belongs to `r`. Call it only
   // from query::write() or listener::on_write_end().
@@ -186,12 +192,12 @@ class command_pipeline final : private timer, private query {
   [[nodiscard]] bool has_room(std::size_t attempts, std::size_t retries) const noexcept {
     const std::size_t ahead =
         window_.under_way() + queue_.size() - queue_.size_of(send_priority::background);
-    return std::max(ahead, attempts) < window_.size() && !connection_.is_blocked() &&
+    return std::max(ahead, attempts) < window_.size() && !connection_->is_blocked() &&
            (retries == 0 || retries < window_.size_for_retries());
   }
   // Returns since when the node has owed a reply and sent nothing; `never` if it owes none.
   [[nodiscard]] core::time_point silent_since() const noexcept {
-    return pending_.empty() ? core::never : std::max(waiting_since_, connection_.heard_at());
+    return pending_.empty() ? core::never : std::max(waiting_since_, connection_->heard_at());
   }
   // Returns how long the node may be silent before it is suspected (A6).
   [[nodiscard]] core::nanoseconds suspicion_time() const noexcept {
@@ -226,6 +232,8 @@ class command_pipeline final : private timer, private query {
   void on_reply(const request& r, const redisReply& reply, core::time_point sent_at,
                 core::time_point now) noexcept override;
 
+  void on_hung(core::time_point now) noexcept;
+  void count_timeout(core::time_point written, core::time_point now) noexcept;
   void publish_load() noexcept;
   void measure(core::nanoseconds took) noexcept;
   [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
@@ -245,13 +253,14 @@ class command_pipeline final : private timer, private query {
   void deliver_all(std::size_t items, const protocol::node_reply& r, core::time_point now) noexcept;
   [[nodiscard]] bool fail_if_redirected(std::size_t items, const redisReply& error,
                                         core::time_point now) noexcept;
+  [[nodiscard]] bool may_pass_window(send_priority r, core::time_point now) noexcept;
   void note_renewal_delay(bool are_held_back, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
 
   loop_context& loop_;
   const settings& settings_;
-  connection& connection_;
+  connection* connection_;
   protocol::server_info& server_;
   listener& listener_;
 
@@ -270,6 +279,8 @@ class command_pipeline final : private timer, private query {
   // When a flush last left renewals in the queue because the window was full.
   core::time_point held_back_at_ = core::never;
   core::time_point waiting_since_{};  // When the node last went from owing no reply to owing one.
+  // The commands that were written before this time have already been counted as timeouts.
+  core::time_point counted_before_{};
   load load_;
 };
 

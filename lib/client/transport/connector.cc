@@ -15,26 +15,61 @@ const char* why_slow(platform::lookup_step step) noexcept {
 }  // namespace
 
 void connector::start(platform::route_request to, core::time_point now) noexcept {
-  core::check(state_ == state::idle);
+  core::check(state_ == state::idle && !has_connection());
   // A lookup for the previous target may still be running, and the new lookup has to wait for it.
   // Keep its `progress`, so that a timeout can report which step is slow.
   to.progress = target_.progress;
   target_ = std::move(to);
   ++starts_;
+  host_.clear();
   backoff_.reset();
   connect(now);
 }
 
 void connector::back_off(core::time_point now) noexcept {
-  state_ = state::backing_off;
-  loop_.set_timeout(*this, now + backoff_.next(loop_.jitter()));
-  connection_.close();
+  if (is_healthy(now)) backoff_.reset();
+  close_connection();
+  retry_later(now);
 }
 
 void connector::stop() noexcept {
+  close_connection();
+  stop_replacing();
+}
+
+void connector::close_connection() noexcept {
+  used_since_ = core::never;
+  connection().close();
+}
+
+void connector::replace(core::time_point now) noexcept {
+  core::check(has_connection());
+  if (state_ != state::idle) return;
+  if (is_healthy(now)) backoff_.reset();
+  connect(now);
+}
+
+void connector::retry_later(core::time_point now) noexcept {
+  state_ = state::backing_off;
+  loop_.set_timeout(*this, now + backoff_.next(loop_.jitter()));
+  new_connection().close();
+}
+
+void connector::stop_replacing() noexcept {
   state_ = state::idle;
   loop_.timers().clear(*this);
-  connection_.close();
+  new_connection().close();
+}
+
+void connector::use_new_connection(core::time_point now) noexcept {
+  core::check(state_ == state::setting_up);
+  in_use_ = 1 - in_use_;
+  // The earlier connection now has the role of the new one, so this closes it.
+  stop_replacing();
+  used_since_ = now;
+  ++connections_;
+  address_ = route_.addresses[next_address_ - 1];
+  host_ = route_.hosts.size() == route_.addresses.size() ? route_.hosts[next_address_ - 1] : "";
 }
 
 void connector::connect(core::time_point now) noexcept {
@@ -68,12 +103,26 @@ void connector::on_route(platform::route found, core::time_point now) noexcept {
   next_address_ = 0;
   first_error_.reset();
   deadline_ = now + settings_.connect_timeout;
+  order_addresses();
   if (route_.error.empty()) return try_next_address(now);
-  listener_.on_failed(
+  listener_.on_setup_failed(
       {.message = route_.error,
        .down_reason = route_.is_misconfigured ? answer::denied : answer::unreachable,
        .is_about_file = route_.is_misconfigured},
       now);
+}
+
+// This only reorders the result of the latest lookup. An address that the name no longer has is
+// never tried, since another server may have taken it.
+void connector::order_addresses() noexcept {
+  std::vector<std::string>& hosts = route_.hosts;
+  if (first_address_ == first_address::as_resolved || hosts.size() != route_.addresses.size())
+    return;
+  const auto latest = std::ranges::find(hosts, host_);
+  if (latest == hosts.end()) return;
+  const auto skipped = latest - hosts.begin() + (first_address_ == first_address::next ? 1 : 0);
+  std::ranges::rotate(hosts, hosts.begin() + skipped);
+  std::ranges::rotate(route_.addresses, route_.addresses.begin() + skipped);
 }
 
 void connector::try_next_address(core::time_point now) noexcept {
@@ -83,47 +132,45 @@ void connector::try_next_address(core::time_point now) noexcept {
     // Each address gets a share of the time, so that one that never answers cannot use all of it.
     const auto left = static_cast<std::int64_t>(route_.addresses.size() - next_address_);
     loop_.set_timeout(*this, now + (deadline_ - now) / left);
-    connection_.close();
-    why = connection_.open(route_.addresses[next_address_++], route_.tls);
+    new_connection().close();
+    why = new_connection().open(route_.addresses[next_address_++], route_.tls);
     if (why.empty()) return;
   }
   on_no_address_left({std::move(why)}, now);
 }
 
 void connector::on_no_address_left(protocol::connect_error why, core::time_point now) noexcept {
-  listener_.on_failed(first_error_.value_or(std::move(why)), now);
+  listener_.on_setup_failed(first_error_.value_or(std::move(why)), now);
 }
 
 bool connector::try_elsewhere(const protocol::connect_error& why, core::time_point now) noexcept {
-  if (state_ != state::connected || next_address_ == route_.addresses.size()) return false;
+  if (state_ != state::setting_up || next_address_ == route_.addresses.size()) return false;
   if (!first_error_) first_error_ = why;
   deadline_ = now + settings_.connect_timeout;
   try_next_address(now);
   return true;
 }
 
-void connector::look_up_again(std::function<void(const platform::route&, core::time_point)> then) {
-  if (!is_connected() || std::exchange(is_looking_up_again_, true)) return;
+void connector::look_up_again(std::function<void(const platform::route&)> then) {
+  if (!has_connection() || std::exchange(is_looking_up_again_, true)) return;
   platform::route_request name{.to = target_.to};
   name.to.tls = false;
   loop_.event_loop().resolve(std::move(name), [this, then = std::move(then), number = connections_](
                                                   const platform::route& found) {
     is_looking_up_again_ = false;
-    if (!found.error.empty() || !is_connected() || number != connections_) return;
-    then(found, loop_.now());
+    if (found.error.empty() && has_connection() && number == connections_) then(found);
   });
 }
 
 void connector::on_connected(core::time_point now) noexcept {
-  state_ = state::connected;
-  ++connections_;
+  state_ = state::setting_up;
   has_reply_ = false;
   // If a pause of the client has used up the time, the handshake gets a new connect_timeout (A4).
-  set_deadline(now < deadline_ ? deadline_ : now + settings_.connect_timeout);
+  loop_.set_timeout(*this, now < deadline_ ? deadline_ : now + settings_.connect_timeout);
   listener_.on_connected(now);
 }
 
-void connector::on_broken(protocol::connect_error why, core::time_point now) noexcept {
+void connector::on_new_broken(protocol::connect_error why, core::time_point now) noexcept {
   if (state_ == state::connecting) {
     if (!first_error_ && why.down_reason == answer::denied) first_error_ = why;
     return next_address_ < route_.addresses.size() ? try_next_address(now)
@@ -133,7 +180,22 @@ void connector::on_broken(protocol::connect_error why, core::time_point now) noe
     why.message += ", before any answer; if it speaks only TLS, write rediss";
     why.message += protocol::scheme_suffix(target_.to.topology);
   }
-  listener_.on_failed(std::move(why), now);
+  listener_.on_setup_failed(std::move(why), now);
+}
+
+void connector::end::on_reply(const redisReply& reply, core::time_point now) noexcept {
+  if (is_in_use()) return owner.listener_.on_reply(reply, now);
+  owner.has_reply_ = true;
+  owner.listener_.on_setup_reply(reply, now);
+}
+
+void connector::end::on_event_end(core::time_point /*now*/) noexcept {
+  if (is_in_use()) owner.listener_.on_event_end();
+}
+
+void connector::end::on_broken(protocol::connect_error why, core::time_point now) noexcept {
+  if (is_in_use()) return owner.listener_.on_broken(std::move(why), now);
+  owner.on_new_broken(std::move(why), now);
 }
 
 void connector::on_time(core::time_point now) noexcept {
@@ -141,13 +203,14 @@ void connector::on_time(core::time_point now) noexcept {
     case state::idle:
       break;
     case state::resolving:
-      listener_.on_failed({why_slow(*target_.progress)}, now);
+      listener_.on_setup_failed({why_slow(*target_.progress)}, now);
       break;
     case state::connecting:
-      on_broken({connection_.why_not_connected()}, now);
+      on_new_broken({new_connection().why_not_connected()}, now);
       break;
-    case state::connected:
-      listener_.on_failed({"the server did not answer in time: connect_timeout is over"}, now);
+    case state::setting_up:
+      listener_.on_setup_failed({"the server did not answer in time: connect_timeout is over"},
+                                now);
       break;
     case state::backing_off:
       connect(now);

@@ -1,16 +1,20 @@
 // connector: keeps a connection to one server open. It resolves the name, tries each address, and
-// reconnects after a pause. Its listener speaks the protocol, and decides when the connection has
+// reconnects after a pause. Its listener speaks the protocol, and decides when a connection has
 // failed.
 //
-//      start()          address known
-//   idle ────► resolving ──────────► connecting ────────► connected
-//                  ▲                     │ failed             │ broken, too slow, or back_off()
-//                  └─ pause over ─ backing_off ◄──────────────┘
+// The connector has up to two connections: the one in use, and a new one that is being set up to
+// replace it. The states describe the new one.
+//
+//     start(), replace()    address known                              use_new_connection()
+//   idle ───────────► resolving ────────► connecting ────────► setting_up ──────────────────► idle
+//                         ▲                   │ failed              │ broken, or too slow
+//                         └─ pause over ─ backing_off ◄─────────────┘
 
 #ifndef REDLOCK_LIB_CLIENT_TRANSPORT_CONNECTOR_H
 #define REDLOCK_LIB_CLIENT_TRANSPORT_CONNECTOR_H
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <functional>
 
@@ -26,10 +30,11 @@ namespace redlock::client {
 // together.
 class reconnect_backoff {
  public:
+  static constexpr nanoseconds longest = std::chrono::seconds{1};
+
   // Counts a failure, and returns a pause of 5 ms to 1 s.
   [[nodiscard]] nanoseconds next(std::uint64_t random) noexcept {
     constexpr nanoseconds shortest = std::chrono::milliseconds{10};
-    constexpr nanoseconds longest = std::chrono::milliseconds{1000};
     const nanoseconds most = std::min(longest, shortest * (1 << std::min(failures_++, 7U)));
     return core::between(most / 2, most, random);
   }
@@ -42,19 +47,32 @@ class reconnect_backoff {
   std::uint32_t failures_ = 0;
 };
 
+// Which of a name's addresses a new connection tries first. The last two refer to the address of
+// the latest connection in use, and apply only if the name still has that address.
+enum class first_address : std::uint8_t { as_resolved, same, next };
+
 // Thread safety: the loop thread. A connector must live until the loop is closed.
-class connector final : private timer, private connection::listener {
+class connector final : private timer {
  public:
   class listener {
    public:
+    // ---- The new connection ----
+
     virtual void on_connecting() noexcept = 0;
-    // The listener must finish its handshake within the rest of connect_timeout, or call
-    // set_deadline().
+    // The listener must call use_new_connection() within the rest of connect_timeout, or call
+    // extend_setup().
     virtual void on_connected(core::time_point now) noexcept = 0;
+    virtual void on_setup_reply(const redisReply& reply, core::time_point now) noexcept = 0;
+    // The listener must call try_elsewhere(), retry_later(), stop_replacing(), back_off() or
+    // stop().
+    virtual void on_setup_failed(protocol::connect_error why, core::time_point now) noexcept = 0;
+
+    // ---- The connection in use ----
+
     virtual void on_reply(const redisReply& reply, core::time_point now) noexcept = 0;
     virtual void on_event_end() noexcept = 0;
     // The listener must call back_off() or stop().
-    virtual void on_failed(protocol::connect_error why, core::time_point now) noexcept = 0;
+    virtual void on_broken(protocol::connect_error why, core::time_point now) noexcept = 0;
 
    protected:
     ~listener() = default;
@@ -64,69 +82,96 @@ class connector final : private timer, private connection::listener {
       : loop_(loop), settings_(config), listener_(l) {}
 
   // Starts to connect. The listener may be called before this returns. REQUIRES: the connector is
-  // idle.
+  // new or stopped.
   void start(platform::route_request to, core::time_point now) noexcept;
-  // Both close the connection. back_off() reconnects after a pause, and stop() does not.
+  // Both close both connections. back_off() reconnects after a pause, and stop() does not.
   void back_off(core::time_point now) noexcept;
   void stop() noexcept;
   // Sets the names for TLS, from the next lookup on.
   void set_server_names(std::vector<std::string> names) noexcept {
     target_.server_names = std::move(names);
   }
+  void set_first_address(first_address first) noexcept { first_address_ = first; }
+
+  // ---- The new connection. Only use_new_connection() affects the one in use. ----
+
+  // Starts a new connection, unless one is being set up or planned. The listener may be called
+  // before this returns. REQUIRES: has_connection().
+  void replace(core::time_point now) noexcept;
+  // Both close the new connection. Only retry_later() makes another, after a pause.
+  void retry_later(core::time_point now) noexcept;
+  void stop_replacing() noexcept;
   // Tries the host name's next address. Returns false if there is none.
   //
-  // If none of the remaining addresses answers, the listener's on_failed() is called, possibly
-  // before this function returns. on_failed() receives the error from an earlier address that
+  // If none of the remaining addresses answers, the listener's on_setup_failed() is called,
+  // possibly before this function returns. It receives the error from an earlier address that
   // answered with one, or else `why`.
   [[nodiscard]] bool try_elsewhere(const protocol::connect_error& why,
                                    core::time_point now) noexcept;
-  // Resolves the name again, and leaves the connection open. Calls `then` if the lookup succeeds
-  // and the same connection is still open.
-  void look_up_again(std::function<void(const platform::route&, core::time_point)> then);
-
-  // Makes the connection fail at this time, unless the deadline is changed first. REQUIRES: it is
-  // connected.
-  void set_deadline(core::time_point at) noexcept { loop_.set_timeout(*this, at); }
-
-  [[nodiscard]] client::connection& connection() noexcept { return connection_; }
-  [[nodiscard]] reconnect_backoff& backoff() noexcept { return backoff_; }
+  // Gives the set-up a new connect_timeout.
+  void extend_setup(core::time_point now) noexcept {
+    loop_.set_timeout(*this, now + settings_.connect_timeout);
+  }
+  // Ends the set-up. The new connection becomes the one in use, and any earlier one is closed.
+  void use_new_connection(core::time_point now) noexcept;
+  [[nodiscard]] client::connection& new_connection() noexcept { return ends_[1 - in_use_].link; }
+  // True while a new connection is being looked up, made or set up.
   [[nodiscard]] bool is_trying() const noexcept {
     return state_ != state::idle && state_ != state::backing_off;
   }
-  [[nodiscard]] bool is_connected() const noexcept { return state_ == state::connected; }
-  [[nodiscard]] const platform::route_request& target() const noexcept { return target_; }
-  // Returns the IP address that is connected; empty if no name was resolved. REQUIRES:
-  // is_connected().
-  [[nodiscard]] std::string host() const {
-    return route_.hosts.size() == route_.addresses.size() ? route_.hosts[next_address_ - 1] : "";
-  }
-  // Returns all IP addresses of the host name; empty if no name was resolved. REQUIRES:
-  // is_connected().
-  [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
-  // REQUIRES: is_connected().
+  // The credentials and the IP addresses from the latest lookup. There are no addresses if no name
+  // was resolved.
   [[nodiscard]] const credentials& login() const noexcept { return route_.who; }
-  // REQUIRES: is_connected().
-  [[nodiscard]] const std::any& address() const noexcept {
-    return route_.addresses[next_address_ - 1];
+  [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
+
+  // ---- The connection in use ----
+
+  [[nodiscard]] bool has_connection() const noexcept { return used_since_ != core::never; }
+  // The object changes with each use_new_connection().
+  [[nodiscard]] client::connection& connection() noexcept { return ends_[in_use_].link; }
+  void close_connection() noexcept;
+  // True if the connection has proved itself, so that the next one will probably work too. It has
+  // done so if the listener has reset the back-off, or if it has outlasted the longest pause. A
+  // server that closes each connection sooner therefore gets no more than about one a second.
+  [[nodiscard]] bool is_healthy(core::time_point now) const noexcept {
+    return has_connection() &&
+           (backoff_.failures() == 0 || now - used_since_ >= reconnect_backoff::longest);
   }
+  // Resolves the name again, and leaves the connection open. Calls `then` if the lookup succeeds
+  // and the same connection is still in use.
+  void look_up_again(std::function<void(const platform::route&)> then);
+  // Its IP address; empty if no name was resolved.
+  [[nodiscard]] const std::string& host() const noexcept { return host_; }
+  [[nodiscard]] const std::any& address() const noexcept { return address_; }
+
+  [[nodiscard]] reconnect_backoff& backoff() noexcept { return backoff_; }
+  [[nodiscard]] const platform::route_request& target() const noexcept { return target_; }
 
  private:
-  enum class state : std::uint8_t { idle, resolving, connecting, connected, backing_off };
+  enum class state : std::uint8_t { idle, resolving, connecting, setting_up, backing_off };
+
+  // One of the two connections. It passes its events on according to its present role.
+  struct end final : client::connection::listener {
+    explicit end(connector& of) : owner(of), link(of.loop_.event_loop(), *this) {}
+    [[nodiscard]] bool is_in_use() const noexcept { return this == &owner.ends_[owner.in_use_]; }
+
+    void on_connected(core::time_point now) noexcept override { owner.on_connected(now); }
+    void on_reply(const redisReply& reply, core::time_point now) noexcept override;
+    void on_event_end(core::time_point now) noexcept override;
+    void on_broken(protocol::connect_error why, core::time_point now) noexcept override;
+
+    connector& owner;
+    client::connection link;
+  };
 
   void connect(core::time_point now) noexcept;
   void on_route(platform::route found, core::time_point now) noexcept;
+  void order_addresses() noexcept;
   void try_next_address(core::time_point now) noexcept;
   void on_no_address_left(protocol::connect_error why, core::time_point now) noexcept;
+  void on_connected(core::time_point now) noexcept;
+  void on_new_broken(protocol::connect_error why, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
-
-  // Overrides of connection::listener.
-  void on_connected(core::time_point now) noexcept override;
-  void on_reply(const redisReply& reply, core::time_point now) noexcept override {
-    has_reply_ = true;
-    listener_.on_reply(reply, now);
-  }
-  void on_event_end(core::time_point /*now*/) noexcept override { listener_.on_event_end(); }
-  void on_broken(protocol::connect_error why, core::time_point now) noexcept override;
 
   loop_context& loop_;
   const settings& settings_;
@@ -134,19 +179,30 @@ class connector final : private timer, private connection::listener {
   platform::route_request target_;
   // Counts the calls of start(), to recognise a lookup for an earlier target.
   std::uint64_t starts_ = 0;
+  first_address first_address_ = first_address::as_resolved;
+  reconnect_backoff backoff_;
+  std::array<end, 2> ends_{end(*this), end(*this)};
+  std::size_t in_use_ = 0;  // The index in ends_ of the connection in use.
+
+  // ---- The new connection ----
+
   state state_ = state::idle;
-  // Counts the connections, to recognise a lookup for an earlier one.
-  std::uint64_t connections_ = 0;
   bool is_resolving_ = false;
-  bool is_looking_up_again_ = false;
-  bool has_reply_ = false;        // True once the server has replied on this connection.
+  bool has_reply_ = false;        // True once the server has replied on it.
   platform::route route_;         // The result of the last lookup.
   std::size_t next_address_ = 0;  // The index in route_ of the address to try next.
   // The error from the first address in route_ at which a server answered.
   std::optional<protocol::connect_error> first_error_;
   core::time_point deadline_{};  // When connecting and the handshake must be over.
-  reconnect_backoff backoff_;
-  client::connection connection_{loop_.event_loop(), *this};
+
+  // ---- The connection in use ----
+
+  core::time_point used_since_ = core::never;  // `never` if there is none.
+  // Counts the connections, to recognise a lookup for an earlier one.
+  std::uint64_t connections_ = 0;
+  bool is_looking_up_again_ = false;
+  std::string host_;
+  std::any address_;
 };
 
 // name_check: finds out whether the host name of an open connection now leads to another server
@@ -166,7 +222,7 @@ class name_check final : private connection::listener {
   // opens a trial connection to one of the new addresses. Successive calls try those addresses in
   // turn.
   void start() {
-    connector_.look_up_again([this](const platform::route& found, core::time_point /*now*/) {
+    connector_.look_up_again([this](const platform::route& found) {
       stop();
       if (found.hosts.empty() || std::ranges::count(found.hosts, connector_.host()) > 0) return;
       static_cast<void>(trial_.open(found.addresses[trials_++ % found.addresses.size()]));

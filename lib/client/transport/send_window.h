@@ -68,6 +68,11 @@ class send_window {
     return std::clamp(least_ * static_cast<std::size_t>(micros) / 10'000, narrowest(), size_);
   }
 
+  // Returns the longest reply time that the window's own commands can explain.
+  [[nodiscard]] core::nanoseconds slowest_own_reply() const noexcept {
+    return std::min(shortest_, node_timeout_ * 3 / 4) + node_timeout_ / 4;
+  }
+
   // Forgets the measurements of a connection that has ended.
   void start_anew() noexcept {
     size_ = least_;

@@ -164,19 +164,24 @@ void held_lease::renew(time_point now, outbox& out) noexcept {
 }
 
 // Refills go first, so that nodes that missed the last successful round can vote in this one (N2).
+// A round that follows a reconnect waits for no further one, so that a call of renew() ends (A7).
 void held_lease::restart_renewal(time_point now, outbox& out) noexcept {
+  const bool follows_reconnect = round_.has_reconnected();
   round_.close();
   refill(now, out);
-  open_renewal(now, out);
+  open_renewal(now, out, follows_reconnect);
 }
 
-void held_lease::open_renewal(time_point now, outbox& out) noexcept {
+void held_lease::open_renewal(time_point now, outbox& out, bool follows_reconnect) noexcept {
   milliseconds ttl = renewal_ttl_;
   // Shorten the TTL, so that the key does not outlast max_hold (N7).
   if (hold_end_ != never) {
     ttl = std::clamp(std::chrono::floor<milliseconds>(hold_end_ - now), milliseconds{1}, ttl);
   }
-  round_.open(round_kind::renew, ttl, never, now, out);
+  // A hung node is asked only if it has had the key. That bounds its backlog by the number of
+  // leases that it had when it fell silent (D5).
+  round_.open(round_kind::renew, ttl, never, now, out,
+              {.hung = hung_with_key(), .awaits_reconnects = !follows_reconnect});
   // The round may have failed already, if too few nodes are up.
   check_renewal(now, out);
 }
@@ -186,6 +191,7 @@ void held_lease::check_renewal(time_point now, outbox& out) noexcept {
   // next input.
   if (out.has_event()) return;
   if (round_.is_decided()) return finish_renewal(now, out);
+  if (round_.has_reconnected() && may_renew_without_the_silent()) return restart_renewal(now, out);
   if (!round_.has_timed_out()) return;
   // After a timeout the round stays open, since asking a silent node again would only add to its
   // backlog (N3).
@@ -220,7 +226,15 @@ void held_lease::finish_renewal(time_point now, outbox& out) noexcept {
 // counts only if it will be refilled first.
 bool held_lease::may_renew_without_the_silent() const noexcept {
   const node_set lacking = round_.without_key() - keys_.refill_due;
-  return (context_.nodes.up - context_.releases.unanswered() - lacking).size() >= config().quorum;
+  const node_set connected = context_.nodes.up | hung_with_key();
+  return (connected - context_.releases.unanswered() - lacking).size() >= config().quorum;
+}
+
+// Any confirmation counts, even an expired one. A slow node can be more than a round behind, and
+// its replies then confirm nothing, although they have extended the key.
+node_set held_lease::hung_with_key() const noexcept {
+  if (context_.nodes.hung.empty()) return {};
+  return context_.nodes.hung & keys_.confirmed_until(time_point{nanoseconds{1}});
 }
 
 // Retries come sooner as the stop signal gets closer, but at least 1 ms apart.

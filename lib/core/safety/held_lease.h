@@ -104,12 +104,13 @@ class held_lease {
   void on_success() noexcept;
   void confirm(node_id n, time_point until) noexcept;
   void schedule_renewal() noexcept;
-  void open_renewal(time_point now, outbox& out) noexcept;
+  void open_renewal(time_point now, outbox& out, bool follows_reconnect = false) noexcept;
   void restart_renewal(time_point now, outbox& out) noexcept;
   void check_renewal(time_point now, outbox& out) noexcept;
   void finish_renewal(time_point now, outbox& out) noexcept;
   void send_refill(command c, outbox& out) noexcept;
   [[nodiscard]] bool may_renew_without_the_silent() const noexcept;
+  [[nodiscard]] node_set hung_with_key() const noexcept;
   [[nodiscard]] bool may_repeat_refill(node_id n) const noexcept;
   [[nodiscard]] node_set refills_to_repeat() const noexcept;
   [[nodiscard]] std::optional<time_point> start_of(const command& c) const noexcept;

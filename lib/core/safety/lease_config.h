@@ -19,6 +19,7 @@ struct lease_config {
   std::size_t nodes = 1;
   std::size_t quorum = 1;
   nanoseconds node_timeout{0};
+  nanoseconds connect_timeout{0};  // How long a call waits for connections that are being made.
   // The pause before an unconfirmed release is first resent. The node timeout caps it (R4).
   nanoseconds resend_pause = nanoseconds::max();
   milliseconds max_ttl{0};  // The longest TTL that the guards cover (D6).

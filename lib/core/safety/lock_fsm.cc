@@ -38,7 +38,8 @@ void lock_fsm::start_attempt(const attempt_request& request, time_point now, out
   if (state() != lock_state::idle || only_releases() || out.defers_attempt()) return;
   if (purpose_ == lock_purpose::adopt) {
     context_.state = lock_state::adopting;
-    return round_.open(round_kind::adopt, config().ttl, request.deadline, now, out);
+    return round_.open(round_kind::adopt, config().ttl, request.deadline, now, out,
+                       {.awaits_reconnects = true});
   }
   check(context_.attempt < std::numeric_limits<attempt_id>::max());
   check(config().mode != lock_mode::permit ||
@@ -59,6 +60,7 @@ lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
     lease_.advance(now, out);
     return outcome::none;
   }
+  if (state() == lock_state::adopting) repeat_adoption_if_reconnected(now, out);
   if (!round_.is_decided()) return outcome::none;
   if (state() == lock_state::acquiring) return finish_attempt(now, out);
   if (state() == lock_state::adopting) return finish_adoption(now, out);
@@ -93,6 +95,15 @@ lock_fsm::outcome lock_fsm::finish_attempt(time_point now, outbox& out) noexcept
   roll_back(out);
   out.defer_attempt();
   return outcome::attempt_failed;
+}
+
+// Opens a second round once a quorum can be asked again after a reconnect (A7).
+void lock_fsm::repeat_adoption_if_reconnected(time_point now, outbox& out) noexcept {
+  if (!round_.has_reconnected() || round_.is_decided()) return;
+  const node_set ready =
+      context_.nodes.up - round_.guarded_nodes(round_kind::adopt) - context_.releases.unanswered();
+  if (ready.size() >= config().quorum)
+    round_.open(round_kind::adopt, config().ttl, never, now, out);
 }
 
 lock_fsm::outcome lock_fsm::finish_adoption(time_point now, outbox& out) noexcept {
@@ -164,9 +175,11 @@ void lock_fsm::detach() noexcept {
 void lock_fsm::release(node_set awaited, time_point now, outbox& out) noexcept {
   check(is_held() || (state() == lock_state::idle && only_releases()));
   context_.state = lock_state::releasing;
-  round_.open_release(awaited, now);
+  // A value is never resent, so its release cannot use a new connection (R2).
+  round_.open_release(awaited, now, {.awaits_reconnects = purpose_ != lock_purpose::release_value});
   // Nodes without the key get the release too, since their replies count towards the quorum.
-  const node_set nodes = context_.releases.take_possible_keys() | context_.nodes.reachable();
+  const node_set nodes = context_.releases.take_possible_keys() | context_.nodes.reachable() |
+                         context_.nodes.reconnecting;
   for (const node_id n : node_set::first(config().nodes)) {
     context_.releases.extend_key_expiry(n, round_.deadline());
     if (nodes.contains(n)) send_release(n, out);
@@ -269,7 +282,7 @@ void lock_fsm::on_clock_step(node_id n, time_point now, outbox& out) noexcept {
 
 bool lock_fsm::waits_for_nodes() const noexcept {
   return !(context_.releases.unconfirmed() - context_.nodes.up).empty() ||
-         (is_held() && lease_.lacks_nodes());
+         !round_.cut_off().empty() || (is_held() && lease_.lacks_nodes());
 }
 
 time_point lock_fsm::next_deadline() const noexcept {
@@ -348,7 +361,12 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   release_tracker& releases = context_.releases;
   releases.on_answered(n);
-  if (r.answer == answer::unreachable) releases.on_lost(n, config().expired_by(now, r.to.ttl));
+  if (r.answer == answer::unreachable) {
+    // A hung connection can outlast the TTL, so the release may have been given up already. The
+    // command may have run just now, which makes the release due again (R2).
+    releases.on_key_set(r.to, config().expired_by(now, r.to.ttl), now);
+    releases.on_lost(n, config().expired_by(now, r.to.ttl));
+  }
   if (r.answer == answer::yes) {
     releases.on_key_set(r.to, now + r.to.ttl + config().drift(r.to.ttl), now);
   }

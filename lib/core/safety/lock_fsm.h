@@ -169,6 +169,7 @@ class lock_fsm {
 
  private:
   outcome finish_attempt(time_point now, outbox& out) noexcept;
+  void repeat_adoption_if_reconnected(time_point now, outbox& out) noexcept;
   outcome finish_adoption(time_point now, outbox& out) noexcept;
   outcome finish_release(outbox& out) noexcept;
   [[nodiscard]] std::optional<time_point> validity_to_grant(time_point now) noexcept;

@@ -20,7 +20,7 @@ node_table::effects node_table::update(const server_table::effects& of_servers,
     const time_point guarded_until = one.status.until;
     classify(n, now);
     if (std::ranges::count(of_servers.stepped, one.server) > 0) e.stepped.insert(n);
-    const bool is_new = has_moved || !before.reachable().contains(n) ||
+    const bool is_new = has_moved || !(before.reachable() | before.hung).contains(n) ||
                         std::ranges::count(of_servers.connected, one.server) > 0;
     if (is_new && known_.up.contains(n)) e.connected.insert(n);
     if (has_moved || (known_.guarded.contains(n) && one.status.until != guarded_until)) {
@@ -43,6 +43,7 @@ void node_table::classify(node_id n, time_point now) noexcept {
   const bool is_connecting =
       owned != nullptr ? one.next.is_discovering : state == server_state::connecting;
   if (is_connecting) known_.connecting.insert(n);
+  if (state == server_state::reconnecting) known_.reconnecting.insert(n);
   if (state == server_state::ready) {
     if (!is_connecting) known_.up.insert(n);
     // Check the guard even if the node counts as connecting, since its server may still reply to
@@ -51,6 +52,7 @@ void node_table::classify(node_id n, time_point now) noexcept {
     known_.guarded.insert(n);
     if (one.status.adoptions_until <= now) known_.unverified.insert(n);
   } else if (!is_connecting) {
+    if (state == server_state::hung) known_.hung.insert(n);
     if (down_reason(n) == answer::denied) known_.denied.insert(n);
     if (down_reason(n) == answer::replica) known_.replica.insert(n);
     if (servers_->is_duplicate(one.server)) known_.duplicate.insert(n);

@@ -7,24 +7,56 @@ quorum_round::quorum_round(lock_context& context)
       fence_(context.config->fenced ? std::make_unique<fencing>(context.config->nodes) : nullptr),
       votes_(context.config->nodes, context.config->quorum) {}
 
-void quorum_round::reset(round_kind kind, milliseconds ttl, time_point deadline,
-                         time_point now) noexcept {
+void quorum_round::reset(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
+                         round_patience patience) noexcept {
   votes_ = ballot(context_.config->nodes, context_.config->quorum);
   kind_ = kind;
   id_ = ++last_id_;
-  unasked_ = {};
+  unasked_ = cut_off_ = {};
   is_late_ = false;
+  may_await_reconnects_ = patience.awaits_reconnects;
   ttl_ = ttl;
   start_ = now;
   set_deadline(std::min(deadline, now + context_.config->effective_timeout()));
-  for (const node_id n : votes_.pending() - context_.nodes.reachable()) {
+  for (const node_id n : votes_.pending() - context_.nodes.reachable() - patience.hung) {
+    cast(n, answer::unsent, vote_of);
+  }
+  if (!cut_off_.empty()) follow_reconnects();
+}
+
+// Records the result of the request to node n, unless the round waits for that node's reconnect.
+inline void quorum_round::cast(node_id n, answer a, vote (*classify)(answer) noexcept) noexcept {
+  const bool is_cut_off =
+      (a == answer::unreachable || a == answer::unsent) && context_.nodes.reconnecting.contains(n);
+  if (is_cut_off && may_await_reconnects_ && !is_late_ && votes_.pending().contains(n)) {
+    cut_off_.insert(n);
+    awaited_.erase(n);
+    return;
+  }
+  if (a == answer::unsent) a = why_not_asked(n);
+  votes_.cast(n, classify(a), a);
+}
+
+// A failed reconnect is a fault. While the round cannot win without the reconnecting nodes, it has
+// as much time as a first contact (A7).
+void quorum_round::follow_reconnects() noexcept {
+  const node_availability& nodes = context_.nodes;
+  for (const node_id n : cut_off_ - nodes.up - nodes.expected()) {
     votes_.cast(n, vote::fault, why_not_asked(n));
+  }
+  cut_off_ = cut_off_ & votes_.pending();
+  if (!may_await_reconnects_ || is_late_ || votes_.result() != verdict::pending) return;
+  const node_set absent = cut_off_ | (nodes.reconnecting & votes_.pending());
+  const lease_config& config = *context_.config;
+  const time_point latest = start_ + config.connect_timeout + config.effective_timeout();
+  if (deadline_ < latest && context_.blocks_quorum(absent | votes_.faults() | votes_.no())) {
+    set_deadline(latest);
   }
 }
 
 void quorum_round::open(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
-                        outbox& out) noexcept {
-  reset(kind, ttl, deadline, now);
+                        outbox& out, round_patience patience) noexcept {
+  reset(kind, ttl, deadline, now, patience);
   // A last extension is never repeated, so it waits for all nodes. If the round closed at the
   // quorum, the commands that are still unwritten for slow nodes would be dropped (R3).
   if (kind == round_kind::last_extension) awaited_ = votes_.pending();
@@ -34,7 +66,7 @@ void quorum_round::open(round_kind kind, milliseconds ttl, time_point deadline, 
   // Send nothing if too many nodes are down or guarded for any reply to matter.
   if (votes_.result() != verdict::pending && !may_prove_loss()) return;
   command c = command_for(0, request());
-  for (const node_id n : votes_.pending()) {
+  for (const node_id n : votes_.pending() - cut_off_) {
     c.node = n;
     // Skip a node that still owes a reply, or a stopped node's backlog would grow with every
     // attempt (R4).
@@ -46,13 +78,15 @@ void quorum_round::open(round_kind kind, milliseconds ttl, time_point deadline, 
   }
 }
 
-void quorum_round::open_release(node_set awaited, time_point now) noexcept {
-  reset(round_kind::release, milliseconds{0}, never, now);
-  awaited_ = awaited;
+void quorum_round::open_release(node_set awaited, time_point now,
+                                round_patience patience) noexcept {
+  reset(round_kind::release, milliseconds{0}, never, now, patience);
+  awaited_ = awaited - cut_off_;
 }
 
 round_id quorum_round::close_as_success() noexcept {
   close();
+  cut_off_ = {};
   is_late_ = is_raising_ = false;
   return ++last_id_;
 }
@@ -84,8 +118,11 @@ command quorum_round::command_for(node_id n, verb what) const noexcept {
 void quorum_round::apply_changes(outbox& out) noexcept {
   const node_set reachable = context_.nodes.reachable();
   void_guarded_votes();
-  for (const node_id n : unasked_ - reachable) votes_.cast(n, vote::fault, why_not_asked(n));
-  unasked_ = unasked_ & reachable;
+  // A renewal still waits for a hung node, since its earlier command may yet be answered (D5).
+  const node_set awaited = kind_ == round_kind::renew ? reachable | context_.nodes.hung : reachable;
+  for (const node_id n : unasked_ - awaited) cast(n, answer::unsent, vote_of);
+  unasked_ = unasked_ & awaited;
+  if (is_open()) follow_reconnects();
   // Raise the nodes that returned a lower fence, so that a quorum accepts the highest one (F2).
   if (assigns_fence() && has_won()) {
     for (const node_id n : fence_->take_behind(votes_.yes() & reachable)) {
@@ -116,24 +153,24 @@ void quorum_round::time_out() noexcept {
   for (const node_id n : votes_.pending()) {
     const bool unsent = (kind_ == round_kind::acquire && !written.contains(n)) ||
                         context_.nodes.connecting.contains(n);
-    votes_.cast(n, vote::fault, unsent ? answer::unsent : answer::timed_out);
+    const answer silence = unsent ? answer::unsent : answer::timed_out;
+    votes_.cast(n, vote::fault, cut_off_.contains(n) ? answer::unreachable : silence);
   }
   for (const node_id n : votes_.yes() - acks()) votes_.retract(n, answer::timed_out);
 }
 
 void quorum_round::on_vote(const reply& r) noexcept {
   const node_id n = r.to.node;
-  const answer a = r.answer == answer::unsent ? why_not_asked(n) : r.answer;
-  votes_.cast(n, vote_of(a), a);
+  cast(n, r.answer, vote_of);
   // A failed raise voids the node's earlier yes, which was for a lower fence.
-  if (r.to.what == verb::raise && a != answer::yes) votes_.retract(n, a);
+  if (r.to.what == verb::raise && r.answer != answer::yes)
+    votes_.retract(n, r.answer == answer::unsent ? why_not_asked(n) : r.answer);
   if (assigns_fence() && votes_.yes().contains(n)) fence_->on_counter(n, r.fence);
 }
 
 void quorum_round::on_release_reply(const reply& r) noexcept {
   if (kind_ != round_kind::release || r.to.attempt != context_.attempt) return;
-  const answer a = r.answer == answer::unsent ? why_not_asked(r.to.node) : r.answer;
-  votes_.cast(r.to.node, vote_of_release(a), a);
+  cast(r.to.node, r.answer, vote_of_release);
 }
 
 // A reply that the node lacks the key counts even if it belongs to an earlier round (N3).
@@ -173,7 +210,7 @@ bool quorum_round::is_key_lost() const noexcept { return context_.blocks_quorum(
 // lost.
 bool quorum_round::may_prove_loss() const noexcept {
   return is_open() && kind_ != round_kind::acquire && kind_ != round_kind::release &&
-         !is_key_lost() && context_.blocks_quorum(without_key_ | votes_.pending());
+         !is_key_lost() && context_.blocks_quorum(without_key_ | (votes_.pending() - cut_off_));
 }
 
 // True if the error of a failed attempt still depends on the missing replies. It could become

@@ -74,25 +74,32 @@ class fencing {
 
 enum class round_kind : std::uint8_t { closed, acquire, adopt, renew, release, last_extension };
 
+// How a round treats nodes that are not up. By default each of them is a fault.
+struct round_patience {
+  node_set hung = {};  // The hung nodes that get the request all the same (D5).
+  // True if a reconnecting node stays pending until its reconnect has ended (A7).
+  bool awaits_reconnects = false;
+};
+
 class quorum_round {
  public:
   explicit quorum_round(lock_context& context);
 
   // Opens a round of any kind but a release, and sends its request. The round times out after the
   // node timeout or at `deadline`, whichever comes first.
-  void open(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
-            outbox& out) noexcept;
+  void open(round_kind kind, milliseconds ttl, time_point deadline, time_point now, outbox& out,
+            round_patience patience = {}) noexcept;
   // Opens a round for releases that the caller sends itself. Even after a quorum has replied, the
   // round waits for the nodes in `awaited`.
-  void open_release(node_set awaited, time_point now) noexcept;
+  void open_release(node_set awaited, time_point now, round_patience patience) noexcept;
   void close() noexcept { kind_ = round_kind::closed; }
   // Closes a round that has won. Returns a new round ID, for the refills that follow it.
   [[nodiscard]] round_id close_as_success() noexcept;
 
   // Updates the votes after a timeout or a change of the nodes, and sends any raises that are due.
   void advance(outbox& out) noexcept {
-    if (fence_ || has_timed_out_ || !(context_.nodes.guarded | unasked_).empty())
-      apply_changes(out);
+    const node_set special = context_.nodes.guarded | context_.nodes.reconnecting;
+    if (fence_ || has_timed_out_ || !(special | unasked_ | cut_off_).empty()) apply_changes(out);
   }
   // `read_until` is the time up to which the client has read all replies. Only this call times a
   // round out, so a reply that is waiting in a socket never causes a timeout (G4).
@@ -124,6 +131,14 @@ class quorum_round {
   void set_late(bool late) noexcept { is_late_ = late; }
   // True for a renewal that is still open, although its timeout has been reported.
   [[nodiscard]] bool is_late() const noexcept { return is_late_; }
+
+  // Returns the nodes whose reconnect the open round waits for.
+  [[nodiscard]] node_set cut_off() const noexcept { return is_open() ? cut_off_ : node_set{}; }
+  // True if such a node is back. The caller then opens a new round to ask it. This round must not
+  // ask it, since the new server may have voted in this round as another node (D1).
+  [[nodiscard]] bool has_reconnected() const noexcept {
+    return !is_late_ && !(cut_off() & context_.nodes.up).empty();
+  }
 
   // True if the open round's result is final.
   [[nodiscard]] bool is_decided() const noexcept;
@@ -169,7 +184,10 @@ class quorum_round {
 
  private:
   void apply_changes(outbox& out) noexcept;
-  void reset(round_kind kind, milliseconds ttl, time_point deadline, time_point now) noexcept;
+  void reset(round_kind kind, milliseconds ttl, time_point deadline, time_point now,
+             round_patience patience) noexcept;
+  void cast(node_id n, answer a, vote (*classify)(answer) noexcept) noexcept;
+  void follow_reconnects() noexcept;
   void send(const command& c, outbox& out) noexcept;
   void void_guarded_votes() noexcept;
   void time_out() noexcept;
@@ -184,14 +202,16 @@ class quorum_round {
   lock_context& context_;
   std::unique_ptr<fencing> fence_;  // Null unless the lock is fenced.
   [[no_unique_address]] ballot votes_;
-  round_kind kind_ = round_kind::closed;
-  bool has_timed_out_ = false;
-  bool is_late_ = false;
-  bool is_raising_ = false;  // True until a quorum has accepted the fence of raise_fence().
+  round_kind kind_ : 4 = round_kind::closed;
+  bool has_timed_out_ : 1 = false;
+  bool is_late_ : 1 = false;
+  bool is_raising_ : 1 = false;  // True until a quorum has accepted the fence of raise_fence().
+  bool may_await_reconnects_ : 1 = false;  // See round_patience.
   round_id id_ = 0;
   round_id last_id_ = 0;  // The last ID given to a round or to a series of refills.
   node_set unasked_;  // The nodes that get the request once they have answered an earlier command.
   node_set awaited_;  // The nodes to wait for even after a quorum has said yes.
+  node_set cut_off_;  // The nodes that stay pending, although their connection has broken (A7).
   node_set without_key_;
   milliseconds ttl_{0};
   time_point start_{};

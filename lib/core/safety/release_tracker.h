@@ -91,8 +91,8 @@ class release_tracker {
   void on_written(const command& c, time_point expired_by) noexcept;
   // An acquire, renewal, raise or refill for node n has got its result.
   void on_answered(node_id n) noexcept;
-  // The node has said yes to `c`, and so has set or extended the key. That key must have expired by
-  // `expired_by`.
+  // The node has said yes to `c`, or may have run it unnoticed, and so may have set or extended the
+  // key. That key must have expired by `expired_by`.
   void on_key_set(const command& c, time_point expired_by, time_point now) noexcept;
   // A command was lost with its connection, and may still run on node n.
   void on_lost(node_id n, time_point expired_by) noexcept {

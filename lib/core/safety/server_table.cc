@@ -19,7 +19,7 @@ server_id server_table::add(std::size_t entry) {
 // otherwise look like a step. The run ID is kept, since the old server may have voted in a round
 // that is still open (D1).
 void server_table::on_moved(server_id s, bool has_address) noexcept {
-  check(servers_[s].state != server_state::ready);
+  check(!servers_[s].is_connected());
   servers_[s].has_address = has_address;
   servers_[s].guard = guard(configs_[servers_[s].entry]);
   servers_[s].heard = {};
@@ -78,12 +78,31 @@ server_table::effects server_table::on_down(server_id s, answer why) noexcept {
   return {.has_changed = true};
 }
 
+server_table::effects server_table::on_reconnecting(server_id s) noexcept {
+  const effects e = on_down(s, answer::unreachable);
+  servers_[s].state = server_state::reconnecting;
+  return e;
+}
+
+server_table::effects server_table::on_hung(server_id s) noexcept {
+  check(servers_[s].state == server_state::ready);
+  servers_[s].state = server_state::hung;
+  return {.has_changed = true};
+}
+
+// An unbroken connection leads to the same process, so no guard starts.
+server_table::effects server_table::on_answering(server_id s) noexcept {
+  check(servers_[s].state == server_state::hung);
+  servers_[s].state = server_state::ready;
+  return {.has_changed = true};
+}
+
 bool server_table::is_duplicate(server_id s) const noexcept {
   const record& self = servers_[s];
-  if (self.state != server_state::disconnected) return false;
+  if (self.state == server_state::connecting || self.is_connected()) return false;
   return self.down_reason == answer::duplicate ||
          std::ranges::any_of(servers_, [&](const record& r) {
-           return r.state == server_state::ready && r.entry != self.entry && r.is_same_server(self);
+           return r.is_connected() && r.entry != self.entry && r.is_same_server(self);
          });
 }
 
@@ -196,9 +215,7 @@ server_table::registration server_table::check_registration(server_id s, const s
   registration a;
   for (server_id other = 0; other < servers_.size() && !a.still_used_by; ++other) {
     const record& one = servers_[other];
-    if (one.state != server_state::ready || one.entry <= self.entry || !one.is_same_server(self)) {
-      continue;
-    }
+    if (!one.is_connected() || one.entry <= self.entry || !one.is_same_server(self)) continue;
     if (!is_busy(other) || tries >= tries_max) a.displaced.push_back(other);
     if (is_busy(other)) a.still_used_by = other;
   }

@@ -2,10 +2,12 @@
 // servers take commands, how long they are guarded (D3, D4), and whether two addresses lead to the
 // same server (D1).
 //
-//                 on_set_up()         on_down(), on_set_up()
-//     connecting ────────────► ready ◄──────────────────────► disconnected
-//          │                                                       ▲
-//          └────── on_down(): the first handshake has failed ──────┘
+//       connecting ───┐
+//                     │ on_set_up()           on_hung()
+//     reconnecting ───┼────────────► ready ◄───────────────► hung
+//       ▲             │                │     on_answering()
+//       │  disconnected                │
+//       └────── on_reconnecting() ─────┘       on_down() leads from any state to `disconnected`.
 //
 // Each entry of the node list starts with one server, and a cluster gets more as its masters are
 // found. The client carries out the effects that each input returns, and calls on_timer() at
@@ -28,7 +30,7 @@ namespace redlock::core {
 using server_id = std::uint16_t;
 using server_list = std::vector<server_id>;
 
-enum class server_state : std::uint8_t { connecting, ready, disconnected };
+enum class server_state : std::uint8_t { connecting, ready, hung, reconnecting, disconnected };
 
 class server_table {
  public:
@@ -63,7 +65,7 @@ class server_table {
   // Adds a further server for this entry of the node list.
   server_id add(std::size_t entry);
   // The address of server s has changed or, without `has_address`, has been removed. The server's
-  // guard is reset. REQUIRES: the server is not up.
+  // guard is reset. REQUIRES: the server is not connected.
   void on_moved(server_id s, bool has_address) noexcept;
 
   // The handshake with server s has shown this hashed run ID; 0 if the server hides it.
@@ -75,6 +77,13 @@ class server_table {
                     time_point now) noexcept;
   // The connection has ended or failed. `why` is unreachable, denied, duplicate or replica.
   effects on_down(server_id s, answer why) noexcept;
+  // A healthy connection has broken, and the first reconnect is under way (A7).
+  effects on_reconnecting(server_id s) noexcept;
+  // The server has been silent for hung_timeout, but its connection stays open (D5).
+  effects on_hung(server_id s) noexcept;
+  // A hung server has answered on the same connection. Call this before handling the reply, so that
+  // the guards apply to its votes.
+  effects on_answering(server_id s) noexcept;
 
   // Takes a clock sample from a server that is up. `wall` is as for on_set_up().
   effects on_clock(server_id s, const clock_sample& sample, nanoseconds wall,
@@ -164,6 +173,9 @@ class server_table {
     time_point heard{};        // When the last clock sample arrived.
     bool is_sampling = false;  // True while a requested clock sample is outstanding.
 
+    [[nodiscard]] bool is_connected() const noexcept {
+      return state == server_state::ready || state == server_state::hung;
+    }
     [[nodiscard]] bool is_same_server(const record& other) const noexcept {
       return process != 0 && process == other.process;
     }

@@ -102,6 +102,12 @@ struct node_availability {
   // The node's first handshake, or the search for its master, is under way. Commands for the node
   // wait until that has ended.
   node_set connecting = {};
+  // The node is not up, because a healthy connection has just broken. It takes no commands, but
+  // calls wait for the result of the first reconnect (A7).
+  node_set reconnecting = {};
+  // The node is not up, because it has been silent for hung_timeout. Its connection is still open,
+  // and takes the renewals of leases that have their key there (D5).
+  node_set hung = {};
   node_set denied = {};      // The node is not up, for a reason that an operator must fix.
   node_set duplicate = {};   // The node is not up, because an earlier node is the same server (D1).
   node_set replica = {};     // The node is not up, because it is not a master (D2).
@@ -110,6 +116,8 @@ struct node_availability {
 
   // Returns the nodes that commands may be sent to.
   [[nodiscard]] constexpr node_set reachable() const noexcept { return up | connecting; }
+  // Returns the nodes that are not up, but are worth waiting for.
+  [[nodiscard]] constexpr node_set expected() const noexcept { return connecting | reconnecting; }
 
   friend bool operator==(const node_availability&, const node_availability&) = default;
 };

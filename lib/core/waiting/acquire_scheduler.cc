@@ -33,6 +33,19 @@ bool was_left_unsent(const lock_fsm& lock) noexcept {
   return !unsent.empty() && (unsent | votes.yes() | votes.pending()).size() >= votes.quorum();
 }
 
+// True if the attempt could have won, but for nodes that have lost a healthy connection. They are
+// reconnecting, or have already done so.
+bool was_cut_off(const lock_fsm& lock) noexcept {
+  const ballot& votes = lock.round().votes();
+  node_set cut_off;
+  for (const node_id n :
+       votes.faults() & (lock.context().nodes.expected() | eligible_nodes(lock))) {
+    if (votes.said(n) == answer::unreachable) cut_off.insert(n);
+  }
+  return !cut_off.empty() && !lock.round().has_won() &&
+         (cut_off | votes.yes() | votes.pending()).size() >= votes.quorum();
+}
+
 }  // namespace
 
 acquire_scheduler::acquire_scheduler(const lock_config& config, const lock_fsm& lock,
@@ -54,6 +67,7 @@ void acquire_scheduler::run_waiter(request_port& port, Input input) noexcept {
       input(waiter_fsm::context{.port = port,
                                 .nodes = view,
                                 .last_votes = log_.last_votes(),
+                                .key_left = log_.key_left(),
                                 .retry_at = retry_at_,
                                 .retry_limit = limits().pause_until(port.now()),
                                 .is_pausing = is_between_tries(),
@@ -74,7 +88,7 @@ void acquire_scheduler::start(request_port& port) noexcept {
 
 void acquire_scheduler::contact(time_point now) noexcept {
   phase_ = phase::contacting;
-  connected_by_ = now + config_->connect_timeout;
+  nodes_ready_by_ = now + config_->connect_timeout;
 }
 
 void acquire_scheduler::queue(request_port& port) noexcept {
@@ -137,16 +151,17 @@ void acquire_scheduler::reach_head(time_point not_before, request_port& port) no
 }
 
 // True once an attempt should no longer wait for connections: a quorum can vote, or the first
-// handshakes have ended or run out of time.
+// handshakes and reconnects have ended or run out of time.
 bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
   return eligible_nodes(lock_).size() >= config_->quorum ||
-         lock_.context().nodes.connecting.empty() || now >= handshakes_until();
+         lock_.context().nodes.expected().empty() || now >= handshakes_until();
 }
 
 // Returns when the operation stops waiting for the first handshakes. It allows a second
 // connect_timeout while scripts are being loaded, since that takes several round trips (B5).
 time_point acquire_scheduler::handshakes_until() const noexcept {
-  return connected_by_ + (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
+  return nodes_ready_by_ +
+         (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
 }
 
 // Returns true, and starts the pause, if the operation must wait before its first attempt.
@@ -177,7 +192,10 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   if (phase_ == phase::queued) poll_local_queue(port);
   if (phase_ == phase::contacting && poll_contact(port)) return attempt_if_admitted(port);
   if (tie_ && tie_->is_counting()) decide_tie(port);
-  if (phase_ == phase::pausing && now >= give_up_at()) end_wait(port);
+  // A reopened first attempt is made even if the wait has ended, like the first attempt itself
+  // (G4).
+  const bool repeats_first = is_reopening() && is_first_attempt_next();
+  if (phase_ == phase::pausing && now >= give_up_at() && !repeats_first) end_wait(port);
   if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt()) {
     return attempt_if_admitted(port);
   }
@@ -247,15 +265,15 @@ attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_poin
   return {.deadline = deadline, .permit = chooser_ ? chooser_->chosen() : permit_id{0}};
 }
 
-// Repeats an attempt that did not reach the nodes because the client itself was paused. The
-// repetition does not count as a new try (A4).
-void acquire_scheduler::reopen(request_port& port) noexcept {
+// Repeats an attempt that did not reach the nodes, because the client itself was paused or its
+// connections broke. The repetition does not count as a new try (A4, A7).
+void acquire_scheduler::reopen(cause why, request_port& port) noexcept {
   ++reopened_;
   phase_ = phase::pausing;
-  cause_ = cause::unsent;
+  cause_ = why;
   // Drop a tie-break that is not active yet, so that its time counts from the new attempt.
   if (!breaks_tie()) tie_.reset();
-  awaits_admission_ = true;
+  awaits_admission_ = why == cause::unsent;
   run_waiter(port, [&](const auto& c) {
     waiter_.keep_turn(c);
     return port.now();
@@ -276,7 +294,8 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const bool is_unsent = !is_cut_short && reopened_ < reopened_max && was_left_unsent(lock_);
   // The attempt did not reach the nodes because the client itself was paused, so it does not count
   // as a failure (A4).
-  if (is_unsent && (was_first_attempt() || now < give_up_at())) return reopen(port);
+  const bool has_time = was_first_attempt() || now < give_up_at();
+  if (is_unsent && has_time) return reopen(cause::unsent, port);
 
   // An attempt that was unsent or cut short says nothing about the lock, so the previous result
   // stands.
@@ -285,8 +304,15 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const errc why = log_.error();
   // Waiting cannot cure a bad configuration or a deadlock, so give up at once.
   if (why == errc::bad_configuration || why == errc::would_deadlock) return give_up(why, port);
+  // This happens only once, so that a server that keeps closing connections cannot prolong the
+  // call.
+  if (has_time && !was_cut_off_ && !is_early() && was_cut_off(lock_)) {
+    was_cut_off_ = true;
+    nodes_ready_by_ = now + config_->connect_timeout;
+    return reopen(cause::cut_off, port);
+  }
   phase_ = phase::pausing;
-  rolled_back_by_ = now + config_->effective_timeout();
+  nodes_ready_by_ = now + config_->effective_timeout();
   if (is_early()) return end_early_attempt(port);
   plan_next_attempt(why, port);
 }
@@ -417,7 +443,7 @@ bool acquire_scheduler::start_tie_break() noexcept {
 
 void acquire_scheduler::on_reply(const reply& r, request_port& port) noexcept {
   if (r.to.what == verb::acquire && vote_of(r.answer) != vote::fault) {
-    on_vote(r);
+    on_vote(r, port.now());
   } else if (r.to.what == verb::join && phase_ != phase::done) {
     if (chooser_ && is_between_tries()) chooser_->on_offered(r.free_permits);
     run_waiter(port, [&](const auto& c) { return waiter_.on_joined(r, c); });
@@ -426,7 +452,7 @@ void acquire_scheduler::on_reply(const reply& r, request_port& port) noexcept {
   }
 }
 
-void acquire_scheduler::on_vote(const reply& r) noexcept {
+void acquire_scheduler::on_vote(const reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   if (r.to.options.sets_flag) {
     if (r.is_shared) {
@@ -436,7 +462,7 @@ void acquire_scheduler::on_vote(const reply& r) noexcept {
     }
   }
   if (r.to.attempt != attempts()) return;
-  waiter_.on_vote(r, n == queues_.lead());
+  waiter_.on_vote(r, n == queues_.lead(), now);
   if (r.answer != answer::refused || !lock_.round().includes(r.to)) return;
   log_.on_refusal(r);
   if (chooser_) chooser_->on_refused(n, r.free_permits);
@@ -547,11 +573,19 @@ time_point acquire_scheduler::admission_until() const noexcept {
 time_point acquire_scheduler::attempt_at() const noexcept {
   if (continues_try()) return retry_at_;
   if (tie_ && tie_->is_counting()) return tie_->counts_until();
+  if (awaits_reconnects())
+    return std::min(handshakes_until(), limits().contact_until(is_first_attempt_next()));
   std::size_t ready = 0;
   for (const node_id n : eligible_nodes(lock_))
     ready += lock_.context().releases.is_busy(n, verb::acquire) ? 0 : 1;
   if (ready >= config_->quorum || eligible_nodes(lock_).size() < config_->quorum) return retry_at_;
-  return std::max(retry_at_, std::min(rolled_back_by_, limits().last_start()));
+  return std::max(retry_at_, std::min(nodes_ready_by_, limits().last_start()));
+}
+
+// True while a reopened attempt needs nodes that are still reconnecting (A7).
+bool acquire_scheduler::awaits_reconnects() const noexcept {
+  return cause_ == cause::cut_off && !lock_.context().nodes.expected().empty() &&
+         (eligible_nodes(lock_) - log_.last_votes().no()).size() < config_->quorum;
 }
 
 // True if the acquire can end by running out of attempts, and not only by reaching the end of its

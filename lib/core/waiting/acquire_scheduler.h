@@ -165,7 +165,9 @@ class acquire_scheduler {
   // True if the wait is over, and the operation only makes one last attempt to find out which error
   // to report (W15).
   [[nodiscard]] bool is_ending() const noexcept { return early_ == early_attempt::last; }
-  [[nodiscard]] bool is_reopening() const noexcept { return cause_ == cause::unsent; }
+  [[nodiscard]] bool is_reopening() const noexcept {
+    return cause_ == cause::unsent || cause_ == cause::cut_off;
+  }
   [[nodiscard]] bool accepts_wakeups() const noexcept {
     return !is_early() && (phase_ == phase::attempting || phase_ == phase::pausing);
   }
@@ -185,6 +187,7 @@ class acquire_scheduler {
     none,
     reached_head,  // The operation has become first in its local queue.
     unsent,        // A pause of the client kept the last attempt from being written (A4).
+    cut_off,       // The last attempt has failed only because healthy connections broke (A7).
     // The last attempt won its quorum after the attempt limit, and must be repeated (G8). This
     // cause stays set while the repeated attempt is open.
     won_too_late,
@@ -196,7 +199,8 @@ class acquire_scheduler {
   [[nodiscard]] bool is_contact_over(time_point now) const noexcept;
   [[nodiscard]] bool pauses_first(request_port& port) noexcept;
   [[nodiscard]] std::optional<attempt_request> attempt_if_admitted(request_port& port) noexcept;
-  void reopen(request_port& port) noexcept;
+  void reopen(cause why, request_port& port) noexcept;
+  [[nodiscard]] bool awaits_reconnects() const noexcept;
   [[nodiscard]] attempt_request begin_attempt(std::uint64_t random, time_point now) noexcept;
   [[nodiscard]] bool was_cut_short(time_point now) const noexcept;
   void plan_next_attempt(errc why, request_port& port) noexcept;
@@ -208,7 +212,7 @@ class acquire_scheduler {
   void pause(request_port& port) noexcept;
   void end_wait(request_port& port) noexcept;
   void give_up(errc why, request_port& port) noexcept;
-  void on_vote(const reply& r) noexcept;
+  void on_vote(const reply& r, time_point now) noexcept;
   [[nodiscard]] queue_hints hints_for_rollback(const command& c) const noexcept;
   template <class Input>
   void run_waiter(request_port& port, Input input) noexcept;
@@ -226,12 +230,13 @@ class acquire_scheduler {
   [[nodiscard]] bool may_queue() const noexcept;
   [[nodiscard]] bool may_break_tie(nanoseconds round_trip) const noexcept;
   [[nodiscard]] bool is_between_tries() const noexcept {
-    return phase_ == phase::pausing && !awaits_admission_ && !continues_try() && !breaks_tie();
+    return phase_ == phase::pausing && !awaits_admission_ && !continues_try() && !breaks_tie() &&
+           !is_reopening();
   }
   [[nodiscard]] bool repeats() const noexcept { return cause_ == cause::won_too_late; }
   [[nodiscard]] attempt_id attempts() const noexcept { return lock_.context().attempt; }
-  // True if the next attempt is the first. Attempts that had to be reopened do not count, since the
-  // client's own pause kept them from reaching a quorum.
+  // True if the next attempt is the first. Attempts that had to be reopened do not count, since
+  // they did not reach a quorum.
   [[nodiscard]] bool is_first_attempt_next() const noexcept { return attempts() == reopened_; }
   // True if the latest attempt was the first. Attempts that had to be reopened do not count.
   [[nodiscard]] bool was_first_attempt() const noexcept { return attempts() == reopened_ + 1U; }
@@ -245,15 +250,15 @@ class acquire_scheduler {
   waiter_fsm waiter_;
   time_point started_ = never;  // When the wait began.
   time_point retry_at_{};       // When the next attempt is due.
-  time_point connected_by_{};   // When the operation stops waiting for the first handshakes.
-  // When the operation stops waiting for the nodes to answer the last rollback.
-  time_point rolled_back_by_{};
+  // When the next attempt stops waiting for the nodes: for their handshakes, or for their replies
+  // to the last rollback.
+  time_point nodes_ready_by_{};
   [[no_unique_address]] attempt_log log_;
   admission_state admission_;
   phase phase_ = phase::idle;
   cause cause_ = cause::none;
   early_attempt early_ = early_attempt::none;  // The kind of early attempt under way, if any.
-  std::uint8_t reopened_ = 0;                  // The number of attempts that were reopened (A4).
+  std::uint8_t reopened_ = 0;  // The number of attempts that were reopened (A4, A7).
   queue_view queues_;
   pacing pacing_;
   node_set flagged_;  // The nodes on which this operation's flag may be set (E3).
@@ -265,6 +270,7 @@ class acquire_scheduler {
   bool lacks_quorum_ : 1 = false;  // True if too few nodes could vote at the last check.
   // True while an attempt is due, but has no room to open (A1).
   bool awaits_admission_ : 1 = false;
+  bool was_cut_off_ : 1 = false;  // True once an attempt was reopened for broken connections (A7).
 };
 
 }  // namespace redlock::core

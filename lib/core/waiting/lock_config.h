@@ -9,7 +9,6 @@
 namespace redlock::core {
 
 struct lock_config : lease_config {
-  nanoseconds connect_timeout{0};
   nanoseconds wait{0};             // How long the acquire may wait; wait_forever means no limit.
   std::uint32_t max_attempts = 0;  // 0 means no limit.
   // A pause before the first attempt, used by sets (S4) and by elections.

@@ -35,6 +35,14 @@ constexpr nanoseconds far_poll_per_waiter = milliseconds{30};
 // The longest pause between polls, so that the waiter still notices a dead lead.
 constexpr nanoseconds far_poll_max = std::chrono::seconds{5};
 
+// Once the holder has stayed the same for this long, a subscribed waiter polls less often (W6).
+constexpr nanoseconds idle_after = std::chrono::seconds{2};
+// Its pause is then at most this fraction of the time for which it has seen the holder, so that a
+// lost wake-up costs little in comparison.
+constexpr int idle_pause_divisor = 8;
+// The longest such pause, which bounds the delay after a lost wake-up.
+constexpr nanoseconds idle_pause_max = std::chrono::seconds{2};
+
 // A waiter makes an attempt at once after each of its first wake-ups, up to this number. After
 // further wake-ups, its attempts are rate-limited (W14).
 constexpr std::uint8_t unlimited_wakeups = 3;
@@ -129,7 +137,11 @@ void waiter_fsm::on_attempt() noexcept {
   is_first_ = is_prompted_ = others.was_refused_by_lead = false;
 }
 
-void waiter_fsm::on_vote(const reply& r, bool is_lead) noexcept {
+void waiter_fsm::on_vote(const reply& r, bool is_lead, time_point now) noexcept {
+  if (r.answer != answer::yes) {
+    const auto holder = static_cast<std::uint32_t>(r.holder) | 1U;
+    if (std::exchange(holder_, holder) != holder) holder_since_ = wrapped_ms(now);
+  }
   heard_.insert(r.to.node);
   reply_time_ = std::max(reply_time_, capped_ms(r.slowest_round_trip));
   if (is_lead) others.was_refused_by_lead = r.answer != answer::yes;
@@ -187,11 +199,11 @@ time_point waiter_fsm::join_when_due(const context& c) noexcept {
   if (was_woken()) end_failed_turn(c);
   if (!may_join(c)) return c.retry_at;
 
-  // Poll now if the waiter has only just subscribed, since it may have missed a wake-up before.
-  // Also poll if the lead has sent a prompt (W9).
-  const bool has_just_subscribed =
-      !was_subscribed_ && !listed_.empty() && c.nodes.subscribed.contains(*c.nodes.lead);
-  const bool must_poll = has_just_subscribed || (is_prompted_ && !is_first_);
+  // Poll now if the subscription has begun or ended, since the waiter may have missed a wake-up, or
+  // will miss the next. Also poll if the lead has sent a prompt (W9).
+  const bool has_subscription_changed =
+      !listed_.empty() && was_subscribed_ != c.nodes.subscribed.contains(*c.nodes.lead);
+  const bool must_poll = has_subscription_changed || (is_prompted_ && !is_first_);
   if (must_poll) ahead_.reset();
 
   // After a failed attempt, join only once a quorum has replied. A client that reaches the lead but
@@ -325,9 +337,12 @@ time_point waiter_fsm::on_key_free(const reply& r, const context& c) noexcept {
 time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
   const time_point now = c.port.now();
   others.has_met_others = true;
-  const std::optional<std::uint32_t> ahead_before = std::exchange(ahead_, r.waiting);
+  const auto ahead = static_cast<std::uint16_t>(std::min<std::uint32_t>(r.waiting, UINT16_MAX));
+  const std::optional<std::uint16_t> ahead_before = std::exchange(ahead_, ahead);
   const bool is_first_poll = !ahead_before;
-  const bool has_moved_up = is_first_poll || r.waiting < *ahead_before;
+  const bool has_moved_up = is_first_poll || ahead < *ahead_before;
+  // A queue that has moved shows that the holder may have changed since the last refusal.
+  if (has_moved_up && !is_first_poll) holder_ = 0;
   // If readers or permits hold the lock, the waiter needs a flag to keep further ones out (E3). A
   // poll cannot set or renew that flag, so the waiter must make an attempt.
   const bool lacks_flag = !c.has_flag && !has_tried_flag_;
@@ -346,6 +361,7 @@ time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
     quick_retries_ = 0;
     poll_at_ = now + poll_after(r.waiting, is_subscribed, r.key_left, c.port.random());
     if (is_far) poll_at_ = now + far_poll_after(r, milliseconds{reply_time_}, c.port.random());
+    if (is_subscribed) poll_at_ = std::max(poll_at_, now + idle_pause(r, c));
   } else {
     // Polling cannot help, so make an attempt now. The waiter may need to set its flag, which only
     // an attempt can do. Or the queue has not moved, so the lead may be the only node on which the
@@ -353,6 +369,19 @@ time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
     return now;
   }
   return c.has_limit ? c.retry_at : c.retry_limit;
+}
+
+// Returns the longer pause between polls while nothing changes, or 0 if it does not apply (W6).
+nanoseconds waiter_fsm::idle_pause(const reply& r, const context& c) const noexcept {
+  const nanoseconds unchanged = milliseconds{wrapped_ms(c.port.now()) - holder_since_};
+  // A waiter with a flag must renew it often (E3).
+  const bool needs_flag = r.is_shared || c.has_flag;
+  if (holder_ == 0 || unchanged < idle_after || needs_flag) return nanoseconds{0};
+  // A dead holder sends no wake-up, so the pause ends when the first of its keys expires.
+  nanoseconds key_left = r.key_left;
+  if (c.key_left > nanoseconds{0}) key_left = std::min(key_left, c.key_left);
+  const nanoseconds most = std::min(unchanged / idle_pause_divisor, idle_pause_max);
+  return std::min(between(most * 7 / 8, most, c.port.random()), key_left + milliseconds{1});
 }
 
 time_point waiter_fsm::on_lead_changed(context c) noexcept {
@@ -377,6 +406,7 @@ time_point waiter_fsm::on_wakeup(const wakeup& w, const context& c) noexcept {
   others.has_met_others = true;
   others.streak_start = c.port.now() - w.streak;
   quick_retries_ = 0;
+  holder_ = 0;
   increment(wakeups_);
   is_other_mode_next_ = w.is_other_mode_next;
   const nanoseconds pause = gives_way(w, c.port) ? short_pause(0, c.port) : nanoseconds{0};

@@ -45,6 +45,7 @@ class waiter_fsm {
     request_port& port;
     const node_view& nodes;
     const ballot& last_votes;  // The votes on the previous attempt.
+    nanoseconds key_left;      // The shortest TTL among the keys that refused it; 0 if unknown.
     time_point retry_at;       // When the next attempt is currently planned.
     time_point retry_limit;    // The latest time for that attempt, so that it fits into the wait.
     bool is_pausing;           // False if an attempt is open, or follows at once.
@@ -66,7 +67,7 @@ class waiter_fsm {
 
   void on_attempt() noexcept;
   // Takes a yes or no to the latest attempt, even one that arrives after the attempt has failed.
-  void on_vote(const reply& r, bool is_lead) noexcept;
+  void on_vote(const reply& r, bool is_lead, time_point now) noexcept;
   // Puts a woken waiter back at the front of the queue, since the wake-up has removed its entry.
   // Call this if its attempt has failed and the next one follows at once.
   void keep_turn(const context& c) noexcept;
@@ -85,7 +86,7 @@ class waiter_fsm {
   }
   [[nodiscard]] bool is_listed(node_id n) const noexcept { return listed_.contains(n); }
 
-  known_waiters others;
+  [[no_unique_address]] known_waiters others;
 
  private:
   // Why the latest attempt may take a reservation; `none` if it may not (W4).
@@ -99,11 +100,15 @@ class waiter_fsm {
   void pass_turn(request_port& port) noexcept;
   [[nodiscard]] time_point on_key_free(const reply& r, const context& c) noexcept;
   [[nodiscard]] time_point on_key_taken(const reply& r, const context& c) noexcept;
+  [[nodiscard]] nanoseconds idle_pause(const reply& r, const context& c) const noexcept;
   [[nodiscard]] bool was_woken_by_lead(const context& c) const noexcept;
   [[nodiscard]] bool has_heard_quorum(const context& c) const noexcept;
   [[nodiscard]] time_point earliest_attempt(const context& c) const noexcept;
 
-  time_point poll_at_ = never;  // When to poll the lead next.
+  state state_ = state::attempting;
+  turn turn_ = turn::none;
+  node_id last_other_queue_ = 0;  // The node that join_elsewhere() tried last.
+  time_point poll_at_ = never;    // When to poll the lead next.
   // After passing its turn on, the waiter joins no queue before this time (W8).
   time_point stays_out_until_{};
   node_set heard_;               // The nodes that have replied to the latest attempt.
@@ -113,16 +118,17 @@ class waiter_fsm {
   std::uint32_t awaited_join_ = 0;
   // The number of waiters ahead, from the last poll. It is empty before the first poll after each
   // attempt.
-  std::optional<std::uint32_t> ahead_;
-  // When the awaited join was sent, in milliseconds; the value wraps around. joined_at_ and
-  // reply_time_ use small integer types to save memory, since every lease contains a waiter_fsm.
+  std::optional<std::uint16_t> ahead_;
+  // When the awaited join was sent, in milliseconds; the value wraps around. Several members
+  // use small integer types to save memory, since every lease contains a waiter_fsm.
   std::uint32_t joined_at_ = 0;
+  // A hash of the token in the latest refusal, or 0 if there is none. All refusals have named it
+  // since holder_since_, which is in milliseconds like joined_at_.
+  std::uint32_t holder_ = 0;
+  std::uint32_t holder_since_ = 0;
   // An estimate of the lead's reply time, in milliseconds. The reply to a join sets it. A refusal
   // raises it to the round trip of the slowest node, if that is longer.
   std::uint16_t reply_time_ = 0;
-  state state_ = state::attempting;
-  turn turn_ = turn::none;
-  node_id last_other_queue_ = 0;   // The node that join_elsewhere() tried last.
   std::uint8_t wakeups_ = 0;       // The number of wake-ups so far.
   std::uint8_t failed_turns_ = 0;  // The number of failed attempts after a wake-up, in a row.
   std::uint8_t passed_turns_ = 0;  // How often the waiter has passed its turn on.

@@ -10,6 +10,8 @@ class one_name : public scripted_world {
  protected:
   using resp_value = testing::resp_value;
   static constexpr const char* uri = "redis+sentinel://service.invalid:1?master=g";
+  // A client without a vote moves on to the name's next address after 6 s.
+  static constexpr ns before_next_address = 5'000 * ms;
 
   struct sentinel {
     std::string id;
@@ -103,6 +105,57 @@ TEST_F(one_name, still_needs_a_listed_sentinel_and_follows_the_name_to_another) 
   EXPECT_EQ(later_try(), "granted");
 }
 
+// Sentinel 1 is cut off from its peers, but not from the client.
+class one_name_of_an_isolated_sentinel : public one_name {
+ protected:
+  one_name_of_an_isolated_sentinel() {
+    resolve_to({"1.invalid", "2.invalid", "3.invalid"});
+    sentinels_[1].peers = {5, 6};
+    sentinels_[5] = {"id2", "2.invalid", {}, "s_down,sentinel"};
+    sentinels_[6] = {"id3", "3.invalid", {}, "s_down,sentinel"};
+  }
+};
+
+TEST_F(one_name_of_an_isolated_sentinel, leads_on_to_the_next_and_stays_there) {
+  start(uri);
+  EXPECT_NE(try_lock(), "granted");
+  EXPECT_EQ(later_try(), "granted");
+  for (const path& p : host().paths) p.sever_all();
+  pass(4'000 * ms);
+  EXPECT_EQ(try_lock(), "granted");
+}
+
+TEST_F(one_name_of_an_isolated_sentinel, leads_to_no_address_that_the_name_has_lost) {
+  start(uri);
+  pass(1'000 * ms);
+  resolve_to({"1.invalid"});
+  EXPECT_NE(later_try(), "granted");
+  resolve_to({});
+  EXPECT_NE(later_try(), "granted");
+  EXPECT_FALSE(was_contacted(2) || was_contacted(3));
+}
+
+// Clients that ask different Sentinels, and no majority of the group, can both hold a lock.
+TEST_F(one_name, keeps_its_first_address_if_the_peers_cannot_be_asked) {
+  resolve_to({"1.invalid", "2.invalid", "3.invalid"});
+  sentinels_[1].list_error = "NOPERM";
+  stop({0});
+  start(uri);
+  EXPECT_NE(later_try(), "granted");
+  EXPECT_GT(host().paths[1].links.size(), 1U);
+  EXPECT_FALSE(was_contacted(2) || was_contacted(3));
+}
+
+TEST_F(one_name, keeps_a_connection_that_cannot_be_replaced) {
+  start(uri);
+  settle();
+  for (const std::size_t i : {1U, 2U, 3U}) servers_[i].refuses = no_time;
+  stop({0});
+  settle();
+  servers_[0].down = 0;
+  EXPECT_EQ(later_try(), "granted");
+}
+
 TEST_F(one_name, with_a_second_name_is_no_majority_of_five) {
   form_group({1, 2, 3, 4, 5});
   start(std::string(uri) + "&addr=2.invalid:1");
@@ -146,7 +199,8 @@ TEST_F(one_name, asks_all_its_addresses_before_it_believes_a_lone_sentinel) {
   host().paths[2].latency = 20 * ms;
   start(uri);
   EXPECT_NE(try_lock(), "granted");
-  EXPECT_TRUE(mentions(later_try(), "3 Sentinels"));
+  pass(before_next_address);
+  EXPECT_TRUE(mentions(try_lock(), "3 Sentinels"));
 }
 
 TEST_F(one_name, of_a_lone_sentinel_works_with_a_dead_address_and_a_new_id) {
@@ -166,6 +220,8 @@ TEST_F(one_name, counts_down_peers_until_a_reset_and_does_not_contact_them) {
   for (const std::size_t i : {4U, 5U, 6U}) sentinels_[i].flags = "s_down,sentinel,disconnected";
   resolve_to({"1.invalid", "4.invalid"});
   start(uri);
+  pass(before_next_address);
+  resolve_to({"1.invalid"});
   EXPECT_TRUE(mentions(later_try(), "3 flagged down"));
   EXPECT_TRUE(mentions(try_lock(), "unsafe during a partition"));
   EXPECT_FALSE(was_contacted(4) || was_contacted(5) || was_contacted(6));

@@ -1,0 +1,117 @@
+// default_world: healthy servers of any topology, and clients with the default options and the real
+// limits. A test adds ordinary trouble, and judges only by the public API and by the servers.
+
+#ifndef REDLOCK_TESTS_SIM_TROUBLE_DEFAULT_WORLD_H
+#define REDLOCK_TESTS_SIM_TROUBLE_DEFAULT_WORLD_H
+
+#include <gtest/gtest.h>
+
+#include "redlock/lock_manager.h"
+#include "sim/layout.h"
+#include "sim/owners/machine_platform.h"
+
+namespace redlock::sim {
+
+using namespace std::chrono_literals;
+
+inline constexpr std::array all_deployments{
+    deployment_kind::standalone,    deployment_kind::one_group,       deployment_kind::three_groups,
+    deployment_kind::whole_cluster, deployment_kind::cluster_as_node, deployment_kind::mixed};
+
+// "ok", or the failure's message.
+template <class T>
+std::string outcome_of(const result<T>& r) {
+  return r ? "ok" : r.error().message();
+}
+
+class default_world {
+ public:
+  // `latency`: one way, between a client and any server.
+  explicit default_world(deployment_kind kind, std::uint64_t seed = 1, ns latency = ms)
+      : run{profile_of(kind), seed, chance(seed), seen_, history(nullptr)}, latency_(latency) {
+    nodes.add_servers([this](const server&, const script_run&) { ++script_calls; });
+  }
+  default_world(const default_world&) = delete;
+  default_world& operator=(const default_world&) = delete;
+  // No event may outlive the parts that it refers to.
+  ~default_world() {
+    heal();
+    managers_.clear();
+    while (run.timeline.next() != nanoseconds::max()) run.step();
+  }
+
+  // Starts a client on a machine of its own, and lets it connect.
+  lock_manager& add_client(options o = {}) {
+    machine& host = machines.emplace_back(run, machines.size(), nodes.servers(),
+                                          std::array<ns, zones>{latency_, latency_, latency_});
+    o.key_prefix.clear();
+    o.nodes = nodes.endpoints(nodes.draw_node_list(), host);
+    o.platform = std::make_shared<machine_platform>(run.profile, host);
+    lock_manager& added = managers_.emplace_back(std::move(o));
+    pass(3'000 * ms);
+    return added;
+  }
+
+  void pass(ns time) {
+    const real end = run.now() + time;
+    run.at(end, [] {});
+    while (run.now() < end) run.step();
+  }
+  // Returns how long a blocking call takes.
+  template <class F>
+  ns time_of(F call) {
+    const real start = run.now();
+    call();
+    return run.now() - start;
+  }
+
+  // The servers close all connections of a client.
+  void cut(std::size_t client = 0) {
+    for (const path& p : machines.at(client).paths) p.sever_all();
+  }
+  void heal() {
+    for (server& s : nodes.servers()) s.lag = s.cycle = s.refuses = s.stopped = 0;
+    for (machine& m : machines) m.lookups_fail_until = 0;
+  }
+  // True for a Sentinel and for a master of a cluster.
+  [[nodiscard]] bool is_witness(const server& s) {
+    const replicated_set* const set = nodes.set_of(s);
+    return set != nullptr && (set->is_cluster() || &set->master_of(0) != &s);
+  }
+  [[nodiscard]] std::size_t connections(std::size_t client = 0) const {
+    std::size_t count = 0;
+    for (const path& p : machines.at(client).paths) count += p.links.size();
+    return count;
+  }
+
+ private:
+  static fault_profile profile_of(deployment_kind kind) {
+    fault_profile p{.nodes = 3};
+    p.deployments = static_cast<knob_value>(kind);
+    p.shards = p.sentinels = 3;
+    p.delay_us = 500;
+    return p.fitted_to_topology();
+  }
+
+  coverage seen_;
+
+ public:
+  run_state run;
+  layout nodes{run};
+  std::deque<machine> machines;
+  std::size_t script_calls = 0;  // on locks, on all servers
+
+ private:
+  const ns latency_;
+  std::deque<lock_manager> managers_;
+};
+
+// Runs a test on each topology.
+class on_each_topology : public ::testing::TestWithParam<deployment_kind> {
+ protected:
+  default_world world_{GetParam()};
+};
+
+}  // namespace redlock::sim
+
+#endif  // REDLOCK_TESTS_SIM_TROUBLE_DEFAULT_WORLD_H

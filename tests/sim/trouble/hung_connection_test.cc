@@ -1,0 +1,115 @@
+// A connection that falls silent stays in use until another one works. Rule D5.
+
+#include "sim/trouble/default_world.h"
+
+namespace redlock::sim {
+namespace {
+
+class a_hung_connection : public on_each_topology {
+ protected:
+  [[nodiscard]] std::size_t nodes_up() const {
+    return static_cast<std::size_t>(
+        std::ranges::count(locks_.nodes(), node_state::up, &node_status::state));
+  }
+
+  lock_manager& locks_ = world_.add_client();
+  const std::size_t masters_ = locks_.nodes().size();
+};
+
+TEST_P(a_hung_connection, keeps_a_lease_through_a_stall_while_no_other_can_be_made) {
+  const result<lease> held = locks_.acquire(lock_keys[0]);
+  ASSERT_EQ(outcome_of(held), "ok");
+  world_.pass(2'000 * ms);
+  for (server& s : world_.nodes.servers()) {
+    s.stopped = world_.run.now() + 4'000 * ms;
+    s.refuses = no_time;
+  }
+  world_.pass(30'000 * ms);
+  EXPECT_TRUE(held->held());
+  for (const node_status& n : locks_.nodes()) EXPECT_EQ(n.connects, 1U);
+}
+
+TEST_P(a_hung_connection, is_reported_after_hung_timeout_and_fails_acquires_at_once) {
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 10'000 * ms;
+  // A health check is due within 800 ms.
+  world_.pass(1'810 * ms);
+  EXPECT_EQ(nodes_up(), 0U);
+  for (const node_status& n : locks_.nodes())
+    EXPECT_EQ(n.last_error, "the server has stopped answering");
+  EXPECT_LT(world_.time_of([&] { EXPECT_NE(outcome_of(locks_.acquire(lock_keys[0])), "ok"); }),
+            25 * ms);
+}
+
+TEST_P(a_hung_connection, that_a_nat_has_forgotten_is_replaced_after_hung_timeout) {
+  for (const path& p : world_.machines[0].paths) {
+    for (const auto& one : p.links) one->fall_silent(world_.run.now() + 900'000 * ms);
+  }
+  world_.pass(1'830 * ms);
+  EXPECT_EQ(nodes_up(), masters_);
+  for (const node_status& n : locks_.nodes()) EXPECT_EQ(n.connects, 2U);
+  EXPECT_EQ(outcome_of(locks_.acquire(lock_keys[0])), "ok");
+}
+
+INSTANTIATE_TEST_SUITE_P(on, a_hung_connection, ::testing::ValuesIn(all_deployments));
+
+TEST(a_hung_minority, gets_nothing_for_leases_that_were_granted_without_it) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client();
+  world.nodes.servers()[0].stopped = world.run.now() + 100'000 * ms;
+  world.pass(2'000 * ms);
+  const std::size_t pending = locks.nodes()[0].pending;
+  for (int i = 0; i < 10; ++i) {
+    result<lease> held = locks.acquire(lock_keys[0]);
+    ASSERT_EQ(outcome_of(held), "ok");
+    EXPECT_EQ(outcome_of(held->renew()), "ok");
+    EXPECT_TRUE(locks.inspect(lock_keys[0]));
+  }
+  EXPECT_EQ(locks.nodes()[0].pending, pending);
+}
+
+TEST(a_replacement, that_reaches_a_restarted_server_starts_its_guard) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client();
+  for (const auto& one : world.machines[0].paths[0].links)
+    one->fall_silent(world.run.now() + 900'000 * ms);
+  world.nodes.servers()[0].restart(world.run.now());
+  world.pass(2'000 * ms);
+  EXPECT_EQ(locks.nodes()[0].state, node_state::up);
+  EXPECT_EQ(locks.nodes()[0].no_vote, no_vote_reason::restarted);
+}
+
+TEST(a_replacement, that_is_dropped_starts_no_guard_on_an_unverified_node) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client();
+  for (path& p : world.machines[0].paths) p.user.may_use_info = false;
+  world.cut();
+  world.pass(70'000 * ms);
+  for (server& s : world.nodes.servers()) s.stopped = world.run.now() + 2'500 * ms;
+  world.pass(3'000 * ms);
+  EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0])), "ok");
+}
+
+// The send window must not make a slow server lose leases that it has the capacity to renew.
+TEST(thousands_of_leases, survive_slow_servers) {
+  const int count = REDLOCK_IS_SANITIZED ? 100 : 1'000;
+  for (ns server::*const slowness : {&server::lag, &server::cycle}) {
+    for (const ns reply : {200 * ms, 450 * ms, 1'200 * ms, 3'000 * ms}) {
+      default_world world(deployment_kind::standalone);
+      lock_manager& locks = world.add_client();
+      std::vector<lease> leases;
+      for (int i = 0; i < count; ++i) {
+        locks.acquire_async(std::to_string(i) + '/' + std::string(lock_keys[0]))
+            .then([&](result<lease> r) { leases.push_back(r ? *std::move(r) : lease()); });
+      }
+      world.pass(1'000 * ms);
+      for (server& s : world.nodes.servers()) s.*slowness = reply;
+      world.pass(20'000 * ms);
+      EXPECT_EQ(std::ranges::count_if(leases, &lease::held), count)
+          << (slowness == &server::lag ? "lag " : "cycle ") << reply / ms;
+      world.heal();
+    }
+  }
+}
+
+}  // namespace
+}  // namespace redlock::sim

@@ -1,0 +1,102 @@
+// A waiter polls less often while its holder stays the same, and takes over as fast. Rule W6.
+
+#include "sim/trouble/default_world.h"
+
+namespace redlock::sim {
+namespace {
+
+class an_idle_waiter : public on_each_topology {
+ protected:
+  void start(const lock_options& o = {}) {
+    held_ = holder_.acquire(lock_keys[0], o);
+    ASSERT_EQ(outcome_of(held_), "ok");
+    lock_options waits = o;
+    waits.wait = wait_forever;
+    standby_.acquire_async(lock_keys[0], waits).then([this](const result<lease>& r) {
+      if (r) granted_at_ = world_.run.now();
+    });
+    // The longest pause is reached after 16 s.
+    world_.pass(20'000 * ms + world_.run.random.upto(2'000 * ms));
+  }
+  // Returns how long after `from` the standby gets the lock.
+  ns takeover_after(real from) {
+    world_.pass(from + 5'000 * ms - world_.run.now());
+    return granted_at_ - from;
+  }
+  std::size_t calls_in_ten_seconds() {
+    const std::size_t before = world_.script_calls;
+    world_.pass(10'000 * ms);
+    return world_.script_calls - before;
+  }
+  // Returns how long after the holder's last key has expired the standby gets the lock.
+  ns takeover_after_a_crash() {
+    static_cast<void>(held_->detach());
+    world_.pass(10 * ms);
+    real expiry = 0;
+    for (const server& s : world_.nodes.servers()) {
+      for (const stored_holder& h : s.holders(0)) expiry = std::max(expiry, s.clock.when(h.until));
+    }
+    return takeover_after(expiry);
+  }
+
+  real granted_at_ = no_time;
+  lock_manager& holder_ = world_.add_client();
+  lock_manager& standby_ = world_.add_client();
+  result<lease> held_ = errc::not_held;
+};
+
+TEST_P(an_idle_waiter, costs_little_and_is_woken_at_once) {
+  start();
+  EXPECT_LE(calls_in_ten_seconds(), 50U);
+  ASSERT_EQ(outcome_of(held_->release()), "ok");
+  EXPECT_LT(takeover_after(world_.run.now()), 30 * ms);
+}
+
+TEST_P(an_idle_waiter, of_a_semaphore_costs_little) {
+  const result<lease> second = holder_.acquire(lock_keys[0], {.permits = 2});
+  start({.permits = 2});
+  EXPECT_LE(calls_in_ten_seconds(), 60U);
+}
+
+TEST_P(an_idle_waiter, takes_over_when_the_keys_of_a_dead_holder_expire) {
+  start();
+  EXPECT_LT(takeover_after_a_crash(), 40 * ms);
+}
+
+TEST_P(an_idle_waiter, takes_over_as_fast_with_a_ttl_below_its_pause) {
+  start({.ttl = 700ms});
+  EXPECT_LT(takeover_after_a_crash(), 40 * ms);
+}
+
+TEST_P(an_idle_waiter, takes_over_within_two_seconds_of_a_lost_wakeup) {
+  start();
+  for (path& p : world_.machines[1].paths) p.deaf = world_.run.now() + 100 * ms;
+  ASSERT_EQ(outcome_of(held_->release()), "ok");
+  EXPECT_LT(takeover_after(world_.run.now()), 2'030 * ms);
+}
+
+TEST_P(an_idle_waiter, polls_fast_again_when_it_loses_its_subscription) {
+  start();
+  for (const path& p : world_.machines[1].paths) {
+    p.to.refuses = no_time;
+    for (const auto& one : p.links) {
+      if (one->is_subscribed()) one->sever();
+    }
+  }
+  ASSERT_EQ(outcome_of(held_->release()), "ok");
+  EXPECT_LT(takeover_after(world_.run.now()), 150 * ms);
+}
+
+// The stall makes the holder suspect the lead. It must not then wake waiters on another node.
+TEST_P(an_idle_waiter, is_woken_at_once_soon_after_a_stall) {
+  start({.ttl = 60s});
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 900 * ms;
+  world_.pass(2'000 * ms);
+  ASSERT_EQ(outcome_of(held_->release()), "ok");
+  EXPECT_LT(takeover_after(world_.run.now()), 30 * ms);
+}
+
+INSTANTIATE_TEST_SUITE_P(on, an_idle_waiter, ::testing::ValuesIn(all_deployments));
+
+}  // namespace
+}  // namespace redlock::sim

@@ -1,0 +1,125 @@
+// Slow servers, cut connections, refused connections and failing lookups, drawn from a seed. Within
+// the limits that guarantees.md states, they lose no lease and fail no acquire that outlasts them.
+
+#include <cstdlib>
+#include <string>
+
+#include "sim/trouble/default_world.h"
+
+namespace redlock::sim {
+namespace {
+
+// The stated limits, for the default TTL.
+constexpr ns master_reply_max = 4'500 * ms;
+constexpr ns witness_reply_max = 1'300 * ms;
+constexpr ns outage_max = 3'000 * ms;
+// The back-off, a hung connection's timeout and a connection's set-up, with a second to spare.
+constexpr ns recovery_max = 4'000 * ms;
+
+constexpr real for_ever = 3'600'000 * ms;
+
+// REDLOCK_SEEDS asks for a longer run.
+std::uint64_t last_seed() {
+  const char* const asked = std::getenv("REDLOCK_SEEDS");  // NOLINT(concurrency-mt-unsafe)
+  return asked != nullptr ? std::stoull(asked) : REDLOCK_IS_SANITIZED ? 3 : 60;
+}
+
+struct troubled_world : default_world {
+  explicit troubled_world(std::uint64_t seed)
+      : default_world(all_deployments.at(seed % all_deployments.size()), seed,
+                      seed % 5 == 0 ? 30 * ms : ms) {}
+
+  // Servers answer late, and new connections may be impossible. The old connections work.
+  void slow_down(ns master_reply, ns witness_reply) {
+    chance& random = run.random;
+    const ns network = 2 * machines[0].paths[0].latency + 2 * ms;
+    for (server& s : nodes.servers()) {
+      const ns most = (is_witness(s) ? witness_reply : master_reply) - network;
+      (random.of_1000(500) ? s.lag : s.cycle) = random.of_1000(500) ? most : random.upto(most);
+      if (random.of_1000(500)) s.refuses = for_ever;
+    }
+    if (random.of_1000(300)) machines[0].lookups_fail_until = for_ever;
+  }
+
+  // Any of the faults, on any server, at any time until `end`.
+  void disturb_until(real end) {
+    chance& random = run.random;
+    for (path& p : machines[0].paths) {
+      if (random.of_1000(500)) p.to.refuses = end;
+      if (random.of_1000(300)) p.to.stopped = run.now() + random.upto(end - run.now());
+      for (int i = 0; i < 2; ++i) {
+        const bool is_silent = random.of_1000(300);
+        if (random.of_1000(400)) continue;
+        run.at(run.now() + random.upto(end - run.now()), [this, &p, is_silent] {
+          if (!is_silent) return p.sever_all();
+          for (const auto& one : p.links) one->fall_silent(run.now() + 900'000 * ms);
+        });
+      }
+    }
+    if (random.of_1000(300)) machines[0].lookups_fail_until = end;
+  }
+};
+
+// Returns "held", or why the lease has ended.
+std::string state_of(const lease& l) { return l.held() ? "held" : l.why()->message(); }
+
+std::string after_slow_replies(std::uint64_t seed, ns master_reply, ns witness_reply) {
+  troubled_world world(seed);
+  const result<lease> held = world.add_client().acquire(lock_keys[0], {.fenced = seed % 2 == 0});
+  if (!held) return outcome_of(held);
+  world.pass(world.run.random.upto(4'000 * ms));
+  world.slow_down(master_reply, witness_reply);
+  world.pass(40'000 * ms);
+  return state_of(*held);
+}
+
+// `outage`: how long each of the three disturbances lasts, at most.
+std::string after_outages(std::uint64_t seed, ns outage) {
+  troubled_world world(seed);
+  chance& random = world.run.random;
+  lock_manager& locks = world.add_client();
+  const result<lease> held = locks.acquire(lock_keys[0], {.fenced = seed % 2 == 0});
+  if (!held) return outcome_of(held);
+  for (int i = 0; i < 3; ++i) {
+    world.pass(random.upto(4'000 * ms));
+    const ns length = random.of_1000(500) ? outage : 1 + random.upto(outage - 1);
+    const real end = world.run.now() + length;
+    world.disturb_until(end);
+    world.pass(random.upto(length));
+    result<lease> other =
+        locks.acquire(lock_keys[1], {.wait = nanoseconds{end - world.run.now() + recovery_max}});
+    if (!other) return "an acquire: " + outcome_of(other);
+    world.pass(end + 2 * recovery_max - world.run.now());
+    if (!held->held()) return state_of(*held);
+    if (!other->held()) return "the second lease: " + state_of(*other);
+  }
+  return state_of(*held);
+}
+
+TEST(random_trouble, of_slow_servers_loses_no_lease_however_long_it_lasts) {
+  for (std::uint64_t seed = 1; seed <= last_seed(); ++seed) {
+    EXPECT_EQ(after_slow_replies(seed, master_reply_max, witness_reply_max), "held") << seed;
+  }
+}
+
+TEST(random_trouble, of_any_kind_loses_no_lease_and_fails_no_acquire_that_outlasts_it) {
+  for (std::uint64_t seed = 1; seed <= last_seed(); ++seed) {
+    EXPECT_EQ(after_outages(seed, outage_max), "held") << seed;
+  }
+}
+
+TEST(random_trouble, beyond_each_limit_does_lose_a_lease) {
+  if (REDLOCK_IS_SANITIZED) GTEST_SKIP() << "too slow";
+  const auto loses = [](auto world) {
+    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+      if (world(seed) != "held") return true;
+    }
+    return false;
+  };
+  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, 5'500 * ms, 100 * ms); }));
+  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, 100 * ms, 3'000 * ms); }));
+  EXPECT_TRUE(loses([](auto seed) { return after_outages(seed, 8'000 * ms); }));
+}
+
+}  // namespace
+}  // namespace redlock::sim
