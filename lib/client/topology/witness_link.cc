@@ -25,11 +25,9 @@ void witness_link::rename(const std::string& name) {
 
 void witness_link::stop() noexcept {
   connector_.stop();
-  loop_.timers().clear(*this);
+  forget_polls();
   address_ = {};
-  expects_ = step::none;
   awaits_first_reply_ = false;
-  server_ = 0;
   slow_at_ = core::never;
   failure_.reset();
 }
@@ -60,8 +58,7 @@ void witness_link::on_trial_reply(const redisReply& reply, core::time_point now)
   if (auto why = protocol::read_auth(reply, !password.empty(), protocol::password_hint(password)))
     return on_replacement_failed(*why, now);
   connector_.close_connection();
-  loop_.timers().clear(*this);
-  server_ = 0;
+  forget_polls();
   connector_.extend_setup(now);
   send_first_poll(now);
 }
@@ -102,9 +99,19 @@ void witness_link::refresh(core::time_point now) noexcept {
 
 void witness_link::send_poll(connection& to, step first_reply, core::time_point now) noexcept {
   append_poll(to, first_reply == step::login);
-  polled_at_ = now;
+  polls_.push_back(now);
   expects_ = first_reply;
+  if (may_overlap_polls())
+    loop_.timers().set(overlap_timer_, now + settings_.guards[entry_].poll_every() / 2);
   to.write(now);
+}
+
+// A confirmation counts from when its poll was sent (V4). If each poll waited for the previous
+// reply, a master that takes half the witness window would leave gaps. So a slow one gets further
+// polls, until the oldest is too old to confirm anything.
+void witness_link::poll_again(core::time_point now) noexcept {
+  if (connector_.has_connection() && now - polled_at() < settings_.guards[entry_].witness_window)
+    send_poll(connector_.connection(), step::poll, now);
 }
 
 void witness_link::on_reply(const redisReply& reply, core::time_point now) noexcept {
@@ -134,7 +141,8 @@ void witness_link::on_login(const redisReply& reply, core::time_point now) noexc
 }
 
 void witness_link::on_report(protocol::topology_report report, core::time_point now) noexcept {
-  report.reply.sent = polled_at_;
+  const core::time_point sent = polled_at();
+  report.reply.sent = sent;
   report.reply.is_listed = protocol::is_listed(address_, listed());
   report.map_addresses(listed());
   const std::uint64_t id = report.reply.from;
@@ -149,12 +157,14 @@ void witness_link::on_report(protocol::topology_report report, core::time_point 
     connector_.set_first_address(may_change_witness() ? first_address::same
                                                       : first_address::as_resolved);
   }
-  expects_ = step::idle;
-  awaits_first_reply_ = polled_at_ < refreshed_at_;
+  polls_.pop_front();
+  expects_ = polls_.empty() ? step::idle : step::poll;
+  awaits_first_reply_ = sent < refreshed_at_;
   has_replied_ = true;
   server_ = id;
   failure_.reset();
-  loop_.timers().clear(*this);
+  loop_.set_timeout(*this, polls_.empty() ? core::never : now + settings_.hung_timeout);
+  if (polls_.empty()) loop_.timers().clear(overlap_timer_);
   connector_.backoff().reset();
   if (awaits_first_reply_) poll(now);
 }
@@ -181,6 +191,15 @@ protocol::connect_error witness_link::explain(const std::string& command,
 
 // ---- Failures ----
 
+// Call this when the connection that carries the polls ends.
+void witness_link::forget_polls() noexcept {
+  expects_ = step::none;
+  server_ = 0;
+  polls_.clear();
+  loop_.timers().clear(*this);
+  loop_.timers().clear(overlap_timer_);
+}
+
 void witness_link::on_time(core::time_point now) noexcept {
   server_ = 0;
   report_failure({"the server has stopped answering"}, now);
@@ -191,18 +210,14 @@ void witness_link::on_time(core::time_point now) noexcept {
 // too (A7).
 void witness_link::on_broken(protocol::connect_error why, core::time_point now) noexcept {
   if (failure_ || !connector_.is_healthy(now)) return fail(std::move(why), now);
-  expects_ = step::none;
-  server_ = 0;
-  loop_.timers().clear(*this);
+  forget_polls();
   connector_.back_off(now);
 }
 
 // Ends the connection on which the latest poll was sent.
 void witness_link::fail(protocol::connect_error why, core::time_point now) noexcept {
-  expects_ = step::none;
-  server_ = 0;
+  forget_polls();
   if (!connector_.has_connection() && connector_.try_elsewhere(why, now)) return;
-  loop_.timers().clear(*this);
   connector_.back_off(now);
   report_failure(std::move(why), now);
 }

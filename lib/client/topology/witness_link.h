@@ -5,6 +5,7 @@
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_LINK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_WITNESS_LINK_H
 
+#include <deque>
 #include <optional>
 
 #include "client/transport/connector.h"
@@ -84,7 +85,8 @@ class witness_link : private connector::listener, private timer {
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
   // True if this link has ever had a reply, at any address.
   [[nodiscard]] bool has_replied() const noexcept { return has_replied_; }
-  [[nodiscard]] core::time_point polled_at() const noexcept { return polled_at_; }
+  // When the poll that is being answered was sent.
+  [[nodiscard]] core::time_point polled_at() const noexcept { return polls_.front(); }
   // The subclass ends each poll by calling one of these two.
   void on_report(protocol::topology_report report, core::time_point now) noexcept;
   void on_bad_reply(const std::string& command, const redisReply& reply,
@@ -102,7 +104,11 @@ class witness_link : private connector::listener, private timer {
   virtual void explain_denied_login(protocol::connect_error& /*why*/) const {}
   // True if any of the host name's addresses will do, although they lead to different witnesses.
   [[nodiscard]] virtual bool may_change_witness() const noexcept { return false; }
+  // True if a poll is a single command, so that several may await their replies.
+  [[nodiscard]] virtual bool may_overlap_polls() const noexcept { return false; }
 
+  void poll_again(core::time_point now) noexcept;
+  void forget_polls() noexcept;
   void send_first_poll(core::time_point now) noexcept;
   void send_poll(connection& to, step first_reply, core::time_point now) noexcept;
   void on_trial_reply(const redisReply& reply, core::time_point now) noexcept;
@@ -140,7 +146,8 @@ class witness_link : private connector::listener, private timer {
   bool refuses_connections_ = false;
   std::uint64_t server_ = 0;
   core::time_point slow_at_ = core::never;
-  core::time_point polled_at_{};
+  std::deque<core::time_point> polls_;  // When each unanswered poll was sent, oldest first.
+  member_timer<witness_link, &witness_link::poll_again> overlap_timer_{*this};
   core::time_point refreshed_at_{};
   std::optional<protocol::connect_error> failure_;
 };

@@ -73,11 +73,6 @@ class default_world {
     for (server& s : nodes.servers()) s.lag = s.cycle = s.refuses = s.stopped = 0;
     for (machine& m : machines) m.lookups_fail_until = 0;
   }
-  // True for a Sentinel and for a master of a cluster.
-  [[nodiscard]] bool is_witness(const server& s) {
-    const replicated_set* const set = nodes.set_of(s);
-    return set != nullptr && (set->is_cluster() || &set->master_of(0) != &s);
-  }
   [[nodiscard]] std::size_t connections(std::size_t client = 0) const {
     std::size_t count = 0;
     for (const path& p : machines.at(client).paths) count += p.links.size();

@@ -5,6 +5,11 @@
 namespace redlock::sim {
 namespace {
 
+// In ten seconds: six polls and four renewals. A poll has three joins, an attempt on three nodes,
+// and its rollback on the node that answers last.
+constexpr std::size_t waiter_calls_max = std::size_t{6} * (3 + 3 + 1);
+constexpr std::size_t holder_calls_max = std::size_t{4} * 3;
+
 class an_idle_waiter : public on_each_topology {
  protected:
   void start(const lock_options& o = {}) {
@@ -47,7 +52,7 @@ class an_idle_waiter : public on_each_topology {
 
 TEST_P(an_idle_waiter, costs_little_and_is_woken_at_once) {
   start();
-  EXPECT_LE(calls_in_ten_seconds(), 50U);
+  EXPECT_LE(calls_in_ten_seconds(), waiter_calls_max + holder_calls_max);
   ASSERT_EQ(outcome_of(held_->release()), "ok");
   EXPECT_LT(takeover_after(world_.run.now()), 30 * ms);
 }
@@ -55,7 +60,7 @@ TEST_P(an_idle_waiter, costs_little_and_is_woken_at_once) {
 TEST_P(an_idle_waiter, of_a_semaphore_costs_little) {
   const result<lease> second = holder_.acquire(lock_keys[0], {.permits = 2});
   start({.permits = 2});
-  EXPECT_LE(calls_in_ten_seconds(), 60U);
+  EXPECT_LE(calls_in_ten_seconds(), waiter_calls_max + 2 * holder_calls_max);
 }
 
 TEST_P(an_idle_waiter, takes_over_when_the_keys_of_a_dead_holder_expire) {

@@ -10,8 +10,11 @@ namespace redlock::sim {
 namespace {
 
 // The stated limits, for the default TTL.
-constexpr ns master_reply_max = 4'500 * ms;
-constexpr ns witness_reply_max = 1'300 * ms;
+struct slowest_replies {
+  ns master = 4'500 * ms;
+  ns cluster_master = 2'500 * ms;
+  ns sentinel = 1'300 * ms;
+};
 constexpr ns outage_max = 3'000 * ms;
 // The back-off, a hung connection's timeout and a connection's set-up, with a second to spare.
 constexpr ns recovery_max = 4'000 * ms;
@@ -30,12 +33,19 @@ struct troubled_world : default_world {
                       seed % 5 == 0 ? 30 * ms : ms) {}
 
   // Servers answer late, and new connections may be impossible. The old connections work.
-  void slow_down(ns master_reply, ns witness_reply) {
+  void slow_down(const slowest_replies& limits) {
     chance& random = run.random;
     const ns network = 2 * machines[0].paths[0].latency + 2 * ms;
     for (server& s : nodes.servers()) {
-      const ns most = (is_witness(s) ? witness_reply : master_reply) - network;
-      (random.of_1000(500) ? s.lag : s.cycle) = random.of_1000(500) ? most : random.upto(most);
+      const replicated_set* const set = nodes.set_of(s);
+      const ns limit = set != nullptr && set->is_cluster()          ? limits.cluster_master
+                       : set != nullptr && &set->master_of(0) != &s ? limits.sentinel
+                                                                    : limits.master;
+      const ns most = limit - network;
+      const ns reply = random.of_1000(500) ? most : random.upto(most);
+      // A command waits for the server to read it, or for its reply, or for both.
+      s.cycle = reply * random.upto(2) / 2;
+      s.lag = reply - s.cycle;
       if (random.of_1000(500)) s.refuses = for_ever;
     }
     if (random.of_1000(300)) machines[0].lookups_fail_until = for_ever;
@@ -63,12 +73,12 @@ struct troubled_world : default_world {
 // Returns "held", or why the lease has ended.
 std::string state_of(const lease& l) { return l.held() ? "held" : l.why()->message(); }
 
-std::string after_slow_replies(std::uint64_t seed, ns master_reply, ns witness_reply) {
+std::string after_slow_replies(std::uint64_t seed, const slowest_replies& limits) {
   troubled_world world(seed);
   const result<lease> held = world.add_client().acquire(lock_keys[0], {.fenced = seed % 2 == 0});
   if (!held) return outcome_of(held);
   world.pass(world.run.random.upto(4'000 * ms));
-  world.slow_down(master_reply, witness_reply);
+  world.slow_down(limits);
   world.pass(40'000 * ms);
   return state_of(*held);
 }
@@ -98,7 +108,7 @@ std::string after_outages(std::uint64_t seed, ns outage) {
 
 TEST(random_trouble, of_slow_servers_loses_no_lease_however_long_it_lasts) {
   for (std::uint64_t seed = 1; seed <= last_seed(); ++seed) {
-    EXPECT_EQ(after_slow_replies(seed, master_reply_max, witness_reply_max), "held") << seed;
+    EXPECT_EQ(after_slow_replies(seed, {}), "held") << seed;
   }
 }
 
@@ -116,8 +126,10 @@ TEST(random_trouble, beyond_each_limit_does_lose_a_lease) {
     }
     return false;
   };
-  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, 5'500 * ms, 100 * ms); }));
-  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, 100 * ms, 3'000 * ms); }));
+  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, {.master = 5'500 * ms}); }));
+  EXPECT_TRUE(
+      loses([](auto seed) { return after_slow_replies(seed, {.cluster_master = 3'200 * ms}); }));
+  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, {.sentinel = 3'000 * ms}); }));
   EXPECT_TRUE(loses([](auto seed) { return after_outages(seed, 8'000 * ms); }));
 }
 
