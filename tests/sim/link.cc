@@ -90,6 +90,10 @@ std::size_t link::send(std::string_view bytes) {
     transmit(std::string(bytes));
     return bytes.size();
   }
+  if (path_.has_records) {
+    transmit(std::string(bytes));
+    return bytes.size();
+  }
   if (run_.strikes(fault::fragment, run_.profile.fragment)) {
     bytes.remove_suffix(static_cast<std::size_t>(run_.random.between(1, std::ssize(bytes))));
     run_.at(run_.now() + run_.random.upto(ms), [this] { port_->writable(); });
@@ -132,6 +136,7 @@ void link::deliver_next() {
   if (unblocked > run_.now()) return run_.at(unblocked, [this] { deliver_next(); });
   std::string replies = execute(in_transit_.front());
   in_transit_.pop_front();
+  if (path_.has_records && path_.to.cycle != 0) readable_at_ = run_.now() + 1;
   if (run_.strikes(fault::cut_reply, run_.profile.cut_reply)) return sever();
   if (run_.strikes(fault::fragment, run_.profile.fragment)) {
     const auto first = static_cast<std::size_t>(run_.random.between(1, std::ssize(replies) - 1));

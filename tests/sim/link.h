@@ -25,8 +25,9 @@ struct path {
   account user = {};
   // The ends of the faults that last. `deaf`: wake-ups are lost.
   real blocked_out = 0, blocked_back = 0, deaf = 0;
-  real closed_at = -1;   // when the client last ended a working connection for lock commands
-  real last_error = -1;  // when the server last replied with one
+  bool has_records = false;  // TLS: a busy server reads only one write in each cycle
+  real closed_at = -1;       // when the client last ended a working connection for lock commands
+  real last_error = -1;      // when the server last replied with one
   std::vector<std::shared_ptr<link>> links = {};  // all that it has had
 
   void sever_all() const;

@@ -18,7 +18,9 @@ class cluster_witness final : public witness_link {
   void append_poll(connection& to, bool /*is_first*/) override {
     protocol::append_command(to.out(), {"CLUSTER", "NODES"});
   }
-  bool may_overlap_polls() const noexcept override { return true; }
+  // A busy server reads only one TLS record between two other commands, so the polls would queue
+  // up.
+  bool may_overlap_polls() const noexcept override { return !listed().tls; }
   void on_poll_reply(const redisReply& reply, core::time_point now) noexcept override {
     auto report = reply.type == REDIS_REPLY_STRING
                       ? protocol::read_cluster_nodes(protocol::text_of(reply), slots_, address())

@@ -207,7 +207,7 @@ void master_link::finish_setup(core::time_point now) noexcept {
                           .id = deployment_.id_of(server_.who)},
                          server_.clock, loop_.wall_ahead_of(now), now);
   // Open the pipeline first, so that the latency is published before the state becomes `up`.
-  pipeline_.open(connector_.connection());
+  pipeline_.open(connector_.connection(), listed().tls);
   limit_check_.check(own_tag());
   start_subscriber(now);
   pool_.apply(e, now);

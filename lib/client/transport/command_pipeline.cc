@@ -12,6 +12,11 @@ constexpr std::size_t write_max = std::size_t{64} * 1024;
 // The most commands in one write to a cluster node. Each voter needs its own batches, so if the
 // node owns 32 voters, a full write has about 32 commands for each batch.
 constexpr std::size_t unsorted_max = 1024;
+// A healthy node's replies can vary by this much.
+constexpr core::nanoseconds reply_jitter = core::milliseconds{4};
+// The longest wait of a renewal for others to share its TLS record, since the delay may instead be
+// in the network. It exceeds the commands of 1.2 s that a lease is meant to survive.
+constexpr core::nanoseconds record_wait_max = core::milliseconds{1500};
 
 }  // namespace
 
@@ -26,7 +31,9 @@ command_pipeline::command_pipeline(loop_context& loop, const settings& config, c
       calls_(server.scripts, to.out(), config.limits.batch_items),
       window_(config.limits.window, config.node_timeout) {}
 
-void command_pipeline::open(connection& to) noexcept {
+void command_pipeline::open(connection& to, bool uses_tls) noexcept {
+  saves_records_ = uses_tls;
+  is_hung_ = false;
   connection_ = &to;
   calls_.write_to(to.out());
   is_open_ = true;
@@ -93,6 +100,7 @@ void command_pipeline::flush(core::time_point now) noexcept {
     const bool is_held_back = wanted && window_.is_full_for(r) && !may_pass_window(r, now);
     if (r == send_priority::renewals) note_renewal_delay(is_held_back, now);
     if (is_held_back) break;
+    if (wanted && waits_to_share_a_record(r, now)) break;
     request req = queue_.pop(r);
     if (!wanted) {
       report_result(req, {.answer = answer::unsent}, now);
@@ -121,6 +129,23 @@ void command_pipeline::flush(core::time_point now) noexcept {
 bool command_pipeline::may_pass_window(send_priority r, core::time_point now) noexcept {
   return r == send_priority::renewals && window_.under_way() < send_window::most &&
          !pending_.empty() && now - pending_.front().at > window_.slowest_own_reply();
+}
+
+// Each write is a TLS record, and Redis reads only one record of a connection between two commands
+// of other clients. So while a node is late with two writes, renewals and refills are collected for
+// the next one (A2).
+bool command_pipeline::waits_to_share_a_record(send_priority r, core::time_point now) noexcept {
+  if (!saves_records_ || pending_.empty() || r == send_priority::urgent ||
+      queue_.size_of(send_priority::acquires) > 0) {
+    return false;
+  }
+  const core::time_point first = pending_.front().at;
+  const core::time_point last = pending_[pending_.size() - 1].at;
+  const bool is_late = now - first > 2 * server_.round_trip + reply_jitter;
+  const bool has_write_begun = last == now || !unsorted_.empty();
+  if (!is_late || first == last || has_write_begun || now >= last + record_wait_max) return false;
+  if (!loop_.timers().is_set(*this)) loop_.set_timeout(*this, last + record_wait_max);
+  return true;
 }
 
 // Postpones the timeouts if the client itself has delayed renewals (A4). A renewal that waits for
@@ -375,6 +400,7 @@ inline void command_pipeline::count_timeout(core::time_point written,
 
 // Counts the overdue commands now, since a hung connection may stay open for a long time.
 void command_pipeline::on_hung(core::time_point now) noexcept {
+  is_hung_ = true;
   for (std::size_t i = 0; i < pending_.size(); ++i) count_timeout(pending_[i].at, now);
   counted_before_ = now - settings_.node_timeout;
   publish_load();
@@ -390,12 +416,13 @@ void command_pipeline::publish_load() noexcept {
 // has hung, the listener prepares another connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
   if (pending_.empty()) return connection_->trim();
-  // Renewals that the window has held back may pass it by now.
+  // Renewals that were held back may be due by now.
   if (queue_.size_of(send_priority::renewals) > 0) needs_flush_ = true;
   const core::time_point read_until = loop_.timeouts().now();
   const core::time_point hung = silent_since() + settings_.hung_timeout;
   const core::time_point late =
       std::min(pending_.front().at + settings_.node_timeout, suspected_at());
+  if (is_hung_) return;
   if (read_until >= hung) return on_hung(now);
   // Keep checking a silent node, since it may answer and then fall silent again.
   const core::time_point next = read_until >= late ? now + suspicion_time() : late;

@@ -136,9 +136,12 @@ class command_pipeline final : private timer, private query {
 
   // Commands are written only between open() and close(). Call open() after each handshake, with
   // the new connection.
-  void open(connection& to) noexcept;
+  void open(connection& to, bool uses_tls = false) noexcept;
   // Call this when a hung node answers.
-  void resume(core::time_point now) noexcept { loop_.set_timeout(*this, now + suspicion_time()); }
+  void resume(core::time_point now) noexcept {
+    is_hung_ = false;
+    loop_.set_timeout(*this, now + suspicion_time());
+  }
   void close() noexcept;
   // Ends all commands that have not been written with answer::unsent. Their senders may queue new
   // ones.
@@ -171,6 +174,7 @@ class command_pipeline final : private timer, private query {
   // held back would never be sent.
   void on_closing() noexcept {
     window_.lift_for_closing();
+    saves_records_ = false;
     needs_flush_ = true;
   }
 
@@ -254,6 +258,7 @@ class command_pipeline final : private timer, private query {
   [[nodiscard]] bool fail_if_redirected(std::size_t items, const redisReply& error,
                                         core::time_point now) noexcept;
   [[nodiscard]] bool may_pass_window(send_priority r, core::time_point now) noexcept;
+  [[nodiscard]] bool waits_to_share_a_record(send_priority r, core::time_point now) noexcept;
   void note_renewal_delay(bool are_held_back, core::time_point now) noexcept;
   void end_write(core::time_point now) noexcept;
   sent take_answered() noexcept;
@@ -269,6 +274,8 @@ class command_pipeline final : private timer, private query {
   std::vector<request> unsorted_;
 
   bool is_open_ = false;
+  bool is_hung_ = false;
+  bool saves_records_ = false;  // True if renewals may wait to share a TLS record.
   bool needs_flush_ = false;
   send_queue<request> queue_;  // The commands that have not been written yet.
   util::ring<sent> pending_;   // The commands that await a reply, oldest first.

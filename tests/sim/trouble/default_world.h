@@ -41,11 +41,14 @@ class default_world {
   }
 
   // Starts a client on a machine of its own, and lets it connect.
-  lock_manager& add_client(options o = {}) {
+  lock_manager& add_client(bool uses_tls = false) {
+    options o;
     machine& host = machines.emplace_back(run, machines.size(), nodes.servers(),
                                           std::array<ns, zones>{latency_, latency_, latency_});
     o.key_prefix.clear();
     o.nodes = nodes.endpoints(nodes.draw_node_list(), host);
+    for (endpoint& e : o.nodes) e.tls = uses_tls;
+    for (path& p : host.paths) p.has_records = uses_tls;
     o.platform = std::make_shared<machine_platform>(run.profile, host);
     lock_manager& added = managers_.emplace_back(std::move(o));
     pass(3'000 * ms);

@@ -89,26 +89,45 @@ TEST(a_replacement, that_is_dropped_starts_no_guard_on_an_unverified_node) {
   EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0])), "ok");
 }
 
-// The send window must not make a slow server lose leases that it has the capacity to renew.
-TEST(thousands_of_leases, survive_slow_servers) {
-  const int count = REDLOCK_IS_SANITIZED ? 100 : 1'000;
-  for (ns server::*const slowness : {&server::lag, &server::cycle}) {
-    for (const ns reply : {200 * ms, 450 * ms, 1'200 * ms, 3'000 * ms}) {
-      default_world world(deployment_kind::standalone);
-      lock_manager& locks = world.add_client();
-      std::vector<lease> leases;
-      for (int i = 0; i < count; ++i) {
-        locks.acquire_async(std::to_string(i) + '/' + std::string(lock_keys[0]))
-            .then([&](result<lease> r) { leases.push_back(r ? *std::move(r) : lease()); });
-      }
-      world.pass(1'000 * ms);
-      for (server& s : world.nodes.servers()) s.*slowness = reply;
-      world.pass(20'000 * ms);
-      EXPECT_EQ(std::ranges::count_if(leases, &lease::held), count)
-          << (slowness == &server::lag ? "lag " : "cycle ") << reply / ms;
-      world.heal();
-    }
+// Returns how many leases have been lost after 20 s of slow replies. They were granted over 3 s.
+std::ptrdiff_t lost_of(int count, bool uses_tls, ns server::*slowness, ns reply) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client(uses_tls);
+  std::vector<lease> leases;
+  for (int i = 0; i < count; ++i) {
+    locks.acquire_async(std::to_string(i) + '/' + std::string(lock_keys[0]))
+        .then([&](result<lease> r) { leases.push_back(r ? *std::move(r) : lease()); });
+    world.pass(3'000 * ms / count);
   }
+  for (server& s : world.nodes.servers()) s.*slowness = reply;
+  world.pass(20'000 * ms);
+  world.heal();
+  return count - std::ranges::count_if(leases, &lease::held);
+}
+
+// The send window must not make a slow server lose leases that it has the capacity to renew.
+TEST(many_leases, survive_slow_servers) {
+  const int count = REDLOCK_IS_SANITIZED ? 100 : 1'000;
+  for (const ns reply : {200 * ms, 450 * ms, 1'200 * ms, 3'000 * ms}) {
+    EXPECT_EQ(lost_of(count, false, &server::lag, reply), 0) << reply;
+    EXPECT_EQ(lost_of(count, false, &server::cycle, reply), 0) << reply;
+  }
+}
+
+TEST(many_leases, survive_slow_servers_that_read_one_tls_record_at_a_time) {
+  for (const ns cycle : {200 * ms, 600 * ms, 1'200 * ms}) {
+    EXPECT_EQ(lost_of(100, true, &server::cycle, cycle), 0) << cycle;
+  }
+  EXPECT_EQ(lost_of(100, true, &server::lag, 3'000 * ms), 0);
+}
+
+TEST(a_cluster_with_tls, gets_no_more_polls_than_its_busy_masters_read) {
+  default_world world(deployment_kind::whole_cluster);
+  const result<lease> held = world.add_client(/*uses_tls=*/true).acquire(lock_keys[0]);
+  ASSERT_EQ(outcome_of(held), "ok");
+  for (server& s : world.nodes.servers()) s.cycle = 1'200 * ms;
+  world.pass(30'000 * ms);
+  EXPECT_TRUE(held->held()) << held->why()->message();
 }
 
 }  // namespace
