@@ -633,6 +633,7 @@ void timing_checker::open(const core::command& cmd, const core::node_view& nodes
             .yes = {},
             .no = {},
             .to_ask = nodes.up | nodes.connecting | (held_once_ ? nodes.hung : core::node_set{}),
+            .gone = nodes.hung,  // it is not asked unless it has had the key (D5)
             .cut_off = nodes.reconnecting,
             .open = true,
             .greatest = raises_ ? number_ : 0};
