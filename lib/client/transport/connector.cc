@@ -121,8 +121,8 @@ void connector::order_addresses() noexcept {
   const auto latest = std::ranges::find(hosts, host_);
   if (latest == hosts.end()) return;
   const auto skipped = latest - hosts.begin() + (first_address_ == first_address::next ? 1 : 0);
-  std::ranges::rotate(hosts, hosts.begin() + skipped);
-  std::ranges::rotate(route_.addresses, route_.addresses.begin() + skipped);
+  std::rotate(hosts.begin(), hosts.begin() + skipped, hosts.end());
+  std::rotate(route_.addresses.begin(), route_.addresses.begin() + skipped, route_.addresses.end());
 }
 
 void connector::try_next_address(core::time_point now) noexcept {

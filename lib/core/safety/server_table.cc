@@ -79,7 +79,7 @@ server_table::effects server_table::on_down(server_id s, answer why) noexcept {
 }
 
 server_table::effects server_table::on_reconnecting(server_id s) noexcept {
-  const effects e = on_down(s, answer::unreachable);
+  effects e = on_down(s, answer::unreachable);
   servers_[s].state = server_state::reconnecting;
   return e;
 }

@@ -17,7 +17,7 @@ struct slowest_replies {
 };
 constexpr ns outage_max = 3'000 * ms;
 // The back-off, a hung connection's timeout and a connection's set-up, with a second to spare.
-constexpr ns recovery_max = 4'000 * ms;
+constexpr ns reconnected_within = 4'000 * ms;
 
 constexpr real for_ever = 3'600'000 * ms;
 
@@ -96,10 +96,10 @@ std::string after_outages(std::uint64_t seed, ns outage) {
     const real end = world.run.now() + length;
     world.disturb_until(end);
     world.pass(random.upto(length));
-    result<lease> other =
-        locks.acquire(lock_keys[1], {.wait = nanoseconds{end - world.run.now() + recovery_max}});
+    result<lease> other = locks.acquire(
+        lock_keys[1], {.wait = nanoseconds{end - world.run.now() + reconnected_within}});
     if (!other) return "an acquire: " + outcome_of(other);
-    world.pass(end + 2 * recovery_max - world.run.now());
+    world.pass(end + 2 * reconnected_within - world.run.now());
     if (!held->held()) return state_of(*held);
     if (!other->held()) return "the second lease: " + state_of(*other);
   }
