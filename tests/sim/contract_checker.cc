@@ -359,7 +359,9 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
-      if (host_.lookups_fail_until > 0) return true;
+      for (const char* const prefix : {"", "service."}) {  // the second is one name for a group
+        if (host_.unresolved.contains(prefix + endpoint_of(over.to.id, 0).host)) return true;
+      }
       return std::ranges::any_of(over.links, [this](const auto& one) {
         // D5. The client's clock may be fast.
         const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;

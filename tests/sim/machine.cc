@@ -55,7 +55,10 @@ class machine::loop final : public testing::memory_loop {
 
  private:
   [[nodiscard]] std::vector<std::string> hosts_of(const std::string& name) const override {
-    if (on_.lookups_fail_until > run_.now()) return {};
+    if (on_.lookups_fail_until > run_.now()) {
+      on_.unresolved.insert(name);
+      return {};
+    }
     return on_.names.contains(name) ? on_.names.at(name) : std::vector{name};
   }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,7 @@ class machine {
   const skewed_clock clock;
   std::map<std::string, std::vector<std::string>> names;  // the hosts that a name resolves to
   real lookups_fail_until = 0;
+  std::set<std::string> unresolved;  // the names for which a lookup has failed
 
   std::deque<path> paths;  // by server
   bool is_sick = false;    // reaches no quorum for a while, even after the faults have stopped
