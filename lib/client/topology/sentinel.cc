@@ -84,8 +84,7 @@ class sentinel_witness final : public witness_link {
                        config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
 
-  // The choice of the Sentinel is harmless only if a majority of the whole group must agree with it
-  // (V10).
+  // Any Sentinel will do only if a majority of the whole group must agree with it (V10).
   bool may_change_witness() const noexcept override { return asks_for_peers_; }
 
   const core::guard_config& guard_config_;

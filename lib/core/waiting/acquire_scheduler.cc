@@ -192,8 +192,7 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   if (phase_ == phase::queued) poll_local_queue(port);
   if (phase_ == phase::contacting && poll_contact(port)) return attempt_if_admitted(port);
   if (tie_ && tie_->is_counting()) decide_tie(port);
-  // A reopened first attempt is made even if the wait has ended, like the first attempt itself
-  // (G4).
+  // A short wait must not fail on a free lock, so a reopened first attempt outlasts it (G4).
   const bool repeats_first = is_reopening() && is_first_attempt_next();
   if (phase_ == phase::pausing && now >= give_up_at() && !repeats_first) end_wait(port);
   if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt()) {
