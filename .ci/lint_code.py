@@ -94,7 +94,7 @@ def is_test(file: Path) -> bool:
 
 def report(findings: set[Line]) -> bool:
     for finding in sorted(findings):
-        print(finding)
+        print(finding, flush=True)
     return not findings
 
 
@@ -212,9 +212,16 @@ def check_cpp(new: set[Path], analyze: bool) -> bool:
     checks = ",".join(f"-{check}" for check in off)
     if not analyze:  # the compiler finds the same names, and the check takes a seventh of the time
         checks += ",-bugprone-reserved-identifier,clang-diagnostic-reserved-*"
+    found: set[Line] = set()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = list(pool.map(lambda batch: tidy_batch(batch, checks), batches))
-    return report({f for r in results for f in r if f.file in covered or is_compile_error(f)})
+        results = pool.map(lambda batch: tidy_batch(batch, checks), batches)
+        for done, (batch, result) in enumerate(zip(batches, results, strict=True), 1):
+            if analyze:  # this takes more than an hour
+                print(f"[{done}/{len(batches)}] {batch.files[0]}", file=sys.stderr)
+            findings = {f for f in result if f.file in covered or is_compile_error(f)}
+            report(findings - found)
+            found |= findings
+    return not found
 
 
 def expand_lua(file: Path) -> Iterator[Line]:
