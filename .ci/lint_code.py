@@ -124,11 +124,16 @@ def make_batches(files: set[Path], one_source_each: bool) -> list[Batch]:
     built = read_compile_flags()
 
     def flags_of(file: Path) -> tuple[str, ...]:
-        """Its own flags, or else the most common ones of the nearest files that are built."""
+        """Its own flags, or else the most common ones of the nearest files that are built.
+
+        A header also gets the include paths of all sources beside it, since any may include it.
+        """
         for place in (file, *file.parents):
             near = Counter(flags for other, flags in built.items() if other.is_relative_to(place))
             if near:
-                return near.most_common(1)[0][0]
+                is_beside = file.suffix in HEADERS and place == file.parent
+                paths = [f for flags in near for f in flags if is_beside and f.startswith("-I")]
+                return (*near.most_common(1)[0][0], *paths)
         raise LintError("the compilation database is empty")
 
     batches: dict[Path, Batch] = {}
@@ -200,12 +205,16 @@ def tidy_batch(batch: Batch, checks: str) -> set[Line]:
     return findings | tidy_batch(Batch(rest, batch.flags), checks)
 
 
-def check_cpp(new: set[Path], analyze: bool) -> bool:
+def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
     covered = new | {file for file in all_files() if file.parts[0] in PRODUCT}
     if not analyze:  # only long stages build these, and they are too slow for every run
         for directory in ("tests/matrix", "tests/consumer/embedding"):
             covered = {file for file in covered if not file.is_relative_to(directory)}
     batches = make_batches({f for f in covered if f.suffix in SOURCES + HEADERS}, analyze)
+    if only:
+        batches = [b for b in batches if any(f.is_relative_to(p) for f in b.files for p in only)]
+        if not batches:
+            raise LintError("none of these paths has C++ that is checked")
     off = [] if analyze else ["clang-analyzer-*"]
     if b"version 14." not in subprocess.check_output(["clang-tidy", "--version"]):
         off += ONLY_IN_VERSION_14
@@ -287,6 +296,7 @@ def main() -> bool:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--baseline", required=True, help="the commit whose files are not new")
     parser.add_argument("check", choices=["tidy", "analyze", "lua", "python", "list-new"])
+    parser.add_argument("only", nargs="*", type=Path, help="limits clang-tidy to these paths")
     arguments = parser.parse_args()
     new = new_files(arguments.baseline)
     if arguments.check == "list-new":
@@ -296,7 +306,7 @@ def main() -> bool:
         return check_lua(new)
     if arguments.check == "python":
         return check_python(new)
-    return check_cpp(new, analyze=arguments.check == "analyze")
+    return check_cpp(new, analyze=arguments.check == "analyze", only=arguments.only)
 
 
 if __name__ == "__main__":
