@@ -22,11 +22,11 @@ EXAMPLES = Path(__file__).resolve().parents[2] / "docs/examples/c"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(EXAMPLES))
 
-from journal import RedlockError, lib, lock, manager  # noqa: E402
+from journal import Lease, RedlockError, Scope, lib, lock, manager  # noqa: E402
 
 PATIENCE = 60  # seconds; only a failing test waits so long
 PATIENT = {"node_timeout_ms": 5000, "connect_timeout_ms": 5000}
-HELD_BY_OTHER, INVALID_ARGUMENT = 1, 8
+HELD_BY_OTHER, LOST, INVALID_ARGUMENT = 1, 4, 8
 
 
 class Interrupt(BaseException):
@@ -65,6 +65,36 @@ class TheBinding(unittest.TestCase):
             self.assertEqual(refusal.exception.status, HELD_BY_OTHER)
         self.assertFalse(lease.held())
         self.assert_free()
+
+    def await_loss(self, lease: Lease) -> None:
+        deadline = time.monotonic() + PATIENCE
+        while lease.held() and time.monotonic() < deadline:
+            time.sleep(0.01)
+
+    def brief_lock(self) -> Scope[Lease]:
+        return lock(self.locks, self.name, ttl_ms=1000, renew_every_ms=0, wait_ms=PATIENCE * 1000)
+
+    def test_a_block_that_loses_its_lock_raises_even_inside_a_handler(self) -> None:
+        with self.assertRaises(RedlockError) as loss, self.brief_lock() as lease:
+            self.await_loss(lease)
+        self.assertEqual(loss.exception.status, LOST)
+        try:
+            raise KeyError
+        except KeyError:
+            with self.assertRaisesRegex(RedlockError, "was lost"), self.brief_lock() as lease:
+                self.await_loss(lease)
+
+    def test_a_loss_does_not_hide_the_exception_of_the_block(self) -> None:
+        with self.assertRaises(KeyError), self.brief_lock() as lease:
+            self.await_loss(lease)
+            raise KeyError
+
+    def test_logs_warnings(self) -> None:
+        with self.assertLogs("redlock") as log, manager(nodes="unix:///nonexistent/redis.sock"):
+            deadline = time.monotonic() + PATIENCE
+            while not log.output and time.monotonic() < deadline:
+                time.sleep(0.01)
+        self.assertRegex(log.output[0], "^WARNING:redlock:node .* is down")
 
     def test_refuses_bad_options_and_a_manager_whose_block_has_ended(self) -> None:
         with self.assertRaisesRegex(RedlockError, "unknown option: ttl$"):

@@ -7,12 +7,16 @@ Everything above append() is a binding that you can copy. It needs Python 3.11.
         if lease.held():
             ...
 
+lock() blocks its thread, so do not call it on an asyncio loop. Warnings, such as that a node is
+down or may evict locks, go to the logger "redlock".
+
 A signal handler may raise at any moment, as that of Ctrl-C does. The exception ends a wait at once,
 and leaves no lock behind. CPython runs handlers when a Python function starts, when a call returns
 and when a loop repeats. So each cleanup here is the first call in a `finally`, and is a C function.
 """
 
 import io
+import logging
 import os
 import sys
 import threading
@@ -20,7 +24,10 @@ from collections.abc import Callable, Generator
 from ctypes import (
     CDLL,
     CFUNCTYPE,
+    Structure,
     byref,
+    c_char_p,
+    c_int,
     c_int64,
     c_size_t,
     c_uint64,
@@ -34,6 +41,8 @@ from typing import Generic, ParamSpec, TypeVar
 P = ParamSpec("P")
 T = TypeVar("T")
 Steps = Generator[T, None, None]
+
+LOST = 4  # REDLOCK_LOST
 
 libc = CDLL(None)
 lib = CDLL("libredlock-c.so.1")
@@ -49,6 +58,27 @@ class RedlockError(Exception):
 
     def __str__(self) -> str:
         return str(self.args[1])
+
+
+class Event(Structure):
+    """The first members of a redlock_event."""
+
+    _fields_ = (
+        ("kind", c_char_p),
+        ("message", c_char_p),
+        ("node", c_char_p),
+        ("is_warning", c_int),
+    )
+
+
+def log_warning(_context: int, address: int) -> None:
+    """Runs on a thread of the manager."""
+    event = Event.from_address(address)
+    if event.is_warning:
+        logging.getLogger("redlock").warning("%s", event.message.decode(errors="replace"))
+
+
+on_event = CFUNCTYPE(None, c_void_p, c_void_p)(log_warning)  # must outlive every manager
 
 
 class Scope(io.IOBase, Generic[T]):
@@ -165,8 +195,10 @@ def options(settings: dict[str, int | str]) -> Steps[c_void_p]:
 @scoped
 def manager(**settings: int | str) -> Steps[c_void_p]:
     """Connects to `nodes`, or to REDLOCK_NODES. Threads may share it within the block."""
-    with options(settings) as chosen, handle("manager", "manager_new", chosen) as made:
-        yield made
+    with options(settings) as chosen:
+        call("options_set_event_callback", chosen, on_event, None)
+        with handle("manager", "manager_new", chosen) as made:
+            yield made
 
 
 class Lease:
@@ -183,14 +215,25 @@ class Lease:
 
 @scoped
 def lock(locks: c_void_p, resource: str, **settings: int | str) -> Steps[Lease]:
-    """Holds a lock during the block. Raises RedlockError if it is not granted."""
+    """Holds a lock during the block. Raises RedlockError if it is not granted.
+
+    If the lock is lost in the block, its end raises RedlockError, unless the block itself raises.
+    The block's effects remain, so check them before you repeat it.
+    """
     name = resource.encode()
+    handled_before = sys.exception()  # the block may be inside an `except`
     with (
         options(settings) as chosen,
         handle("lease", "acquire", locks, name, c_size_t(len(name)), chosen, None) as made,
     ):
         try:
-            yield Lease(made)
+            try:
+                yield Lease(made)
+            except GeneratorExit:
+                pass  # the block has ended, normally or not
+            if sys.exception() is handled_before and not lib.redlock_lease_held(made):
+                call("lease_why", made)
+                raise RedlockError(LOST, "the lease was lost")
         finally:
             # Freeing releases too, but does not wait for the nodes.
             if lib.redlock_lease_held(made):
@@ -217,6 +260,7 @@ def main(path: str) -> None:
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
+    logging.basicConfig(format="journal.py: %(message)s")
     try:
         main(sys.argv[1])
     except RedlockError as error:
