@@ -237,7 +237,7 @@ TEST_F(a_voter_guard, TakesThePlaceOfTheRestartGuardInANodeTable) {
   };
   table.set_route(0, {0, &guard_, true});
   table.update(set_up(0), now_);
-  EXPECT_EQ(table.known(), (node_availability{.connecting = {0}, .guarded = {0}}));
+  EXPECT_EQ(table.known(), node_availability{.connecting = {0}}) << "it has had no command";
 
   read(old_marker);
   table.set_route(0, {0, &guard_, false});
@@ -252,6 +252,11 @@ TEST_F(a_voter_guard, TakesThePlaceOfTheRestartGuardInANodeTable) {
   EXPECT_EQ(table.next_timer(), now_ + 3s);
   EXPECT_TRUE(table.update({}, now_ + 3s).has_changed);
   EXPECT_EQ(table.known(), (node_availability{.up = {0}, .guarded = {0}}));
+
+  table.set_route(0, {other, &guard_, true});
+  table.update({}, now_ + 3s);
+  EXPECT_EQ(table.known(), (node_availability{.connecting = {0}, .guarded = {0}}))
+      << "earlier commands may still be answered";
 }
 
 }  // namespace

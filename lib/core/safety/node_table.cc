@@ -43,12 +43,14 @@ void node_table::classify(node_id n, time_point now) noexcept {
   const bool is_connecting =
       owned != nullptr ? one.next.is_discovering : state == server_state::connecting;
   if (is_connecting) known_.connecting.insert(n);
+  one.is_new = one.is_new && is_connecting;
   if (state == server_state::reconnecting) known_.reconnecting.insert(n);
   if (state == server_state::ready) {
     if (!is_connecting) known_.up.insert(n);
     // Check the guard even if the node counts as connecting, since its server may still reply to
-    // earlier commands.
-    if (one.status.until <= now) return;
+    // earlier commands. During the first discovery there are none, and the guard only says that the
+    // checks are not over. Voiding the vote then would fail an attempt that needs this node.
+    if (one.status.until <= now || one.is_new) return;
     known_.guarded.insert(n);
     if (one.status.adoptions_until <= now) known_.unverified.insert(n);
   } else if (!is_connecting) {

@@ -61,6 +61,7 @@ class node_table {
     route next;  // The route that the next update() applies.
     server_id server = 0;
     guard::status status = {};
+    bool is_new = true;  // True until its first contact ends. It gets no command before that.
   };
 
   void classify(node_id n, time_point now) noexcept;
