@@ -7,18 +7,10 @@
 
 namespace {
 
-spdlog::level::level_enum level_of(redlock::event_kind k) {
-  switch (k) {
-    case redlock::event_kind::granted:
-    case redlock::event_kind::released:
-      return spdlog::level::debug;
-    case redlock::event_kind::node_up:
-      return spdlog::level::info;
-    case redlock::event_kind::lost:
-      return spdlog::level::err;
-    default:
-      return spdlog::level::warn;
-  }
+spdlog::level::level_enum level_of(const redlock::event& e) {
+  if (e.kind == redlock::event_kind::lost) return spdlog::level::err;
+  if (e.is_warning()) return spdlog::level::warn;
+  return e.kind == redlock::event_kind::node_up ? spdlog::level::info : spdlog::level::debug;
 }
 
 }  // namespace
@@ -27,7 +19,7 @@ int main() {
   spdlog::set_level(spdlog::level::debug);
   redlock::options options = redlock::options::from_environment();
   options.on_event = [](const redlock::event& e) {
-    spdlog::log(level_of(e.kind), "{} {}", redlock::to_string(e.kind), e.message());
+    spdlog::log(level_of(e), "{} {}", redlock::to_string(e.kind), e.message());
   };
   redlock::lock_manager locks(std::move(options));
 

@@ -22,15 +22,16 @@ namespace redlock {
 /// The `node_` kinds concern a node, whose state is in event::node. The others concern an acquire
 /// or its lease.
 enum class event_kind : std::uint8_t {
-  node_up,        ///< The node takes part in rounds from now on, or has a new node_warning.
+  /// The node takes part in rounds from now on, its guard has ended, or it has a new node_warning.
+  node_up,
   node_down,      ///< The node takes no part in rounds. node_status::last_error says why.
   node_guarded,   ///< The node is up, but cannot vote on acquires: node_status::no_vote_text().
   node_replaced,  ///< Another server process answers: the server was restarted or replaced.
 
   granted,  ///< An acquire or adoption returned a lease.
 
-  /// An acquire has waited for options::long_wait, or its wait has doubled. Also, the nodes have
-  /// begun to refuse the login or the commands of an election's campaign.
+  /// An acquire has waited for options::long_wait, or since then its wait has doubled or its cause
+  /// has changed. Also, the nodes have begun to refuse the login or the commands of a campaign.
   waiting,
 
   renewal_failed,  ///< The first failure since the last confirmed renewal. Retries follow.
@@ -69,6 +70,10 @@ struct event {
 
   /// Returns a one-line description for logs, without credentials or tokens.
   [[nodiscard]] REDLOCK_API std::string message() const;
+
+  /// False for `granted`, `released`, and a `node_up` without a node_warning. Log all other events
+  /// as warnings or errors.
+  [[nodiscard]] REDLOCK_API bool is_warning() const noexcept;
 };
 
 }  // namespace redlock

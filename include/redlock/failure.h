@@ -171,11 +171,12 @@ class REDLOCK_API failure {
 
   /// Returns a one-line description that never contains credentials.
   ///
-  /// It starts with the resource(), if any, and the cause. Nodes with the same answer are grouped.
+  /// It starts with the resource(), if any, what happened, and the quickest safe remedy. Nodes with
+  /// the same answer are grouped.
   ///
   ///     held by web-7:811, for up to 9.6 s unless renewed
   ///     account/9: held by web-7:811, …
-  ///     unreachable (connection refused): 10.0.0.1:6379, 10.0.0.2:6379; no quorum: …
+  ///     no quorum (1 of 3 nodes left, 2 needed): restore 10.0.0.1:6379 (unreachable: …); …
   ///
   /// For a lease that has ended (`lost`, `not_held`, `shut_down`), it gives no vote count, since
   /// the last round may have succeeded. The wording may change, so programs should use code() and

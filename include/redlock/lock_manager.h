@@ -24,7 +24,8 @@ class election;
 class mutex;
 namespace detail {
 class runtime;
-}
+struct tool_access;
+}  // namespace detail
 
 /// Acquires locks on a fixed set of *nodes*: Redis masters, Sentinel groups or a cluster.
 ///
@@ -263,6 +264,9 @@ class REDLOCK_API lock_manager {
   /// destroyed or lost is listed until the loop has noticed that.
   [[nodiscard]] std::vector<local_lock> locks() const;
 
+  /// Like locks(), but only for the terms and campaigns of elections, and with only their work.
+  [[nodiscard]] std::vector<local_lock> elections() const;
+
   /// Returns a copy of the manager's counters. It never waits for a node, and may be called often.
   [[nodiscard]] redlock::metrics metrics() const;
 
@@ -281,6 +285,10 @@ class REDLOCK_API lock_manager {
   friend class election;
   friend class mutex;
   friend struct detail::cluster_access;
+  friend struct detail::tool_access;
+  lock_manager(const detail::tool_access& /*from*/,
+               std::shared_ptr<detail::runtime> started) noexcept
+      : runtime_(std::move(started)) {}
   [[nodiscard]] bool is_called_on_its_loop() const noexcept;
 
   std::shared_ptr<detail::runtime> runtime_;

@@ -76,7 +76,7 @@ struct metrics {
   std::uint64_t renewals = 0;         ///< Renewals that a quorum confirmed.
   std::uint64_t failed_renewals = 0;  ///< Renewals that no quorum confirmed in time.
 
-  /// Leases lost because no renewal was confirmed before their expiry.
+  /// Leases lost because no renewal was confirmed before their expiry, except at `max_hold`.
   std::uint64_t ran_out = 0;
 
   /// Leases lost because so many nodes lacked the key that another client could have had the lock.
@@ -107,6 +107,9 @@ struct metrics {
 
   /// The age of the oldest acquire in progress, or 0. The campaigns of elections do not count.
   std::chrono::nanoseconds longest_wait{0};
+
+  /// Leases lost because their holder kept them for longer than lock_options::max_hold.
+  std::uint64_t reached_max_hold = 0;
 };
 
 }  // namespace redlock

@@ -72,7 +72,8 @@ class prometheus_collector final : public prometheus::Collectable {
   [[nodiscard]] std::vector<prometheus::MetricFamily> Collect() const override {
     std::vector<prometheus::MetricFamily> all;
     for (const source& one : sources_) {
-      auto own = detail::prometheus_families(one.labels).of(one.locks.get().metrics());
+      const lock_manager& locks = one.locks;
+      auto own = detail::prometheus_families(one.labels).of(locks.metrics(), locks.elections());
       if (all.empty()) {
         all = std::move(own);
         continue;

@@ -11,7 +11,9 @@
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
 #include "api/runtime/runtime.h"
+#include "protocol/reader.h"
 #include "protocol/stored_format.h"
+#include "redlock/detail/tool_access.h"
 
 namespace redlock {
 namespace {
@@ -279,6 +281,23 @@ metrics lock_manager::metrics() const {
 std::vector<local_lock> lock_manager::locks() const {
   if (runtime_->in_child()) return {};
   return runtime_->inventory().snapshot(runtime_->now());
+}
+
+std::vector<local_lock> lock_manager::elections() const {
+  if (runtime_->in_child()) return {};
+  return runtime_->inventory().snapshot(runtime_->now(), /*only_elections=*/true);
+}
+
+std::unique_ptr<lock_manager> detail::tool_access::start_observer(options o) {
+  protocol::check_hiredis();
+  o.read_only_setup = true;
+  auto started =
+      start_uv_runtime(std::move(o), __builtin_return_address(0), /*only_observes=*/true);
+  return std::unique_ptr<lock_manager>(new lock_manager(tool_access{}, std::move(started)));
+}
+
+std::vector<detail::node_votes> detail::tool_access::votes_of(const lock_manager& locks) {
+  return locks.runtime_->driver().status().votes();
 }
 
 bool lock_manager::is_called_on_its_loop() const noexcept { return runtime_->is_loop_thread(); }

@@ -150,11 +150,6 @@ void note_use(all& o, const option& set) noexcept {
   if ((set.uses & election_use) == 0) o.not_for_election = set.name;
 }
 
-bool is_warning(const event& e) noexcept {
-  if (e.kind == event_kind::node_up) return !e.node.warnings.empty();
-  return e.kind != event_kind::granted && e.kind != event_kind::released;
-}
-
 void pass_on(const event& e, redlock_event_callback callback, void* context) {
   std::string text;
   try {
@@ -165,7 +160,7 @@ void pass_on(const event& e, redlock_event_callback callback, void* context) {
   const redlock_event passed{.kind = to_string(e.kind).data(),  // a view of a whole literal
                              .message = text.c_str(),
                              .node = e.node.node.c_str(),
-                             .is_warning = is_warning(e) ? 1 : 0,
+                             .is_warning = e.is_warning() ? 1 : 0,
                              .why = e.why ? report(*e.why, nullptr) : REDLOCK_OK,
                              .missed = e.missed};
   call_user(callback, context, &passed);

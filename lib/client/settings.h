@@ -74,6 +74,8 @@ struct settings {
   bool wakeups = true;
   bool batching = true;
   bool read_only_setup = false;
+  // True for a client that takes no locks, and sends only the commands of the ACL for monitoring.
+  bool only_observes = false;
   bool require_noeviction = false;
   internal_limits limits;
   std::vector<core::guard_config> guards;  // The guard settings for each entry of `nodes`.

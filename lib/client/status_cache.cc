@@ -37,11 +37,15 @@ std::vector<event_kind> node_changes::on_status(const node_status& s, std::uint6
   const bool has_new_warning = std::ranges::any_of(
       s.warnings, [this](const node_warning& w) { return std::ranges::count(warnings_, w) == 0; });
   warnings_ = s.warnings;
-  if (std::exchange(state_, s.state) != s.state || has_new_warning) {
+  const bool is_guarded = s.no_vote != no_vote_reason::none;
+  const bool has_guard_changed = no_vote_ != s.no_vote || ownership_ != s.ownership;
+  no_vote_ = s.no_vote;
+  ownership_ = s.ownership;
+  const bool has_guard_ended = is_up && has_guard_changed && !is_guarded;
+  if (std::exchange(state_, s.state) != s.state || has_new_warning || has_guard_ended) {
     told.push_back(is_up ? event_kind::node_up : event_kind::node_down);
   }
-  const bool is_new = std::exchange(no_vote_, s.no_vote) != s.no_vote;
-  if (is_new && s.no_vote != no_vote_reason::none) told.push_back(event_kind::node_guarded);
+  if (has_guard_changed && is_guarded) told.push_back(event_kind::node_guarded);
   return told;
 }
 
@@ -52,7 +56,7 @@ status_cache::status_cache(const platform::clock_source& time, std::size_t nodes
 }
 
 node_status status_cache::status_of(const node_record& e, core::time_point now) {
-  node_status s = e.last.status;
+  node_status s = static_cast<const node_status&>(e.last.status);
   s.latency = e.work.latency;
   s.pending = e.work.pending;
   if (s.state != node_state::up) s.warnings.clear();
@@ -72,6 +76,19 @@ std::vector<node_status> status_cache::nodes() const {
   const std::lock_guard lock(mutex_);
   for (const node_record& e : nodes_) {
     if (e.last.is_listed) all.push_back(status_of(e, now));
+  }
+  std::ranges::sort(all, is_listed_before);
+  return all;
+}
+
+std::vector<detail::node_votes> status_cache::votes() const {
+  std::vector<detail::node_votes> all;
+  const core::time_point now = time_.now();
+  const std::lock_guard lock(mutex_);
+  for (const node_record& e : nodes_) {
+    if (!e.last.is_listed) continue;
+    all.push_back(e.last.status);
+    static_cast<node_status&>(all.back()) = status_of(e, now);
   }
   std::ranges::sort(all, is_listed_before);
   return all;

@@ -11,6 +11,7 @@
 
 #include "core/safety/messages.h"
 #include "platform/event_loop.h"
+#include "redlock/detail/node_votes.h"
 #include "redlock/event.h"
 #include "redlock/metrics.h"
 
@@ -18,7 +19,7 @@ namespace redlock::client {
 
 // A server's state, as of its last change.
 struct node_snapshot {
-  node_status status;
+  detail::node_votes status;
   core::time_point guarded_until{};  // When its longest guard ends.
   std::uint64_t process = 0;         // The hash of its run ID; 0 if the server hides it.
   // False for a link that its Sentinel group or cluster does not need at present. nodes() and
@@ -42,9 +43,10 @@ class node_changes {
   [[nodiscard]] std::vector<event_kind> on_status(const node_status& s, std::uint64_t process);
 
  private:
-  // This member and the next three hold the node's state as it was last reported.
+  // This member and the next four hold the node's state as it was last reported.
   node_state state_ = node_state::connecting;
   no_vote_reason no_vote_ = no_vote_reason::none;
+  owner_guard ownership_ = owner_guard::none;
   std::uint64_t process_ = 0;
   std::vector<node_warning> warnings_;
 };
@@ -53,8 +55,9 @@ class status_cache {
  public:
   status_cache(const platform::clock_source& time, std::size_t nodes, std::size_t quorum);
 
-  // Any thread may call the next three functions.
+  // Any thread may call the next four functions.
   [[nodiscard]] std::vector<node_status> nodes() const;
+  [[nodiscard]] std::vector<detail::node_votes> votes() const;
   [[nodiscard]] redlock::metrics metrics() const;
 
   // Calls f(redlock::metrics&) under the mutex, to update counters other than those of the nodes.

@@ -97,13 +97,17 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   checks_record_ = s.records_promotion;
   record_.clear();
 
-  append_login(out, who, s.connection_name);
+  append_auth(out, who);
   due_.push_back(&handshake::on_auth);
-  due_.push_back(&handshake::on_name);
+  if (!s.only_observes) ask(out, {"CLIENT", "SETNAME", s.connection_name}, &handshake::on_name);
   ask(out, {"INFO", "server"}, &handshake::on_server);
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
   ask(out, {"INFO", "memory"}, &handshake::on_memory);
-  if (to.topology == topology::cluster) ask(out, {"CLUSTER", "MYID"}, &handshake::on_node_id);
+  if (to.topology == topology::cluster) {
+    ask(out, {"CLUSTER", "MYID"}, &handshake::on_node_id);
+    marker_key_ = marker_key(s.tag);
+    ask(out, {"GET", marker_key_}, &handshake::on_marker);
+  }
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &handshake::on_select);
   ask(out, {"INFO", "stats"}, &handshake::on_stats);
   if (!is_read_only_) {
@@ -123,7 +127,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   }
   if (to.durable) {
     ask(out, {"INFO", "persistence"}, &handshake::on_persistence);
-    ask(out, {"CONFIG", "GET", "*append*"}, &handshake::on_config);
+    if (!s.only_observes) ask(out, {"CONFIG", "GET", "*append*"}, &handshake::on_config);
   }
 }
 
@@ -216,6 +220,14 @@ void handshake::on_stats(const redisReply& reply, core::time_point /*now*/) {
 void handshake::on_node_id(const redisReply& reply, core::time_point /*now*/) {
   server_.who.node_id = text_of(reply);
   if (reply.type != REDIS_REPLY_STRING) error_ = error_from_reply("CLUSTER MYID", reply);
+}
+
+// A cluster's master has dozens of markers. Trying one first keeps a user without the right to them
+// from filling the ACL log. Such a user can never vote, but can still inspect locks.
+void handshake::on_marker(const redisReply& reply, core::time_point /*now*/) {
+  if (!is_denied(reply) || is_redirection(reply)) return;
+  server_.marker_denial = text_of(reply);
+  if (!is_read_only_) error_ = error_from_reply("the marker " + marker_key_, reply);
 }
 
 void handshake::on_select(const redisReply& reply, core::time_point /*now*/) {

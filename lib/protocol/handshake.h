@@ -28,6 +28,7 @@ struct handshake_options {
   std::string key_prefix;
   core::nanoseconds node_timeout{0};
   bool read_only = false;
+  bool only_observes = false;        // True if the client takes no locks, and may have few rights.
   bool requires_noeviction = false;  // True if a server that can evict keys is refused (D10).
   bool records_promotion = false;    // True if the client may write the promotion record (D7).
   bool was_replica = false;  // True if the server was a replica when this client last reached it.
@@ -59,6 +60,7 @@ struct server_info {
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
+  std::string marker_denial;  // The server's error if the user may not read markers; else empty.
   bool durable = false;  // True if declared durable, unless the server's settings contradict that.
   std::string not_durable;  // The contradicting setting, such as "appendfsync is everysec".
   // A lower bound on the age of its promotion record, if that record is for this process (D7).
@@ -102,6 +104,7 @@ class handshake {
   void on_memory(const redisReply& reply, core::time_point now);
   void on_stats(const redisReply& reply, core::time_point now);
   void on_node_id(const redisReply& reply, core::time_point now);
+  void on_marker(const redisReply& reply, core::time_point now);
   void on_select(const redisReply& reply, core::time_point now);
   void on_script(const redisReply& reply, core::time_point now);
   void on_trial_load(const redisReply& reply, core::time_point now);
@@ -134,7 +137,8 @@ class handshake {
   bool was_replica_ = false;
   bool checks_record_ = false;  // True if the restart guard is on.
   bool writes_record_ = false;
-  std::string record_;  // The promotion record as it was read; empty if there is none.
+  std::string marker_key_;  // In a cluster: the marker that on_marker() is about.
+  std::string record_;      // The promotion record as it was read; empty if there is none.
 };
 
 }  // namespace redlock::protocol

@@ -198,10 +198,14 @@ void append_call(std::string& out, std::string_view name, const call_words& word
   out.append(name).append(words.bytes);
 }
 
-void append_inspect(std::string& out, std::string_view key) {
+void append_inspect(std::string& out, std::string_view key, bool reads_counter) {
   append_command(out, {"PTTL", key});
   append_command(out, {"GETRANGE", key, "0", "511"});  // a value that is no token may be longer
-  append_command(out, {"GETRANGE", fence_key(key), "0", "31"});
+  if (reads_counter) {
+    append_command(out, {"GETRANGE", fence_key(key), "0", "31"});
+  } else {
+    append_command(out, {"PTTL", key});  // keeps the number of replies; an integer is no counter
+  }
   append_command(out, {"GETRANGE", key, "0", "511"});
 }
 

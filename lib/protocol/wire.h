@@ -79,8 +79,8 @@ struct call_words {
 void append_call(std::string& out, std::string_view name, const call_words& words);
 
 // Inspects a key: its TTL, its value, its fence counter, and its value again. Needs only the right
-// to read.
-void append_inspect(std::string& out, std::string_view key);
+// to read. Without `reads_counter`, the third reply is an integer.
+void append_inspect(std::string& out, std::string_view key, bool reads_counter = true);
 // For a key that is a hash: its TTL, and at most hash_fields_max of its fields.
 void append_inspect_holders(std::string& out, std::string_view key);
 

@@ -36,13 +36,36 @@ TEST(AnEvent, OfANodeSaysWhatIsWrong) {
   EXPECT_EQ((event{.kind = event_kind::node_down, .node = n}.message()),
             "node 10.0.0.1:6379 is down: connection refused");
   n.state = node_state::up;
-  EXPECT_EQ((event{.kind = event_kind::node_up, .node = n}.message()), "node 10.0.0.1:6379 is up");
+  EXPECT_EQ((event{.kind = event_kind::node_up, .node = n}.message()),
+            "node 10.0.0.1:6379 is up and votes");
   n.no_vote = no_vote_reason::restarted;
   n.no_vote_for = 60s;
   EXPECT_EQ((event{.kind = event_kind::node_guarded, .node = n}.message()),
             "node 10.0.0.1:6379: no vote for another 60.0 s: restarted");
   EXPECT_EQ((event{.kind = event_kind::node_replaced, .node = n}.message()),
             "node 10.0.0.1:6379 is another server process than before");
+}
+
+TEST(an_event, is_a_warning_unless_all_is_well) {
+  for (int k = 0; k <= static_cast<int>(event_kind::released); ++k) {
+    const auto kind = static_cast<event_kind>(k);
+    const bool is_fine =
+        kind == event_kind::node_up || kind == event_kind::granted || kind == event_kind::released;
+    EXPECT_EQ(event{.kind = kind}.is_warning(), !is_fine) << to_string(kind);
+  }
+  event up{.kind = event_kind::node_up};
+  up.node.warnings = {{"eviction", "it can evict keys"}};
+  EXPECT_TRUE(up.is_warning());
+}
+
+TEST(the_metrics, keep_the_structured_bindings_of_version_0_4) {
+  metrics all;
+  all.grants = 1;
+  all.longest_wait = 2s;
+  [[maybe_unused]] const auto& [grants, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t,
+                                wait] = all;
+  EXPECT_EQ(grants, 1U);
+  EXPECT_EQ(wait, 2s);
 }
 
 TEST(EventKind, HasANameForEach) {

@@ -100,32 +100,32 @@ TEST(Failure, TellsTheWholeVoteInOneLine) {
                      {"unix:/run/redis.sock", answer::error, "LOADING Redis is loading"},
                      {"10.0.0.5:6379", answer::timed_out}});
   EXPECT_EQ(why.message(),
-            "server error (LOADING Redis is loading): unix:/run/redis.sock; "
-            "refused (held by web-7:811): 10.0.0.2:6379; refused: [::1]:6379; "
-            "timed out: 10.0.0.5:6379; no quorum: 1 of 5 nodes said yes, 3 needed");
+            "no quorum (1 of 5 nodes said yes, 3 needed): wait for unix:/run/redis.sock (server "
+            "error: LOADING Redis is loading); refused (held by web-7:811): 10.0.0.2:6379; "
+            "refused: [::1]:6379; timed out: 10.0.0.5:6379");
 }
 
 TEST(Failure, LeadsWithTheCommonestFaultAndGroupsEqualAnswers) {
-  EXPECT_EQ(
-      failure(errc::no_quorum, {.nodes = 5, .quorum = 3, .yes = 1, .faults = 4},
-              {{"a:1", answer::unreachable, "no route"},
-               {"b:1", answer::unreachable, "reset"},
-               {"c:1", answer::yes},
-               {"d:1", answer::error, "reset"},
-               {"e:1", answer::unreachable, "reset"}})
-          .message(),
-      "unreachable (reset): b:1, e:1; unreachable (no route): a:1; server error (reset): d:1; "
-      "no quorum: 1 of 5 nodes said yes, 3 needed");
+  EXPECT_EQ(failure(errc::no_quorum, {.nodes = 5, .quorum = 3, .yes = 1, .faults = 4},
+                    {{"a:1", answer::unreachable, "no route"},
+                     {"b:1", answer::unreachable, "reset"},
+                     {"c:1", answer::yes},
+                     {"d:1", answer::error, "reset"},
+                     {"e:1", answer::unreachable, "reset"}})
+                .message(),
+            "no quorum (1 of 5 nodes said yes, 3 needed): restore b:1, e:1 (unreachable: reset); "
+            "unreachable (no route): a:1; server error (reset): d:1");
 }
 
 TEST(Failure, BlamesABadConfigurationOnTheMisconfiguredNodes) {
-  EXPECT_EQ(failure(errc::bad_configuration, {.nodes = 3, .quorum = 3, .faults = 3},
-                    {{"a:1", answer::unreachable},
-                     {"b:1", answer::unreachable},
-                     {"c:1", answer::denied, "WRONGPASS"}})
-                .message(),
-            "denied (WRONGPASS): c:1; unreachable: a:1, b:1; too many nodes are misconfigured: "
-            "0 of 3 nodes said yes, 3 needed");
+  EXPECT_EQ(
+      failure(errc::bad_configuration, {.nodes = 3, .quorum = 3, .faults = 3},
+              {{"a:1", answer::unreachable},
+               {"b:1", answer::unreachable},
+               {"c:1", answer::denied, "WRONGPASS"}})
+          .message(),
+      "too many nodes are misconfigured (0 of 3 nodes said yes, 3 needed): correct the access "
+      "to c:1 (denied: WRONGPASS); unreachable: a:1, b:1");
 }
 
 TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
@@ -146,7 +146,7 @@ TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
 TEST(Failure, SaysHowManyAreLeftWhereTheRestWasNotAsked) {
   const failure why(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 3},
                     {{"a:1", answer::unreachable}});
-  EXPECT_EQ(why.message(), "unreachable: a:1; no quorum: 2 of 5 nodes left, 3 needed");
+  EXPECT_EQ(why.message(), "no quorum (2 of 5 nodes left, 3 needed): restore a:1 (unreachable)");
   const failure early(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 2}, {});
   EXPECT_NE(early.message().find("0 of 5 nodes said yes, 3 needed"), std::string::npos)
       << "they were, and have not answered yet";
@@ -174,8 +174,10 @@ TEST(Failure, SaysWhoHoldsItAndForHowLong) {
       << "another library's";
   EXPECT_EQ(failure(errc::held_by_other, split, {{"a:1", answer::refused, holder}}).message(),
             "held by web-7:811");
-  EXPECT_EQ(failure(errc::held_by_other, split, {{"a:1", answer::foreign, "no expiry"}}).message(),
-            "foreign key (no expiry): a:1; held by other: 1 of 5 nodes said yes, 3 needed");
+  EXPECT_EQ(
+      failure(errc::held_by_other, split, {{"a:1", answer::foreign, "no expiry"}}).message(),
+      "held by other (1 of 5 nodes said yes, 3 needed): find the program that owns the key on "
+      "a:1 (foreign key: no expiry)");
 }
 
 TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
@@ -203,23 +205,59 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
                      {"c:1", answer::guarded, "restarted", 58500ms}})
                 .message(),
             "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
-            "59 s; wait for them (lock_options::wait), or use durable nodes (appendonly yes, "
-            "appendfsync always, ?durable=1); ?ttl_limit=10s on all clients shortens the guard");
-  EXPECT_EQ(failure(errc::no_quorum, fresh,
-                    {{"a:1", answer::guarded, "promoted", 8s},
-                     {"b:1", answer::guarded, "restarted", 5s},
-                     {"c:1", answer::unreachable, "refused"}})
-                .message(),
-            "2 of 3 nodes may have forgotten locks: no new locks for another 8.0 s; "
-            "no vote for up to 8.0 s (promoted): a:1; unreachable (refused): c:1");
+            "59 s; wait for them (lock_options::wait)");
+  EXPECT_EQ(
+      failure(errc::no_quorum, fresh,
+              {{"a:1", answer::guarded, "promoted", 8s},
+               {"b:1", answer::guarded, "restarted", 5s},
+               {"c:1", answer::unreachable, "refused"}})
+          .message(),
+      "no quorum (0 of 3 nodes said yes, 2 needed): restore c:1 (unreachable: refused), and "
+      "wait for a:1 (no vote for up to 8.0 s: promoted); no vote for up to 5.0 s (restarted): b:1");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {{"a:1", answer::guarded, "promoted", 8s},
                      {"b:1", answer::timed_out},
                      {"c:1", answer::timed_out}})
                 .message(),
-            "timed out: b:1, c:1; no vote for up to 8.0 s (promoted): a:1; "
-            "no quorum: 0 of 3 nodes said yes, 2 needed")
-      << "the others would be too few all the same";
+            "no quorum (0 of 3 nodes said yes, 2 needed): check the load and the network of b:1, "
+            "c:1 (timed out); no vote for up to 8.0 s (promoted): a:1");
+}
+
+TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
+  EXPECT_EQ(failure(errc::no_quorum, {.nodes = 3, .quorum = 2, .faults = 2},
+                    {{"127.0.0.1:1", answer::guarded, "restarted", 61s},
+                     {"127.0.0.1:2", answer::unreachable, "refused"}})
+                .message(),
+            "no quorum (1 of 3 nodes left, 2 needed): restore 127.0.0.1:2 (unreachable: refused); "
+            "no vote for up to 61 s (restarted): 127.0.0.1:1");
+}
+
+TEST(a_failure, gives_the_remedy_for_a_refused_write) {
+  for (const auto& [error, remedy] :
+       {std::pair{"OOM command not allowed", "free memory on a:1"},
+        {"ERR Error running script (call to f_1): @user_script:4: @user_script: 4: -OOM no",
+         "free memory on a:1"},
+        {"MISCONF Errors writing to the AOF file", "repair the persistence of a:1"}}) {
+    const failure why(errc::no_quorum, {.nodes = 1, .quorum = 1, .faults = 1},
+                      {{"a:1", answer::error, error}});
+    EXPECT_NE(why.message().find(remedy), std::string::npos) << why.message();
+  }
+}
+
+TEST(a_failure, suspects_the_clock_of_the_client_only_if_a_quorum_of_clocks_has_jumped) {
+  const auto suspects = [](const node_answer& second) {
+    const failure why(errc::no_quorum, {.nodes = 3, .quorum = 2, .faults = 2},
+                      {{"a:1", answer::guarded, "clock stepped", 60s}, second});
+    return why.message().find("client's clock") < 100;
+  };
+  EXPECT_TRUE(suspects({"b:1", answer::guarded, "clock stepped", 60s}));
+  EXPECT_FALSE(suspects({"b:1", answer::guarded, "restarted", 60s}));
+  EXPECT_FALSE(suspects({"b:1", answer::unreachable}));
+}
+
+TEST(a_loss_by_a_clock_step, names_the_clock_of_the_client_too) {
+  const failure why(errc::lost, votes{}, {{"a:1", answer::guarded, "clock stepped", 5s}});
+  EXPECT_NE(why.message().find("client's clock"), std::string::npos) << why.message();
 }
 
 TEST(Failure, PutsItsDetailBeforeTheVote) {
@@ -257,9 +295,9 @@ TEST(Failure, NeverLetsAServerWriteToTheTerminal) {
                     "first\nsecond");
   const std::string text = why.message();
   EXPECT_EQ(text,
-            "no quorum of the nodes gave an answer: first\\x0asecond: 1 of 5 nodes said yes, "
-            "3 needed; refused (held by x\\x00y\\x1b[31m): a\\x0d\\x0ab:1; "
-            "server error (\\x7f\\x80\\xff\\x09caf\\xc3\\xa9): c:1");
+            "no quorum (1 of 5 nodes said yes, 3 needed): check c:1 (server error: "
+            "\\x7f\\x80\\xff\\x09caf\\xc3\\xa9); first\\x0asecond; "
+            "refused (held by x\\x00y\\x1b[31m): a\\x0d\\x0ab:1");
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));
     for (const char c : failure(errc::lost, one).message()) {

@@ -145,7 +145,8 @@ TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_o
                     {said, said, said}, "");
   EXPECT_EQ(
       why.message(),
-      "no vote (unconfirmed; why): m:1 (3 votes); no quorum: 0 of 3 nodes said yes, 2 needed");
+      "no quorum (0 of 3 nodes said yes, 2 needed): restore the witnesses of m:1 (3 votes) (no "
+      "vote: unconfirmed; why)");
 }
 
 }  // namespace

@@ -36,8 +36,9 @@ TEST(NodeChanges, TellOfAnotherServerProcess) {
   EXPECT_EQ(node.on_status(in(node_state::down), 1), kinds{event_kind::node_down});
   const kinds replaced{event_kind::node_replaced, event_kind::node_up, event_kind::node_guarded};
   EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::restarted), 2), replaced);
-  EXPECT_EQ(node.on_status(in(node_state::up), 0), kinds{}) << "it does not say any more";
-  EXPECT_EQ(node.on_status(in(node_state::up), 2), kinds{});
+  EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::restarted), 0), kinds{})
+      << "it does not say any more";
+  EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::restarted), 2), kinds{});
 }
 
 TEST(NodeChanges, TellOfEachReasonToBeGuarded) {
@@ -47,7 +48,7 @@ TEST(NodeChanges, TellOfEachReasonToBeGuarded) {
   EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::promoted), 1), guarded);
   EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::promoted), 1), kinds{});
   EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::clock_stepped), 1), guarded);
-  EXPECT_EQ(node.on_status(in(node_state::up), 1), kinds{});
+  EXPECT_EQ(node.on_status(in(node_state::up), 1), kinds{event_kind::node_up});
   EXPECT_EQ(node.on_status(in(node_state::up, no_vote_reason::clock_stepped), 1), guarded);
 }
 

@@ -11,6 +11,7 @@
 #include <set>
 #include <sstream>
 
+#include "redlock/election.h"
 #include "support/live.h"
 #include "support/locations.h"
 
@@ -45,6 +46,27 @@ TEST(a_prometheus_collector, gives_what_metrics_counts) {
        }) {
     EXPECT_NE(text.find("\n" + line + "\n"), std::string::npos) << line << "\nis not in\n" << text;
   }
+}
+
+TEST(a_prometheus_collector, shows_an_election_without_a_leader_and_the_refused_writes) {
+  masters nodes(1);
+  lock_manager locks(nodes.options());
+  const prometheus_collector collector(locks, {{"election", "mine"}});
+  const auto shows = [&](const std::string& text) {
+    return prometheus::TextSerializer().Serialize(collector.Collect()).find(text) !=
+           std::string::npos;
+  };
+  const std::string labels = R"({exported_election="mine",election="a\\xff"} )";
+  election vote(locks, "a\xff");
+  lease term = vote.campaign().value();
+  EXPECT_TRUE(shows("redlock_election_leaders" + labels + "1\n"));
+  EXPECT_TRUE(shows(R"(code="OOM"} 0)"));
+  nodes[0].command({"CONFIG", "SET", "maxmemory", "1"});
+  EXPECT_TRUE(succeeded(term.release()));
+  auto next = vote.campaign_async().future();
+  EXPECT_TRUE(eventually([&] { return !shows(R"(code="OOM"} 0)"); }));
+  EXPECT_TRUE(shows("redlock_election_leaders" + labels + "0\n"));
+  EXPECT_TRUE(shows("redlock_election_candidates" + labels + "1\n"));
 }
 
 TEST(a_prometheus_collector, puts_several_managers_on_one_valid_page) {

@@ -2,7 +2,7 @@
 
 redlock_test(cluster_test
   SOURCES calls_test.cc faults_test.cc lease_timing_test.cc lifetime_test.cc setup_test.cc
-          messages_test.cc
+          messages_test.cc operator_events_test.cc
           time_test.cc ttl_limit_test.cc
           node_loss_test.cc admission_test.cc local_waiters_test.cc fair_order_test.cc
           release_after_test.cc renew_ttl_test.cc stopped_test.cc election_test.cc

@@ -6,8 +6,8 @@
 //   lease::failure()                  why()
 //   node_status::guard, guarded()     no_vote, no_vote_text()
 // Structured bindings of `votes`, `node_status` and `tls_options` see the members of release
-// 20a68ef. Those of other types see all members, and releases add some. Positional initializers
-// follow that release up to `drift_factor` in `options`, and `no_vote` in `node_status`.
+// 20a68ef, and those of `metrics` the members of 0.4.0. Positional initializers follow release
+// 20a68ef up to `drift_factor` in `options`, and `no_vote` in `node_status`.
 // Nothing is [[deprecated]], because released programs must compile under -Werror.
 
 #ifndef REDLOCK_DETAIL_COMPAT_H
@@ -30,6 +30,7 @@ enum class errc;
 enum class answer : std::uint8_t;
 enum class node_state : std::uint8_t;
 struct lock_status;
+struct metrics;
 struct node_lock_status;
 struct node_status;
 struct tls_options;
@@ -98,11 +99,18 @@ constexpr auto bound_members(qualified<tls_options> auto& t) noexcept {
   return std::tie(t.ca_file, t.certificate_file, t.key_file, t.server_name, t.verify);
 }
 
+constexpr auto bound_members(qualified<metrics> auto& m) noexcept {
+  return std::tie(m.grants, m.failures, m.attempts, m.rollbacks, m.acquiring, m.leases, m.renewals,
+                  m.failed_renewals, m.ran_out, m.disowned, m.unconfirmed_releases, m.time_to_lock,
+                  m.hold_time, m.renewal_slack, m.quorum, m.nodes, m.admission_queue,
+                  m.admission_delay, m.voters, m.oldest_hold, m.longest_wait);
+}
+
 }  // namespace detail
 
 template <std::size_t I, class T>
 requires detail::qualified<T, votes> || detail::qualified<T, node_status> ||
-    detail::qualified<T, tls_options>
+    detail::qualified<T, tls_options> || detail::qualified<T, metrics>
 constexpr auto& get(T&& value) noexcept { return std::get<I>(detail::bound_members(value)); }
 
 }  // namespace redlock
@@ -122,5 +130,11 @@ template <>
 struct std::tuple_size<redlock::tls_options> : std::integral_constant<std::size_t, 5> {};
 template <std::size_t I>
 struct std::tuple_element<I, redlock::tls_options> : std::conditional<I == 4, bool, std::string> {};
+
+template <>
+struct std::tuple_size<redlock::metrics> : std::integral_constant<std::size_t, 21> {};
+template <std::size_t I>
+struct std::tuple_element<I, redlock::metrics>
+    : std::remove_reference<decltype(redlock::get<I>(std::declval<redlock::metrics&>()))> {};
 
 #endif  // REDLOCK_DETAIL_COMPAT_H

@@ -11,6 +11,7 @@
 #include <limits>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -28,10 +29,12 @@ class prometheus_families {
   explicit prometheus_families(const std::vector<label>& labels) noexcept : labels_(labels) {}
 
   // Always returns the same families in the same order.
-  [[nodiscard]] std::vector<family> of(const metrics& m) const {
+  [[nodiscard]] std::vector<family> of(const metrics& m,
+                                       const std::vector<local_lock>& elections) const {
     std::vector<family> all;
     add_locks(m, all);
     add_nodes(m, all);
+    add_elections(elections, all);
     return all;
   }
 
@@ -59,7 +62,8 @@ class prometheus_families {
     all.push_back(std::move(renewals));
     family losses = counters("losses", "Leases that were lost, by reason.");
     losses.metric = {count(m.ran_out, {{"reason", "ran_out"}}),
-                     count(m.disowned, {{"reason", "disowned"}})};
+                     count(m.disowned, {{"reason", "disowned"}}),
+                     count(m.reached_max_hold, {{"reason", "max_hold"}})};
     all.push_back(std::move(losses));
     all.push_back(counters("unconfirmed_releases", "Releases that no quorum has confirmed.",
                            m.unconfirmed_releases));
@@ -101,7 +105,10 @@ class prometheus_families {
       }
       connects.metric.push_back(count(n.status.connects, {node}));
       timeouts.metric.push_back(count(n.timeouts, {node}));
-      for (const auto& [code, times] : n.errors) {
+      // An alert watches these codes. Starting them at 0 makes their first error an increase.
+      std::map<std::string, std::uint64_t> by_code = n.errors;
+      for (const char* code : {"OOM", "MISCONF", "NOREPLICAS"}) by_code.try_emplace(code, 0);
+      for (const auto& [code, times] : by_code) {
         errors.metric.push_back(count(times, {node, {"code", code}}));
       }
       replies.metric.push_back(spread(n.reply_time, {node}));
@@ -109,6 +116,42 @@ class prometheus_families {
     for (family* f : {&up, &votes, &connects, &timeouts, &errors, &replies, &warnings}) {
       all.push_back(std::move(*f));
     }
+  }
+
+  void add_elections(const std::vector<local_lock>& elections, std::vector<family>& all) const {
+    family candidates = gauges("election_candidates", "Campaigns in progress, by election.");
+    family leaders = gauges("election_leaders", "Terms that are held, by election.");
+    for (const local_lock& e : elections) {
+      candidates.metric.push_back(of_election(e.resource, e.waiters));
+      leaders.metric.push_back(of_election(e.resource, e.leases));
+    }
+    all.push_back(std::move(candidates));
+    all.push_back(std::move(leaders));
+  }
+
+  // A user's own label may be named `election`. It is then renamed, as Prometheus would do.
+  metric of_election(std::string_view name, std::uint64_t now) const {
+    metric m = value(now, {});
+    for (label& l : m.label) {
+      if (l.name == "election") l.name = "exported_election";
+    }
+    m.label.push_back({"election", as_label_value(name)});
+    return m;
+  }
+
+  // A name is any bytes, but one that is not UTF-8 would make Prometheus reject the whole page.
+  static std::string as_label_value(std::string_view name) {
+    constexpr std::string_view digit = "0123456789abcdef";
+    std::string text;
+    for (const char c : name) {
+      const auto byte = static_cast<unsigned char>(c);
+      if (byte >= 0x20 && byte < 0x7f && c != '\\') {
+        text += c;
+      } else {
+        text += {'\\', 'x', digit[byte >> 4U], digit[byte & 15U]};
+      }
+    }
+    return text;
   }
 
   static family named(const std::string& name, const char* help, prometheus::MetricType type) {

@@ -5,14 +5,46 @@
 #include <algorithm>
 #include <utility>
 
-namespace redlock::detail {
+#include "core/safety/ballot.h"
 
-// Reports an acquire that has waited long, and again whenever its age has doubled. Made and
-// destroyed on the loop thread.
+namespace redlock::detail {
+namespace {
+
+// How often a long wait is checked for a new cause. A check builds a failure, and a manager can
+// have tens of thousands of waiters. This also limits the events of a cause that keeps changing.
+constexpr core::nanoseconds check_cause_every = std::chrono::seconds{5};
+
+}  // namespace
+
+// The cause of a wait, without the names and times that change while it stays the same.
+struct wait_cause {
+  errc code = errc::no_quorum;
+  std::uint32_t faults = 0;  // One bit for each answer that stands in the way of a quorum.
+
+  friend bool operator==(const wait_cause&, const wait_cause&) = default;
+};
+
+namespace {
+
+wait_cause cause_of_wait(const failure& why) noexcept {
+  wait_cause cause{why.code()};
+  if (why.code() == errc::held_by_other) return cause;
+  for (const node_answer& n : why.nodes()) {
+    if (core::vote_of(n.answer) == core::vote::fault) {
+      cause.faults |= 1U << static_cast<unsigned>(n.answer);
+    }
+  }
+  return cause;
+}
+
+}  // namespace
+
+// Reports an acquire that has waited long, and again whenever its age has doubled or its cause has
+// changed. Made and destroyed on the loop thread.
 class lease_record::wait_reporter final : private client::timer {
  public:
   wait_reporter(lease_record& r, const client::session& session, core::time_point first)
-      : record_(r), session_(session) {
+      : record_(r), session_(session), doubles_at_(first) {
     timers().set(*this, first);
   }
   wait_reporter(const wait_reporter&) = delete;
@@ -22,8 +54,14 @@ class lease_record::wait_reporter final : private client::timer {
  private:
   void on_time(core::time_point now) noexcept override {
     const core::nanoseconds waited = now - record_.entry_.since;
-    record_.report(event_kind::waiting, waited, {}, session_.why_waiting());
-    timers().set(*this, now + waited);
+    failure why = session_.why_waiting();
+    const wait_cause cause = cause_of_wait(why);
+    const bool has_doubled = now >= doubles_at_;
+    if (has_doubled) doubles_at_ = now + waited;
+    if (std::exchange(reported_, cause) != cause || has_doubled) {
+      record_.report(event_kind::waiting, waited, {}, std::move(why));
+    }
+    timers().set(*this, std::min(doubles_at_, now + check_cause_every));
   }
   [[nodiscard]] client::timer_queue& timers() noexcept {
     return record_.runtime_.driver().loop().timers();
@@ -31,6 +69,8 @@ class lease_record::wait_reporter final : private client::timer {
 
   lease_record& record_;
   const client::session& session_;
+  core::time_point doubles_at_;  // When the next regular report is due.
+  wait_cause reported_;
 };
 
 lease_record::lease_record(runtime& rt, const std::vector<std::string>& resources)
@@ -97,7 +137,11 @@ void lease_record::ended(std::optional<failure> why, loss how) {
   const bool is_lost = why && why->code() == errc::lost;
   runtime_.inventory().remove(entry_, now, [&] {
     if (!is_lost) return;
-    status().count([&](metrics& m) { ++(how == loss::ran_out ? m.ran_out : m.disowned); });
+    status().count([&](metrics& m) {
+      ++(how == loss::ran_out    ? m.ran_out
+         : how == loss::disowned ? m.disowned
+                                 : m.reached_max_hold);
+    });
   });
   report(is_lost ? event_kind::lost : event_kind::released, lasted, {}, std::move(why));
 }

@@ -25,7 +25,7 @@ class lease_record {
   ~lease_record();
 
   // Reports why `session` is waiting once the acquire is `age` old, and again whenever its age has
-  // doubled, until stop_waiting().
+  // doubled or the cause has changed, until stop_waiting().
   void watch(const client::session& session, core::nanoseconds age);
   void stop_waiting() noexcept;
 
@@ -40,7 +40,7 @@ class lease_record {
 
   // Only the first call after the grant counts. `why` is empty if the holder ended the lease. `how`
   // matters only for errc::lost.
-  enum class loss : bool { ran_out, disowned };
+  enum class loss : std::uint8_t { ran_out, disowned, max_hold };
   void ended(std::optional<failure> why = {}, loss how = loss::ran_out);
 
   [[nodiscard]] std::uint64_t fence() const noexcept { return entry_.fence; }

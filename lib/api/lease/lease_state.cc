@@ -374,11 +374,14 @@ void lease_state::on_expiring() noexcept {
 }
 
 bool lease_state::on_lost(failure why) noexcept {
-  const bool has_run_out = runtime_->now() >= validity_.deadline();
-  if (has_run_out && is_capped_ && runtime_->now() >= capped_from_) why = why_ran_out();
+  using loss = lease_record::loss;
+  loss how = runtime_->now() >= validity_.deadline() ? loss::ran_out : loss::disowned;
+  if (how == loss::ran_out && is_capped_ && runtime_->now() >= capped_from_) {
+    how = loss::max_hold;
+    why = why_ran_out();
+  }
   const auto source = stop_.end(state::lost, why);
-  record_.ended(this->why(),
-                has_run_out ? lease_record::loss::ran_out : lease_record::loss::disowned);
+  record_.ended(this->why(), how);
   end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
   return source ? signal_then_release(*source) : !validity_.was_ended_by_holder();
 }

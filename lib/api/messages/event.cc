@@ -11,9 +11,14 @@ using detail::in_best_unit;
 
 std::string about_node(event_kind what, const node_status& n) {
   std::string text = "node " + n.node;
-  if (what == event_kind::node_guarded) return text + ": " + n.no_vote_text();
+  if (what == event_kind::node_guarded) {
+    const bool is_about_clocks = n.no_vote == no_vote_reason::clock_stepped;
+    return text + ": " + n.no_vote_text() +
+           (is_about_clocks ? "; if all nodes show this, the client's clock has stopped" : "");
+  }
   if (what == event_kind::node_replaced) return text + " is another server process than before";
   text += " is " + std::string(to_string(n.state));
+  if (n.state == node_state::up && n.no_vote == no_vote_reason::none) text += " and votes";
   if (what == event_kind::node_down && !n.last_error.empty()) {
     text += ": ";
     detail::append_printable(text, n.last_error);
@@ -68,6 +73,11 @@ std::string_view to_string(event_kind k) noexcept {
       return "released";
   }
   return "unknown";
+}
+
+bool event::is_warning() const noexcept {
+  if (kind == event_kind::node_up) return !node.warnings.empty();
+  return kind != event_kind::granted && kind != event_kind::released;
 }
 
 std::string event::message() const {

@@ -103,11 +103,14 @@ metrics lock_inventory::completed(metrics m, clock::time_point now) noexcept {
 }
 
 // Holds come first, so an acquire that is granted meanwhile is not counted twice.
-std::vector<local_lock> lock_inventory::snapshot(clock::time_point now) {
+std::vector<local_lock> lock_inventory::snapshot(clock::time_point now, bool only_elections) {
   std::vector<local_lock> rows;
   {
     const std::lock_guard alone(snapshot_mutex_);
-    for (const list& one : lists_) copy_in_slices(one, now, rows);
+    for (const stage s : {stage::held, stage::waiting}) {
+      if (!only_elections) copy_in_slices(list_of(s, false), now, rows);
+      copy_in_slices(list_of(s, true), now, rows);
+    }
   }
   return one_row_each(std::move(rows));
 }

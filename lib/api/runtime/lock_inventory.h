@@ -57,8 +57,9 @@ class lock_inventory {
     const auto lock = lock_first();
     return completed(read(), now);
   }
-  // As lock_manager::locks().
-  [[nodiscard]] std::vector<local_lock> snapshot(clock::time_point now);
+  // As lock_manager::locks() or elections().
+  [[nodiscard]] std::vector<local_lock> snapshot(clock::time_point now,
+                                                 bool only_elections = false);
 
  private:
   struct list {

@@ -192,7 +192,8 @@ class runtime : public std::enable_shared_from_this<runtime> {
 // Starts the runtime that the options ask for. `caller` is an address in the code that creates the
 // manager. Throws lock_error, or std::system_error.
 [[nodiscard]] std::shared_ptr<runtime> start_runtime(options o, const void* caller);
-[[nodiscard]] std::shared_ptr<runtime> start_uv_runtime(options o, const void* caller);
+[[nodiscard]] std::shared_ptr<runtime> start_uv_runtime(options o, const void* caller,
+                                                        bool only_observes = false);
 [[nodiscard]] std::shared_ptr<runtime> start_virtual_runtime(options o);
 
 }  // namespace redlock::detail

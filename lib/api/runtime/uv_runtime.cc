@@ -253,8 +253,9 @@ void uv_runtime::call_back(platform::job completion) {
 
 }  // namespace
 
-std::shared_ptr<runtime> start_uv_runtime(options o, const void* caller) {
+std::shared_ptr<runtime> start_uv_runtime(options o, const void* caller, bool only_observes) {
   client::settings s = settings_of(o).value();
+  s.only_observes = only_observes;
   auto loop = std::make_unique<platform::uv::loop>(o.loop);
   auto made = std::make_shared<uv_runtime>(std::move(o), std::move(s), std::move(loop),
                                            platform::uv::code_pin(caller));

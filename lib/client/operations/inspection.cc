@@ -77,14 +77,15 @@ bool inspection::was_cut_off(core::node_id n, const protocol::node_reply& r) con
 }
 
 const protocol::call_words& inspection::on_write(const core::command& c,
-                                                 core::time_point /*now*/) noexcept {
+                                                 core::time_point now) noexcept {
   std::string key;
   protocol::assign_tagged(key, key_, settings_.key_prefix.size(), nodes_.tag(c.node));
   question_.bytes.clear();
   if (has_hash_.contains(c.node)) {
     protocol::append_inspect_holders(question_.bytes, key);
   } else {
-    protocol::append_inspect(question_.bytes, key);
+    protocol::append_inspect(question_.bytes, key,
+                             nodes_[c.node].inspector().may_read_counter(now));
   }
   return question_;
 }
@@ -248,14 +249,15 @@ std::optional<std::uint64_t> inspection::agreed_counter() const {
 
 void queue_inspection::ask(core::node_id n, core::time_point now) {
   queues_.resize(pool_.lane(lane_).size());
-  if (queues_[n].length) return;
+  if (queues_[n].length || !pool_.lane(lane_)[n].inspector().may_read_length(now)) return;
   pending_.insert(n);
   send(n, now);
 }
 
 void queue_inspection::send(core::node_id n, core::time_point now) {
   ++queues_[n].unsettled;
-  pool_.send_inspect(lane_, *this, n, inspect_kind::queue, now);
+  const auto kind = queues_[n].length ? inspect_kind::queue_entry : inspect_kind::queue_length;
+  pool_.send_inspect(lane_, *this, n, kind, now);
 }
 
 const protocol::call_words& queue_inspection::on_write(const core::command& c,
@@ -277,7 +279,9 @@ void queue_inspection::on_result(const core::command& c, const protocol::node_re
   queue& q = queues_[c.node];
   if (r.answer == answer::yes && !q.length) {
     q.length = r.waiting;
-    const bool may_ask = !is_stopped_ && pool_.lane(lane_).view().up.contains(c.node);
+    const lane_nodes& lane = pool_.lane(lane_);
+    const bool may_ask = !is_stopped_ && lane.view().up.contains(c.node) &&
+                         lane[c.node].inspector().may_read_entries(now);
     const std::size_t count = may_ask ? std::min(*q.length, waiters_seen_max) : 0;
     for (std::size_t i = 0; i < count; ++i) send(c.node, now);
   } else if (r.answer == answer::yes) {

@@ -78,7 +78,10 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     node_answer& one = nodes.back();
     const bool absent = a == answer::unreachable || a == answer::unsent || a == answer::denied ||
                         a == answer::duplicate || a == answer::replica;
-    if (a == answer::guarded) {
+    if (a == answer::guarded && lane.view().connecting.contains(n)) {
+      // After a pause of the client, a master counts as guarded until its witnesses have replied.
+      one.text = "not checked yet";
+    } else if (a == answer::guarded) {
       const core::guard::status guard = lane.table().guard_status(n);
       one.text = guard.ownership != owner_guard::none ? to_string(guard.ownership)
                                                       : to_string(guard.reason);

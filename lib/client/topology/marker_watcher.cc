@@ -10,8 +10,25 @@ void marker_watcher::watch(core::voter_id v, const core::marker& valid) {
   if (is_denied_ || voters_[v].requested == valid) return;
   forget(v);
   voters_[v].requested = valid;
+  if (trial_ == trial::sent) return postponed_.push_back(v);
+  if (trial_ == trial::none) trial_ = trial::sent;
+  send_watch(v);
+}
+
+void marker_watcher::send_watch(core::voter_id v) {
   pipeline_.enqueue({.plain = this, .voter = first_voter, .step = watch_key});
   keys_.push(v);
+}
+
+void marker_watcher::end_trial() {
+  trial_ = trial::answered;
+  for (const core::voter_id v : std::exchange(postponed_, {})) {
+    if (is_denied_) {
+      voters_[v].requested.reset();
+    } else {
+      send_watch(v);
+    }
+  }
 }
 
 // Redis cannot unwatch a single key, so this ends the watch for all voters. The marker of v must
@@ -26,12 +43,15 @@ void marker_watcher::verify() {
 
 void marker_watcher::end_watch(step with) {
   for (voter& one : voters_) one.requested.reset();
+  postponed_.clear();
   pipeline_.enqueue({.plain = this, .voter = first_voter, .step = with});
 }
 
 void marker_watcher::on_disconnected() noexcept {
   std::ranges::fill(voters_, voter{});
   while (!keys_.empty()) keys_.pop();
+  postponed_.clear();
+  trial_ = trial::none;
   is_verifying_ = is_denied_ = false;
 }
 
@@ -58,6 +78,7 @@ void marker_watcher::on_reply(const request& r, const redisReply& reply, core::t
   if (r.step == watch_key) {
     voters_[r.voter].watch = {.since = has_failed ? core::never : now};
     if (has_failed) voters_[r.voter].requested.reset();
+    end_trial();
   } else if (r.step != multi) {
     // EXEC returns nil instead of an array if a watched key was touched.
     const bool is_untouched = r.step == exec && reply.type == REDIS_REPLY_ARRAY;

@@ -49,6 +49,8 @@ class marker_watcher final : private query {
     core::marker_watch watch;  // The watch, according to the replies so far.
   };
 
+  void send_watch(core::voter_id v);
+  void end_trial();
   void end_watch(step with);
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
@@ -58,6 +60,10 @@ class marker_watcher final : private query {
   const std::span<const voter_names> names_;
   std::vector<voter> voters_;
   util::ring<core::voter_id> keys_;  // The voters of the WATCH commands that are still queued.
+  // A connection's first WATCH is sent alone, so that a user without the right is denied only once.
+  enum class trial : std::uint8_t { none, sent, answered };
+  trial trial_ = trial::none;
+  std::vector<core::voter_id> postponed_;  // The voters whose WATCH waits for that first reply.
   bool is_verifying_ = false;
   // True once this connection was denied WATCH. Asking again would fill the ACL log.
   bool is_denied_ = false;

@@ -107,6 +107,7 @@ void master_link::on_connected(core::time_point now) noexcept {
        .key_prefix = settings_.key_prefix,
        .node_timeout = settings_.node_timeout,
        .read_only = settings_.read_only_setup,
+       .only_observes = settings_.only_observes,
        .requires_noeviction = settings_.require_noeviction,
        .records_promotion = settings_.guards[entry_].restarts && !deployment_.has_markers(),
        .was_replica = was_replica_,
@@ -305,6 +306,7 @@ void master_link::disconnect(std::string why, const core::server_table::effects&
   name_check_.stop();
   watcher_.on_disconnected();
   limit_check_.on_disconnected();
+  inspector_.on_disconnected();
   last_error_ = std::move(why);
   queues_ = {.is_forbidden = queues_.is_forbidden};
   // Update the tables first. An operation must know that the node is down when it learns that its
@@ -332,7 +334,9 @@ void master_link::send(sender& from, const core::command& c, core::voter_id v) {
 // The health check also reads the markers of idle and guarded voters. A new guard then starts when
 // its cause occurs, and not only at the next vote (V5).
 void master_link::check_health() {
-  for (const core::voter_id v : voters_) checker_.read_marker(v);
+  if (marker_denial().empty()) {
+    for (const core::voter_id v : voters_) checker_.read_marker(v);
+  }
   checker_.read_clock();
   health_.start();
   limit_check_.check(own_tag());
@@ -405,7 +409,10 @@ void master_link::on_marker_error(core::voter_id v, const redisReply& error,
   status_.count_error(id_, text);
   // A client that may not read markers can never vote. A read-only client stays connected, since it
   // can inspect locks without them.
-  if (protocol::is_denied(error) && !settings_.read_only_setup) {
+  if (!protocol::is_denied(error)) return;
+  if (settings_.read_only_setup) {
+    server_.marker_denial = text;
+  } else {
     fail(protocol::error_from_reply("the marker " + deployment_.names()[v].marker_key, error), now);
   }
 }
@@ -498,6 +505,7 @@ node_snapshot master_link::status() const {
   s.entry = entry_;
   s.warnings = warnings();
   if (!address_.host.empty()) s.address = address_.name();
+  n.status.is_unchecked = is_up() && !marker_denial().empty();
   n.process = server_.who.process();
   n.is_listed =
       !deployment_.has_markers() || !voters_.empty() || (is_connecting() && id_ == entry_);

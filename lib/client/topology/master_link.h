@@ -129,6 +129,9 @@ class master_link final : private connector::listener,
   [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
   // Returns why `durable=1` is ignored for this server; empty if the setting is not ignored.
   [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
+  // Returns the server's error if this connection may not read markers; otherwise empty.
+  [[nodiscard]] const std::string& marker_denial() const noexcept { return server_.marker_denial; }
+  [[nodiscard]] const inspect_reader& inspector() const noexcept { return inspector_; }
   [[nodiscard]] bool may_subscribe() const noexcept {
     return settings_.wakeups && !subscriber_.is_denied();
   }

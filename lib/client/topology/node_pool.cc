@@ -188,9 +188,14 @@ void node_pool::publish(const master_link& s) {
   node_snapshot n = s.status();
   const lane_nodes* worst_lane = nullptr;
   core::node_id worst = 0;
+  n.status.by_lane.reserve(lanes_.size());
   for (const lane_nodes& l : lanes_) {
-    for (core::node_id node = 0; node < l.size() && s.is_up(); ++node) {
+    n.status.by_lane.push_back(0);
+    for (core::node_id node = 0; node < l.size(); ++node) {
       if (&l[node] != &s) continue;
+      ++n.status.possible;
+      if (!s.is_up()) continue;
+      if (l.eligible().contains(node)) ++n.status.by_lane.back();
       if (l.table().known().connecting.contains(node)) n.status.state = node_state::connecting;
       if (l.table().guard_status(node).until <= n.guarded_until) continue;
       n.guarded_until = l.table().guard_status(node).until;

@@ -14,6 +14,9 @@ namespace {
 // allowed ttl_limit, so a note lasts as long as any lease of a client with a limit.
 constexpr core::milliseconds note_lifetime = std::chrono::seconds{60};
 
+// How long inspections leave out a command that was denied. A new right takes effect after that.
+constexpr core::nanoseconds denial_pause = std::chrono::minutes{1};
+
 std::string duration_text(core::milliseconds t) {
   return t.count() % 1000 == 0 ? std::to_string(t.count() / 1000) + " s" : util::in_ms(t);
 }
@@ -155,9 +158,10 @@ std::optional<node_warning> limit_mismatch_check::warning() const {
 // ---- inspect_reader ----
 
 void inspect_reader::enqueue(sender& from, core::node_id n, inspect_kind kind, core::voter_id v) {
-  const step last = kind == inspect_kind::key    ? value_again
-                    : kind == inspect_kind::hash ? hash_fields
-                                                 : queue;
+  const step last = kind == inspect_kind::key            ? value_again
+                    : kind == inspect_kind::hash         ? hash_fields
+                    : kind == inspect_kind::queue_length ? queue_length
+                                                         : queue_entry;
   pipeline_.enqueue({.from = &from,
                      .plain = this,
                      .command = {.node = n},
@@ -171,7 +175,7 @@ void inspect_reader::write(const request& r, core::time_point now) noexcept {
   const auto expect = [&](step s) {
     pipeline_.expect_reply({.plain = this, .priority = r.priority, .step = s}, now);
   };
-  if (r.step != queue) expect(key_left);
+  if (r.step == value_again || r.step == hash_fields) expect(key_left);
   if (r.step == value_again) {
     expect(value);
     expect(counter);
@@ -181,7 +185,14 @@ void inspect_reader::write(const request& r, core::time_point now) noexcept {
 
 void inspect_reader::on_reply(const request& r, const redisReply& reply, core::time_point /*sent*/,
                               core::time_point now) noexcept {
-  if (r.step == queue) return r.from->on_result(r.command, protocol::read_queue(reply), now);
+  if (protocol::is_denied(reply) && !protocol::is_redirection(reply)) {
+    if (r.step == counter) counter_denied_until_ = now + denial_pause;
+    if (r.step == queue_length) length_denied_until_ = now + denial_pause;
+    if (r.step == queue_entry) entries_denied_until_ = now + denial_pause;
+  }
+  if (r.step == queue_length || r.step == queue_entry) {
+    return r.from->on_result(r.command, protocol::read_queue(reply), now);
+  }
   if (r.step == key_left) return prelude_.on_key_left(reply);
   if (r.step == value) return prelude_.on_value(reply);
   if (r.step == counter) return prelude_.on_counter(reply);

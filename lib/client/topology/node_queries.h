@@ -129,9 +129,10 @@ class limit_mismatch_check final : private query {
 
 // What an inspection reads from one node.
 enum class inspect_kind : std::uint8_t {
-  key,    // The lock's key, with protocol::append_inspect().
-  hash,   // The holders in its hash, with protocol::append_inspect_holders().
-  queue,  // The lock's queue, with one LLEN or LINDEX.
+  key,           // The lock's key, with protocol::append_inspect().
+  hash,          // The holders in its hash, with protocol::append_inspect_holders().
+  queue_length,  // The length of the lock's queue, with LLEN.
+  queue_entry,   // One entry of that queue, with LINDEX.
 };
 
 // inspect_reader: writes the commands that inspect a lock on one server, and combines their replies
@@ -144,12 +145,34 @@ class inspect_reader final : private query {
 
   // `from` supplies the commands' text, and gets one result for all of their replies.
   void enqueue(sender& from, core::node_id n, inspect_kind kind, core::voter_id v);
+  void on_disconnected() noexcept {
+    counter_denied_until_ = length_denied_until_ = entries_denied_until_ = {};
+  }
+
+  // These are false for a while after a denial, since each further one would go into the ACL log.
+  [[nodiscard]] bool may_read_counter(core::time_point now) const noexcept {
+    return now >= counter_denied_until_;
+  }
+  [[nodiscard]] bool may_read_length(core::time_point now) const noexcept {
+    return now >= length_denied_until_;
+  }
+  [[nodiscard]] bool may_read_entries(core::time_point now) const noexcept {
+    return now >= entries_denied_until_;
+  }
 
  private:
-  // Says which reply is expected. A request gets one or more replies. Its last reply is
-  // `value_again`, `hash_fields` or `queue`, and completes the result. The replies `key_left`,
-  // `value` and `counter` come earlier.
-  enum step : std::uint8_t { value_again, hash_fields, queue, key_left, value, counter };
+  // Says which reply is expected. A request gets one or more replies. Its last reply is one of the
+  // first four, and completes the result. The replies `key_left`, `value` and `counter` come
+  // earlier.
+  enum step : std::uint8_t {
+    value_again,
+    hash_fields,
+    queue_length,
+    queue_entry,
+    key_left,
+    value,
+    counter
+  };
 
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
@@ -157,6 +180,9 @@ class inspect_reader final : private query {
 
   command_pipeline& pipeline_;
   protocol::inspect_prelude prelude_;
+  core::time_point counter_denied_until_{};
+  core::time_point length_denied_until_{};
+  core::time_point entries_denied_until_{};
 };
 
 }  // namespace redlock::client

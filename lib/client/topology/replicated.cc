@@ -140,7 +140,7 @@ bool replicated::is_stuck(core::time_point now) const noexcept {
 void replicated::start_marker_action(core::voter_id id, core::time_point now) noexcept {
   using enum core::voter_guard::marker_action;
   voter& v = voters_[id];
-  if (!v.link->is_up()) return;
+  if (!v.link->is_up() || !v.link->marker_denial().empty()) return;
   marker_watcher& watcher = v.link->watcher();
   const auto action =
       v.guard.next_action(server_of(v), has_slots() ? &watcher.of(id) : nullptr, now);
@@ -232,8 +232,10 @@ std::string replicated::explain(core::voter_id id, const core::guard::status& st
     return why_no_majority(failures);
   }
   if (why != owner_guard::unmarked) return {};
+  if (!v.link->marker_denial().empty()) return "its marker: " + v.link->marker_denial();
   if (!v.marker_error.empty()) return "its marker: " + v.marker_error;
-  if (!guard_config_.writes_markers) return "a client with read_only_setup writes no marker";
+  if (!guard_config_.writes_markers)
+    return "no client has written its marker yet, and this one only reads";
   if (owner.named_by_others_since) return "its marker is being written";
   return "too few other witnesses name it for a new marker" + because;
 }

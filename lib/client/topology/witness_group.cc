@@ -6,10 +6,26 @@
 namespace redlock::client {
 namespace {
 
-// A message names at most this many failed witnesses, to stay readable.
+// A message gives at most this many reasons, and as many witnesses for each, to stay readable.
 constexpr std::size_t failures_named_max = 3;
 // Bounds the extra connections that a client opens when no master replies.
 constexpr std::size_t replicas_polled_max = 8;
+
+// Describes the failure of the first witness, and removes all that have the same one.
+std::string take_same_failures(std::vector<const witness_link*>& failed) {
+  const std::string reason = failed.front()->failure()->message;
+  const auto is_same = [&reason](const witness_link* s) { return s->failure()->message == reason; };
+  std::string names;
+  std::size_t count = 0;
+  for (const witness_link* const s : failed) {
+    if (!is_same(s) || ++count > failures_named_max) continue;
+    names += count == 1 ? s->name() : ", " + s->address().name();
+  }
+  if (count > failures_named_max)
+    names += " and " + std::to_string(count - failures_named_max) + " more";
+  std::erase_if(failed, is_same);
+  return names + ": " + reason;
+}
 
 }  // namespace
 
@@ -171,25 +187,24 @@ bool witness_group::awaits_first_replies() const noexcept {
 
 protocol::connect_error witness_group::failures() const {
   std::size_t polled = 0;
-  std::vector<const protocol::connect_error*> all;
+  std::vector<const witness_link*> failed;
   for (const auto& s : links_) {
     polled += s->address().host.empty() ? 0 : 1;
-    if (s->failure()) all.push_back(&*s->failure());
+    if (s->failure()) failed.push_back(s.get());
   }
-  const auto is_denied = [](const protocol::connect_error* r) {
-    return r->down_reason == answer::denied;
+  const auto is_denied = [](const witness_link* s) {
+    return s->failure()->down_reason == answer::denied;
   };
-  const auto denied = static_cast<std::size_t>(std::ranges::count_if(all, is_denied));
-  std::stable_partition(all.begin(), all.end(), is_denied);
+  const auto denied = static_cast<std::size_t>(std::ranges::count_if(failed, is_denied));
+  std::stable_partition(failed.begin(), failed.end(), is_denied);
   protocol::connect_error result;
-  if (denied > 0 && polled - denied <= polled / 2) result = *all.front();
+  if (denied > 0 && polled - denied <= polled / 2) result = *failed.front()->failure();
   std::vector<std::string> reasons;
   for (const auto& s : links_) {
     if (!s->leads_failover()) continue;
-    reasons.push_back("Sentinel " + s->address().name() +
-                      " leads a failover, and names no master until that is over");
+    reasons.push_back(s->name() + " leads a failover, and names no master until that is over");
   }
-  for (const protocol::connect_error* const r : all) reasons.push_back(r->message);
+  while (!failed.empty()) reasons.push_back(take_same_failures(failed));
   result.message.clear();
   for (std::size_t i = 0; i < std::min(reasons.size(), failures_named_max); ++i) {
     result.message.append(i > 0 ? "; " : "").append(reasons[i]);

@@ -81,7 +81,11 @@ void witness_link::send_first_poll(core::time_point now) noexcept {
   slow_at_ = core::never;
   refuses_connections_ = false;
   connection& to = connector_.new_connection();
-  protocol::append_login(to.out(), connector_.login(), settings_.connection_name);
+  if (settings_.only_observes) {
+    protocol::append_auth(to.out(), connector_.login());
+  } else {
+    protocol::append_login(to.out(), connector_.login(), settings_.connection_name);
+  }
   send_poll(to, step::login, now);
 }
 
@@ -134,7 +138,7 @@ void witness_link::on_login(const redisReply& reply, core::time_point now) noexc
   const std::string& password = connector_.login().password;
   std::optional<protocol::connect_error> why =
       protocol::read_auth(reply, !password.empty(), protocol::password_hint(password));
-  expects_ = step::name;
+  expects_ = settings_.only_observes ? step::poll : step::name;
   if (!why) return;
   if (why->down_reason == answer::denied) explain_denied_login(*why);
   fail(*std::move(why), now);
@@ -225,7 +229,6 @@ void witness_link::fail(protocol::connect_error why, core::time_point now) noexc
 void witness_link::report_failure(protocol::connect_error why, core::time_point now) noexcept {
   awaits_first_reply_ = false;
   slow_at_ = core::never;
-  why.message = kind_ + ' ' + address_.name() + ": " + why.message;
   failure_ = std::move(why);
   group_.on_witness_failed(now);
 }

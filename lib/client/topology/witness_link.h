@@ -69,6 +69,8 @@ class witness_link : private connector::listener, private timer {
   [[nodiscard]] const std::optional<protocol::connect_error>& failure() const noexcept {
     return failure_;
   }
+  // Returns the witness's name for messages, such as "Sentinel 10.0.0.1:26379".
+  [[nodiscard]] std::string name() const { return kind_ + ' ' + address_.name(); }
 
  protected:
   // `kind` is what messages call such a server, for example "Sentinel".

@@ -41,6 +41,13 @@ class eviction : public scripted_world, public ::testing::WithParamInterface<top
     settle();
   }
 
+  // A master of a Sentinel group or cluster starts guarded, and is reported once more when it
+  // votes.
+  std::size_t ups_of_voters() const {
+    const auto votes = [](const std::string& text) { return text.find("and votes") != text.npos; };
+    return static_cast<std::size_t>(std::ranges::count_if(node_ups_, votes));
+  }
+
   std::optional<replicated_set> set_;
   endpoint node_;
   std::string memory_;
@@ -53,7 +60,7 @@ class eviction : public scripted_world, public ::testing::WithParamInterface<top
 TEST_P(eviction, gives_one_warning_and_locks_keep_working) {
   start_with(evicting_memory);
   EXPECT_TRUE(mentions(warnings(), "eviction: it can evict"));
-  ASSERT_EQ(node_ups_.size(), locks_->nodes().size());
+  ASSERT_EQ(ups_of_voters(), locks_->nodes().size());
   EXPECT_TRUE(mentions(node_ups_[0], "volatile-lru"));
   EXPECT_EQ(try_lock(), "granted");
 }
@@ -75,7 +82,7 @@ TEST_P(eviction, is_followed_while_connected) {
   memory_ = safe_memory;
   settle();
   EXPECT_EQ(warnings(), "");
-  EXPECT_EQ(node_ups_.size(), 3 * locks_->nodes().size());
+  EXPECT_EQ(ups_of_voters(), 3 * locks_->nodes().size());
 }
 
 TEST_P(eviction, is_ruled_out_by_maxmemory_0_but_not_by_a_hidden_limit) {

@@ -1,0 +1,163 @@
+#include "api/messages/outage_text.h"
+
+#include <algorithm>
+
+#include "api/messages/printable.h"
+#include "core/safety/ballot.h"
+#include "protocol/errors.h"
+#include "redlock/status.h"
+#include "util/user_input.h"
+
+namespace redlock::detail {
+namespace {
+
+constexpr std::string_view own_clock_hint =
+    "the client's clock may have stopped, as in a paused virtual machine";
+
+// The text of a `guarded` answer starts with the name of the guard.
+template <class Guard>
+bool has_guard(std::string_view text, Guard guard) noexcept {
+  return text.starts_with(to_string(guard));
+}
+
+// True for a guard that ends by itself, at a known time.
+bool ends_by_itself(answer a, std::chrono::nanoseconds left) noexcept {
+  return a == answer::guarded && left > std::chrono::nanoseconds{0};
+}
+
+// `node` is an endpoint::name().
+bool is_local_node(std::string_view node) {
+  const std::string host = util::lower_case(node.substr(0, node.rfind(':')));
+  const bool is_numeric = host.find_first_not_of("0123456789.") == host.npos;
+  return node.starts_with("unix:/") || (is_numeric && host.starts_with("127.")) ||
+         host == "[::1]" || host == "localhost" || host == "localhost.";
+}
+
+bool has_stepped(const answer_group& g) noexcept {
+  return g.kind == answer::guarded && has_guard(g.text, no_vote_reason::clock_stepped);
+}
+
+// A client sees a step as a change in the difference of two clocks. If a quorum shows one, its own
+// clock is the likelier cause.
+bool may_be_own_clock(const answer_group& g, const votes& all) noexcept {
+  return has_stepped(g) && g.nodes.size() >= all.quorum;
+}
+
+std::string_view remedy_for_error(std::string_view error) noexcept {
+  const std::string_view code = protocol::code_of_error(error);
+  if (code == "OOM") return "free memory on";
+  if (code == "MISCONF") return "repair the persistence of";
+  if (code == "NOREPLICAS") return "restore the replicas of";
+  if (code == "CLUSTERDOWN") return "restore the cluster of";
+  if (code == "BUSY") return "end the script on";
+  if (code == "LOADING") return "wait for";
+  return "check";
+}
+
+// Returns the words that precede the names of the nodes.
+std::string_view remedy_for(const answer_group& g) noexcept {
+  switch (g.kind) {
+    case answer::unreachable:
+      return "restore";
+    case answer::timed_out:
+      return "check the load and the network of";
+    case answer::error:
+      return remedy_for_error(g.text);
+    case answer::denied:
+      return "correct the access to";
+    case answer::replica:
+      return "list a master instead of";
+    case answer::duplicate:
+      return "list another server instead of";
+    case answer::foreign:
+      return "find the program that owns the key on";
+    case answer::guarded:
+      if (has_guard(g.text, owner_guard::unconfirmed)) return "restore the witnesses of";
+      return has_guard(g.text, owner_guard::unmarked) ? "check" : "wait for";
+    default:
+      return "wait for";
+  }
+}
+
+// True if this answer tells more about the cause than the error code does.
+bool is_cause_of(errc code, answer a) noexcept {
+  if (code == errc::bad_configuration) return core::is_permanent(a);
+  if (code == errc::no_quorum) return core::vote_of(a) == core::vote::fault;
+  return code == errc::held_by_other && a == answer::foreign;
+}
+
+// The number of nodes that a quorum lacks, if all that have no fault agree.
+std::size_t missing_votes(const votes& all) noexcept {
+  const std::size_t able = all.nodes - std::min(all.nodes, all.faults);
+  return all.quorum - std::min<std::size_t>(all.quorum, able);
+}
+
+}  // namespace
+
+std::string describe_guards(std::span<const node_answer> nodes, const votes& all) {
+  std::vector<std::chrono::nanoseconds> ends;
+  bool have_all_started = true;
+  bool are_all_local = true;
+  for (const node_answer& n : nodes) {
+    if (!ends_by_itself(n.answer, n.left)) continue;
+    ends.push_back(n.left);
+    have_all_started = have_all_started && has_guard(n.text, no_vote_reason::restarted);
+    are_all_local = are_all_local && is_local_node(n.node);
+  }
+  const std::size_t missing = missing_votes(all);
+  if (missing == 0 || ends.size() < std::max<std::size_t>(all.faults, missing)) return {};
+  std::ranges::sort(ends);
+  const std::vector<answer_group> groups = group_answers(nodes);
+  const std::string share = std::to_string(ends.size()) + " of " + std::to_string(all.nodes);
+  std::string text = share + " nodes " + (have_all_started ? "have just started and " : "") +
+                     "may have forgotten locks";
+  if (may_be_own_clock(groups.front(), all)) {
+    text = share + " nodes' clocks seem to have jumped, but " + std::string(own_clock_hint);
+  }
+  text += ": no new locks for another " + in_seconds(ends[missing - 1]) +
+          "; wait for them (lock_options::wait)";
+  for (const answer_group& g : groups) {
+    const bool is_news = g.text != to_string(no_vote_reason::restarted) || !have_all_started ||
+                         ends.size() < all.nodes;
+    if (g.kind == answer::guarded && is_news) text += "; " + g.reason() + ": " + g.names();
+  }
+  // Elsewhere this may be a real outage, in which the advice would admit a second holder. Only
+  // standalone nodes are guarded as "restarted".
+  if (have_all_started && are_all_local && ends.size() == all.nodes) {
+    text +=
+        "; for throw-away servers, ?restart_guard=0 in their URIs turns the guard off, at the risk "
+        "of a second holder after a restart";
+  }
+  return text;
+}
+
+std::string clock_note(std::span<const answer_group> groups) {
+  return std::ranges::any_of(groups, has_stepped) ? "; " + std::string(own_clock_hint) : "";
+}
+
+std::string take_remedies(errc code, const votes& all, std::vector<answer_group>& groups) {
+  const auto is_cause = [code](const answer_group& g) { return is_cause_of(code, g.kind); };
+  if (std::ranges::none_of(groups, is_cause)) return {};
+  // Nothing shortens a guard, so the faults that an operator can mend come first.
+  std::stable_partition(groups.begin(), groups.end(),
+                        [](const answer_group& g) { return !ends_by_itself(g.kind, g.left); });
+  std::string text;
+  std::size_t regained = 0;
+  for (auto g = groups.begin(); g != groups.end();) {
+    if (!is_cause(*g)) {
+      ++g;
+      continue;
+    }
+    text.append(text.empty() ? "" : ", and ").append(remedy_for(*g)).append(" ");
+    text += g->names() + " (" + g->label();
+    if (const std::string reason = g->reason(); !reason.empty()) text += ": " + reason;
+    if (may_be_own_clock(*g, all)) text.append("; ").append(own_clock_hint);
+    text += ")";
+    regained += g->nodes.size();
+    g = groups.erase(g);
+    if (regained >= missing_votes(all)) break;
+  }
+  return text;
+}
+
+}  // namespace redlock::detail

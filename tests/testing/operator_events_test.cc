@@ -1,0 +1,86 @@
+// What events and metrics tell an operator about guards, long waits, max_hold and elections.
+
+#include <string>
+#include <vector>
+
+#include "redlock/election.h"
+#include "testing/on_cluster.h"
+
+namespace redlock::testing {
+namespace {
+
+struct an_operator : on_cluster {
+  options logging() {
+    options o = nodes.options();
+    o.on_event = [this](const event& e) { log.push_back(e); };
+    return o;
+  }
+
+  std::vector<event> log;
+  lock_manager observed{logging()};
+};
+
+TEST_F(an_operator, sees_when_a_guard_ends) {
+  nodes.advance(1s);
+  nodes.restart(1);
+  nodes.advance(55s);
+  ASSERT_EQ(log.back().kind, event_kind::node_guarded);
+  const std::string name = log.back().node.node;
+  log.clear();
+  nodes.advance(15s);
+  ASSERT_EQ(log.size(), 1U);
+  EXPECT_EQ(log[0].message(), "node " + name + " is up and votes");
+  EXPECT_FALSE(log[0].is_warning());
+}
+
+TEST_F(an_operator, sees_when_the_cause_of_a_long_wait_changes_and_only_then) {
+  const lease held = rival.acquire("r").value();
+  const started waiter(observed.acquire_async("r", {.wait = 1h}));
+  nodes.advance(330s);  // the next regular report comes at 640 s
+  const auto causes_within = [&](nanoseconds time) {
+    log.clear();
+    nodes.advance(time);
+    std::vector<errc> causes;
+    for (const event& e : log) {
+      if (e.kind == event_kind::waiting) causes.push_back(e.why.value().code());
+    }
+    return causes;
+  };
+  EXPECT_TRUE(causes_within(60s).empty());
+  nodes.cut_off(observed);
+  EXPECT_EQ(causes_within(10s), std::vector{errc::no_quorum});
+  EXPECT_TRUE(causes_within(60s).empty());
+  nodes.reconnect(observed);
+  EXPECT_EQ(causes_within(20s), std::vector{errc::held_by_other});
+}
+
+TEST_F(an_operator, does_not_find_max_hold_among_the_faults_of_the_nodes) {
+  const lease hung = observed.acquire("r", {.ttl = 2s, .max_hold = 5s}).value();
+  nodes.advance(6s);
+  const lease cut = observed.acquire("s", {.ttl = 2s, .max_hold = 1min}).value();
+  EXPECT_EQ(observed.metrics().reached_max_hold, 1U);
+  EXPECT_EQ(observed.metrics().ran_out, 0U);
+  stop_all();
+  nodes.advance(3s);
+  EXPECT_EQ(observed.metrics().reached_max_hold, 1U);
+  EXPECT_EQ(observed.metrics().ran_out, 1U);
+}
+
+TEST_F(an_operator, sees_the_elections_apart_from_other_locks) {
+  const lease plain = observed.acquire("r").value();
+  election first(observed, "led");
+  election theirs(rival, "wanted");
+  election second(observed, "wanted");
+  const lease term = first.campaign().value();
+  const lease their_term = theirs.campaign().value();
+  const started standby(second.campaign_async());
+  nodes.advance(1s);
+  const std::vector<local_lock> all = observed.elections();
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(std::tuple(all[0].resource, all[0].leases, all[0].waiters), std::tuple("led", 1U, 0U));
+  EXPECT_EQ(std::tuple(all[1].resource, all[1].leases, all[1].waiters),
+            std::tuple("wanted", 0U, 1U));
+}
+
+}  // namespace
+}  // namespace redlock::testing
