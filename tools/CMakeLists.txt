@@ -7,6 +7,7 @@ add_executable(redlock_tool
   redlock/arguments/command_line.cc
   redlock/arguments/command_options.cc
   redlock/arguments/duration.cc
+  redlock/arguments/help_text.cc
   redlock/arguments/node_list.cc
   redlock/arguments/parser.cc
   redlock/commands/acquire.cc
@@ -19,7 +20,9 @@ add_executable(redlock_tool
   redlock/commands/run.cc
   redlock/commands/sandbox.cc
   redlock/commands/status.cc
+  redlock/commands/top.cc
   redlock/commands/waiting.cc
+  redlock/diagnostics/long_locks.cc
   redlock/diagnostics/server_probes.cc
   redlock/diagnostics/lock_scan.cc
   redlock/diagnostics/change_report.cc
@@ -37,6 +40,7 @@ add_executable(redlock_tool
   redlock/main.cc
   redlock/output/error_text.cc
   redlock/output/json.cc
+  redlock/output/lock_table.cc
   redlock/output/message_queue.cc
   redlock/output/status_text.cc
   redlock/output/streams.cc
@@ -46,6 +50,7 @@ add_executable(redlock_tool
   redlock/output/waiter_text.cc
   redlock/process/descendants.cc
   redlock/process/group_job.cc
+  redlock/process/key_reader.cc
   redlock/process/program.cc
   redlock/process/signal_copies.cc
   redlock/process/signals.cc

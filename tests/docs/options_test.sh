@@ -1,6 +1,6 @@
 #!/bin/sh
 # options_test.sh REDLOCK: every option that the documentation gives a `redlock` command exists,
-# and the man page names every option of every command.
+# and the man page names every option of every command, and every finding of `doctor`.
 set -eu
 redlock=$1
 cd "$(dirname "$0")/../.."
@@ -10,7 +10,7 @@ seen=0
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-commands=$("$redlock" --help | sed -n '/^Subcommands:/,$s/^  \([a-z]*\) .*/\1/p' | paste -sd '|')
+commands=$("$redlock" --help | sed -n '/^Subcommands:/,/^$/s/^  \([a-z]*\) .*/\1/p' | paste -sd '|')
 
 # One command a line, cut where its own CMD begins.
 sed -z 's/\\\n//g' ./*.md docs/*.md docs/*/*.md |
@@ -41,5 +41,16 @@ for command in $(echo "$commands" | tr '|' ' '); do
       failed=yes
     fi
   done
+done
+
+findings=$(cat tools/redlock/diagnostics/*.cc | tr -s '\n ' ' ' |
+  grep -oE '(severity::(unsafe|weak), |add\()"[a-z_]+"' | cut -d '"' -f 2 | sort -u)
+[ "$(echo "$findings" | wc -l)" -gt 25 ] || failed=yes
+sed -n '/^\\fBfinding\\fR is one of/,/^\.SH/p' "$work/man" >"$work/findings"
+for finding in $findings; do
+  if ! grep -qE "(^| |replica_)${finding}[,. ]" "$work/findings"; then
+    echo "the man page lacks the finding $finding"
+    failed=yes
+  fi
 done
 [ -z "$failed" ]

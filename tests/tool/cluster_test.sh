@@ -39,10 +39,19 @@ check_settings() {
   order 3 ACL SETUSER locker '-cluster|nodes'
   says 1 ":$(port_of 1) .*maxmemory-policy is allkeys-lru" doctor --node "${REDLOCK_NODES/:\/\//://locker:a@}"
   expect_line "$scratch/exits.out" ":$(port_of 1) .*cluster-require-full-coverage is yes"
-  expect_line "$scratch/exits.out" "$(port_of 2) ACL SETUSER locker '\+cluster\|myid'$"
-  expect_line "$scratch/exits.out" "$(port_of 2) ACL SETUSER locker \+spublish \+ssubscribe$"
-  expect_line "$scratch/exits.out" "$(port_of 3) ACL SETUSER locker '\+cluster\|nodes'$"
+  expect_line "$scratch/exits.out" "$(port_of 2) ACL SETUSER locker '\+cluster\|myid'  # save it"
+  expect_line "$scratch/exits.out" "$(port_of 2) ACL SETUSER locker \+spublish \+ssubscribe  # save it"
+  expect_line "$scratch/exits.out" "$(port_of 3) ACL SETUSER locker '\+cluster\|nodes'  # save it"
   order 1 CONFIG SET maxmemory-policy noeviction cluster-require-full-coverage no
+}
+
+# Each run is a new client, which checks the three masters in a random order.
+check_one_full_master() {
+  local n
+  order 1 CONFIG SET maxmemory 1
+  for n in $(seq 20); do answers 0 "$redlock" run "full/$n" -- true; done
+  says 1 '-> free memory' doctor
+  order 1 CONFIG SET maxmemory 0
 }
 
 check_failover() {
@@ -76,6 +85,7 @@ it_works_on_a_cluster() {
   check_mixed_list
   says 1 'stop all clients' doctor --change-to "${REDLOCK_NODES/votes=3/votes=1}"
   check_settings
+  check_one_full_master
   check_failover
   check_shared_lane
 }

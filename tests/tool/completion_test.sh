@@ -41,6 +41,20 @@ it_completes_in_bash() {
   [ -z "$(in_bash redlock run r -- redlock s)" ] || fail "CMD is none of ours"
 }
 
+it_has_help_that_fits_and_begins_with_the_options_of_the_command() {
+  local command
+  expect 0 "$redlock" help >"$scratch/help"
+  expect_line "$scratch/help" '^ +export REDLOCK_NODES='
+  for command in $(in_bash redlock ''); do
+    expect 0 "$redlock" help "$command" >"$scratch/one"
+    "$redlock" "$command" --help | cmp - "$scratch/one" || fail "two texts for $command"
+    cat "$scratch/one" >>"$scratch/help"
+  done
+  if grep -E '.{81}' "$scratch/help"; then fail "these lines are too long"; fi
+  [ "$(in_bash redlock run -- | cut -d ' ' -f 1)" = --ttl ] || fail "$(in_bash redlock run --)"
+  expect 64 "$redlock" help nothing
+}
+
 it_completes_in_zsh() {
   in_zsh redlock ''
   expect_line "$scratch/zsh" '^doctor:Check the nodes for unsafe'

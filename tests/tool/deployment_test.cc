@@ -78,8 +78,8 @@ TEST(the_tool, uses_the_key_prefix_the_client_name_and_the_quorum) {
 
 TEST(the_tool, names_the_ways_out_on_fresh_servers) {
   const redis_server fresh;
-  EXPECT_TRUE(tool(fresh.uri(), "run r -- true")
-                  .is(69, {"just started", "--wait", "durable=1", "restart_guard=0"}));
+  EXPECT_TRUE(
+      tool(fresh.uri(), "run r -- true").is(69, {"just started", "--wait", "restart_guard=0"}));
 }
 
 TEST(the_tool, reads_while_writes_are_paused) {

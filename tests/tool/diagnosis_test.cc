@@ -37,8 +37,11 @@ std::vector<node_report> sound(std::size_t count) {
 }
 
 client_view all_voting(std::size_t count) {
-  client_view seen{.nodes = std::vector<node_status>(count), .refusal = {}};
-  for (node_status& n : seen.nodes) n.state = node_state::up;
+  client_view seen{.nodes = std::vector<node_votes>(count), .refusal = {}};
+  for (node_votes& n : seen.nodes) {
+    n.state = node_state::up;
+    n.by_lane = {1};
+  }
   return seen;
 }
 
@@ -179,11 +182,23 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_master_of_a_cluster) {
 TEST(a_diagnosis, finds_a_lane_without_a_quorum_that_the_scratch_lock_has_missed) {
   std::vector<node_report> all = masters(3, topology::cluster);
   all[0].error = "gone";
-  topology_poll shared = cluster_survey(3);
-  shared.table.owners[1] = fake_master(0);
-  EXPECT_EQ(cluster_names(all), strings{"unsafe unreachable n0"});
-  EXPECT_EQ(cluster_names(all, all_voting(3), shared),
-            (strings{"unsafe unreachable n0", "unsafe quorum"}));
+  client_view seen = all_voting(3);
+  for (node_votes& n : seen.nodes) n.by_lane = {1, 1};
+  EXPECT_EQ(cluster_names(all, seen), strings{"unsafe unreachable n0"});
+  seen.nodes[0].by_lane = {1, 2};
+  seen.nodes[1].by_lane = {1, 0};
+  EXPECT_EQ(cluster_names(all, seen), (strings{"unsafe unreachable n0", "unsafe quorum"}));
+}
+
+TEST(a_diagnosis, counts_the_votes_that_a_guarded_master_has_kept) {
+  client_view seen = all_voting(3);
+  seen.nodes[0].by_lane = {1, 0};
+  seen.nodes[1].by_lane = {0, 1};
+  seen.nodes[2].by_lane = {1, 1};
+  seen.nodes[0].ownership = seen.nodes[1].ownership = owner_guard::new_owner;
+  seen.nodes[0].no_vote = seen.nodes[1].no_vote = no_vote_reason::promoted;
+  EXPECT_EQ(cluster_names(masters(3, topology::cluster), seen),
+            (strings{"weak new_owner n0", "weak new_owner n1"}));
 }
 
 TEST(a_diagnosis, minds_masters_of_a_cluster_on_one_machine_unless_they_announce_loopback) {
@@ -200,7 +215,8 @@ TEST(a_diagnosis, quotes_what_a_shell_would_read_otherwise) {
   all[0].user = "it's; me";
   all[0].denials = {{"~redlock:*", ""}, {"+get", ""}};
   EXPECT_EQ(diagnose(all, standalone(3), all_voting(3), {})[0].fix,
-            R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock:*' +get)");
+            R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock:*' +get)"
+            "  # save it too: ACL SAVE or CONFIG REWRITE");
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ it_names_every_planted_fault() {
 it_gives_the_least_rights_that_work() {
   exits 1 "$redlock" doctor || fail "$(cat "$scratch/exits.err")"
   grep -o 'redis-cli .* ACL SETUSER .*' "$scratch/exits.out" >"$scratch/cures"
-  expect_line "$scratch/cures" ' ACL SETUSER locker \+time \+pexpire$'
+  expect_line "$scratch/cures" ' ACL SETUSER locker \+time \+pexpire  # save it'
   sh -e "$scratch/cures"
   exits 1 "$redlock" doctor || fail "$(cat "$scratch/exits.err")"
   if grep 'ACL SETUSER' "$scratch/exits.out"; then fail "rights are still missing"; fi
@@ -41,7 +41,7 @@ it_leaves_nothing_where_it_may_not_delete() {
   redis-cli -p "$port" ACL SETUSER careful on '>secret' '~*' '&*' +@all -del -pexpire >"$scratch/out"
   exits 1 "$redlock" doctor --node "redis://careful:secret@127.0.0.1:$port" ||
     fail "$(cat "$scratch/exits.out")"
-  expect_line "$scratch/exits.out" ' ACL SETUSER careful \+pexpire \+del$'
+  expect_line "$scratch/exits.out" ' ACL SETUSER careful \+pexpire \+del  # save it'
   [ "$(grep -c 'ACL SETUSER' "$scratch/exits.out")" = 1 ] || fail "a right is named twice"
   # shellcheck disable=SC2016  # expanded by the inner shell
   await sh -c '[ "$(redis-cli -p "$0" DBSIZE)" = 0 ]' "$port"
@@ -54,7 +54,7 @@ it_names_what_a_user_lacks_for_fenced_locks() {
   exits 0 "$redlock" doctor --node "redis://plain:secret@127.0.0.1:$port?durable=1" ||
     fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" 'does not let user plain take fenced locks$'
-  expect_line "$scratch/exits.out" " ACL SETUSER plain '~redlock-fence:\*'\$"
+  expect_line "$scratch/exits.out" " ACL SETUSER plain '~redlock-fence:\*'  # save it"
 }
 
 it_shows_colours_only_on_a_terminal() {

@@ -189,6 +189,17 @@ it_goes_through_thousands_of_keys() {
   [ "$(grep -cE '^  job/[0-9]+ +me +3/3 ' "$scratch/exits.out")" = 30000 ] || fail "not all"
 }
 
+it_fits_the_terminal_and_quits_on_q() {
+  local port
+  for port in $(node_ports); do
+    redis-cli -p "$port" EVAL 'for i = 1, 50 do
+        redis.call("SET", "redlock:" .. string.rep("名前/", 30) .. i, "t@" .. string.rep("pod-", 30), "PX", 600000)
+      end
+      redis.call("RPUSH", "redlock-queue:redlock:" .. string.rep("名前/", 30) .. 50, "x")' 0 >"$scratch/out"
+  done
+  "$here/top_on_a_terminal.py" "$redlock" /50 || fail "see above"
+}
+
 it_counts_a_node_that_is_down_as_such() {
   kill_servers 1
   await shows '^not counted: 127\.0\.0\.1:[0-9]+: cannot connect: Connection refused$' "$redlock" list

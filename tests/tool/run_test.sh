@@ -138,7 +138,7 @@ it_says_that_it_waits_for_what_is_no_lock() {
   for port in $(node_ports); do redis-cli -p "$port" SET redlock:r x >"$scratch/out"; done
   "$redlock" run --wait forever r -- true 2>"$scratch/err" &
   local waiter=$!
-  await grep -q '^redlock: r: still waiting after .*: foreign key (.*without expiry' "$scratch/err"
+  await grep -q '^redlock: r: still waiting after .* (foreign key: .*without expiry' "$scratch/err"
   kill -TERM "$waiter"
   expect_end 143 "$waiter"
 }

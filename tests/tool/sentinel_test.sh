@@ -25,8 +25,8 @@ check_permissions() {
   local n uri="${REDLOCK_NODES/:\/\//://locker:a@}&sentinel_username=poller&sentinel_password=b"
   order 1 ACL SETUSER locker on '>a' '~*' '&*' +@all '-config'
   for n in 3 4 5; do order "$n" ACL SETUSER poller on '>b' '+sentinel|master'; done
-  says 1 "ACL SETUSER poller '\+sentinel\|myid'$" doctor --node "$uri"
-  for n in 3 4 5; do order "$n" ACL SETUSER poller '+sentinel|myid'; done
+  says 1 "ACL SETUSER poller '\+sentinel\|myid'  # save it too: SENTINEL" doctor --node "$uri"
+  for n in 3 4 5; do order "$n" ACL SETUSER poller '+sentinel|myid' '+client|setname'; done
   says 1 'is a replica .*WRONGPASS' doctor --node "$uri"
   order 2 ACL SETUSER locker on '>a' '~*' '&*' +@all '-config'
   REDLOCK_NODES=$uri check_doctor_is_silent

@@ -52,7 +52,7 @@ TEST(a_vote_map, finds_the_lanes_that_lose_their_quorum_with_one_master) {
 
 TEST(a_vote_map, takes_a_master_that_the_client_does_not_list_as_down) {
   const vote_map map = map_votes({fake_cluster(3)}, {cluster_survey(3)});
-  const auto all = map.align({status_of(0, "m2:6379"), status_of(0, "m0:6379")});
+  const auto all = map.align({{status_of(0, "m2:6379")}, {status_of(0, "m0:6379")}});
   ASSERT_EQ(all.size(), 3U);
   EXPECT_EQ(all[0].state, node_state::up);
   EXPECT_EQ(all[1].state, node_state::down);

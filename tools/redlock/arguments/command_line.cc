@@ -87,9 +87,19 @@ class command_line {
     add_doctor();
     add_bench();
     add_sandbox();
+    parser_.footer(fmt::format(
+        "The nodes come from --node, or from {0}. For example:\n\n"
+        "    export {0}=redis://a,redis://b,redis://c\n"
+        "    redlock run --wait 1m nightly/report -- /usr/local/bin/report\n\n"
+        "'redlock help COMMAND' lists a command's options, and 'man redlock' has the details.",
+        nodes_variable));
   }
 
   request parse() {
+    if (!own_.empty() && own_.front() == "help") {
+      own_.erase(own_.begin());
+      own_.emplace_back("--help");
+    }
     if (!own_.empty()) check_command(own_.front());
     try {
       if (auto text = parser_.parse(own_)) return text_request{std::move(*text)};
@@ -183,7 +193,7 @@ class command_line {
             [this, r] { r->resource = std::move(words(1)[0]); });
     app.footer(
         "The lock expires after its TTL unless you extend it with 'redlock renew'.\n"
-        "Exit status: 0 acquired; 64 usage; 69 no quorum replied in time; 75 lock held by\n"
+        "Exit status: 0 acquired; 64 usage; 69 no quorum replied in time; 75 lock held by "
         "another client; 78 misconfigured nodes; 128+n interrupted by signal n.");
     add_ttl(app, r->lock.ttl);
     add_max_ttl(app, r->nodes);
@@ -205,7 +215,7 @@ class command_line {
           r->token = std::move(both[1]);
         });
     app.footer(
-        "Exit status: 0 renewed; 64 usage; 69 no quorum replied in time; 74 lock lost;\n"
+        "Exit status: 0 renewed; 64 usage; 69 no quorum replied in time; 74 lock lost; "
         "78 misconfigured nodes.");
     add_ttl(app, r->lock.ttl);
     add_max_ttl(app, r->nodes);
@@ -223,7 +233,7 @@ class command_line {
                             if (!r->force) r->token = std::move(given[1]);
                           });
     app.footer(
-        "Exit status: 0 released; 1 prompt declined; 64 usage; 69 release not confirmed;\n"
+        "Exit status: 0 released; 1 prompt declined; 64 usage; 69 release not confirmed; "
         "74 lock already lost.");
     app.add_flag("--force", r->force, "Delete the lock without its token, after a prompt");
     app.add_flag("--yes", r->yes, "Skip the prompt of --force");
@@ -258,12 +268,12 @@ class command_line {
         add(r, "top", "[OPTIONS] [PATTERN]", "Show a live view of the most contended locks",
             [this, r] { r->pattern = pattern(); });
     app.footer(
-        "PATTERN is a Redis glob, such as 'nightly/*'. Press Ctrl-C to quit.\n"
+        "PATTERN is a Redis glob, such as 'nightly/*'. Press q to quit.\n"
         "Exit status: 0 success; 64 usage; 69 no quorum replied.");
     add_duration(app, "--every", r->every, "Refresh interval");
     app.add_value(
         "-n,--times", "N", [r](const std::string& s) { r->times = parse_number(s, 1'000'000); },
-        "Exit after N refreshes (default: run until Ctrl-C)");
+        "Exit after N refreshes (default: no limit)");
   }
 
   void add_nodes() {
@@ -352,10 +362,13 @@ class command_line {
     subcommand& app = parser_.add(name, fmt::format("redlock {} {}", name, usage), about);
     constexpr bool asks_nodes = std::same_as<decltype(r->nodes), options>;
     if constexpr (asks_nodes) {
+      app.heading("Connection options");
       add_node_options(app, nodes_);
       add_client_options(app, r->nodes);
       // bench measures every number of nodes, each with its majority.
       if constexpr (!std::same_as<Request, bench_request>) add_quorum(app, r->nodes);
+      add_tls_options(app, nodes_);
+      app.heading(subcommand::own_options);
     }
     if constexpr (requires { r->json; }) app.add_flag("--json", r->json, "Print JSON");
     const auto give = [this, r, finish] {

@@ -14,6 +14,12 @@ using std::chrono::nanoseconds;
 
 namespace {
 
+void add_text(subcommand& app, const char* name, const char* type, std::string& to,
+              const char* about) {
+  app.add_value(
+      name, type, [&to](const std::string& s) { to = s; }, about);
+}
+
 void add_limit(subcommand& app, const char* name, nanoseconds& to, const char* about) {
   app.add_value(
       name, "DURATION",
@@ -111,34 +117,35 @@ void add_quorum(subcommand& app, options& o) {
 void add_node_options(subcommand& app, node_words& to) {
   app.add_values(
       "--node", "URI", [&to](const std::string& s) { to.uris.push_back(s); },
-      fmt::format("Node as redis[s]://[user:password@]host[:port][/db][?durable=1], "
+      fmt::format("Node as redis[s]://[user:password@]host[:port][/db], "
                   "redis[s]+sentinel://..., redis[s]+cluster://..., or a list; "
                   "repeatable (default: {})",
                   nodes_variable));
-  const auto add_text = [&app](const char* name, const char* type, std::string& text,
-                               const char* about) {
-    app.add_value(
-        name, type, [&text](const std::string& s) { text = s; }, about);
-  };
-  add_text("--password-file", "FILE", to.password_file,
+  add_text(app, "--password-file", "FILE", to.password_file,
            "Read the password from the first line of FILE, unless the URI has one");
-  add_text("--tls-ca", "FILE", to.tls.ca_file,
+}
+
+void add_tls_options(subcommand& app, node_words& to) {
+  app.heading("TLS options");
+  add_text(app, "--tls-ca", "FILE", to.tls.ca_file,
            "Trusted CA or server certificates (default: the system trust store)");
-  add_text("--tls-cert", "FILE", to.tls.certificate_file, "Client certificate");
-  add_text("--tls-key", "FILE", to.tls.key_file,
+  add_text(app, "--tls-cert", "FILE", to.tls.certificate_file, "Client certificate");
+  add_text(app, "--tls-key", "FILE", to.tls.key_file,
            "Client private key (default: read from --tls-cert)");
-  add_text("--tls-name", "NAME", to.tls.server_name,
+  add_text(app, "--tls-name", "NAME", to.tls.server_name,
            "Expected name in server certificates (default: a host in the URI)");
   app.add_flag("--tls-accept-announced-ip", to.tls.accept_announced_ip,
                "Also accept a certificate for the IP address that Sentinels or a cluster announce");
-  add_text("--sentinel-password-file", "FILE", to.sentinel_password_file,
+  app.heading("Sentinel options");
+  add_text(app, "--sentinel-password-file", "FILE", to.sentinel_password_file,
            "Like --password-file, for Sentinels, which never get the masters' password");
-  add_text("--sentinel-tls-ca", "FILE", to.sentinel_tls.ca_file, "Replaces --tls-ca for Sentinels");
-  add_text("--sentinel-tls-cert", "FILE", to.sentinel_tls.certificate_file,
+  add_text(app, "--sentinel-tls-ca", "FILE", to.sentinel_tls.ca_file,
+           "Replaces --tls-ca for Sentinels");
+  add_text(app, "--sentinel-tls-cert", "FILE", to.sentinel_tls.certificate_file,
            "Replaces --tls-cert for Sentinels");
-  add_text("--sentinel-tls-key", "FILE", to.sentinel_tls.key_file,
+  add_text(app, "--sentinel-tls-key", "FILE", to.sentinel_tls.key_file,
            "The key of --sentinel-tls-cert");
-  add_text("--sentinel-tls-name", "NAME", to.sentinel_tls.server_name,
+  add_text(app, "--sentinel-tls-name", "NAME", to.sentinel_tls.server_name,
            "Replaces --tls-name for Sentinels");
 }
 

@@ -38,6 +38,8 @@ struct node_words {
   tls_options sentinel_tls;
 };
 void add_node_options(subcommand& app, node_words& to);
+// Those for TLS and for Sentinels, under headings of their own.
+void add_tls_options(subcommand& app, node_words& to);
 
 }  // namespace redlock::tool
 

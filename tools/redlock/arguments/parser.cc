@@ -7,17 +7,13 @@
 namespace redlock::tool {
 namespace {
 
-// Replaces CLI11's usage line, which would omit the arguments that are not options.
-class usage_formatter : public CLI::Formatter {
- public:
-  explicit usage_formatter(std::string usage) : usage_(std::move(usage)) {}
-  std::string make_usage(const CLI::App*, std::string) const override {
-    return "Usage: " + usage_ + "\n";
-  }
+constexpr const char* help_about = "Print this help and exit";
 
- private:
-  std::string usage_;
-};
+std::string help_of(const std::string& about, const std::string& usage,
+                    const std::vector<help_entry>& entries, const std::string& footer) {
+  return wrapped(about) + wrapped("Usage: " + usage) + listed(entries) +
+         (footer.empty() ? "" : '\n' + wrapped(footer));
+}
 
 // Uses a callback, because CLI11's own conversions give a meaning to values like [a,b] and {}.
 CLI::Option* add_option(CLI::App& app, const std::string& name, const std::string& type,
@@ -39,14 +35,26 @@ CLI::Option* add_option(CLI::App& app, const std::string& name, const std::strin
 }  // namespace
 
 subcommand::subcommand(CLI::App& app, std::string usage) : app_(app), usage_(std::move(usage)) {
-  app_.formatter(std::make_shared<usage_formatter>(usage_));
   app_.allow_extras();
+}
+
+void subcommand::list(const std::string& name, const std::string& about) {
+  entries_.push_back({heading_, name, about});
+}
+
+std::string subcommand::help() const {
+  std::vector<help_entry> all = entries_;
+  all.push_back({own_options, "-h,--help", help_about});
+  std::stable_partition(all.begin(), all.end(),
+                        [](const help_entry& e) { return e.heading == own_options; });
+  return help_of(app_.get_description(), usage_, all, footer_);
 }
 
 void subcommand::add_value(const std::string& name, const std::string& type, take_value take,
                            const std::string& about) {
   add_option(app_, name, type, std::move(take), about)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+  list(name + ' ' + type, about);
 }
 
 void subcommand::add_values(const std::string& name, const std::string& type, take_value take,
@@ -55,18 +63,19 @@ void subcommand::add_values(const std::string& name, const std::string& type, ta
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->expected(-1)
       ->allow_extra_args(false);
+  list(name + ' ' + type, about);
 }
 
 void subcommand::add_flag(const std::string& name, bool& to, const std::string& about) {
   app_.add_flag(name, to, about);
+  list(name, about);
 }
 
 void subcommand::add_flag_callback(const std::string& name, std::function<void()> set,
                                    const std::string& about) {
   app_.add_flag_callback(name, std::move(set), about);
+  list(name, about);
 }
-
-void subcommand::footer(const std::string& text) { app_.footer(text); }
 
 const std::string& subcommand::name() const { return app_.get_name(); }
 
@@ -82,7 +91,6 @@ std::vector<std::string> subcommand::remaining() const { return app_.remaining()
 parser::parser(const std::string& name, std::string usage, const std::string& about,
                const std::string& version)
     : usage_(std::move(usage)), app_(std::make_unique<CLI::App>(about, name)) {
-  app_->formatter(std::make_shared<usage_formatter>(usage_));
   app_->set_version_flag("--version", version);
   app_->require_subcommand(1);
 }
@@ -97,7 +105,7 @@ std::optional<std::string> parser::parse(const std::vector<std::string>& words) 
   try {
     app_->parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 reads backwards.
   } catch (const CLI::CallForHelp&) {
-    return app_->help();
+    return chosen() != nullptr ? chosen()->help() : help();
   } catch (const CLI::CallForVersion& e) {
     return std::string(e.what()) + "\n";
   } catch (const CLI::ExtrasError&) {  // Its message would repeat the words.
@@ -106,6 +114,16 @@ std::optional<std::string> parser::parse(const std::vector<std::string>& words) 
     throw parse_error(e.what());
   }
   return std::nullopt;
+}
+
+std::string parser::help() const {
+  std::vector<help_entry> all;
+  for (const CLI::App* const command : std::as_const(*app_).get_subcommands({})) {
+    all.push_back({"Subcommands", command->get_name(), command->get_description()});
+  }
+  all.push_back({subcommand::own_options, "-h,--help", help_about});
+  all.push_back({subcommand::own_options, "--version", "Print the version and exit"});
+  return help_of(app_->get_description(), usage_, all, footer_);
 }
 
 const subcommand* parser::chosen() const {

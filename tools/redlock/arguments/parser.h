@@ -10,7 +10,10 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
+
+#include "arguments/help_text.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming)
 class App;       // NOLINT(readability-identifier-naming)
@@ -25,7 +28,13 @@ using take_value = std::function<void(const std::string&)>;
 // `type` stands for the value in the help text.
 class subcommand {
  public:
+  // The heading that comes first in the help.
+  static constexpr const char* own_options = "Options";
+
   subcommand(CLI::App& app, std::string usage);
+
+  // Sets the heading of the options that are added from now on.
+  void heading(std::string text) { heading_ = std::move(text); }
 
   // Adds an option with one value. If it is repeated, the last value counts.
   void add_value(const std::string& name, const std::string& type, take_value take,
@@ -37,7 +46,8 @@ class subcommand {
   void add_flag_callback(const std::string& name, std::function<void()> set,
                          const std::string& about);
   // Sets the text below the options in the help.
-  void footer(const std::string& text);
+  void footer(std::string text) { footer_ = std::move(text); }
+  [[nodiscard]] std::string help() const;
 
   [[nodiscard]] const std::string& name() const;
   [[nodiscard]] const std::string& usage() const { return usage_; }
@@ -49,8 +59,13 @@ class subcommand {
   [[nodiscard]] std::vector<std::string> remaining() const;
 
  private:
+  void list(const std::string& name, const std::string& about);
+
   CLI::App& app_;
   std::string usage_;
+  std::string heading_ = own_options;
+  std::vector<help_entry> entries_;
+  std::string footer_;
 };
 
 // The words are invalid. The message may quote them.
@@ -75,6 +90,8 @@ class parser {
   ~parser();
 
   subcommand& add(const std::string& name, std::string usage, const std::string& about);
+  // Sets the text below the subcommands in the help.
+  void footer(std::string text) { footer_ = std::move(text); }
 
   // Passes `words`, which exclude the program's name, to the options. Returns the text to print if
   // they ask for help or the version. Throws parse_error.
@@ -86,7 +103,10 @@ class parser {
   [[nodiscard]] const std::string& usage() const;
 
  private:
+  [[nodiscard]] std::string help() const;
+
   std::string usage_;
+  std::string footer_;
   std::unique_ptr<CLI::App> app_;
   std::deque<subcommand> subcommands_;
 };

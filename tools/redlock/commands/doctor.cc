@@ -12,6 +12,7 @@
 #include "arguments/request.h"
 #include "diagnostics/deployment_diagnosis.h"
 #include "diagnostics/diagnosis.h"
+#include "diagnostics/long_locks.h"
 #include "diagnostics/node_reports.h"
 #include "diagnostics/replicas.h"
 #include "exit_code.h"
@@ -46,11 +47,13 @@ std::string as_text(const std::vector<finding>& all, std::string_view remark, bo
   }
   out += fmt::format("{}\n", remark);
   const auto unsafe = std::ranges::count(all, severity::unsafe, &finding::severity);
-  const bool has_unlisted =
-      std::ranges::any_of(all, [](const finding& f) { return f.name == "unlisted_witnesses"; });
-  const char* const all_clear = has_unlisted
-                                    ? "Check the unlisted Sentinels above. Nothing else is unsafe."
-                                    : "Nothing is unsafe.";
+  const auto has = [&all](std::string_view name) {
+    return std::ranges::count(all, name, &finding::name) > 0;
+  };
+  const char* const all_clear =
+      has("unlisted_witnesses") ? "Check the unlisted Sentinels above. Nothing else is unsafe."
+      : has(long_locks_finding) ? "Check the clients' TTLs. Nothing else is unsafe."
+                                : "Nothing is unsafe.";
   const std::string verdict = unsafe == 0   ? all_clear
                               : unsafe == 1 ? "One thing is unsafe."
                                             : fmt::format("{} things are unsafe.", unsafe);
@@ -141,8 +144,12 @@ examination examine_change(const doctor_request& r) {
   const listed_nodes changed = to.get();
   std::vector<finding> found = diagnose_limits(from, changed, r.nodes.max_ttl);
   std::ranges::move(diagnose_change(from, changed, r.nodes.quorum), std::back_inserter(found));
-  std::string remark = fmt::format("Clients with the two lists {} run side by side.",
-                                   has_unsafe(found) ? "cannot" : "can");
+  const std::optional<finding> long_locks = find_long_locks(r.nodes, r.change_to);
+  if (long_locks) found.push_back(*long_locks);
+  const bool is_unsafe = has_unsafe(found);
+  std::string remark =
+      fmt::format("Clients with the two lists {} run side by side{}.", is_unsafe ? "cannot" : "can",
+                  long_locks && !is_unsafe ? " only if none uses a longer TTL than the limit" : "");
   return {std::move(found), std::move(remark)};
 }
 

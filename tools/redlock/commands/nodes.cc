@@ -14,6 +14,7 @@
 #include "diagnostics/each_node.h"
 #include "exit_code.h"
 #include "output/json.h"
+#include "output/status_text.h"
 #include "output/streams.h"
 #include "output/table.h"
 #include "output/text.h"
@@ -26,13 +27,13 @@ constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
 
 struct node_look {
   vote_map map;
-  std::vector<node_status> nodes;
+  std::vector<node_votes> nodes;
   change_report change = {};
 };
 
 node_look look_once(const options& o) {
   auto map = std::async(std::launch::async, find_votes, o);
-  std::vector<node_status> all = look_at_nodes(o);
+  std::vector<node_votes> all = look_at_nodes(o);
   return {map.get(), std::move(all)};
 }
 
@@ -42,7 +43,7 @@ node_look await_voters(const nodes_request& r, std::size_t needed) {
   for (;;) {
     node_look seen{find_votes(r.nodes), {}};
     seen.nodes = try_each_node(r.nodes, seen.map, needed);
-    const bool has_voters = voters(seen.map, seen.nodes) >= needed;
+    const bool has_voters = voters(seen.nodes) >= needed;
     if (has_voters && r.required == nodes_request::voters::all) {
       seen.change = look_for_change(r.nodes, seen.map);
     }
@@ -56,8 +57,19 @@ bool may_evict(const node_status& n) { return !n.eviction.empty() && n.eviction 
 
 double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(t.count()) / 1e6; }
 
+bool has_all_votes(const node_votes& n) { return n.usable() > 0 && n.usable() == n.possible; }
+
+std::string vote_text(const node_votes& n) {
+  if (has_all_votes(n)) return "yes";
+  if (n.is_unchecked) return "unknown";
+  return n.no_vote == no_vote_reason::none ? "no" : guard_text(n);
+}
+
 std::string quorum_note(const node_look& seen, const options& o) {
-  const std::vector<std::size_t> able = voters_by_lane(seen.map, seen.nodes);
+  if (std::ranges::any_of(seen.nodes, &node_votes::is_unchecked)) {
+    return "This user cannot tell which nodes vote: it needs +get %R~redlock-queue:*.\n";
+  }
+  const std::vector<std::size_t> able = votes_by_lane(seen.nodes);
   const std::vector<std::size_t> lacking = lanes_below(able, quorum_of(o));
   if (lacking.empty()) return {};
   return fmt::format("No new locks{}: {} of {} nodes vote, {} needed.\n",
@@ -68,12 +80,9 @@ std::string quorum_note(const node_look& seen, const options& o) {
 std::string as_table(const node_look& seen, const options& o) {
   std::vector<std::vector<std::string>> rows{{"NODE", "STATE", "VOTE", "SERVER", "LATENCY"}};
   std::string notes;
-  for (const node_status& n : seen.nodes) {
-    const std::string vote = may_vote(n)                         ? "yes"
-                             : n.no_vote == no_vote_reason::none ? "no"
-                                                                 : n.no_vote_text();
+  for (const node_votes& n : seen.nodes) {
     rows.push_back(
-        {printable(n.node), std::string(to_string(n.state)), vote,
+        {printable(n.node), std::string(to_string(n.state)), vote_text(n),
          n.server.empty() ? "-" : printable(n.server),
          n.latency.count() == 0 ? "-" : fmt::format("{:.2f} ms", milliseconds_of(n.latency))});
     if (!n.address.empty() && n.address != n.node) {
@@ -110,11 +119,11 @@ std::string as_table(const node_look& seen, const options& o) {
 
 std::string as_json(const node_look& seen) {
   json out = json::array();
-  for (const node_status& n : seen.nodes) {
+  for (const node_votes& n : seen.nodes) {
     json one;
     one["node"] = n.node;
     one["state"] = std::string(to_string(n.state));
-    one["votes"] = may_vote(n);
+    one["votes"] = has_all_votes(n);
     one["no_vote"] =
         n.no_vote == no_vote_reason::none ? json(nullptr) : json(std::string(to_string(n.no_vote)));
     one["latency_ms"] = n.latency.count() == 0 ? json(nullptr) : json(milliseconds_of(n.latency));
@@ -147,12 +156,16 @@ int nodes(const nodes_request& r) {
   const std::size_t needed = needs_all ? count : quorum_of(r.nodes);
   const node_look seen = is_gate ? await_voters(r, needed) : look_once(r.nodes);
   print(r.json ? as_json(seen) : as_table(seen, r.nodes));
-  const std::size_t able = voters(seen.map, seen.nodes);
+  const std::size_t able = voters(seen.nodes);
   for (const std::string& warning : seen.change.warnings) warn(warning);
   if (!seen.change.unfinished.empty()) {
     throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change.unfinished);
   }
   if (able >= needed) return exit_code::ok;
+  const auto is_denied = [](const node_status& n) { return n.state == node_state::denied; };
+  if (is_gate && std::ranges::all_of(seen.nodes, is_denied)) {
+    warn("this check takes locks, so it needs the clients' user");
+  }
   if (needs_all) {
     warn(fmt::format("{} of {} nodes vote{}, and all are required", able, count,
                      seen.map.lanes.size() > 1 ? " in the worst lane" : ""));

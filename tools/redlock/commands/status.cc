@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "arguments/request.h"
+#include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/error_text.h"
 #include "output/status_text.h"
@@ -27,16 +28,14 @@ int exit_code_for(const std::vector<resource_status>& all) {
 }  // namespace
 
 int status(const status_request& r) {
-  options reading = r.nodes;
-  reading.read_only_setup = true;
-  lock_manager locks(reading);
+  const std::unique_ptr<lock_manager> locks = start_reader(r.nodes);
   std::vector<resource_status> all;
   for (const auto& resource : r.resources) {
-    auto seen = locks.inspect(resource);
+    auto seen = locks->inspect(resource);
     if (!seen) throw failed_on(resource, seen.error());
     all.push_back({resource, std::move(*seen)});
   }
-  print(r.json ? as_json(all) : as_table(all, locks.nodes()));
+  print(r.json ? as_json(all) : as_table(all, votes_of(*locks)));
   return exit_code_for(all);
 }
 

@@ -24,7 +24,7 @@ _redlock() {
     --wait) words='10s 1m forever' ;;
     *)
       if [ -z "$command" ]; then
-        words=$("$redlock" --help | sed -n '/^Subcommands:/,$s/^  \([a-z]*\) .*/\1/p')
+        words=$("$redlock" --help | sed -n '/^Subcommands:/,/^$/s/^  \([a-z]*\) .*/\1/p')
       else
         words=$("$redlock" "$command" --help | sed -nE 's/^  (-[a-zA-Z],)?(--[a-z-]+).*/\2/p')
       fi

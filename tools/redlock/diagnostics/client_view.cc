@@ -11,10 +11,17 @@
 #include <thread>
 
 #include "diagnostics/each_node.h"
+#include "redlock/detail/tool_access.h"
 #include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {
+
+// A server does not tell a user its rights, and logs each denied command. So any named user is
+// assumed to be one for monitoring.
+bool may_lack_rights(const options& o) {
+  return std::ranges::any_of(o.nodes, [](const endpoint& e) { return !e.username.empty(); });
+}
 
 bool has_settled(const node_status& n) {
   return n.state == node_state::up || !n.last_error.empty();
@@ -23,14 +30,14 @@ bool has_settled(const node_status& n) {
 // The name lookup, the set-up and the promotion record each have connect_timeout.
 std::chrono::nanoseconds setup_limit(const options& o) { return 3 * o.connect_timeout; }
 
-using node_test = std::function<bool(const std::vector<node_status>&)>;
+using node_test = std::function<bool(const std::vector<node_votes>&)>;
 
 // The nodes once each has come up or failed, they pass `is_enough`, or `limit` has passed.
-std::vector<node_status> settled_nodes(const lock_manager& locks, std::chrono::nanoseconds limit,
-                                       const node_test& is_enough = {}) {
+std::vector<node_votes> settled_nodes(const lock_manager& locks, std::chrono::nanoseconds limit,
+                                      const node_test& is_enough = {}) {
   for (const auto start = clock::now();;
        std::this_thread::sleep_for(std::chrono::milliseconds{2})) {
-    std::vector<node_status> all = locks.nodes();
+    std::vector<node_votes> all = votes_of(locks);
     const bool is_done = std::ranges::all_of(all, has_settled) || (is_enough && is_enough(all));
     if (is_done || clock::now() - start >= limit) return all;
   }
@@ -55,7 +62,7 @@ void await_limit_notes(const lock_manager& locks, const options& o) {
     return std::ranges::count(n.warnings, "ttl_limit", &node_warning::code) == 0;
   };
   const auto end = clock::now() + two_health_checks;
-  while (clock::now() < end && std::ranges::any_of(locks.nodes(), agrees)) {
+  while (clock::now() < end && std::ranges::any_of(votes_of(locks), agrees)) {
     std::this_thread::sleep_for(std::chrono::milliseconds{20});
   }
 }
@@ -88,11 +95,11 @@ std::string scratch_resource_on(const voting_server& server) {
 
 // Marks the servers of this entry that should vote, but refuse a lock.
 void try_entry(const options& all, const vote_map& map, std::size_t entry,
-               std::vector<node_status>& nodes) {
+               std::vector<node_votes>& nodes) {
   const options o = alone(all, entry);
   std::optional<lock_manager> locks;
-  for (node_status& n : nodes) {
-    if (n.entry != entry || !may_vote(n)) continue;
+  for (node_votes& n : nodes) {
+    if (n.entry != entry || n.usable() == 0) continue;
     const auto server = std::ranges::find_if(map.servers, [&n](const voting_server& s) {
       return s.entry == n.entry && s.name == n.node;
     });
@@ -103,55 +110,58 @@ void try_entry(const options& all, const vote_map& map, std::size_t entry,
     if (taken) continue;
     const failure& why = taken.error();
     n.state = why.code() == errc::bad_configuration ? node_state::denied : node_state::down;
+    std::ranges::fill(n.by_lane, 0);
     n.last_error = "grants no lock: " + (why.nodes().empty() ? why.message() : why.nodes()[0].text);
   }
 }
 
 // Only a write shows that a node is out of memory, or that its ACL denies a lock.
-std::vector<node_status> with_trials(std::vector<node_status> all, const options& o,
-                                     const vote_map& map) {
+std::vector<node_votes> with_trials(std::vector<node_votes> all, const options& o,
+                                    const vote_map& map) {
   in_parallel(o.nodes.size(), [&](std::size_t entry) { try_entry(o, map, entry, all); });
   return all;
 }
 
 }  // namespace
 
-std::vector<std::size_t> voters_by_lane(const vote_map& map, const std::vector<node_status>& all) {
-  const std::vector<node_status> by_server = map.align(all);
-  return map.count([&by_server](std::size_t i) { return may_vote(by_server[i]); });
+std::unique_ptr<lock_manager> start_reader(const options& o) {
+  if (may_lack_rights(o)) return detail::tool_access::start_observer(o);
+  options reading = o;
+  reading.read_only_setup = true;
+  return std::make_unique<lock_manager>(std::move(reading));
 }
 
-std::size_t voters(const vote_map& map, const std::vector<node_status>& all) {
-  return std::ranges::min(voters_by_lane(map, all));
+std::vector<node_votes> votes_of(const lock_manager& locks) {
+  return detail::tool_access::votes_of(locks);
 }
 
-std::vector<node_status> try_each_node(const options& o, const vote_map& map, std::size_t needed) {
-  const node_test is_enough = [&](const auto& all) { return voters(map, all) >= needed; };
+std::vector<node_votes> try_each_node(const options& o, const vote_map& map, std::size_t needed) {
+  const node_test is_enough = [&](const auto& all) { return voters(all) >= needed; };
   const lock_manager locks(o);
-  std::vector<node_status> first =
+  std::vector<node_votes> first =
       with_trials(settled_nodes(locks, setup_limit(o), is_enough), o, map);
   if (is_enough(first) || std::ranges::all_of(first, has_settled)) return first;
   return with_trials(settled_nodes(locks, setup_limit(o)), o, map);
 }
 
-std::vector<node_status> await_nodes(const lock_manager& locks, const options& o) {
+std::vector<node_votes> await_nodes(const lock_manager& locks, const options& o) {
   return settled_nodes(locks, setup_limit(o));
 }
 
-std::vector<node_status> look_at_nodes(const options& o) {
-  options reading = o;
-  reading.read_only_setup = true;
-  lock_manager reader(reading);
-  const lock_manager writer(o);
-  static_cast<void>(settled_nodes(reader, setup_limit(o)));
-  read_limit_notes(reader);
-  std::vector<node_status> all = reader.nodes();
+std::vector<node_votes> look_at_nodes(const options& o) {
+  const std::unique_ptr<lock_manager> reader = start_reader(o);
+  std::optional<lock_manager> writer;
+  if (!may_lack_rights(o)) writer.emplace(o);
+  static_cast<void>(settled_nodes(*reader, setup_limit(o)));
+  read_limit_notes(*reader);
+  std::vector<node_votes> all = votes_of(*reader);
+  if (!writer) return all;
   // Finding an owner takes several round trips, so the writer may be far behind the reader.
   const bool is_discovered =
       std::ranges::any_of(all, [](const auto& n) { return !n.address.empty(); });
-  const std::vector<node_status> written =
-      settled_nodes(writer, is_discovered ? setup_limit(o) : o.node_timeout);
-  for (node_status& n : all) {
+  const std::vector<node_votes> written =
+      settled_nodes(*writer, is_discovered ? setup_limit(o) : o.node_timeout);
+  for (node_votes& n : all) {
     const auto same = std::ranges::find_if(
         written, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
     if (same != written.end() && same->state == node_state::up) {
@@ -179,7 +189,7 @@ client_view try_as_new_client(const options& o) {
   const result<lease> taken = take_scratch_lock(locks, o, resource);
   read_limit_notes(locks);
   await_limit_notes(locks, o);
-  client_view seen{.nodes = locks.nodes(), .refusal = {}, .resource = resource};
+  client_view seen{.nodes = votes_of(locks), .refusal = {}, .resource = resource};
   if (!taken) seen.refusal = taken.error();
   return seen;
 }

@@ -3,6 +3,8 @@
 #ifndef REDLOCK_TOOLS_CLIENT_VIEW_H
 #define REDLOCK_TOOLS_CLIENT_VIEW_H
 
+#include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,21 +14,24 @@
 
 namespace redlock::tool {
 
-[[nodiscard]] inline bool may_vote(const node_status& n) noexcept {
-  return n.state == node_state::up && n.no_vote == no_vote_reason::none;
-}
+// Starts a manager that writes nothing. If the URIs name a user, it needs only the ACL for
+// monitoring.
+[[nodiscard]] std::unique_ptr<lock_manager> start_reader(const options& o);
+
+[[nodiscard]] std::vector<node_votes> votes_of(const lock_manager& locks);
 
 // The nodes of a new manager with the options `o`, once each has come up or failed.
-[[nodiscard]] std::vector<node_status> await_nodes(const lock_manager& locks, const options& o);
+[[nodiscard]] std::vector<node_votes> await_nodes(const lock_manager& locks, const options& o);
 
-// The state of each node, also of one whose writes are paused.
-[[nodiscard]] std::vector<node_status> look_at_nodes(const options& o);
+// The state of each node, also of one whose writes are paused. If the URIs name a user, this only
+// reads.
+[[nodiscard]] std::vector<node_votes> look_at_nodes(const options& o);
 
 // A resource that no other client locks.
 [[nodiscard]] std::string scratch_resource();
 
 struct client_view {
-  std::vector<node_status> nodes;
+  std::vector<node_votes> nodes;
   std::optional<failure> refusal;  // why it got no lock
   std::string resource = {};       // of the scratch lock
 };
@@ -36,15 +41,13 @@ struct client_view {
 
 // The nodes once `needed` of them have granted a new client a scratch lock, or all have been tried.
 // One that should vote and does not grant it is `denied` or `down`, with the reason in last_error.
-[[nodiscard]] std::vector<node_status> try_each_node(const options& o, const vote_map& map,
-                                                     std::size_t needed);
+[[nodiscard]] std::vector<node_votes> try_each_node(const options& o, const vote_map& map,
+                                                    std::size_t needed);
 
-// For each lane, the number of its nodes that may vote. `all` is from lock_manager::nodes().
-[[nodiscard]] std::vector<std::size_t> voters_by_lane(const vote_map& map,
-                                                      const std::vector<node_status>& all);
-
-// The same for the lane with the fewest.
-[[nodiscard]] std::size_t voters(const vote_map& map, const std::vector<node_status>& all);
+// The votes in the lane with the fewest.
+[[nodiscard]] inline std::size_t voters(const std::vector<node_votes>& all) {
+  return std::ranges::min(votes_by_lane(all));
+}
 
 }  // namespace redlock::tool
 

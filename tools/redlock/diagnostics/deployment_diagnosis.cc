@@ -58,6 +58,11 @@ class deployment_diagnosis {
                       entry_.name(), cause.what),
           is_cluster() ? cause.fix : fix_for(w));
     }
+    if (w.denies_name) {
+      add(severity::weak, "rights", w.at.name(),
+          fmt::format("does not let user {} {}", user_name(), purpose::name),
+          acl_fix(cli_for(w), user_name(), " '+client|setname'", /*is_sentinel=*/true));
+    }
     if (const witness_report& first = first_with_id(w); &first != &w) {
       add(severity::weak, "duplicate_witness", w.at.name(),
           "is the same Sentinel as " + first.at.name() +
@@ -92,10 +97,11 @@ class deployment_diagnosis {
 
   void add_denial(const witness_report& w) {
     const std::string user = user_name();
-    std::string fix = cli_for(w) + " ACL SETUSER " + shell_word(user);
-    for (const std::string& rule : w.denied) fix += " " + shell_word(rule);
+    std::string rules;
+    for (const std::string& rule : w.denied) rules += " " + shell_word(rule);
     add(severity::unsafe, "rights", w.at.name(),
-        "does not let user " + user + " ask which server is the master", std::move(fix));
+        "does not let user " + user + " ask which server is the master",
+        acl_fix(cli_for(w), user, rules, !is_cluster()));
   }
 
   std::string cli_for(const witness_report& w) const {
@@ -135,10 +141,10 @@ class deployment_diagnosis {
   void add_unlisted(std::size_t listed, std::size_t known) {
     const auto denier = std::ranges::find(poll_.witnesses, true, &witness_report::denies_peers);
     const bool is_denied = denier != poll_.witnesses.end();
-    const std::string more =
-        is_denied ? fmt::format("or, on each Sentinel: {} ACL SETUSER {} '+sentinel|sentinels'",
-                                cli_for(*denier), shell_word(user_name()))
-                  : "SENTINEL RESET forgets retired ones";
+    const std::string more = is_denied ? "or, on each Sentinel: " +
+                                             acl_fix(cli_for(*denier), user_name(),
+                                                     " '+sentinel|sentinels'", /*is_sentinel=*/true)
+                                       : "SENTINEL RESET forgets retired ones";
     add(is_denied && 2 * listed <= known ? severity::unsafe : severity::weak, "unlisted_witnesses",
         entry_.name(),
         fmt::format("lists {} of the {} Sentinels that monitor the group, and only those count: in "

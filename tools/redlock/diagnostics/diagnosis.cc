@@ -54,6 +54,14 @@ std::string guard_text(nanoseconds ttl) {
   return ttl == std::chrono::minutes{1} ? "a minute" : fmt::format("{} s", whole_seconds(ttl));
 }
 
+// The server's error may be wrapped in that of a script.
+std::string fix_for_error(const std::string& error) {
+  const auto has = [&error](const char* code) { return error.find(code) != error.npos; };
+  if (has("OOM ")) return "free memory or raise maxmemory, but keep noeviction";
+  if (has("MISCONF ")) return "repair its disk; its log has the failed write";
+  return has("NOREPLICAS ") ? "restore its replicas" : "";
+}
+
 class diagnosis {
  public:
   diagnosis(const std::vector<node_report>& all, const vote_map& map, const client_view& client,
@@ -110,9 +118,9 @@ class diagnosis {
     }
     const auto mismatch = std::ranges::find(seen.warnings, "ttl_limit", &node_warning::code);
     if (mismatch == seen.warnings.end()) return;
-    add(severity::unsafe, "ttl_limit", n, mismatch->text.substr(0, mismatch->text.rfind(": ")),
-        "give it the same ttl_limit on all clients; this finding lasts a minute longer than they "
-        "do");
+    add(severity::unsafe, "ttl_limit", n, mismatch->text,
+        "follow \"Change the TTL limit\" in the runbook; the finding outlasts its cause by a "
+        "minute");
   }
 
   void add_unreachable(const node_report& n) {
@@ -162,7 +170,7 @@ class diagnosis {
     if (policy.empty() || policy == "noeviction") return;
     add(severity::unsafe, "eviction", n,
         "may drop locks when memory is short: maxmemory-policy is " + policy,
-        n.client + " CONFIG SET maxmemory-policy noeviction");
+        config_fix(n.client, "maxmemory-policy noeviction"));
   }
 
   // The guard stands in for what a node may forget, unless it is declared to forget nothing.
@@ -198,8 +206,8 @@ class diagnosis {
     if (field(n.config, full_coverage_setting) != "yes") return;
     add(severity::weak, "full_coverage", n,
         fmt::format("stops voting while any shard has no master: {} is yes", full_coverage_setting),
-        fmt::format("{} CONFIG SET {} no  # also on its replicas", n.client,
-                    full_coverage_setting));
+        config_fix(n.client, std::string(full_coverage_setting) + " no") +
+            "; also on its replicas");
   }
 
   // Beside most others; beside this machine, if these cannot tell who is right.
@@ -234,15 +242,14 @@ class diagnosis {
         purposes.push_back(d.purpose);
       }
     }
-    const std::string command = n.client + " ACL SETUSER " + shell_word(n.user);
     if (!needed.empty()) {
       add(severity::unsafe, "rights", n, "does not let user " + n.user + " do what all locks need",
-          command + needed);
+          acl_fix(n.client, n.user, needed));
     }
     if (!useful.empty()) {
       add(severity::weak, "rights", n,
           fmt::format("does not let user {} {}", n.user, fmt::join(purposes, ", or ")),
-          command + useful);
+          acl_fix(n.client, n.user, useful));
     }
   }
 
@@ -250,7 +257,7 @@ class diagnosis {
   void check_failures(const node_report& n) {
     if (is_replica(n) || is_stray_cluster_node(n)) return;
     for (const std::string& one : n.failures) {
-      add(severity::unsafe, "failure", n, "fails at what locks need: " + one, "");
+      add(severity::unsafe, "failure", n, "fails at what locks need: " + one, fix_for_error(one));
     }
     for (const auto& [purpose, error] : n.limits) {
       add(severity::weak, "failure", n, fmt::format("does not let clients {}: {}", purpose, error),
@@ -286,9 +293,13 @@ class diagnosis {
   }
 
   // Why the library gives it no vote, unless another finding has said so.
-  void check_vote(const node_report& n, const node_status& seen) {
+  void check_vote(const node_report& n, const node_votes& seen) {
+    const std::string lack =
+        seen.usable() == 0
+            ? "has no vote"
+            : fmt::format("lacks {} of its {} votes", seen.possible - seen.usable(), seen.possible);
     const std::string left =
-        fmt::format("has no vote for another {} s", whole_seconds(seen.no_vote_for));
+        fmt::format("{} for another {} s", lack, whole_seconds(seen.no_vote_for));
     if (seen.ownership != owner_guard::none) return check_ownership(n, seen, left);
     switch (seen.no_vote) {
       case no_vote_reason::none:
@@ -340,8 +351,11 @@ class diagnosis {
 
   // The scratch lock has tried only one lane of a cluster.
   void check_quorum() {
-    const std::vector<std::size_t> able = map_.count(
-        [this](std::size_t i) { return may_vote(client_.nodes[i]) && !is_barred(all_[i]); });
+    std::vector<node_votes> usable;
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      if (!is_barred(all_[i])) usable.push_back(client_.nodes[i]);
+    }
+    const std::vector<std::size_t> able = votes_by_lane(usable);
     const std::size_t needed = quorum_of(options_);
     const std::vector<std::size_t> lacking = lanes_below(able, needed);
     const bool is_partial = !lacking.empty() && lacking.size() < able.size();
@@ -425,6 +439,16 @@ std::string redis_cli_for(const endpoint& e) {
   const bool has_password = e.username.empty() && !e.password.empty();
   return fmt::format("redis-cli {}{}{}", where, e.tls ? " --tls" : "",
                      has_password ? " --askpass" : "");
+}
+
+std::string config_fix(const std::string& client, const std::string& setting) {
+  return client + " CONFIG SET " + setting + "  # save it in the configuration file too";
+}
+
+std::string acl_fix(const std::string& client, const std::string& user, const std::string& rules,
+                    bool is_sentinel) {
+  return fmt::format("{} ACL SETUSER {}{}  # save it too: {}", client, shell_word(user), rules,
+                     is_sentinel ? "SENTINEL FLUSHCONFIG" : "ACL SAVE or CONFIG REWRITE");
 }
 
 finding connection_finding(const std::string& error, detail::connect_cause cause,

@@ -24,6 +24,8 @@ struct denial {
 namespace purpose {
 inline constexpr const char* share = "share locks";
 inline constexpr const char* queue = "wait in turn";
+inline constexpr const char* watch = "keep a master's votes when it imports a slot";
+inline constexpr const char* name = "name its connections";
 }  // namespace purpose
 
 inline constexpr const char* full_coverage_setting = "cluster-require-full-coverage";
@@ -66,6 +68,12 @@ struct finding {
 
 // How to reach `e.host` or `e.unix_path`: "redis-cli -h 10.0.0.1 -p 6379".
 [[nodiscard]] std::string redis_cli_for(const endpoint& e);
+
+// Commands that change a running server. Each ends with a shell comment on how to keep the change,
+// which a restart would undo. `rules` are shell words, each after a space.
+[[nodiscard]] std::string config_fix(const std::string& client, const std::string& setting);
+[[nodiscard]] std::string acl_fix(const std::string& client, const std::string& user,
+                                  const std::string& rules, bool is_sentinel = false);
 
 // The finding for a server that cannot be asked. `client`: the redis-cli command for it.
 // `announced`: how a witness has named it, or null.

@@ -15,6 +15,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/text.h"
 #include "redlock/detail/deployment_format.h"
@@ -43,6 +44,7 @@ struct key {
 struct node_keys {
   std::string run_id;
   std::unordered_map<std::string, key> by_name;  // what follows the key prefix
+  std::optional<bool> may_read_queues;           // empty until one has been tried
   std::string silence;                           // why it does not count
 };
 
@@ -96,14 +98,26 @@ void look_at_hashes(const std::vector<std::string>& keys, std::string_view key_p
   }
 }
 
+// Tries one queue first, or a user without the right would be denied once for each lock.
+bool may_read_queues(const std::string& lock, detail::node_connection& to, node_keys& found) {
+  if (!found.may_read_queues) {
+    const reply length = to.ask({words{"LLEN", detail::queue_key(lock)}}).front();
+    found.may_read_queues = !length.text.starts_with("NOPERM");
+  }
+  return *found.may_read_queues;
+}
+
 // Adds the keys that a SCAN has named, unless they are gone by now.
 void look_at(const std::vector<reply>& names, std::string_view key_prefix,
              detail::node_connection& to, node_keys& found) {
+  if (names.empty()) return;
+  const bool reads_queues = may_read_queues(names.front().text, to, found);
+  const std::size_t each = reads_queues ? 3 : 2;  // questions for one key
   std::vector<words> questions;
   for (const reply& name : names) {
     questions.push_back({"GETRANGE", name.text, "0", "511"});
     questions.push_back({"PTTL", name.text});
-    questions.push_back({"LLEN", detail::queue_key(name.text)});
+    if (reads_queues) questions.push_back({"LLEN", detail::queue_key(name.text)});
   }
   const std::vector<reply> said = to.ask(questions);
   std::vector<std::string> hashes;
@@ -112,15 +126,16 @@ void look_at(const std::vector<reply>& names, std::string_view key_prefix,
     if (!name.starts_with(key_prefix)) throw std::runtime_error("an odd reply to SCAN");
     // A short prefix matches these, but no lock can have their names.
     if (detail::is_reserved_key(name)) continue;
-    const reply& value = said[3 * i];
-    const reply& left = said[3 * i + 1];
-    const reply& waiting = said[3 * i + 2];
+    const reply& value = said[each * i];
+    const reply& left = said[each * i + 1];
     if (has_left(value) || has_left(left)) continue;
     const bool is_string = value.is != reply::type::error;
     if (!is_string && !value.text.starts_with("WRONGTYPE")) throw std::runtime_error(value.text);
     if (left.number < -1) continue;
     key k{.holders = {}, .left = left.number < 0 ? endless : milliseconds{left.number}};
-    if (waiting.is == reply::type::number) k.waiting = waiting.number;
+    if (reads_queues && said[each * i + 2].is == reply::type::number) {
+      k.waiting = said[each * i + 2].number;
+    }
     if (is_string) {
       k.foreign = k.left == endless || value.text.empty();
       const bool is_holder =
@@ -152,6 +167,8 @@ node_keys keys_of(detail::node_connection& to, const vote_map& map, std::size_t 
   const auto end = std::chrono::steady_clock::now() + scan_max;
   do {
     reply page = to.ask({words{"SCAN", cursor, "MATCH", all, "COUNT", "1000"}}).front();
+    if (page.text.starts_with("NOPERM"))
+      throw std::runtime_error("use the monitoring user: " + page.text);
     if (page.items.size() != 2) throw std::runtime_error(page.text);
     if (std::chrono::steady_clock::now() > end) throw std::runtime_error("SCAN does not end");
     cursor = page.items[0].text;
@@ -224,14 +241,13 @@ std::string why_no_quorum(const vote_map& map, const std::vector<node_keys>& see
 }
 
 // Inspects the locks that have a queue. One whose inspection fails keeps the length of its queue.
-void name_waiters(options o, std::vector<counted_lock>& all) {
-  o.read_only_setup = true;
-  std::optional<lock_manager> locks;  // most scans need no manager
+void name_waiters(const options& o, std::vector<counted_lock>& all) {
+  std::unique_ptr<lock_manager> locks;  // most scans need no manager
   for (auto next = all.begin(); next != all.end();) {
     std::vector<std::pair<counted_lock*, std::future<result<lock_status>>>> asked;
     for (; next != all.end() && asked.size() < inspections_at_once; ++next) {
       if (next->waiting.value_or(0) == 0) continue;
-      if (!locks) locks.emplace(o);
+      if (!locks) locks = start_reader(o);
       asked.emplace_back(&*next, locks->inspect_async(next->resource).future());
     }
     for (auto& [l, answer] : asked) {

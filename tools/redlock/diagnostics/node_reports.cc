@@ -108,6 +108,8 @@ void read_tries(node_report& n, const reply& r) {
 std::vector<question> reading_questions(topology of) {
   std::vector<question> all{
       {{"TIME"}, "+time", ""},
+      {{"PING"}, "+ping", "check its wake-up connections"},
+      {{"CLIENT", "SETNAME", "redlock-doctor"}, "+client|setname", purpose::name},
       {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }}};
   if (of == topology::standalone) {
     all.push_back({{"CONFIG", "GET", "*append*"},
@@ -150,6 +152,15 @@ std::vector<question> writing_questions(topology of, const std::string& key_pref
            '~' + detail::queue_key("*")}};
 }
 
+// A refused EXEC ends the transaction too, so these leave none open.
+std::vector<question> transaction_questions(const std::string& tag) {
+  const std::string key = detail::queue_key(tag + "doctor");
+  return {{{"WATCH", key}, "+watch", purpose::watch, '~' + detail::queue_key("*")},
+          {{"UNWATCH"}, "+unwatch", purpose::watch},
+          {{"MULTI"}, "+multi", purpose::watch},
+          {{"EXEC"}, "+exec", purpose::watch}};
+}
+
 // Nothing else can be asked after it.
 question last_question(const std::string& tag) {
   return {{tag.empty() ? "SUBSCRIBE" : "SSUBSCRIBE", detail::wakeup_channel(tag + "doctor")},
@@ -161,7 +172,7 @@ question last_question(const std::string& tag) {
 void take(node_report& n, const question& asked, const reply& r) {
   if (r.is != reply::type::error) {
     asked.read(n, r);
-  } else if (r.text.starts_with("NOPERM")) {
+  } else if (r.text.starts_with("NOPERM") || r.text.find(": NOPERM") != std::string::npos) {
     const bool of_names = !asked.names.empty() && r.text.find(" to access ") != std::string::npos;
     add(n.denials, {of_names ? asked.names : asked.rule, asked.purpose});
   } else if (!r.text.starts_with("NOSCRIPT") && *asked.purpose == '\0') {
@@ -210,7 +221,11 @@ void ask(node_report& n, detail::node_connection& to, const voting_server& serve
     const std::string tag = tag_to_try(to, server, key_prefix, name);
     ask_all(n, to, writing_questions(n.topology, key_prefix, tag, name));
     probe_server(n, to, key_prefix + tag + name);
-    if (n.topology != topology::cluster) n.sharding = test_sharding(to, key_prefix, name);
+    if (n.topology == topology::cluster) {
+      ask_all(n, to, transaction_questions(tag));
+    } else {
+      n.sharding = test_sharding(to, key_prefix, name);
+    }
     ask_all(n, to, {last_question(tag)});
   } catch (const std::runtime_error& why) {
     n.failures.push_back(

@@ -35,7 +35,7 @@ std::optional<finding> judge_memory(const reply& info, const std::string& client
   if (policy.empty() || policy == "noeviction") return {};
   return finding{severity::unsafe, "eviction", "",
                  "may drop locks when memory is short: maxmemory-policy is " + policy,
-                 client + " CONFIG SET maxmemory-policy noeviction"};
+                 config_fix(client, "maxmemory-policy noeviction")};
 }
 
 std::optional<finding> judge_sync(const reply& info, const std::string& client) {

@@ -59,6 +59,14 @@ void ask_for_peers(detail::node_connection& to, const std::string& group, witnes
   }
 }
 
+bool denies_name(detail::node_connection& to) {
+  try {
+    return to.ask({words{"CLIENT", "SETNAME", "redlock"}}).front().text.starts_with("NOPERM");
+  } catch (const std::runtime_error&) {
+    return false;  // it has answered the poll, which is what counts
+  }
+}
+
 // The replicas that the master knows, as rows of SENTINEL REPLICAS.
 reply replicas_of_master(const options& o, std::size_t entry, const server_address& at) {
   detail::node_connection to(o, entry, detail::server_role::master, at);
@@ -160,6 +168,7 @@ topology_poll poll_entry(const options& o, std::size_t entry, poll_scope scope) 
       if (!w.error.empty()) return;
       polls[first + i] = {w.at, w.sentinel_id, said};
       if (finds_peers && round == 0) ask_for_peers(to, e.master_name, w, polls[first + i]);
+      if (!is_cluster && scope != poll_scope::witnesses) w.denies_name = denies_name(to);
     });
     s.table = detail::read_polls(e, polls);
   }

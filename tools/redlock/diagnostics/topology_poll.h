@@ -22,6 +22,7 @@ struct witness_report {
   std::string sentinel_id = {};
   std::size_t sentinels_known = 0;  // by this Sentinel, including itself
   bool denies_peers = false;        // it refuses SENTINEL SENTINELS
+  bool denies_name = false;         // this Sentinel refuses CLIENT SETNAME
   bool leads_failover = false;      // so this Sentinel names no master (V15)
   bool is_lagging = false;          // it answers, but does not show the latest masters
   bool is_migrating = false;        // this cluster node is giving or taking a slot

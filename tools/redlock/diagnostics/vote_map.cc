@@ -82,13 +82,13 @@ std::vector<std::size_t> vote_map::count(const std::function<bool(std::size_t)>&
   return counts;
 }
 
-std::vector<node_status> vote_map::align(const std::vector<node_status>& seen) const {
-  std::vector<node_status> all;
+std::vector<node_votes> vote_map::align(const std::vector<node_votes>& seen) const {
+  std::vector<node_votes> all;
   for (const voting_server& s : servers) {
     const auto found = std::ranges::find_if(seen, [&s](const node_status& n) {
       return n.entry == s.entry && (s.topology != topology::cluster || n.node == s.name);
     });
-    node_status& n = all.emplace_back(found != seen.end() ? *found : node_status());
+    node_status& n = all.emplace_back(found != seen.end() ? *found : node_votes());
     if (found != seen.end()) continue;
     n.node = s.name;
     n.entry = s.entry;
@@ -126,6 +126,15 @@ std::size_t votes_within_reach(const options& o, const std::vector<node_status>&
     lost[n.entry] = std::min(lost[n.entry] + 1, votes_of(o.nodes[n.entry]));
   }
   return node_count(o) - std::reduce(lost.begin(), lost.end());
+}
+
+std::vector<std::size_t> votes_by_lane(const std::vector<node_votes>& all) {
+  std::vector<std::size_t> counts(1);
+  for (const node_votes& n : all) {
+    counts.resize(std::max(counts.size(), n.by_lane.size()));
+    for (std::size_t l = 0; l < n.by_lane.size(); ++l) counts[l] += n.by_lane[l];
+  }
+  return counts;
 }
 
 std::vector<std::size_t> lanes_below(const std::vector<std::size_t>& counts, std::size_t needed) {

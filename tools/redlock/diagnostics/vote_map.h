@@ -13,9 +13,11 @@
 #include <vector>
 
 #include "diagnostics/topology_poll.h"
-#include "redlock/status.h"
+#include "redlock/detail/node_votes.h"
 
 namespace redlock::tool {
+
+using detail::node_votes;
 
 // How many nodes the entry counts as.
 [[nodiscard]] inline std::size_t votes_of(const endpoint& e) noexcept {
@@ -71,9 +73,9 @@ struct vote_map {
   // For each lane, the number of its votes whose server passes the test.
   [[nodiscard]] std::vector<std::size_t> count(const std::function<bool(std::size_t)>& test) const;
 
-  // The status of each of `servers`, taken from lock_manager::nodes(). A server that the client
+  // The status of each of `servers`, taken from a client. A server that the client
   // does not list is down.
-  [[nodiscard]] std::vector<node_status> align(const std::vector<node_status>& seen) const;
+  [[nodiscard]] std::vector<node_votes> align(const std::vector<node_votes>& seen) const;
 };
 
 // REQUIRES: `entries` is a valid node list, with one poll for each.
@@ -83,6 +85,9 @@ struct vote_map {
 // The votes on one resource whose servers are up or connecting. Without a map, each other master of
 // a cluster is taken to cost one vote.
 [[nodiscard]] std::size_t votes_within_reach(const options& o, const std::vector<node_status>& all);
+
+// For each lane, the votes that these servers can give, as the library has counted them.
+[[nodiscard]] std::vector<std::size_t> votes_by_lane(const std::vector<node_votes>& all);
 
 // The indexes of the counts that are below `needed`.
 [[nodiscard]] std::vector<std::size_t> lanes_below(const std::vector<std::size_t>& counts,

@@ -96,8 +96,14 @@ json node_json(const node_lock_status& n) {
 
 }  // namespace
 
+std::string guard_text(const detail::node_votes& n) {
+  if (n.no_vote == no_vote_reason::none || n.usable() == 0) return n.no_vote_text();
+  return fmt::format("{} of {} slots vote; the rest have {}", n.usable(), n.possible,
+                     n.no_vote_text());
+}
+
 std::string as_table(const std::vector<resource_status>& all,
-                     const std::vector<node_status>& nodes) {
+                     const std::vector<detail::node_votes>& nodes) {
   std::string out;
   for (const auto& [resource, seen] : all) {
     if (!out.empty()) out += '\n';
@@ -108,9 +114,9 @@ std::string as_table(const std::vector<resource_status>& all,
     if (seen.last_fence) out += fmt::format("  last fence: {}\n", *seen.last_fence);
     out += waiter_lines(seen);
   }
-  for (const node_status& n : nodes) {
-    if (n.no_vote == no_vote_reason::none) continue;
-    out += fmt::format("{}: {}\n", printable(n.node), printable(n.no_vote_text()));
+  for (const detail::node_votes& n : nodes) {
+    if (n.no_vote == no_vote_reason::none || n.is_unchecked) continue;
+    out += fmt::format("{}: {}\n", printable(n.node), guard_text(n));
   }
   return out;
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "redlock/status.h"
+#include "redlock/detail/node_votes.h"
 
 namespace redlock::tool {
 
@@ -15,9 +15,13 @@ struct resource_status {
   lock_status seen;
 };
 
+// "no vote for another 12.4 s: restarted". For a cluster's master that has kept some of its votes,
+// it says how many. Empty without a guard.
+[[nodiscard]] std::string guard_text(const detail::node_votes& n);
+
 // Below the table stands which of the nodes have no vote on new locks for a while.
 [[nodiscard]] std::string as_table(const std::vector<resource_status>& all,
-                                   const std::vector<node_status>& nodes);
+                                   const std::vector<detail::node_votes>& nodes);
 
 // One line: [{"resource","held","holder","votes","nodes":[{"node","answer","holder","ttl_ms"}]}].
 // "held" is true, false, or null for unknown; a "holder" or "ttl_ms" that there is not, is null.

@@ -64,6 +64,20 @@ std::string printable(std::string_view bytes) {
   return out;
 }
 
+std::string shortened(std::string_view text, std::size_t bytes) {
+  constexpr std::string_view mark = "..";
+  if (text.size() <= bytes) return std::string(text);
+  const auto is_inside_character = [text](std::size_t i) {
+    return i < text.size() && (byte_at(text, i) & 0xC0U) == 0x80;
+  };
+  const std::size_t room = bytes - std::min(bytes, mark.size());
+  std::size_t head = room / 4;
+  std::size_t tail = text.size() - (room - head);
+  while (head > 0 && is_inside_character(head)) --head;
+  while (is_inside_character(tail)) ++tail;
+  return fmt::format("{}{}{}", text.substr(0, head), mark.substr(0, bytes), text.substr(tail));
+}
+
 std::int64_t number_in(std::string_view text) noexcept {
   std::int64_t n = 0;
   std::from_chars(text.data(), text.data() + text.size(), n);

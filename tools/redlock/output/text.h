@@ -13,6 +13,10 @@ namespace redlock::tool {
 // backslash as two. The names of resources and holders, and whatever servers say, go through here.
 [[nodiscard]] std::string printable(std::string_view bytes);
 
+// Printable text in at most `bytes` bytes, with ".." for what is left out. Most of the rest is the
+// end, since similar names usually differ there.
+[[nodiscard]] std::string shortened(std::string_view text, std::size_t bytes);
+
 // 0 if it is none.
 [[nodiscard]] std::int64_t number_in(std::string_view text) noexcept;
 
