@@ -1,11 +1,17 @@
 # Prometheus alert rules for the metrics of redlock::prometheus. Each has a suggested action,
 # and docs/runbook.md#symptoms has the details.
+#
+# In Kubernetes, one job can hold unrelated applications. The rules tell them apart by the labels
+# namespace, service, app and app_kubernetes_io_name; add your own to those lists if you use others.
+# A target there can also have a label `node`, which replaces ours or renames it to exported_node.
 groups:
   - name: redlock
     rules:
       - alert: RedlockNoQuorum
         # Versions before 0.3.0 lack redlock_voters.
-        expr: (redlock_voters or sum without (node) (redlock_node_votes)) < redlock_quorum
+        expr: >-
+          (max without (node) (redlock_voters) or sum without (node, exported_node) (redlock_node_votes))
+          < max without (node) (redlock_quorum)
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -14,8 +20,9 @@ groups:
 
       - alert: RedlockQuorumAtRisk
         expr: >-
-          (redlock_voters or sum without (node) (redlock_node_votes)) == redlock_quorum
-          and count without (node) (redlock_node_votes) > redlock_quorum
+          (max without (node) (redlock_voters) or sum without (node, exported_node) (redlock_node_votes))
+          == max without (node) (redlock_quorum)
+          and count without (node, exported_node) (redlock_node_votes) > max without (node) (redlock_quorum)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -23,13 +30,20 @@ groups:
           action: "Restore the nodes where redlock_node_up or redlock_node_votes is 0."
 
       - alert: RedlockLocksLost
-        expr: increase(redlock_losses_total[5m]) > 0
+        expr: increase(redlock_losses_total{reason!="max_hold"}[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} lost locks that it was holding: {{ $labels.reason }}"
           action: >-
             ran_out: check for down or slow nodes, process pauses, or a TTL that is too short.
             disowned: check the nodes for eviction, clock jumps, or restarts with data loss.
+
+      - alert: RedlockMaxHoldReached
+        expr: increase(redlock_losses_total{reason="max_hold"}[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} held a lock until max_hold ended it"
+          action: "The nodes are not at fault. Look for hung or slow work in that instance."
 
       - alert: RedlockRenewalsFail
         expr: >-
@@ -62,11 +76,12 @@ groups:
           summary: "Over 1% of acquires fail on {{ $labels.instance }}, excluding contention"
           action: "Check redlock_acquires_total by result, and run `redlock doctor`."
 
-      # An old lease, while an instance of the job waits or is refused. Elections count in neither
-      # gauge. Raise the 300 s above your longest normal hold.
+      # An old lease, while an instance of the application waits or is refused. Elections count in
+      # neither gauge. Raise the 300 s above your longest normal hold.
       - alert: RedlockHolderStuck
         expr: >-
-          redlock_oldest_hold_seconds > 300 and on (job) (redlock_longest_wait_seconds > 60
+          redlock_oldest_hold_seconds > 300 and on (job, namespace, service, app, app_kubernetes_io_name)
+          (redlock_longest_wait_seconds > 60
           or increase(redlock_acquires_total{result="held_by_other"}[5m]) > 0)
         for: 1m
         labels: {severity: warning}
@@ -76,24 +91,54 @@ groups:
 
       # This also notices a holder that exports no metrics.
       - alert: RedlockLongWait
-        expr: max by (job) (redlock_longest_wait_seconds) > 600
+        expr: max by (job, namespace, service, app, app_kubernetes_io_name) (redlock_longest_wait_seconds) > 600
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "An acquire of {{ $labels.job }} has waited for {{ $value | humanizeDuration }}"
+          summary: >-
+            An acquire of {{ or $labels.app_kubernetes_io_name $labels.app $labels.service $labels.job }}
+            has waited for {{ $value | humanizeDuration }}
           action: "Run `redlock top` to find the lock and its holder."
 
+      # Every candidate must export its metrics. Keep `for` above the election's TTL.
+      - alert: RedlockNoLeader
+        expr: sum by (job, namespace, service, app, app_kubernetes_io_name, election) (redlock_election_leaders) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The election {{ $labels.election }} has candidates, but no leader"
+          action: "As the clients' user, run `redlock nodes --require all` and `redlock status ELECTION`."
+
+      - alert: RedlockNodeRefusesWrites
+        expr: >-
+          count by (job, namespace, service, app, app_kubernetes_io_name, node, code) (label_replace(
+          increase(redlock_node_errors_total{code=~"OOM|MISCONF|NOREPLICAS"}[5m]) > 0,
+          "node", "$1", "exported_node", "(.+)"))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} refuses writes, and so grants no locks: {{ $labels.code }}"
+          action: >-
+            OOM: free memory or raise maxmemory, but keep noeviction. MISCONF: repair its disk.
+            NOREPLICAS: restore its replicas.
+
       - alert: RedlockNodeDown
-        expr: count by (job, node) (redlock_node_up == 0)
+        expr: >-
+          count by (job, namespace, service, app, app_kubernetes_io_name, node)
+          (label_replace(redlock_node_up == 0, "node", "$1", "exported_node", "(.+)"))
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} is unavailable to {{ $value }} instances of {{ $labels.job }}"
+          summary: >-
+            {{ $labels.node }} is unavailable to {{ $value }} instances of
+            {{ or $labels.app_kubernetes_io_name $labels.app $labels.service $labels.job }}
           action: "Run `redlock nodes` to see the cause."
 
       # A one-minute guard after a restart is normal.
       - alert: RedlockNodeGuarded
-        expr: count by (job, node) (redlock_node_up == 1 and redlock_node_votes == 0)
+        expr: >-
+          count by (job, namespace, service, app, app_kubernetes_io_name, node) (label_replace(
+          redlock_node_up == 1 and redlock_node_votes == 0, "node", "$1", "exported_node", "(.+)"))
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -101,10 +146,12 @@ groups:
           action: >-
             Run `redlock nodes` to see the cause.
             restarted: check for a crash loop. promoted: check for repeated failovers.
-            unverified: allow INFO. clock_stepped: configure NTP to slew the clock.
+            unverified: allow INFO. clock stepped: configure NTP to slew the clock.
 
       - alert: RedlockNodeUnsafe
-        expr: count by (job, node, code) (redlock_node_warning)
+        expr: >-
+          count by (job, namespace, service, app, app_kubernetes_io_name, node, code)
+          (label_replace(redlock_node_warning, "node", "$1", "exported_node", "(.+)"))
         for: 1m
         labels: {severity: warning}
         annotations:

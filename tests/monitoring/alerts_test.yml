@@ -63,12 +63,12 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{alertname="RedlockQuorumAtRisk"}', value: 1}]
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples:
           - {labels: '{alertname="RedlockNoQuorum"}', value: 1}
-          - {labels: '{alertname="RedlockNodeDown"}', value: 1}
-          - {labels: '{alertname="RedlockNodeGuarded"}', value: 1}
+          - {labels: '{alertname="RedlockNodeDown",node="n3"}', value: 1}
+          - {labels: '{alertname="RedlockNodeGuarded",node="n2"}', value: 1}
 
   # Renewals begin to fail and to come late after two hours, and a lock is lost.
   - interval: 10s
@@ -121,9 +121,9 @@ tests:
         exp_samples:
           - {labels: '{alertname="RedlockHolderStuck",instance="a"}', value: 1}
           - {labels: '{alertname="RedlockHolderStuck",instance="c"}', value: 1}
-      - expr: count by (job) (ALERTS{alertname="RedlockLongWait",alertstate="firing"})
+      - expr: count by (alertname) (ALERTS{alertname="RedlockLongWait",alertstate="firing"})
         eval_time: 12m
-        exp_samples: [{labels: '{job="waits"}', value: 1}]
+        exp_samples: [{labels: '{alertname="RedlockLongWait"}', value: 1}]
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 22m, exp_samples: []}
 
   # A leader and its standby also contend for brief locks. Another job has a long hold to itself.
@@ -138,3 +138,39 @@ tests:
       - {series: 'redlock_longest_wait_seconds{job="batch",instance="a"}', values: '0x360'}
     promql_expr_test:
       - {expr: 'count(ALERTS)', eval_time: 1h, exp_samples: []}
+
+  # One application has a long hold to itself, and another one is often refused a lock.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_oldest_hold_seconds{job="batch",instance="a"}', values: '0+10x360'}
+      - {series: 'redlock_acquires_total{job="web",instance="b",result="held_by_other"}', values: '0+1x360'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 1h, exp_samples: []}
+
+  # max_hold ends a lease. That is no fault of the nodes, and not critical.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_losses_total{job="app",instance="a",reason="max_hold"}', values: '0x6 1x12'}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RedlockMaxHoldReached",severity="warning"}', value: 1}]
+
+  # A master fills up after five minutes, and the leader resigns. Another application has an election
+  # of the same name, whose leader changes.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_node_errors_total{job="app",instance="a",node="n1",code="OOM"}', values: '0x30 5+5x59'}
+      - {series: 'redlock_node_errors_total{job="app",instance="b",node="n1",code="OOM"}', values: '0x30 5+5x59'}
+      - {series: 'redlock_node_errors_total{job="app",instance="b",node="n2",code="MOVED"}', values: '0+1x90'}
+      - {series: 'redlock_election_leaders{job="app",instance="a",election="e"}', values: '1x30 0x59'}
+      - {series: 'redlock_election_leaders{job="app",instance="b",election="e"}', values: '0x90'}
+      - {series: 'redlock_election_leaders{job="other",instance="c",election="e"}', values: '1x12 stale'}
+      - {series: 'redlock_election_leaders{job="other",instance="d",election="e"}', values: '0x14 1x75'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: []}
+      - expr: count by (alertname, node, code, election) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="RedlockNodeRefusesWrites",node="n1",code="OOM"}', value: 1}
+          - {labels: '{alertname="RedlockNoLeader",election="e"}', value: 1}
