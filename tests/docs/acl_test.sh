@@ -68,7 +68,7 @@ for port in "${ports[@]}"; do
   fi
 done
 
-# One who may only read sees who holds a lock. (Redis 6 knows no rights to read a key only.)
+# One who may only read sees who holds a lock. 
 watched=
 for port in "${ports[@]}"; do
   # shellcheck disable=SC2046  # rules are words

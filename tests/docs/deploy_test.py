@@ -260,6 +260,19 @@ class Kubernetes(EitherFile, unittest.TestCase):
         (claim,) = STATEFUL_SET["volumeClaimTemplates"]
         self.assertEqual(claim["metadata"]["name"], REDIS["volumeMounts"][0]["name"])
 
+    def test_the_service_recipe_reaches_these_masters_with_their_secret(self) -> None:
+        page = (DEPLOY.parent / "cli.md").read_text(encoding="utf-8")
+        recipe = yaml.safe_load(re.search("```yaml(.*?)```", page, re.S)[1])
+        pod = recipe["spec"]["template"]["spec"]
+        (container,), (volume,) = pod["containers"], pod["volumes"]
+        (mount,), (nodes,) = container["volumeMounts"], container["env"]
+        secret = REDIS["env"][0]["valueFrom"]["secretKeyRef"]
+        self.assertEqual(volume["secret"]["secretName"], secret["name"])
+        self.assertEqual(volume["name"], mount["name"])
+        self.assertIn(f"--password-file={mount['mountPath']}/{secret['key']}", container["command"])
+        (listed,) = re.findall(r"REDLOCK_NODES='(.*)'", self.text)
+        self.assertEqual(nodes["value"].split(), listed.replace(f":{PORT}", "").split(","))
+
     def test_readiness_paces_disruptions_but_not_clients_or_the_first_start(self) -> None:
         self.assertEqual(OBJECTS["PodDisruptionBudget"]["spec"]["maxUnavailable"], 1)
         self.assertGreaterEqual(int(self.containers[0].environment["READY_UPTIME"]), RESTART_GUARD)

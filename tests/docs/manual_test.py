@@ -1,0 +1,335 @@
+#!/usr/bin/python3
+"""manual_test.py REDLOCK standalone|sentinel|cluster [TEST…]: executes the manual in a sandbox.
+
+The commands of access.md, runbook.md and cli.md run as the users that those pages name, and may
+cause no entry in any ACL LOG. The interpreter is the system's, because that one sees python3-yaml.
+"""
+
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+import textwrap
+import time
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+
+import yaml
+
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+SANDBOXES = {"standalone": ["-n", "3"], "sentinel": ["--sentinel"], "cluster": ["--cluster"]}
+PATIENCE = 100  # seconds that one step may take
+
+if len(sys.argv) < 3 or sys.argv[2] not in SANDBOXES:
+    sys.exit(__doc__)
+TOPOLOGY = sys.argv[2]
+if "REDLOCK_SANDBOX" not in os.environ:
+    os.execv(sys.argv[1], [sys.argv[1], "sandbox", *SANDBOXES[TOPOLOGY], "--", *sys.argv])
+
+
+def page(name: str) -> str:
+    return (DOCS / name).read_text(encoding="utf-8")
+
+
+def blocks_of(name: str) -> dict[str, list[str]]:
+    """The indented blocks of a page, by the heading above them."""
+    found = {}
+    prose = re.sub("```.*?```", "", page(name), flags=re.S)
+    for heading, text in re.findall(r"^#+ (.*)\n((?:(?!#).*\n)*)", prose, re.M):
+        if blocks := re.findall(r"(?<=\n\n)(?: {4,}.*\n)+", "\n" + text):
+            found[heading] = [textwrap.dedent(block) for block in blocks]
+    return found
+
+
+ACCESS, RUNBOOK, CLI = map(blocks_of, ("access.md", "runbook.md", "cli.md"))
+
+
+def words_of(block: str) -> list[str]:
+    return shlex.split(block.replace("\\\n", " "))
+
+
+def rules_of(block: str) -> list[str]:
+    words = words_of(block)
+    return words[words.index("SETUSER") + 2 :]
+
+
+LOCKER = rules_of(ACCESS["ACL for clients"][0])
+WATCHER = rules_of(ACCESS["ACL for monitoring"][0])
+CLUSTER_RULES = words_of(ACCESS["Sentinel and Cluster"][0]) if TOPOLOGY == "cluster" else []
+CLUSTER_READS = [rule for rule in CLUSTER_RULES if rule.startswith("+cluster")]
+OBSERVER = rules_of(ACCESS["Sentinel and Cluster"][1])
+
+
+class Server:
+    def __init__(self, directory: Path) -> None:
+        self.configuration = directory / "server.conf"
+        text = self.configuration.read_text(encoding="utf-8")
+        self.port = re.search(r"^port (\d+)", text, re.M)[1]
+        self.is_sentinel = "\nsentinel " in text
+
+    def ask(self, *command: str) -> str:
+        return subprocess.check_output(["redis-cli", "-p", self.port, *command], text=True).strip()
+
+    def order(self, *command: str) -> None:
+        reply = self.ask(*command)
+        assert reply == "OK", (command, reply)
+
+    def set_user(self, name: str, rules: list[str]) -> None:
+        self.order("ACL", "SETUSER", name, "reset", "resetchannels", *rules)
+
+    def take_denials(self) -> list[tuple[str, int]]:
+        """The number of denials of each command, key or channel since the last call."""
+        log = self.ask("ACL", "LOG")
+        self.order("ACL", "LOG", "RESET")
+        entries = re.findall(r"count\n(\d+)\n.*?object\n(.*?)\n", log, re.S)
+        return [(what, int(count)) for count, what in entries]
+
+
+ALL = [Server(path) for path in sorted(Path(os.environ["REDLOCK_SANDBOX"]).glob("[0-9]*"))]
+SENTINELS = [server for server in ALL if server.is_sentinel]
+SERVERS = [server for server in ALL if not server.is_sentinel]
+
+
+def nodes_for(user: str, *parameters: str) -> str:
+    if TOPOLOGY == "sentinel":
+        parameters += ("sentinel_username=observer", "sentinel_password=secret")
+    uris = os.environ["REDLOCK_NODES"].replace("://", f"://{user}:secret@").split(",")
+    return ",".join("&".join([uri, *parameters]) for uri in uris)
+
+
+def wait_until(condition: Callable[[], object], what: str) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out waiting until {what}"
+        time.sleep(0.05)
+
+
+class TheManual(unittest.TestCase):
+    def setUp(self) -> None:
+        for server in SERVERS:
+            server.set_user("locker", LOCKER + CLUSTER_RULES)
+            server.set_user("watcher", WATCHER + CLUSTER_READS)
+        for sentinel in SENTINELS:
+            sentinel.set_user("observer", OBSERVER)
+        self.denials()
+        self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def denials(self) -> list[tuple[str, int]]:
+        return [entry for server in ALL for entry in server.take_denials()]
+
+    def environment(self, nodes: str, **more: str) -> dict[str, str]:
+        path = f"{self.scratch}:{os.environ['PATH']}"
+        return os.environ | {"REDLOCK_NODES": nodes, "PATH": path} | more
+
+    def sh(self, script: str, nodes: str, status: int | None = 0, **more: str) -> str:
+        """Runs a script again if a busy machine has delayed its answer beyond a timeout."""
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            done = subprocess.run(
+                ["sh", "-ec", script], cwd=self.scratch, env=self.environment(nodes, **more),
+                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                text=True, timeout=2 * PATIENCE,
+            )
+            is_late = re.search("timed.out|too.slow|round trip of", done.stdout)
+            if status in (None, done.returncode) or not is_late or time.monotonic() > deadline:
+                break
+        if status is not None:
+            self.assertEqual(done.returncode, status, f"{script}\n{done.stdout}")
+        return done.stdout
+
+    def program(self, name: str, script: str) -> None:
+        (self.scratch / name).write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
+        (self.scratch / name).chmod(0o755)
+
+    def start(self, command: list[str], nodes: str) -> subprocess.Popen[bytes]:
+        child = self.enterContext(subprocess.Popen(command, env=self.environment(nodes)))
+        self.addCleanup(child.terminate)
+        return child
+
+    def hold(self, resource: str, *options: str) -> subprocess.Popen[bytes]:
+        command = ["redlock", "run", "--wait", "forever", *options, resource, "--", "sleep", "600"]
+        holder = self.start(command, nodes_for("locker"))
+        self.await_status(resource, "held by")
+        return holder
+
+    def await_status(self, resource: str, text: str) -> None:
+        status = f"redlock status {resource}"
+        wait_until(lambda: text in self.sh(status, nodes_for("watcher"), None), text)
+
+    def test_every_block_has_a_test_here(self) -> None:
+        counts = [sum(map(len, blocks.values())) for blocks in (ACCESS, RUNBOOK, CLI)]
+        self.assertEqual(counts, [4, 10, 3])
+
+    def test_a_stuck_lock_is_found_and_released(self) -> None:
+        self.hold("nightly/report", "--fence")
+        self.hold("nightly/report")
+        self.await_status("nightly/report", "waiting: 1")
+        reading, writing = RUNBOOK["Runbook"]
+        reading = reading.replace("RESOURCE", "nightly/report").replace(" top ", " top -n 1 ")
+        self.assertNotIn("NOPERM", self.sh(reading + "redlock list", nodes_for("watcher")))
+        self.sh(writing, nodes_for("locker"))
+        status, release = RUNBOOK["A lock is stuck"]
+        self.assertIn("WAITED", self.sh(status.splitlines()[0][2:], nodes_for("watcher")))
+        self.sh(release.replace("--force", "--force --yes"), nodes_for("locker"))
+        self.assertEqual(self.denials(), [])
+
+    def test_the_gates_pass(self) -> None:
+        self.sh(RUNBOOK["Restart or fail over the masters"][1], nodes_for("locker"))
+        for block in RUNBOOK["Change the node list"]:
+            self.sh(block, nodes_for("locker"), NEW_LIST=nodes_for("locker"))
+        self.assertEqual(self.denials(), [])
+
+    @unittest.skipIf(TOPOLOGY != "standalone", "only durable masters vote right after a restart")
+    def test_saved_users_and_a_lock_outlast_a_rolling_restart(self) -> None:
+        holder = self.hold("job", "--ttl", "1m")
+        for number, server in enumerate(SERVERS, 1):
+            server.order("CONFIG", "REWRITE")
+            self.program(f"redis-{number}", f"""
+                test -z "$(redis-cli -p {server.port} ACL LOG)" || exit
+                redis-cli -p {server.port} SHUTDOWN
+                echo >restarts/{number}""")
+        (self.scratch / "restarts").mkdir()
+        self.program("ssh", 'exec "$1"')
+        block = RUNBOOK["Restart or fail over the masters"][0]
+        with subprocess.Popen(
+            ["sh", "-ec", block], cwd=self.scratch, env=self.environment(nodes_for("locker"))
+        ) as procedure:
+            for number, server in enumerate(SERVERS, 1):
+                wait_until((self.scratch / f"restarts/{number}").exists, "the server has stopped")
+                RESTARTED.append(subprocess.Popen(["redis-server", server.configuration]))
+        self.assertEqual((procedure.returncode, holder.poll()), (0, None))
+        self.assertEqual(self.denials(), [])
+
+    def test_the_gate_for_a_ttl_limit_names_a_long_lock(self) -> None:
+        (block,) = RUNBOOK["Change the TTL limit"]
+        limited = nodes_for("watcher", "ttl_limit=10s")
+        self.hold("brief")
+        self.hold("scheduler", "--ttl", "1m")
+        said = self.sh(block, nodes_for("watcher"), NEW_LIST=limited)
+        self.assertIn("scheduler (", said)
+        self.assertNotRegex(said, "brief|Nothing is unsafe")
+        self.assertEqual(self.denials(), [])
+        self.assertIn("cannot scan", self.sh(block, nodes_for("locker"), NEW_LIST=limited))
+
+    def test_a_password_is_rotated_under_a_holder(self) -> None:
+        holder = self.hold("job")
+        (self.scratch / "password").write_text("new\n", encoding="utf-8")
+        for rule in (">new", "<secret"):
+            for server in SERVERS:
+                server.order("ACL", "SETUSER", "locker", rule)
+            nodes = nodes_for("locker").replace("locker:secret@", "locker@")
+            self.sh("redlock run --password-file password other -- true", nodes)
+        self.assertIsNone(holder.poll())
+        holder.terminate()
+        holder.wait()
+        self.assertEqual(self.denials(), [])
+
+    def test_doctor_names_each_missing_permission(self) -> None:
+        # Only the tool, another database, or one name for all Sentinels needs these.
+        unused = ("+select", "+sentinel|replicas", "+sentinel|sentinels")
+        server, user, rules, tried = {
+            "standalone": (ALL[0], "locker", LOCKER, LOCKER),
+            "cluster": (ALL[0], "locker", LOCKER + CLUSTER_RULES, CLUSTER_RULES),
+            "sentinel": (ALL[-1], "observer", OBSERVER, OBSERVER),
+        }[TOPOLOGY]
+        for rule in tried:
+            if rule[0] not in "+~&" or rule in unused:
+                continue
+            with self.subTest(rule):
+                server.set_user(user, [other for other in rules if other != rule])
+                said = self.sh("redlock doctor", nodes_for("locker"), None)
+                fixes = re.findall(rf"-> (redis-cli .*{server.port} ACL SETUSER .*)", said)
+                self.assertIn(rule, shlex.split(" ".join(fixes)), said)
+
+    def test_few_rights_cause_few_denials(self) -> None:
+        transactions = ("+watch", "+unwatch", "+multi", "+exec")
+        optional = ("+get", "+llen", "+lindex", "~redlock-queue:*", "~redlock-fence:*")
+        least = [rule for rule in WATCHER if rule not in optional]
+        for server in SERVERS:
+            server.set_user("locker", [r for r in LOCKER + CLUSTER_RULES if r not in transactions])
+            server.set_user("watcher", least + CLUSTER_READS)
+        many = " ".join(f"r{number}" for number in range(60))
+        watch = f'export REDLOCK_NODES="$WATCHER"; redlock status {many}; redlock list'
+        said = self.sh(f"redlock run {many} -- sh -ec '{watch}'", nodes_for("locker"),
+                       WATCHER=nodes_for("watcher"))
+        self.assertNotIn("no vote", said)
+        for server in ALL:
+            denials = server.take_denials()
+            self.assertLessEqual(sum(count for _, count in denials), 8, denials)
+
+    # The last two leave notes of a TTL limit, and a guard.
+
+    def test_y_the_recipes_run_also_under_a_ttl_limit(self) -> None:
+        for name in ("report", "step-one", "step-two"):
+            self.program(name, f"echo {name}")
+        self.program("scheduler", f"echo >{self.scratch}/started; exec sleep 600")
+        (self.scratch / "password").write_text("secret\n", encoding="utf-8")
+
+        def local(text: str) -> str:
+            text = re.sub("/usr/(local/)?bin/", "", text)
+            return text.replace("/etc/redlock", str(self.scratch))
+
+        (once,), (cron,), (steps,) = CLI.values()
+        self.assertIn("report", self.sh(local(once), nodes_for("locker")))
+        self.assertIn("step-two", self.sh(steps, nodes_for("locker")))
+        limited = nodes_for("locker", "ttl_limit=10s")
+        self.assertEqual(self.sh(local(cron), limited), "report\n")
+        self.assertEqual(self.sh(local(cron), limited), "")
+        unit = re.search(r"^ExecStart=((?:.*\\\n)*.*)", page("cli.md"), re.M)[1]
+        manifest = yaml.safe_load(re.search("```yaml(.*?)```", page("cli.md"), re.S)[1])
+        (container,) = manifest["spec"]["template"]["spec"]["containers"]
+        for command in (words_of(unit), container["command"]):
+            service = self.start([local(word) for word in command], limited)
+            started = self.scratch / "started"
+            wait_until(lambda s=service, f=started: f.exists() or s.poll(), "the service starts")
+            service.terminate()
+            self.assertEqual(service.wait(), 128 + signal.SIGTERM)
+            started.unlink()
+        self.assertEqual(self.denials(), [])
+
+    @unittest.skipIf(TOPOLOGY != "cluster", "only a cluster has slots")
+    def test_z_the_tool_counts_the_votes_that_a_master_keeps_when_it_gets_a_slot(self) -> None:
+        self.hold("job")
+        self.sh("redlock nodes --require all --wait 1m", nodes_for("locker"))
+        (block,) = RUNBOOK["Reshard a cluster"]
+        target, source = SERVERS[:2]
+        names = {
+            "FROM_ID": source.ask("CLUSTER", "MYID"), "TO_ID": target.ask("CLUSTER", "MYID"),
+            "FROM_HOST:PORT": f"127.0.0.1:{source.port}",
+            "FROM": f"redis://127.0.0.1:{source.port}", "TO": f"redis://127.0.0.1:{target.port}",
+        }
+        self.sh(re.sub(rf"\b({'|'.join(names)})\b", lambda name: names[name[0]], block), "")
+
+        # The master keeps its other votes only if the holder notices the move in time, which a busy
+        # machine cannot promise. Ageing their markers has the same result.
+        def shows_one_guard() -> bool:
+            moved = target.ask("CLUSTER", "GETKEYSINSLOT", "7979", "100").split()
+            for key in set(target.ask("KEYS", "*owner").split()) - set(moved):
+                value = target.ask("GET", key)
+                target.order("SET", key, value.rpartition(" ")[0] + " 0")
+            said = self.sh("redlock nodes", nodes_for("watcher"), None)
+            return "32 of 33 slots vote" in said and "No new locks" not in said
+
+        wait_until(shows_one_guard, "only the moved slot is guarded")
+        self.sh("redlock nodes --require quorum", nodes_for("locker"))
+        self.assertNotIn("no new locks", self.sh("redlock doctor", nodes_for("locker")))
+        self.assertEqual(self.denials(), [])
+
+
+# A stalled test machine must not cause a failover.
+for each in SENTINELS:
+    each.order("SENTINEL", "SET", "locks1", "down-after-milliseconds", "60000")
+for each in SERVERS if TOPOLOGY == "cluster" else []:
+    each.order("CONFIG", "SET", "cluster-node-timeout", "60000")
+
+RESTARTED = []  # the sandbox stops only the servers that it has started
+try:
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+finally:
+    for each in RESTARTED:
+        each.kill()
+        each.wait()
