@@ -200,7 +200,8 @@ class TheManual(unittest.TestCase):
         ) as procedure:
             for number, server in enumerate(SERVERS, 1):
                 wait_until((self.scratch / f"restarts/{number}").exists, "the server has stopped")
-                RESTARTED.append(subprocess.Popen(["redis-server", server.configuration]))
+                command = ["redis-server", server.configuration]
+                RESTARTED.append(subprocess.Popen(command, stdout=subprocess.DEVNULL))
         self.assertEqual((procedure.returncode, holder.poll()), (0, None))
         self.assertEqual(self.denials(), [])
 

@@ -26,12 +26,11 @@ local function waiter_at(queue, position)
   return entry and parse_waiter(entry.err and '' or entry)
 end
 
--- Returns nil if this user may not ask. Redis 7 can tell that without logging a violation.
+-- Returns nil if this user may not ask. Only Redis 7 can tell that without logging a denial, so an
+-- older server is never asked.
 local function count_subscribers(channel)
-  if redis.acl_check_cmd then
-    local is_known, is_allowed = pcall(redis.acl_check_cmd, 'PUBSUB', 'NUMSUB', channel)
-    if not is_known or not is_allowed then return nil end
-  end
+  local is_known, is_allowed = pcall(redis.acl_check_cmd, 'PUBSUB', 'NUMSUB', channel)
+  if not is_known or not is_allowed then return nil end
   return redis.pcall('PUBSUB', 'NUMSUB', channel)[2]
 end
 
