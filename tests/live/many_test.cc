@@ -111,7 +111,7 @@ TEST(a_thousand_waiting_acquires, get_their_locks_when_the_nodes_are_back) {
   }
   EXPECT_TRUE(eventually([&] {
     const metrics m = locks.metrics();
-    return m.attempts + m.admission_queue >= many;
+    return m.acquiring == many && m.attempts + m.admission_queue >= many;
   }));
   EXPECT_TRUE(
       throughout(5 * short_node_timeout, [&] { return locks.metrics().acquiring == many; }));
