@@ -262,9 +262,37 @@ class TheManual(unittest.TestCase):
             denials = server.take_denials()
             self.assertLessEqual(sum(count for _, count in denials), 8, denials)
 
-    # The last two leave notes of a TTL limit, and a guard.
+    # These two run last, since they leave a guard and the notes of a TTL limit behind.
 
-    def test_y_the_recipes_run_also_under_a_ttl_limit(self) -> None:
+    @unittest.skipIf(TOPOLOGY != "cluster", "only a cluster has slots")
+    def test_y_the_tool_counts_the_votes_that_a_master_keeps_when_it_gets_a_slot(self) -> None:
+        self.hold("job")
+        self.sh("redlock nodes --require all --wait 1m", nodes_for("locker"))
+        (block,) = RUNBOOK["Reshard a cluster"]
+        target, source = SERVERS[:2]
+        names = {
+            "FROM_ID": source.ask("CLUSTER", "MYID"), "TO_ID": target.ask("CLUSTER", "MYID"),
+            "FROM_HOST:PORT": f"127.0.0.1:{source.port}",
+            "FROM": f"redis://127.0.0.1:{source.port}", "TO": f"redis://127.0.0.1:{target.port}",
+        }
+        self.sh(re.sub(rf"\b({'|'.join(names)})\b", lambda name: names[name[0]], block), "")
+
+        # The master keeps its other votes only if the holder notices the move in time, which a busy
+        # machine cannot promise. Ageing their markers has the same result.
+        def shows_one_guard() -> bool:
+            moved = target.ask("CLUSTER", "GETKEYSINSLOT", "7979", "100").split()
+            for key in set(target.ask("KEYS", "*owner").split()) - set(moved):
+                value = target.ask("GET", key)
+                target.order("SET", key, value.rpartition(" ")[0] + " 0")
+            said = self.sh("redlock nodes", nodes_for("watcher"), None)
+            return "32 of 33 slots vote" in said and "No new locks" not in said
+
+        wait_until(shows_one_guard, "only the moved slot is guarded")
+        self.sh("redlock nodes --require quorum", nodes_for("locker"))
+        self.assertNotIn("no new locks", self.sh("redlock doctor", nodes_for("locker")))
+        self.assertEqual(self.denials(), [])
+
+    def test_z_the_recipes_run_also_under_a_ttl_limit(self) -> None:
         for name in ("report", "step-one", "step-two"):
             self.program(name, f"echo {name}")
         self.program("scheduler", f"echo >{self.scratch}/started; exec sleep 600")
@@ -290,34 +318,6 @@ class TheManual(unittest.TestCase):
             service.terminate()
             self.assertEqual(service.wait(), 128 + signal.SIGTERM)
             started.unlink()
-        self.assertEqual(self.denials(), [])
-
-    @unittest.skipIf(TOPOLOGY != "cluster", "only a cluster has slots")
-    def test_z_the_tool_counts_the_votes_that_a_master_keeps_when_it_gets_a_slot(self) -> None:
-        self.hold("job")
-        self.sh("redlock nodes --require all --wait 1m", nodes_for("locker"))
-        (block,) = RUNBOOK["Reshard a cluster"]
-        target, source = SERVERS[:2]
-        names = {
-            "FROM_ID": source.ask("CLUSTER", "MYID"), "TO_ID": target.ask("CLUSTER", "MYID"),
-            "FROM_HOST:PORT": f"127.0.0.1:{source.port}",
-            "FROM": f"redis://127.0.0.1:{source.port}", "TO": f"redis://127.0.0.1:{target.port}",
-        }
-        self.sh(re.sub(rf"\b({'|'.join(names)})\b", lambda name: names[name[0]], block), "")
-
-        # The master keeps its other votes only if the holder notices the move in time, which a busy
-        # machine cannot promise. Ageing their markers has the same result.
-        def shows_one_guard() -> bool:
-            moved = target.ask("CLUSTER", "GETKEYSINSLOT", "7979", "100").split()
-            for key in set(target.ask("KEYS", "*owner").split()) - set(moved):
-                value = target.ask("GET", key)
-                target.order("SET", key, value.rpartition(" ")[0] + " 0")
-            said = self.sh("redlock nodes", nodes_for("watcher"), None)
-            return "32 of 33 slots vote" in said and "No new locks" not in said
-
-        wait_until(shows_one_guard, "only the moved slot is guarded")
-        self.sh("redlock nodes --require quorum", nodes_for("locker"))
-        self.assertNotIn("no new locks", self.sh("redlock doctor", nodes_for("locker")))
         self.assertEqual(self.denials(), [])
 
 
