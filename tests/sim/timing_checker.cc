@@ -594,8 +594,12 @@ void timing_checker::judge_commands(const core::lock_operation& c, const core::o
   // It sends nothing before one of those answers, whoever comes up meanwhile.
   renewal_waits_ =
       !round_.open && (renewal_waits_ || (asked_to_renew_ && load_.all_owe_votes(nodes.up)));
-  expect(!asked_to_renew_ || was_ != state::held || round_.open || is != state::held || expiring_ ||
-             out.emitted() != core::event::none || hold_.renew_failed || renewal_waits_,
+  // A7: a round sends nothing while it needs nodes that are reconnecting, and had no others to ask.
+  const bool awaits_reconnect = nodes.up.size() < config_.quorum &&
+                                !(c.lock().round().cut_off() & nodes.reconnecting).empty();
+  expect(!asked_to_renew_ || awaits_reconnect || was_ != state::held || round_.open ||
+             is != state::held || expiring_ || out.emitted() != core::event::none ||
+             hold_.renew_failed || renewal_waits_,
          "N6", "a renewal that was asked for is not begun");
 }
 
