@@ -159,5 +159,19 @@ TEST(a_release, may_time_out_in_a_world_whose_only_faults_are_aimed_at_votes) { 
                          "snapshots=700");
 }
 
+// One seed in twenty has the case.
+TEST(a_node, is_not_hung_because_the_client_paused_in_the_middle_of_a_write) {  // A4
+  const fault_profile world =
+      turned({},
+             "nodes=2 clients=7 claims=30 users=3 node_timeout_ms=40 wait_ms=0 fragment=500 "
+             "pause=60 pause_ms=400 chaos_ms=20000 hold_ms=1 spread_us=500");
+  coverage seen;
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    ASSERT_FALSE(simulate(world, seed, seen).found) << "seed " << seed;
+  }
+  EXPECT_GT(seen.of(fault::pause), 0U);
+  EXPECT_EQ(seen.of(fault::hung), 0U);
+}
+
 }  // namespace
 }  // namespace redlock::sim

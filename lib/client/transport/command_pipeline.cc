@@ -113,15 +113,20 @@ void command_pipeline::flush(core::time_point now) noexcept {
     }
     if (connection_->out().size() < write_max && unsorted_.size() < unsorted_max) continue;
     end_write(now);
-    connection_->write(now);
+    write_out(now);
     if (!is_open_ || connection_->is_blocked()) return;
     // Encoding this much takes time, so some of the remaining commands may be too late by now.
     now = loop_.now();
   }
   end_write(now);
   if (connection_->out().empty()) return;
-  connection_->write(now);
+  write_out(now);
   listener_.on_pending_changed(pending_.size());
+}
+
+inline void command_pipeline::write_out(core::time_point now) noexcept {
+  connection_->write(now);
+  if (is_open_ && connection_->is_blocked()) blocked_at_ = now;
 }
 
 // True for a renewal while the node is far slower than the send window allows. The cause is then
@@ -232,6 +237,11 @@ inline command_pipeline::sent command_pipeline::take_answered() noexcept {
 }
 
 void command_pipeline::on_event_end() noexcept {
+  // A server cannot answer a command that it has only in part. So if it owes replies only to a
+  // write that was blocked, its silence counts from when the client went on with that write (A4).
+  if (!pending_.empty() && pending_.front().at >= blocked_at_) {
+    waiting_since_ = std::max(waiting_since_, connection_->resumed_at());
+  }
   // The replies may have made room in the window.
   if (!queue_.empty() || !rejected_.empty()) needs_flush_ = true;
   publish_load();

@@ -236,6 +236,7 @@ class command_pipeline final : private timer, private query {
   void on_reply(const request& r, const redisReply& reply, core::time_point sent_at,
                 core::time_point now) noexcept override;
 
+  void write_out(core::time_point now) noexcept;
   void on_hung(core::time_point now) noexcept;
   void count_timeout(core::time_point written, core::time_point now) noexcept;
   void publish_load() noexcept;
@@ -286,6 +287,7 @@ class command_pipeline final : private timer, private query {
   // When a flush last left renewals in the queue because the window was full.
   core::time_point held_back_at_ = core::never;
   core::time_point waiting_since_{};  // When the node last went from owing no reply to owing one.
+  core::time_point blocked_at_ = core::never;  // When the latest write that blocked began.
   // The commands that were written before this time have already been counted as timeouts.
   core::time_point counted_before_{};
   load load_;

@@ -62,6 +62,7 @@ void connection::on_data(std::string_view bytes, core::time_point now) noexcept 
 void connection::on_writable(core::time_point now) noexcept {
   const std::uint64_t number = number_;
   is_blocked_ = false;
+  resumed_at_ = now;
   write(now);
   if (number == number_) listener_.on_event_end(now);
 }

@@ -59,6 +59,8 @@ class connection final : private platform::stream::handler {
 
   // When bytes last arrived from the server.
   [[nodiscard]] core::time_point heard_at() const noexcept { return heard_at_; }
+  // Returns when a blocked write was last continued.
+  [[nodiscard]] core::time_point resumed_at() const noexcept { return resumed_at_; }
 
  private:
   void on_connected(core::time_point now) noexcept override;
@@ -77,6 +79,7 @@ class connection final : private platform::stream::handler {
   std::size_t taken_ = 0;                     // How many of them the socket has already taken.
   bool is_blocked_ = false;
   core::time_point heard_at_{};
+  core::time_point resumed_at_{};
 };
 
 }  // namespace redlock::client
