@@ -595,8 +595,10 @@ void timing_checker::judge_commands(const core::lock_operation& c, const core::o
   renewal_waits_ =
       !round_.open && (renewal_waits_ || (asked_to_renew_ && load_.all_owe_votes(nodes.up)));
   // A7: a round sends nothing while it needs nodes that are reconnecting, and had no others to ask.
-  const bool awaits_reconnect = nodes.up.size() < config_.quorum &&
-                                !(c.lock().round().cut_off() & nodes.reconnecting).empty();
+  const bool awaits_reconnect =
+      nodes.up.size() < config_.quorum && c.lock().round().is_open() &&
+      (nodes.up | nodes.hung | nodes.expected()).size() >= config_.quorum &&
+      !(c.lock().round().cut_off() & nodes.reconnecting).empty();
   expect(!asked_to_renew_ || awaits_reconnect || was_ != state::held || round_.open ||
              is != state::held || expiring_ || out.emitted() != core::event::none ||
              hold_.renew_failed || renewal_waits_,
