@@ -404,7 +404,7 @@ struct options {
 
   /// The wait after which an acquire is reported as event_kind::waiting.
   ///
-  /// It is reported again each time its wait has doubled. Range: 1 ms to 1 h.
+  /// It is reported again when its wait has doubled or its cause has changed. Range: 1 ms to 1 h.
   nanoseconds long_wait = std::chrono::seconds{10};
 
   /// Your own libuv loop, to do the manager's work in place of its threads.
