@@ -87,6 +87,48 @@ TEST(Operation, RenewsWithoutANodeThatIsSilent) {  // N3: another had an error t
   EXPECT_EQ(c.emitted(), event::renewed);
 }
 
+// A renewal at 300 ms gets a yes and an error. One of them takes 400 ms, which would be too long
+// for another round.
+conversation after_a_slow_reply(answer slow, answer quick) {
+  conversation c = held(renewing(300ms));
+  c.pass(300ms);
+  c.answer(0, quick);
+  c.pass(400ms);
+  c.answer(1, slow);
+  return c;
+}
+
+TEST(Operation, KeepsALateRenewalIfAnotherRoundWouldBeTooSlow) {  // N3
+  for (const bool is_yes_slow : {true, false}) {
+    conversation c = is_yes_slow ? after_a_slow_reply(answer::yes, answer::error)
+                                 : after_a_slow_reply(answer::error, answer::yes);
+    c.pass(200ms);
+    c.answer(2, answer::yes);
+    EXPECT_EQ(c.times(event::renewed), 1) << is_yes_slow;
+  }
+}
+
+TEST(Operation, GivesALastRoundAWholeTimeoutAfterASlowReply) {  // N3: the stall may be over
+  conversation c = after_a_slow_reply(answer::yes, answer::error);
+  c.pass(238ms);  // 50 ms before the stop signal
+  ASSERT_EQ(c.unanswered(0).size(), 1U);
+  c.pass(49ms);
+  c.answer(0, answer::yes);
+  c.answer(1, answer::yes);
+  EXPECT_EQ(c.times(event::renewed), 1);
+}
+
+TEST(Operation, ForgetsASlowReplyWithItsRound) {  // N3
+  conversation c = after_a_slow_reply(answer::yes, answer::error);
+  c.answer(2, answer::yes);
+  c.answer(0, answer::yes);  // its refill
+  c.pass(1ms);
+  c.answer(0, answer::error);
+  c.answer(1, answer::yes);
+  c.pass(200ms);
+  EXPECT_EQ(c.unanswered(1).size(), 1U) << "a new round has begun";
+}
+
 // The node that could make the quorum missed the grant, and came up while the renewal was open.
 TEST(Operation, RefillsBeforeItRenewsWithoutANodeThatIsSilent) {  // N2, N3
   conversation c(renewing(300ms), {.up = node_set::first(2), .connecting = {}, .denied = {}});

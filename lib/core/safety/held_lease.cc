@@ -173,6 +173,7 @@ void held_lease::restart_renewal(time_point now, outbox& out) noexcept {
 }
 
 void held_lease::open_renewal(time_point now, outbox& out, bool follows_reconnect) noexcept {
+  has_slow_reply_ = false;
   milliseconds ttl = renewal_ttl_;
   // Shorten the TTL, so that the key does not outlast max_hold (N7).
   if (hold_end_ != never) {
@@ -199,10 +200,24 @@ void held_lease::check_renewal(time_point now, outbox& out) noexcept {
     round_.set_late(true);
     context_.error = errc::no_quorum;
     out.emit(event::renew_failed);
-  } else if (renews() && may_renew_without_the_silent()) {
+  } else if (renews() && may_renew_without_the_silent() && !is_worth_waiting(now)) {
     return restart_renewal(now, out);
   }
   round_.set_deadline(retry_at(now));
+}
+
+// Notes a reply that took longer than a new round would have at the next check. A broken connection
+// or an unsent command says nothing about the speed of a server.
+void held_lease::on_vote(const reply& r, time_point now) noexcept {
+  if (r.answer == answer::unreachable || r.answer == answer::unsent) return;
+  if (now - round_.start() > signal_at() - retry_at(now)) has_slow_reply_ = true;
+}
+
+// True if the late round has a better chance than a new one. After a slow reply, a new round can
+// only win if the nodes have become quick again. It then needs no more than one timeout, so the
+// silent nodes get all the time before that (N3).
+bool held_lease::is_worth_waiting(time_point now) const noexcept {
+  return has_slow_reply_ && retry_at(now) < signal_at() - config().effective_timeout();
 }
 
 void held_lease::finish_renewal(time_point now, outbox& out) noexcept {

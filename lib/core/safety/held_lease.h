@@ -72,6 +72,8 @@ class held_lease {
   void on_config_changed(time_point now) noexcept;
   // Lets a waiting renewal use the nodes that are back. REQUIRES: the lease is held.
   void on_nodes_changed(time_point now) noexcept;
+  // Notes how long a reply to the open renewal has taken.
+  void on_vote(const reply& r, time_point now) noexcept;
   // Takes a reply to a refill, or to a round that has already closed.
   void on_late_reply(const reply& r, time_point now) noexcept;
   void lose(time_point now, outbox& out) noexcept;
@@ -110,6 +112,7 @@ class held_lease {
   void finish_renewal(time_point now, outbox& out) noexcept;
   void send_refill(command c, outbox& out) noexcept;
   [[nodiscard]] bool may_renew_without_the_silent() const noexcept;
+  [[nodiscard]] bool is_worth_waiting(time_point now) const noexcept;
   [[nodiscard]] node_set hung_with_key() const noexcept;
   [[nodiscard]] bool may_repeat_refill(node_id n) const noexcept;
   [[nodiscard]] node_set refills_to_repeat() const noexcept;
@@ -138,6 +141,8 @@ class held_lease {
   milliseconds renewal_ttl_{0}, longest_ttl_{0};
   round_id refill_round_ = 0;  // The round ID of the refills after the last successful round.
   bool lacks_quorum_ = false;  // True if too few nodes were up for a renewal.
+  // True if a reply to the open renewal took longer than another round could.
+  bool has_slow_reply_ = false;
 };
 
 }  // namespace redlock::core
