@@ -52,9 +52,13 @@ real path::silent_since() const {
   const auto in_use = std::ranges::find_if(
       links, [](const auto& one) { return one->carries_locks() && one->is_open(); });
   if (in_use != links.end()) return (*in_use)->silent_since();
-  const auto latest = std::find_if(links.rbegin(), links.rend(),
-                                   [](const auto& one) { return one->carries_locks(); });
-  return latest == links.rend() ? 0 : (*latest)->silent_since();
+  // Otherwise it is the one that ended last. A newer one may be a replacement that was never used.
+  const link* last = nullptr;
+  for (const auto& one : links) {
+    if (one->carries_locks() && (last == nullptr || one->ended_at() >= last->ended_at()))
+      last = one.get();
+  }
+  return last == nullptr ? 0 : last->silent_since();
 }
 
 link::link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port)
@@ -126,6 +130,7 @@ void link::transmit(std::string commands) {
   });
   if (!run_.strikes(fault::cut, run_.profile.cut)) return;
   is_open_ = false;  // close() decides what becomes of the commands in transit
+  ended_at_ = run_.now();
   port_->broken("the connection is broken");
 }
 
@@ -199,7 +204,7 @@ void link::push(std::string bytes) {
 
 void link::close() {
   const fault_profile& p = run_.profile;
-  is_open_ = false;
+  if (std::exchange(is_open_, false)) ended_at_ = run_.now();
   if (carries_locks_ && has_answered_) path_.closed_at = run_.now();
   for (std::string& commands : std::exchange(in_transit_, {})) {
     if (!run_.random.of_1000(p.after_cut)) {
@@ -231,6 +236,7 @@ void link::deliver_late(const std::string& commands) {
 void link::sever() {
   unsubscribe();
   if (!std::exchange(is_open_, false)) return;
+  ended_at_ = run_.now();
   in_transit_.clear();
   const real noticed =
       std::max(run_.now(), last_reply_) + run_.random.upto(run_.profile.delay_us * us);

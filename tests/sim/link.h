@@ -53,6 +53,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   // The server drops the subscription, and the client is not told.
   void unsubscribe();
   [[nodiscard]] bool is_open() const noexcept { return is_open_; }
+  [[nodiscard]] real ended_at() const noexcept { return ended_at_; }
   [[nodiscard]] bool is_subscribed() const noexcept { return is_subscribed_; }
   [[nodiscard]] bool carries_locks() const noexcept { return carries_locks_; }
   [[nodiscard]] real silent_since() const noexcept {
@@ -89,6 +90,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   real silent_since_ = 0;
   ns longest_silence_ = 0;  // of those that have ended
   real readable_at_ = 0, muted_until_ = 0;
+  real ended_at_ = 0;
   bool carries_locks_ = false;
   bool is_open_ = true;
   bool has_sent_ = false;
