@@ -9,8 +9,8 @@ namespace redlock::protocol {
 namespace {
 
 // An item's arguments are compared with this many earlier lists, to share one. Most batches have
-// one to three different lists.
-constexpr std::size_t lists_compared_max = 4;
+// one to three different lists, but permits have one for each slot.
+constexpr std::size_t lists_compared_max = 16;
 
 // The number of elements after this one that belong to the same item.
 std::size_t list_length(const redisReply& first) noexcept {
@@ -68,7 +68,7 @@ batch_reader::batch_reader(script first, std::size_t items, const redisReply& re
     : reply_(reply) {
   item_.type = reply.type;
   if (is_usual()) {
-    item_.integer = first == script::release ? 0 : 1;
+    item_.integer = first == script::release || first == script::release_entry ? 0 : 1;
     is_valid_ = reply.integer == static_cast<long long>(items);
   } else if (reply.type == REDIS_REPLY_ARRAY) {
     std::size_t at = 0;

@@ -54,8 +54,19 @@ std::string_view text_of(script s) noexcept {
 }
 
 std::string_view text_of(batch_kind kind) noexcept {
-  if (kind == batch_kind::acquire) return script_text::acquire_batch;
-  return kind == batch_kind::renew ? script_text::renew_batch : script_text::release_batch;
+  switch (kind) {
+    case batch_kind::acquire:
+      return script_text::acquire_batch;
+    case batch_kind::renew:
+      return script_text::renew_batch;
+    case batch_kind::release:
+      return script_text::release_batch;
+    case batch_kind::acquire_entry:
+      return script_text::acquire_entry_batch;
+    case batch_kind::release_entry:
+      return script_text::release_entry_batch;
+  }
+  return {};
 }
 
 }  // namespace redlock::protocol

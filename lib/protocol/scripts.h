@@ -31,16 +31,18 @@ inline constexpr std::array scripts{
     script::leave,         script::probe,       script::acquire_fenced, script::renew_fenced,
     script::acquire_entry, script::renew_entry, script::release_entry};
 
-// Each of these runs many calls of the scripts for plain and fenced locks (B1).
-enum class batch_kind : std::uint8_t { acquire, renew, release };
-inline constexpr std::array batch_kinds{batch_kind::acquire, batch_kind::renew,
-                                        batch_kind::release};
+// Each of these runs many calls of a script (B1). The first three serve plain and fenced locks.
+enum class batch_kind : std::uint8_t { acquire, renew, release, acquire_entry, release_entry };
+inline constexpr std::array batch_kinds{batch_kind::acquire, batch_kind::renew, batch_kind::release,
+                                        batch_kind::acquire_entry, batch_kind::release_entry};
 
 // Nullopt for a script that is always called alone.
 [[nodiscard]] constexpr std::optional<batch_kind> batch_kind_of(script s) noexcept {
   if (s == script::acquire || s == script::acquire_fenced) return batch_kind::acquire;
   if (s == script::renew || s == script::renew_fenced) return batch_kind::renew;
   if (s == script::release) return batch_kind::release;
+  if (s == script::acquire_entry) return batch_kind::acquire_entry;
+  if (s == script::release_entry) return batch_kind::release_entry;
   return {};
 }
 
@@ -66,6 +68,8 @@ extern const char release_entry[];
 extern const char acquire_batch[];
 extern const char renew_batch[];
 extern const char release_batch[];
+extern const char acquire_entry_batch[];
+extern const char release_entry_batch[];
 // These are rare, so they are sent as text and never loaded.
 extern const char record_identity[];
 extern const char write_marker[];

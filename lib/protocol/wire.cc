@@ -88,6 +88,14 @@ std::string option_letters(core::command_options o) {
   return letters;
 }
 
+// Replaces the token's base at the start of a field by a dot; see scripts/modules/field.lua.
+std::string field_word(const script_call& call) {
+  const bool has_base =
+      call.field.size() >= base_digits && call.token.starts_with(call.field.substr(0, base_digits));
+  return has_base ? std::string(".").append(call.field.substr(base_digits))
+                  : std::string(call.field);
+}
+
 }  // namespace
 
 void append_length(std::string& out, std::size_t words) {
@@ -131,7 +139,7 @@ void call_words::write(const script_call& call) {
     case script::acquire_entry:
       return put(
           call.key, call.counter,
-          {call.token, ttl.view(), call.handed, options, call.field, call.mode, time, fence});
+          {call.token, ttl.view(), call.handed, options, field_word(call), call.mode, time, fence});
     case script::renew:
       return put(call.key, {}, {call.token, ttl.view()});
     case script::renew_fenced:
@@ -150,7 +158,7 @@ void call_words::write(const script_call& call) {
       return put(call.key,
                  how == core::queueing::count_waiters || !reserve_ms.empty() ? call.queue : "",
                  {call.token, reserve_ms, wakes ? streak.view() : "", options,
-                  call.what == script::release_entry ? call.field : "",
+                  call.what == script::release_entry ? field_word(call) : "",
                   call.options.ignores_stale_key ? ttl.view() : ""});
     }
     case script::join: {

@@ -259,10 +259,11 @@ resp_value keyspace::execute_on_one_key(command_words words, std::int64_t now) {
   if (c->words > 0 ? std::ssize(words) != c->words : std::ssize(words) < -c->words) {
     return resp_value::error("ERR wrong number of arguments");
   }
+  if (words[0] == "HRANDFIELD") ++samples_drawn_;
   key_call call{.words = words,
                 .key = {},
                 .now = now,
-                .random = (++commands_run_ * 0x9e3779b97f4a7c15U) >> 32U};
+                .random = (samples_drawn_ * 0x9e3779b97f4a7c15U) >> 32U};
   const auto at = entries_.find(words[1]);
   if (at != entries_.end() && now <= at->second.expires.value_or(now)) {
     if (c->type != key_type::any && c->type != type_of(at->second)) {

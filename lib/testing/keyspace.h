@@ -44,7 +44,7 @@ class keyspace {
   [[nodiscard]] resp_value execute_on_one_key(command_words words, std::int64_t now);
 
   std::map<std::string, entry, std::less<>> entries_;
-  std::uint64_t commands_run_ = 0;  // stands in for randomness
+  std::uint64_t samples_drawn_ = 0;  // stands in for randomness
 };
 
 }  // namespace redlock::testing

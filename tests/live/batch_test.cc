@@ -98,6 +98,26 @@ struct batches : testing::Test {
     EXPECT_EQ(locked_keys(), 0U);
   }
 
+  // Takes a reader, a re-entrant lock and a permit in turn, on so many different `resources`. Some
+  // are fenced. Returns the number of failures.
+  std::ptrdiff_t acquire_entries(int count, int resources) {
+    std::vector<pending<lease>> all;
+    all.reserve(static_cast<std::size_t>(count));
+    for (int i = 0; i < count; ++i) {
+      const std::string name = std::to_string(i % resources);
+      lock_options how{.ttl = 60s, .fenced = i % 4 == 3 && i % 3 != 2};
+      if (i % 3 == 1) how.owner = "owner " + std::to_string(i);
+      if (i % 3 == 2) how.permits = 10;
+      all.emplace_back(i % 3 == 0 ? locks->acquire_shared_async(name, how)
+                                  : locks->acquire_async(name, how));
+    }
+    return std::ranges::count_if(all, [&](pending<lease>& one) {
+      result<lease> got = outcome(one);
+      if (got) leases.push_back(std::move(*got));
+      return !got;
+    });
+  }
+
   std::size_t script_calls() { return nodes[0].calls("eval") + nodes[0].calls("evalsha"); }
   std::size_t locked_keys() { return nodes[0].command({"KEYS", "redlock:*"}).items.size(); }
 
@@ -115,6 +135,35 @@ TEST_F(batches, hold_up_to_64_commands_of_a_turn) {
   expect_whole_life(65);
   EXPECT_EQ(script_calls(), 3U + 6U);
   EXPECT_EQ(nodes[0].calls("eval"), 0U) << "the scripts were loaded in the handshake";
+}
+
+TEST_F(batches, serve_readers_owners_and_permits_with_the_documented_acl) {
+  connect({as_user(nodes[0], documented_rights())});
+  EXPECT_EQ(acquire_entries(64, 64), 0);
+  EXPECT_EQ(script_calls(), 1U);
+  EXPECT_EQ(locked_keys(), 64U);
+  EXPECT_EQ(renew(), 0);
+  nodes[0].command({"CONFIG", "RESETSTAT"});
+  EXPECT_EQ(release(), 0);
+  EXPECT_EQ(script_calls(), 1U);
+  EXPECT_EQ(locked_keys(), 0U);
+  EXPECT_TRUE(nodes[0].command({"ACL", "LOG"}).items.empty());
+}
+
+TEST_F(batches, admit_only_the_entries_that_may_share_their_key) {  // B1
+  connect(nodes.endpoints());
+  EXPECT_EQ(acquire_entries(9, 3), 2) << "three readers, one of three owners, and three permits";
+  EXPECT_EQ(release(), 0);
+  EXPECT_EQ(locked_keys(), 0U);
+}
+
+TEST_F(batches, refuse_a_counter_of_another_type) {  // F1
+  connect(nodes.endpoints());
+  expect_whole_life(30);
+  nodes[0].command({"DEL", "redlock-fence:redlock:5"});
+  nodes[0].command({"RPUSH", "redlock-fence:redlock:5", "foreign"});
+  EXPECT_EQ(acquire(30), std::vector<int>{5});
+  EXPECT_EQ(nodes[0].command({"TYPE", "redlock-fence:redlock:5"}).text, "list");
 }
 
 TEST_F(batches, are_not_used_for_a_single_command) {

@@ -106,7 +106,9 @@ TEST_F(a_new_client, far_from_an_empty_node_sends_only_the_texts_that_it_uses_an
 
 TEST(a_node_that_has_lost_its_scripts, gets_each_text_once) {
   masters nodes(1);
-  lock_manager locks(nodes.options());
+  options o = nodes.options();
+  o.batching = false;  // so that all releases need one script
+  lock_manager locks(o);
   std::vector<lease> readers;
   while (readers.size() < 200) {
     readers.push_back(locks.acquire_shared(std::to_string(readers.size()), {.ttl = 60s}).value());

@@ -138,6 +138,15 @@ TEST(WireCall, GivesEachScriptItsArguments) {
   }
 }
 
+TEST(WireCall, ShortensAFieldThatStartsWithTheBaseOfItsToken) {  // B1
+  const std::string base(32, 'a'), token = base + ".1@me", other(32, 'b');
+  for (const auto& [field, word] : std::initializer_list<std::pair<std::string, std::string>>{
+           {base, "."}, {base + ".owner", "..owner"}, {other, other}, {"7", "7"}}) {
+    const script_call call{.what = script::release_entry, .token = token, .field = field};
+    EXPECT_EQ(called(call, "digest").back(), word);
+  }
+}
+
 TEST(WireCall, TellsAJoinToReturnTheReservation) {  // W7
   const script_call call{.what = script::join,
                          .key = "key",

@@ -187,7 +187,8 @@ void server::after_batch(protocol::batch_kind kind, testing::command_words words
   if (reply.text.starts_with("NOSCRIPT")) return run_.seen.saw(batching::rejected);
   if (reply.is == testing::resp_value::type::error) return run_.violated("B2", reply.text);
   const protocol::script what =
-      std::array{acquire, renew, release}.at(static_cast<std::size_t>(kind));
+      std::array{acquire, renew, release, acquire_entry, release_entry}.at(
+          static_cast<std::size_t>(kind));
   run_.seen.saw(static_cast<batching>(kind));
   const std::size_t keys = std::stoul(std::string(words[2]));
   for (std::size_t item = 0, at = 0; item < words.back().size() / 3; ++item) {

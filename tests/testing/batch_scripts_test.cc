@@ -30,41 +30,59 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
 
   void plant_something() {
     const std::string key = std::to_string(random() % 6);
-    const std::string reading =
-        std::to_string((now + 1s) / 1ms).append(" r ").append(carol.token());
-    switch (random() % 8) {
+    const std::string entry =
+        std::to_string((now + pick({-1s, 1s})) / 1ms) + pick({" r ", " f "}) + carol.token();
+    switch (random() % 12) {
       case 0:
-        return on_both({"RPUSH", key, "foreign"});
+        return on_both({"RPUSH", key + pick({"", "f"}), "foreign"});
       case 1:
-        return on_both({"HSET", key, carol.base(), reading});
+        return on_both({"HSET", key, carol.base(), entry});
       case 2:
-        return on_both({"SET", key + "f", pick({"text", "7"})});
+        return on_both(
+            {"SET", key + "f", pick<std::string>({"text", "7.5", std::to_string(hint + 1)})});
       case 3:
         return on_both({"RPUSH", key + "q", carol.base() + " c"});
+      case 4:
+        return on_both({"DEL", key + "f", key + "q"});
       default:
         return on_both({"DEL", key});
     }
   }
 
   // Adds a random item to the batch, and runs it on the twin. Returns its script and its reply.
-  std::pair<script, std::string> add_item(script verb) {
-    const std::string key = std::to_string(random() % 6), counter = key + "f", queue = key + "q";
-    const std::string token = pick({alice, alice, alice, alice.at_attempt(11), bob}).token();
-    const bool is_fenced = random() % 3 == 0;
-    const script what = alice.script_for(verb, is_fenced);
+  std::pair<script, std::string> add_item(script verb, bool has_entry) {
+    const std::size_t number = random() % 6;
+    const std::string key = std::to_string(number), counter = key + "f", queue = key + "q";
+    script_client who = pick({alice, alice, alice, alice.at_attempt(11), bob});
+    if (has_entry) {
+      // Most items for one key have the same mode, so that releases find their entries.
+      const std::size_t kind = (random() % 5 == 0 ? random() : number) % 4;
+      who.mode = std::array{"r", "r", "w", "p3"}.at(kind);
+      who.owner = kind == 0 ? "" : kind == 3 ? pick({"1", "1", "2"}) : "me";
+    }
+    const std::string token = who.token(), handed = random() % 10 == 0 ? bob.token() : "";
+    const std::string field = who.is_permit() ? who.owner : who.base() + who.owner;
+    const bool is_fenced = random() % 3 == 0 && !who.is_permit();
+    const script what = who.script_for(verb, is_fenced);
     protocol::call_words words;
     words.write(
         {.what = what,
          .key = key,
          .token = token,
          .ttl = pick({100ms, 1000ms, 5000ms}),
+         .handed = handed,
          .queueing = pick({queueing::none, queueing::none, queueing::count_waiters,
                            queueing::reserve, queueing::wake_and_reserve, queueing::wake_only}),
          .queue = queue,
          .counter = is_fenced ? std::string_view(counter) : "",
-         .time = 5,
-         .fence = verb == script::renew || random() % 3 == 0 ? 1 + random() % 20 : 0,
-         .options = {.sets_flag = random() % 3 == 0, .has_turn = random() % 3 == 0}});
+         .time = hint + random() % 4,
+         .fence = verb == script::renew || random() % 4 == 0 ? hint + random() % 20 : 0,
+         .options = {.sets_flag = random() % 6 == 0,
+                     .has_turn = random() % 6 == 0,
+                     .flags_for_next = random() % 12 == 0,
+                     .reenters_only = has_entry && random() % 12 == 0},
+         .field = field,
+         .mode = who.mode});
     batch.add(words);
     std::string bytes;
     protocol::append_call(bytes, protocol::name_by_text(protocol::text_of(what)), words);
@@ -82,44 +100,90 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
     return execute(node, bytes);
   }
 
-  void compare_one_batch(script verb) {
-    std::vector<std::pair<script, std::string>> alone(pick({2U, 2U, 3U, 5U, 64U}));
-    for (auto& one : alone) one = add_item(verb);
-    const protocol::parsed reply(run_batch(protocol::batch_kind_of(verb).value()));
-    protocol::batch_reader items(verb, alone.size(), *reply);
+  void compare_one_batch(script verb, bool has_entry) {
+    std::vector<std::pair<script, std::string>> alone(pick({2U, 2U, 3U, 5U, 5U, 64U}));
+    for (auto& one : alone) one = add_item(verb, has_entry);
+    const script first = alone.front().first;
+    const protocol::parsed reply(run_batch(protocol::batch_kind_of(first).value()));
+    protocol::batch_reader items(first, alone.size(), *reply);
     ASSERT_TRUE(items.is_valid());
     const auto parts = [](const node_reply& r) {
-      return std::tuple(r.answer, std::string(r.text), r.key_left.count(), r.waiting, r.fence);
+      return std::tuple(r.answer, std::string(r.text), r.key_left.count(), r.waiting, r.fence,
+                        r.is_shared, r.free_permits);
     };
     for (const auto& [what, expected] : alone) {
+      ASSERT_TRUE(protocol::read_reply(what, *protocol::parsed(expected))) << expected;
       EXPECT_EQ(parts(protocol::read_reply(what, items.next()).value()),
                 parts(protocol::read_reply(what, *protocol::parsed(expected)).value()));
     }
   }
 
+  void compare_batches(bool with_entries) {
+    on_both({"SUBSCRIBE", "redlock-wake:c"});
+    for (int step = 0; step < 1000; ++step) {
+      now += pick({0ms, 1ms, 150ms});
+      hint += 5;
+      for (int i = pick({1, 1, 6}); i > 0; --i) plant_something();
+      const script verb = pick({script::acquire, script::renew, script::release});
+      node.state().is_replica = twin.state().is_replica = step % 20 == 0;
+      node.state().is_out_of_memory = twin.state().is_out_of_memory =
+          step % 7 == 0 && verb == script::renew;
+      compare_one_batch(verb, with_entries && verb != script::renew && random() % 8 != 0);
+      for (const std::string key : {"0", "1", "2", "3", "4", "5"}) {
+        on_both({"MGET", key, key + "f"});
+        on_both({"HGETALL", key});
+        on_both({"PTTL", key});
+        on_both({"PTTL", key + "f"});
+        on_both({"LLEN", key + "q"});
+      }
+      ASSERT_FALSE(HasFailure()) << "step " << step;
+    }
+  }
+
+  std::uint64_t hint = 0;  // of the fences; some counters are ahead of it
   memory_node twin{engine};
   protocol::batch_writer batch;
   std::mt19937 random;
 };
 INSTANTIATE_TEST_SUITE_P(on_old_and_new_servers, a_batch, ::testing::Bool());
 
-TEST_P(a_batch, equals_its_items_called_one_by_one) {
-  on_both({"SUBSCRIBE", "redlock-wake:c"});
-  for (int step = 0; step < 1000; ++step) {
-    now += pick({0ms, 1ms, 150ms});
-    plant_something();
-    const script verb = pick({script::acquire, script::renew, script::release});
-    node.state().is_replica = twin.state().is_replica = step % 20 == 0;
-    node.state().is_out_of_memory = twin.state().is_out_of_memory =
-        step % 7 == 0 && verb == script::renew;
-    compare_one_batch(verb);
-    for (const std::string key : {"0", "1", "2", "3", "4", "5"}) {
-      on_both({"MGET", key, key + "f"});
-      on_both({"PTTL", key});
-      on_both({"LLEN", key + "q"});
-    }
-    ASSERT_FALSE(HasFailure()) << "step " << step;
+TEST_P(a_batch, equals_its_items_called_one_by_one) { compare_batches(false); }
+
+TEST_P(a_batch, of_readers_owners_and_permits_equals_its_items_too) { compare_batches(true); }
+
+TEST_P(a_batch, raises_a_counter_that_has_reached_the_hint) {  // F1
+  for (const std::string key : {"0", "1", "2"}) {
+    const std::string token = alice.token(), counter = key + "f";
+    on_both({"SET", counter, "10" + key});
+    protocol::call_words words;
+    words.write({.what = script::acquire_fenced,
+                 .key = key,
+                 .token = token,
+                 .ttl = 1s,
+                 .counter = counter,
+                 .time = 101});
+    batch.add(words);
   }
+  EXPECT_EQ(run_batch(protocol::batch_kind::acquire), "*3\r\n:101\r\n:102\r\n:103\r\n");
+}
+
+TEST_P(a_batch, gives_a_free_lock_to_only_the_first_of_two_owners) {
+  for (const script_client& who : {writer('a', "alice"), writer('b', "bob")}) {
+    const std::string token = who.token(), field = who.base() + who.owner;
+    protocol::call_words words;
+    words.write({.what = script::acquire_entry,
+                 .key = "0",
+                 .token = token,
+                 .ttl = 1s,
+                 .field = field,
+                 .mode = "w"});
+    batch.add(words);
+  }
+  const protocol::parsed reply(run_batch(protocol::batch_kind::acquire_entry));
+  protocol::batch_reader items(script::acquire_entry, 2, *reply);
+  ASSERT_TRUE(items.is_valid());
+  EXPECT_EQ(protocol::read_reply(script::acquire_entry, items.next()).value().answer, yes);
+  EXPECT_EQ(protocol::read_reply(script::acquire_entry, items.next()).value().answer, refused);
 }
 
 TEST_P(a_batch, that_releases_a_token_twice_reports_one_deletion) {

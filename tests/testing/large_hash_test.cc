@@ -62,6 +62,7 @@ struct a_large_hash : scripts {
       static const std::string text = released_script("acquire_entry.lua");
       words[1] = text;
       words[7] = call.options.sets_flag && who.mode == "w" ? "1" : "";
+      words[8] = who.base() + who.owner;
     } else if (who.name == 'e') {
       static const std::string text = released_script("release_entry.lua");
       words = {"EVAL", text, "1", "lock", who.token(), who.base() + who.owner};

@@ -5,26 +5,39 @@ end
 -- include modules/batch.lua
 -- include modules/counter.lua
 
--- Returns nil if the item must run alone.
-local function take_free_fenced(item, counter_key, before, length)
-  local stored = length == 4 and read_counter(counter_key)
-  if stored and redis.call('SET', KEYS[item], ARGV[item], 'NX', 'PX', ARGV[before + 1]) then
-    return raise_counter(counter_key, stored, ARGV[before + 4])
-  end
+local try, tonumber, keys, arguments, layout = redis.pcall, tonumber, KEYS, ARGV, ARGV[#ARGV]
+local count, replies = #layout / 3, {}
+-- Only an item that gets a lock changes its counter, and no key expires during a script. So a value
+-- is still current whenever its lock is free.
+local counters = #keys > count and may_call('MGET', keys[count + 1]) and
+  try('MGET', unpack(keys, count + 1)) or {}
+local second, varies = count, not is_uniform(layout)
+local before, length, is_fenced, ttl, time, hint  -- of the current item
+
+-- Takes a free lock whose counter is below the hint, which is the usual case. Returns the reply, or
+-- nil if the item must run alone. MGET shows a key of another type as missing, so GET asks again.
+local function take_free_fenced(item, counter_key)
+  local stored = tonumber(counters[second - count] or try('GET', counter_key) or 0)
+  if not (stored and stored < hint and stored % 1 == 0) then return nil end
+  local set = try('SET', keys[item], arguments[item], 'NX', 'PX', ttl)
+  if not set or set.err then return nil end
+  set = try('SET', counter_key, time, 'EX', counter_seconds)
+  return set.err and set or hint
 end
 
-local try, keys, arguments, layout = redis.pcall, KEYS, ARGV, ARGV[#ARGV]
-local count, replies = #layout / 3, {}
-local second, varies = count, not is_uniform(layout)
-local before, length, is_fenced = item_layout(layout, 1)
 for item = 1, count do
-  if varies then before, length, is_fenced = item_layout(layout, item) end
+  if varies or item == 1 then
+    before, length, is_fenced = item_layout(layout, item)
+    ttl, time = arguments[before + 1], arguments[before + 4]
+    hint = is_fenced and length == 4 and tonumber(time)  -- a refill's list is longer
+  end
   if is_fenced then
     second = second + 1
-    local is_ok, fence = pcall(take_free_fenced, item, keys[second], before, length)
-    replies[item] = is_ok and fence or run_alone(acquire, layout, item, keys[second])
+    local counter_key = keys[second]
+    replies[item] = hint and hint <= counter_max and take_free_fenced(item, counter_key) or
+      run_alone(acquire, layout, item, counter_key)
   else
-    local set = try('SET', keys[item], arguments[item], 'NX', 'PX', arguments[before + 1])
+    local set = try('SET', keys[item], arguments[item], 'NX', 'PX', ttl)
     if not set or set.err then replies[item] = run_alone(acquire, layout, item) end
   end
 end

@@ -1,19 +1,14 @@
 -- Acquires or refills the entry of a reader, a re-entrant writer or a permit (E1).
 -- KEYS: the lock; if fenced, the counter. ARGV: token, ttl, handed, options, field, mode
--- (modules/request.lua); if fenced, the time and, for a refill, the lease's fence.
+-- (modules/request.lua and field.lua); if fenced, the time and, for a refill, the lease's fence.
 -- Returns 1 or the counter, or a refusal as in acquire.lua.
 -- include modules/clock.lua
 -- include modules/counter.lua
+-- include modules/field.lua
 -- include modules/index_format.lua
+-- include modules/new_hash.lua
 local counter, bad_counter = read_counter(KEYS[2])
 if not counter then return bad_counter end
-
-local function create_hash(key, field, value, mode, fence)
-  local summary = mode == 'w' and '+' or mode == 'r' and '-' or mode
-  if fence then summary = summary .. string.format('%.0f', fence) end
-  if summary == '-' then return redis.call('HSET', key, field, value) end
-  redis.call('HSET', key, field, value, '!', summary)
-end
 
 -- The hash has at least `size` fields. A sample with too few of them shows nothing.
 local function is_sample_of_live_readers(key, size, now)
@@ -59,12 +54,13 @@ local function add_directly(key, token, ttl, field, mode, time)
   return fence or 1
 end
 
+local own_field = field_of(ARGV[1], ARGV[5])
 local granted = not ARGV[8] and not string.find(ARGV[4], '[no]') and
-  add_directly(KEYS[1], ARGV[1], ARGV[2], ARGV[5], ARGV[6], ARGV[7])
+  add_directly(KEYS[1], ARGV[1], ARGV[2], own_field, ARGV[6], ARGV[7])
 if granted then return granted end
 
 local asked = {key = KEYS[1], token = ARGV[1], ttl = ARGV[2], handed = ARGV[3], options = ARGV[4],
-  field = ARGV[5], mode = ARGV[6]}
+  field = own_field, mode = ARGV[6]}
 -- include modules/request.lua
 -- include modules/take_string.lua
 -- include modules/hash.lua

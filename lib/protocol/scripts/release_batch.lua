@@ -3,26 +3,7 @@ local function release(KEYS, ARGV)
   -- include release.lua
 end
 -- include modules/batch.lua
-
-local function has_no_queues(count)
-  return #KEYS == count or may_call('EXISTS', KEYS[count + 1]) and
-    redis.pcall('EXISTS', unpack(KEYS, count + 1)) == 0
-end
-
--- Deletes the keys of a run of items with one command.
-local function delete_items(first, last, replies)
-  if first > last then return end
-  local deleted, seen = redis.pcall('DEL', unpack(KEYS, first, last)), {}
-  if deleted == last - first + 1 then return end
-  for item = first, last do
-    if type(deleted) == 'table' then
-      replies[item] = deleted
-    elseif seen[KEYS[item]] then
-      replies[item] = {0, 0}  -- the same token again: its key is gone
-    end
-    seen[KEYS[item]] = true
-  end
-end
+-- include modules/batch_release.lua
 
 -- True if the item's list, which is not empty, asks for no reservation while the queue is empty.
 local function reserves_nothing(layout, item)
@@ -32,7 +13,7 @@ end
 
 local byte, keys, arguments, layout = string.byte, KEYS, ARGV, ARGV[#ARGV]
 local count, replies = #layout / 3, {}
-local values, is_uncontended = read_locks(count), has_no_queues(count)
+local values, is_uncontended = read_locks(count), are_missing(count + 1, #keys)
 local second, first, changed = count, 1, {}  -- `changed`: the keys whose value may be outdated
 for item = 1, count do
   local shape, queue = byte(layout, 3 * item) - 48, nil

@@ -1,5 +1,6 @@
 -- Releases the entry or flag of a reader, a re-entrant writer or a permit (E4).
 -- KEYS, ARGV and reply: as in release.lua, and ARGV[5] is the field.
+-- include modules/field.lua
 -- include modules/index_format.lua
 
 -- An earlier attempt of a permit may have left another slot (R4).
@@ -29,10 +30,11 @@ local function delete_directly(key, token, field, values)
   return is_simple and redis.call('HDEL', key, field)
 end
 
-local fetched = redis.pcall('HMGET', KEYS[1], ARGV[5], '!')
+local own_field = field_of(ARGV[1], ARGV[5])
+local fetched = redis.pcall('HMGET', KEYS[1], own_field, '!')
 local queued = KEYS[2] and tonumber(redis.pcall('LLEN', KEYS[2])) or 0
 local hands_over = ARGV[2] ~= '' and (ARGV[3] == '' or queued > 0)
-if not hands_over and delete_directly(KEYS[1], ARGV[1], ARGV[5], fetched) then return queued end
+if not hands_over and delete_directly(KEYS[1], ARGV[1], own_field, fetched) then return queued end
 
 -- include modules/clock.lua
 -- include modules/request.lua
@@ -43,6 +45,7 @@ if not hands_over and delete_directly(KEYS[1], ARGV[1], ARGV[5], fetched) then r
 -- include modules/wake_hash.lua
 -- include modules/release_hash.lua
 local asked = release_request(KEYS, ARGV)
+asked.field = own_field
 local held = not fetched.err and {} or redis.pcall('GET', KEYS[1])
 if type(held) ~= 'table' then return release_string(asked, held, queued) end
 return release_hash(asked, queued)

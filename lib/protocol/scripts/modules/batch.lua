@@ -1,4 +1,4 @@
--- One call that stands for up to 64 calls of the scripts for plain and fenced locks (B1).
+-- One call that stands for up to 64 calls of one kind of script (B1).
 --
 -- KEYS: each item's lock, then the second keys of the items that have one.
 -- ARGV: each item's token, then lists of further arguments, which items may share, then the layout.
@@ -34,6 +34,13 @@ local function may_call(...)
   return redis.acl_check_cmd and select(2, pcall(redis.acl_check_cmd, ...)) == true
 end
 
+-- True if none of the keys from `first` to `last` exists. False if one does, or if the user may not
+-- ask for all at once.
+local function are_missing(first, last)
+  return first > last or may_call('EXISTS', KEYS[first]) and
+    redis.pcall('EXISTS', unpack(KEYS, first, last)) == 0
+end
+
 -- Returns the value of each item's key. Anything but a string means that the item must run alone.
 local function read_locks(count)
   if may_call('MGET', KEYS[1]) then return redis.pcall('MGET', unpack(KEYS, 1, count)) end
@@ -46,14 +53,15 @@ end
 -- Otherwise returns one flat list, in which an item's list follows its negated length.
 local function batch_reply(replies, count, usual)
   if not next(replies) then return count end
-  local all = {}
+  local all, size, type = {}, 0, type
   for item = 1, count do
     local reply = replies[item] or usual
+    size = size + 1
     if type(reply) == 'table' and not reply.err then
-      all[#all + 1] = -#reply
-      for _, part in ipairs(reply) do all[#all + 1] = part end
+      all[size] = -#reply
+      for _, part in ipairs(reply) do size, all[size + 1] = size + 1, part end
     else
-      all[#all + 1] = reply
+      all[size] = reply
     end
   end
   return all

@@ -68,6 +68,5 @@ local function release_request(keys, arguments)
   local token, window = arguments[1], tonumber(arguments[2] or 0) and arguments[2] or '0'
   return {key = keys[1], queue = keys[2], token = token, handed = window == '0' and '' or token,
     window = window, elapsed = arguments[3] or '', options = arguments[4] or '',
-    field = arguments[5] ~= '' and arguments[5] or base_of(token),
-    ttl = tonumber(arguments[6] or 0)}
+    field = base_of(token), ttl = tonumber(arguments[6] or 0)}
 end
