@@ -142,6 +142,25 @@ TEST(a_completion, that_takes_its_time_delays_no_renewal_and_no_signal) {
   EXPECT_TRUE(eventually([&] { return done.load(); }));
 }
 
+// If each call had to wait for the loop's next health check, they would take minutes.
+TEST(a_completion, that_keeps_running_has_its_calls_sent_all_the_same) {
+  constexpr std::size_t count = 300;
+  masters nodes(1);
+  std::atomic<std::size_t> arrived = 0;
+  std::atomic<bool> gives_up = false;
+  std::vector<pending<lease>> calls;
+  lock_manager locks(nodes.options());
+  locks.acquire_async("first", {.ttl = 60s}).then([&](const result<lease>& /*first*/) {
+    while (arrived < count && !gives_up) {
+      calls.emplace_back(locks.acquire_async(std::to_string(arrived), {.ttl = 60s}));
+      EXPECT_TRUE(eventually([&] { return nodes.keys() == calls.size() + 1; }));
+      ++arrived;
+    }
+  });
+  EXPECT_TRUE(eventually([&] { return arrived == count; }));
+  gives_up = true;
+}
+
 TEST(a_completion, may_block_in_any_call) {
   masters nodes(3);
   lock_manager locks(nodes.options());

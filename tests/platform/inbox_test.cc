@@ -55,6 +55,52 @@ void post_deferrable(inbox& mail, numbers& ran, int count) {
   }
 }
 
+void gather(inbox& mail, numbers& ran, int number, time_point until) {
+  job j([&ran, number] { ran.push_back(number); });
+  ASSERT_TRUE(mail.gather(j, until));
+}
+
+TEST(Inbox, LeavesGatheredJobsWaitingUntilTheGatheringStops) {  // H1
+  const time_point until = clock::now() + std::chrono::hours{1};
+  inbox mail;
+  numbers ran;
+  gather(mail, ran, 1, until);
+  gather(mail, ran, 2, until + std::chrono::hours{1});
+  EXPECT_FALSE(mail.drain());
+  EXPECT_FALSE(mail.end_iteration());
+  EXPECT_EQ(ran, numbers{});
+  EXPECT_EQ(mail.gathers_until(), until) << "a later job does not prolong the wait";
+  mail.stop_gathering();
+  mail.drain();
+  EXPECT_EQ(ran, (numbers{1, 2}));
+}
+
+TEST(Inbox, RunsGatheredJobsWhenTheirTimeIsUpOrItCloses) {  // H1
+  inbox mail;
+  numbers ran;
+  gather(mail, ran, 1, clock::now());
+  mail.drain();
+  EXPECT_EQ(ran, numbers{1});
+  EXPECT_EQ(mail.gathers_until(), never);
+  gather(mail, ran, 2, clock::now() + std::chrono::hours{1});
+  mail.close();
+  EXPECT_EQ(ran, (numbers{1, 2}));
+}
+
+TEST(Inbox, LetsNoOtherJobWaitForAGathering) {  // H1
+  const time_point until = clock::now() + std::chrono::hours{1};
+  loop_with_inbox loop;
+  loop.open();
+  numbers ran;
+  gather(loop.mail, ran, 1, until);
+  ASSERT_TRUE(loop.mail.post([&ran] { ran.push_back(2); }));
+  gather(loop.mail, ran, 3, until);
+  loop.iterate();
+  EXPECT_EQ(loop.wakes, 1);
+  loop.mail.drain();
+  EXPECT_EQ(ran, (numbers{1, 2, 3}));
+}
+
 TEST(Inbox, RunsOneSliceOfABurstInEachIterationAndLetsOtherJobsPass) {  // A5
   constexpr int slice = inbox::slice;
   inbox mail;

@@ -68,7 +68,7 @@ TEST(a_new_manager, reports_each_failing_system_call_and_leaks_no_descriptor) {
   ASSERT_FALSE(start_manager());
   const auto before = open_descriptors();
   for (const auto& [call, uses] : {std::pair{"getrandom", 1},
-                                   {"timerfd_settime", 1},
+                                   {"timerfd_settime", 2},
                                    {"epoll_ctl", 3},
                                    {"pthread_create", 4}}) {
     for (int successes = 0; successes < uses; ++successes) {

@@ -14,6 +14,10 @@
 namespace redlock::detail {
 namespace {
 
+// How long the calls of a callback wait for it to return. The promise is 1 ms, and the rest is for
+// waking the loop's thread.
+constexpr std::chrono::microseconds callback_delay_max{800};
+
 // Calls options::on_event on a thread of its own.
 // Thread safety: the loop thread, or any other while nothing runs the loop.
 class reporter {
@@ -122,21 +126,27 @@ void uv_runtime::start() {
   driver().start();
 }
 
-// Runs the loop on the idle executor's thread for the only call in progress, which a callback has
+// Runs the loop on the idle executor's thread while calls are in progress, which its callbacks have
 // most likely started. A callback may also have forked, so this may run in a child.
 void uv_runtime::run_while_idle() noexcept {
-  if (in_child() || calls() != 1 || !loop_.enter()) return;
-  while (executor_->is_idle() && calls() == 1 && loop_.iterate()) {
+  if (in_child()) return;
+  loop_.stop_gathering();
+  if (calls() == 0 || !loop_.enter()) return loop_.wake();
+  while (executor_->is_idle() && calls() > 0 && loop_.iterate()) {
   }
   loop_.leave();
 }
 
 bool uv_runtime::post_job(platform::job& j, delivery how) {
   if (how == delivery::waiting) return loop_.post(j, poster::a_helper);
-  const bool from_callback =
-      executor_ && executor_->is_this_thread() && !loop_.is_run_here() && calls() == 1;
+  const bool from_callback = executor_ && executor_->is_this_thread() && !loop_.is_run_here();
   if (!from_callback) return loop_.post(j, poster::another_thread);
-  // Sends the command from this thread, now, since the callback may keep running for long.
+  // The calls of callbacks wait for run_while_idle(), which sends them all in one write. The loop's
+  // thread would send the first ones alone, and so split the batch.
+  if (calls() > 1 || !executor_->runs_a_single_job()) {
+    return loop_.gather(j, now() + callback_delay_max);
+  }
+  // A lone call leaves from this thread at once, which costs less than the gathering's timer.
   if (!loop_.post(j, poster::a_helper)) return false;
   if (loop_.enter()) {
     loop_.leave();

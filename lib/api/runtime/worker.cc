@@ -104,6 +104,7 @@ void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {
     q.filled.wait(lock, [&] { return !q.jobs.empty() || q.stopped; });
     if (q.jobs.empty()) break;
     now.swap(q.jobs);
+    q.jobs_taken = now.size();
     lock.unlock();
     for (platform::job& j : now) j.run();
     now.clear();

@@ -42,6 +42,8 @@ class worker {
   void wake_up() noexcept;
 
   [[nodiscard]] bool is_idle() const noexcept;  // nothing is queued
+  // True if no other job was queued together with the running one. REQUIRES: is_this_thread().
+  [[nodiscard]] bool runs_a_single_job() const noexcept { return queue_->jobs_taken == 1; }
   [[nodiscard]] bool is_this_thread() const noexcept { return id_ == std::this_thread::get_id(); }
 
   // Runs the jobs that are still queued, and ends the thread. Waits for that, unless called on it.
@@ -59,6 +61,7 @@ class worker {
     std::mutex mutex;
     std::condition_variable filled;
     std::vector<platform::job> jobs;
+    std::size_t jobs_taken = 0;  // how many its thread took last; only that thread uses this
     bool stopped = false;
     bool interruptible = false;  // its thread is in `while_idle`
     std::condition_variable emptied;

@@ -15,20 +15,41 @@ void inbox::open(uv_async_s* wake) noexcept {
   if (woken_) uv_async_send(wake_);
 }
 
+void inbox::add(job& j) {
+  if (j.is_deferrable && slice_left_ == 0) return deferred_.push_back(std::move(j));
+  if (j.is_deferrable) --slice_left_;
+  jobs_.push_back(std::move(j));
+}
+
 bool inbox::put(job& j, poster who) {
   const std::lock_guard lock(mutex_);
   if (closed_) return false;
-  if (j.is_deferrable && slice_left_ == 0) {  // the loop is awake, or has been woken
-    deferred_.push_back(std::move(j));
-    return true;
-  }
-  if (j.is_deferrable) --slice_left_;
-  jobs_.push_back(std::move(j));
+  add(j);
+  gathers_until_.store(never, std::memory_order_relaxed);
   // Wake the loop under the lock, so that close() cannot take the handle away meanwhile.
   if (who == poster::another_thread && wake_ != nullptr && !std::exchange(woken_, true)) {
     uv_async_send(wake_);
   }
   return true;
+}
+
+// Jobs run in order, so a gathering starts only if no other job is waiting.
+bool inbox::gather(job& j, time_point until) {
+  const std::lock_guard lock(mutex_);
+  if (closed_) return false;
+  const bool is_first = jobs_.empty() && deferred_.empty();
+  add(j);
+  if (is_first) gathers_until_ = until;
+  return true;
+}
+
+void inbox::stop_gathering() noexcept {
+  const std::lock_guard lock(mutex_);
+  gathers_until_ = never;
+}
+
+bool inbox::has_due_jobs() const noexcept {
+  return !jobs_.empty() && (gathers_until() == never || clock::now() >= gathers_until());
 }
 
 void inbox::wake() noexcept {
@@ -40,7 +61,10 @@ bool inbox::drain() noexcept {
   {
     const std::lock_guard lock(mutex_);
     woken_ = false;
-    if (running_.empty()) running_.swap(jobs_);
+    if (running_.empty() && has_due_jobs()) {
+      running_.swap(jobs_);
+      gathers_until_.store(never, std::memory_order_relaxed);
+    }
     if (running_.empty()) return false;
   }
   for (; jobs_left_ > 0 && next_ < running_.size(); --jobs_left_) {
@@ -50,7 +74,7 @@ bool inbox::drain() noexcept {
   running_.clear();
   next_ = 0;
   const std::lock_guard lock(mutex_);
-  return !jobs_.empty();
+  return has_due_jobs();
 }
 
 bool inbox::end_iteration() {
@@ -61,7 +85,7 @@ bool inbox::end_iteration() {
     jobs_.push_back(std::move(deferred_.front()));
     deferred_.pop_front();
   }
-  return !jobs_.empty();
+  return has_due_jobs();
 }
 
 void inbox::close() noexcept {
@@ -69,6 +93,7 @@ void inbox::close() noexcept {
     const std::lock_guard lock(mutex_);
     closed_ = true;
     wake_ = nullptr;
+    gathers_until_ = never;
     for (job& j : std::exchange(deferred_, {})) jobs_.push_back(std::move(j));
   }
   jobs_left_ = std::numeric_limits<std::size_t>::max();

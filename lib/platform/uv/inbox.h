@@ -3,6 +3,7 @@
 #ifndef REDLOCK_LIB_PLATFORM_UV_INBOX_H
 #define REDLOCK_LIB_PLATFORM_UV_INBOX_H
 
+#include <atomic>
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -10,15 +11,16 @@
 #include <utility>
 #include <vector>
 
+#include "platform/event_loop.h"
 #include "platform/job.h"
 
 struct uv_async_s;
 
 namespace redlock::platform::uv {
 
-// Thread safety: post(), put() and wake() from any thread; the others on the loop thread. It may
-// outlive the loop: after close() it refuses all jobs, so that late ones (from a slow name lookup)
-// do no harm.
+// Thread safety: drain(), end_iteration(), open() and close() on the loop thread; the others from
+// any thread. It may outlive the loop: after close() it refuses all jobs, so that late ones (from a
+// slow name lookup) do no harm.
 class inbox {
  public:
   // The thread that posts a job. Only another thread has to wake the loop. The loop checks the
@@ -42,6 +44,12 @@ class inbox {
   }
   // Like post(), but leaves the job untouched if the inbox is closed.
   bool put(job& j, poster who);
+  // Like put() by a helper, but drain() leaves the job waiting for more of its kind. That ends at
+  // `until`, with stop_gathering(), or as soon as any other job is posted.
+  bool gather(job& j, time_point until);
+  void stop_gathering() noexcept;
+  // When drain() will run the gathered jobs, or `never` if there are none.
+  [[nodiscard]] time_point gathers_until() const noexcept { return gathers_until_; }
 
   // Wakes the loop if a job that a helper has posted is still waiting.
   void wake() noexcept;
@@ -50,14 +58,19 @@ class inbox {
   // if more have come meanwhile.
   bool drain() noexcept;
 
-  // Releases the next slice of deferred jobs to drain(). Returns true if any jobs are waiting.
+  // Releases the next slice of deferred jobs to drain(). Returns true if any jobs are due.
   [[nodiscard]] bool end_iteration();
 
   // Runs the jobs that are left. From now on, refuses all jobs.
   void close() noexcept;
 
  private:
+  // These two need the mutex.
+  void add(job& j);
+  [[nodiscard]] bool has_due_jobs() const noexcept;
+
   std::mutex mutex_;
+  std::atomic<time_point> gathers_until_ = never;  // Changed only under the mutex.
   std::vector<job> jobs_;
   std::deque<job> deferred_;
   std::size_t slice_left_ = slice;  // 0 while there are deferred jobs

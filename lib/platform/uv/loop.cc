@@ -59,6 +59,8 @@ void check_random_source() {
 
 // Wakes the loop at a time of redlock::clock, sometimes earlier. It uses a timerfd on
 // CLOCK_BOOTTIME (C4), since a uv timer stops while the machine is suspended.
+//
+// Thread safety: set() on any one thread, and the rest on the loop thread.
 class loop::alarm {
  public:
   // Throws std::system_error if the system gives no working timer.
@@ -85,15 +87,18 @@ class loop::alarm {
                 }) == 0);
   }
   ~alarm() {
-    poll_.reset();  // The poll handle must close before its descriptor.
+    leave_loop();  // The poll handle must close before its descriptor.
     ::close(fd_);
   }
+
+  // After this call, set() is still allowed, but wakes nothing.
+  void leave_loop() noexcept { poll_.reset(); }
 
   // Sets the alarm to `at` if that is earlier than its present time; never postpones it.
   void set(time_point at) noexcept {
     // An alarm that fires too early costs one iteration, which is cheaper than a system call for
     // every change.
-    if (at >= armed_) return;
+    if (at >= armed_.load()) return;
     armed_ = at;
     // A time of zero would turn the timer off.
     const auto since_boot = std::max(at.time_since_epoch(), nanoseconds{1});
@@ -109,14 +114,14 @@ class loop::alarm {
     std::uint64_t times = 0;
     if (::read(fd_, &times, sizeof times) < 0 && errno == EAGAIN) return;
     // The poll that reports the alarm also reports every socket that was readable by then.
-    loop_.polled_at_ = std::max(loop_.polled_at_, std::exchange(armed_, never));
+    loop_.polled_at_ = std::max(loop_.polled_at_, armed_.exchange(never));
     loop_.begin_event(clock::now());
   }
 
   loop& loop_;
   int fd_ = -1;
   uv_handle<uv_poll_t> poll_;
-  time_point armed_ = never;
+  std::atomic<time_point> armed_ = never;
 };
 
 void loop::loop_deleter::operator()(uv_loop_s* loop) const noexcept {
@@ -163,6 +168,7 @@ loop::loop(uv_loop_s* users) : uv_(users) {
               }) == 0);
 
   alarm_ = std::make_unique<alarm>(*this);
+  if (own_) jobs_alarm_ = std::make_unique<alarm>(*this);
 }
 
 loop::~loop() = default;
@@ -187,6 +193,13 @@ void loop::resolve(route_request request, std::function<void(route)> then) {
 
 bool loop::post(job& j, inbox::poster who) {
   return mail_->put(j, is_run_here() && awake_ ? inbox::poster::the_loop : who);
+}
+
+// If the alarm is still set for an earlier gathering, on_iteration_end() takes over when it rings.
+bool loop::gather(job& j, time_point until) {
+  if (!mail_->gather(j, until)) return false;
+  jobs_alarm_->set(until);
+  return true;
 }
 
 bool loop::is_run_here() const noexcept {
@@ -217,7 +230,8 @@ void loop::on_iteration_end() noexcept {
   // From here on, a poster must wake the loop, since a callback of the user's may still run in this
   // iteration.
   awake_ = false;
-  if (!closed_) alarm_->set(mail->end_iteration() ? now : alarm_at);
+  if (!closed_)
+    alarm_->set(mail->end_iteration() ? now : std::min(alarm_at, mail->gathers_until()));
   if (at_iteration_end_) at_iteration_end_();
 }
 
@@ -228,6 +242,7 @@ void loop::close() noexcept {
   lookups_.finish();
   if (own_) {
     wake_.reset();
+    jobs_alarm_->leave_loop();
   } else {
     // This handle's callback stands for all our handles. libuv runs the close callbacks of one
     // iteration together, and that of the first closed handle last.

@@ -60,6 +60,11 @@ class loop final : public event_loop {
   void leave() noexcept { shared_->leave(); }
   // Wakes the loop for the jobs of a thread that has posted them but could not enter().
   void wake() noexcept { mail_->wake(); }
+  // Posts a job to our own loop that waits for others of its kind, at most until `until`; see
+  // inbox::gather(). REQUIRES: only one thread calls this.
+  bool gather(job& j, time_point until);
+  // The caller must then enter() or wake() the loop.
+  void stop_gathering() noexcept { mail_->stop_gathering(); }
 
   // ---- These may be called only on the loop thread ----
 
@@ -104,6 +109,8 @@ class loop final : public event_loop {
   std::unique_ptr<uv_async_s, handle_closer> wake_;
   std::unique_ptr<uv_prepare_s, handle_closer> iteration_end_;
   std::unique_ptr<alarm> alarm_;
+  // For gather(), so it outlasts close(). Null if the loop is the user's.
+  std::unique_ptr<alarm> jobs_alarm_;
   std::function<void()> when_gone_;
   std::function<void()> at_iteration_end_;
   std::array<char, std::size_t{16} * 1024> buffer_{};
