@@ -5,6 +5,21 @@ if(NOT TARGET live_fixture OR NOT kind STREQUAL "STATIC_LIBRARY")
   message(STATUS "No benchmarks: they are built with REDLOCK_TESTS and the static library")
   return()
 endif()
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
+
+# The programs of bench/counts and bench/report. They do without the tests' fixture, whose
+# unoptimized templates the linker could choose.
+add_executable(bench_counts EXCLUDE_FROM_ALL bench_counts.cc)
+add_executable(bench_times EXCLUDE_FROM_ALL bench_times.cc redlock_client.cc)
+foreach(name bench_counts bench_times)
+  add_dependencies(slow ${name})
+  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(${name} PRIVATE redlock::redlock redlock_flags PkgConfig::libuv)
+endforeach()
+add_test(NAME bench_gates COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gates_test.py)
+set_tests_properties(bench_gates PROPERTIES LABELS docs TIMEOUT 300)
+
 if(REDLOCK_BENCH STREQUAL "AUTO")
   find_package(benchmark QUIET)
   if(NOT benchmark_FOUND)
@@ -14,8 +29,6 @@ if(REDLOCK_BENCH STREQUAL "AUTO")
 else()
   find_package(benchmark REQUIRED)
 endif()
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 # redlock_bench(NAME SOURCE…): built by its name, or by the target `slow`.
 function(redlock_bench name)
@@ -42,12 +55,11 @@ redlock_bench(bench_locks
   redlock_client.cc)
 # The shared headers take most of the compile time.
 set_target_properties(bench_locks PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
-redlock_bench(bench_election bare_client.cc entrant.cc floor.cc)
+redlock_bench(bench_election)
 add_dependencies(bench_election live_candidate)
 redlock_bench(bench_contention
   contention/account.cc
   contention/arena.cc
-  contention/bare_quorum.cc
   contention/command_line.cc
   contention/crowd.cc
   contention/library_competitor.cc
@@ -57,9 +69,7 @@ redlock_bench(bench_contention
   contention/setting.cc
   contention/table.cc
   contention/trouble.cc
-  contention/vantage.cc
-  contention/wake_one.cc
-  contention/wake_queue.cc)
+  contention/vantage.cc)
 target_link_libraries(bench_contention PRIVATE short_guards)
 
 add_executable(bench_maintenance EXCLUDE_FROM_ALL bench_maintenance.cc lock_users.cc)
@@ -68,17 +78,12 @@ target_link_libraries(bench_maintenance PRIVATE live_fixture)
 redlock_test_code(bench_maintenance)
 add_dependencies(slow bench_maintenance)
 
-# Without the tests' fixture, whose unoptimized templates the linker could choose.
-add_executable(bench_instructions EXCLUDE_FROM_ALL bench_instructions.cc)
-target_link_libraries(bench_instructions PRIVATE redlock::redlock redlock_flags PkgConfig::libuv)
-
 add_executable(bench_sites bench_sites.cc)
 target_link_libraries(bench_sites PRIVATE redlock::testing redlock_flags)
 add_test(NAME bench_sites
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.sh $<TARGET_FILE:bench_sites>)
 add_test(NAME bench_tables COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tables_test.sh)
-add_test(NAME bench_report COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)
-set_tests_properties(bench_sites bench_tables bench_report PROPERTIES LABELS docs TIMEOUT 300)
+set_tests_properties(bench_sites bench_tables PROPERTIES LABELS docs TIMEOUT 300)
 
 find_package(GTest REQUIRED)
 redlock_test(bench_account
@@ -88,7 +93,7 @@ target_include_directories(bench_account PRIVATE ${PROJECT_SOURCE_DIR})
 # That they run at all; what they measure in so short a time says nothing. Of a benchmark that went
 # wrong they say so, and exit with 0.
 add_test(NAME bench_locks COMMAND bench_locks --rounds=1
-  "--benchmark_filter=pairs/nodes:3/in_flight:1/|in_flight:8/|one_of_five/dead|nodes:1/rate:1000/|new_client/warm")
+  "--benchmark_filter=pairs/nodes:3/in_flight:1/|in_flight:8/|nodes:1/rate:1000/|new_client/warm")
 add_test(NAME bench_contention COMMAND bench_contention --smoke)
 set_tests_properties(bench_locks bench_contention PROPERTIES
   LABELS slow TIMEOUT 300 PROCESSORS 2 FAIL_REGULAR_EXPRESSION "ERROR OCCURRED")

@@ -1,11 +1,8 @@
-// bench_contention: how several processes compete for one key: the library beside wake_one, the
-// least that handing the key over can cost, in turns; and the library in trouble.
+// bench_contention: how several processes compete for one key, also in trouble.
 //
-// wake_one writes once to each node over bare sockets and counts a majority, and a coordinator
-// wakes the next process through a pipe. Conflicting grants are an error. The columns are:
+// Conflicting grants are an error. The columns are:
 // - hand_over: Grants that go to a different process than the last one.
-// - commands/grant: Commands sent to all nodes together, per grant. For the library, these are its
-//   scripts.
+// - commands/grant: Script calls on all nodes together, per grant.
 // - gap: Time from a release call to the next grant.
 // - stall_share: Share of gaps above 80 ms, which suggest a missed wake-up or an unused
 //   reservation.
@@ -15,7 +12,7 @@
 // - fault_gap_ms: Longest gap after an injected fault.
 // - rate_after/before, least/most_after: These count from half a second after the fault.
 //
-// The baseline and the faults apply to `plain` only. The workloads of --kind are:
+// The faults apply to `plain` only. The workloads of --kind are:
 // - plain (default), fenced: An exclusive lock, without and with a fencing token.
 // - owners: A re-entrant lock, with a different owner for each waiter.
 // - readers: One writer for every three readers. A gap starts when the last holder releases.
@@ -41,27 +38,16 @@ double load_average() {
   return ::getloadavg(&load, 1) == 1 ? load : 0;
 }
 
-struct column {
-  side who;
-  std::string name;
-  std::vector<row> rows = {};
-};
-
 void run(const setting& s) {
   std::printf("# %s, %.1f s, load average %.2f\n", description(s).c_str(),
               std::chrono::duration<double>(s.measured).count(), load_average());
-  std::vector<column> sides{{side::library, "redlock"}};
-  if (s.kind == lock_kind::plain && s.fault == fault::none && s.handicap == handicap::none)
-    sides.push_back({side::wake_one, "wake_one"});
+  std::vector<row> rows;
   for (std::size_t i = 1; i <= s.runs; ++i) {
-    for (column& c : sides) {
-      c.rows.push_back(measure(s, c.who));
-      if (i == 1 && c.who == side::library) print_header(c.rows.back());
-      print_row(c.name, std::to_string(i), c.rows.back());
-    }
+    rows.push_back(measure(s));
+    if (i == 1) print_header(rows.back());
+    print_row(std::to_string(i), rows.back());
   }
-  if (s.runs == 1) return;
-  for (const column& c : sides) print_row(c.name, "median", median_of(c.rows));
+  if (s.runs > 1) print_row("median", median_of(rows));
 }
 
 bool run_all(const std::vector<setting>& settings) {

@@ -1,6 +1,5 @@
 // How long an election among three processes on five masters has no leader: from a signal to the
 // leader until the next leader's function starts. SIGTERM makes it resign; SIGKILL is a crash.
-// The floor runs between takeovers as a reference: a takeover needs a release and an acquire.
 
 #include <benchmark/benchmark.h>
 
@@ -8,8 +7,6 @@
 #include <csignal>
 #include <vector>
 
-#include "bench/entrant.h"
-#include "bench/floor.h"
 #include "tests/support/candidates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/masters.h"
@@ -19,11 +16,9 @@ namespace {
 
 using fractional_ms = std::chrono::duration<double, std::milli>;
 constexpr std::chrono::milliseconds election_ttl{1000};
-constexpr std::chrono::milliseconds reference_round{50};
 
 void takeover(benchmark::State& state, int signal) {
   live::masters nodes(5);
-  entrant reference("floor", nodes, std::make_unique<floor_client>(nodes));
   live::candidates all(election_ttl);
   for (int i = 0; i < 2; ++i) all.start(nodes.endpoints());
   std::vector<double> times_ms;
@@ -40,12 +35,10 @@ void takeover(benchmark::State& state, int signal) {
     times_ms.push_back(
         fractional_ms(all.await_leader(term.leader).from.load() - signalled).count());
     state.SetIterationTime(times_ms.back() / 1000);
-    reference.run(1, reference_round);
   }
   if (const std::string violation = first_violation(all.log()); !violation.empty()) {
     return state.SkipWithError(violation.c_str());
   }
-  reference.show(state);
   std::ranges::sort(times_ms);
   state.counters["p50_ms"] = times_ms[times_ms.size() / 2];
   state.counters["max_ms"] = times_ms.back();

@@ -6,11 +6,10 @@
 // - loop, callbacks, blocking: The library on the caller's loop, on its own threads, and with one
 //   thread per lock.
 // - kinds: Plain, fenced, shared and re-entrant locks, permits, and sets of two and ten, on the
-//   caller's loop, beside `floor`.
-// - one_of_five: Five healthy masters against five with one `stopped` or `dead`.
+//   caller's loop.
 // - cluster: The caller's loop on three `standalone` masters, and on clusters of `three_shards` and
 //   `six_shards`. Each lock in flight takes 64 names in turn.
-// - held: Renewals only. `floor` runs before and after, with 64 in flight.
+// - held: Renewals only.
 // - fsync: `floor` and `loop` on masters with `appendfsync always`.
 // - arrivals: The library's three forms at fixed arrival rates.
 // - overload: Grants, failures and attempts with up to 100,000 in flight.
@@ -21,8 +20,8 @@
 //
 // Times are in microseconds. `acquire` ends at the grant and `pair` at the confirmed release.
 // `client_time` and `server_time` are the CPU time per pair in the client and in all masters
-// together, and `busiest_time` in the busiest master. In `held` they are per renewal, and `bytes`
-// and `server_bytes` are the memory per lease in the client and on one master.
+// together, and `busiest_time` in the busiest master. In `held` they are per renewal, and
+// `server_bytes` is the memory per lease on one master.
 //
 // The servers keep their data under `TMPDIR`. `fsync` and `etcd` fail if that is a tmpfs or ramfs.
 
@@ -135,7 +134,6 @@ void beside_etcd(benchmark::State& state, const std::string& driver, std::size_t
 void kinds(benchmark::State& state, std::size_t in_flight) {
   live::masters nodes(5);
   std::vector<entrant> all;
-  all.emplace_back("floor", nodes, std::make_unique<floor_client>(nodes));
   for (const auto& [name, what] : std::initializer_list<std::pair<const char*, errand>>{
            {"plain", {}},
            {"fenced", {.how = {.fenced = true}}},
@@ -144,25 +142,10 @@ void kinds(benchmark::State& state, std::size_t in_flight) {
            {"two_fenced", {.how = {.fenced = true}, .resources = 2}},
            {"shared", {.shared = true}},
            {"permit", {.how = {.permits = 10}}},
-           {"owned", {.how = {.owner = "me"}}},
-           {"again", {.how = {.owner = "me"}, .held = 1}}}) {
+           {"owned", {.how = {.owner = "me"}}}}) {
     all.emplace_back(name, nodes, std::make_unique<loop_client>(nodes.options(), what));
   }
   run_in_turns(state, all, in_flight);
-}
-
-// With the library's own time-outs, since these are what it lives with such a node by. On few CPUs
-// the harmed set has it easier: there are only four servers to wait for.
-void one_of_five(benchmark::State& state, void (*harm)(live::redis_server&)) {
-  live::masters whole(5);
-  live::masters harmed(5);
-  std::vector<entrant> all;
-  for (auto& [name, nodes] : {std::pair("whole", &whole), std::pair("harmed", &harmed)}) {
-    all.emplace_back(name, *nodes,
-                     std::make_unique<callback_client>(with_default_timeouts(*nodes)));
-  }
-  harm(harmed[0]);
-  run_in_turns(state, all, 1);
 }
 
 void add(const std::string& name, int rounds, std::function<void(benchmark::State&)> body) {
@@ -212,11 +195,6 @@ void add_all(int rounds) {
     add("held/leases:" + std::to_string(leases), 1,
         [=](benchmark::State& s) { hold_leases(s, leases); });
   }
-  // Long enough for a node that has stopped to be found hung, and tried again.
-  add("one_of_five/stopped", 5 * rounds,
-      [](benchmark::State& s) { one_of_five(s, [](live::redis_server& node) { node.stop(); }); });
-  add("one_of_five/dead", 5 * rounds,
-      [](benchmark::State& s) { one_of_five(s, [](live::redis_server& node) { node.kill(); }); });
   // These pairs are slower, so a p99 needs more rounds.
   const auto add_fsync = [&](std::size_t nodes, std::size_t in_flight) {
     add("fsync/nodes:" + std::to_string(nodes) + "/in_flight:" + std::to_string(in_flight),
@@ -227,7 +205,7 @@ void add_all(int rounds) {
 }
 
 void add_peers(int rounds, const std::vector<std::string>& drivers) {
-  for (const std::size_t in_flight : {1U, 64U}) {
+  for (const std::size_t in_flight : {1U, 8U, 64U}) {
     add("peers/in_flight:" + std::to_string(in_flight), rounds,
         [=](benchmark::State& s) { peers(s, drivers, in_flight); });
   }

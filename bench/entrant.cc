@@ -37,6 +37,13 @@ double cpu_time_of(const server_list& servers) {
 
 }  // namespace
 
+options with_default_timeouts(const live::masters& nodes) {
+  options o;
+  o.nodes = nodes.endpoints();
+  o.restart_guard = false;
+  return o;
+}
+
 double server_time(live::masters& nodes) { return cpu_time_of(list_of(nodes)); }
 
 double server_bytes(live::masters& nodes) {

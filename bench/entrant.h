@@ -18,6 +18,9 @@ namespace redlock::bench {
 
 using server_list = std::vector<const live::redis_server*>;
 
+// The default options, except that the freshly started masters may vote.
+[[nodiscard]] options with_default_timeouts(const live::masters& nodes);
+
 // The processor time of this process so far, in microseconds.
 [[nodiscard]] double client_time();
 // The same of all masters that answer, together.

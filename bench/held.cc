@@ -2,18 +2,14 @@
 
 #include "bench/held.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
-#include <fstream>
 #include <stdexcept>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "bench/entrant.h"
-#include "bench/floor.h"
 #include "tests/support/eventually.h"
 #include "tests/support/masters.h"
 
@@ -23,16 +19,6 @@ namespace {
 constexpr std::chrono::seconds ttl{30};
 constexpr std::chrono::seconds renewed_every = ttl / 3;
 constexpr std::size_t at_once = 256;
-constexpr std::size_t reference_in_flight = 64;
-constexpr std::chrono::seconds reference_length{1};
-
-double resident_bytes() {
-  std::ifstream statm("/proc/self/statm");
-  std::size_t all = 0;
-  std::size_t resident = 0;
-  statm >> all >> resident;
-  return static_cast<double>(resident) * static_cast<double>(::sysconf(_SC_PAGESIZE));
-}
 
 // Some chains of callbacks, each of which acquires the next lease that is still to come.
 class acquirer {
@@ -65,17 +51,17 @@ class acquirer {
   std::atomic<std::size_t> granted_ = 0;
 };
 
-void measure_leases(benchmark::State& state, std::size_t count) {
+}  // namespace
+
+void hold_leases(benchmark::State& state, std::size_t count) {
   live::masters nodes(5);
   options o = nodes.options();
   o.max_locks = count + at_once;
   lock_manager locks(o);
   if (!live::all_up(locks)) throw std::runtime_error("not all nodes come up");
   const double stored_before = server_bytes(nodes);
-  const double bytes_before = resident_bytes();
   std::vector<lease> leases(count);
   acquirer(locks, leases).run();
-  const double bytes = resident_bytes() - bytes_before;
   const double stored = server_bytes(nodes) - stored_before;
 
   const double server_before = server_time(nodes);
@@ -94,23 +80,9 @@ void measure_leases(benchmark::State& state, std::size_t count) {
   if (!std::ranges::all_of(leases, &lease::held)) throw std::runtime_error("one was lost");
   const std::chrono::duration<double, std::micro> took = rounds * renewed_every;
   state.counters["cpu_percent"] = 100 * busy / took.count();
-  state.counters["bytes"] = bytes / static_cast<double>(count);
   state.counters["client_time"] = busy / renewals;
   state.counters["server_time"] = server_busy / renewals;
   state.counters["server_bytes"] = stored / static_cast<double>(count * nodes.size());
-}
-
-}  // namespace
-
-void hold_leases(benchmark::State& state, std::size_t count) {
-  // The reference has its own masters, so that it never pays for the leases' keys.
-  live::masters nodes(5);
-  entrant reference("floor", nodes, std::make_unique<floor_client>(nodes));
-  reference.run(reference_in_flight, reference_length);  // the warm-up
-  reference.run(reference_in_flight, reference_length);
-  measure_leases(state, count);
-  reference.run(reference_in_flight, reference_length);
-  reference.show(state);
 }
 
 }  // namespace redlock::bench

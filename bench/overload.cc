@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "bench/entrant.h"
 #include "bench/redlock_client.h"
 #include "tests/support/eventually.h"
 #include "tests/support/masters.h"

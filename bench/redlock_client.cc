@@ -59,10 +59,6 @@ class chain {
   void on_acquired(result<lease> r) {
     // The machine stood still for a node time-out: that is a part of how long it took.
     if (!r) return ++race_.failures > failures_max ? end(r.error().message()) : attempt();
-    if (outer_.size() < race_.what.held) {
-      outer_.push_back(std::move(*r));
-      return acquire();
-    }
     acquired_ = stopwatch::now() - start_;
     lease_ = std::move(*r);
     lease_.release_async().then([this](const result<void>&) noexcept { on_released(); });
@@ -77,20 +73,13 @@ class chain {
 
   void end(const std::string& why) {
     if (!why.empty()) race_.error = why;
-    if (outer_.empty()) {
-      --race_.under_way;  // whoever waits may destroy this now
-      return;
-    }
-    lease last = std::move(outer_.back());
-    outer_.pop_back();
-    last.release_async().then([this](const result<void>&) noexcept { end({}); });
+    --race_.under_way;  // whoever waits may destroy this now
   }
 
   race& race_;
   std::vector<std::string> resources_;
   std::size_t next_ = 0;
   lease lease_;
-  std::vector<lease> outer_;  // held all the time
   stopwatch::time_point start_{};
   nanoseconds acquired_{0};
 };
@@ -127,13 +116,6 @@ options on(uv_loop_t* loop, options o) {
 }
 
 }  // namespace
-
-options with_default_timeouts(const live::masters& nodes) {
-  options o;
-  o.nodes = nodes.endpoints();
-  o.restart_guard = false;
-  return o;
-}
 
 loop_client::loop_client(options o, errand what)
     : what_(what), loop_(new_loop()), locks_(on(loop_.get(), std::move(o))) {

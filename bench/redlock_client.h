@@ -8,22 +8,17 @@
 
 #include "bench/contestant.h"
 #include "redlock/redlock.h"
-#include "tests/support/masters.h"
 
 struct uv_loop_s;
 
 namespace redlock::bench {
 
-// The default options, except that the freshly started masters may vote.
-[[nodiscard]] options with_default_timeouts(const live::masters& nodes);
-
 // What one acquire asks for.
 struct errand {
   lock_options how = {};
   std::size_t resources = 1;
-  bool shared = false;     // to read
-  std::uint32_t held = 0;  // so many more leases of it are held all the time
-  std::size_t names = 1;   // that the pairs of a single resource take in turn
+  bool shared = false;    // to read
+  std::size_t names = 1;  // that the pairs of a single resource take in turn
 };
 
 // All of them wait in the constructor until all nodes are up.

@@ -27,14 +27,15 @@ echo "$printed" | grep -xF '| 1,000 | 2,000 | 7 | 1.25 | 3 |'
 echo "$printed" | grep -xF '| 10,000 | 0 | 9 |  | 0 |'
 echo "$printed" | grep -xF '| Warm | 2,000 | 250 | 1,100 / 2,200 | 1 |'
 
-printed=$(tables '
-  {"name": "peers/in_flight:1", "loop_pair_p50": 200, "callbacks_pair_p50": 250,
-   "blocking_pair_p50": 300, "redsync_pair_p50": 600, "redsync_pair_p99": 900},
-  {"name": "peers/in_flight:64", "loop_pairs_per_second": 9000, "callbacks_pairs_per_second": 8000,
-   "blocking_pairs_per_second": 5000, "blocking_client_time": 40, "redsync_pairs_per_second": 1000,
-   "redsync_client_time": 400, "redsync_server_time": 300}')
-echo "$printed" | grep -xF '| redsync | 600 / 900 | 1,000 | 400 | 300 |'
-echo "$printed" | grep -xF '| Blocking | 2.0 × / 5.0 × | 40 |'
+forms() {  # COUNTER OURS THEIRS
+  for form in loop callbacks blocking; do printf '"%s_%s": %s, ' $form "$1" "$2"; done
+  printf '"redsync_%s": %s' "$1" "$3"
+}
+tables "{\"name\": \"peers/in_flight:1\", $(forms pair_p50 300 600)},
+  {\"name\": \"peers/in_flight:8\", $(forms pairs_per_second 3000 1000)},
+  {\"name\": \"peers/in_flight:64\", $(forms pairs_per_second 5000 1000),
+   $(forms client_time 40 400), $(forms server_time 50 300)}" |
+  grep -xF '| redsync | Blocking | 2.0 × | 3.0 × | 5.0 × | 10.0 × | 6.0 × |'
 
 printed=$(tables '
   {"name": "etcd/in_flight:1", "fenced_pair_p50": 700, "fenced_pair_p99": 1500,

@@ -1,5 +1,4 @@
-# The long stages of .ci/run, one job each. `bench` is left out: its limits need a quiet machine.
-# So are `manifests` and `toolchains`, which need micromamba.
+# The long stages of .ci/run, one job each, except for those that need micromamba.
 name: Weekly
 
 on:
@@ -22,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         stage: [tidy, model, mutants, sim, coverage, fault, storm, asan, repeat, quickstart, builds,
-                monitoring, libcxx, compat, fuzz, valkey, slow]
+                monitoring, libcxx, compat, fuzz, valkey, slow, bench]
         # These create namespaces and mounts, or turn off address randomisation.
         include:
           - {stage: tsan, options: --privileged}
@@ -45,7 +44,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
-          # `compat` builds the earlier releases, and `tidy` compares with one.
+          # `compat` and `bench` build earlier releases, and `tidy` compares with one.
           fetch-depth: 0
           persist-credentials: false
       - run: .ci/run ${{ matrix.stage }}

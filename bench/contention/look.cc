@@ -24,7 +24,7 @@ std::uint64_t calls_of(std::string_view command, std::string_view statistics) {
 
 }  // namespace
 
-std::vector<std::optional<std::uint64_t>> calls(live::masters& nodes, counted which) {
+std::vector<std::optional<std::uint64_t>> calls(live::masters& nodes) {
   std::vector<std::optional<std::uint64_t>> of_each;
   for (const live::redis_server& node : nodes) {
     if (!node.answers()) {
@@ -32,9 +32,7 @@ std::vector<std::optional<std::uint64_t>> calls(live::masters& nodes, counted wh
       continue;
     }
     const std::string said = node.command({"INFO", "commandstats"}).text;
-    std::uint64_t sum = calls_of("evalsha", said) + calls_of("eval", said);
-    if (which == counted::scripts_and_set) sum += calls_of("set", said);
-    of_each.emplace_back(sum);
+    of_each.emplace_back(calls_of("evalsha", said) + calls_of("eval", said));
   }
   return of_each;
 }
@@ -53,8 +51,7 @@ std::size_t lead_of(live::masters& nodes, const std::string& key) {
   return lead;
 }
 
-look take_look(live::masters& nodes, counted which, const crowd& all, std::size_t waiters,
-               const arena& notes) {
+look take_look(live::masters& nodes, const crowd& all, std::size_t waiters, const arena& notes) {
   look l;
   l.at = monotonic_now();
   l.cpu = all.cpu_times();
@@ -63,7 +60,7 @@ look take_look(live::masters& nodes, counted which, const crowd& all, std::size_
     l.waiting.push_back(since > nanoseconds{0} ? std::max(l.at - since, nanoseconds{0})
                                                : nanoseconds{0});
   }
-  l.calls = calls(nodes, which);
+  l.calls = calls(nodes);
   return l;
 }
 

@@ -16,12 +16,8 @@
 
 namespace redlock::bench {
 
-// Which commands count: those that clients send to lock and unlock. What a script calls is counted
-// by the servers as well, so it must be none of these.
-enum class counted : bool { scripts, scripts_and_set };
-
-// So many calls of them so far, on each node; nothing of one that does not answer.
-[[nodiscard]] std::vector<std::optional<std::uint64_t>> calls(live::masters& nodes, counted which);
+// The script calls so far, on each node; nothing of one that does not answer.
+[[nodiscard]] std::vector<std::optional<std::uint64_t>> calls(live::masters& nodes);
 
 // The node that keeps the queue of a key. REQUIRES: all answer.
 [[nodiscard]] std::size_t lead_of(live::masters& nodes, const std::string& key);
@@ -33,8 +29,8 @@ struct look {
   std::vector<nanoseconds> waiting;                 // of each waiter, for how long so far
 };
 
-[[nodiscard]] look take_look(live::masters& nodes, counted which, const crowd& all,
-                             std::size_t waiters, const arena& notes);
+[[nodiscard]] look take_look(live::masters& nodes, const crowd& all, std::size_t waiters,
+                             const arena& notes);
 
 }  // namespace redlock::bench
 

@@ -2,7 +2,6 @@
 
 #include "bench/contention/measure.h"
 
-#include <optional>
 #include <string>
 #include <thread>
 
@@ -11,7 +10,6 @@
 #include "bench/contention/library_competitor.h"
 #include "bench/contention/look.h"
 #include "bench/contention/trouble.h"
-#include "bench/contention/wake_one.h"
 #include "tests/support/eventually.h"
 
 namespace redlock::bench {
@@ -50,16 +48,11 @@ std::size_t keys_left(const setting& s, live::masters& nodes) {
 
 }  // namespace
 
-std::vector<figure> measure(const setting& s, side who) {
+std::vector<figure> measure(const setting& s) {
   live::masters nodes(s.nodes);
   arena notes(s.waiters());
-  std::optional<wake_queue> queue;
-  if (who == side::wake_one) queue.emplace(s.waiters());
-  crowd all(
-      s, notes,
-      queue ? wake_one_competitors(s, nodes, *queue, notes) : library_competitors(s, nodes, notes));
+  crowd all(s, notes, library_competitors(s, nodes, notes));
   trouble fate(s, nodes, all, notes);
-  const counted which = queue ? counted::scripts_and_set : counted::scripts;
 
   all.start();
   std::this_thread::sleep_for(s.warm_up);
@@ -69,11 +62,11 @@ std::vector<figure> measure(const setting& s, side who) {
              .before = {},
              .after = {},
              .kind = s.kind};
-  told.before = take_look(nodes, which, all, s.waiters(), notes);
+  told.before = take_look(nodes, all, s.waiters(), notes);
   nanoseconds struck_at{0};
   if (s.fault != fault::none) struck_at = suffer(s, fate, told.before.at);
   sleep_until(told.before.at + s.measured);
-  told.after = take_look(nodes, which, all, s.waiters(), notes);
+  told.after = take_look(nodes, all, s.waiters(), notes);
   fate.heal();
   all.end();
 

@@ -14,7 +14,7 @@ namespace redlock::bench {
 using row = std::vector<figure>;
 
 void print_header(const row& like);
-void print_row(const std::string& who, const std::string& run, const row& figures);
+void print_row(const std::string& run, const row& figures);
 
 // Of each figure. REQUIRES: at least one row, all of the same figures.
 [[nodiscard]] row median_of(const std::vector<row>& rows);

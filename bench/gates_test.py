@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+"""Checks how bench/counts and bench/report judge their figures, without measuring anything."""
+
+import contextlib
+import io
+import runpy
+import unittest
+from pathlib import Path
+
+counts = runpy.run_path(str(Path(__file__).with_name("counts")))
+report = runpy.run_path(str(Path(__file__).with_name("report")))
+
+
+class GateTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+
+
+class CountsTest(GateTest):
+    def judge(self, client: int, master: int, compiler: str = "A", server: str = "B") -> bool:
+        expected = {"compiler": "A", "server": "B", "client_x": "1000", "master_x": "1000"}
+        tools = {"compiler": compiler, "server": server}
+        return counts["judge"](expected, tools, {"client_x": client, "master_x": master})
+
+    def test_a_count_may_differ_by_less_than_three_percent(self) -> None:
+        self.assertTrue(self.judge(1029, 971))
+
+    def test_a_loss_fails_and_so_does_a_gain(self) -> None:
+        self.assertFalse(self.judge(1031, 1000))
+        self.assertFalse(self.judge(1000, 969))
+        self.assertIn("count client_x 1031 1000 MORE (+3.1%)\n", self.output.getvalue())
+
+    def test_another_tool_excuses_only_its_own_rows(self) -> None:
+        self.assertTrue(self.judge(2000, 1000, compiler="other"))
+        self.assertTrue(self.judge(1000, 2000, server="other"))
+        self.assertFalse(self.judge(1000, 2000, compiler="other"))
+        self.assertFalse(self.judge(2000, 1000, server="other"))
+
+    def test_a_row_without_a_measurement_fails(self) -> None:
+        with self.assertRaisesRegex(SystemExit, "held_bytes"):
+            counts["judge"]({"held_bytes": "1"}, {}, {})
+
+
+class ReportTest(GateTest):
+    def test_the_interval_is_that_of_the_sign_test(self) -> None:
+        self.assertEqual(report["estimate"](list(range(1, 7))), (3.5, 1, 6))
+        self.assertEqual(report["estimate"](list(range(15, 0, -1))), (8, 4, 12))
+
+    def test_a_slowdown_fails_despite_a_few_lucky_rounds(self) -> None:
+        self.assertFalse(report["judge"]({"rate": [0.89] * 12 + [2] * 3, "other": [1] * 15}))
+        self.assertIn("ratio rate 0.89 0.89 0.89 SLOWER\n", self.output.getvalue())
+
+    def test_an_interval_that_reaches_the_limit_passes(self) -> None:
+        self.assertTrue(report["judge"]({"rate": [0.5] * 11 + [0.9] * 4}))
+
+
+if __name__ == "__main__":
+    unittest.main()
