@@ -152,6 +152,9 @@ void handshake::ask(std::string& out, std::initializer_list<std::string_view> co
 handshake::step handshake::on_reply(const redisReply& reply, core::time_point now) {
   is_known_ = false;
   const reading read = due_[read_++];
+  // The promotion record keeps ageing while the scripts load (D7).
+  const core::time_point before = std::exchange(last_reply_at_, now);
+  if (is_following_up_ && server_.record_age) *server_.record_age += now - before;
   // A server that is loading or busy gives incomplete answers, which must not be kept for the whole
   // connection.
   if (is_not_ready(reply) && read != &handshake::on_auth) {

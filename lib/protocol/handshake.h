@@ -130,6 +130,7 @@ class handshake {
   std::vector<std::size_t> to_load_;
   core::nanoseconds node_timeout_{0};
   bool is_following_up_ = false;
+  core::time_point last_reply_at_{};
   bool is_known_ = false;  // True if the latest reply has identified the server.
   bool has_password_ = false;
   bool is_read_only_ = false;

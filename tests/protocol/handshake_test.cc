@@ -311,6 +311,14 @@ TEST_F(setup_of, a_promoted_server_reads_the_record_only_with_both_identity_fiel
   }
 }
 
+TEST_F(setup_of, a_server_without_scripts_has_its_record_age_while_they_load) {  // D7
+  answers_["GET"] = bulk("abc old 2499");
+  answers_["INFO replication"] = bulk("role:master\nmaster_replid:new\nsecond_repl_offset:-1");
+  answers_["EVALSHA"] = no_script;
+  EXPECT_EQ(run(), step::done);
+  EXPECT_EQ(server_.record_age, core::milliseconds{10'000 + script_cache::size});
+}
+
 TEST_F(setup_of, a_server_that_shows_no_promotion_still_has_its_record_read) {  // D7
   answers_["INFO replication"] = bulk("role:master\nmaster_replid:new\nsecond_repl_offset:-1");
   const auto age_with = [&](const std::string& reply) {
