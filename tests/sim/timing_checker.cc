@@ -190,6 +190,9 @@ void timing_checker::follow_reconnects(const core::lock_operation& c, const core
   round_.cut_off = round_.cut_off & (nodes.up | nodes.expected());
   const ns start = local(c.attempt_start());
   const ns before = std::exchange(round_start_, start);
+  if (start != before) cut_off_since_start_ = {};
+  cut_off_since_start_ =
+      (cut_off_since_start_ | nodes.reconnecting) & (nodes.up | nodes.expected());
   if (c.where() != state::adopting) return;
   if (was_ == state::adopting && start > before && saw_reconnect_at_ >= before &&
       round_.yes.size() < config_.quorum) {
@@ -683,6 +686,7 @@ void timing_checker::judge_renew(const core::command& cmd, const core::node_view
     open(cmd, nodes, start);
     if (adopting) round_.to_ask = round_.to_ask - guarded_nodes(nodes);
     if (start < now) round_.gone = round_.to_ask;  // any of them may have been, when it began
+    round_.cut_off = cut_off_since_start_;
   }
   expect(length(cmd.ttl) == renewal_ttl(round_.start), "N1",
          "a renewal for another TTL than is due");

@@ -162,11 +162,13 @@ class timing_checker {
   ns saw_reconnect_at_ = -1;        // its last input while a node was reconnecting
   ns round_start_ = 0;              // of its latest round, even one that has sent nothing
   bool follows_reconnect_ = false;  // that round has replaced one that waited for a reconnect
-  core::node_view nodes_;           // before this input
-  core::node_view seen_;            // with it
-  bool goes_on_ = false;            // the next attempt belongs to the same try (E7)
-  ns try_end_ = 0;                  // when that must have settled
-  ns repeats_until_ = 0;  // while it repeats an overdue attempt, perhaps beyond its wait (G8)
+  // The nodes that have been reconnecting during that round, and have not failed to (A7).
+  core::node_set cut_off_since_start_;
+  core::node_view nodes_;  // before this input
+  core::node_view seen_;   // with it
+  bool goes_on_ = false;   // the next attempt belongs to the same try (E7)
+  ns try_end_ = 0;         // when that must have settled
+  ns repeats_until_ = 0;   // while it repeats an overdue attempt, perhaps beyond its wait (G8)
   core::attempt_id last_attempt_ = 0;
   core::attempt_id attempts_ = 0;  // begun
   core::attempt_id reopened_ = 0;  // of these (A4)
