@@ -97,6 +97,22 @@ TEST(APause, CountsAgainstTheValidityAndTheAttemptLimit) {  // A4, G3, G8
   }
 }
 
+TEST(ARepetitionBeyondTheWait, EndsTheAcquireAtOnceIfItsConnectionBreaks) {  // G4, G8, A7
+  lock_config t = plain_config(1);
+  t.wait = 15ms;
+  t.attempt_limit = 10ms;
+  conversation c(t);
+  c.acquire();
+  c.pass(20ms);
+  c.answer(0, answer::yes);
+  c.pass(0ms);
+  c.answer(0, answer::yes);  // the rollback
+  ASSERT_EQ(c.op().attempt(), 2U);
+  c.set_reach(node_availability{.reconnecting = {0}});
+  c.answer(0, answer::unreachable);
+  EXPECT_EQ(c.emitted(), event::gave_up);
+}
+
 TEST(APause, ReopensAnUnsentAttemptBeyondTheWaitAndTheLimitOnAttempts) {  // A4
   for (const nanoseconds wait : {0ms, 1ms}) {
     conversation c(one_attempt(waiting_for(wait)));

@@ -293,7 +293,7 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const bool is_unsent = !is_cut_short && reopened_ < reopened_max && was_left_unsent(lock_);
   // The attempt did not reach the nodes because the client itself was paused, so it does not count
   // as a failure (A4).
-  const bool has_time = was_first_attempt() || now < give_up_at();
+  const bool has_time = was_first_attempt() || now < wait_ends_at();
   if (is_unsent && has_time) return reopen(cause::unsent, port);
 
   // An attempt that was unsent or cut short says nothing about the lock, so the previous result
@@ -549,13 +549,17 @@ nanoseconds acquire_scheduler::wait_budget() const noexcept {
   return waits ? config_->wait : nanoseconds{0};
 }
 
-time_point acquire_scheduler::give_up_at() const noexcept {
+time_point acquire_scheduler::wait_ends_at() const noexcept {
   if (breaks_tie()) return tie_->deadline();
   const nanoseconds budget = wait_budget();
-  if (budget == nanoseconds{0} || budget >= never - started_) return never;
-  // If an attempt won too late, its repetition keeps the deadline of the original attempt, even if
-  // that is after the end of the wait (G4, G8).
-  return std::max(started_ + budget, repeats() ? lock_.round().deadline() : started_);
+  return budget == nanoseconds{0} || budget >= never - started_ ? never : started_ + budget;
+}
+
+// If an attempt won too late, its repetition keeps the deadline of the original attempt, even if
+// that is after the end of the wait (G4, G8).
+time_point acquire_scheduler::give_up_at() const noexcept {
+  const bool may_outlast_wait = repeats() && !breaks_tie();
+  return std::max(wait_ends_at(), may_outlast_wait ? lock_.round().deadline() : started_);
 }
 
 // Returns when the operation gives up waiting in the admission queue. A first attempt never gives

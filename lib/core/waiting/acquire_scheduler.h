@@ -218,6 +218,7 @@ class acquire_scheduler {
   void run_waiter(request_port& port, Input input) noexcept;
 
   [[nodiscard]] nanoseconds wait_budget() const noexcept;
+  [[nodiscard]] time_point wait_ends_at() const noexcept;
   [[nodiscard]] time_point give_up_at() const noexcept;
   [[nodiscard]] time_point admission_until() const noexcept;
   [[nodiscard]] time_point handshakes_until() const noexcept;
