@@ -39,7 +39,7 @@ class machine {
   template <class F>
   void at(real when, F f) {
     run_.at(when, [this, j = platform::job(std::move(f))]() mutable { dispatch(std::move(j)); });
-  }
+  }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the closure owns the job
 
   void pause_until(real end);
   // Lets a dead machine run again, so that its objects can be destroyed.

@@ -146,7 +146,7 @@ bool uv_runtime::post_job(platform::job& j, delivery how) {
   if (calls() > 1 || !executor_->runs_a_single_job()) {
     return loop_.gather(j, now() + callback_delay_max);
   }
-  // A lone call leaves from this thread at once, which costs less than the gathering's timer.
+  // A lone call has no others to wait for, so this thread sends it at once.
   if (!loop_.post(j, poster::a_helper)) return false;
   if (loop_.enter()) {
     loop_.leave();
