@@ -120,15 +120,25 @@ TEST(a_waiter, tries_all_nodes_when_it_is_called) {
   EXPECT_EQ(lead.calls("publish"), calls + 1) << "only the test's own";
 }
 
-// The answer to its release has said that others wait.
+// The reply to its release has said that others wait, so it joins the queue before any attempt
+// (W5). Only the order is checked, since a waiter's polls lead to attempts soon afterwards (W6).
 TEST_F(two_clients, of_whom_one_releases_to_the_other_and_stands_behind_it_next) {
   ASSERT_TRUE(succeeded(release()));
+  // A release returns with a quorum. An inspection also awaits the lead, which replies in order.
+  ASSERT_TRUE(succeeded(holder_.inspect("r")));
   const lease next = must(all_[0].take());
   ASSERT_TRUE(eventually([&] { return nodes_.count(key_of("r"), next.token()) == 3; }));
-  const std::size_t before = other().calls("set");
+  lead().require({"CONFIG", "SET", "slowlog-max-len", "1000000"});
+  lead().require({"SLOWLOG", "RESET"});
+  lead().require({"CONFIG", "SET", "slowlog-log-slower-than", "0"});
   pending<lease> again(holder_.acquire_async("r", asks_when_told));
   ASSERT_TRUE(wait_for_places(nodes_, 1));
-  EXPECT_EQ(other().calls("set"), before) << "it asks only the lead";
+  std::string first_write;
+  for (const reply& call : lead().require({"SLOWLOG", "GET", "1000000"}).items) {  // newest first
+    const std::string& name = call.items.at(3).items.front().text;
+    if (name == "SET" || name == "RPUSH") first_write = name;
+  }
+  EXPECT_EQ(first_write, "RPUSH");
 }
 
 // With its turn it is told the token, and takes the lock where the release has yet to arrive.

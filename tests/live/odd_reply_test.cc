@@ -112,16 +112,19 @@ TEST_F(an_odd, error_confirms_no_release_and_ends_no_connection) {
   EXPECT_EQ(locks_.nodes()[1].connects, 1U);
 }
 
+// An adoption is sent again if its connection counted as healthy (A7). So it gets one or two odd
+// replies, and each must end a connection.
 TEST_F(an_odd, type_of_reply_is_no_vote_and_ends_the_connection) {
-  std::uint64_t connections = 1;
   for (const char* reply : no_replies) {
     SCOPED_TRACE(reply);
     odd_.answer_with(reply);
     const std::string token = token_on_the_master("r");
+    const std::size_t before = odd_.scripts();
     expect_no_vote(locks_.adopt("r", token, {.ttl = 5s}), answer::unreachable);
     EXPECT_TRUE(succeeded(one_.release("r", token)));
-    ++connections;
-    ASSERT_TRUE(eventually([&] { return locks_.nodes()[1].connects == connections; }));
+    const std::size_t replies = odd_.scripts();
+    EXPECT_TRUE(replies == before + 1 || replies == before + 2) << replies - before;
+    ASSERT_TRUE(eventually([&] { return locks_.nodes()[1].connects == replies + 1; }));
     ASSERT_TRUE(all_up(locks_));
   }
 }
