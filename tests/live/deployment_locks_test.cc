@@ -386,11 +386,16 @@ TEST_P(a_guarded_deployment, gets_one_batch_for_each_slot) {  // V2
     const auto is_idle = [&] {
       return std::ranges::all_of(batching.nodes(), [](const auto& n) { return n.pending == 0; });
     };
-    const auto acquire_all = [&] {
+    const auto acquire_all = [&](bool has_entries) {
       std::vector<pending<lease>> all;
       all.reserve(count);
       for (std::size_t i = 0; i < count; ++i) {
-        all.emplace_back(batching.acquire_async(std::to_string(i), {.ttl = 60s}));
+        lock_options how{.ttl = 60s};
+        if (has_entries && i % 3 == 1) how.owner = "me";
+        if (has_entries && i % 3 == 2) how.permits = 4;
+        const std::string name = std::to_string(i);
+        all.emplace_back(has_entries && i % 3 == 0 ? batching.acquire_shared_async(name, how)
+                                                   : batching.acquire_async(name, how));
       }
       EXPECT_TRUE(loop.run_until([&] { return std::ranges::all_of(all, &pending<lease>::ended); }));
       EXPECT_TRUE(loop.run_until(is_idle));
@@ -400,18 +405,21 @@ TEST_P(a_guarded_deployment, gets_one_batch_for_each_slot) {  // V2
       return leases;
     };
     ASSERT_TRUE(loop.run_until([&] { return all_vote(batching.nodes()); }));
-    acquire_all();  // a Sentinel group's master is probed first (B4)
+    acquire_all(false);  // a Sentinel group's master is probed first (B4)
     ASSERT_TRUE(loop.run_until([&] { return keys().empty() && is_idle(); }));
-    reset_calls();
-    std::vector<lease> leases = acquire_all();
-    EXPECT_EQ(keys().size(), count * votes);
-    std::set<std::string> tags;
-    for (const std::string& key : keys()) tags.insert(key.substr(0, key.find('}') + 1));
-    EXPECT_LE(tags.size(), count * votes / 2);
-    EXPECT_EQ(script_calls(), tags.size());
-    leases.clear();
-    EXPECT_TRUE(loop.run_until([&] { return keys().empty(); }));
-    EXPECT_EQ(script_calls(), 2 * tags.size());
+    for (const bool has_entries : {false, true}) {  // plain locks; readers, owners and permits
+      SCOPED_TRACE(has_entries);
+      reset_calls();
+      std::vector<lease> leases = acquire_all(has_entries);
+      EXPECT_EQ(keys().size(), count * votes);
+      std::set<std::string> tags;
+      for (const std::string& key : keys()) tags.insert(key.substr(0, key.find('}') + 1));
+      EXPECT_LE(tags.size(), count * votes / 2);
+      EXPECT_EQ(script_calls(), tags.size());
+      leases.clear();
+      EXPECT_TRUE(loop.run_until([&] { return keys().empty(); }));
+      EXPECT_EQ(script_calls(), 2 * tags.size());
+    }
   }
   EXPECT_TRUE(loop.run_out());
 }

@@ -6,6 +6,7 @@
 #include <random>
 #include <set>
 
+#include "protocol/batch.h"
 #include "redlock/testing.h"
 #include "testing/node_pair.h"
 
@@ -46,7 +47,7 @@ constexpr std::string_view sorted_hashes = R"lua(
   end
   local function next(t) return pairs(t)() end
   local redis = {call = sorting(redis.call), pcall = sorting(redis.pcall),
-                 error_reply = redis.error_reply}
+                 error_reply = redis.error_reply, acl_check_cmd = redis.acl_check_cmd}
 )lua";
 
 struct a_memory_node : ::testing::Test {
@@ -128,6 +129,47 @@ struct a_memory_node : ::testing::Test {
                      .returns_turn = one_in(2)}});
   }
 
+  // A batch of one kind of script. Its items use two locks, so most batches repeat a key.
+  command random_batch() {
+    using core::queueing;
+    const script verb = pick({script::acquire, script::renew, script::release});
+    const bool has_entries = verb != script::renew && one_in(2);
+    protocol::batch_writer batch;
+    script what = verb;
+    for (int items = pick({2, 2, 3, 8}); items > 0; --items) {
+      script_client who{.name = pick({'a', 'a', 'b'})};
+      if (has_entries) who.mode = pick({"r", "r", "w", "p2"});
+      who.owner = who.is_permit() ? pick({"1", "2"}) : who.mode == "w" ? "job" : "";
+      const std::string token = who.token();
+      const std::string field = who.is_permit() ? who.owner : who.base() + who.owner;
+      const bool is_fenced = !who.is_permit() && one_in(2);
+      what = who.script_for(verb, is_fenced);
+      protocol::call_words words;
+      words.write(
+          {.what = what,
+           .key = pick({"lock", "other"}),
+           .token = token,
+           .ttl = pick({100ms, 1000ms}),
+           .queueing = pick({queueing::none, queueing::count_waiters, queueing::wake_and_reserve}),
+           .queue = "queue",
+           .counter = is_fenced ? "counter" : "",
+           .time = pick({5ULL, 1'900'000'000'123'456ULL}),
+           .fence = verb == script::renew ? 7U : 0U,
+           .field = field,
+           .mode = who.mode});
+      batch.add(words);
+    }
+    std::string text(sorted_hashes);
+    text.append(protocol::text_of(protocol::batch_kind_of(what).value()));
+    std::string name, bytes;
+    protocol::append_word(name, "EVAL");
+    protocol::append_word(name, text);
+    batch.finish(bytes, name);
+    std::vector<std::string_view> words;
+    EXPECT_EQ(parse_command(bytes, words), bytes.size());
+    return {words.begin(), words.end()};
+  }
+
   void run_sequences(const std::function<resp_value(unsigned seed)>& step) {
     for (const char name : {'a', 'b', 'c'}) both.subscribe(std::string("redlock-wake:") + name);
     std::set<std::string> errors;
@@ -143,7 +185,7 @@ struct a_memory_node : ::testing::Test {
         if (reply.is == resp_value::type::error)
           errors.insert(reply.text.substr(0, reply.text.find(' ')));
         messages += both.compare_messages();
-        for (const char* key : {"lock", "queue", "counter"}) both.compare_key(key);
+        for (const char* key : {"lock", "other", "queue", "counter"}) both.compare_key(key);
         ASSERT_FALSE(HasFailure()) << "seed " << seed << ", step " << i;
       }
     }
@@ -165,6 +207,15 @@ TEST_F(a_memory_node, runs_the_shipped_scripts_like_a_server) {
     command call = random_script_call(seed);
     call[1].insert(0, sorted_hashes);
     return both.send_by_digest(call);
+  });
+}
+
+// batch_scripts_test.cc compares batches with their items on a memory_node. This test carries that
+// result over to real servers.
+TEST_F(a_memory_node, runs_the_batch_scripts_like_a_server) {
+  run_sequences([&](unsigned) {
+    if (one_in(10)) both.send({"RPUSH", "queue", script_client{'c'}.base() + " c"});
+    return one_in(3) ? both.send(random_command()) : both.send_by_digest(random_batch());
   });
 }
 
