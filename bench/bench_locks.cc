@@ -175,7 +175,7 @@ void add_all(int rounds) {
           [=](benchmark::State& s) { measure_arrivals(s, nodes, rate); });
     }
   }
-  for (const std::size_t in_flight : {1U, 10U, 100U, 1'000U, 10'000U, 100'000U}) {
+  for (const std::size_t in_flight : {1'000U, 10'000U, 100'000U}) {
     add("overload/in_flight:" + std::to_string(in_flight), 1,
         [=](benchmark::State& s) { measure_overload(s, in_flight); });
   }

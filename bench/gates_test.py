@@ -53,6 +53,10 @@ class ReportTest(GateTest):
     def test_an_interval_that_reaches_the_limit_passes(self) -> None:
         self.assertTrue(report["judge"]({"rate": [0.5] * 11 + [0.9] * 4}))
 
+    def test_an_unknown_revision_is_named(self) -> None:
+        with self.assertRaisesRegex(SystemExit, "'no such thing' is not a commit"):
+            report["check_out"]("no such thing")
+
 
 if __name__ == "__main__":
     unittest.main()
