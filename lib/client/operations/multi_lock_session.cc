@@ -224,9 +224,9 @@ void multi_lock_session::ask(const core::multi_lock_fsm::step& s, core::time_poi
 
 // Returns the settings with which to acquire one resource of the set.
 //
-// The resource must stay held until the whole set is granted. So max_hold is off until then, and
-// renewal is automatic. If the user chose manual renewal, the resource is renewed halfway through
-// its validity, which leaves time for a retry.
+// The resource must stay held until the whole set is granted, so max_hold is off until then. For
+// the same reason it is renewed even if the user chose manual renewal. That renewal comes halfway
+// through the validity, which leaves time for a retry.
 core::lock_config multi_lock_session::config_to_ask(
     const core::multi_lock_fsm::step& s) const noexcept {
   core::lock_config config = config_;

@@ -34,7 +34,7 @@ class watchers {
  private:
   const std::size_t work_limit_;
   std::vector<lock_session*> all_;
-  std::size_t unnotified_ = 0;  // The sessions in all_ below this index have yet to be told.
+  std::size_t unnotified_ = 0;  // The sessions below this index do not know of the last change yet.
 };
 
 // Thread safety: the loop thread.

@@ -150,8 +150,9 @@ void master_link::on_setup_reply(const redisReply& reply, core::time_point /*now
 
 void master_link::switch_connection(core::time_point now) noexcept {
   if (is_hung()) {
-    // The new connection may lead to another process, and the old one may still deliver commands.
-    // So the old one ends like a broken one, before the new server is known to any table (D5).
+    // The new connection may lead to another process, while the old connection may still deliver
+    // commands. So end the old connection as if it had broken, and only then register the new
+    // server. Otherwise the old connection's commands would be ascribed to the new server (D5).
     connector_.close_connection();
     disconnect(has_hung, take_down(answer::unreachable), now);
     servers_.on_introduced(id_, new_server_.who.process());

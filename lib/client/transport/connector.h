@@ -104,8 +104,8 @@ class connector final : private timer {
   // Tries the host name's next address. Returns false if there is none.
   //
   // If none of the remaining addresses answers, the listener's on_setup_failed() is called,
-  // possibly before this function returns. It receives the error from an earlier address that
-  // answered with one, or else `why`.
+  // possibly before this function returns. It receives `why`, unless an address that was tried
+  // before has already given an error. The first such error is then reported instead.
   [[nodiscard]] bool try_elsewhere(const protocol::connect_error& why,
                                    core::time_point now) noexcept;
   // Gives the set-up a new connect_timeout.
@@ -198,7 +198,7 @@ class connector final : private timer {
   // ---- The connection in use ----
 
   core::time_point used_since_ = core::never;  // `never` if there is none.
-  // Counts the connections, to recognise a lookup for an earlier one.
+  // Counts the connections, so that a name lookup is ignored if its connection has been replaced.
   std::uint64_t connections_ = 0;
   bool is_looking_up_again_ = false;
   std::string host_;

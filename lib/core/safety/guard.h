@@ -129,9 +129,9 @@ class guard {
   // Returns an upper bound on the clock offset, which is the server's time minus the client's. The
   // result is empty before the first sample.
   //
-  // The median of the servers' offsets uses these upper bounds. Lower bounds would not work, since
-  // a long round trip makes them too low. A nearby server would then seem to be ahead of two
-  // distant ones.
+  // To find a server whose clock is ahead, each is compared with the median of these upper bounds.
+  // A median of lower bounds would be too low if most servers are distant, since a long round trip
+  // lowers that bound. A nearby server with a correct clock would then seem to be ahead.
   [[nodiscard]] std::optional<nanoseconds> ahead_at_most() const noexcept { return ahead_at_most_; }
   // The size of the last clock step: negative for a backward step, and 0 if there was none.
   [[nodiscard]] nanoseconds step() const noexcept { return step_; }

@@ -362,8 +362,8 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
   release_tracker& releases = context_.releases;
   releases.on_answered(n);
   if (r.answer == answer::unreachable) {
-    // A hung connection can outlast the TTL, so the release may have been given up already. The
-    // command may have run just now, which makes the release due again (R2).
+    // The lost command may have set the key just now, so the node needs a release again. A hung
+    // connection can outlast the TTL, so an earlier release may have been given up already (R2).
     releases.on_key_set(r.to, config().expired_by(now, r.to.ttl), now);
     releases.on_lost(n, config().expired_by(now, r.to.ttl));
   }

@@ -74,8 +74,8 @@ class local_queue {
   [[nodiscard]] bool is_held() const noexcept { return in_front_ > 0 && waiter_ == nullptr; }
   // True if at least `limit` operations of this queue hold the lock.
   [[nodiscard]] bool is_full(std::uint8_t limit) const noexcept { return holding_ >= limit; }
-  // Returns the operation in front that is still waiting for the lock, or null. REQUIRES: all
-  // limits are 1.
+  // Returns the operation in front that is still waiting for the lock, or null. REQUIRES: the
+  // queue admits only one operation to the front, so it is not a semaphore's.
   [[nodiscard]] hook* waiter() const noexcept { return waiter_; }
 
   [[nodiscard]] hook* first_behind() const noexcept { return first_; }

@@ -83,8 +83,8 @@ nanoseconds far_poll_after(const reply& r, nanoseconds reply_time, std::uint64_t
 }
 
 // Returns the number of failed attempts after which a woken waiter passes its turn on (W8). The
-// limit is higher if the waiter was not at fault: its attempt ended before the reservation expired,
-// and refusals alone ruled out a quorum. The next waiter would then do no better.
+// limit is higher if the next waiter would do no better. That is so if the attempt ended before the
+// reservation expired, and so many nodes refused it that the others cannot form a quorum.
 std::uint8_t tolerated_failures(const waiter_fsm::context& c) noexcept {
   const lock_fsm& lock = c.port.lock();
   const bool was_outvoted = lock.context().blocks_quorum(c.last_votes.no());

@@ -21,8 +21,8 @@ namespace redlock::core {
 // A node's message that it is this operation's turn (W2).
 struct wakeup {
   node_id from = 0;
-  // True if the wake-up hands over a released token, under which the key is reserved for this
-  // waiter. False if the release has left the key free.
+  // True if the release has reserved the key for this waiter. The wake-up then carries the previous
+  // holder's token, which the waiter needs to take the key. False if the key was left free.
   bool has_token = true;
   bool is_contested = false;  // True if a waiter of another mode has set its flag (E3).
   // True if the next waiter in the queue wants the lock in another mode (E5).
