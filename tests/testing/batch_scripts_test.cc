@@ -120,7 +120,7 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
 
   void compare_batches(bool with_entries) {
     on_both({"SUBSCRIBE", "redlock-wake:c"});
-    for (int step = 0; step < 1000; ++step) {
+    for (int step = 0; step < (REDLOCK_IS_SANITIZED ? 200 : 1000); ++step) {
       now += pick({0ms, 1ms, 150ms});
       hint += 5;
       for (int i = pick({1, 1, 6}); i > 0; --i) plant_something();

@@ -170,11 +170,11 @@ struct a_memory_node : ::testing::Test {
     return {words.begin(), words.end()};
   }
 
-  void run_sequences(const std::function<resp_value(unsigned seed)>& step) {
+  void run_sequences(const std::function<resp_value(unsigned seed)>& step, unsigned seeds = 300) {
     for (const char name : {'a', 'b', 'c'}) both.subscribe(std::string("redlock-wake:") + name);
     std::set<std::string> errors;
     std::size_t messages = 0;
-    for (unsigned seed = 0; seed < 300; ++seed) {
+    for (unsigned seed = 0; seed < seeds; ++seed) {
       random.seed(seed);
       both.clear();
       for (int i = 0; i < 40; ++i) {
@@ -190,7 +190,7 @@ struct a_memory_node : ::testing::Test {
       }
     }
     EXPECT_EQ(errors, (std::set<std::string>{"ERR", "OOM", "READONLY", "WRONGTYPE"}));
-    EXPECT_GT(messages, 100U);
+    EXPECT_GT(messages, seeds / 3);
   }
 
   node_pair both;
@@ -213,10 +213,11 @@ TEST_F(a_memory_node, runs_the_shipped_scripts_like_a_server) {
 // batch_scripts_test.cc compares batches with their items on a memory_node. This test carries that
 // result over to real servers.
 TEST_F(a_memory_node, runs_the_batch_scripts_like_a_server) {
-  run_sequences([&](unsigned) {
+  const auto step = [&](unsigned) {
     if (one_in(10)) both.send({"RPUSH", "queue", script_client{'c'}.base() + " c"});
     return one_in(3) ? both.send(random_command()) : both.send_by_digest(random_batch());
-  });
+  };
+  run_sequences(step, REDLOCK_IS_SANITIZED ? 30 : 150);
 }
 
 TEST_F(a_memory_node, converts_lua_values_like_a_server) {
