@@ -1,6 +1,7 @@
 // The statements of redlock/election.h, over many terms in virtual time. tests/live has those that
 // need threads, processes or logins.
 
+#include <algorithm>
 #include <list>
 
 #include "testing/on_cluster.h"

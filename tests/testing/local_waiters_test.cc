@@ -1,5 +1,6 @@
 // Acquires of one manager that can be granted together (W12), or by one grant (E9).
 
+#include <algorithm>
 #include <stop_token>
 
 #include "burst.h"
