@@ -95,6 +95,21 @@ function(redlock_tests program)
   endforeach()
 endfunction()
 
+# redlock_tsan_options([OPTIONS …] [TESTS …]): under ThreadSanitizer, runs tests with the
+# suppressions of tsan.supp and with OPTIONS. The default is all tests of this directory so far.
+function(redlock_tsan_options)
+  if(NOT REDLOCK_SANITIZE STREQUAL "thread")
+    return()
+  endif()
+  cmake_parse_arguments(ARG "" "" "OPTIONS;TESTS" ${ARGN})
+  if(NOT ARG_TESTS)
+    get_property(ARG_TESTS DIRECTORY PROPERTY TESTS)
+  endif()
+  list(APPEND ARG_OPTIONS suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp)
+  list(JOIN ARG_OPTIONS ":" options)
+  set_property(TEST ${ARG_TESTS} APPEND PROPERTY ENVIRONMENT "TSAN_OPTIONS=${options}")
+endfunction()
+
 add_subdirectory(short_guards)
 add_subdirectory(support)
 foreach(part core platform protocol client api fuzz live fault testing sim tool docs consumer compat

@@ -4,10 +4,7 @@ redlock_test(api_test
           lock_manager_test.cc mutex_test.cc operation_test.cc parse_nodes_test.cc result_test.cc
           status_test.cc topology_test.cc with_test.cc
   LINK redlock::redlock LABEL unit)
-if(REDLOCK_SANITIZE STREQUAL "thread")
-  set_tests_properties(api_test PROPERTIES ENVIRONMENT
-    "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-endif()
+redlock_tsan_options(TESTS api_test)
 
 if(TARGET redlock_tool)
   find_package(fmt REQUIRED)

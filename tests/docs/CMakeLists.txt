@@ -23,10 +23,7 @@ if(TARGET redlock_tool)
   docs_test(deploy ${here}/deploy_test.py $<TARGET_FILE:redlock_tool>)
   set_tests_properties(docs_deploy PROPERTIES LABELS live)
   add_dependencies(live redlock_tool)
-  if(REDLOCK_SANITIZE STREQUAL "thread")
-    set_property(TEST docs_deploy APPEND PROPERTY ENVIRONMENT
-      "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-  endif()
+  redlock_tsan_options(TESTS docs_deploy)
   docs_test(example_partitions
     ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)
   foreach(example adopt asio blocking callback cancel coroutine election events fencing future

@@ -51,11 +51,7 @@ foreach(program fault_tests live_processes)
   add_dependencies(${program} clock_shim fault_client)
 endforeach()
 
-if(REDLOCK_SANITIZE STREQUAL "thread")
-  get_property(tests DIRECTORY PROPERTY TESTS)
-  set_tests_properties(${tests} PROPERTIES ENVIRONMENT
-    "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-endif()
+redlock_tsan_options()
 
 # Only the long stages run these tests, so only the target `fault` builds them.
 set_target_properties(fault_tests PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -60,8 +60,4 @@ redlock_test(live_memory SOURCES memory_test.cc allocations.cc LINK live_fixture
 redlock_test(live_exceptions
   SOURCES exceptions_test.cc allocations.cc LINK live_fixture PkgConfig::libuv LABEL live)
 
-if(REDLOCK_SANITIZE STREQUAL "thread")
-  get_property(tests DIRECTORY PROPERTY TESTS)
-  set_tests_properties(${tests} PROPERTIES ENVIRONMENT
-    "TSAN_OPTIONS=die_after_fork=0:suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-endif()
+redlock_tsan_options(OPTIONS die_after_fork=0)

@@ -4,9 +4,6 @@ set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
 foreach(name asio boost_asio)
   redlock_test(matrix_${name} SOURCES asio_contract_test.cc LINK live_fixture asio_coroutines
     LABEL matrix)
-  if(REDLOCK_SANITIZE STREQUAL "thread")
-    set_tests_properties(matrix_${name} PROPERTIES ENVIRONMENT
-      "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-  endif()
+  redlock_tsan_options(TESTS matrix_${name})
 endforeach()
 target_compile_definitions(matrix_boost_asio PRIVATE REDLOCK_TEST_BOOST)

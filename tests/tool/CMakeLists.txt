@@ -39,8 +39,4 @@ set_tests_properties(tool_run PROPERTIES COST 100)  # it takes long, so it goes 
 add_dependencies(live clock_shim)
 set_property(TEST tool_doctor PROPERTY ENVIRONMENT "REDLOCK_CLOCK_SHIM=$<TARGET_FILE:clock_shim>")
 
-if(REDLOCK_SANITIZE STREQUAL "thread")
-  get_property(tests DIRECTORY PROPERTY TESTS)
-  set_property(TEST ${tests} APPEND PROPERTY ENVIRONMENT
-    "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-endif()
+redlock_tsan_options()
