@@ -22,15 +22,39 @@ class stop_signal {
   explicit stop_signal(lease_validity& validity) noexcept : validity_(validity) {}
 
   // The first call allocates. If it comes after warn() or end(), the token is already stopped.
-  [[nodiscard]] std::stop_token token();
-  [[nodiscard]] std::optional<failure> reason() const;
-  [[nodiscard]] bool has_waiting_listeners() const;  // a token exists, and is not stopped yet
+  [[nodiscard]] std::stop_token token() {
+    const std::lock_guard lock(mutex_);
+    if (!source_.stop_possible()) {
+      source_ = std::stop_source();
+      if (reason_) source_.request_stop();  // a new source has no callbacks to run under the mutex
+    }
+    return source_.get_token();
+  }
+  [[nodiscard]] std::optional<failure> reason() const {
+    const std::lock_guard lock(mutex_);
+    return reason_;
+  }
+  // True if a token exists, and is not stopped yet.
+  [[nodiscard]] bool has_waiting_listeners() const {
+    const std::lock_guard lock(mutex_);
+    return source_.stop_possible() && !source_.stop_requested();
+  }
 
   // Records why the lease is about to expire, unless it has ended. The lease stays held.
-  [[nodiscard]] std::stop_source warn(failure why);
+  [[nodiscard]] std::stop_source warn(failure why) {
+    const std::lock_guard lock(mutex_);
+    if (!validity_.has_ended()) reason_ = std::move(why);
+    return source_;
+  }
 
-  // Ends the lease and records why. Returns nothing if it has already ended.
-  [[nodiscard]] std::optional<std::stop_source> end(lease_validity::state how, failure why);
+  // Ends the lease and records why. Returns nothing if it has already ended. The lease ends under
+  // the mutex, so a thread that sees it ended also finds the reason.
+  [[nodiscard]] std::optional<std::stop_source> end(lease_validity::state how, failure why) {
+    const std::lock_guard lock(mutex_);
+    if (!validity_.end(how)) return {};
+    reason_ = std::move(why);
+    return source_;
+  }
 
   // Requests the stop on this thread, and calls `then` as soon as stop_requested() is true.
   // libstdc++ runs the newest callback first, so `then` does not wait for the user's slow ones. Any
