@@ -13,6 +13,7 @@
 #include <system_error>
 #include <vector>
 
+#include "redlock/detail/answer_cause.h"
 #include "redlock/detail/compat.h"
 #include "redlock/detail/export.h"
 
@@ -110,6 +111,9 @@ struct node_answer {
   /// For `refused`, the longest time that the holder's key can last without a renewal. For
   /// `guarded`, the time until the node votes. 0 means unknown.
   std::chrono::nanoseconds left{0};
+
+  /// Internal: the facts behind `text`, from which failure::message() chooses its advice.
+  detail::answer_cause cause = {};
 };
 
 /// The vote count at the moment when an outcome was decided.
@@ -138,6 +142,8 @@ class failure;
 namespace detail {
 // The `detail` that the failure was constructed with. Only for the library itself.
 [[nodiscard]] std::string_view explanation_of(const failure& why) noexcept;
+// A failure whose message() is only `message`, for a case that the code's own text misdescribes.
+[[nodiscard]] failure failure_saying(errc code, std::string message);
 }  // namespace detail
 
 /// An error code, with the votes and answers that led to it. It is cheap to copy.
@@ -188,6 +194,7 @@ class REDLOCK_API failure {
 
  private:
   friend std::string_view detail::explanation_of(const failure& why) noexcept;
+  friend failure detail::failure_saying(errc code, std::string message);
 
   struct details;
   [[nodiscard]] const details& said() const noexcept;

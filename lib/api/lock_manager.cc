@@ -13,6 +13,7 @@
 #include "api/runtime/runtime.h"
 #include "protocol/reader.h"
 #include "protocol/stored_format.h"
+#include "redlock/detail/option_name.h"
 #include "redlock/detail/tool_access.h"
 
 namespace redlock {
@@ -104,9 +105,9 @@ void acquire_several(const std::shared_ptr<runtime>& rt, std::vector<std::string
   auto in_order = detail::order_resources(rt->options().key_prefix, std::move(resources));
   if (!in_order) return lease_state::refuse(*rt, w, in_order.error());
   if (in_order->size() > 1 && (!o.owner.empty() || o.permits != 0)) {
-    const std::string why =
-        std::string(o.permits != 0 ? "lock_options::permits" : "lock_options::owner") +
-        " is for one resource, but " + std::to_string(in_order->size()) + " were given";
+    const std::string why = detail::lock_option(o.permits != 0 ? "permits" : "owner").text() +
+                            " is for one resource, but " + std::to_string(in_order->size()) +
+                            " were given";
     return lease_state::refuse(*rt, w, {errc::invalid_argument, why});
   }
   start_lease(rt, *std::move(in_order), o, core::lock_mode::exclusive, w);
@@ -129,9 +130,11 @@ void adopt_token(const std::shared_ptr<runtime>& rt, const std::string& resource
   if (o.fenced) {
     return reject("an adopted lease has no fence: pass the detached lease's fence along yourself");
   }
-  if (!o.owner.empty()) return reject("lock_options::owner must be empty for adopt(), but is set");
+  if (!o.owner.empty()) {
+    return reject(detail::lock_option("owner").text() + " must be empty for adopt(), but is set");
+  }
   if (o.permits != 0) {
-    return reject("lock_options::permits must be 0 for adopt(), but is " +
+    return reject(detail::lock_option("permits").text() + " must be 0 for adopt(), but is " +
                   std::to_string(o.permits));
   }
   start_lease(rt, {resource}, o, core::lock_mode::exclusive, w,

@@ -8,6 +8,8 @@
 #include <string>
 #include <type_traits>
 
+#include "redlock/status.h"
+
 namespace redlock {
 namespace {
 
@@ -45,6 +47,20 @@ constexpr expected_code codes[] = {
 };
 
 constexpr votes split{.nodes = 5, .quorum = 3, .yes = 1, .refused = 2, .faults = 2};
+
+node_answer guarded(const char* node, no_vote_reason guard, std::chrono::nanoseconds left) {
+  return {node, answer::guarded, std::string(to_string(guard)), left, {.no_vote = guard}};
+}
+
+node_answer guarded(const char* node, owner_guard guard, std::chrono::nanoseconds left) {
+  return {node, answer::guarded, std::string(to_string(guard)), left, {.ownership = guard}};
+}
+
+node_answer timed_out(const char* node, std::chrono::nanoseconds round_trip) {
+  return {.node = node,
+          .answer = answer::timed_out,
+          .cause = {.limit = detail::reply_limit{50ms, 50ms}, .round_trip = round_trip}};
+}
 
 TEST(Failure, HasANameASentenceAndAConditionForEveryCode) {
   for (const expected_code& e : codes) {
@@ -130,10 +146,10 @@ TEST(Failure, BlamesABadConfigurationOnTheMisconfiguredNodes) {
 
 TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
   EXPECT_EQ(failure(errc::lost, votes{},
-                    {{"a:1", answer::timed_out, "measured round trip 104 ms, node_timeout 50 ms"},
-                     {"b:1", answer::timed_out, "measured round trip 61 ms, node_timeout 50 ms"},
-                     {"c:1", answer::guarded, "promoted", 8s},
-                     {"d:1", answer::guarded, "promoted", 5s},
+                    {timed_out("a:1", 104ms),
+                     timed_out("b:1", 61ms),
+                     guarded("c:1", no_vote_reason::promoted, 8s),
+                     guarded("d:1", no_vote_reason::promoted, 5s),
                      {"e:1", answer::foreign, "7b.1@web"},
                      {"f:1", answer::foreign, "7b.2@web"}})
                 .message(),
@@ -181,41 +197,40 @@ TEST(Failure, SaysWhoHoldsItAndForHowLong) {
 }
 
 TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
-  const auto advises = [](const char* node, const char* guard = "restarted") {
-    const failure why(
-        errc::no_quorum, votes{.nodes = 2, .quorum = 2, .faults = 2},
-        {{"127.0.0.1:1", answer::guarded, guard, 5s}, {node, answer::guarded, guard, 5s}});
+  const auto advises = [](const char* node, auto guard) {
+    const failure why(errc::no_quorum, votes{.nodes = 2, .quorum = 2, .faults = 2},
+                      {guarded("127.0.0.1:1", guard, 5s), guarded(node, guard, 5s)});
     return why.message().find("restart_guard") != std::string::npos;
   };
   for (const char* node : {"127.3.0.1:1", "[::1]:1", "LocalHost:1", "unix:/run/redis.sock"}) {
-    EXPECT_TRUE(advises(node)) << node;
+    EXPECT_TRUE(advises(node, no_vote_reason::restarted)) << node;
   }
   for (const char* node : {"10.0.0.1:1", "127.example:1", "localhost.example:1", "unix:6379"}) {
-    EXPECT_FALSE(advises(node)) << node;
+    EXPECT_FALSE(advises(node, no_vote_reason::restarted)) << node;
   }
-  EXPECT_FALSE(advises("127.0.0.1:2", "promoted"));
-  EXPECT_FALSE(advises("127.0.0.1:2", "new owner"));
+  EXPECT_FALSE(advises("127.0.0.1:2", no_vote_reason::promoted));
+  EXPECT_FALSE(advises("127.0.0.1:2", owner_guard::new_owner));
 }
 
 TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
   constexpr votes fresh{.nodes = 3, .quorum = 2, .yes = 0, .refused = 0, .faults = 3};
   EXPECT_EQ(failure(errc::no_quorum, fresh,
-                    {{"a:1", answer::guarded, "restarted", 61s},
-                     {"b:1", answer::guarded, "restarted", 5s},
-                     {"c:1", answer::guarded, "restarted", 58500ms}})
+                    {guarded("a:1", no_vote_reason::restarted, 61s),
+                     guarded("b:1", no_vote_reason::restarted, 5s),
+                     guarded("c:1", no_vote_reason::restarted, 58500ms)})
                 .message(),
             "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
             "59 s; wait for them (lock_options::wait)");
   EXPECT_EQ(
       failure(errc::no_quorum, fresh,
-              {{"a:1", answer::guarded, "promoted", 8s},
-               {"b:1", answer::guarded, "restarted", 5s},
+              {guarded("a:1", no_vote_reason::promoted, 8s),
+               guarded("b:1", no_vote_reason::restarted, 5s),
                {"c:1", answer::unreachable, "refused"}})
           .message(),
       "no quorum (0 of 3 nodes said yes, 2 needed): restore c:1 (unreachable: refused), and "
       "wait for a:1 (no vote for up to 8.0 s: promoted); no vote for up to 5.0 s (restarted): b:1");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
-                    {{"a:1", answer::guarded, "promoted", 8s},
+                    {guarded("a:1", no_vote_reason::promoted, 8s),
                      {"b:1", answer::timed_out},
                      {"c:1", answer::timed_out}})
                 .message(),
@@ -225,7 +240,7 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
 
 TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
   EXPECT_EQ(failure(errc::no_quorum, {.nodes = 3, .quorum = 2, .faults = 2},
-                    {{"127.0.0.1:1", answer::guarded, "restarted", 61s},
+                    {guarded("127.0.0.1:1", no_vote_reason::restarted, 61s),
                      {"127.0.0.1:2", answer::unreachable, "refused"}})
                 .message(),
             "no quorum (1 of 3 nodes left, 2 needed): restore 127.0.0.1:2 (unreachable: refused); "
@@ -247,17 +262,28 @@ TEST(a_failure, gives_the_remedy_for_a_refused_write) {
 TEST(a_failure, suspects_the_clock_of_the_client_only_if_a_quorum_of_clocks_has_jumped) {
   const auto suspects = [](const node_answer& second) {
     const failure why(errc::no_quorum, {.nodes = 3, .quorum = 2, .faults = 2},
-                      {{"a:1", answer::guarded, "clock stepped", 60s}, second});
+                      {guarded("a:1", no_vote_reason::clock_stepped, 60s), second});
     return why.message().find("client's clock") < 100;
   };
-  EXPECT_TRUE(suspects({"b:1", answer::guarded, "clock stepped", 60s}));
-  EXPECT_FALSE(suspects({"b:1", answer::guarded, "restarted", 60s}));
+  EXPECT_TRUE(suspects(guarded("b:1", no_vote_reason::clock_stepped, 60s)));
+  EXPECT_FALSE(suspects(guarded("b:1", no_vote_reason::restarted, 60s)));
   EXPECT_FALSE(suspects({"b:1", answer::unreachable}));
 }
 
 TEST(a_loss_by_a_clock_step, names_the_clock_of_the_client_too) {
-  const failure why(errc::lost, votes{}, {{"a:1", answer::guarded, "clock stepped", 5s}});
+  const failure why(errc::lost, votes{}, {guarded("a:1", no_vote_reason::clock_stepped, 5s)});
   EXPECT_NE(why.message().find("client's clock"), std::string::npos) << why.message();
+}
+
+TEST(a_failure, chooses_its_advice_by_the_cause_and_not_by_the_text) {
+  const auto message_for = [](const node_answer& n) {
+    return failure(errc::no_quorum, {.nodes = 1, .quorum = 1, .faults = 1}, {n}).message();
+  };
+  node_answer reworded = guarded("a:1", owner_guard::unconfirmed, 0s);
+  reworded.text = "other words";
+  EXPECT_NE(message_for(reworded).find("restore the witnesses"), std::string::npos);
+  const node_answer imitation{"a:1", answer::guarded, "unconfirmed"};
+  EXPECT_EQ(message_for(imitation).find("restore the witnesses"), std::string::npos);
 }
 
 TEST(Failure, PutsItsDetailBeforeTheVote) {

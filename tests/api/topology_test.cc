@@ -140,7 +140,10 @@ TEST(a_ttl_limit, needs_a_unit_and_lies_between_10_and_60_seconds) {
 }
 
 TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_once) {
-  const node_answer said{.node = "m:1", .answer = answer::guarded, .text = "unconfirmed; why"};
+  const node_answer said{.node = "m:1",
+                         .answer = answer::guarded,
+                         .text = "unconfirmed; why",
+                         .cause = {.ownership = owner_guard::unconfirmed, .has_remark = true}};
   const failure why(errc::no_quorum, votes{.nodes = 3, .quorum = 2, .faults = 3},
                     {said, said, said}, "");
   EXPECT_EQ(

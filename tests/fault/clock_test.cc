@@ -90,7 +90,9 @@ TEST(a_clock_that_is_ahead_at_first_contact, costs_its_node_its_vote) {
   options single = guarded(nodes);
   single.nodes = {nodes[2].uri()};
   connected_manager alone(single);
-  EXPECT_TRUE(failed_with(errc::no_quorum, alone.acquire("r")));
+  const result<lease> refused = alone.acquire("r");
+  ASSERT_TRUE(failed_with(errc::no_quorum, refused));
+  EXPECT_NE(refused.error().message().find("client's clock"), std::string::npos);
   EXPECT_EQ(alone.nodes()[0].no_vote, no_vote_reason::clock_stepped);
 }
 

@@ -1,4 +1,4 @@
-// The messages of refused arguments, and of a lease that reaches max_hold.
+// The messages of refused arguments, of timeouts, and of a lease that reaches max_hold.
 
 #include <gtest/gtest.h>
 
@@ -63,6 +63,8 @@ TEST_F(a_message, gives_the_range_and_the_value_of_a_manager_or_election_option)
   expect({.max_locks = 0}, "max_locks must be between 1 and 10000000, but is 0");
   expect_refusal([&] { const election made(locks, "e", {.poll_interval = 24h}); },
                  "election_options::poll_interval must be between 1 ms and 1 h, but is 24 h");
+  expect_refusal([&] { const election made(locks, "e", {.ttl = 0s}); },
+                 "election_options::ttl must be above 0 and at most 60 s, but is 0 s");
 }
 
 TEST_F(a_message, says_what_a_call_needs_and_what_it_got) {
@@ -89,6 +91,23 @@ TEST_F(a_message, describes_a_wrong_port_without_quoting_a_possible_password) {
   expect("redis://user:123456", "is larger");
   expect("redis://user:0", "is smaller");
   expect("redis://user:secret", "has other characters");
+}
+
+TEST_F(a_message, gives_the_range_of_round_trips_once_for_all_nodes_that_timed_out) {
+  options o = nodes.options();
+  o.node_timeout = 100ms;
+  o.quorum = 3;
+  for (std::size_t n = 0; n < nodes.size(); ++n) nodes.delay(n, 10ms * (n + 1));
+  lock_manager distant(o);
+  const election vote(distant, "e");
+  nodes.advance(1s);
+  for (std::size_t n = 0; n < nodes.size(); ++n) nodes.delay(n, 500ms);
+  for (const failure& why : {vote.current_leader().error(), distant.acquire("r").error()}) {
+    EXPECT_NE(
+        why.message().find("(timed out: measured round trip 10 to 30 ms, node_timeout 100 ms)"),
+        std::string::npos)
+        << why.message();
+  }
 }
 
 TEST_F(a_message, does_not_call_a_term_that_reaches_max_hold_slow) {

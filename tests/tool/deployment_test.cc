@@ -42,6 +42,30 @@ TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
   EXPECT_TRUE(tool(list, "acquire d --connect-timeout 100ms" + flags).is(69));
 }
 
+TEST(a_message, leaves_a_name_alone_that_looks_like_an_option) {
+  masters nodes(3, durable());
+  const std::string all = list_of(nodes, "ABC");
+  const std::string name = "a, node_timeout (lock_options::wait): connect_timeout is over";
+  ASSERT_TRUE(tool(all, "acquire job --wait 20s --ttl 1m --client-name '" + name + "'").is(0));
+  const outcome refused = tool(all, "acquire job --node-timeout 20s --connect-timeout 20s");
+  EXPECT_TRUE(refused.is(75, {"held by " + name}));
+  EXPECT_FALSE(refused.says("--node-timeout")) << refused.text;
+  EXPECT_TRUE(tool("unix:/options::a_b,unix:/options::a_b", "acquire job")
+                  .is(64, {"the list of nodes has unix:/options::a_b twice"}));
+}
+
+TEST(a_message, names_flags_where_the_library_names_options) {
+  masters nodes(1);
+  const std::string node = nodes[0].uri();
+  EXPECT_TRUE(tool(node, "acquire job --ttl 2m").is(64, {"--ttl is 120 s", "raise --max-ttl"}));
+  EXPECT_TRUE(tool(node, "run job --ttl 5s --stop-margin 5s -- true")
+                  .is(64, {"--ttl must leave more than 5 s (--stop-margin) after"}));
+  EXPECT_TRUE(tool(node, "acquire job --ttl 3ms").is(64, {"more than 1 ms after"}));
+  EXPECT_TRUE(tool(node, "acquire job --tls-name a").is(64, {"a --tls-* option is given"}));
+  EXPECT_TRUE(tool(node, "acquire job --node-timeout 20s --connect-timeout 20s")
+                  .is(69, {"wait for them (--wait-for-quorum or --wait)"}));
+}
+
 TEST(acquire, leaves_its_key_on_a_distant_node_too) {
   masters nodes(3, durable());
   proxy path(nodes[2].port());

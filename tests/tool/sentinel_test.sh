@@ -9,12 +9,17 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=deployment_common.sh
 . "$here/deployment_common.sh"
 
+blames_witnesses() {
+  exits 69 "$redlock" acquire r --node "$1" && contains "$scratch/exits.err" 'restore the witnesses of'
+}
+
 check_witnesses() {
   local one
   one=redis+sentinel://127.0.0.1:$(port_of 3)
   says 0 'lists 1 of the 3 Sentinels' doctor --node "$one?master=locks1"
   says 1 '"duplicate_witness"' doctor --json --node "$one?addr=localhost:$(port_of 3)&master=locks1"
   expect_line "$scratch/exits.out" '"unconfirmed"'
+  await blames_witnesses "$one?addr=localhost:$(port_of 3)&master=locks1"
   says 1 'check master= in the URI' doctor --node "$one?master=other"
   says 1 'stop all clients' doctor --change-to "$one?master=locks1"
   says 1 'stop all clients' doctor --change-to "redis://127.0.0.1:$(port_of 1)"

@@ -61,6 +61,7 @@ int perform_and_report(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   occupy_standard_descriptors();
+  name_options_as_flags();
   const int code = perform_and_report(argc, argv);
   flush_errors();  // last, so that a stalled reader delays no release
   if (code == exit_code::interrupted) die_of_interrupt();

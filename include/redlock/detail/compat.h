@@ -6,13 +6,14 @@
 //   lease::failure()                  why()
 //   node_status::guard, guarded()     no_vote, no_vote_text()
 // Structured bindings of `votes`, `node_status` and `tls_options` see the members of release
-// 20a68ef, and those of `metrics` the members of 0.4.0. Positional initializers follow release
-// 20a68ef up to `drift_factor` in `options`, and `no_vote` in `node_status`.
+// 20a68ef, and those of `metrics` and `node_answer` the members of 0.4.0. Positional initializers
+// follow release 20a68ef up to `drift_factor` in `options`, and `no_vote` in `node_status`.
 // Nothing is [[deprecated]], because released programs must compile under -Werror.
 
 #ifndef REDLOCK_DETAIL_COMPAT_H
 #define REDLOCK_DETAIL_COMPAT_H
 
+#include <chrono>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -31,6 +32,7 @@ enum class answer : std::uint8_t;
 enum class node_state : std::uint8_t;
 struct lock_status;
 struct metrics;
+struct node_answer;
 struct node_lock_status;
 struct node_status;
 struct tls_options;
@@ -90,6 +92,10 @@ constexpr auto bound_members(qualified<votes> auto& v) noexcept {
   return std::tie(v.nodes, v.quorum, yes_of(v), v.refused, v.faults);
 }
 
+constexpr auto bound_members(qualified<node_answer> auto& n) noexcept {
+  return std::tie(n.node, n.answer, n.text, n.left);
+}
+
 constexpr auto bound_members(qualified<node_status> auto& n) noexcept {
   return std::tie(n.node, n.state, n.latency, n.connects, n.pending, n.verified, n.last_error,
                   n.server, n.eviction, n.no_vote, n.no_vote_for);
@@ -110,7 +116,8 @@ constexpr auto bound_members(qualified<metrics> auto& m) noexcept {
 
 template <std::size_t I, class T>
 requires detail::qualified<T, votes> || detail::qualified<T, node_status> ||
-    detail::qualified<T, tls_options> || detail::qualified<T, metrics>
+    detail::qualified<T, tls_options> || detail::qualified<T, metrics> ||
+    detail::qualified<T, node_answer>
 constexpr auto& get(T&& value) noexcept { return std::get<I>(detail::bound_members(value)); }
 
 }  // namespace redlock
@@ -119,6 +126,13 @@ template <>
 struct std::tuple_size<redlock::votes> : std::integral_constant<std::size_t, 5> {};
 template <std::size_t I>
 struct std::tuple_element<I, redlock::votes> : std::type_identity<std::uint8_t> {};
+
+template <>
+struct std::tuple_size<redlock::node_answer> : std::integral_constant<std::size_t, 4> {};
+template <std::size_t I>
+struct std::tuple_element<I, redlock::node_answer>
+    : std::tuple_element<
+          I, std::tuple<std::string, redlock::answer, std::string, std::chrono::nanoseconds>> {};
 
 template <>
 struct std::tuple_size<redlock::node_status> : std::integral_constant<std::size_t, 11> {};

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <numeric>
+#include <string>
 #include <vector>
 
 #include "redlock/status.h"
@@ -22,6 +23,8 @@ struct node_votes : node_status {
   std::size_t possible = 0;
   // True if the user may not read the markers, so that the server's votes are unknown.
   bool is_unchecked = false;
+  // For `ownership == unmarked`: the server's reply, if it has refused to read or write the marker.
+  std::string marker_error = {};
 
   [[nodiscard]] std::size_t usable() const noexcept {
     return std::accumulate(by_lane.begin(), by_lane.end(), std::size_t{0});

@@ -6,6 +6,7 @@
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/tls.h"
+#include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
 namespace {
@@ -14,21 +15,23 @@ bool has_tls_sentinels(const endpoint& e) noexcept {
   return e.topology == topology::sentinel && e.sentinel_tls.value_or(e.tls);
 }
 
-result<void> check_tls(const std::string& name, const tls_options& tls, bool is_used) {
+result<void> check_tls(option_name option, const tls_options& tls, bool is_used) {
   if (!is_used) {
     if (tls == tls_options{}) return {};
-    return failure(errc::invalid_argument,
-                   name + " is given, but no node is rediss://: nothing would be encrypted");
+    return failure(
+        errc::invalid_argument,
+        option.text() + " is given, but no node is rediss://: nothing would be encrypted");
   }
   if (!platform::uv::has_tls()) {
     return failure(errc::invalid_argument,
                    "a node is rediss://, but this build of the library has no TLS (OpenSSL)");
   }
   if (tls.certificate_file.empty() && !tls.key_file.empty()) {
-    return failure(errc::invalid_argument, name + " has a key_file, but no certificate_file");
+    return failure(errc::invalid_argument,
+                   option.text() + " has a key_file, but no certificate_file");
   }
   if (tls.server_name.find('\0') != std::string::npos) {
-    return failure(errc::invalid_argument, name + " has a server_name with a zero byte");
+    return failure(errc::invalid_argument, option.text() + " has a server_name with a zero byte");
   }
   return {};
 }
@@ -43,14 +46,14 @@ constexpr std::size_t password_bytes_max = 4096;
 
 result<void> check_access(const options& o) {
   if (o.credentials && !o.password_file.empty()) {
-    return failure(errc::invalid_argument,
-                   "options::credentials and options::password_file are both given: set only one");
+    return failure(errc::invalid_argument, manager_option("credentials").text() + " and " +
+                                               manager_option("password_file").text() +
+                                               " are both given: set only one");
   }
   if (o.sentinel_credentials && !o.sentinel_password_file.empty()) {
-    return failure(
-        errc::invalid_argument,
-        "options::sentinel_credentials and options::sentinel_password_file are both given: set "
-        "only one");
+    return failure(errc::invalid_argument, manager_option("sentinel_credentials").text() + " and " +
+                                               manager_option("sentinel_password_file").text() +
+                                               " are both given: set only one");
   }
   const bool has_sentinel_source = o.sentinel_credentials || !o.sentinel_password_file.empty();
   for (const endpoint& e : o.nodes) {
@@ -60,18 +63,19 @@ result<void> check_access(const options& o) {
     }
     if (e.tls && !e.unix_path.empty() && o.tls.verify && o.tls.server_name.empty()) {
       return failure(errc::invalid_argument,
-                     "a node speaks TLS on a unix socket: options::tls needs a server_name");
+                     "a node speaks TLS on a unix socket: " + manager_option("tls").text() +
+                         " needs a server_name");
     }
   }
   const bool to_sentinels = std::ranges::any_of(o.nodes, has_tls_sentinels);
   if (!to_sentinels && o.sentinel_tls != tls_options{}) {
-    return failure(
-        errc::invalid_argument,
-        "options::sentinel_tls is given, but no node is rediss+sentinel:// or has sentinel_tls=1");
+    return failure(errc::invalid_argument,
+                   manager_option("sentinel_tls").text() +
+                       " is given, but no node is rediss+sentinel:// or has sentinel_tls=1");
   }
   const bool to_any = to_sentinels || std::ranges::any_of(o.nodes, &endpoint::tls);
-  if (auto ok = check_tls("options::tls", o.tls, to_any); !ok) return ok;
-  return check_tls("options::sentinel_tls", o.sentinel_tls, to_sentinels);
+  if (auto ok = check_tls(manager_option("tls"), o.tls, to_any); !ok) return ok;
+  return check_tls(manager_option("sentinel_tls"), o.sentinel_tls, to_sentinels);
 }
 
 client::access_settings access_to_masters(const options& o) {

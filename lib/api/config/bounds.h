@@ -9,7 +9,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 
+#include "redlock/detail/option_name.h"
 #include "redlock/result.h"
 
 namespace redlock::detail {
@@ -26,10 +28,25 @@ inline std::string shown(std::chrono::nanoseconds t) {
   return std::to_string(t.count()) + " ns";
 }
 
+// What a message is about: an option, or an argument that is described in words.
+class subject {
+ public:
+  subject(option_name option) noexcept : name_(option) {}  // NOLINT(google-explicit-constructor)
+  subject(const char* words) noexcept : name_(words) {}    // NOLINT(google-explicit-constructor)
+
+  [[nodiscard]] std::string text() const {
+    const auto* const option = std::get_if<option_name>(&name_);
+    return option != nullptr ? option->text() : std::get<const char*>(name_);
+  }
+
+ private:
+  std::variant<option_name, const char*> name_;
+};
+
 // An invalid_argument: "NAME must be ALLOWED, but is GIVEN".
-inline failure must_be(std::string_view name, std::string_view allowed, std::string_view given) {
+inline failure must_be(const subject& name, std::string_view allowed, std::string_view given) {
   return {errc::invalid_argument,
-          std::string(name).append(" must be ").append(allowed).append(", but is ").append(given)};
+          name.text().append(" must be ").append(allowed).append(", but is ").append(given)};
 }
 
 // One end of a range, inclusive. `name` is the option that it comes from, if any.
@@ -42,13 +59,13 @@ struct time_bound {
   }
 };
 
-inline result<void> check_duration(std::string_view name, std::chrono::nanoseconds given,
+inline result<void> check_duration(const subject& name, std::chrono::nanoseconds given,
                                    time_bound least, time_bound most) {
   if (given >= least.value && given <= most.value) return {};
   return must_be(name, "between " + least.text() + " and " + most.text(), shown(given));
 }
 
-inline result<void> check_count(std::string_view name, std::size_t given, std::size_t least,
+inline result<void> check_count(const subject& name, std::size_t given, std::size_t least,
                                 std::size_t most) {
   if (given >= least && given <= most) return {};
   return must_be(name, "between " + std::to_string(least) + " and " + std::to_string(most),
@@ -56,7 +73,7 @@ inline result<void> check_count(std::string_view name, std::size_t given, std::s
 }
 
 // The message gives only the length, since the text may be a secret.
-inline result<void> check_length(std::string_view name, std::string_view given, std::size_t least,
+inline result<void> check_length(const subject& name, std::string_view given, std::size_t least,
                                  std::size_t most) {
   if (given.size() >= least && given.size() <= most) return {};
   const std::string from = least == 0 ? "at most " : std::to_string(least) + " to ";

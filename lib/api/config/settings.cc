@@ -118,8 +118,9 @@ result<client::settings> settings_of(const options& o, const client::internal_li
 }
 
 result<core::lock_config> config_of(const options& all, const lock_options& one,
-                                    core::lock_mode mode, const client::internal_limits& limits) {
-  if (auto ok = check_lock_options(all, one, mode); !ok) return ok.error();
+                                    core::lock_mode mode, const client::internal_limits& limits,
+                                    option_scope option) {
+  if (auto ok = check_lock_options(all, one, mode, option); !ok) return ok.error();
 
   core::lock_config config = common_config_of(all, limits);
   // Round up, so that the key outlives the lease (C3).
@@ -149,7 +150,7 @@ result<core::lock_config> config_of(const options& all, const lock_options& one,
     config.renew_every =
         one.renewal.is_automatic() ? nanoseconds{config.ttl} / 3 : one.renewal.interval();
   }
-  if (auto ok = check_lease_times(one, config); !ok) return ok.error();
+  if (auto ok = check_lease_times(one, config, option); !ok) return ok.error();
   return config;
 }
 

@@ -6,6 +6,7 @@
 
 #include "client/settings.h"
 #include "core/lock_operation.h"
+#include "redlock/detail/option_name.h"
 #include "redlock/options.h"
 #include "redlock/result.h"
 
@@ -22,10 +23,11 @@ inline constexpr nanoseconds default_max_ttl = std::chrono::seconds{60};  // as 
 [[nodiscard]] result<client::settings> settings_of(const options& o,
                                                    const client::internal_limits& limits = {});
 
-// The config of an operation. Error: invalid_argument.
+// The config of an operation. Error: invalid_argument, which names a field of the struct `option`.
 [[nodiscard]] result<core::lock_config> config_of(const options& all, const lock_options& one,
                                                   core::lock_mode mode = core::lock_mode::exclusive,
-                                                  const client::internal_limits& limits = {});
+                                                  const client::internal_limits& limits = {},
+                                                  option_scope option = lock_option);
 
 // For lease::renew(ttl). Error: invalid_argument.
 [[nodiscard]] result<core::milliseconds> renewal_ttl_of(const options& all, nanoseconds ttl);

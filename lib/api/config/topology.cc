@@ -5,6 +5,7 @@
 
 #include "api/config/bounds.h"
 #include "api/config/uri.h"
+#include "redlock/detail/option_name.h"
 #include "util/user_input.h"
 
 namespace redlock::detail {
@@ -106,7 +107,8 @@ std::string topology_error(const options& o) {
       return std::string(votes_rule) + "; name further seeds with addr=, not as nodes";
     }
     if (o.key_prefix.find_first_of("{}") != std::string::npos) {
-      return "options::key_prefix has a brace, which a Cluster would take for a hash tag";
+      return manager_option("key_prefix").text() +
+             " has a brace, which a Cluster would take for a hash tag";
     }
   }
   return {};

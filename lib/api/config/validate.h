@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/config/bounds.h"
 #include "core/waiting/lock_config.h"
 #include "redlock/options.h"
 #include "redlock/result.h"
@@ -17,16 +18,16 @@ namespace redlock::detail {
 [[nodiscard]] result<void> check_options(const options& o);
 
 // `name` is what the message calls the TTL.
-[[nodiscard]] result<void> check_ttl(const options& o, nanoseconds ttl, const char* name);
+[[nodiscard]] result<void> check_ttl(const options& o, nanoseconds ttl, const subject& name);
 
-// Checks each option of one lock by itself.
+// Checks each option of one lock by itself. `option` is the struct in which the user has set them.
 [[nodiscard]] result<void> check_lock_options(const options& all, const lock_options& one,
-                                              core::lock_mode mode);
+                                              core::lock_mode mode, option_scope option);
 
 // Checks that the TTL leaves room for the drift, the margins and renewals. `config` is made from
 // `one`.
 [[nodiscard]] result<void> check_lease_times(const lock_options& one,
-                                             const core::lock_config& config);
+                                             const core::lock_config& config, option_scope option);
 
 [[nodiscard]] result<void> check_resource(std::string_view prefix, std::string_view resource);
 

@@ -26,15 +26,6 @@ lock_options campaign_options(const election_options& o) {
           .fenced = true};
 }
 
-failure about_election_options(const failure& invalid) {
-  constexpr std::string_view other_name = "lock_options";
-  std::string text(detail::explanation_of(invalid));
-  for (std::size_t at = 0; (at = text.find(other_name, at)) != std::string::npos;) {
-    text.replace(at, other_name.size(), "election_options");
-  }
-  return {invalid.code(), std::move(text)};
-}
-
 result<std::string> value_of(const result<leader_info>& leader) {
   if (!leader) return leader.error();
   return leader->value;
@@ -85,13 +76,13 @@ election::election(lock_manager& locks, std::string_view name, const election_op
   // Checked here, since run() is often on a thread whose result nobody looks at until shutdown.
   const options& all = locks.runtime_->options();
   detail::check_resource(all.key_prefix, name).value();
-  if (const auto config = detail::config_of(all, campaign_options(o)); !config) {
-    throw lock_error(about_election_options(config.error()));
-  }
-  detail::check_duration("election_options::poll_interval", o.poll_interval,
+  const auto config = detail::config_of(all, campaign_options(o), core::lock_mode::exclusive, {},
+                                        detail::election_option);
+  if (!config) throw lock_error(config.error());
+  detail::check_duration(detail::election_option("poll_interval"), o.poll_interval,
                          {std::chrono::milliseconds{1}}, {std::chrono::hours{1}})
       .value();
-  detail::check_length("election_options::value", o.value, 0, client_name_bytes_max).value();
+  detail::check_length(detail::election_option("value"), o.value, 0, client_name_bytes_max).value();
 }
 
 election::~election() {

@@ -34,6 +34,11 @@ lock_type type_of(core::lock_mode mode) noexcept {
   return mode == core::lock_mode::shared ? lock_type::shared : lock_type::permit;
 }
 
+constexpr const char* max_hold_reached = "the lock has been held for as long as max_hold allows";
+
+// The code is too_slow, but the message does not say so, since nothing was slow.
+failure max_hold_warning() { return failure_saying(errc::too_slow, max_hold_reached); }
+
 }  // namespace
 
 // ---- The handle's side: any thread ----
@@ -362,11 +367,11 @@ void lease_state::on_nodes_held(std::size_t count) noexcept {
 }
 
 void lease_state::on_expiring() noexcept {
-  end_renewals(failure(errc::too_slow, is_capped_
-                                           ? max_hold_reached
-                                           : "the stop signal came before a quorum confirmed"));
+  end_renewals(is_capped_
+                   ? max_hold_warning()
+                   : failure(errc::too_slow, "the stop signal came before a quorum confirmed"));
   std::stop_source source =
-      stop_.warn(is_capped_         ? failure(errc::too_slow, max_hold_reached)
+      stop_.warn(is_capped_         ? max_hold_warning()
                  : renewal_failure_ ? std::move(*renewal_failure_)
                                     : failure(errc::too_slow, "it was not renewed"));
   if (source.stop_possible()) runtime_->signal([source]() mutable { source.request_stop(); });

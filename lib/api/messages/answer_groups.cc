@@ -1,32 +1,32 @@
 #include "api/messages/answer_groups.h"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <utility>
 
 #include "api/messages/printable.h"
+#include "client/operations/vote_report.h"
 
 namespace redlock::detail {
 namespace {
 
-// The start of client::master_link::why_timed_out(). The number after it differs from node to
-// node.
-constexpr std::string_view round_trip_label = "measured round trip ";
+// True if the text shows the value of a lock's key. The text of a `foreign` answer is either that
+// value or a description of the key, and only a value with an '@' can be one of our tokens.
+bool shows_token(const node_answer& n) noexcept {
+  return (n.answer == answer::refused && !n.text.empty()) ||
+         (n.answer == answer::foreign && n.text.find('@') != std::string::npos);
+}
 
 answer_group group_of(const node_answer& n) {
-  answer_group group{.kind = n.answer, .text = n.text, .nodes = {n.node}, .left = n.left};
-  if ((n.answer == answer::refused && !n.text.empty()) ||
-      (n.answer == answer::foreign && n.text.find('@') != std::string::npos)) {
+  answer_group group{.kind = n.answer,
+                     .nodes = {n.node},
+                     .cause = n.cause,
+                     .slowest = n.cause.round_trip,
+                     .left = n.left};
+  if (shows_token(n)) {
     group.text.assign("held by ").append(holder_in(n.text));
-  } else if (n.answer == answer::timed_out && n.text.starts_with(round_trip_label)) {
-    const char* const end = n.text.data() + n.text.size();
-    std::uint64_t ms = 0;
-    const auto [rest, error] = std::from_chars(n.text.data() + round_trip_label.size(), end, ms);
-    if (error == std::errc{}) {
-      group.text.assign(rest, end);
-      group.round_trips_ms.push_back(ms);
-    }
+  } else if (!n.cause.limit) {
+    group.text = n.text;
   }
   return group;
 }
@@ -57,15 +57,17 @@ std::vector<answer_group> group_answers(std::span<const node_answer> nodes) {
   for (const node_answer& n : nodes) {
     if (n.answer == answer::yes) continue;
     answer_group one = group_of(n);
-    const auto same = std::ranges::find_if(
-        groups, [&](const answer_group& g) { return g.kind == one.kind && g.text == one.text; });
+    const auto same = std::ranges::find_if(groups, [&](const answer_group& g) {
+      return g.kind == one.kind && g.text == one.text && g.cause.limit == one.cause.limit;
+    });
     if (same == groups.end()) {
       groups.push_back(std::move(one));
       continue;
     }
     same->nodes.emplace_back(n.node);
     same->left = std::max(same->left, n.left);
-    for (const std::uint64_t ms : one.round_trips_ms) same->round_trips_ms.push_back(ms);
+    same->cause.round_trip = std::min(same->cause.round_trip, one.cause.round_trip);
+    same->slowest = std::max(same->slowest, one.slowest);
   }
   std::ranges::stable_sort(groups, std::greater{},
                            [](const answer_group& g) { return g.nodes.size(); });
@@ -78,12 +80,8 @@ std::string answer_group::label() const {
 }
 
 std::string answer_group::reason() const {
+  if (cause.limit) return client::timeout_text(*cause.limit, cause.round_trip, slowest);
   std::string out;
-  if (!round_trips_ms.empty()) {
-    const auto [least, most] = std::ranges::minmax(round_trips_ms);
-    out.append(round_trip_label).append(std::to_string(least));
-    if (most != least) out.append(" to ").append(std::to_string(most));
-  }
   append_printable(out, text);
   return out;
 }

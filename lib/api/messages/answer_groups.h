@@ -5,7 +5,6 @@
 #define REDLOCK_LIB_API_MESSAGES_ANSWER_GROUPS_H
 
 #include <chrono>
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,10 +17,11 @@ namespace redlock::detail {
 // Nodes that gave the same answer, apart from the times in it.
 struct answer_group {
   answer kind = answer::unsent;
-  std::string text = {};                     // with round_trips_ms: the part after the number
-  std::vector<std::string_view> nodes = {};  // one for each vote, so a name can repeat
-  std::vector<std::uint64_t> round_trips_ms = {};
-  std::chrono::nanoseconds left{0};  // the longest
+  std::string text = {};  // Empty for timeouts with a limit, whose text depends on all nodes.
+  std::vector<std::string_view> nodes = {};  // One for each vote, so a name can repeat.
+  answer_cause cause = {};                   // The first node's, with the shortest round trip.
+  std::chrono::nanoseconds slowest{0};       // The longest round trip.
+  std::chrono::nanoseconds left{0};          // The longest node_answer::left.
 
   // "unreachable", or "no vote for up to 8.0 s".
   [[nodiscard]] std::string label() const;

@@ -79,9 +79,6 @@ std::string summary_of(const failure& why, std::vector<answer_group> groups) {
 
 std::string describe_failure(const failure& why, std::string_view explanation) {
   const errc code = why.code();
-  if (code == errc::too_slow && explanation == detail::max_hold_reached) {
-    return std::string(explanation);
-  }
   std::vector<answer_group> groups = detail::group_answers(why.nodes());
   if (explanation.empty()) {
     if (std::string summary = summary_of(why, groups); !summary.empty()) return summary;
@@ -111,6 +108,7 @@ struct failure::details {
   std::vector<node_answer> nodes;
   std::string text;
   std::string resource = {};
+  bool is_whole_message = false;  // True if `text` is all that message() says.
 };
 
 failure::failure(errc code, std::string detail)
@@ -133,6 +131,13 @@ std::string_view failure::resource() const noexcept { return said().resource; }
 
 std::string_view detail::explanation_of(const failure& why) noexcept { return why.said().text; }
 
+failure detail::failure_saying(errc code, std::string message) {
+  failure f(code);
+  f.details_ = std::make_shared<const failure::details>(
+      failure::details{.nodes = {}, .text = std::move(message), .is_whole_message = true});
+  return f;
+}
+
 failure failure::about(std::string_view resource) const {
   failure f(code_);
   details d = said();
@@ -147,7 +152,7 @@ std::string failure::message() const {
     append_printable(text, resource());
     text += ": ";
   }
-  return text + describe_failure(*this, said().text);
+  return text + (said().is_whole_message ? said().text : describe_failure(*this, said().text));
 }
 
 lock_error::lock_error(failure why)

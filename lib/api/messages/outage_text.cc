@@ -5,6 +5,7 @@
 #include "api/messages/printable.h"
 #include "core/safety/ballot.h"
 #include "protocol/errors.h"
+#include "redlock/detail/option_name.h"
 #include "redlock/status.h"
 #include "util/user_input.h"
 
@@ -13,12 +14,6 @@ namespace {
 
 constexpr std::string_view own_clock_hint =
     "the client's clock may have stopped, as in a paused virtual machine";
-
-// The text of a `guarded` answer starts with the name of the guard.
-template <class Guard>
-bool has_guard(std::string_view text, Guard guard) noexcept {
-  return text.starts_with(to_string(guard));
-}
 
 // True for a guard that ends by itself, at a known time.
 bool ends_by_itself(answer a, std::chrono::nanoseconds left) noexcept {
@@ -34,7 +29,7 @@ bool is_local_node(std::string_view node) {
 }
 
 bool has_stepped(const answer_group& g) noexcept {
-  return g.kind == answer::guarded && has_guard(g.text, no_vote_reason::clock_stepped);
+  return g.cause.no_vote == no_vote_reason::clock_stepped;
 }
 
 // A client sees a step as a change in the difference of two clocks. If a quorum shows one, its own
@@ -72,8 +67,8 @@ std::string_view remedy_for(const answer_group& g) noexcept {
     case answer::foreign:
       return "find the program that owns the key on";
     case answer::guarded:
-      if (has_guard(g.text, owner_guard::unconfirmed)) return "restore the witnesses of";
-      return has_guard(g.text, owner_guard::unmarked) ? "check" : "wait for";
+      if (g.cause.ownership == owner_guard::unconfirmed) return "restore the witnesses of";
+      return g.cause.ownership == owner_guard::unmarked ? "check" : "wait for";
     default:
       return "wait for";
   }
@@ -101,7 +96,7 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   for (const node_answer& n : nodes) {
     if (!ends_by_itself(n.answer, n.left)) continue;
     ends.push_back(n.left);
-    have_all_started = have_all_started && has_guard(n.text, no_vote_reason::restarted);
+    have_all_started = have_all_started && n.cause.no_vote == no_vote_reason::restarted;
     are_all_local = are_all_local && is_local_node(n.node);
   }
   const std::size_t missing = missing_votes(all);
@@ -114,11 +109,11 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   if (may_be_own_clock(groups.front(), all)) {
     text = share + " nodes' clocks seem to have jumped, but " + std::string(own_clock_hint);
   }
-  text += ": no new locks for another " + in_seconds(ends[missing - 1]) +
-          "; wait for them (lock_options::wait)";
+  text += ": no new locks for another " + in_seconds(ends[missing - 1]) + "; wait for them (" +
+          lock_option("wait").text() + ")";
+  const bool covers_all_nodes = have_all_started && ends.size() >= all.nodes;
   for (const answer_group& g : groups) {
-    const bool is_news = g.text != to_string(no_vote_reason::restarted) || !have_all_started ||
-                         ends.size() < all.nodes;
+    const bool is_news = g.cause.has_remark || !covers_all_nodes;
     if (g.kind == answer::guarded && is_news) text += "; " + g.reason() + ": " + g.names();
   }
   // Elsewhere this may be a real outage, in which the advice would admit a second holder. Only

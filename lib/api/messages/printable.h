@@ -1,4 +1,5 @@
-// Formats text and durations for messages.
+// Formats text and durations for messages. The source file also spells options' names, for
+// redlock/detail/option_name.h.
 
 #ifndef REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
 #define REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
@@ -17,10 +18,6 @@ void append_printable(std::string& out, std::string_view text);
 
 // The same, but below a second "210 ms", "0.4 ms".
 [[nodiscard]] std::string in_best_unit(std::chrono::nanoseconds t);
-
-// failure::message() does not put "too slow" before this text, since nothing was slow.
-inline constexpr const char* max_hold_reached =
-    "the lock has been held for as long as max_hold allows";
 
 }  // namespace redlock::detail
 

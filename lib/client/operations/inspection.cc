@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "client/operations/vote_report.h"
 #include "core/safety/ballot.h"
 
 namespace redlock::client {
@@ -121,7 +122,8 @@ void inspection::on_result(const core::command& c, const protocol::node_reply& r
   if (is_finished()) list_.remove_later(*this);
 }
 
-// Reading the queues never extends the timeout, since the result is useful without them.
+// Ends the inspection if this was the last reply that it waited for. If it has already timed out,
+// it was only kept for this reply, and can now be destroyed.
 void inspection::on_queue_read() noexcept {
   if (!awaited().empty()) return;
   if (ended_) {
@@ -196,7 +198,7 @@ void inspection::end() noexcept {
   for (core::node_id n = 0; n < found_.nodes.size(); ++n) {
     found_.nodes[n].node = nodes_[n].name();
     if (found_.nodes[n].answer != answer::timed_out) continue;
-    found_.nodes[n].text = nodes_[n].why_timed_out(settings_.node_timeout);
+    found_.nodes[n].text = timeout_text(cause_of_timeout(n));
   }
   count();
   queues_.stop();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/operations/session_table.h"
+#include "redlock/detail/option_name.h"
 #include "util/text.h"
 
 namespace redlock::client {
@@ -34,11 +35,13 @@ bool shared_acquire::covers(core::lock_mode mode) const noexcept {
 std::optional<failure> shared_acquire::objection(const core::lock_config& config) const {
   constexpr const char* because = "this owner holds the lock already, ";
   if (config.fenced && !config_.fenced) {
-    return failure(errc::invalid_argument, std::string(because) + "without lock_options::fenced");
+    return failure(errc::invalid_argument,
+                   std::string(because) + "without " + detail::lock_option("fenced").text());
   }
   if (config.stop_margin > config_.stop_margin) {
     return failure(errc::invalid_argument,
-                   std::string(because) + "so lock_options::stop_margin must be at most " +
+                   std::string(because) + "so " + detail::lock_option("stop_margin").text() +
+                       " must be at most " +
                        util::in_ms(std::chrono::floor<core::milliseconds>(config_.stop_margin)) +
                        ", but is " + util::in_ms(config.stop_margin));
   }

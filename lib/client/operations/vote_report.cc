@@ -43,7 +43,39 @@ core::ballot faults_without_attempt(const core::lock_config& config, const lane_
   return b;
 }
 
+// Sets the text and the cause of a guarded node's answer. A guard of the ownership is the more
+// exact reason, so it hides any other guard.
+void name_guard(node_answer& one, const core::guard::status& guard, const std::string& remark) {
+  if (guard.ownership != owner_guard::none) {
+    one.cause.ownership = guard.ownership;
+    one.text = to_string(guard.ownership);
+  } else {
+    one.cause.no_vote = guard.reason;
+    one.text = to_string(guard.reason);
+  }
+  one.cause.has_remark = !remark.empty();
+  if (one.cause.has_remark) one.text += "; " + remark;
+}
+
 }  // namespace
+
+std::string timeout_text(const detail::reply_limit& limit, core::nanoseconds fastest,
+                         core::nanoseconds slowest) {
+  const auto least = std::chrono::ceil<core::milliseconds>(fastest);
+  std::string text = "measured round trip ";
+  if (least < slowest) text += std::to_string(least.count()) + " to ";
+  text += util::in_ms(slowest) + ", node_timeout " + util::in_ms(limit.node_timeout);
+  if (limit.effective < limit.node_timeout) {
+    text += ", cut to half the ttl: " + util::in_ms(limit.effective);
+  }
+  if (limit.ends_early) text += ", or less once a quorum has replied";
+  return text;
+}
+
+std::string timeout_text(const detail::answer_cause& cause) {
+  if (!cause.limit) return "not connected yet";
+  return timeout_text(*cause.limit, cause.round_trip, cause.round_trip);
+}
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
   if (c.what == core::verb::join || c.what == core::verb::leave) return;
@@ -83,9 +115,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
       one.text = "not checked yet";
     } else if (a == answer::guarded) {
       const core::guard::status guard = lane.table().guard_status(n);
-      one.text = guard.ownership != owner_guard::none ? to_string(guard.ownership)
-                                                      : to_string(guard.reason);
-      if (const std::string more = lane.explain_guard(n); !more.empty()) one.text += "; " + more;
+      name_guard(one, guard, lane.explain_guard(n));
       const core::time_point until = was_held ? guard.renewals.until
                                      : adopts ? guard.adoptions_until
                                               : guard.until;
@@ -98,12 +128,14 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
                           : "a guarded node cannot confirm a token that was handed over";
       }
     } else if (a == answer::timed_out) {
-      one.text = lane[n].why_timed_out(op.config().effective_timeout());
-      if (lane[n].is_up() && b.has_quorum_of_replies() &&
-          lane[n].commands().suspicion_time() < op.config().effective_timeout()) {
+      one.cause = lane[n].cause_of_timeout(op.config().effective_timeout());
+      if (one.cause.limit) {
         // A suspected node times out early (A6).
-        one.text += ", or less once a quorum has replied";
+        one.cause.limit->ends_early =
+            lane[n].is_up() && b.has_quorum_of_replies() &&
+            lane[n].commands().suspicion_time() < op.config().effective_timeout();
       }
+      one.text = timeout_text(one.cause);
     } else if (a == answer::unsent && lane[n].is_up()) {
       one.text = "its replies to earlier commands took too long, or the client was paused";
     } else if (absent) {

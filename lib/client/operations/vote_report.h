@@ -13,6 +13,13 @@
 
 namespace redlock::client {
 
+// Returns the text for nodes that have timed out under the same limit. `fastest` and `slowest` are
+// the extremes of their measured round trips.
+[[nodiscard]] std::string timeout_text(const detail::reply_limit& limit, core::nanoseconds fastest,
+                                       core::nanoseconds slowest);
+// Returns the text for one node that has timed out.
+[[nodiscard]] std::string timeout_text(const detail::answer_cause& cause);
+
 class vote_report {
  public:
   void note(const core::command& c, const protocol::node_reply& r) {

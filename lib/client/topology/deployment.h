@@ -93,6 +93,10 @@ class deployment {
   // Returns extra text on why this voter has no vote; may be empty.
   [[nodiscard]] virtual std::string explain(core::voter_id v,
                                             const core::guard::status& status) const = 0;
+  // Returns the server's error if it has refused to read or write this voter's marker; else empty.
+  [[nodiscard]] virtual std::string_view marker_error(core::voter_id /*v*/) const noexcept {
+    return {};
+  }
   // Returns a warning that applies to all masters of this deployment, if there is one.
   [[nodiscard]] virtual std::optional<node_warning> warning() const { return {}; }
 

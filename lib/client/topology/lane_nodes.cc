@@ -66,4 +66,8 @@ std::string lane_nodes::explain_guard(core::node_id n) const {
   return routes_[n].entry->explain(routes_[n].voter, table_.guard_status(n));
 }
 
+std::string_view lane_nodes::marker_error(core::node_id n) const noexcept {
+  return routes_[n].entry->marker_error(routes_[n].voter);
+}
+
 }  // namespace redlock::client

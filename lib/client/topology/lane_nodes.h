@@ -45,6 +45,8 @@ class lane_nodes {
   [[nodiscard]] core::node_set answering(core::time_point since) const noexcept;
   // Returns extra text on why node n cannot vote; may be empty.
   [[nodiscard]] std::string explain_guard(core::node_id n) const;
+  // Returns the server's error if it has refused to read or write node n's marker; else empty.
+  [[nodiscard]] std::string_view marker_error(core::node_id n) const noexcept;
 
  private:
   friend class node_pool;

@@ -465,12 +465,10 @@ void master_link::on_subscription(core::time_point now) noexcept {
 
 // ---- Reports ----
 
-std::string master_link::why_timed_out(core::nanoseconds limit) const {
-  const core::nanoseconds timeout = settings_.node_timeout;
-  if (connects_ == 0) return "not connected yet";
-  return "measured round trip " + util::in_ms(round_trip()) + ", node_timeout " +
-         util::in_ms(timeout) +
-         (limit < timeout ? ", cut to half the ttl: " + util::in_ms(limit) : "");
+detail::answer_cause master_link::cause_of_timeout(core::nanoseconds limit) const noexcept {
+  if (connects_ == 0) return {};
+  return {.limit = detail::reply_limit{.node_timeout = settings_.node_timeout, .effective = limit},
+          .round_trip = round_trip()};
 }
 
 std::vector<node_warning> master_link::warnings() const {

@@ -124,9 +124,8 @@ class master_link final : private connector::listener,
   [[nodiscard]] core::nanoseconds round_trip() const noexcept {
     return pipeline_.current_load().latency;
   }
-  // Returns the error text for a request that has timed out after `limit`. The text shows the
-  // measured round trip and the node timeout.
-  [[nodiscard]] std::string why_timed_out(core::nanoseconds limit) const;
+  // Returns the facts for the message about a request that has timed out after `limit`.
+  [[nodiscard]] detail::answer_cause cause_of_timeout(core::nanoseconds limit) const noexcept;
   // Returns why `durable=1` is ignored for this server; empty if the setting is not ignored.
   [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
   // Returns the server's error if this connection may not read markers; otherwise empty.

@@ -206,7 +206,10 @@ void node_pool::publish(const master_link& s) {
   if (worst_lane != nullptr && n.status.state == node_state::up) {
     n.status.no_vote = worst_lane->table().guard_status(worst).reason;
     n.status.ownership = worst_lane->table().guard_status(worst).ownership;
-    if (n.guarded_until == core::never) n.status.last_error = worst_lane->explain_guard(worst);
+    if (n.guarded_until == core::never) {
+      n.status.last_error = worst_lane->explain_guard(worst);
+      n.status.marker_error = worst_lane->marker_error(worst);
+    }
   }
   status_.publish(s.id(), std::move(n));
 }

@@ -211,6 +211,11 @@ protocol::connect_error replicated::why_no_address(core::voter_id v) const {
   return {witnesses_.owner(v).of.server != 0 ? no_address : why_no_master(v)};
 }
 
+std::string_view replicated::marker_error(core::voter_id id) const noexcept {
+  const voter& v = voters_[id];
+  return !v.link->marker_denial().empty() ? v.link->marker_denial() : v.marker_error;
+}
+
 std::string replicated::explain(core::voter_id id, const core::guard::status& status) const {
   const owner_guard why = status.ownership;
   const voter& v = voters_[id];
@@ -232,8 +237,7 @@ std::string replicated::explain(core::voter_id id, const core::guard::status& st
     return why_no_majority(failures);
   }
   if (why != owner_guard::unmarked) return {};
-  if (!v.link->marker_denial().empty()) return "its marker: " + v.link->marker_denial();
-  if (!v.marker_error.empty()) return "its marker: " + v.marker_error;
+  if (!marker_error(id).empty()) return std::string("its marker: ").append(marker_error(id));
   if (!guard_config_.writes_markers)
     return "no client has written its marker yet, and this one only reads";
   if (owner.named_by_others_since) return "its marker is being written";

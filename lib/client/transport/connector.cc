@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "redlock/detail/option_name.h"
+
 namespace redlock::client {
 namespace {
 
@@ -209,7 +211,8 @@ void connector::on_time(core::time_point now) noexcept {
       on_new_broken({new_connection().why_not_connected()}, now);
       break;
     case state::setting_up:
-      listener_.on_setup_failed({"the server did not answer in time: connect_timeout is over"},
+      listener_.on_setup_failed({"the server did not answer in time: " +
+                                 detail::bare_option("connect_timeout").text() + " is over"},
                                 now);
       break;
     case state::backing_off:

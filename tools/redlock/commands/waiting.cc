@@ -59,7 +59,7 @@ options telling_of_trouble(options o) {
   o.on_event = [earlier = std::move(o.on_event)](const redlock::event& e) {
     if (earlier) earlier(e);
     if (e.kind != event_kind::waiting || !e.why || is_for_a_holder(*e.why)) return;
-    warn(with_flags(printable(e.message())));
+    warn(event_text(e));
   };
   return o;
 }

@@ -324,7 +324,7 @@ class diagnosis {
     }
   }
 
-  void check_ownership(const node_report& n, const node_status& seen, const std::string& left) {
+  void check_ownership(const node_report& n, const node_votes& seen, const std::string& left) {
     const std::string why = seen.last_error.empty() ? "" : ": " + seen.last_error;
     switch (seen.ownership) {
       case owner_guard::none:
@@ -337,9 +337,9 @@ class diagnosis {
                        : "restore a majority of the witnesses, or wait for the end of a failover");
       case owner_guard::unmarked:
         return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
-                   why.find(": ASK ") != why.npos
+                   seen.marker_error.starts_with("ASK ")
                        ? "finish the migration of that slot, or run redis-cli --cluster fix"
-                   : why.find(": CLUSTERDOWN") != why.npos
+                   : seen.marker_error.starts_with("CLUSTERDOWN")
                        ? "give every slot a running master"
                        : "allow ~redlock-queue:*, and restore the witnesses that do not answer");
       case owner_guard::new_owner:

@@ -1,65 +1,44 @@
-// Replaces the library's names by the command line's.
+// Words the library's failures and events for the command line.
 
 #include "output/error_text.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <utility>
 
 #include "output/text.h"
+#include "redlock/detail/option_name.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {
 namespace {
 
-using phrase_pair = std::pair<std::string_view, std::string_view>;
-
-// Fields whose option has another name, or that have none.
-constexpr std::array<phrase_pair, 2> special{
-    {{"options::nodes", "the list of nodes"}, {"options::tls is", "a --tls-* option is"}}};
-
-// As they are named in passing.
-constexpr std::array<phrase_pair, 2> in_passing{
-    {{" (min_validity)", ""}, {"(stop_margin)", "(--stop-margin)"}}};
-
-void replace_all(std::string& text, std::string_view what, std::string_view by) {
-  for (std::size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size()) {
-    text.replace(at, what.size(), by);
-  }
+// "stop_margin" is "--stop-margin".
+std::string flag_for(std::string_view field) {
+  if (field == "nodes") return "the list of nodes";
+  if (field == "tls") return "a --tls-* option";
+  if (field == "wait") return "--wait-for-quorum or --wait";
+  if (field == "min_validity") return {};  // The tool has no such flag.
+  std::string flag = fmt::format("--{}", field);
+  std::ranges::replace(flag, '_', '-');
+  return flag;
 }
 
-// "lock_options::stop_margin" is "--stop-margin".
-void replace_fields(std::string& text, std::string_view prefix) {
-  for (std::size_t at = 0; (at = text.find(prefix, at)) != std::string::npos;) {
-    text.replace(at, prefix.size(), "--");
-    const std::size_t end = text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_-", at);
-    const auto name = text.begin() + static_cast<std::ptrdiff_t>(at);
-    std::replace(
-        name,
-        end == std::string::npos ? text.end() : text.begin() + static_cast<std::ptrdiff_t>(end),
-        '_', '-');
-  }
+std::string_view timeout_advice(const failure& why) {
+  const auto exceeded_limit = [](const node_answer& n) { return n.cause.limit.has_value(); };
+  return std::ranges::any_of(why.nodes(), exceeded_limit) ? "; see --node-timeout" : "";
 }
 
 }  // namespace
 
-std::string with_flags(std::string message) {
-  replace_all(message, "(lock_options::wait)", "(--wait-for-quorum or --wait)");
-  if (message.find(", node_timeout ") != message.npos) message += "; see --node-timeout";
-  replace_all(message, ": connect_timeout is over", ": --connect-timeout is over");
-  return message;
-}
+void name_options_as_flags() noexcept { detail::spell_options_with(flag_for); }
 
 std::string error_text(const failure& why) {
-  std::string text = printable(why.message());
-  if (why.code() != errc::invalid_argument) return with_flags(std::move(text));
-  for (const auto& [what, by] : special) replace_all(text, what, by);
-  replace_fields(text, "lock_options::");
-  replace_fields(text, "options::");
-  for (const auto& [what, by] : in_passing) replace_all(text, what, by);
-  return text;
+  return printable(why.message()).append(timeout_advice(why));
+}
+
+std::string event_text(const redlock::event& e) {
+  return printable(e.message()).append(e.why ? timeout_advice(*e.why) : "");
 }
 
 std::string error_text(std::string_view resource, const failure& why) {

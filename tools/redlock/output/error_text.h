@@ -7,11 +7,15 @@
 #include <string_view>
 
 #include "exit_code.h"
+#include "redlock/event.h"
 
 namespace redlock::tool {
 
-// The message, made safe for a terminal, with options where it has the names of fields:
-// "--stop-margin" for "lock_options::stop_margin".
+// Makes the library's messages say "--stop-margin" for "lock_options::stop_margin". Call it before
+// any other use of the library.
+void name_options_as_flags() noexcept;
+
+// The message, made safe for a terminal. After a timeout, it also names the flag that sets it.
 [[nodiscard]] std::string error_text(const failure& why);
 
 // The same, beginning with what it is about: "nightly/report: held by other: …".
@@ -20,8 +24,8 @@ namespace redlock::tool {
 // Ends the tool with it.
 [[nodiscard]] failed failed_on(std::string_view resource, const failure& why);
 
-// A message about nodes without a vote, with the flags for the options that it suggests.
-[[nodiscard]] std::string with_flags(std::string message);
+// Like error_text(), for an event.
+[[nodiscard]] std::string event_text(const redlock::event& e);
 
 }  // namespace redlock::tool
 
