@@ -73,9 +73,9 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
                    timeouts.reaches(timers.next(timer_kind::timeout))});
 }
 
-// Admits attempts before writing, so that the next local waiter's acquire is sent right after a
-// release. The two steps repeat, since a failed write or a withdrawn command can queue more
-// commands.
+// Admits queued attempts, and then writes the commands. In this order, a release and the next local
+// waiter's acquire are sent together. The two steps repeat, since a failed write or a withdrawn
+// command can queue more commands.
 void driver::flush(core::time_point now) noexcept {
   do {
     sessions_.admit(now);

@@ -30,9 +30,11 @@ class timeout_clock {
   // The client has read all replies that arrived before `until`.
   void on_read(core::time_point until) noexcept { read_until_ = std::max(read_until_, until); }
 
-  // Records when commands were queued, and when they were written. If the write was late, now()
-  // stands still until the nodes have had a whole `timeout` to answer. Further late writes do not
-  // prolong the standstill, or a client that is always slow would never time anything out.
+  // Pauses this clock after a late write, so that the nodes get a whole `timeout` to answer. A
+  // write is late if it comes more than `timeout` / 4 after its commands were queued.
+  //
+  // A late write during the pause is ignored. Otherwise a client that is always slow would never
+  // time anything out.
   void on_written(core::time_point queued, core::time_point written,
                   core::nanoseconds timeout) noexcept {
     if (written - queued <= timeout / 4 || written < resumes_at_) return;

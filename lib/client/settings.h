@@ -52,9 +52,9 @@ struct access_settings {
   bool has_callback = false;
   tls_options tls;
 
-  // True if rejected credentials may work later, so that a rejection should not end a wait (D8). A
-  // callback may replace credentials that have expired. A password file may get a new password, but
-  // this is assumed only if the file has worked before.
+  // True if the credentials may change by themselves, so that a rejected login should not end a
+  // wait (D8). Credentials from a callback may always change. A password file is expected to change
+  // only if it has worked before.
   //
   // `stated` is the password in the URI. If it is not empty, the file is not used.
   [[nodiscard]] bool may_change(const std::string& stated, bool has_worked) const noexcept {
@@ -74,7 +74,8 @@ struct settings {
   bool wakeups = true;
   bool batching = true;
   bool read_only_setup = false;
-  // True for a client that takes no locks, and sends only the commands of the ACL for monitoring.
+  // True for a client that takes no locks. It sends only the commands that the ACL for monitoring
+  // allows.
   bool only_observes = false;
   bool require_noeviction = false;
   internal_limits limits;

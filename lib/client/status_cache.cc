@@ -24,8 +24,8 @@ bool is_listed_before(const node_status& a, const node_status& b) noexcept {
 
 }  // namespace
 
-// The state `connecting` is ignored, or a node that is down would cause events with every
-// reconnect.
+// Ignores the state `connecting`. Otherwise a node that is down would cause events each time the
+// client tries to reconnect.
 std::vector<event_kind> node_changes::on_status(const node_status& s, std::uint64_t process) {
   std::vector<event_kind> told;
   if (s.state == node_state::connecting) return told;

@@ -106,8 +106,8 @@ std::size_t admission_queue::admit(std::size_t most, core::time_point now) noexc
   return count;
 }
 
-// Returns when the lane counts as stalled, unless more replies arrive. That is when fewer than a
-// quorum of its nodes have answered within one and a half node timeouts (A3).
+// Returns the time at which the lane will stall if no more replies arrive. A lane is stalled while
+// fewer than a quorum of its nodes have answered in the last 1.5 node timeouts (A3).
 core::time_point admission_queue::stalls_at(core::lane_id lane) const noexcept {
   const lane_nodes& nodes = nodes_.lane(lane);
   std::array<core::time_point, nodes_max> all{};

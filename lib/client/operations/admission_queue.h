@@ -39,8 +39,8 @@ class admission_queue final : private timer {
     stage stage_ = stage::idle;
     // The priority with which the attempt is queued or was opened.
     core::priority priority_ = core::priority::first;
-    // The priority of the operation's next attempt, saved by prepare() before an input. If that
-    // input opens the attempt, update() copies the value to priority_.
+    // The priority of the operation's next attempt. prepare() saves it before each input, and
+    // update() copies it to priority_ if the input has opened the attempt.
     core::priority next_ = core::priority::first;
   };
 
@@ -51,8 +51,8 @@ class admission_queue final : private timer {
   admission_queue& operator=(const admission_queue&) = delete;
   ~admission_queue() { loop_.timers().clear(*this); }
 
-  // Tells the operation whether its next attempt may open. Call it before each input between
-  // attempts.
+  // Tells the operation whether its next attempt may open. While the operation has no open attempt,
+  // call this before each input.
   void prepare(ticket& t, core::lock_operation& op, core::lane_id lane) const noexcept;
   // Records whether the operation's attempt is now queued, open, or neither. Call it after each
   // input.

@@ -1,7 +1,8 @@
-// candidacy: the extra state of an acquire that campaigns in an election. A campaign's token
-// carries a label, the candidate's value, in place of the client's name. If nodes that have worked
-// before deny the client's login or commands, an ordinary acquire fails, but a campaign keeps
-// waiting for up to 60 s (D8).
+// candidacy: the extra state of a campaign, which is an acquire in an election. A campaign's token
+// has the candidate's value as its label, in place of the client's name.
+//
+// An ordinary acquire fails if the nodes deny the client's login or commands. A campaign keeps
+// waiting for up to 60 s, provided that a node has accepted the client before (D8).
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_CANDIDACY_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_CANDIDACY_H
@@ -29,8 +30,8 @@ class candidacy {
                     core::time_point now) noexcept;
   void mask_denials(core::reply& r, const lane_nodes& nodes, core::time_point now) noexcept;
 
-  // Returns a failure to report if denials have begun to prevent a quorum since the last call.
-  // Otherwise returns nothing.
+  // Returns a failure once each time that denied nodes begin to make a quorum impossible. The
+  // caller should report that failure. All other calls return nothing.
   [[nodiscard]] std::optional<failure> take_new_denial(const lane_nodes& nodes);
 
  private:

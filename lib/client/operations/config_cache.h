@@ -15,8 +15,8 @@ namespace redlock::client {
 
 class config_cache {
  public:
-  // Returns a shared copy of `config`, with the usual hold time of `key` filled in if its retry
-  // policy needs that. Consecutive calls with equal settings return the same object.
+  // Returns a shared copy of `config`. If the retry policy needs hold times, the copy also has the
+  // usual hold time of `key`. Consecutive calls with equal settings return the same object.
   std::shared_ptr<const core::lock_config> shared(core::lock_config config,
                                                   const std::string& key) {
     if (config.retry.needs_hold_times()) config.usual_hold = holds_of(key).usual();
@@ -25,8 +25,8 @@ class config_cache {
     return last_;
   }
 
-  // True if hold times should be measured for this lock. They say nothing for a semaphore, whose
-  // holders overlap.
+  // True if hold times should be measured for this lock. They are not measured for a semaphore,
+  // because its holders overlap.
   [[nodiscard]] static bool times_holds(const core::lock_config& config) noexcept {
     return config.retry.needs_hold_times() && config.mode != core::lock_mode::permit;
   }

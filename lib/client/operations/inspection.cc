@@ -71,7 +71,8 @@ void inspection::ask_node(core::node_id n, core::time_point now) noexcept {
   if (scope_ == scope::with_waiters) queues_.ask(n, now);
 }
 
-// True if the read was lost with a healthy connection. It is then repeated, but only once (A7).
+// True if the read should be repeated because node n's healthy connection broke. A node's read is
+// repeated only once (A7).
 bool inspection::was_cut_off(core::node_id n, const protocol::node_reply& r) const noexcept {
   return (r.answer == answer::unreachable || r.answer == answer::unsent) &&
          nodes_.view().reconnecting.contains(n) && !asked_again_.contains(n);
@@ -122,8 +123,8 @@ void inspection::on_result(const core::command& c, const protocol::node_reply& r
   if (is_finished()) list_.remove_later(*this);
 }
 
-// Ends the inspection if this was the last reply that it waited for. If it has already timed out,
-// it was only kept for this reply, and can now be destroyed.
+// Ends the inspection once no more replies are awaited. An inspection that has already ended was
+// kept alive only to receive the remaining replies, so it is destroyed instead.
 void inspection::on_queue_read() noexcept {
   if (!awaited().empty()) return;
   if (ended_) {
@@ -173,7 +174,7 @@ void inspection::on_time(core::time_point now) noexcept {
   core::time_point due = ends_at_;
   const bool awaits_minority =
       replies_ >= settings_.quorum && (pending_ & nodes_.view().connecting).empty();
-  // Do not wait for a silent minority for longer than it takes to suspect it (A6).
+  // Once a quorum has replied, wait for the other nodes only until they are suspected (A6).
   if (awaits_minority && settings_.suspects_early()) {
     due = std::min(due, pool_.suspected_at(lane_, awaited(), asked_at_));
   }
@@ -238,8 +239,8 @@ void inspection::count() {
   }
 }
 
-// Returns the fence counter on which a quorum agrees. A node counts only if it shows the holder
-// that the inspection reports. If no holder is reported, only nodes without a holder count.
+// Returns the fence counter on which a quorum agrees. Only nodes that show the reported holder
+// count. If the inspection reports no holder, only nodes without a holder count.
 std::optional<std::uint64_t> inspection::agreed_counter() const {
   std::map<std::uint64_t, std::size_t> nodes_with;
   for (core::node_id n = 0; n < counters_.size(); ++n) {

@@ -88,7 +88,7 @@ class inspection final : public sender, public timer {
   // Called when the queue_inspection has received all the replies of one node.
   void on_queue_read() noexcept;
 
-  // Returns the facts behind the text of node n, if its answer is `timed_out`.
+  // Returns the time limit and round trip that the error text shows if node n has timed out.
   [[nodiscard]] detail::answer_cause cause_of_timeout(core::node_id n) const noexcept {
     return nodes_[n].cause_of_timeout(settings_.node_timeout);
   }

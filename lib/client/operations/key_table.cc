@@ -60,7 +60,8 @@ void key_table::note_others(const std::string& key, core::node_set at) {
     if (!others_.empty()) others_.erase(key);
     return;
   }
-  // Evict an arbitrary key. At worst, its next acquire overtakes a waiter.
+  // Evict an arbitrary key if the map is full. At worst, the next acquire of the evicted key
+  // overtakes a waiter of another process.
   if (others_.size() >= others_max) others_.erase(others_.begin());
   others_[key] = at;
 }
@@ -115,8 +116,8 @@ void key_table::on_competing(lock_session& s) {
   if (s.config().mode == core::lock_mode::permit) competing_[protocol::hexadecimal(s.base())] = &s;
 }
 
-// Only the first session that uses a permit records it. If a second session asks for the same
-// permit and fails, the record therefore stays.
+// A permit is recorded only for the first session that uses it. A second session that asks for the
+// same permit gets 0, so it cannot clear the first session's record when it fails.
 core::permit_id key_table::change_permit(key_state& e, core::permit_id from, core::permit_id to) {
   if (from == to) return from;
   const core::permit_set others = e.queues.permits_in_use() & ~(from != 0 ? core::bit_of(from) : 0);

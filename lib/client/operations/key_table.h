@@ -87,10 +87,10 @@ class key_table {
   // The sessions with an owner that wait behind others, by key, owner and token base.
   std::map<std::tuple<std::string_view, std::string_view, core::operation_id>, lock_session*>
       by_owner_;
-  // Finds the session that a wake-up is for, by its token base in hexadecimal. Only two kinds of
-  // session need this: acquires of permits, of which several compete at once, and re-entrant
-  // acquires that have skipped the local queue (E6). Any other competing session is first in its
-  // queue.
+  // Competing sessions by their token base in hexadecimal, to find the session that a wake-up is
+  // for. Most sessions are not listed, since they can be found at the head of their local queue.
+  // The map holds the two exceptions: acquires of permits, of which several compete at once, and
+  // re-entrant acquires that have skipped the local queue (E6).
   std::map<std::string, lock_session*, std::less<>> competing_;
   // The keys and owners that on_holding_owner() has reported. start_due() takes those owners'
   // waiters out of the local queue, and starts them.

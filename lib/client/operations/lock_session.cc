@@ -59,7 +59,8 @@ void lock_session::step(operation_input traced, core::time_point now, Input inpu
   const core::round_id round = op_.lock().round().id();
   input(out);
   if (op_.lock().round().id() != round) timeout_ = {};
-  // Passing a copy lets the compiler skip building `traced` when there is no tracer.
+  // Pass a copy of `traced`. Its address is then never taken, so the compiler can skip building it
+  // when there is no tracer.
   if (services_.tracer != nullptr)
     services_.tracer->on_input(op_, operation_input(traced), out, now);
   dispatch(before, now);
@@ -140,7 +141,8 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   }
 }
 
-// Gives a waiting operation the current facts that it needs to open an attempt, or to give up.
+// Tells a waiting operation what it needs to know to open an attempt or to give up: the state of
+// the nodes, what blocks it, whether there is room, and which permits its manager is using.
 void lock_session::prepare_input(core::time_point now) noexcept {
   if (candidacy_ != nullptr || !nodes().view().denied.empty()) {
     op_.set_nodes(for_campaign(wait_coordinator::nodes_for(wait_context()), now));
@@ -326,10 +328,9 @@ void lock_session::trace(const operation_input& input) const noexcept {
   services_.tracer->on_input(op_, input, {}, services_.loop.now());
 }
 
-// The shutdown normally does not wait for a node that has never connected, since that node cannot
-// have this session's token. The exception is a session with a given_token_. That token comes from
-// another lease and may be on any node, so the shutdown also waits for the nodes that are still
-// connecting.
+// The shutdown normally ignores a node that has never connected, since that node cannot have this
+// session's token. A session that adopts or releases another lease's token (given_token_) is the
+// exception. That token may be on any node, so the shutdown also waits for connecting nodes.
 bool lock_session::can_close(bool connected_nodes_are_idle) const noexcept {
   if (!is_ended()) return false;
   return pending_ == 0 || notifier_.observer().is_detached() ||
@@ -428,7 +429,8 @@ failure lock_session::why_waiting() const {
       wait_coordinator::blocker(key_state_, *config_, services_.nodes) != core::blocker::holder) {
     return failure_for(errc::no_quorum);
   }
-  // Before the first attempt has failed, only the nodes can be the reason for the wait.
+  // error() is `not_held` until an attempt has failed. Until then, the acquire is waiting only for
+  // the nodes, so report `no_quorum`.
   return failure_for(op_.error() == errc::not_held ? errc::no_quorum : op_.error());
 }
 

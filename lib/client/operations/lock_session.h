@@ -29,8 +29,8 @@ namespace redlock::client {
 // lease_notifier: turns the events of one operation into calls to its lock_observer.
 class lease_notifier {
  public:
-  // The input that the session must give the operation next, as a result of the observer's return
-  // value.
+  // The result of notify(): the input that the session must give the operation next. It depends on
+  // what the observer's callback has returned.
   enum class follow_up : std::uint8_t { none, holder_saw_expiry, stop_signalled };
 
   explicit lease_notifier(std::shared_ptr<lock_observer> to) noexcept : observer_(std::move(to)) {}
@@ -86,7 +86,7 @@ class lease_notifier {
 
 class watchers;
 
-// The session_table, as its sessions and their admission queue see it.
+// The interface through which the sessions and the admission queue call the session_table.
 class session_listener {
  public:
   // Sets which changes of the nodes the session must be told about.
@@ -142,11 +142,13 @@ class lock_session final : public session, public sender, public core::local_que
   void adopt(core::attempt_id k, core::time_point now) noexcept;
   void release_by_token(core::time_point now) noexcept;
 
-  // Makes the wait count from `since`. This is for an acquire that may share the grant of another
-  // acquire with the same owner (E9).
+  // Sets the time at which the wait began. An acquire with an owner needs this because its session
+  // may start later than the user's call: the owner's earlier acquire tries first (E9).
   void set_start(core::time_point since) noexcept { op_.set_start(since); }
-  // Waits for the grant of another acquire with the same owner (E9). The session makes no attempts
-  // until acquire() is called. It still gives up when its wait ends.
+  // Lets the session wait without making attempts, while an earlier acquire tries for the lock. A
+  // session that waits behind an acquire of the same owner starts its attempts when acquire() is
+  // called (E9). A session in a local queue starts them at reach_head(). In both cases, the session
+  // still gives up when its wait ends.
   void follow(core::time_point now) noexcept;
 
   // The admission queue has room for the session's attempt.
@@ -203,8 +205,9 @@ class lock_session final : public session, public sender, public core::local_que
   [[nodiscard]] bool is_ended() const noexcept override { return op_.lock().is_over(); }
   [[nodiscard]] bool is_finished() const noexcept { return op_.finished() && pending_ == 0; }
 
-  // True if the shutdown need not wait for this session: it has ended, and was detached or is
-  // waiting only for nodes that are down.
+  // True if the shutdown can finish without waiting for this session. The session must have ended.
+  // Also, its commands must be answered or be waiting only for nodes that are down, unless its
+  // lease was detached.
   [[nodiscard]] bool can_close(bool connected_nodes_are_idle) const noexcept;
 
   // The list of watchers that the session is in, or null. The session_table maintains this member

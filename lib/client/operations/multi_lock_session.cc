@@ -29,8 +29,9 @@ class multi_lock_session::member_observer final : public lock_observer {
     if (!is_current()) return;
     const core::attempt_id attempts = set_->drop_member(i_)->attempts();
     set_->why_ = set_->named(i_, why);
-    // At first, the set requests each resource without a wait. Such a request also fails on a
-    // temporary denial, such as expired credentials. That failure must not end the set's wait (D8).
+    // A temporary denial, such as expired credentials, must not end the set's wait (D8). But the
+    // set first requests each resource without a wait, and such a request fails with
+    // bad_configuration. So report a temporary denial to the state machine as no_quorum.
     const lane_nodes& lane = set_->nodes_.lane(set_->nodes_.lane_of(set_->keys_[i_]));
     const bool is_transient =
         why.code() == errc::bad_configuration && !lane.transiently_denied().empty();
@@ -150,8 +151,8 @@ multi_lock_session::~multi_lock_session() {
 }
 
 // Carries out the steps that the set's state machine, plan_, asks for. Once the set is granted,
-// this also applies the set's settings to each resource's session. If the set is then lost, it
-// releases the set as soon as that is allowed.
+// this function also applies the set's settings to each resource's session. After a loss, it
+// releases all resources instead, as soon as may_release_ is set.
 void multi_lock_session::act() noexcept {
   // This call also handles the events that the steps below cause, so act_later() need not post
   // another call.
@@ -185,8 +186,8 @@ void multi_lock_session::carry_out(const core::multi_lock_fsm::step& s, core::ti
       ask(s, now);
       break;
     case core::multi_lock_fsm::step::kind::renew:
-      // All resources have been granted. If the set still fails, it is because these renewals took
-      // too long, so that becomes the error to report.
+      // The state machine asks for renewals only when all resources are held. From here on, a
+      // failure means that the renewals took too long, so record too_slow as the error.
       why_ = errc::too_slow;
       if (m.its_session->is_held()) m.its_session->renew(now, s.fence);
       break;
@@ -224,9 +225,9 @@ void multi_lock_session::ask(const core::multi_lock_fsm::step& s, core::time_poi
 
 // Returns the settings with which to acquire one resource of the set.
 //
-// The resource must stay held until the whole set is granted, so max_hold is off until then. For
-// the same reason it is renewed even if the user chose manual renewal. That renewal comes halfway
-// through the validity, which leaves time for a retry.
+// The resource must stay held until the whole set is granted. So these settings turn max_hold off,
+// and turn automatic renewal on even if the user chose manual renewal. In that case the renewal
+// comes halfway through the validity, which leaves time for a retry.
 core::lock_config multi_lock_session::config_to_ask(
     const core::multi_lock_fsm::step& s) const noexcept {
   core::lock_config config = config_;
@@ -240,7 +241,9 @@ core::lock_config multi_lock_session::config_to_ask(
   return config;
 }
 
-// Tells the observer if the last event has completed or failed the set, and posts the next steps.
+// Call this after passing an event to the set's state machine, plan_. If the whole set is granted
+// or has failed, this reports the result to the observer. It always schedules act(), which carries
+// out the state machine's next steps.
 void multi_lock_session::follow_plan() noexcept {
   if (plan_.is_complete()) {
     has_reported_ = true;
@@ -255,8 +258,8 @@ void multi_lock_session::follow_plan() noexcept {
   act_later();
 }
 
-// Forgets the session of resource i, and returns it. Its share of max_locks stays reserved, so that
-// the resource can be requested again.
+// Removes the session of resource i from the set, and returns that session. Unless the set has
+// failed, the resource still counts towards max_locks, so that it can be requested again.
 lock_session* multi_lock_session::drop_member(std::size_t i) noexcept {
   return_capacity(i);
   lock_session* const part = std::exchange(members_[i], {}).its_session;

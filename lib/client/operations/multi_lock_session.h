@@ -66,7 +66,8 @@ class multi_lock_session final : public session,
 
   // ---- Acquiring the set ----
   void on_time(core::time_point) noexcept override { act(); }
-  // Carries out the plan's next steps. After the grant, it also updates or releases the sessions.
+  // Carries out the steps that the state machine plan_ asks for. Once the set is granted, this also
+  // applies the set's settings to each resource's session, or releases the sessions after a loss.
   void act() noexcept;
   void act_later() noexcept;
   void carry_out(const core::multi_lock_fsm::step& s, core::time_point now);
@@ -97,7 +98,8 @@ class multi_lock_session final : public session,
   bool is_expiring_ = false;
   bool is_lost_ = false;
   bool is_closing_ = false;
-  // True after a loss or shutdown, once the stop signal has fired or nobody listens for it.
+  // True once the resources may be released after a loss or shutdown. The release must wait for the
+  // stop signal, unless nobody listens for that signal.
   bool may_release_ = false;
   bool will_act_ = false;  // True while act() is running or posted.
 };

@@ -97,8 +97,8 @@ void shared_acquire::proceed(core::time_point now) {
     last_arrival_served_ = lock_.arrivals_;
     session_->acquire(now);
   } else {
-    // This acquire follows the first one in the list. Start all idle acquires together, so that no
-    // started acquire ends up behind an idle one.
+    // This acquire follows the leader. Start all idle acquires at once, because idle acquires must
+    // stay at the tail of the list.
     start_followers(now);
   }
 }
@@ -195,8 +195,8 @@ void shared_acquire::join_grant(shared_acquire& other) {
 void shared_acquire::on_gave_up(failure why) noexcept {
   const bool has_waited = list_ == &lock_.waiting_like(config_);
   if (has_waited && role_ == role::trying) share_failure(why);
-  // An acquire that only followed another one (its leader) has asked no node. Report the details
-  // from the leader's attempts instead.
+  // A follower has made no attempt, so its failure has no details about the nodes. Use the leader's
+  // failure instead, if it has the same error code.
   if (has_waited && session_->attempts() == 0 && list_->front()->role_ == role::waiting) {
     failure its = list_->front()->session_->why_waiting();
     if (its.code() == why.code()) why = std::move(its);
@@ -271,7 +271,8 @@ void reentrant_session::release(core::time_point now) noexcept {
     const std::unique_ptr<reentrant_session> self = from.take_out(*this);
     observer_->on_released(true, {});
     observer_->on_destroyed();
-    // During a shutdown, the release may have been waiting only for this member's stop signal.
+    // A shutdown releases the lock once every member's stop signal has fired. The member that has
+    // just left may have been the last one without a signal, so check the remaining members.
     if (from.is_signalled()) from.session_->stop_signalled(now);
   }
 }

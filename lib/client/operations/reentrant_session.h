@@ -56,15 +56,16 @@ class reentrant_session final : public session {
  private:
   friend class shared_acquire;
   shared_acquire* acquire_ = nullptr;  // The shared_acquire that this session is a member of.
-  // Its position in that object's list of members.
+  // This session's position in acquire_->members_.
   std::list<std::unique_ptr<reentrant_session>>::iterator position_;
   std::shared_ptr<lock_observer> observer_;
   bool is_signalled_ = false;  // True once its stop signal has fired, after a loss or a shutdown.
 };
 
 // shared_acquire: one lock_session, together with the reentrant_sessions that use it (its members).
-// It has one member while it waits. Once granted, it takes in the owner's other acquires that the
-// grant satisfies, and passes all events on to every member. The lock_session owns it.
+// There is only one member until the lock is granted. The owner's other acquires then become
+// members too, if the grant satisfies them. Every member receives all events of the lock_session.
+// The lock_session owns this object.
 class shared_acquire final : public lock_observer,
                              public std::enable_shared_from_this<shared_acquire> {
  public:
@@ -89,25 +90,28 @@ class shared_acquire final : public lock_observer,
   // acquires, the next acquire in that group becomes the leader.
   void move_to(std::list<shared_acquire*>& list) noexcept;
 
-  // Calls f after the session's current input, if this acquire is still waiting by then.
+  // Posts a call of f, to run after the lock_session has handled its current input. The call is
+  // skipped if this acquire has stopped waiting by then.
   void later(void (shared_acquire::*f)(core::time_point));
 
-  // Starts this acquire if it leads its group. Otherwise it follows the leader, and makes no
-  // attempts of its own (E9).
+  // Starts this acquire if it is the leader: the first in its group of the owner's waiting
+  // acquires. Otherwise this acquire becomes a follower, which leaves the attempts to the
+  // leader (E9).
   void proceed(core::time_point now);
 
-  // Calls f on each acquire of this group whose role is still `idle`. Such acquires are always at
-  // the tail of the list. f may remove its argument from the list.
+  // Calls f on each acquire of this group that has not started yet (role::idle). Such acquires are
+  // always at the tail of the list. f may remove its argument from the list.
   template <class F>
   void for_idle_followers(F f);
-  // Starts the followers' own waits, once the leader's first try has failed.
+  // Starts the wait of each follower that is still idle, so that it can give up when its own wait
+  // ends. Does nothing until the leader's first try has failed.
   void start_followers(core::time_point now);
 
   void on_waiting() noexcept override;
 
-  // Passes the leader's failure on to the followers that cannot make a try of their own, for lack
-  // of time or attempts. This skips followers that arrived after the leader's try began, and errors
-  // that concern only the leader, such as `cancelled`.
+  // Fails the followers that have no time or attempts left for a try of their own, with the
+  // leader's error `why`. A follower is spared if it arrived after the leader's try began. Errors
+  // that concern only the leader, such as `cancelled`, are not passed on.
   void share_failure(const failure& why);
 
   // Makes each member count towards max_locks. The lock_session already counts for one of them.
@@ -121,8 +125,8 @@ class shared_acquire final : public lock_observer,
     return std::ranges::all_of(members_, [](const auto& member) { return member->is_signalled_; });
   }
 
-  // Cancels or releases the lock_session after its current input, because no member needs it any
-  // more.
+  // Posts a job that cancels or releases the lock_session. Call this when no member needs the lock
+  // any more.
   void end_later();
 
   void on_acquired(const grant& g) noexcept override;
@@ -156,18 +160,20 @@ class shared_acquire final : public lock_observer,
 
   void on_destroyed() noexcept override;
 
-  // The acquire's role in its group: the owner's waiting acquires, of which the first is the leader
-  // (E9). `idle`: the acquire has not started. `following`: its wait has started, but it leaves the
-  // attempts to the leader. `trying`: it is in its first try. `waiting`: its first try has failed.
+  // The acquire's role in its group. A group is a list of the owner's waiting acquires, and its
+  // first acquire is the leader (E9).
+  // - `idle`: the acquire has not started.
+  // - `following`: its wait has started, but it leaves the attempts to the leader.
+  // - `trying`: it is in its first try.
+  // - `waiting`: its first try has failed.
   enum class role : std::uint8_t { idle, following, trying, waiting };
 
   owned_lock& lock_;
   const core::lock_config config_;
   const core::time_point arrived_at_;
   const std::uint64_t arrival_;  // Numbers the owner's acquires in the order of their arrival.
-  // The `arrival_` of the owner's newest acquire, saved when this acquire begins its first try.
-  // Followers up to this number arrived before the try, so a failure of the try also counts for
-  // them.
+  // The highest `arrival_` among the owner's acquires when this acquire began its first try. If the
+  // try fails, only followers up to this number can share the failure.
   std::uint64_t last_arrival_served_ = 0;
   role role_ = role::idle;
   std::list<shared_acquire*>* list_;  // The list of its owned_lock that this object is in.
@@ -175,8 +181,8 @@ class shared_acquire final : public lock_observer,
   lock_session* session_ = nullptr;
   grant grant_{};
   std::size_t nodes_held_ = 0;
-  // How many of members_ count towards options::max_locks through this object. The first one counts
-  // through its lock_session.
+  // The units of options::max_locks that this object has reserved: one for each member except the
+  // first. The lock_session already counts for the first member.
   std::size_t reserved_capacity_ = 0;
   bool is_granted_ = false;
   bool is_expiring_ = false;
@@ -190,9 +196,9 @@ class owned_lock {
   owned_lock(loop_context& loop, session_table& sessions, std::string key, std::string name)
       : loop_(loop), sessions_(sessions), key_(std::move(key)), owner_name_(std::move(name)) {}
 
-  // Creates the session for a new acquire; the caller must then call its acquire(). It fails with
-  // `lost` while the owner still uses a lost lease of this lock, and can also fail with
-  // limit_reached, too_slow or invalid_argument.
+  // Creates the session for a new acquire. The caller must then call the session's acquire().
+  // Returns the error `lost` if the owner has lost this lock and has not yet released or destroyed
+  // the lost leases. Other possible errors are limit_reached, too_slow and invalid_argument.
   [[nodiscard]] result<reentrant_session*> enter(const core::lock_config& config,
                                                  std::shared_ptr<lock_observer> observer);
 
@@ -214,18 +220,20 @@ class owned_lock {
   loop_context& loop_;
   session_table& sessions_;
   const std::string key_, owner_name_;
-  // The acquires that hold the lock, and those that are about to end.
+  // granted_ has the acquires that hold the lock. abandoned_ has the acquires that have given up or
+  // are no longer needed, until their lock_session is destroyed.
   std::list<shared_acquire*> granted_, abandoned_;
   // The waiting acquires, in four groups: shared or not, and with or without a wait. The first
   // acquire of each group is its leader, and the others follow it.
   std::array<std::list<shared_acquire*>, 4> waiting_;
   std::uint64_t arrivals_ = 0;  // The number of acquires so far.
-  // The observers of lost leases that their holders may not have released yet.
+  // One observer for each lease that this owner has lost. The owner cannot acquire the lock again
+  // until the user has released or destroyed all of these leases (E6).
   std::vector<std::weak_ptr<lock_observer>> lost_;
 };
 
-// owned_locks: all owned_lock objects of one client. Whenever their total number has doubled, the
-// unused ones are removed.
+// owned_locks: holds all owned_lock objects of one client. It removes the unused objects each time
+// the number of objects has doubled.
 class owned_locks {
  public:
   owned_locks(loop_context& loop, session_table& sessions) noexcept

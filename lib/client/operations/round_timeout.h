@@ -11,7 +11,7 @@
 
 namespace redlock::client {
 
-// Returns the time from which the commands of the open round can no longer help.
+// Returns the time at which it becomes too late for the open round's commands to be of any use.
 [[nodiscard]] inline core::time_point last_useful_time(const core::lock_fsm& lock) noexcept {
   if (lock.is_pending()) return lock.round().deadline();
   if (lock.round().kind() == core::round_kind::release) return core::never;
@@ -27,11 +27,11 @@ class round_timeout {
     return is_moved() && lock.round().is_open() ? until_ : lock.next_timeout();
   }
 
-  // Call this after each input. If a quorum has replied but the round is undecided, it sets an
-  // earlier timeout, to check whether the remaining nodes are suspected.
+  // Call this after each input. If a quorum has replied but the round still waits for other nodes,
+  // this makes due() earlier. on_timeout() then checks whether those nodes are suspected.
   //
-  // The check waits for as long again as the quorum took to reply, since a stall may have delayed
-  // all nodes.
+  // The other nodes first get as much extra time as the quorum took to reply, since a stall may
+  // have delayed all nodes.
   void on_input(const core::lock_fsm& lock, const node_pool& nodes, core::time_point now) noexcept {
     if (lock.round().is_late()) until_ = {};
     if (is_moved() || !awaits_minority(lock) || !nodes.suspects_early()) return;
@@ -40,16 +40,18 @@ class round_timeout {
     if (now + grace < lock.round().deadline()) until_ = now + grace;
   }
 
-  // Restarts the timeout if the round's request has now been written to at least a quorum, and this
-  // write comes more than a quarter of a node timeout after the round's start.
+  // Call this when command `c` is written. A late write restarts the timeout, once the round's
+  // request has been written to a quorum. A write is late if it comes more than a quarter of a node
+  // timeout after the round's start.
   void on_write(const core::lock_fsm& lock, const core::command& c, const node_pool& nodes,
                 core::lane_id lane, core::time_point now) noexcept {
     if (!applies(lock, now) || !is_request(lock, c)) return;
     written_.insert(c.node);
     const core::lease_config& config = *lock.context().config;
     if (written_.size() >= config.quorum && now - lock.round().start() > config.node_timeout / 4) {
-      // The client has just read its sockets, so silence can be judged by the real time. The clock
-      // for timeouts may lag, and would let the writes to a minority prolong the round repeatedly.
+      // Measure the nodes' silence against `now`, which is safe because the client has just read
+      // its sockets. The timeout_clock may lag behind `now`. Silent nodes would then still count as
+      // answering, and each write to a minority could prolong the round again.
       prolong(lock, nodes.lane(lane).answering(now - config.node_timeout), now);
     }
   }
@@ -66,7 +68,8 @@ class round_timeout {
     }
     if (!applies(lock, now)) return;
     const core::node_set answering = nodes.answering_nodes(lane);
-    // A node whose connection has broken may never get this round's request (A7).
+    // Extend the round if an answering node has not been sent the request yet. Leave out the nodes
+    // whose connection broke during the round (cut_off), since they may never get the request (A7).
     const core::node_set unwritten = round.votes().pending() - written_ - round.cut_off();
     if (!(unwritten & answering).empty()) prolong(lock, answering, now);
   }
@@ -76,8 +79,9 @@ class round_timeout {
   // True if a quorum has replied, but the round still waits for other nodes. Such a round may time
   // out early (A6).
   //
-  // Always false for an adoption, since nothing would retry it after an early timeout. Also false
-  // while the round is raising its fence, since it then waits for nodes within the quorum (F2).
+  // The result is false for an adoption, since nothing would retry the adoption after an early
+  // timeout. It is also false while the round raises its fence, since the awaited nodes are then
+  // part of the quorum (F2).
   [[nodiscard]] static bool awaits_minority(const core::lock_fsm& lock) noexcept {
     const core::quorum_round& round = lock.round();
     if (!round.is_open()) return false;
@@ -93,9 +97,9 @@ class round_timeout {
     if ((votes.yes() | (votes.pending() & answering)).size() < config.quorum) return;
     until_ = now + config.effective_timeout();
   }
-  // True if late writes may extend this round. They do not extend an attempt or adoption, since
-  // those wait for room before their round opens (A1). Nor do they extend a renewal whose timeout
-  // was already reported (N3).
+  // True if late writes may extend this round. Two kinds of round are never extended. An attempt or
+  // adoption has already waited for room before its round opened (A1). A renewal that is_late() has
+  // already reported its timeout (N3).
   [[nodiscard]] static bool applies(const core::lock_fsm& lock, core::time_point now) noexcept {
     return !lock.is_pending() && lock.round().is_open() && !lock.round().is_late() &&
            now < last_useful_time(lock);

@@ -12,7 +12,8 @@
 
 namespace redlock::client {
 
-// The explanation for a lease that has expired although no node denied having its key.
+// The error text for a lease that has expired before a renewal was confirmed. No node has reported
+// the key as missing.
 inline constexpr const char* ran_out = "its time ran out before a renewal was confirmed";
 
 // The result of a successful acquire or adoption.
@@ -47,8 +48,8 @@ class lock_observer {
   // True if the user has detached the lease, so that its keys must not be released (R5).
   [[nodiscard]] virtual bool is_detached() const noexcept { return false; }
 
-  // How much of a lease is renewed. A set is renewed only `in_part` while the latest renewal of one
-  // of its resources has failed or is still pending.
+  // Says whether a renewal covers the whole lease. `in_part` applies only to a set: the latest
+  // renewal of at least one of its resources has failed or is still pending.
   enum class renewed : std::uint8_t { in_part, as_a_whole };
   // Returns false if the holder has already seen the lease expire. The lease is then lost, since an
   // expiry is final (N4).

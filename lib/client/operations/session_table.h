@@ -51,8 +51,8 @@ class session_table final : public node_pool::listener, private session_listener
                                    std::string name = {});
   [[nodiscard]] static failure too_many();
   [[nodiscard]] bool has_capacity() const noexcept { return active_ + reserved_ < max_locks_; }
-  // Reserves one unit of max_locks for something that has no session of its own, until
-  // return_capacity().
+  // Counts one more lock towards max_locks, until return_capacity() is called. This is for an
+  // acquire or lease that has no lock_session of its own.
   void reserve_capacity() noexcept { ++reserved_; }
   void return_capacity() noexcept { --reserved_; }
 

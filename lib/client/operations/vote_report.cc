@@ -14,8 +14,9 @@ std::string why_too_slow(const core::lock_operation& op, core::time_point now) {
          util::in_ms(op.config().ttl);
 }
 
-// True if the operation only presumes that the lock is held, and has no refusal from the nodes to
-// report. Either it made no attempt, or its early attempt failed without being refused (W15).
+// True if the operation presumes that the lock is held, but has no refusal from the nodes to show
+// for it. This happens if it made no attempt, or if its early attempt failed for a reason other
+// than a refusal (W15).
 bool lacks_refusal(const core::lock_operation& op) {
   if (op.attempt() == 0) return true;
   const core::ballot b = op.votes();
@@ -24,8 +25,8 @@ bool lacks_refusal(const core::lock_operation& op) {
   return op.scheduler().log().presumes_holder() && !was_refused;
 }
 
-// Returns the faults that an attempt would meet now, for an operation that gave up in a queue
-// without making one (A3, W15).
+// Returns a ballot with a fault for each node that could not vote on an attempt now. This explains
+// the failure of an operation that gave up in a queue before it made an attempt (A3, W15).
 core::ballot faults_without_attempt(const core::lock_config& config, const lane_nodes& lane,
                                     core::time_point now) {
   core::ballot b(config.nodes, config.quorum);
@@ -43,8 +44,8 @@ core::ballot faults_without_attempt(const core::lock_config& config, const lane_
   return b;
 }
 
-// Sets the text and the cause of a guarded node's answer. A guard of the ownership is the more
-// exact reason, so it hides any other guard.
+// Sets the text and the cause of a guarded node's answer. A node can have two reasons for its
+// guard. The reason that concerns a voter's owner (`ownership`) is more exact, so it is preferred.
 void name_guard(node_answer& one, const core::guard::status& guard, const std::string& remark) {
   if (guard.ownership != owner_guard::none) {
     one.cause.ownership = guard.ownership;

@@ -9,8 +9,8 @@ std::optional<core::node_id> wait_coordinator::choose_lead(const context& c) con
   return core::queue_to_join(c.nodes.lead_of(*c.key_state.key), others_at_, c.nodes.view().queues);
 }
 
-// Only a waiting operation chooses its lead now. A lease needs none until its release, and there
-// may be very many leases.
+// Chooses the lead again only if the operation is still waiting. A held lease needs no lead until
+// its release, and there may be very many leases.
 core::node_view wait_coordinator::changed_nodes_for(const context& c) noexcept {
   if (c.op.lock().is_pending()) lead_ = choose_lead(c);
   core::node_view view = nodes_for(c);
@@ -31,9 +31,10 @@ void wait_coordinator::before_early_attempt(core::early_attempt how,
   if (how == core::early_attempt::woken_reader && lead_) c.op.others().expect_others({*lead_});
 }
 
-// Prepares the hand-over. A release reserves the lock only if the operation knows of other waiters.
-// The manager may have learned of some after this acquire began, from a slow reply to its previous
-// release. So this tells the operation about them, or they would be overtaken again (W13).
+// Prepares the hand-over by telling the operation about other waiters that its manager knows of. A
+// release reserves the lock only if the operation knows of waiters, so unknown waiters could be
+// overtaken again (W13). The manager may have learned of them after this acquire began, from a slow
+// reply to its previous release.
 void wait_coordinator::before_release(const context& c) noexcept {
   find_lead(c);
   core::node_set& reserved = c.op.others().reserved;
@@ -62,8 +63,9 @@ void wait_coordinator::after_reply(const core::reply& r, const context& c) const
     return note_others(c);
   }
   // If the reply shows that another client waits on this node, record that for the manager's next
-  // operation (W13). The lead shows it by a late refusal because of a reservation. The reply to a
-  // rollback shows it by reporting waiters.
+  // operation (W13). Two kinds of reply show this. The first is the lead's refusal because of a
+  // reservation, if it arrives after this operation has stopped waiting or holding. The second is a
+  // reply to a rollback that reports waiters.
   const bool is_late_refusal = r.is_reserved && to.what == core::verb::acquire &&
                                to.node == lead_ && c.op.lock().state() >= core::lock_state::lost;
   if (is_late_refusal || (is_release && to.options.prompts_waiter && r.waiting > 0)) {
@@ -72,8 +74,8 @@ void wait_coordinator::after_reply(const core::reply& r, const context& c) const
   }
 }
 
-// Records whether the lock is held, but only if the votes prove it. For example, an attempt to
-// re-enter is refused on a free lock too (E6).
+// Records whether the lock is held, but only if the votes prove it. A refusal is not always proof:
+// an attempt that may only re-enter its owner's lock is refused on a free lock too (E6).
 void wait_coordinator::after_failed_attempt(const context& c) noexcept {
   const core::attempt_log& log = c.op.scheduler().log();
   const bool has_result = c.op.lock().round().votes().result() != core::verdict::pending;
@@ -100,9 +102,9 @@ core::blocker wait_coordinator::blocker(const key_table::key_state& e,
   return e.is_taken ? core::blocker::holder : core::blocker::unknown;
 }
 
-// Records on which nodes other clients wait. A release asks all nodes for their waiters only if the
-// operation already knew of some. Otherwise an empty result proves nothing, and must not erase what
-// another release has reported (W13).
+// Records on which nodes other clients wait. An empty set is recorded only if the operation already
+// knew of waiters, because only then did its release ask all nodes. Any other empty set proves
+// nothing, and must not erase what another release has reported (W13).
 void wait_coordinator::note_others(const context& c) const {
   const core::node_set at = c.op.others().waiters_at;
   if (!at.empty() || knew_of_others(c)) c.keys.note_others(*c.key_state.key, at);

@@ -22,9 +22,9 @@ class wait_coordinator {
     const lane_nodes& nodes;
   };
 
-  // Returns the nodes as the operation should see them. For an acquire with a wait, a denied node
-  // counts as unreachable if it may soon accept the client's credentials again. The wait then goes
-  // on (D8).
+  // Returns the state of the nodes for this operation. A denial may be temporary, for example while
+  // credentials are being rotated. An acquire with a wait sees such a node as unreachable instead
+  // of denied, so that the wait goes on (D8).
   [[nodiscard]] static core::node_view nodes_for(const context& c) noexcept {
     core::node_view view = c.nodes.view();
     if (!view.denied.empty() && c.op.config().wait > core::nanoseconds{0} &&

@@ -18,8 +18,8 @@ class cluster_witness final : public witness_link {
   void append_poll(connection& to, bool /*is_first*/) override {
     protocol::append_command(to.out(), {"CLUSTER", "NODES"});
   }
-  // A busy server reads only one TLS record between two other commands, so the polls would queue
-  // up.
+  // Polls may overlap only without TLS. Each poll is a TLS record, and a busy server reads only one
+  // record between two commands of other clients. Overlapping polls would therefore queue up.
   bool may_overlap_polls() const noexcept override { return !listed().tls; }
   void on_poll_reply(const redisReply& reply, core::time_point now) noexcept override {
     auto report = reply.type == REDIS_REPLY_STRING

@@ -20,15 +20,15 @@ class pool_listener {
  public:
   // ---- Called by a master_link ----
 
-  // Carries out what a change of the server table requires.
+  // The server table has changed. The pool carries out the effects `e` of that change.
   virtual void apply(const core::server_table::effects& e, core::time_point now) noexcept = 0;
   // The link's queue_state() has changed.
   virtual void on_queues_changed(core::time_point now) noexcept = 0;
   // The link's status() has changed.
   virtual void publish(const master_link& s) = 0;
-  // Decides whether link `s` may use the server that it has reached. So that no server votes twice,
-  // this may disconnect other links to the same server (D1). `tries` is the number of connections
-  // of `s` that have failed in a row.
+  // Decides whether link `s` may use the server that it has reached. The pool may disconnect other
+  // links to the same server, so that no server votes twice (D1). `tries` is the number of
+  // connections of `s` that have failed in a row.
   virtual core::server_table::registration register_server(core::server_id s, std::uint32_t tries,
                                                            core::time_point now) noexcept = 0;
   [[nodiscard]] virtual const std::string& name_of(core::server_id s) const noexcept = 0;
@@ -84,8 +84,8 @@ class deployment {
   [[nodiscard]] virtual route route_of(core::lane_id lane, std::size_t index) const noexcept = 0;
   // Returns the hashed ID by which witnesses name this server; 0 for a standalone node.
   [[nodiscard]] virtual std::uint64_t id_of(const protocol::identity& server) const noexcept = 0;
-  // True if link `s` may stay connected to the server with the ID `server`. It may unless the
-  // witnesses name other owners for all voters of the link.
+  // True if link `s` may stay connected to the server with the ID `server`. This requires that at
+  // least one of the link's voters is owned by that server, or has no known owner.
   [[nodiscard]] virtual bool expects(const master_link& /*s*/,
                                      std::uint64_t /*server*/) const noexcept {
     return true;

@@ -59,7 +59,8 @@ class lane_nodes {
   // Fetches the current routes from the deployments, and updates the table.
   core::node_table::effects update(core::lane_id lane, const core::server_table::effects& e,
                                    core::time_point now) noexcept;
-  // Updates view_. Returns true if the nodes that can keep a queue or send wake-ups have changed.
+  // Updates view_. Returns true if either of two sets has changed: the nodes that can keep a queue,
+  // or the nodes whose wake-ups reach this client.
   bool update_queues() noexcept;
 
   core::node_table table_;

@@ -2,8 +2,8 @@
 // Every way of moving a hash slot deletes or writes its marker, so an untouched marker shows that
 // the slot has not left the node (V11).
 //
-// Redis has one watch for all keys of a connection, and verifying it with EXEC ends it for all of
-// them.
+// The only way to check a watch is EXEC. It checks all watched keys of the connection together, and
+// then stops watching all of them.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_MARKER_WATCHER_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_MARKER_WATCHER_H
@@ -26,11 +26,11 @@ class marker_watcher final : private query {
   // Starts to watch the voter's marker, unless this same marker is already watched. Call it
   // whenever the marker is found valid.
   void watch(core::voter_id v, const core::marker& valid);
-  // The voter has moved to another server.
+  // Stops watching the voter's marker. Call this when the voter has moved to another server.
   void forget(core::voter_id v);
-  // Asks the server whether any watched marker was touched. If none was, the reply sets
-  // marker_watch::until for every voter, which records how long its marker is proven untouched.
-  // Otherwise the reply clears the watches.
+  // Sends MULTI and EXEC, to find out whether any watched marker was written or deleted. If all are
+  // untouched, the reply sets each voter's marker_watch::until to the time at which EXEC was sent.
+  // Otherwise the reply discards the unverified watches, since they prove nothing.
   void verify();
   void on_disconnected() noexcept;
 
@@ -40,8 +40,9 @@ class marker_watcher final : private query {
 
  private:
   enum step : std::uint8_t { watch_key, unwatch, multi, exec };
-  // The pipeline sorts the commands of one write by voter. All requests of this class use the first
-  // voter, so that they keep their order, and precede the marker reads of the same write.
+  // The voter that every request of this class is queued under. The pipeline sorts the commands of
+  // a write by voter. With voter 0, these requests keep their order, and come before the marker
+  // reads of the same write.
   static constexpr std::uint8_t first_voter = 0;
   struct voter {
     // The marker being watched, according to the commands sent so far.
@@ -60,7 +61,8 @@ class marker_watcher final : private query {
   const std::span<const voter_names> names_;
   std::vector<voter> voters_;
   util::ring<core::voter_id> keys_;  // The voters of the WATCH commands that are still queued.
-  // A connection's first WATCH is sent alone, so that a user without the right is denied only once.
+  // The state of a connection's first WATCH. Further WATCH commands wait for its reply, so that a
+  // Redis user without the right to WATCH is denied only once.
   enum class trial : std::uint8_t { none, sent, answered };
   trial trial_ = trial::none;
   std::vector<core::voter_id> postponed_;  // The voters whose WATCH waits for that first reply.

@@ -122,8 +122,9 @@ void master_link::on_setup_reply(const redisReply& reply, core::time_point /*now
   const core::time_point now = loop_.now();
   switch (handshake_.on_reply(reply, now)) {
     case protocol::handshake::step::more:
-      // Each reply in the second phase, which loads the scripts, gets a new connect_timeout. A
-      // distant node may have used up the first, and the scripts take several more round trips.
+      // The handshake's second phase loads the scripts, which takes several more round trips.
+      // Restart connect_timeout at each of its replies, since a distant node may have used up the
+      // time.
       if (handshake_.is_following_up()) connector_.extend_setup(now);
       break;
     case protocol::handshake::step::known:
@@ -137,7 +138,8 @@ void master_link::on_setup_reply(const redisReply& reply, core::time_point /*now
       connector_.new_connection().write(now);
       break;
     case protocol::handshake::step::failed:
-      // The status of a node that is down describes the server that was found.
+      // Keep what the failed handshake has learned about the server, so that status() can show it.
+      // A hung link keeps the data of its old connection instead.
       if (!is_hung()) server_ = new_server_;
       on_setup_failed(handshake_.error(), now);
       break;
@@ -229,7 +231,9 @@ void master_link::on_setup_failed(protocol::connect_error why, core::time_point 
     why.message = std::string(protocol::describe_member(why.is_member_of)) +
                   ": if all nodes belong together, write " + joined;
   }
-  // A replica at this address may be the hung server itself, whose votes must then not count (D2).
+  // A hung connection normally survives the failure of its replacement. But if the new connection
+  // has found a replica, end the hung connection too. That replica may be the hung server itself,
+  // and a replica's votes must not count (D2).
   if (!is_hung() || why.down_reason == answer::replica) return fail(std::move(why), now);
   connector_.retry_later(now);
   last_error_ = has_hung + ("; a new connection failed: " + why.message);
@@ -238,8 +242,8 @@ void master_link::on_setup_failed(protocol::connect_error why, core::time_point 
 
 // ---- A hung connection ----
 
-// The connection stays open, since a server that is merely slow would be too slow for a handshake
-// too. Other trouble, such as a failing lookup, can also rule out a new connection.
+// Starts a new connection, but keeps the hung one open, because the new connection may never work.
+// A server that is merely slow would be too slow for a handshake too, and the name lookup may fail.
 void master_link::on_hung(core::time_point now) noexcept {
   is_up_ = false;
   last_error_ = has_hung;
@@ -258,9 +262,9 @@ void master_link::resume(core::time_point now) noexcept {
 
 // ---- The end of a connection ----
 
-// True if the error may go away without an operator, and so must not end a wait (D8). A password or
-// certificate file that has worked before is assumed to be in the middle of a rotation. One that
-// never has is assumed to be wrong.
+// True if the error may go away without an operator, and so must not end a wait (D8). An error
+// about a password or certificate file is transient only if the link has connected before. The file
+// is then assumed to be in the middle of a rotation; otherwise it is assumed to be wrong.
 bool master_link::is_transient(const protocol::connect_error& why) const noexcept {
   if (why.is_about_file) return connects_ > 0;
   return why.is_transient || (why.is_about_credentials &&
@@ -292,8 +296,8 @@ void master_link::stop(core::time_point now) noexcept {
   disconnect("the lock_manager was closed", take_down(answer::unreachable), now);
 }
 
-// Without a `reason`, the server keeps its state in the server table, so commands go on waiting for
-// it.
+// Marks the server as down in the server table. If `reason` is empty, the server keeps its current
+// state instead, so commands go on waiting for it.
 core::server_table::effects master_link::take_down(std::optional<answer> reason) noexcept {
   return reason ? servers_.on_down(id_, *reason) : core::server_table::effects{.has_changed = true};
 }
@@ -377,7 +381,8 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
                                   core::time_point now) noexcept {
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
-  // Reset the back-off only now, since a server can accept a handshake and still fail every script.
+  // Reset the back-off here and not after the handshake, since a server can accept a handshake and
+  // still fail every script.
   connector_.backoff().reset();
   if (queues_.is_silent) set_queue_state(queues_.is_silent, false, now);
   checker_.on_script_reply(to, r, now);
@@ -391,8 +396,8 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
 bool master_link::on_clock(const std::optional<core::clock_sample>& sample,
                            core::time_point now) noexcept {
   if (!sample) servers_.on_no_clock(id_);
-  // An idle client sends no scripts, so a prompt clock sample must also show that the node can lead
-  // again (A6).
+  // A timely reply to TIME ends the node's silence, so that the node can be a lead again (A6). A
+  // reply to a script does the same, but an idle client sends no scripts.
   if (queues_.is_silent && sample && now - sample->sent < pipeline_.suspicion_time())
     set_queue_state(queues_.is_silent, false, now);
   const core::server_table::effects seen =
@@ -408,8 +413,8 @@ void master_link::on_marker_error(core::voter_id v, const redisReply& error,
   deployment_.on_marker_error(v, text, now);
   if (pipeline_.detect_redirection(error, now)) return;
   status_.count_error(id_, text);
-  // A client that may not read markers can never vote. A read-only client stays connected, since it
-  // can inspect locks without them.
+  // If the client may not read markers, this server's votes can never count, so fail the
+  // connection. A read-only client stays connected, since it can inspect locks without markers.
   if (!protocol::is_denied(error)) return;
   if (settings_.read_only_setup) {
     server_.marker_denial = text;

@@ -5,8 +5,10 @@
 // of a Sentinel group or a cluster has no address at first, and gets a new one when its master
 // changes.
 //
-// A hung connection stays in use until a new one has finished its handshake, or until it answers
-// after all (D5). The new one carries no lock command, and changes nothing here, before the switch.
+// A hung connection stays open while a new connection is set up (D5). If the hung connection
+// answers first, the link keeps it. If the new handshake finishes first, the link switches over.
+// Before the switch, the new connection carries no lock command, and does not change what the link
+// knows about the server.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_MASTER_LINK_H
@@ -47,7 +49,7 @@ class master_link final : private connector::listener,
     bool is_loading_scripts = false;  // True while its first handshake is loading the scripts.
   };
 
-  // Where a master of a Sentinel group or a cluster is. All fields but `address` may be empty.
+  // The location of a master of a Sentinel group or a cluster. Only `address` is required.
   struct location {
     server_address address;
     server_address name = {};       // The address to show in messages and metrics.
@@ -60,8 +62,8 @@ class master_link final : private connector::listener,
 
   // Connects to a standalone node. Call it once; the link reconnects by itself.
   void connect(core::time_point now) noexcept;
-  // From now on, the link carries these voters' commands to this address. It reconnects if the
-  // address has changed, or if the connected server has owned none of the voters for a witness
+  // Assigns an address and its voters to this link. The link reconnects if the address has changed.
+  // It also reconnects if the connected server has owned none of the voters for a whole witness
   // window.
   void serve(const location& at, std::vector<core::voter_id> voters, core::time_point now) noexcept;
   // Disconnects, and forgets the address. `why` explains why no master is known for these voters.
@@ -124,7 +126,8 @@ class master_link final : private connector::listener,
   [[nodiscard]] core::nanoseconds round_trip() const noexcept {
     return pipeline_.current_load().latency;
   }
-  // Returns the facts for the message about a request that has timed out after `limit`.
+  // Returns the time limit and round trip to show in the error text for a request that has timed
+  // out after `limit`.
   [[nodiscard]] detail::answer_cause cause_of_timeout(core::nanoseconds limit) const noexcept;
   // Returns why `durable=1` is ignored for this server; empty if the setting is not ignored.
   [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
@@ -235,8 +238,8 @@ class master_link final : private connector::listener,
   bool was_replica_ = false;
   std::uint64_t connects_ = 0;     // The number of successful handshakes.
   core::time_point role_asked_{};  // When read_role() last sent a command.
-  // When the connected server began to differ from the one that the witnesses name for this link;
-  // `never` if it does not differ.
+  // The time since which the link has been connected to a server other than the owner that the
+  // witnesses name; `never` while there is no such mismatch.
   core::time_point unexpected_since_ = core::never;
 
   connector connector_{loop_, settings_, *this};

@@ -77,8 +77,9 @@ void node_pool::send_inspect(core::lane_id l, sender& from, core::node_id n, ins
   enqueue({&from, {.node = n}, l, kind});
 }
 
-// True if the command may wait for its node to come up. Only an inspection waits for a reconnect.
-// A lock command must not, since the new server may have voted in its round as another node (D1).
+// True if the command may wait for its node to come up. Any command may wait for a node that is
+// still connecting, but only an inspection may wait for a reconnect. A reconnect can lead to
+// another server, which may already have voted in the command's round as another node (D1).
 bool node_pool::may_wait(const deferred_command& p) const noexcept {
   const core::node_availability& known = lanes_[p.lane].table().known();
   return (p.inspection ? known.expected() : known.connecting).contains(p.command.node);
@@ -129,9 +130,8 @@ bool node_pool::flush(core::time_point now) noexcept {
   for (const auto& s : links_) s->commands().flush(now);
   const core::time_point written = loop_.now();
   loop_.timeouts().on_written(queued, written, settings_.node_timeout);
-  // Report the write again, this time against the shortest silence after which a node is suspected.
-  // A pause of the client can be too short to time out a round, but long enough to make the nodes
-  // look suspected (A6).
+  // Check the delay of the write against suspicion_min as well. A pause of the client can be too
+  // short to time out a round, but long enough to make the nodes look suspected (A6).
   loop_.timeouts().on_written(queued, written, settings_.suspicion_min);
   return true;
 }
@@ -228,11 +228,11 @@ core::server_table::registration node_pool::register_server(core::server_id s, s
   return a;
 }
 
-// Works out which node has sent a wake-up. In a cluster, the hash tag in the key identifies the
-// node.
+// Passes a wake-up on to the listener, together with the ID of the node that sent it. In a cluster,
+// the hash tag in the message's key identifies the node, and is removed from the key.
 //
-// `entry` is also the ID of the entry's first node. This holds because an entry with several voters
-// must be the only entry in the node list.
+// `entry` is an index into the node list, but also serves as a node ID here. That works because
+// each entry has exactly one node, unless it is the only entry in the list.
 void node_pool::on_wakeup(std::size_t entry, const protocol::wakeup_message& m,
                           core::time_point now) noexcept {
   const endpoint& from = settings_.nodes[entry];

@@ -45,16 +45,16 @@ class node_pool final : private timer, private pool_listener {
   }
   [[nodiscard]] const lane_nodes& lane(core::lane_id l) const noexcept { return lanes_[l]; }
 
-  // These two queue a command until the next flush(). REQUIRES: its node is up or connecting. A
-  // lock command may also be for a hung node, and an inspection for a reconnecting one.
+  // send() and send_inspect() queue a command until the next flush(). REQUIRES: the node is up or
+  // connecting. send() also accepts a hung node, and send_inspect() a reconnecting node.
   void send(core::lane_id l, sender& from, const core::command& c, core::time_point now);
   void send_inspect(core::lane_id l, sender& from, core::node_id n, inspect_kind kind,
                     core::time_point now);
   // Writes the queued commands of all links. Returns false if there was nothing to write.
   bool flush(core::time_point now) noexcept;
 
-  // True if no connected server has commands left to answer. With suspects_early(), suspected
-  // servers are ignored, as long as each lane has a quorum of idle nodes (A6).
+  // True if no connected server has commands left to answer. If suspects_early() is true, it is
+  // enough that all busy servers are suspected and each lane has a quorum of idle nodes (A6).
   [[nodiscard]] bool is_idle() const noexcept;
   [[nodiscard]] bool suspects_early() const noexcept { return settings_.suspects_early(); }
   // Returns when all of `nodes` will be suspected, unless one answers first (A6). A node that is
@@ -117,14 +117,14 @@ class node_pool final : private timer, private pool_listener {
   // One for each server_id. Links are reused, but never removed.
   std::vector<std::unique_ptr<master_link>> links_;
   std::vector<lane_nodes> lanes_;
-  // When the next guard or confirmation of any lane ends.
+  // The next time at which a guard ends or an owner's confirmation expires, in any lane.
   core::time_point update_at_ = core::never;
   std::vector<deferred_command> deferred_;
   const std::string channel_;
   // True once any acquire has joined a queue, so that the links subscribe.
   bool has_waited_ = false;
   core::server_id write_first_ = 0;  // The link that the next flush() writes first.
-  // When the oldest command since the last flush() was queued.
+  // When the first command after the last flush() was queued; `never` if none has been queued.
   core::time_point queued_since_ = core::never;
   core::time_point median_at_{};  // The `now` for which median_time_ was computed.
   std::uint64_t median_time_ = 0;

@@ -14,7 +14,8 @@ namespace {
 // allowed ttl_limit, so a note lasts as long as any lease of a client with a limit.
 constexpr core::milliseconds note_lifetime = std::chrono::seconds{60};
 
-// How long inspections leave out a command that was denied. A new right takes effect after that.
+// How long inspections skip a command after the server has denied it. If an operator then allows
+// the command, the client uses it again within this time.
 constexpr core::nanoseconds denial_pause = std::chrono::minutes{1};
 
 std::string duration_text(core::milliseconds t) {

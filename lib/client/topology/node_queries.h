@@ -149,7 +149,8 @@ class inspect_reader final : private query {
     counter_denied_until_ = length_denied_until_ = entries_denied_until_ = {};
   }
 
-  // These are false for a while after a denial, since each further one would go into the ACL log.
+  // Each of the next three functions returns false for a while after the server has denied its
+  // command. Repeating a denied command would fill the server's ACL log.
   [[nodiscard]] bool may_read_counter(core::time_point now) const noexcept {
     return now >= counter_denied_until_;
   }
@@ -161,9 +162,9 @@ class inspect_reader final : private query {
   }
 
  private:
-  // Says which reply is expected. A request gets one or more replies. Its last reply is one of the
-  // first four, and completes the result. The replies `key_left`, `value` and `counter` come
-  // earlier.
+  // Says which reply is expected. A request gets one or more replies. The first four values stand
+  // for the last reply of a request, which completes its result. The other three stand for replies
+  // that come before the last one.
   enum step : std::uint8_t {
     value_again,
     hash_fields,

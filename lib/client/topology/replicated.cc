@@ -120,8 +120,9 @@ std::optional<std::uint64_t> replicated::connected_master_at(
     const server_address& at) const noexcept {
   const auto found = std::ranges::find(links_, at, &master_link::address);
   if (found == links_.end() || (*found)->awaits_first_handshake()) return {};
-  // Another address would end the connection. So the present one keeps its standing during a first
-  // reconnect, and while a hung server may merely be slow (A7, D5).
+  // A result of 0 could make the client switch to another address, which would end this link's
+  // connection. So the link still counts as connected during its first reconnect (A7). It also does
+  // while it is hung for less than a witness window, since the server may merely be slow (D5).
   const master_link& link = **found;
   const bool may_be_slow =
       link.is_hung() && link.commands().silent_since() > loop_.now() - guard_config_.witness_window;
@@ -165,8 +166,8 @@ void replicated::start_marker_action(core::voter_id id, core::time_point now) no
   }
 }
 
-// True once commands need no longer wait for this voter: it is ready to vote, or no outstanding
-// reply could make it ready.
+// True once commands can stop waiting for this voter. Either the voter is ready to vote, or the
+// client expects no further reply that could make it ready.
 bool replicated::is_discovered(const voter& v, core::time_point now) const noexcept {
   if (v.link->address().host.empty()) return !witnesses_.awaits_first_replies();
   if (!v.link->is_up()) return !v.link->awaits_first_handshake() && !v.link->is_reconnecting();

@@ -33,8 +33,8 @@ class sentinel_witness final : public witness_link {
 
   void append_poll(connection& to, bool is_first) override {
     if (is_first) {
-      // Identify the Sentinel, so that one with two addresses counts once. Unlike its run ID, this
-      // ID survives a restart.
+      // Ask for the Sentinel's ID, so that a Sentinel with two addresses counts only once. Unlike
+      // the run ID, this ID survives a restart.
       protocol::append_command(to.out(), {"SENTINEL", "MYID"});
       id_.reset();
       memory_ = protocol::sentinel_memory(guard_config_.witness_window);
@@ -64,8 +64,8 @@ class sentinel_witness final : public witness_link {
     }
   }
 
-  // Only a permanent denial lets the client go on without the Sentinel's peers (V10). Any other
-  // error fails the poll.
+  // Handles the reply to SENTINEL SENTINELS, which lists the Sentinel's peers. After a permanent
+  // denial, the client goes on without the peers (V10). Any other error fails the poll.
   void on_peers(const redisReply& reply, core::time_point now) noexcept {
     if (reply.type == REDIS_REPLY_ARRAY) {
       peers_ = protocol::read_sentinel_peers(reply);
@@ -84,7 +84,8 @@ class sentinel_witness final : public witness_link {
                        config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
 
-  // Any Sentinel will do only if a majority of the whole group must agree with it (V10).
+  // The link may switch to another Sentinel behind the same host name only if it asks for the
+  // peers. A majority of the whole group must then agree with whichever Sentinel it reaches (V10).
   bool may_change_witness() const noexcept override { return asks_for_peers_; }
 
   const core::guard_config& guard_config_;

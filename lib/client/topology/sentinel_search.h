@@ -29,9 +29,9 @@ class sentinel_search {
   // Resolves the URI's host names again, at most once in a witness window.
   void refresh_names(core::time_point now);
 
-  // True while a new client is checking for Sentinels that the URI does not list (V10). It checks
-  // if the listed Sentinels report no others, since they may have forgotten some. No term is
-  // confirmed during the check.
+  // True while a new client is checking for Sentinels that the URI does not list (V10). The check
+  // is needed when the listed Sentinels report no others, since they may have forgotten their
+  // peers. No term is confirmed during the check.
   [[nodiscard]] bool is_probing() const noexcept { return is_probing_ && !needs_peers(); }
   // The witness_group calls this once every address in addresses() has replied or failed.
   void end_probe() noexcept { is_probing_ = false; }

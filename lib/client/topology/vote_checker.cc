@@ -44,8 +44,8 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
   if (r.step == marker_read) return gate_.require_check(r.voter);
   std::string& out = pipeline_.out();
   if (r.step == marker_write) {
-    // Several write requests for one voter can be queued, but only the latest command is kept. If
-    // it is gone, an earlier request has already sent it.
+    // Several requests to write this voter's marker can be queued, but writes_ keeps only the
+    // latest command. An empty string means that an earlier request has already sent that command.
     if (writes_[r.voter].empty()) return;
     out += std::exchange(writes_[r.voter], {});
   } else {

@@ -45,7 +45,7 @@ class vote_checker final : private query {
   void read_marker(core::voter_id v) {
     pipeline_.enqueue({.plain = this, .voter = v, .step = marker_read});
   }
-  // Each of these two also reads the marker again after the write.
+  // write_marker() and carry_marker() also queue a read of the marker, after the write.
   void write_marker(core::voter_id v, std::uint64_t epoch, core::milliseconds wait);
   void carry_marker(core::voter_id v, std::uint64_t epoch, const core::marker& old,
                     core::milliseconds deadline);

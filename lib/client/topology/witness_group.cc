@@ -6,12 +6,14 @@
 namespace redlock::client {
 namespace {
 
-// A message gives at most this many reasons, and as many witnesses for each, to stay readable.
+// To stay readable, an error message lists at most this many reasons, and at most this many
+// witnesses for each reason.
 constexpr std::size_t failures_named_max = 3;
 // Bounds the extra connections that a client opens when no master replies.
 constexpr std::size_t replicas_polled_max = 8;
 
-// Describes the failure of the first witness, and removes all that have the same one.
+// Removes the first witness from `failed`, along with all others that have the same error message.
+// Returns their names, followed by that message.
 std::string take_same_failures(std::vector<const witness_link*>& failed) {
   const std::string reason = failed.front()->failure()->message;
   const auto is_same = [&reason](const witness_link* s) { return s->failure()->message == reason; };
@@ -68,9 +70,9 @@ void witness_group::poll_soon(core::time_point now) noexcept {
 // Polls each witness, and replaces its connection if that may be stale. A connection is stale if
 // its address now belongs to another server.
 //
-// If the deployment is_stuck(), all connections may be stale. Otherwise a connection may be stale
-// if it works while the master_link to the same address fails. Connections are replaced only after
-// such signs have lasted for two witness windows.
+// There are two signs of a stale connection. If the listener is_stuck(), every connection may be
+// stale. A single connection may be stale if it works while the master_link to the same address
+// fails. Connections are replaced only after such signs have lasted for two witness windows.
 void witness_group::poll_or_reconnect(core::time_point now) {
   const bool is_stuck = listener_.is_stuck(now);
   const auto is_suspect = [&](const auto& s) {
@@ -114,7 +116,8 @@ protocol::reachability witness_group::reachability_of(std::uint64_t master,
   const witness_link* const witness = found != links_.end() ? found->get() : nullptr;
   const std::optional<std::uint64_t> voter = listener_.connected_master_at(at);
   if (voter.value_or(0) != 0 && voter != master) return failed;
-  // A witness's old connection says nothing for an address at which all new connections fail.
+  // The address counts as gone if new connections to it fail, both for polls and for the
+  // master_link. An old polling connection that still works does not make it reachable.
   const bool is_gone = witness != nullptr && witness->refuses_connections() && voter == 0U;
   if (witness != nullptr && witness->server() == master && !is_gone) return reachable;
   const bool polls_fail = witness != nullptr && (witness->server() != 0 || witness->failure() ||

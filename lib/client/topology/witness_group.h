@@ -114,8 +114,8 @@ class witness_group final : private timer {
   std::vector<server_address> replicas_;  // Some replicas from the latest reply that named any.
   core::time_point polled_at_{};
   core::time_point next_poll_ = core::never;
-  // When to reconnect to the witnesses whose connections seem outdated; `never` if none does. A
-  // connection is outdated if its address now belongs to another server.
+  // When to replace the witness connections that seem stale; `never` if all seem fine. A connection
+  // is stale if its address now belongs to another server.
   core::time_point reconnect_at_ = core::never;
   // Fires when a witness's first connection becomes overdue.
   member_timer<witness_group, &witness_group::on_witness_failed> slow_timer_{*this};

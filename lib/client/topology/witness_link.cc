@@ -34,15 +34,18 @@ void witness_link::stop() noexcept {
 
 // ---- New connections ----
 
-// The name may lead to several Sentinels, of which this one may be cut off from its peers. So the
-// new connection goes to the next address, if the witness may change (V10).
+// The host name may lead to several Sentinels, and the connected Sentinel may be cut off from its
+// peers. So the new connection tries the name's next address, if may_change_witness() allows
+// that (V10).
 void witness_link::reconnect(core::time_point now) noexcept {
   if (!connector_.has_connection()) return;
   if (may_change_witness()) connector_.set_first_address(first_address::next);
   connector_.replace(now);
 }
 
-// A replacement must pass a trial login first, since the state of a poll belongs to one connection.
+// Sends the first poll on the new connection. If an old connection is still open, this sends only a
+// trial login, and the old connection stays until that login succeeds. The link cannot poll on
+// both, since it keeps the state of the polls for only one connection.
 void witness_link::on_connected(core::time_point now) noexcept {
   if (!connector_.has_connection()) return send_first_poll(now);
   protocol::append_auth(connector_.new_connection().out(), connector_.login());
@@ -110,9 +113,10 @@ void witness_link::send_poll(connection& to, step first_reply, core::time_point 
   to.write(now);
 }
 
-// A confirmation counts from when its poll was sent (V4). If each poll waited for the previous
-// reply, a master that takes half the witness window would leave gaps. So a slow one gets further
-// polls, until the oldest is too old to confirm anything.
+// Sends another poll while earlier polls are unanswered, unless the oldest is already too old to
+// confirm an owner. A confirmation lasts for one witness window from when its poll was sent (V4).
+// Without overlapping polls, a master that takes half a window to reply would leave gaps between
+// the confirmations.
 void witness_link::poll_again(core::time_point now) noexcept {
   if (connector_.has_connection() && now - polled_at() < settings_.guards[entry_].witness_window)
     send_poll(connector_.connection(), step::poll, now);
@@ -156,7 +160,8 @@ void witness_link::on_report(protocol::topology_report report, core::time_point 
   }
   if (!connector_.has_connection()) connector_.use_new_connection(now);
   if (is_hung()) connector_.stop_replacing();
-  // After a broken connection, return to this witness, since the first address may be useless.
+  // Choose where to reconnect if this connection breaks. A link that may change its witness returns
+  // to the current address, since the host name's first address may lead to a useless witness.
   if (!connector_.is_trying()) {
     connector_.set_first_address(may_change_witness() ? first_address::same
                                                       : first_address::as_resolved);
@@ -210,8 +215,8 @@ void witness_link::on_time(core::time_point now) noexcept {
   connector_.replace(now);
 }
 
-// The end of a healthy connection is no failure of the witness, unless the first reconnect fails
-// too (A7).
+// If a healthy connection breaks, the link reconnects without reporting a failure. The witness
+// counts as failed only if that reconnect fails too (A7).
 void witness_link::on_broken(protocol::connect_error why, core::time_point now) noexcept {
   if (failure_ || !connector_.is_healthy(now)) return fail(std::move(why), now);
   forget_polls();

@@ -104,9 +104,11 @@ class witness_link : private connector::listener, private timer {
   virtual void append_poll(connection& to, bool is_first) = 0;
   virtual void on_poll_reply(const redisReply& reply, core::time_point now) noexcept = 0;
   virtual void explain_denied_login(protocol::connect_error& /*why*/) const {}
-  // True if any of the host name's addresses will do, although they lead to different witnesses.
+  // True if the link may use any IP address of its host name, even though each address may lead to
+  // a different witness.
   [[nodiscard]] virtual bool may_change_witness() const noexcept { return false; }
-  // True if a poll is a single command, so that several may await their replies.
+  // True if a poll may be sent while earlier polls are unanswered. This requires that a poll is a
+  // single command.
   [[nodiscard]] virtual bool may_overlap_polls() const noexcept { return false; }
 
   void poll_again(core::time_point now) noexcept;

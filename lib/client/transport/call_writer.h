@@ -47,8 +47,8 @@ class call_writer {
   std::string* out_;
   bool allows_batches_ = false;
   bool has_missed_batch_ = false;
-  // The kind of batch that the previous script call could have joined. It is set only while batches
-  // are not allowed, to detect a missed batch.
+  // While batches are not allowed: the kind of batch that the previous script call could have
+  // joined. If the next call has the same kind, append() sets has_missed_batch_.
   std::optional<protocol::batch_kind> previous_;
   protocol::batch_writer batch_;
   // The script of the open batch's first item.

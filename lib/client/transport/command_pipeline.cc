@@ -9,13 +9,14 @@ namespace {
 
 // A write is sent once it has this many bytes, so that the node can start on a long burst.
 constexpr std::size_t write_max = std::size_t{64} * 1024;
-// The most commands in one write to a cluster node. Each voter needs its own batches, so if the
-// node owns 32 voters, a full write has about 32 commands for each batch.
+// The most commands in one write to a cluster node. A batch holds the commands of only one voter.
+// For a node that owns 32 voters, this limit allows batches of about 32 commands.
 constexpr std::size_t unsorted_max = 1024;
 // A healthy node's replies can vary by this much.
 constexpr core::nanoseconds reply_jitter = core::milliseconds{4};
-// The longest wait of a renewal for others to share its TLS record, since the delay may instead be
-// in the network. It exceeds the commands of 1.2 s that a lease is meant to survive.
+// The longest time that a renewal is held back to share a TLS record with other renewals. A limit
+// is needed because a late reply may be due to the network, and not to a busy server. A lease
+// should survive other clients' commands that take 1.2 s each, so the limit is above that.
 constexpr core::nanoseconds record_wait_max = core::milliseconds{1500};
 
 }  // namespace
@@ -129,16 +130,18 @@ inline void command_pipeline::write_out(core::time_point now) noexcept {
   if (is_open_ && connection_->is_blocked()) blocked_at_ = now;
 }
 
-// True for a renewal while the node is far slower than the send window allows. The cause is then
-// not this client's load, and a narrow window would only lose the leases that wait behind it (A2).
+// True if a command of priority `r` may be written although the send window is full. Only a renewal
+// may, and only while a reply is later than this client's own load can explain. Holding renewals
+// back would not speed up such a node, and would lose their leases (A2).
 bool command_pipeline::may_pass_window(send_priority r, core::time_point now) noexcept {
   return r == send_priority::renewals && window_.under_way() < send_window::most &&
          !pending_.empty() && now - pending_.front().at > window_.slowest_own_reply();
 }
 
-// Each write is a TLS record, and Redis reads only one record of a connection between two commands
-// of other clients. So while a node is late with two writes, renewals and refills are collected for
-// the next one (A2).
+// True if a renewal or refill should stay queued, to share one TLS write with later commands. This
+// applies while at least two writes are unanswered and the oldest is late. Each write is a TLS
+// record, and Redis reads only one record from this client between two commands of other clients.
+// Many small writes would therefore queue up on a busy server (A2).
 bool command_pipeline::waits_to_share_a_record(send_priority r, core::time_point now) noexcept {
   if (!saves_records_ || pending_.empty() || r == send_priority::urgent ||
       queue_.size_of(send_priority::acquires) > 0) {
@@ -165,8 +168,8 @@ void command_pipeline::note_renewal_delay(bool are_held_back, core::time_point n
 // Collects a request for append_by_slot(). A request with a sender counts towards the send window
 // at once, so that flush() stops when the window is full.
 //
-// A request without a sender, such as a marker read, counts only once it is written. Otherwise a
-// small window could let fewer of them out than the regular health checks add.
+// A request without a sender, such as a marker read, counts only once it is written. Otherwise,
+// with a small window, the health checks could queue such requests faster than they are written.
 void command_pipeline::add_unsorted(const request& req) {
   if (req.from != nullptr) window_.add(req.priority);
   unsorted_.push_back(req);
@@ -237,8 +240,9 @@ inline command_pipeline::sent command_pipeline::take_answered() noexcept {
 }
 
 void command_pipeline::on_event_end() noexcept {
-  // A server cannot answer a command that it has only in part. So if it owes replies only to a
-  // write that was blocked, its silence counts from when the client went on with that write (A4).
+  // A full socket may have interrupted a write, and the server cannot answer an incomplete command.
+  // If no reply to an earlier write is pending, count the server's silence from when the client
+  // continued the interrupted write (A4).
   if (!pending_.empty() && pending_.front().at >= blocked_at_) {
     waiting_since_ = std::max(waiting_since_, connection_->resumed_at());
   }
@@ -360,8 +364,8 @@ inline void command_pipeline::deliver(const protocol::node_reply& r,
 // with the script's text, or as single commands. In that case, keeps the call's commands for a
 // resend.
 //
-// An error about keys proves that no command of a batch has run, because a running batch script
-// catches all errors.
+// A batch script catches all errors while it runs. So if a whole batch fails with an error about
+// its keys, the script never started, and none of its commands has run.
 bool command_pipeline::reject_call(std::size_t items, const redisReply& error) noexcept {
   const bool is_batch = items > 1;
   if (protocol::is_unknown_script(error)) {
@@ -422,8 +426,9 @@ void command_pipeline::publish_load() noexcept {
   listener_.on_load_changed();
 }
 
-// Watches a node that owes replies. If it is late or suspected, it stops being a lead (A6). If it
-// has hung, the listener prepares another connection (D5).
+// Checks a node that owes replies, and tells the listener if the node is silent. A node that is
+// late or suspected stops being a lead (A6). For a hung node, the listener sets up another
+// connection (D5).
 void command_pipeline::on_time(core::time_point now) noexcept {
   if (pending_.empty()) return connection_->trim();
   // Renewals that were held back may be due by now.

@@ -57,9 +57,9 @@ class query {
   ~query() = default;
 };
 
-// resend_list: holds the commands that a node has rejected without running them, until all later
-// commands are answered. Only then is it known which can be resent without changing the order of
-// the commands on a key (B3).
+// resend_list: holds the commands that a node has rejected without running them. They stay here
+// until the node has answered all later commands. Those replies show which commands can be resent
+// without changing the order of the commands on a key (B3).
 template <class Command>
 class resend_list {
  public:
@@ -117,8 +117,8 @@ class command_pipeline final : private timer, private query {
     virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
     // The node is late with a reply, or suspected (A6).
     virtual void on_silence(core::time_point now) noexcept = 0;
-    // The node has been silent for hung_timeout (D5). The pipeline stays open, but watches the node
-    // again only after resume().
+    // The node has been silent for hung_timeout (D5). The pipeline stays open, but stops checking
+    // the node for silence until resume() is called.
     virtual void on_hung(core::time_point now) noexcept = 0;
     virtual void on_load_changed() noexcept = 0;
     virtual void on_pending_changed(std::size_t commands) noexcept = 0;
@@ -143,8 +143,8 @@ class command_pipeline final : private timer, private query {
     loop_.set_timeout(*this, now + suspicion_time());
   }
   void close() noexcept;
-  // Ends all commands that have not been written with answer::unsent. Their senders may queue new
-  // ones.
+  // Reports answer::unsent for every command that is still queued. The senders may queue new
+  // commands during this call.
   void fail_queued(std::string_view why, core::time_point now) noexcept;
   // Like fail_queued(), but also ends the written commands, with answer::unreachable. REQUIRES: the
   // pipeline is closed.
@@ -170,8 +170,8 @@ class command_pipeline final : private timer, private query {
   void on_unexpected_reply(core::time_point now) noexcept {
     listener_.fail({"the server's reply does not belong to the command"}, now);
   }
-  // Lifts the send window for releases and last extensions. The client is closing, so any that were
-  // held back would never be sent.
+  // Call this when the client closes. Releases and last extensions then ignore the send window,
+  // since a command that was held back would never be sent.
   void on_closing() noexcept {
     window_.lift_for_closing();
     saves_records_ = false;
@@ -199,7 +199,7 @@ class command_pipeline final : private timer, private query {
     return std::max(ahead, attempts) < window_.size() && !connection_->is_blocked() &&
            (retries == 0 || retries < window_.size_for_retries());
   }
-  // Returns since when the node has owed a reply and sent nothing; `never` if it owes none.
+  // Returns when the node's silence began; `never` if the node owes no reply.
   [[nodiscard]] core::time_point silent_since() const noexcept {
     return pending_.empty() ? core::never : std::max(waiting_since_, connection_->heard_at());
   }
@@ -222,8 +222,9 @@ class command_pipeline final : private timer, private query {
     std::uint32_t position = 0;
     core::time_point at{};  // When it was written.
   };
-  // A command that the node did not run, but may accept when it is resent differently: with the
-  // script's text, outside a batch, or without the queue's key (B3).
+  // A command that the node has rejected without running it. The node may accept the command in
+  // another form: with the script's text, outside a batch, or without the key of the waiters'
+  // queue (B3).
   struct rejected {
     request req;
     bool was_batched = false;

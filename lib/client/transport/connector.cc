@@ -114,8 +114,8 @@ void connector::on_route(platform::route found, core::time_point now) noexcept {
       now);
 }
 
-// This only reorders the result of the latest lookup. An address that the name no longer has is
-// never tried, since another server may have taken it.
+// Rotates the addresses from the latest lookup as first_address_ asks. The previous address is
+// never added if the lookup lacks it, since another server may have taken that address.
 void connector::order_addresses() noexcept {
   std::vector<std::string>& hosts = route_.hosts;
   if (first_address_ == first_address::as_resolved || hosts.size() != route_.addresses.size())

@@ -47,8 +47,9 @@ class reconnect_backoff {
   std::uint32_t failures_ = 0;
 };
 
-// Which of a name's addresses a new connection tries first. The last two refer to the address of
-// the latest connection in use, and apply only if the name still has that address.
+// Says which IP address of a host name a new connection tries first. `as_resolved`: the first in
+// the lookup's result. `same`: the address that was last in use. `next`: the address after that
+// one. If the lookup lacks the address that was last in use, `as_resolved` applies.
 enum class first_address : std::uint8_t { as_resolved, same, next };
 
 // Thread safety: the loop thread. A connector must live until the loop is closed.
@@ -84,7 +85,8 @@ class connector final : private timer {
   // Starts to connect. The listener may be called before this returns. REQUIRES: the connector is
   // new or stopped.
   void start(platform::route_request to, core::time_point now) noexcept;
-  // Both close both connections. back_off() reconnects after a pause, and stop() does not.
+  // back_off() and stop() close the connection in use and the new connection. back_off() then
+  // reconnects after a pause.
   void back_off(core::time_point now) noexcept;
   void stop() noexcept;
   // Sets the names for TLS, from the next lookup on.
@@ -98,14 +100,15 @@ class connector final : private timer {
   // Starts a new connection, unless one is being set up or planned. The listener may be called
   // before this returns. REQUIRES: has_connection().
   void replace(core::time_point now) noexcept;
-  // Both close the new connection. Only retry_later() makes another, after a pause.
+  // retry_later() and stop_replacing() close the new connection. retry_later() then starts another
+  // one after a pause.
   void retry_later(core::time_point now) noexcept;
   void stop_replacing() noexcept;
   // Tries the host name's next address. Returns false if there is none.
   //
-  // If none of the remaining addresses answers, the listener's on_setup_failed() is called,
-  // possibly before this function returns. It receives `why`, unless an address that was tried
-  // before has already given an error. The first such error is then reported instead.
+  // If all remaining addresses fail to connect, the listener's on_setup_failed() is called,
+  // possibly before this function returns. It receives the first error that a server has given:
+  // either `why`, or the error from an earlier address.
   [[nodiscard]] bool try_elsewhere(const protocol::connect_error& why,
                                    core::time_point now) noexcept;
   // Gives the set-up a new connect_timeout.
@@ -127,12 +130,13 @@ class connector final : private timer {
   // ---- The connection in use ----
 
   [[nodiscard]] bool has_connection() const noexcept { return used_since_ != core::never; }
-  // The object changes with each use_new_connection().
+  // Returns the connection in use. This is a different object after each use_new_connection().
   [[nodiscard]] client::connection& connection() noexcept { return ends_[in_use_].link; }
   void close_connection() noexcept;
-  // True if the connection has proved itself, so that the next one will probably work too. It has
-  // done so if the listener has reset the back-off, or if it has outlasted the longest pause. A
-  // server that closes each connection sooner therefore gets no more than about one a second.
+  // True if the connection in use has worked well, so that a reconnect will probably work too. This
+  // holds if the back-off has counted no failure since its last reset, or if the connection has
+  // lasted for the longest back-off pause (1 s). The back-off keeps growing for a server that
+  // closes each connection sooner, which limits it to about one connection a second.
   [[nodiscard]] bool is_healthy(core::time_point now) const noexcept {
     return has_connection() &&
            (backoff_.failures() == 0 || now - used_since_ >= reconnect_backoff::longest);
@@ -140,7 +144,7 @@ class connector final : private timer {
   // Resolves the name again, and leaves the connection open. Calls `then` if the lookup succeeds
   // and the same connection is still in use.
   void look_up_again(std::function<void(const platform::route&)> then);
-  // Its IP address; empty if no name was resolved.
+  // The IP address of the connection in use; empty if no name was resolved.
   [[nodiscard]] const std::string& host() const noexcept { return host_; }
   [[nodiscard]] const std::any& address() const noexcept { return address_; }
 
@@ -150,7 +154,8 @@ class connector final : private timer {
  private:
   enum class state : std::uint8_t { idle, resolving, connecting, setting_up, backing_off };
 
-  // One of the two connections. It passes its events on according to its present role.
+  // One of the connector's two connections. It forwards its events to different handlers, depending
+  // on whether it is the connection in use or the new connection.
   struct end final : client::connection::listener {
     explicit end(connector& of) : owner(of), link(of.loop_.event_loop(), *this) {}
     [[nodiscard]] bool is_in_use() const noexcept { return this == &owner.ends_[owner.in_use_]; }
@@ -208,9 +213,9 @@ class connector final : private timer {
 // name_check: finds out whether the host name of an open connection now leads to another server
 // that is running.
 //
-// The check tries the new address first, so that a working connection is never given up for a dead
-// address. Giving it up would also block the old server. That server would stay registered to this
-// entry of the node list, so no other entry could use it (D1).
+// The check connects to the new address before it reports a move, so that a working connection is
+// never given up for a dead address. That would also block the old server: it would stay registered
+// to this entry of the node list, and no other entry could use it (D1).
 //
 // Thread safety: the loop thread. The object must live until the loop is closed.
 class name_check final : private connection::listener {

@@ -24,8 +24,8 @@ class send_window {
   // At most this many background commands are under way, so that they leave room for others.
   static constexpr std::size_t background_max = 256;
 
-  // `least` is the initial size. The window shrinks below this size only if a reply takes more than
-  // delay_max_ longer than the shortest round trip.
+  // `least` is the initial size, and normally also the minimum. The window shrinks further only if
+  // a reply exceeds the shortest round trip by more than the acceptable queueing delay, delay_max_.
   send_window(std::size_t least, core::nanoseconds node_timeout) noexcept
       : least_(least), node_timeout_(node_timeout) {}
 
@@ -68,7 +68,8 @@ class send_window {
     return std::clamp(least_ * static_cast<std::size_t>(micros) / 10'000, narrowest(), size_);
   }
 
-  // Returns the longest reply time that the window's own commands can explain.
+  // Returns the longest reply time that this client's own load can cause. A slower reply has
+  // another cause, such as a slow command of another client.
   [[nodiscard]] core::nanoseconds slowest_own_reply() const noexcept {
     return std::min(shortest_, node_timeout_ * 3 / 4) + node_timeout_ / 4;
   }
@@ -81,9 +82,9 @@ class send_window {
   }
 
  private:
-  // A reply counts as in time if it is at most this much slower than the fastest reply. Without
-  // this allowance, the client's own work on a batch would look like queueing on a nearby node.
-  // delay_max_ caps the allowance.
+  // A reply that is at most this much slower than the fastest reply counts as in time, unless
+  // delay_max_ is smaller. Without this allowance, the time that the client spends on a batch would
+  // look like queueing on a nearby node.
   static constexpr core::nanoseconds delay_min = core::milliseconds{4};
 
   // The least time that a node is assumed to need for one command. This caps the measured
@@ -136,7 +137,8 @@ inline void send_window::on_answered(send_priority r, std::uint32_t position,
     size_ = std::max(size_, std::min(supported, twice));
   } else {
     const std::size_t floor = std::min(took - shortest_ > delay_max_ ? narrowest() : least_, size_);
-    // Replies are late even in the smallest window, so the network path may have become longer.
+    // If replies are late even in the smallest window, the network path may have become longer.
+    // Take this reply's time as the new shortest round trip.
     if (size_ == floor && position <= floor) set_shortest(took);
     size_ = std::max(std::clamp(supported, size_ / 2, size_), floor);
     excused_ = under_way_;

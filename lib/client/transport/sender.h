@@ -17,9 +17,9 @@ class sender {
   // write, including a resend after the node has rejected the command.
   [[nodiscard]] virtual bool wants(const core::command& c, core::time_point now) noexcept = 0;
 
-  // Called right before each write of a command. From then on, the node may have run it (R1).
-  // Returns the script's arguments, or the complete commands of an inspection. They must stay valid
-  // until any sender's next on_write().
+  // Called right before each write of a command. From then on, the node may have run the
+  // command (R1). Returns the script's arguments, or the complete commands of an inspection. The
+  // result must stay valid until the next call of on_write() on any sender.
   [[nodiscard]] virtual const protocol::call_words& on_write(const core::command& c,
                                                              core::time_point now) noexcept = 0;
 

@@ -55,7 +55,7 @@ void wakeup_subscriber::connect(core::time_point now) noexcept {
   if (std::exchange(asks_, true)) return;
   loop_.event_loop().resolve(target_, [this](platform::route found) {
     asks_ = false;
-    // Use the result even if it arrives after the timeout, as long as the subscriber is still on.
+    // Use the result even if it arrives after the timeout, unless the subscriber has been stopped.
     if (state_ != state::asking && state_ != state::backing_off) return;
     const core::time_point later = loop_.now();
     loop_.set_timeout(*this, later + settings_.connect_timeout);
