@@ -82,8 +82,8 @@ void lock_operation::abandon(errc why, time_point now, outbox& out) noexcept {
     scheduler_.on_rollback(lock_.context().releases.possible_keys());
   }
   run_kernel(out, [&] { lock_.abandon(why, out); });
-  // Delete this operation's flags before it leaves the queue. The leave can then wake the waiters
-  // that the flags kept out.
+  // Delete this operation's flags before on_finished() sends the leave command. The leave can then
+  // wake the waiters that the flags kept out.
   lock_.drop(scheduler_.flagged() & lock_.context().nodes.up, out);
   request_port port(lock_, now, out);
   scheduler_.on_finished(port);

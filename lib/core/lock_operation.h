@@ -79,8 +79,9 @@ class lock_operation {
   void on_wakeup(const wakeup& w, time_point now, outbox& out, std::string_view token = {});
   // The lead says that the lock may be free, so the waiter should poll (W9).
   void on_prompt(time_point now, outbox& out) noexcept;
-  // Says which changes the client must report to the operation at once, through on_nodes_changed().
-  // Any other change can wait for a call of set_nodes() before the next input.
+  // listens_for() returns the kinds of change that the client must report at once, by calling
+  // on_nodes_changed(). For any other change, it is enough to call set_nodes() before the next
+  // input.
   enum class interest : std::uint8_t { none, nodes, nodes_and_lead };
   [[nodiscard]] interest listens_for() const noexcept {
     if (lock_.is_pending() && where() != state::idle) return interest::nodes_and_lead;

@@ -12,9 +12,9 @@ bool is_transient(errc why) noexcept {
   return why == errc::held_by_other || why == errc::no_quorum || why == errc::too_slow;
 }
 
-// Returns how many attempts each resource gets while the set requests all of them in parallel. More
-// than one serves only to break a split vote. A set with a long wait needs no tie-break, since it
-// afterwards waits for its resources one by one.
+// Returns how many attempts each resource gets while the set requests all resources in parallel.
+// Attempts after the first serve only to break a split vote. A set with a long wait gets one
+// attempt, since it goes on to wait for its resources one by one.
 std::uint32_t attempts_to_break_tie(const lock_config& config) noexcept {
   if (!needs_tie_break(config.wait, config.effective_timeout(), config.effective_timeout()))
     return 1;
@@ -105,9 +105,9 @@ std::optional<multi_lock_fsm::step> multi_lock_fsm::next_renewal(time_point now)
   if (renewed_by_ == never && give_up_at_ != never) {
     renewed_by_ = std::max(give_up_at_, now + round_time_);
   }
-  // If a resource that was already renewed has too little validity again, renew all resources
-  // together. If they were renewed one at a time, another one could run short during each renewal,
-  // and the set would never be complete.
+  // A resource that was already renewed may have run short of validity again. In that case, renew
+  // all resources together. With one renewal at a time, a different resource could run short during
+  // each renewal, and the set would never be complete.
   if (std::ranges::any_of(parts_,
                           [&](const part& p) { return p.is_renewed && is_short(p, now); })) {
     for (part& p : parts_) p.is_renewed = false;
@@ -209,8 +209,10 @@ void multi_lock_fsm::on_renewed(std::size_t i, std::uint64_t fence, time_point v
   update_phase(now);
 }
 
-// Nodes without the key are refilled only after a successful renewal (N2), which may never come. So
-// release the resource and acquire it again: a new acquire sets the key on those nodes too (S2).
+// Releases the resource and acquires it again, if the set has time and attempts left. The new
+// acquire also sets the key on the nodes that lack it (S2). Waiting for a refill would not help:
+// refills follow only a successful renewal (N2), and the renewal may never succeed without those
+// nodes.
 void multi_lock_fsm::on_key_missing(std::size_t i, time_point now) noexcept {
   if (may_request_again(now)) on_expiring(i, now);
 }

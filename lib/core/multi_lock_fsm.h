@@ -12,8 +12,9 @@
 // In the second phase, the set waits for one resource at a time, like a single lock. It never waits
 // for a resource while it holds a later one, so two sets cannot deadlock (S1).
 //
-// A set with little or no wait retries between these two phases if it has won some resources (S4).
-// It releases those behind the first missing one, pauses, and requests the missing one and then the
+// A set with little or no wait has an extra phase, `retrying`, between `at_once` and `in_order`.
+// The set enters it if it has won only some of its resources (S4). It releases the resources after
+// the first missing one, and pauses. It then requests the missing resource, and afterwards the
 // rest.
 
 #ifndef REDLOCK_LIB_CORE_MULTI_LOCK_FSM_H
@@ -107,7 +108,8 @@ class multi_lock_fsm {
   nanoseconds round_time_;  // The timeout of one round.
   // When the wait ends. Phase `in_order` starts no acquire after this time.
   time_point give_up_at_;
-  // The deadline for the renewals that come between the last resource's grant and the set's.
+  // Once all resources are held, some may need a renewal before the set is granted. This is the
+  // deadline for those renewals.
   time_point renewed_by_ = never;
 
   // ---- Retries of a partly won set (S4) ----

@@ -90,9 +90,12 @@ class ballot {
 // True if a node that gives this answer cannot vote again until an operator acts.
 [[nodiscard]] bool is_permanent(answer a) noexcept;
 
-// Returns the error to report for a lost ballot. The error is bad_configuration if the permanent
-// faults alone rule out a quorum, or else no_quorum if all faults together do. Otherwise it is
-// held_by_other. REQUIRES: lost.result() == verdict::lost.
+// Returns the error to report for a lost ballot. It is the first of these that applies:
+// - bad_configuration, if the permanent faults alone rule out a quorum;
+// - no_quorum, if all faults together rule out a quorum;
+// - held_by_other.
+//
+// REQUIRES: lost.result() == verdict::lost.
 [[nodiscard]] errc error_of(const ballot& lost) noexcept;
 
 }  // namespace redlock::core

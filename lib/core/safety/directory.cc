@@ -37,8 +37,8 @@ bool directory::on_reply(witness_reply reply) {
   return true;
 }
 
-// True if the reply comes from the cluster in which this client takes its locks, or from a cluster
-// that has recently replied at an address in the user's node list (V3).
+// True if the reply comes from a known cluster (V3). A cluster is known if this client takes its
+// locks there, or if the cluster has recently replied at an address in the user's node list.
 //
 // Addresses get reused, so an address that a cluster announces may lead to an unrelated cluster.
 bool directory::is_from_known_cluster(const witness_reply& reply) const noexcept {
@@ -76,8 +76,8 @@ void directory::raise_group_size(std::size_t to) noexcept {
 
 // Sets the assumed number of Sentinels to the largest group size that any of them reports (V10).
 //
-// At least half of the assumed number must have replied. Otherwise an isolated Sentinel that has
-// forgotten its peers would be a majority by itself.
+// The number changes only if at least half of the Sentinels assumed so far have replied. Otherwise
+// an isolated Sentinel that has forgotten its peers would be a majority by itself.
 //
 // The reported size must also be at least the number of replies. A smaller size means that the
 // Sentinels have not found each other yet.
@@ -129,9 +129,11 @@ void directory::update(voter_id v, time_point now) noexcept {
 // cluster, `claim` must be the owner's own reply.
 std::optional<ownership> directory::confirm(voter_id v, const witness_reply& claim) const noexcept {
   const std::size_t majority = claim.witnesses / 2 + 1;
-  // A marker may be written only if a majority names the term, not counting the owner (V6).
-  // Otherwise an old and a new owner could each reach a majority by counting itself, with no
-  // witness in common. In a cluster of one or two masters, all the other masters suffice.
+  // A marker may be written only if a majority of the witnesses name the term, and the owner's own
+  // reply does not count towards that majority (V6). Otherwise an old and a new owner could each
+  // count itself, and reach two majorities with no witness in common. A cluster of one or two
+  // masters has too few other masters for a majority, so there it is enough that all others name
+  // the term.
   const std::size_t others_needed = std::min(majority, claim.witnesses - (owners_witness_ ? 1 : 0));
   ownership result{.of = claim.terms[v]};
   if (others_needed == 0) result.named_by_others_since = claim.sent;

@@ -71,8 +71,9 @@ class directory {
   bool on_reply(witness_reply reply);
   // Drops expired replies, and works out the owner of each voter again.
   void update(time_point now) noexcept;
-  // Raises the assumed number of Sentinels in the group to at least `to`. Use this to take the
-  // group's size from a reply that may not be passed to on_reply().
+  // Raises the assumed number of Sentinels in the group to at least `to`. Use this for the group
+  // size that an unlisted Sentinel reports, if its reply does not meet the requirements of
+  // on_reply().
   void raise_group_size(std::size_t to) noexcept;
 
   [[nodiscard]] const ownership& owner(voter_id v) const noexcept { return owners_[v]; }

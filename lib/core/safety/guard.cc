@@ -6,13 +6,13 @@
 namespace redlock::core {
 namespace {
 
-// A server's clock counts as stepped if it gains more than 1/rate_bound of the elapsed time. That
-// is far more than any drift. Regular samples are 800 ms apart, so a step below 80 ms goes
-// unnoticed.
+// A server's clock counts as stepped if it gains more than `1/rate_bound` of the elapsed time on
+// the client's clock. Ordinary drift is far smaller. Regular samples are 800 ms apart, so a step
+// below 80 ms goes unnoticed.
 constexpr int rate_bound = 10;
 
-// The longest time between two clock samples that does not count as a gap. The threshold for a step
-// grows with that time, so a large step could go unnoticed in a gap.
+// A longer time than this between two clock samples counts as a gap. A large step could go
+// unnoticed in a gap, because the threshold for a step grows with the time between the samples.
 constexpr nanoseconds watch_gap = std::chrono::seconds{1};
 
 // TIME rounds down to microseconds, so the true time can be this much later than the reply says.
@@ -87,9 +87,9 @@ clock_change guard::on_sample(const clock_sample& s) noexcept {
   return seen;
 }
 
-// True if a clock step may have gone unnoticed, and could still matter. A step can go unnoticed
-// during a gap in the samples. It matters for max_ttl after the gap, since a lease whose key
-// expired early could be held for that long.
+// True for max_ttl after a gap in the samples, unless a step has already been detected since the
+// gap. An unnoticed step in the gap could have expired a lease's key early, and that lease could be
+// held for up to max_ttl.
 bool guard::is_unwatched(time_point now) const noexcept {
   if (!ahead_at_least_ || stepped_at_ >= watched_since_) return false;
   return now < watched_since_ + config_.max_ttl;
@@ -140,8 +140,9 @@ guard::status guard::current() const noexcept {
   if (ahead_of_client_) extend(no_vote_reason::clock_stepped, *ahead_of_client_ + longest);
   const time_point verified_until = worst.until;
 
-  // The server may have forgotten a vote for a rival's attempt. If it voted for our renewal too,
-  // both could reach a quorum. After `pause`, that attempt must be over (N9).
+  // The server may have voted for a rival's attempt, and then forgotten the vote. If the server
+  // also voted for this client's renewal, both clients could reach a quorum. So its votes on
+  // renewals count only after `pause`, when the rival's attempt must be over (N9).
   const nanoseconds pause =
       config_.attempt_limit + drift_of(config_.attempt_limit, config_.drift_factor);
   const time_point if_kept = std::min(noticed_at_ + pause, verified_until);

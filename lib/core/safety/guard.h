@@ -92,8 +92,8 @@ class guard {
 
   explicit guard(const guard_config& config) noexcept : config_(config) {}
 
-  // Copies the state of `other`, but not its settings. `other` guards the same server, which the
-  // client has also reached at another address (D1).
+  // Copies the state of `other`, but not its settings. Use this when two addresses lead to the same
+  // server, and `other` is the guard for the other address (D1).
   void learn_from(const guard& other) noexcept {
     const guard_config own = config_;
     *this = other;
@@ -111,9 +111,9 @@ class guard {
   // Compares a clock reading with the earlier ones, and starts a guard after a forward step.
   [[nodiscard]] clock_change on_sample(const clock_sample& s) noexcept;
 
-  // Returns true, and starts a guard, if the clock may have stepped during a gap in its samples.
-  // That is assumed if its offset is too far ahead of `median`, the median clock offset of all
-  // servers.
+  // Checks whether the clock has stepped during a gap in its samples. `median` is the median clock
+  // offset of all servers. If this server's offset is too far ahead of `median`, the function
+  // assumes a step, starts a guard and returns true.
   //
   // Whenever one server is sampled after a gap, call this for every server (D4).
   [[nodiscard]] bool compare(nanoseconds median, time_point now) noexcept;
@@ -129,9 +129,9 @@ class guard {
   // Returns an upper bound on the clock offset, which is the server's time minus the client's. The
   // result is empty before the first sample.
   //
-  // To find a server whose clock is ahead, each is compared with the median of these upper bounds.
-  // A median of lower bounds would be too low if most servers are distant, since a long round trip
-  // lowers that bound. A nearby server with a correct clock would then seem to be ahead.
+  // The `median` for compare() is taken over these upper bounds. Lower bounds would not work,
+  // because a long round trip makes a lower bound too low. If most servers were distant, a nearby
+  // server with a correct clock would then seem to be ahead.
   [[nodiscard]] std::optional<nanoseconds> ahead_at_most() const noexcept { return ahead_at_most_; }
   // The size of the last clock step: negative for a backward step, and 0 if there was none.
   [[nodiscard]] nanoseconds step() const noexcept { return step_; }
@@ -139,8 +139,8 @@ class guard {
   [[nodiscard]] bool was_unwatched() const noexcept {
     return last_sample_ && watched_since_ == *last_sample_;
   }
-  // True if the last sample's round trip was so long that the sample may have failed to reveal a
-  // clock that is too far ahead.
+  // True if the last sample had a long round trip. Such a sample is imprecise, and can hide a clock
+  // that is too far ahead.
   [[nodiscard]] bool is_imprecise() const noexcept {
     return last_sample_ && *ahead_at_most_ - *ahead_at_least_ > config_.max_clock_offset / 16;
   }
@@ -152,8 +152,9 @@ class guard {
   [[nodiscard]] nanoseconds length() const noexcept;
 
   guard_config config_;
-  // When the client learned of the latest restart, promotion or step. Renewal votes count 5 s
-  // later, when any attempt with a forgotten vote must be over (N9).
+  // When the client learned of the latest restart, promotion or clock step. The server may have
+  // forgotten a vote for a rival's attempt then. Its votes on renewals count again 5 s later, when
+  // that attempt must be over (N9).
   time_point noticed_at_{};
 
   // ---- Restarts and promotions (D3) ----
@@ -170,9 +171,9 @@ class guard {
   // The time of the last handshake, if the server did not identify itself in it.
   std::optional<time_point> unverified_at_;
 
-  // Used to detect a forward clock step (D4). At time t, a clock offset above step_threshold_ + t /
-  // 10 counts as a step. The second term allows the offset to grow by a tenth of the elapsed time.
-  // Each sample yields such a threshold, and this member keeps the lowest.
+  // Detects a forward clock step (D4). The server's clock offset may grow by a tenth of the elapsed
+  // time. So at time t, an offset above `step_threshold_ + t/10` counts as a step. Each sample
+  // yields a threshold, and this member keeps the lowest.
   std::optional<nanoseconds> step_threshold_;
   // These two bound the server's clock offset, according to the last sample.
   std::optional<nanoseconds> ahead_at_least_;

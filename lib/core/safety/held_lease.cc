@@ -106,8 +106,8 @@ bool held_lease::may_extend(time_point now) const noexcept {
 
 time_point held_lease::next_timer() const noexcept {
   if (is_expiring()) return valid_until_;
-  // The lease is lost or the renewal is decided, but the last input could not report that, since it
-  // already had an event. Return a time in the past, so that the timer fires at once.
+  // An input can report only one event. So the last input may have left a lost lease or a decided
+  // renewal unreported. In that case, return a time in the past, so that the timer fires at once.
   if (round_.is_key_lost() || round_.is_decided()) return {};
   const time_point at = std::min(signal_at(), round_.is_open() ? never : renew_at_);
   return refills_to_repeat().empty() ? at : std::min(at, keys_.extra_refills_at());
@@ -115,9 +115,10 @@ time_point held_lease::next_timer() const noexcept {
 
 // ---- Renewal ----
 
-// The interval counts from the start of the last successful round, so that delays do not add up
-// (N6). The renewal comes up to a tenth early, to spread leases that were granted together. Its
-// time is rounded, so that renewals that are close together share one write.
+// Schedules the next automatic renewal. The interval counts from the start of the last successful
+// round, so that delays do not add up (N6). It is shortened at random by up to a tenth, to spread
+// out leases that were granted together. The resulting time is rounded, so that renewals that are
+// close together share one write.
 void held_lease::schedule_renewal() noexcept {
   if (!renews()) return;
   const nanoseconds every = config().renew_every;
@@ -163,8 +164,10 @@ void held_lease::renew(time_point now, outbox& out) noexcept {
   }
 }
 
-// Refills go first, so that nodes that missed the last successful round can vote in this one (N2).
-// A round that follows a reconnect waits for no further one, so that a call of renew() ends (A7).
+// Replaces any open round with a new renewal. Refills are sent first, so that nodes that missed the
+// last successful round can vote in the new round (N2). If the old round has already waited for a
+// reconnect, the new round does not wait for another. A call of renew() could otherwise go on for
+// ever (A7).
 void held_lease::restart_renewal(time_point now, outbox& out) noexcept {
   const bool follows_reconnect = round_.has_reconnected();
   round_.close();
@@ -179,8 +182,8 @@ void held_lease::open_renewal(time_point now, outbox& out, bool follows_reconnec
   if (hold_end_ != never) {
     ttl = std::clamp(std::chrono::floor<milliseconds>(hold_end_ - now), milliseconds{1}, ttl);
   }
-  // A hung node is asked only if it has had the key. That bounds its backlog by the number of
-  // leases that it had when it fell silent (D5).
+  // A hung node gets the renewal only if it has confirmed this lease's key before. So its backlog
+  // is limited to the leases that it had when it fell silent (D5).
   round_.open(round_kind::renew, ttl, never, now, out,
               {.hung = hung_with_key(), .awaits_reconnects = !follows_reconnect});
   // The round may have failed already, if too few nodes are up.
@@ -206,16 +209,18 @@ void held_lease::check_renewal(time_point now, outbox& out) noexcept {
   round_.set_deadline(retry_at(now));
 }
 
-// Notes a reply that took longer than a new round would have at the next check. A broken connection
-// or an unsent command says nothing about the speed of a server.
+// Sets has_slow_reply_ if the reply took longer than a new round could afford. A new round would
+// start at retry_at(), and must finish before the stop signal. A broken connection or an unsent
+// command is ignored, since it says nothing about the speed of a server.
 void held_lease::on_vote(const reply& r, time_point now) noexcept {
   if (r.answer == answer::unreachable || r.answer == answer::unsent) return;
   if (now - round_.start() > signal_at() - retry_at(now)) has_slow_reply_ = true;
 }
 
-// True if the late round has a better chance than a new one. After a slow reply, a new round can
-// only win if the nodes have become quick again. It then needs no more than one timeout, so the
-// silent nodes get all the time before that (N3).
+// True if the lease should keep waiting for a renewal that has timed out, instead of starting a new
+// round. After a slow reply, a new round can win only if the nodes have become fast again, and one
+// node timeout is then enough for it. So the open round keeps waiting until about one node timeout
+// before the stop signal (N3).
 bool held_lease::is_worth_waiting(time_point now) const noexcept {
   return has_slow_reply_ && retry_at(now) < signal_at() - config().effective_timeout();
 }
@@ -245,8 +250,9 @@ bool held_lease::may_renew_without_the_silent() const noexcept {
   return (connected - context_.releases.unanswered() - lacking).size() >= config().quorum;
 }
 
-// Any confirmation counts, even an expired one. A slow node can be more than a round behind, and
-// its replies then confirm nothing, although they have extended the key.
+// Returns the hung nodes that have confirmed the key at some time, even if that confirmation has
+// expired. Such a node may still have the key. A slow node can be more than a round behind: it
+// still extends the key, but its replies are too old to count as confirmations.
 node_set held_lease::hung_with_key() const noexcept {
   if (context_.nodes.hung.empty()) return {};
   return context_.nodes.hung & keys_.confirmed_until(time_point{nanoseconds{1}});
@@ -302,8 +308,9 @@ void held_lease::refill(time_point now, outbox& out) noexcept {
     // Lengthen the TTL if the key would expire before the lease does.
     if (config().valid_until(confirmed_at_, c.ttl) < valid_until_)
       c.ttl = ttl_to_last(confirmed_at_);
-    // On an unverified node that has kept its key, only extend the key. Setting it anew would cost
-    // the node its renewal vote for 5 s (N9).
+    // If an unverified node has had the key without a break, the refill only extends the key. After
+    // a refill that could set the key anew, the node's votes on renewals might not count for 5 s
+    // (N9).
     c.options.extends_only = (context_.nodes.unverified & keys_.kept).contains(n);
     send_refill(c, out);
   }
@@ -339,9 +346,10 @@ bool held_lease::wants_refill(const command& c) const noexcept {
 bool held_lease::may_repeat_refill(node_id n) const noexcept {
   const node_availability& nodes = context_.nodes;
   if (round_.id() != success_round() || !(nodes.up - nodes.guarded).contains(n)) return false;
-  // A node that never had the key may always be refilled. A node that has lost it may be refilled
-  // only while a quorum is still known to have it. Otherwise the lease may already be lost, and the
-  // refills would hide that from the next renewal.
+  // A node that has not confirmed the key up to valid_until_ may always be refilled. Any other node
+  // may have lost the key since it confirmed it. Such a node is refilled only while a quorum is
+  // still known to have the key. Without that quorum the lease may already be lost, and refills
+  // would hide the loss from the next renewal.
   const node_set confirmed = keys_.confirmed_until(valid_until_);
   const node_set unbroken = (confirmed & nodes.up) - keys_.missing;
   return !confirmed.contains(n) || unbroken.size() >= config().quorum;

@@ -41,8 +41,8 @@ class key_tracker {
   // The earliest time for the next extra refills.
   [[nodiscard]] time_point extra_refills_at() const noexcept { return extra_refills_at_; }
 
-  // The nodes that have had the key without a break since they gave a yes that counted. A refill
-  // that may set the key anew counts as a break (N9).
+  // The nodes that gave a vote that counted, and have had the key ever since. A node leaves this
+  // set when it is sent a refill that could set the key anew (N9).
   node_set kept;
   // The nodes that missed the last successful round, and have not been refilled since.
   node_set refill_due;
@@ -62,8 +62,8 @@ class held_lease {
   // Starts the lease, after the open round has won the lock.
   void grant(time_point until, outbox& out) noexcept;
 
-  // Implements lock_fsm::advance() for a held lease. The next three functions also implement the
-  // lock_fsm functions of the same names. REQUIRES, for all four: the lease is held.
+  // These four functions implement the lock_fsm functions of the same names for a held lease.
+  // REQUIRES: the lease is held.
   void advance(time_point now, outbox& out) noexcept;
   void renew(time_point now, outbox& out) noexcept;
   void set_renewal_ttl(milliseconds ttl) noexcept;
@@ -141,7 +141,8 @@ class held_lease {
   milliseconds renewal_ttl_{0}, longest_ttl_{0};
   round_id refill_round_ = 0;  // The round ID of the refills after the last successful round.
   bool lacks_quorum_ = false;  // True if too few nodes were up for a renewal.
-  // True if a reply to the open renewal took longer than another round could.
+  // True if a reply to the open renewal was so slow that a new round, at the same speed, would not
+  // finish before the stop signal.
   bool has_slow_reply_ = false;
 };
 

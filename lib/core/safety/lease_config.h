@@ -8,7 +8,8 @@
 namespace redlock::core {
 
 // An attempt or adoption is granted only within this time of its start (G8). All clients must use
-// the same limit, since it tells them when a restarted node's renewal votes are safe again (N9).
+// the same limit, because each client waits this long before it counts a restarted node's votes on
+// renewals (N9).
 inline constexpr milliseconds default_attempt_limit{5000};
 
 // Returns how far the clocks of a client and a node may drift apart during `ttl`, rounded up.
@@ -46,8 +47,8 @@ struct lease_config {
   }
   // How long a round waits for a node: the node timeout, but at most half the TTL.
   [[nodiscard]] nanoseconds effective_timeout() const noexcept;
-  // Returns the time until which a key is certain to exist, if a node has confirmed a request for
-  // it that began at `start` (G2).
+  // Returns the time until which a node's key is certain to exist. The node must have confirmed the
+  // request that set or extended the key, and `start` is when that request began (G2).
   [[nodiscard]] time_point valid_until(time_point start, milliseconds key_ttl) const noexcept;
   // By when a key must have expired, if its command was written at `written` (R2).
   [[nodiscard]] time_point expired_by(time_point written, milliseconds key_ttl) const noexcept;

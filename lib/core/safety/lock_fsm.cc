@@ -67,12 +67,12 @@ lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
   return finish_release(out);
 }
 
-// Returns the end of the validity for a round that has won, or nothing if it won too late. It is
-// too late if too little validity is left (G3), or if the round has taken more than attempt_limit,
-// which is 5 s (G8).
+// Returns the end of the validity for a round that has won. Returns nothing if too little validity
+// is left (G3), or if the round has taken longer than attempt_limit, which is 5 s (G8).
 //
-// The second limit exists because a node can restart and forget its vote. Other clients trust such
-// a node again after 5 s (N9), so the forgotten vote must not be used later than that.
+// attempt_limit exists because a node can vote, restart and forget its vote. Other clients count
+// that node's votes on renewals again after 5 s (N9), so this client must not use the forgotten
+// vote any later.
 std::optional<time_point> lock_fsm::validity_to_grant(time_point now) noexcept {
   const time_point until = config().valid_until(round_.start(), round_.ttl());
   exceeded_attempt_limit_ = now - round_.start() > config().attempt_limit;
@@ -175,7 +175,8 @@ void lock_fsm::detach() noexcept {
 void lock_fsm::release(node_set awaited, time_point now, outbox& out) noexcept {
   check(is_held() || (state() == lock_state::idle && only_releases()));
   context_.state = lock_state::releasing;
-  // A value is never resent, so its release cannot use a new connection (R2).
+  // The release of a value that is not in this library's token format is never resent. So it does
+  // not wait for a node to reconnect (R2).
   round_.open_release(awaited, now, {.awaits_reconnects = purpose_ != lock_purpose::release_value});
   // Nodes without the key get the release too, since their replies count towards the quorum.
   const node_set nodes = context_.releases.take_possible_keys() | context_.nodes.reachable() |
@@ -362,8 +363,9 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
   release_tracker& releases = context_.releases;
   releases.on_answered(n);
   if (r.answer == answer::unreachable) {
-    // The lost command may have set the key just now, so the node needs a release again. A hung
-    // connection can outlast the TTL, so an earlier release may have been given up already (R2).
+    // The command was lost with its connection, but may have set the key just now. So the node
+    // needs a release, even if the client has stopped resending an earlier release. That can happen
+    // if the connection hung for longer than the TTL (R2).
     releases.on_key_set(r.to, config().expired_by(now, r.to.ttl), now);
     releases.on_lost(n, config().expired_by(now, r.to.ttl));
   }

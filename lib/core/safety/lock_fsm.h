@@ -117,9 +117,9 @@ class lock_fsm {
   void on_nodes_changed(time_point now) noexcept;
   void on_reconnected(node_id n) noexcept;
   void on_clock_step(node_id n, time_point now, outbox& out) noexcept;
-  // A wake-up has named the value that the previous holder released. `is_token` is true if the
-  // value is in this library's token format. Only then may the next attempt take over keys that
-  // still carry the value (T2).
+  // Handles the `value` in a wake-up, which is the value of the key that the previous holder
+  // released. `is_token` is true if the value is in this library's token format. Only in that case
+  // may the next attempt take over keys that still carry the value (T2).
   void on_handed_over(std::string_view value, bool is_token);
 
   // True if a queued command should still be written. The result is false, for example, once the
@@ -147,7 +147,8 @@ class lock_fsm {
   [[nodiscard]] time_point next_timeout() const noexcept {
     return round_.is_open() ? round_.deadline() : never;
   }
-  // True if `r` is a yes to a renewal that does not count, because its node is guarded (N9).
+  // True if `r` is a yes to a renewal, but must not count as a vote because its node is guarded
+  // (N9).
   [[nodiscard]] bool discounts(const reply& r) const noexcept;
   // True if a release, renewal or refill is waiting for a node to reconnect.
   [[nodiscard]] bool waits_for_nodes() const noexcept;

@@ -45,11 +45,10 @@ enum class queueing : std::uint8_t {
   join_if_waiters,
 };
 
-// Switches for the Lua scripts. The comment on each switch first names the commands that use the
-// switch.
+// Switches for the Lua scripts. Each switch's comment begins with the commands that it applies to.
 struct command_options {
-  // Acquire: if readers or permits hold the lock and so refuse the acquire, set a flag that keeps
-  // further readers or permits out (E3).
+  // Acquire: set a flag if the acquire is refused because readers or permits hold the lock. The
+  // flag keeps further readers or permits out (E3).
   bool sets_flag : 1 = false;
   // Acquire, refill: take the lock even if another waiter has set a flag.
   bool ignores_flags : 1 = false;
@@ -69,8 +68,8 @@ struct command_options {
   bool is_by_token : 1 = false;
   // Release: wake a waiter even if the key has another token, which is probably a leftover (W3).
   bool ignores_stale_key : 1 = false;
-  // Release: wake no waiter, because this lease overtook a waiter that was already woken and may
-  // still be about to make its attempt (W13).
+  // Release: wake no waiter. This lease got the lock ahead of a waiter that was already woken, and
+  // that waiter may still be about to make its attempt (W13).
   bool overtook : 1 = false;
   // Release: leave this operation's flag in place, since it is still waiting (E3).
   bool keeps_flag : 1 = false;
@@ -79,8 +78,8 @@ struct command_options {
   bool prompts_waiter : 1 = false;
   // Join: give back the reservation that the waiter could not use (W7).
   bool returns_turn : 1 = false;
-  // Join, leave: true if the queue entry is for a waiter that polls because it cannot subscribe to
-  // wake-ups (W6).
+  // Join, leave: true if the waiter cannot subscribe to wake-ups, and polls instead. Its queue
+  // entry records this (W6).
   bool is_polling : 1 = false;
 
   // Leave: true if the node should only remove the entry. Otherwise it also wakes the next waiter,
@@ -140,7 +139,8 @@ struct command {
 // was sent at or after this time (N9).
 struct renewal_guard {
   time_point until{};
-  // Used instead of `until` if the node has kept the key ever since its last yes that counted.
+  // Replaces `until` for a node that has had the lease's key without a break since it gave a vote
+  // that counted.
   time_point until_if_kept{};
 };
 

@@ -48,8 +48,11 @@ void node_table::classify(node_id n, time_point now) noexcept {
   if (state == server_state::ready) {
     if (!is_connecting) known_.up.insert(n);
     // Check the guard even if the node counts as connecting, since its server may still reply to
-    // earlier commands. During the first discovery there are none, and the guard only says that the
-    // checks are not over. Voiding the vote then would fail an attempt that needs this node.
+    // earlier commands.
+    //
+    // The exception is a node in its first contact (`is_new`), which has had no commands. Its guard
+    // only means that its owner and marker are still being checked. Marking that node as guarded
+    // would void its vote, and fail an attempt that needs the node.
     if (one.status.until <= now || one.is_new) return;
     known_.guarded.insert(n);
     if (one.status.adoptions_until <= now) known_.unverified.insert(n);

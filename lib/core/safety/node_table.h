@@ -61,7 +61,9 @@ class node_table {
     route next;  // The route that the next update() applies.
     server_id server = 0;
     guard::status status = {};
-    bool is_new = true;  // True until its first contact ends. It gets no command before that.
+    // True until the node's first handshake, or the first search for its master, has ended. The
+    // node is sent no command before that.
+    bool is_new = true;
   };
 
   void classify(node_id n, time_point now) noexcept;

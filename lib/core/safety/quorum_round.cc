@@ -37,8 +37,9 @@ inline void quorum_round::cast(node_id n, answer a, vote (*classify)(answer) noe
   votes_.cast(n, classify(a), a);
 }
 
-// A failed reconnect is a fault. While the round cannot win without the reconnecting nodes, it has
-// as much time as a first contact (A7).
+// Counts each node whose reconnect has failed as a fault. If the round cannot win without the nodes
+// that are still reconnecting, it gets as much time as for a first connection: connect_timeout plus
+// one node timeout (A7).
 void quorum_round::follow_reconnects() noexcept {
   const node_availability& nodes = context_.nodes;
   for (const node_id n : cut_off_ - nodes.up - nodes.expected()) {
@@ -132,8 +133,9 @@ void quorum_round::apply_changes(outbox& out) noexcept {
   if (is_open() && kind_ != round_kind::renew && has_timed_out_) time_out();
 }
 
-// Unverified nodes may vote on an adoption. A newly started client finds every unverified node
-// guarded, so it could otherwise never adopt a lease on such nodes (T3).
+// Unverified nodes may vote on an adoption, even while they are guarded. A newly started client
+// guards every unverified node. Without this exception, it could not adopt a lease on such nodes
+// (T3).
 node_set quorum_round::guarded_nodes(round_kind kind) const noexcept {
   if (kind == round_kind::acquire) return context_.nodes.guarded;
   if (kind == round_kind::adopt) return context_.nodes.guarded - context_.nodes.unverified;
@@ -173,7 +175,8 @@ void quorum_round::on_release_reply(const reply& r) noexcept {
   cast(r.to.node, r.answer, vote_of_release);
 }
 
-// A reply that the node lacks the key counts even if it belongs to an earlier round (N3).
+// If a node replies that it lacks the key, record that even if the reply belongs to an earlier
+// round (N3).
 void quorum_round::on_renewal_reply(const reply& r) noexcept {
   if (r.answer == answer::yes) without_key_.erase(r.to.node);
   if (vote_of(r.answer) != vote::no) return;

@@ -17,8 +17,8 @@ namespace redlock::core {
 // fencing: chooses a fence that is greater than that of every earlier grant (F1, F2).
 //
 // Each node increases its counter when it grants the lock, and returns the new value. The fence is
-// the highest of these values. It counts once a quorum has accepted exactly that value, because
-// every later quorum then includes a node that will return a greater one.
+// the highest of these values. The fence is valid once the counters of a quorum equal it exactly.
+// Every later quorum includes one of those nodes, and so gets a greater fence.
 class fencing {
  public:
   explicit fencing(std::size_t nodes) : counters_(nodes) {}
@@ -29,9 +29,9 @@ class fencing {
     value_ = hint_ = 0;
     asked_ = {};
   }
-  // Returns the attempt's hint, which is the least value that a node may choose as the fence. Only
-  // the first call in an attempt gets the time from `read`, so that all nodes receive the same
-  // hint.
+  // Returns the attempt's hint, which is the least value that a node may choose as the fence. The
+  // first call in an attempt calls read() to get the time. Later calls return the same value, so
+  // that all nodes receive the same hint.
   template <class Clock>
   [[nodiscard]] std::uint64_t hint(Clock read) noexcept {
     if (hint_ == 0) hint_ = read();
@@ -57,8 +57,8 @@ class fencing {
     }
     return nodes;
   }
-  // Returns the members of `nodes` whose counter must be raised, except those with an unanswered
-  // raise. The caller must send a raise to each node in the result.
+  // Returns the members of `nodes` whose counter is below the fence. Nodes that have yet to answer
+  // a raise are left out. The caller must send a raise to each node in the result.
   [[nodiscard]] node_set take_behind(node_set nodes) noexcept {
     const node_set behind = nodes - agreed() - asked_;
     asked_ = asked_ | behind;
@@ -76,7 +76,7 @@ enum class round_kind : std::uint8_t { closed, acquire, adopt, renew, release, l
 
 // How a round treats nodes that are not up. By default each of them is a fault.
 struct round_patience {
-  node_set hung = {};  // The hung nodes that get the request all the same (D5).
+  node_set hung = {};  // The nodes that get the request although they are hung (D5).
   // True if a reconnecting node stays pending until its reconnect has ended (A7).
   bool awaits_reconnects = false;
 };
@@ -115,8 +115,8 @@ class quorum_round {
   void on_refilled(node_set nodes) noexcept { without_key_ = without_key_ - nodes; }
   // Voids the yes of node n.
   void retract(node_id n) noexcept { votes_.retract(n, answer::guarded); }
-  // Sends the round's request to node n, if the node was skipped because it owed a reply to an
-  // earlier command, and has now given that reply (R4).
+  // The round skips a node that still owes a reply to an earlier command (R4). If node n was
+  // skipped and has replied since, this sends it the round's request.
   void ask_when_free(node_id n, outbox& out) noexcept;
   // Makes the following renewals carry this fence. They succeed only once a quorum has accepted it,
   // so that no later grant can get a lower fence (S3).
@@ -134,8 +134,9 @@ class quorum_round {
 
   // Returns the nodes whose reconnect the open round waits for.
   [[nodiscard]] node_set cut_off() const noexcept { return is_open() ? cut_off_ : node_set{}; }
-  // True if such a node is back. The caller then opens a new round to ask it. This round must not
-  // ask it, since the new server may have voted in this round as another node (D1).
+  // True if a node in cut_off() has reconnected. The caller then opens a new round to ask that
+  // node. The current round must not ask it: the new connection may lead to a server that has
+  // already voted in this round as another node (D1).
   [[nodiscard]] bool has_reconnected() const noexcept {
     return !is_late_ && !(cut_off() & context_.nodes.up).empty();
   }

@@ -22,17 +22,17 @@ class pending_release {
     keys_expire_at_ = std::max(keys_expire_at_, until);
   }
 
-  // A command that sets or extends the key was lost with its connection, and may still run. It
-  // could run after a release, and leave a key for a whole TTL. So no answer to a release is final
-  // before `until`, when that key must have expired.
+  // Notes that a command that sets or extends the key was lost with its connection. The command
+  // could still run after a release, and leave a key for a whole TTL. That key must have expired by
+  // `until`. Before that time, no answer to a release is final.
   void on_command_lost(time_point until) noexcept {
     extend_key_expiry(until);
     lost_keys_expire_at_ = std::max(lost_keys_expire_at_, until);
   }
 
-  // The node has set the key of attempt k, which lasts until `until`. If the client has already
-  // stopped releasing that attempt, because it assumed that the key had expired, the release
-  // becomes due again.
+  // Notes that the node has set the key of attempt k, and that the key lasts until `until`. The
+  // client may have assumed that this key had expired, and stopped resending its release. In that
+  // case the release becomes due again.
   void on_key_set(attempt_id k, time_point until, time_point now) noexcept;
 
   // Asks for all attempts up to k to be released. If the node is `up`, the caller sends the release

@@ -25,8 +25,8 @@ void server_table::on_moved(server_id s, bool has_address) noexcept {
   servers_[s].heard = {};
 }
 
-// If the client already knows this server at another address, s takes over the state of the guard
-// from there (D1).
+// The client may already know this server at another address. In that case, the record of s copies
+// the guard from the record of that address (D1).
 void server_table::on_introduced(server_id s, std::uint64_t process) noexcept {
   servers_[s].process = process;
   const record& latest = servers_[latest_of_server(s)];
@@ -113,9 +113,9 @@ server_table::effects server_table::on_clock(server_id s, const clock_sample& sa
   return e;
 }
 
-// Resets master_since to `now` if the server was promoted, or if a promotion may have been missed
-// (V11). INFO shows a promotion only for a limited time. So one may have been missed if a regular
-// check of the role was left out.
+// Resets master_since to `now` if the server was promoted (V11). It does the same if a regular
+// check of the role was skipped. INFO shows a promotion only for a limited time, so the client may
+// then have missed a promotion.
 server_table::effects server_table::on_role(server_id s, std::uint64_t replication,
                                             bool was_promoted, time_point sent,
                                             time_point now) noexcept {
@@ -157,9 +157,10 @@ void server_table::on_sample(server_id s, const clock_sample& sample, nanosecond
   if (!is_compared_) compare_clocks(wall, now, e);
 }
 
-// Compares each clock with the median of the servers sampled so far (D4). With a single entry in
-// the node list, one server can be a whole quorum (V9). The client's wall clock then stands in for
-// the median until a second server is sampled.
+// Compares each server's clock with the median of all clocks sampled so far (D4).
+//
+// If the node list has a single entry, one server can be a whole quorum (V9). While only one server
+// of such a list has been sampled, its clock is compared with the client's wall clock instead.
 void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) noexcept {
   offsets_.clear();
   for (server_id s = 0; s < servers_.size(); ++s) {

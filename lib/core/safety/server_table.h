@@ -64,8 +64,8 @@ class server_table {
 
   // Adds a further server for this entry of the node list.
   server_id add(std::size_t entry);
-  // The address of server s has changed or, without `has_address`, has been removed. The server's
-  // guard is reset. REQUIRES: the server is not connected.
+  // The address of server s has changed. If `has_address` is false, the server has no address any
+  // more. This resets the server's guard. REQUIRES: the server is not connected.
   void on_moved(server_id s, bool has_address) noexcept;
 
   // The handshake with server s has shown this hashed run ID; 0 if the server hides it.
@@ -130,9 +130,9 @@ class server_table {
     return servers_[s].guard.ahead_at_most().value_or(wall);
   }
 
-  // The result of check_registration(). If several entries of the node list lead to one server, the
-  // server votes only as the first of them. That holds even while the first entry is disconnected,
-  // since the vote that the server gave as that entry may still count in an open round (D1).
+  // The result of check_registration(). If several entries of the node list lead to one server,
+  // only the first of these entries may use the server. This holds even while the first entry is
+  // disconnected, because a vote from before the disconnect may still count in an open round (D1).
   struct registration {
     // Set if an earlier entry uses the same server. The registering link must not use it then.
     std::optional<server_id> duplicate_of = {};
@@ -144,9 +144,10 @@ class server_table {
   // Decides whether link s may use the server that its handshake has just reached. One server must
   // never vote as two nodes, so only the first entry of the node list that leads to it may use it.
   //
-  // If the link of another entry has to give way to s, that link is disconnected. But if it is in
-  // `busy`, because it has outstanding commands, s must reconnect instead. After s has made a few
-  // such `tries`, even a busy link gives way.
+  // If the link of a later entry is connected to the server, that link must disconnect. The
+  // exception is a link in `busy`, which lists the links with outstanding commands: s must then
+  // reconnect and try again. `tries` counts these retries. After a few of them, even a busy link
+  // must disconnect.
   //
   // REQUIRES: if may_have_voted_for_later_entry(s), the commands queued for s have been withdrawn.
   [[nodiscard]] registration check_registration(server_id s, const server_list& busy,
@@ -181,8 +182,8 @@ class server_table {
     }
   };
 
-  // Several records can describe the same server process. Of the records for the process of s,
-  // returns the one with the newest clock sample. Returns s if the server hides its run ID.
+  // Several records can describe the same server process. Returns the record with the newest clock
+  // sample among those that have the same run ID as s. Returns s if the server hides its run ID.
   [[nodiscard]] server_id latest_of_server(server_id s) const noexcept;
   void on_sample(server_id s, const clock_sample& sample, nanoseconds wall, time_point now,
                  effects& e) noexcept;

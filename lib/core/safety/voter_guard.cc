@@ -45,9 +45,11 @@ voter_guard::marker_action voter_guard::next_action(const server_identity& serve
     valid_ = {marker_, server.master_since, owner_.confirmed_until - config_->witness_window};
     return marker_action::none;
   }
-  // Write the marker only if the other witnesses have named the owner (V6). Their polls must have
-  // been sent after this client saw the marker change. This is not needed for safety. It keeps the
-  // client from overwriting a marker that another client has just written for a newer term.
+  // Write the marker only if enough witnesses other than the owner have named the owner (V6).
+  //
+  // Also require that those witnesses were polled after this client saw the marker change.
+  // Otherwise the client could overwrite a marker that another client has just written for a newer
+  // term. Safety does not depend on this second condition.
   const bool may_write = config_->writes_markers && owner_.named_by_others_since >= invalid_since_;
   const bool writes = may_write && read_for_ == expected(server) && now >= next_write_;
   if (!writes && !is_first && now < next_read_) return marker_action::none;
@@ -60,9 +62,10 @@ voter_guard::marker_action voter_guard::next_action(const server_identity& serve
   return next;
 }
 
-// Chooses between writing a new marker and carrying the old one over, which keeps its age (V11).
-// Carrying over is allowed only shortly after the witnesses last confirmed the old marker's term.
-// In that short time, no other owner's votes can have begun to count (V7).
+// Chooses between writing a new marker and carrying the old marker over. A marker that is carried
+// over gets the new epoch or replication ID, but keeps its age (V11). This is allowed only shortly
+// after the witnesses last confirmed the old marker's term. That time is too short for the votes of
+// another owner to begin to count (V7).
 voter_guard::marker_action voter_guard::how_to_write(const server_identity& server,
                                                      const marker_watch* watch,
                                                      time_point now) const noexcept {
@@ -72,8 +75,8 @@ voter_guard::marker_action voter_guard::how_to_write(const server_identity& serv
   if (!was_watched) return marker_action::write_marker;
   if (watch == nullptr || marker_->of.epoch == owner_.of.epoch) return marker_action::carry_over;
   // The epoch has changed, so the hash slot may have left this server and returned. Only an
-  // unbroken WATCH on the marker rules that out. The WATCH must have begun before a poll that named
-  // the old epoch. It must also have lasted until after a poll that named the new epoch.
+  // unbroken Redis WATCH on the marker rules that out. The WATCH must span the change: it must
+  // start before a poll that named the old epoch, and end after a poll that named the new epoch.
   if (watch->since > valid_.polled) return marker_action::write_marker;
   if (watch->until == time_point{}) return marker_action::verify_watch;
   return watch->until >= expected_since_ ? marker_action::carry_over : marker_action::write_marker;

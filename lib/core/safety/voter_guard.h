@@ -40,8 +40,8 @@ struct marker {
   friend bool operator==(const marker&, const marker&) = default;
 };
 
-// A period in which WATCH has shown that nothing wrote or deleted a marker. So its hash slot cannot
-// have left the server in that period (V11).
+// A period in which nothing wrote or deleted a marker, as shown by the Redis command WATCH. This
+// proves that the marker's hash slot stayed on the server for the whole period (V11).
 struct marker_watch {
   time_point since = never;
   // The end of the period. It is time_point{} until the watch has been verified.
@@ -75,19 +75,22 @@ class voter_guard {
                     const clock_sample& s) noexcept;
 
   // Returns what the client must do now to get a valid marker. The guard assumes that the client
-  // carries the action out. Every action ends by reading the marker. Call this after each poll of
-  // the witnesses and each change of the server. `watch` is null outside a cluster.
+  // does it. Every action ends with a read of the marker. Call this after each poll of the
+  // witnesses and each change of the server. `watch` is null outside a cluster.
   [[nodiscard]] marker_action next_action(const server_identity& server, const marker_watch* watch,
                                           time_point now) noexcept;
   // Returns the marker as it was last read.
   [[nodiscard]] const std::optional<marker>& last_read() const noexcept { return marker_; }
-  // Returns the deadline for carrying over the marker that was last read, on the server's clock. To
-  // carry a marker over is to update its epoch or replication ID without resetting its age (V11).
+  // Returns the deadline for marker_action::carry_over. That action updates the marker's epoch or
+  // replication ID, but keeps the marker's age (V11). The deadline is on the server's clock, one
+  // poll interval after the marker was last read.
   [[nodiscard]] milliseconds carry_deadline() const noexcept {
     return read_at_ + std::chrono::floor<milliseconds>(config_->poll_every());
   }
 
-  // Returns when the voter's votes count. `clock` is the status of the server's clock guard (D4).
+  // Returns the times from which this voter's votes count. The result combines two guards: the
+  // guard after a change of owner, and the server's own guard after a clock step (D4). The caller
+  // passes the status of the second guard as `clock`.
   [[nodiscard]] guard::status current(const server_identity& server, guard::status clock,
                                       time_point now) const noexcept;
 

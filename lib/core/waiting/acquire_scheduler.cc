@@ -23,7 +23,8 @@ node_set eligible_nodes(const lock_fsm& lock) noexcept {
   return up - lock.round().guarded_nodes(adopts ? round_kind::adopt : round_kind::acquire);
 }
 
-// True if the attempt could have won, had the client written it in time to all nodes that are up.
+// True if the client failed to write the attempt in time to some nodes that are up, and the attempt
+// could have won with their votes.
 bool was_left_unsent(const lock_fsm& lock) noexcept {
   const ballot& votes = lock.round().votes();
   node_set unsent;
@@ -33,8 +34,8 @@ bool was_left_unsent(const lock_fsm& lock) noexcept {
   return !unsent.empty() && (unsent | votes.yes() | votes.pending()).size() >= votes.quorum();
 }
 
-// True if the attempt could have won, but for nodes that have lost a healthy connection. They are
-// reconnecting, or have already done so.
+// True if some nodes missed the attempt because a healthy connection broke, and the attempt could
+// have won with their votes. Only nodes that are reconnecting or have reconnected count.
 bool was_cut_off(const lock_fsm& lock) noexcept {
   const ballot& votes = lock.round().votes();
   node_set cut_off;
@@ -74,7 +75,8 @@ void acquire_scheduler::run_waiter(request_port& port, Input input) noexcept {
                                 .may_queue = may_queue(),
                                 .has_limit = is_limited(),
                                 .has_flag = !flagged_.empty()});
-  // Once the wait is over, the waiter may bring the last attempt forward, but not put it off (W15).
+  // After the wait has ended, the operation makes one last attempt to find out which error to
+  // report. waiter_fsm may make that attempt earlier, but not later (W15).
   retry_at_ = is_ending() ? std::min(retry_at_, requested) : requested;
 }
 
@@ -122,9 +124,9 @@ void acquire_scheduler::attempt_early(early_attempt how, request_port& port) noe
 // there meanwhile, its ordinary attempt follows at once.
 void acquire_scheduler::end_early_attempt(request_port& port) noexcept {
   if (is_ending()) return give_up(log_.error(), port);
-  // Two kinds of refusal do not prove that the lock is held when the wait ends. An attempt to
-  // re-enter is refused even if the lock is free. A refusal that comes before the end of the wait
-  // may become outdated.
+  // In two cases, a refusal does not prove that the lock is held at the end of the wait. First, an
+  // attempt to re-enter is refused even if the lock is free. Second, if the wait is not over yet,
+  // the lock may become free before it ends.
   log_.on_early_attempt_failed(early_ == early_attempt::reentry || port.now() < give_up_at());
   early_ = early_attempt::none;
   if (port.now() >= give_up_at() || (!is_behind_ && !has_attempts_left())) {
@@ -192,7 +194,8 @@ std::optional<attempt_request> acquire_scheduler::poll(request_port& port) noexc
   if (phase_ == phase::queued) poll_local_queue(port);
   if (phase_ == phase::contacting && poll_contact(port)) return attempt_if_admitted(port);
   if (tie_ && tie_->is_counting()) decide_tie(port);
-  // A short wait must not fail on a free lock, so a reopened first attempt outlasts it (G4).
+  // A reopened first attempt is made even after the wait has ended. Otherwise a short wait could
+  // fail on a free lock (G4).
   const bool repeats_first = is_reopening() && is_first_attempt_next();
   if (phase_ == phase::pausing && now >= give_up_at() && !repeats_first) end_wait(port);
   if (phase_ == phase::pausing && now >= attempt_at() && port.may_attempt()) {
@@ -249,8 +252,8 @@ std::optional<attempt_request> acquire_scheduler::attempt_if_admitted(request_po
 attempt_request acquire_scheduler::begin_attempt(std::uint64_t random, time_point now) noexcept {
   // The wait does not cap the first attempt, or a very short wait would fail on a free lock (G4).
   time_point deadline = is_first_attempt_next() ? never : give_up_at();
-  // All attempts of one try share one deadline. If that has already passed, because the process was
-  // paused, the attempt gets a new timeout (E7, G8).
+  // All attempts of one try share one deadline. The exception is a deadline that has already passed
+  // because the process was paused: the attempt then gets a new timeout (E7, G8).
   const time_point try_ends = lock_.round().deadline();
   if (continues_try() && now < try_ends) deadline = std::min(deadline, try_ends);
   if (!continues_try() && !is_reopening()) ++tries_;
@@ -279,7 +282,8 @@ void acquire_scheduler::reopen(cause why, request_port& port) noexcept {
   });
 }
 
-// True if the end of the wait or of the try left the nodes too little time to answer this attempt.
+// True if the attempt failed for lack of time: the end of the wait or of the try shortened its
+// timeout, and too few nodes answered in the time that was left.
 bool acquire_scheduler::was_cut_short(time_point now) const noexcept {
   const quorum_round& round = lock_.round();
   const bool had_short_timeout = round.deadline() < round.start() + config_->effective_timeout();
@@ -303,8 +307,8 @@ void acquire_scheduler::on_attempt_failed(request_port& port) noexcept {
   const errc why = log_.error();
   // Waiting cannot cure a bad configuration or a deadlock, so give up at once.
   if (why == errc::bad_configuration || why == errc::would_deadlock) return give_up(why, port);
-  // This happens only once, so that a server that keeps closing connections cannot prolong the
-  // call.
+  // Reopen an attempt that failed only because connections broke. Do so only once in an acquire, so
+  // that a server that keeps closing connections cannot prolong the call.
   if (has_time && !was_cut_off_ && !is_early() && was_cut_off(lock_)) {
     was_cut_off_ = true;
     nodes_ready_by_ = now + config_->connect_timeout;
@@ -414,9 +418,9 @@ void acquire_scheduler::on_finished(request_port& port) noexcept {
 void acquire_scheduler::before_reply(const reply& r, time_point now) noexcept {
   if (r.to.what != verb::acquire) return;
   if (!tie_) {
-    // Most acquires need no tie_break, so it is created only at a refusal or a late yes. A late yes
-    // is a yes to an earlier attempt. The current round ignores it, so the tie_break must record
-    // it.
+    // Most acquires need no tie_break. So create it only when a node refuses, or when a yes to an
+    // earlier attempt arrives. The current round ignores such a late yes, so the tie_break must
+    // record it.
     const bool is_late_yes = r.answer == answer::yes && r.to.attempt != attempts();
     if (!is_late_yes && vote_of(r.answer) != vote::no) return;
     if (!start_tie_break()) return;
@@ -496,9 +500,10 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
     const bool is_rollback = phase_ == phase::attempting && !lock_.only_releases();
     return is_rollback ? hints_for_rollback(c) : handover_.hints_for(c, waiter_.has_turn());
   }
-  // A reader or permit ignores other waiters' flags in three cases (E3): it has the turn, it
-  // follows a woken reader of the same manager, or the command is a refill of a lock that it
-  // already holds.
+  // A reader or permit ignores other waiters' flags in three cases (E3):
+  // - It has the turn.
+  // - It makes an early attempt because the first reader of its manager was woken.
+  // - It already holds the lock, and the command is a refill.
   const bool is_acquire = c.what == verb::acquire;
   const bool waits = !is_early() && wait_budget() > nanoseconds{0};
   const bool passes_flags = waiter_.has_turn() || early_ == early_attempt::woken_reader;
@@ -511,10 +516,12 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
                       .is_unqueued = is_acquire && waits && !may_queue()}};
 }
 
-// Decides whether the rollback must prompt the first waiter (W9). That waiter may have seen this
-// attempt's key on the lead, and concluded that the lock is held. It needs a prompt once the key is
-// gone. The rollback sends the prompt only if this operation will send no join or leave, since
-// those also prompt the waiter.
+// Decides whether the rollback must prompt the first waiter in the lead's queue (W9). That waiter
+// may have seen this attempt's key, and concluded that the lock is held. So it needs a prompt once
+// the key is gone.
+//
+// The rollback sends no prompt if this operation goes on to join the queue, or to pass its turn on
+// with a leave. The join or leave then notifies the first waiter.
 queue_hints acquire_scheduler::hints_for_rollback(const command& c) const noexcept {
   const bool is_last =
       lock_.is_over() ? !waiter_.was_woken() : is_early() || wait_budget() == nanoseconds{0};
@@ -562,17 +569,19 @@ time_point acquire_scheduler::give_up_at() const noexcept {
   return std::max(wait_ends_at(), may_outlast_wait ? lock_.round().deadline() : started_);
 }
 
-// Returns when the operation gives up waiting in the admission queue. A first attempt never gives
-// up while a quorum is answering, even if its wait is over (A1, A3).
+// Returns when the operation gives up waiting in the admission queue. As long as a quorum is
+// answering, a first attempt stays in that queue, even after its wait has ended (A1, A3).
 time_point acquire_scheduler::admission_until() const noexcept {
   if (admission_.is_stalled) return wait_budget() == nanoseconds{0} ? started_ : give_up_at();
   return is_first_attempt_next() ? never : give_up_at();
 }
 
-// Returns when the next attempt may start. A node gets no acquire until it has answered the last
-// rollback (R4), so the attempt is put off until a quorum has answered. Otherwise that delay would
-// use up part of the attempt's timeout. With a round trip of half the timeout, every attempt after
-// a failed one would then fail too.
+// Returns when the next attempt may start.
+//
+// The attempt is put off until a quorum has answered the last rollback, because a node gets no
+// acquire before it has answered (R4). If the attempt started earlier, it would spend part of its
+// timeout waiting for those answers. With a round trip of half the timeout, every retry would then
+// time out.
 time_point acquire_scheduler::attempt_at() const noexcept {
   if (continues_try()) return retry_at_;
   if (tie_ && tie_->is_counting()) return tie_->counts_until();

@@ -98,7 +98,8 @@ class acquire_scheduler {
   // The kernel is rolling an attempt back on these nodes. Call this before calling hints_for() for
   // the releases of that rollback.
   void on_rollback(node_set nodes) noexcept {
-    // Any of these nodes may have set the operation's flag, until its reply shows otherwise.
+    // If the operation has a flag on some node, the attempt may have set a flag on these nodes too.
+    // Assume that it has, until each node's reply shows otherwise.
     if (!flagged_.empty()) flagged_ = flagged_ | nodes;
   }
   void on_attempt_failed(request_port& port) noexcept;
@@ -156,8 +157,8 @@ class acquire_scheduler {
     const bool is_retry = is_early() ? early_ == early_attempt::reentry : waits && attempts() > 0;
     return is_retry ? priority::retry : priority::first;
   }
-  // True if the operation is waiting for the lock or for the nodes, and not just for the result of
-  // its current try.
+  // True if the operation is in its local queue, pauses between two tries, or waits for admission
+  // while no quorum answers. False if it only waits for the result of its current try.
   [[nodiscard]] bool is_waiting() const noexcept {
     return phase_ == phase::queued || is_between_tries() ||
            (awaits_admission_ && admission_.is_stalled);
@@ -175,8 +176,8 @@ class acquire_scheduler {
   [[nodiscard]] bool tries_another_permit() const noexcept {
     return chooser_ && chooser_->has_another();
   }
-  // True if the next attempt belongs to the same try: for another permit, or after a quorum that
-  // came too late (G8).
+  // True if the next attempt belongs to the current try. Such an attempt asks for another permit,
+  // or repeats an attempt whose quorum came too late (G8).
   [[nodiscard]] bool continues_try() const noexcept { return repeats() || tries_another_permit(); }
   // True while the operation resolves a possible split vote, which may outlast its wait (G7).
   [[nodiscard]] bool breaks_tie() const noexcept { return tie_ && tie_->is_active(); }
@@ -251,8 +252,8 @@ class acquire_scheduler {
   waiter_fsm waiter_;
   time_point started_ = never;  // When the wait began.
   time_point retry_at_{};       // When the next attempt is due.
-  // When the next attempt stops waiting for the nodes: for their handshakes, or for their replies
-  // to the last rollback.
+  // The next attempt may wait for the nodes to finish their handshakes, or to answer the last
+  // rollback. This is the deadline for that wait.
   time_point nodes_ready_by_{};
   [[no_unique_address]] attempt_log log_;
   admission_state admission_;
@@ -263,8 +264,8 @@ class acquire_scheduler {
   queue_view queues_;
   pacing pacing_;
   node_set flagged_;  // The nodes on which this operation's flag may be set (E3).
-  // The number of tries so far. If attempts are limited, it includes the tries that fell due while
-  // the operation waited in its local queue.
+  // The number of tries so far. If is_limited() is true, this also counts the tries that the
+  // operation skipped while it waited in its local queue.
   std::uint32_t tries_ = 0;
   [[no_unique_address]] handover handover_;
   bool is_behind_ : 1 = false;     // True while other operations are ahead in the local queue.

@@ -28,7 +28,8 @@ class attempt_log {
   // Records a failed attempt. `is_conclusive` is false if the attempt was cut short or never sent.
   // The result of the previous attempt then stays in place.
   void on_failed(errc why, const quorum_round& round, bool is_conclusive) noexcept;
-  // `may_mislead` is true if a refusal of this attempt does not prove that the lock is held.
+  // Records that an early attempt has failed. `may_mislead` is true if a refusal of that attempt is
+  // no proof that the lock is held. The log then only presumes that there is a holder.
   void on_early_attempt_failed(bool may_mislead) noexcept {
     const bool is_presumed = error_ == errc::held_by_other && may_mislead;
     evidence_ = is_presumed ? evidence::presumed_holder : evidence::votes;
@@ -52,11 +53,12 @@ class attempt_log {
   }
   // The votes on the last conclusive attempt, as they were when it ended.
   [[nodiscard]] const ballot& last_votes() const noexcept { return votes_; }
-  // Returns the votes on the last conclusive attempt. They include late votes if `latest` is still
-  // that attempt's round.
+  // Returns the votes on the attempt that error() is based on. `latest` is the operation's latest
+  // round. If that round belongs to the same attempt, the result includes the votes that arrived
+  // after the attempt had failed.
   //
-  // Exception: if a guard has voided a yes since the attempt ended, this returns last_votes(). The
-  // changed votes would no longer explain error().
+  // Exception: if a guard has voided a yes since the attempt ended, the round's votes do not
+  // explain error(). The result is then last_votes().
   [[nodiscard]] const ballot& votes(const quorum_round& latest) const noexcept {
     const bool is_same = round_ == latest.id() && (votes_.yes() - latest.votes().yes()).empty();
     return round_ == 0 || is_same ? latest.votes() : votes_;

@@ -37,8 +37,9 @@ handover_plan plan_handover(const known_waiters& seen, const node_view& nodes,
 
   const bool is_recent = facts.now - facts.confirmed_at < 2 * reserved_for;
   plan.overtook = met_reservation && is_recent && !facts.has_unused_wakeup;
-  // The wake node's key may carry another token. Treat that key as stale only if there is a sign
-  // that it is. Without such a sign, the key probably belongs to a winning attempt (W3).
+  // The key on the wake node may carry another client's token. Treat that key as a stale leftover
+  // only if one of the signs below applies. Otherwise the key probably belongs to an attempt that
+  // is about to win (W3).
   plan.suspects_stale_key =
       !plan.overtook && (knows_others || seen.was_refused_by_lead || !is_recent || !facts.was_held);
   return plan;
@@ -74,9 +75,9 @@ void handover::on_reply(const reply& r, known_waiters& seen) noexcept {
   }
 }
 
-// Handles a release that has woken nobody. If another node is known to have a waiter, this wakes
-// that waiter, which can use the reservations (W10). Otherwise it returns the nodes whose
-// reservations must be deleted (W3).
+// Ends the release. If it has woken nobody, but another node is known to have a waiter, this sends
+// that node a leave command. The leave wakes that waiter, which can use the release's reservations
+// (W10). If no node has a waiter, this returns the nodes whose reservations must be deleted (W3).
 node_set handover::end(known_waiters& seen, node_set queues, request_port& port) const noexcept {
   if (!seen.knows_others() || has_woken_next_) return {};
   const node_set wake_node = plan_.wake_node ? node_set{*plan_.wake_node} : node_set{};

@@ -53,11 +53,11 @@ struct handover_plan {
   queueing on_others = queueing::none;     // What all other nodes do.
   bool expects_waiter : 1 = false;    // True if a waiter is presumed to be queued on the wake node.
   bool awaits_wake_node : 1 = false;  // True if the release waits for that node's reply.
-  // True if this lease overtook a waiter that was already woken, and that may still be about to
-  // make its attempt (W13).
+  // True if this lease got the lock ahead of a waiter that was already woken. That waiter may still
+  // be about to make its attempt (W13).
   bool overtook : 1 = false;
-  // True if the wake node should wake a waiter even if its key carries another token, since that
-  // token is probably a leftover (W3).
+  // True if the wake node should wake a waiter even if the lock's key on that node carries another
+  // token. Such a token is probably a leftover (W3).
   bool suspects_stale_key : 1 = false;
 };
 

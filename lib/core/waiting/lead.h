@@ -35,8 +35,8 @@ struct queue_nodes {
   node_set silent = {};      // The nodes that are late with a reply, or suspected (A6).
   node_set forbidden = {};   // The nodes whose ACL denies the list commands.
   node_set subscribed = {};  // The nodes whose wake-ups reach this client.
-  // The nodes that need extra time to come up: to load the scripts, or for the search for their
-  // master.
+  // The nodes that need extra time to come up, because the client is loading the Lua scripts into
+  // them or is still searching for their master.
   node_set loading_scripts = {};
 
   [[nodiscard]] node_view view(const node_table& table) const noexcept {

@@ -50,7 +50,7 @@ class local_queue {
   // Returns true if the operation may compete now. Otherwise it is queued behind the others or, if
   // `waits` is false, must give up.
   [[nodiscard]] bool enter(hook& h, bool waits) noexcept;
-  // Puts the operation in front, even if its limit of operations in front is already reached.
+  // Puts the operation in front, even if the front is already full.
   void enter_in_front(hook& h) noexcept;
   // Adds the operation to those that wait behind, even if no operation is in front.
   void enter_behind(hook& h) noexcept;
@@ -109,8 +109,8 @@ enum class early_attempt : std::uint8_t {
   last,          // Its wait is over, and it must find out which error to report (W15).
 };
 
-// What a manager knows about why its waiters cannot get a lock. An operation that gives up without
-// having asked the nodes chooses its error from this value (W15).
+// What keeps a manager's waiters from getting a lock, as far as the manager knows. If an operation
+// gives up before it has asked the nodes, this value decides which error it reports (W15).
 enum class blocker : std::uint8_t { unknown, holder, outage };
 
 // local_queues: the three local queues of one manager for one resource: for writers, readers and
@@ -121,7 +121,7 @@ class local_queues {
   using hook = local_queue::hook;
 
   // Returns true if the operation may compete now, and otherwise queues it. No reader or permit
-  // competes while a local writer holds the lock. REQUIRES: `waits` is true for those two.
+  // competes while a local writer holds the lock. REQUIRES: `waits` is true for a reader or permit.
   [[nodiscard]] bool enter(hook& h, lock_mode mode, bool waits);
   // Enters an adoption, which never waits behind others.
   void enter_in_front(hook& h) noexcept { writers_.enter_in_front(h); }

@@ -25,9 +25,9 @@ class queue_view {
  public:
   explicit queue_view(const node_view& nodes) noexcept : lead_(nodes.lead) { set_nodes(nodes); }
 
-  // Copies the queue fields of `nodes`, except the lead. Also drops the current lead if it is no
-  // longer reachable. That cannot wait until the client reports the new lead: with many waiters,
-  // this operation may handle a reply or a timer first.
+  // Copies the queue fields of `nodes`, except the lead. If the current lead has become
+  // unreachable, this drops it at once. The client reports the new lead later, and with many
+  // waiters this operation may have to handle a reply or a timer before then.
   void set_nodes(const node_view& nodes) noexcept;
   // Sets the lead of an operation that is not in any node's queue.
   void set_lead(std::optional<node_id> lead) noexcept { lead_ = lead; }

@@ -38,8 +38,9 @@ void tie_break::on_refused(time_point now) noexcept {
 
 bool tie_break::is_refusal_final() const noexcept {
   if (retries_ == tie_retries_max) return true;
-  // If the try has moved on to another permit, the refusal is not final. One rival may hold the new
-  // permit on a quorum, but the vote on the earlier permit may still have been split.
+  // A try on a semaphore can ask for several permits, one after another. refused_ describes only
+  // the last of them. Even if one rival holds that permit on a quorum, the vote on an earlier
+  // permit may have been split. So a retry may still succeed.
   if (has_changed_permit_) return false;
   for (const node_id n : refused_) {
     if (held_by(holders_[n]).size() >= quorum_) return true;
@@ -52,8 +53,10 @@ std::optional<time_point> tie_break::decide(time_point now) noexcept {
   // If this client won no vote, it is not part of a split vote, and the refusal stands. The rivals
   // that won votes will break the tie among themselves.
   if (!has_won_vote_ || is_refusal_final()) return {};
-  // Pause longer after a slow attempt. If a silent node caused the delay, the next attempt will be
-  // slow too, so avoiding another split vote is worth a longer pause.
+  // The pause before the retry is a multiple of `unit`. The unit is normally one round trip, but at
+  // least a sixteenth of the time that the attempt took. An attempt can be slow because a node is
+  // silent, and the retry will then be slow too. Another split vote would cost much time, so a
+  // longer pause is worthwhile.
   const nanoseconds unit = std::max({round_trip_, (now - attempt_start_) / 16, tie_round_trip_min});
   const time_point latest = deadline_ - std::min(2 * unit, timeout_);
   if (now >= latest) return {};

@@ -21,8 +21,9 @@ constexpr nanoseconds first_stay_out = milliseconds{50};
 // its rivals are about to roll back.
 constexpr std::uint8_t quick_polls_max = 3;
 
-// How long a waiter normally awaits the reply to a join before its next attempt. A lead that needs
-// longer could not deliver a wake-up before the reservation expires anyway (W5).
+// After a join, a waiter normally waits this long for the reply before it makes its next attempt.
+// There is no point in waiting longer: a wake-up from such a slow lead would arrive after the
+// reservation has expired (W5).
 constexpr nanoseconds join_timeout = 2 * reserved_for;
 // For a slow lead, the waiter instead waits this many times the lead's recent reply time.
 constexpr int join_reply_times = 4;
@@ -37,8 +38,8 @@ constexpr nanoseconds far_poll_max = std::chrono::seconds{5};
 
 // Once the holder has stayed the same for this long, a subscribed waiter polls less often (W6).
 constexpr nanoseconds idle_after = std::chrono::seconds{2};
-// Its pause is then at most this fraction of the time for which it has seen the holder, so that a
-// lost wake-up costs little in comparison.
+// The longer pause is at most the time for which the holder has stayed the same, divided by this
+// number. So a lost wake-up adds little to the time that the waiter has already waited.
 constexpr int idle_pause_divisor = 8;
 // The longest such pause, which bounds the delay after a lost wake-up.
 constexpr nanoseconds idle_pause_max = std::chrono::seconds{2};
@@ -82,9 +83,10 @@ nanoseconds far_poll_after(const reply& r, nanoseconds reply_time, std::uint64_t
   return std::min(pause, r.key_left + pause / 8);
 }
 
-// Returns the number of failed attempts after which a woken waiter passes its turn on (W8). The
-// limit is higher if the next waiter would do no better. That is so if the attempt ended before the
-// reservation expired, and so many nodes refused it that the others cannot form a quorum.
+// Returns the number of failed attempts after which a woken waiter passes its turn on (W8).
+//
+// The higher limit applies if the attempt ended before the reservation expired, and refusals alone
+// ruled out a quorum. The next waiter would have failed in the same way.
 std::uint8_t tolerated_failures(const waiter_fsm::context& c) noexcept {
   const lock_fsm& lock = c.port.lock();
   const bool was_outvoted = lock.context().blocks_quorum(c.last_votes.no());
@@ -99,9 +101,9 @@ bool gives_way(const wakeup& w, request_port& port) noexcept {
   if (w.is_contested && !is_writer(port.lock().context().config->mode)) return true;
   // The lock is reserved for this waiter, so no other client could use the pause.
   if (w.has_token) return false;
-  // The release has left the lock free. Pause after a long streak of hand-overs (W11), and
-  // otherwise one time in four. If the waiter always paused, it would always lose to a releaser
-  // that acquires the lock again at once.
+  // The release has left the lock free. Always pause after a long streak of hand-overs (W11).
+  // Otherwise pause only one time in four: a waiter that paused every time would always lose to a
+  // releaser that acquires the lock again at once.
   return w.streak >= streak_max || port.random() % 4 == 0;
 }
 
@@ -160,9 +162,9 @@ time_point waiter_fsm::on_attempt_failed(errc why, context c) noexcept {
     // An ordinary attempt has failed. The waiter joins the queue once a quorum has replied (W5).
     state_ = state::refused;
   } else if (why != errc::too_slow && ++failed_turns_ < tolerated_failures(c)) {
-    // The waiter was woken, and keeps its turn. It sends its join before its rollback. Otherwise a
-    // release could arrive between the two, and would find neither the waiter's key nor its queue
-    // entry (W7).
+    // The waiter was woken, and keeps its turn. Its join must reach the lead before its rollback
+    // does. In the other order, another client's release could run between the two commands, and
+    // would find neither the waiter's key nor its queue entry (W7).
     state_ = state::turn_failed;
     if (has_heard_quorum(c) && was_woken_by_lead(c)) {
       send_join(*others.woken_by, queueing::join_front, c, /*before_rollback=*/true);
@@ -199,8 +201,9 @@ time_point waiter_fsm::join_when_due(const context& c) noexcept {
   if (was_woken()) end_failed_turn(c);
   if (!may_join(c)) return c.retry_at;
 
-  // Poll now if the subscription has begun or ended, since the waiter may have missed a wake-up, or
-  // will miss the next. Also poll if the lead has sent a prompt (W9).
+  // Poll now if the subscription to the lead's wake-ups has changed. If it has just begun, the
+  // waiter may have missed a wake-up. If it has ended, the waiter will miss the next wake-up. Also
+  // poll if the lead has sent a prompt (W9).
   const bool has_subscription_changed =
       !listed_.empty() && was_subscribed_ != c.nodes.subscribed.contains(*c.nodes.lead);
   const bool must_poll = has_subscription_changed || (is_prompted_ && !is_first_);
@@ -213,8 +216,9 @@ time_point waiter_fsm::join_when_due(const context& c) noexcept {
   const bool must_join = has_failed && has_heard_quorum(c);
   if (!must_join && !must_poll && c.port.now() < poll_at_) return c.retry_at;
 
-  // A waiter that had its turn returns to the front. So does one that was first in the queue, since
-  // the lead may have woken and removed it during its attempt.
+  // A woken waiter whose attempt has failed rejoins at the front. A waiter that was first in the
+  // queue also rejoins there, because the lead may have woken it during its attempt, and so removed
+  // its entry.
   const bool was_first = state_ == state::turn_failed || (is_refused && turn_ != turn::none);
   const time_point retry_at = join(was_first ? queueing::join_front : queueing::none, c);
   if (is_refused && c.port.lock().context().attempt > 1) join_elsewhere(c);
@@ -232,8 +236,9 @@ void waiter_fsm::end_failed_turn(const context& c) noexcept {
   }
 }
 
-// True if join_when_due() may send a join. It sends none while the waiter has the turn from a
-// wake-up, while the last join is unanswered, or shortly after the waiter has passed its turn on.
+// True if join_when_due() may send a join. The result is false while the waiter has the turn from a
+// wake-up, and while its last join is unanswered. It is also false for a while after the waiter has
+// passed its turn on.
 bool waiter_fsm::may_join(const context& c) const noexcept {
   return c.may_queue && !was_woken() && awaited_join_ == 0 && c.port.now() >= stays_out_until_;
 }
@@ -252,9 +257,9 @@ time_point waiter_fsm::join(queueing how, const context& c) noexcept {
   send_join(lead, how, c);
   awaited_join_ = last_join_;
 
-  // Put the next attempt off until the lead has had time to reply. Otherwise, if the round trip is
-  // longer than the retry pause, every reply would come too late, and the waiter would keep making
-  // attempts instead of waiting in the queue.
+  // Put the next attempt off until the lead has had time to reply to the join. The lead's round
+  // trip may be longer than the retry pause. Without this delay, each reply would then arrive after
+  // the next attempt has begun, and the waiter would never wait in the queue.
   const time_point now = c.port.now();
   joined_at_ = wrapped_ms(now);
   const nanoseconds patience =
@@ -312,15 +317,17 @@ time_point waiter_fsm::on_joined(const reply& r, const context& c) noexcept {
   if (has_no_entry && r.to.join_id == last_join_) listed_.erase(r.to.node);
   if (!c.is_pausing || !was_awaited || state_ == state::woken) return c.retry_at;
 
-  // A waiter joins at the front only if it had the turn. If that join finds a reservation, the
-  // reservation was made for this waiter, whose attempt did not reach the lead to take it.
+  // Only a waiter that had the turn joins at the front. So a reservation that such a join finds was
+  // made for this waiter. The reservation still exists because the waiter's attempt did not reach
+  // the lead.
   const bool is_own_reservation = r.is_reserved && r.to.queue == queueing::join_front;
   if (r.answer == answer::absent || is_own_reservation) return on_key_free(r, c);
   return r.answer == answer::refused ? on_key_taken(r, c) : c.retry_at;
 }
 
-// The key is free on the lead, so the waiter retries at once. If the key is free there repeatedly,
-// other nodes must be refusing the attempts, so the waiter pauses for longer each time (W5).
+// Handles a join that has found the key free on the lead. The first time, the waiter retries at
+// once. If this happens repeatedly, other nodes must be refusing the attempts. The waiter then
+// pauses before each retry, for longer each time (W5).
 time_point waiter_fsm::on_key_free(const reply& r, const context& c) noexcept {
   is_first_ = r.waiting == 0;
   if (!is_first_) others.has_met_others = true;
@@ -363,9 +370,9 @@ time_point waiter_fsm::on_key_taken(const reply& r, const context& c) noexcept {
     if (is_far) poll_at_ = now + far_poll_after(r, milliseconds{reply_time_}, c.port.random());
     if (is_subscribed) poll_at_ = std::max(poll_at_, now + idle_pause(r, c));
   } else {
-    // Polling cannot help, so make an attempt now. The waiter may need to set its flag, which only
-    // an attempt can do. Or the queue has not moved, so the lead may be the only node on which the
-    // key is still taken.
+    // Make an attempt now, for one of two reasons. The waiter may need to set its flag, which a
+    // poll cannot do. Or the queue has not moved: the lock may then be free on all nodes but the
+    // lead, which a poll cannot detect.
     return now;
   }
   return c.has_limit ? c.retry_at : c.retry_limit;
@@ -414,8 +421,9 @@ time_point waiter_fsm::on_wakeup(const wakeup& w, const context& c) noexcept {
   return std::min(std::max(c.port.now() + pause, earliest_attempt(c)), c.retry_limit);
 }
 
-// Limits the rate of attempts after many wake-ups (W14). Two attempts are never kept more than 50
-// ms apart, so that the waiter can still answer a useful wake-up before its reservation expires.
+// Returns the earliest time for the next attempt. After many wake-ups, the waiter leaves a growing
+// gap between its attempts (W14). The gap is at most 50 ms, so that the waiter can still act on a
+// wake-up before its reservation expires.
 time_point waiter_fsm::earliest_attempt(const context& c) const noexcept {
   if (wakeups_ <= unlimited_wakeups) return {};
   const milliseconds gap{1 << std::min(wakeups_ - unlimited_wakeups, pause_doublings_max)};
@@ -427,8 +435,8 @@ void waiter_fsm::on_finished(request_port& port, bool was_granted) noexcept {
   leave_queues(port, was_granted);
   const bool is_permit = port.lock().context().config->mode == lock_mode::permit;
   const bool is_woken = state_ == state::woken;
-  // A granted waiter has an unused turn only if it was woken again during its winning attempt on a
-  // semaphore. That wake-up means that another permit is free.
+  // A waiter that got the lock has normally used its turn. The exception is a semaphore's waiter
+  // that was woken during its winning attempt. That wake-up means that another permit is free.
   const bool has_unused_turn = was_granted ? is_woken && is_permit : is_woken || was_woken();
   if (has_unused_turn) pass_turn(port);
 }

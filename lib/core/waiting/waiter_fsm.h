@@ -45,11 +45,12 @@ class waiter_fsm {
     request_port& port;
     const node_view& nodes;
     const ballot& last_votes;  // The votes on the previous attempt.
-    nanoseconds key_left;      // The shortest TTL among the keys that refused it; 0 if unknown.
-    time_point retry_at;       // When the next attempt is currently planned.
-    time_point retry_limit;    // The latest time for that attempt, so that it fits into the wait.
-    bool is_pausing;           // False if an attempt is open, or follows at once.
-    bool may_queue;            // True if the operation has a wait, and the resource has a lead.
+    // The shortest TTL among the keys that refused the previous attempt; 0 if unknown.
+    nanoseconds key_left;
+    time_point retry_at;     // When the next attempt is currently planned.
+    time_point retry_limit;  // The latest time for that attempt, so that it fits into the wait.
+    bool is_pausing;         // False if an attempt is open, or follows at once.
+    bool may_queue;          // True if the operation has a wait, and the resource has a lead.
     // True if the number of attempts is limited. The retry policy then decides when to retry.
     bool has_limit;
     bool has_flag;  // True if the operation may have set a flag on some node (E3).
@@ -119,11 +120,11 @@ class waiter_fsm {
   // The number of waiters ahead, from the last poll. It is empty before the first poll after each
   // attempt.
   std::optional<std::uint16_t> ahead_;
-  // When the awaited join was sent, in milliseconds; the value wraps around. Several members
-  // use small integer types to save memory, since every lease contains a waiter_fsm.
+  // When the join in awaited_join_ was sent, in milliseconds. The value wraps around. This member
+  // and several others have small types to save memory, since every lease contains a waiter_fsm.
   std::uint32_t joined_at_ = 0;
-  // A hash of the token in the latest refusal, or 0 if there is none. All refusals have named it
-  // since holder_since_, which is in milliseconds like joined_at_.
+  // holder_ is a hash of the token in the latest refusal, or 0 if there is none. holder_since_ is
+  // the time since which all refusals have named that token, in milliseconds that wrap around.
   std::uint32_t holder_ = 0;
   std::uint32_t holder_since_ = 0;
   // An estimate of the lead's reply time, in milliseconds. The reply to a join sets it. A refusal
@@ -132,13 +133,15 @@ class waiter_fsm {
   std::uint8_t wakeups_ = 0;       // The number of wake-ups so far.
   std::uint8_t failed_turns_ = 0;  // The number of failed attempts after a wake-up, in a row.
   std::uint8_t passed_turns_ = 0;  // How often the waiter has passed its turn on.
-  // The number of quick retries and quick polls in a row. The waiter retries quickly when it finds
-  // the key free on the lead. It polls quickly after a possible split vote.
+  // The number of quick retries and quick polls in a row. A quick retry is an attempt after a join
+  // has found the key free on the lead. A quick poll comes a few milliseconds after a possible
+  // split vote.
   std::uint8_t quick_retries_ = 0;
   bool is_first_ : 1 = false;     // True if the last poll found the key free and nobody ahead.
   bool is_prompted_ : 1 = false;  // True if the lead has sent a prompt since the last join (W9).
-  // True while a poll awaits its reply. A poll is a join by a waiter that may already be queued. If
-  // the lead wakes the waiter meanwhile, the poll may add the waiter's entry again (W9).
+  // True while the waiter awaits the reply to a poll, which is a repeated join. The lead may wake
+  // the waiter, and remove its queue entry, just before the poll arrives. The poll then adds the
+  // entry again (W9).
   bool is_rejoining_ : 1 = false;
   // True if a join may have restored an entry that a wake-up removed.
   bool may_have_rejoined_ : 1 = false;
