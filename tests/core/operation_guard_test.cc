@@ -142,7 +142,7 @@ TEST(Operation, WaitsAtFirstContactForNodesThatHaveAVote) {
 
 TEST(Operation, WaitsTwiceAsLongAtFirstContactWhileANodeLoadsScripts) {  // B5
   node_view r{{.connecting = node_set::first(3)}};
-  r.is_loading_scripts = true;
+  r.has_slow_setup = true;
   conversation c(plain_config(), r);
   c.acquire();
   c.pass(1999ms);

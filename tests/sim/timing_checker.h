@@ -139,7 +139,7 @@ class timing_checker {
   }
   [[nodiscard]] bool is_past(ns now) const noexcept;
   [[nodiscard]] ns contact_end() const noexcept {
-    return contacted_ + config_.connect_timeout.count() * (seen_.is_loading_scripts ? 2 : 1);  // B5
+    return contacted_ + config_.connect_timeout.count() * (seen_.has_slow_setup ? 2 : 1);  // B5
   }
   void expect(bool holds, const char* rule, const char* what) { found_.expect(holds, rule, what); }
 

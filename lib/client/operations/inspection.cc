@@ -54,9 +54,9 @@ void inspection::ask(core::time_point now) noexcept {
       found_.nodes[n].text = nodes_[n].last_error();
     }
   }
-  const auto contact = settings_.connect_timeout * (reach.expected().empty()   ? 0
-                                                    : reach.is_loading_scripts ? 2
-                                                                               : 1);
+  const auto contact = settings_.connect_timeout * (reach.expected().empty() ? 0
+                                                    : reach.has_slow_setup   ? 2
+                                                                             : 1);
   asked_at_ = now;
   ends_at_ = now + contact + settings_.node_timeout;
   loop_.set_timeout(*this, ends_at_);

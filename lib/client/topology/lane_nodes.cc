@@ -19,16 +19,16 @@ core::node_table::effects lane_nodes::update(core::lane_id lane,
 
 bool lane_nodes::update_queues() noexcept {
   const core::node_view before = queues_.view(table_);
-  queues_.silent = queues_.forbidden = queues_.subscribed = queues_.loading_scripts = {};
+  queues_.silent = queues_.forbidden = queues_.subscribed = queues_.slow_setup = {};
   for (core::node_id n = 0; n < routes_.size(); ++n) {
     const master_link::queue_support& flags = routes_[n].link->queue_state();
     if (flags.is_silent) queues_.silent.insert(n);
     if (flags.is_forbidden) queues_.forbidden.insert(n);
     if (flags.is_subscribed) queues_.subscribed.insert(n);
-    // `loading_scripts` marks the nodes that need extra time to connect. A node whose master is
+    // `slow_setup` marks the nodes that need extra time to connect. A node whose master is
     // still being looked up is one of them, since the client must first connect to a witness.
     const bool is_discovering = routes_[n].guard != nullptr && before.connecting.contains(n);
-    if (flags.is_loading_scripts || is_discovering) queues_.loading_scripts.insert(n);
+    if (flags.is_loading_scripts || is_discovering) queues_.slow_setup.insert(n);
   }
   view_ = queues_.view(table_);
   return before.queues != view_.queues || before.subscribed != view_.subscribed;

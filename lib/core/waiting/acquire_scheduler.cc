@@ -160,10 +160,10 @@ bool acquire_scheduler::is_contact_over(time_point now) const noexcept {
 }
 
 // Returns when the operation stops waiting for the first handshakes. It allows a second
-// connect_timeout while scripts are being loaded, since that takes several round trips (B5).
+// connect_timeout while the client loads the scripts or searches for a master, since both take
+// several more round trips (B5).
 time_point acquire_scheduler::handshakes_until() const noexcept {
-  return nodes_ready_by_ +
-         (queues_.is_loading_scripts() ? config_->connect_timeout : nanoseconds{0});
+  return nodes_ready_by_ + (queues_.has_slow_setup() ? config_->connect_timeout : nanoseconds{0});
 }
 
 // Returns true, and starts the pause, if the operation must wait before its first attempt.

@@ -37,14 +37,11 @@ struct queue_nodes {
   node_set subscribed = {};  // The nodes whose wake-ups reach this client.
   // The nodes that need extra time to come up, because the client is loading the Lua scripts into
   // them or is still searching for their master.
-  node_set loading_scripts = {};
+  node_set slow_setup = {};
 
   [[nodiscard]] node_view view(const node_table& table) const noexcept {
-    return {table.known(),
-            subscribed,
-            table.known().up - silent - forbidden,
-            {},
-            !loading_scripts.empty()};
+    return {
+        table.known(), subscribed, table.known().up - silent - forbidden, {}, !slow_setup.empty()};
   }
   // Returns the lead, or nothing if no node can keep a queue. `key` is the hash of the lock key.
   [[nodiscard]] std::optional<node_id> lead_of(std::uint64_t key,

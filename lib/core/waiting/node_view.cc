@@ -5,7 +5,7 @@ namespace redlock::core {
 void queue_view::set_nodes(const node_view& nodes) noexcept {
   subscribed_ = nodes.subscribed;
   queues_ = nodes.queues;
-  is_loading_scripts_ = nodes.is_loading_scripts;
+  has_slow_setup_ = nodes.has_slow_setup;
   if (lead_ && !nodes.reachable().contains(*lead_)) change_lead({});
 }
 

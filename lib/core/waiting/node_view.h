@@ -16,7 +16,7 @@ struct node_view : node_availability {
   node_set subscribed = {};          // The nodes whose wake-ups reach this client.
   node_set queues = {};              // The nodes that can keep a queue.
   std::optional<node_id> lead = {};  // The lead of one resource; empty without fairness.
-  bool is_loading_scripts = false;   // True if a connecting node needs extra time to come up.
+  bool has_slow_setup = false;       // True if a connecting node needs extra time to come up.
 };
 
 // queue_view: one operation's copy of the queue fields of a node_view. It notices when the lead
@@ -38,16 +38,16 @@ class queue_view {
   [[nodiscard]] bool take_lead_change() noexcept { return std::exchange(has_new_lead_, false); }
 
   [[nodiscard]] std::optional<node_id> lead() const noexcept { return lead_; }
-  [[nodiscard]] bool is_loading_scripts() const noexcept { return is_loading_scripts_; }
+  [[nodiscard]] bool has_slow_setup() const noexcept { return has_slow_setup_; }
   [[nodiscard]] node_view with(const node_availability& nodes) const noexcept {
-    return {nodes, subscribed_, queues_, lead_, is_loading_scripts_};
+    return {nodes, subscribed_, queues_, lead_, has_slow_setup_};
   }
 
  private:
   node_set subscribed_, queues_;
   std::optional<node_id> lead_;
   bool has_new_lead_ = false;
-  bool is_loading_scripts_ = false;
+  bool has_slow_setup_ = false;
 };
 
 }  // namespace redlock::core
