@@ -100,7 +100,8 @@ struct node_status {
   /// is neither a duplicate nor a replica.
   bool verified = false;
 
-  /// The latest error, or empty if there was none.
+  /// The latest problem, or empty if there was none: an error, a warning from the handshake, or
+  /// the reason why the node has no vote.
   std::string last_error;
 
   /// The server's name and version, such as "Redis 7.0.15", or empty if unknown.

@@ -30,7 +30,7 @@ class multi_lock_session::member_observer final : public lock_observer {
     const core::attempt_id attempts = set_->drop_member(i_)->attempts();
     set_->why_ = set_->named(i_, why);
     // A temporary denial, such as expired credentials, must not end the set's wait (D8). But the
-    // set first requests each resource without a wait, and such a request fails with
+    // set first requests each resource without a wait, and a denial fails such a request with
     // bad_configuration. So report a temporary denial to the state machine as no_quorum.
     const lane_nodes& lane = set_->nodes_.lane(set_->nodes_.lane_of(set_->keys_[i_]));
     const bool is_transient =

@@ -97,7 +97,8 @@ core::blocker wait_coordinator::blocker(const key_table::key_state& e,
   const lane_nodes& nodes = pool.lane(e.lane);
   const core::node_set able = pool.answering_nodes(e.lane) & nodes.eligible();
   if ((able | nodes.view().expected()).size() < config.quorum) return core::blocker::outage;
-  // The last attempt's result is outdated if it rests on connections that have broken since (A7).
+  // A quorum now depends on nodes that are reconnecting. The last attempt's result, e.is_taken, may
+  // be from before their connections broke, so do not rely on it (A7).
   if ((able | nodes.view().connecting).size() < config.quorum) return core::blocker::unknown;
   return e.is_taken ? core::blocker::holder : core::blocker::unknown;
 }

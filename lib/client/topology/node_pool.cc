@@ -232,7 +232,8 @@ core::server_table::registration node_pool::register_server(core::server_id s, s
 // the hash tag in the message's key identifies the node, and is removed from the key.
 //
 // `entry` is an index into the node list, but also serves as a node ID here. That works because
-// each entry has exactly one node, unless it is the only entry in the list.
+// in a list of several entries, each entry is one node. A single entry has the index 0, which is
+// also the ID of its first node.
 void node_pool::on_wakeup(std::size_t entry, const protocol::wakeup_message& m,
                           core::time_point now) noexcept {
   const endpoint& from = settings_.nodes[entry];

@@ -179,7 +179,7 @@ class guard {
   std::optional<nanoseconds> ahead_at_least_;
   std::optional<nanoseconds> ahead_at_most_;
   std::optional<time_point> last_sample_;  // When the last sample arrived.
-  time_point watched_since_{};             // The first sample after the latest gap.
+  time_point watched_since_{};             // When the latest gap in the clock samples ended.
   std::optional<time_point> stepped_at_;   // When the latest forward step was noticed.
   // When compare_alone() found the clock too far ahead.
   std::optional<time_point> ahead_of_client_;

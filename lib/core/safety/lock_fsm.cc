@@ -228,7 +228,8 @@ void lock_fsm::resend_releases(time_point now, outbox& out) noexcept {
   }
 }
 
-// The release script would also delete a live key with this token, so this runs only after the
+// Deletes what the operation has left on `nodes` for waiting: its flags and reservations. This uses
+// the release script, which also deletes the key of a held lock. So it runs only after the
 // operation has ended (R5).
 void lock_fsm::drop(node_set nodes, outbox& out) noexcept {
   if (state() != lock_state::ended) return;

@@ -51,7 +51,7 @@ class vote_gate {
 
   // ---- Called as replies arrive ----
 
-  // True if this reply must wait for the next check, instead of being passed on.
+  // True if this reply must wait for the next on_clock(), which decides whether its vote counts.
   [[nodiscard]] bool must_hold(verb what, answer a) const noexcept {
     return a == answer::yes && is_gated(what);
   }
