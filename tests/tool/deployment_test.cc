@@ -62,8 +62,18 @@ TEST(a_message, names_flags_where_the_library_names_options) {
                   .is(64, {"--ttl must leave more than 5 s (--stop-margin) after"}));
   EXPECT_TRUE(tool(node, "acquire job --ttl 3ms").is(64, {"more than 1 ms after"}));
   EXPECT_TRUE(tool(node, "acquire job --tls-name a").is(64, {"a --tls-* option is given"}));
+  EXPECT_TRUE(tool(node, "acquire job --sentinel-tls-name a")
+                  .is(64, {"a --sentinel-tls-* option is given"}));
   EXPECT_TRUE(tool(node, "acquire job --node-timeout 20s --connect-timeout 20s")
                   .is(69, {"wait for them (--wait-for-quorum or --wait)"}));
+}
+
+TEST(a_message, names_the_tls_flag_that_is_missing) {
+  EXPECT_TRUE(tool("rediss://127.0.0.1:1", "acquire job --tls-key k")
+                  .is(64, {"--tls-key needs --tls-cert"}));
+  EXPECT_TRUE(tool("rediss+sentinel://127.0.0.1:1/m", "acquire job --sentinel-tls-key k")
+                  .is(64, {"--sentinel-tls-key needs --sentinel-tls-cert"}));
+  EXPECT_TRUE(tool("unix:///none?tls=1", "acquire job").is(64, {"needs --tls-name"}));
 }
 
 TEST(acquire, leaves_its_key_on_a_distant_node_too) {

@@ -15,12 +15,24 @@ bool has_tls_sentinels(const endpoint& e) noexcept {
   return e.topology == topology::sentinel && e.sentinel_tls.value_or(e.tls);
 }
 
-result<void> check_tls(option_name option, const tls_options& tls, bool is_used) {
+// The names of one tls_options and of its fields, for messages.
+struct tls_names {
+  option_name whole, key_file, certificate_file, server_name;
+};
+
+constexpr tls_names for_masters{manager_option("tls"), manager_option("tls.key_file"),
+                                manager_option("tls.certificate_file"),
+                                manager_option("tls.server_name")};
+constexpr tls_names for_sentinels{
+    manager_option("sentinel_tls"), manager_option("sentinel_tls.key_file"),
+    manager_option("sentinel_tls.certificate_file"), manager_option("sentinel_tls.server_name")};
+
+result<void> check_tls(const tls_names& names, const tls_options& tls, bool is_used) {
   if (!is_used) {
     if (tls == tls_options{}) return {};
     return failure(
         errc::invalid_argument,
-        option.text() + " is given, but no node is rediss://: nothing would be encrypted");
+        names.whole.text() + " is given, but no node is rediss://: nothing would be encrypted");
   }
   if (!platform::uv::has_tls()) {
     return failure(errc::invalid_argument,
@@ -28,10 +40,10 @@ result<void> check_tls(option_name option, const tls_options& tls, bool is_used)
   }
   if (tls.certificate_file.empty() && !tls.key_file.empty()) {
     return failure(errc::invalid_argument,
-                   option.text() + " has a key_file, but no certificate_file");
+                   names.key_file.text() + " needs " + names.certificate_file.text());
   }
   if (tls.server_name.find('\0') != std::string::npos) {
-    return failure(errc::invalid_argument, option.text() + " has a server_name with a zero byte");
+    return failure(errc::invalid_argument, names.server_name.text() + " has a zero byte");
   }
   return {};
 }
@@ -62,20 +74,19 @@ result<void> check_access(const options& o) {
                      "sentinel_username needs a sentinel_password, or a file or callback for it");
     }
     if (e.tls && !e.unix_path.empty() && o.tls.verify && o.tls.server_name.empty()) {
-      return failure(errc::invalid_argument,
-                     "a node speaks TLS on a unix socket: " + manager_option("tls").text() +
-                         " needs a server_name");
+      return failure(errc::invalid_argument, "a node speaks TLS on a unix socket, which needs " +
+                                                 for_masters.server_name.text());
     }
   }
   const bool to_sentinels = std::ranges::any_of(o.nodes, has_tls_sentinels);
   if (!to_sentinels && o.sentinel_tls != tls_options{}) {
     return failure(errc::invalid_argument,
-                   manager_option("sentinel_tls").text() +
+                   for_sentinels.whole.text() +
                        " is given, but no node is rediss+sentinel:// or has sentinel_tls=1");
   }
   const bool to_any = to_sentinels || std::ranges::any_of(o.nodes, &endpoint::tls);
-  if (auto ok = check_tls(manager_option("tls"), o.tls, to_any); !ok) return ok;
-  return check_tls(manager_option("sentinel_tls"), o.sentinel_tls, to_sentinels);
+  if (auto ok = check_tls(for_masters, o.tls, to_any); !ok) return ok;
+  return check_tls(for_sentinels, o.sentinel_tls, to_sentinels);
 }
 
 client::access_settings access_to_masters(const options& o) {

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include "output/text.h"
 #include "redlock/detail/option_name.h"
@@ -13,12 +15,26 @@
 namespace redlock::tool {
 namespace {
 
+// The fields whose flag has another name.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 11> irregular_flags{{
+    {"nodes", "the list of nodes"},
+    {"wait", "--wait-for-quorum or --wait"},
+    {"min_validity", ""},  // The tool has no such flag.
+    {"tls", "a --tls-* option"},
+    {"tls.key_file", "--tls-key"},
+    {"tls.certificate_file", "--tls-cert"},
+    {"tls.server_name", "--tls-name"},
+    {"sentinel_tls", "a --sentinel-tls-* option"},
+    {"sentinel_tls.key_file", "--sentinel-tls-key"},
+    {"sentinel_tls.certificate_file", "--sentinel-tls-cert"},
+    {"sentinel_tls.server_name", "--sentinel-tls-name"},
+}};
+
 // "stop_margin" is "--stop-margin".
 std::string flag_for(std::string_view field) {
-  if (field == "nodes") return "the list of nodes";
-  if (field == "tls") return "a --tls-* option";
-  if (field == "wait") return "--wait-for-quorum or --wait";
-  if (field == "min_validity") return {};  // The tool has no such flag.
+  for (const auto& [name, flag] : irregular_flags) {
+    if (name == field) return std::string(flag);
+  }
   std::string flag = fmt::format("--{}", field);
   std::ranges::replace(flag, '_', '-');
   return flag;
