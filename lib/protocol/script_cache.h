@@ -33,26 +33,17 @@ class script_cache {
     return kind ? scripts.size() + static_cast<std::size_t>(*kind)
                 : static_cast<std::size_t>(first);
   }
-  [[nodiscard]] static std::string_view text_at(std::size_t index) noexcept {
-    return index < scripts.size() ? text_of(scripts[index])
-                                  : text_of(batch_kinds[index - scripts.size()]);
-  }
+  [[nodiscard]] static std::string_view text_at(std::size_t index) noexcept;
 
   [[nodiscard]] state at(std::size_t index) const noexcept { return entries_[index].is; }
-  void set(std::size_t index, state to) {
-    entries_.at(index) = {to, name_by_digest(digest_of(text_at(index)))};
-  }
+  void set(std::size_t index, state to);
   // Neither of these two changes a script that is `text_only`.
   void on_ran(std::size_t index) noexcept { change(index, state::missing, state::cached); }
   void on_unknown(std::size_t index) noexcept { change(index, state::cached, state::missing); }
   // Marks all scripts as missing, since a server loses them together. A call that had to find this
   // out by its own NOSCRIPT could be overtaken by later calls (B3).
-  void on_lost() noexcept {
-    for (std::size_t i = 0; i < size; ++i) on_unknown(i);
-  }
-  void on_digests_refused() noexcept {
-    for (entry& e : entries_) e.is = state::text_only;
-  }
+  void on_lost() noexcept;
+  void on_digests_refused() noexcept;
 
   // Passes `write` the name for the next call of a script; see name_by_digest(). The call must be
   // written, since later ones rely on its text.

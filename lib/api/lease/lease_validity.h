@@ -16,9 +16,8 @@ namespace redlock::detail {
 //   pending -> held -> expired -> lost, released, detached or dropped
 //
 // Thread safety: any thread, without blocking (H2). State and deadline share one atomic word, and
-// every access is sequentially consistent. Each transition is one compare-and-swap. An extension
-// that races with the expiry or the end therefore either comes first or fails, and all threads
-// agree on which.
+// every access is sequentially consistent. An extension that races with the expiry or the end
+// therefore either comes first or fails, and all threads agree on which.
 class lease_validity {
  public:
   enum class state : clock::rep {
@@ -48,27 +47,13 @@ class lease_validity {
   [[nodiscard]] bool has_ended() const noexcept { return current() <= state::lost; }
   [[nodiscard]] bool was_ended_by_holder() const noexcept { return current() < state::lost; }
 
-  // Has no effect unless the lease is pending.
-  void grant(clock::time_point deadline) noexcept {
-    clock::rep expected = to_word(state::pending);
-    word_.compare_exchange_strong(expected, to_word(deadline));
-  }
+  void grant(clock::time_point deadline) noexcept;  // has no effect unless pending
 
   // Returns the previous deadline, or nothing if the lease is not held.
-  [[nodiscard]] std::optional<clock::time_point> extend(clock::time_point deadline) noexcept {
-    for (clock::rep word = word_.load(); word > 0;) {
-      if (word_.compare_exchange_weak(word, to_word(deadline))) return to_time(word);
-    }
-    return {};
-  }
+  [[nodiscard]] std::optional<clock::time_point> extend(clock::time_point deadline) noexcept;
 
   // Moves to the final state `how`. Returns false if the lease has already ended.
-  [[nodiscard]] bool end(state how) noexcept {
-    for (clock::rep word = word_.load(); word > to_word(state::lost);) {
-      if (word_.compare_exchange_weak(word, to_word(how))) return true;
-    }
-    return false;
-  }
+  [[nodiscard]] bool end(state how) noexcept;
 
   // Leaves a dropped lease to the loop, if the request to release it cannot be posted.
   void mark_lost() noexcept { word_ = to_word(state::lost); }
