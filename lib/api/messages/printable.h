@@ -1,5 +1,4 @@
-// Formats text and durations for messages. The source file also spells options' names, for
-// redlock/detail/option_name.h.
+// Formats text and durations for messages.
 
 #ifndef REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
 #define REDLOCK_LIB_API_MESSAGES_PRINTABLE_H
