@@ -19,7 +19,7 @@ struct answer_group {
   answer kind = answer::unsent;
   std::string text = {};  // Empty for timeouts with a limit, whose text depends on all nodes.
   std::vector<std::string_view> nodes = {};  // One for each vote, so a name can repeat.
-  answer_cause cause = {};                   // The first node's, with the shortest round trip.
+  answer_cause cause = {};                   // Its `round_trip` is the shortest in the group.
   std::chrono::nanoseconds slowest{0};       // The longest round trip.
   std::chrono::nanoseconds left{0};          // The longest node_answer::left.
 

@@ -308,9 +308,9 @@ void held_lease::refill(time_point now, outbox& out) noexcept {
     // Lengthen the TTL if the key would expire before the lease does.
     if (config().valid_until(confirmed_at_, c.ttl) < valid_until_)
       c.ttl = ttl_to_last(confirmed_at_);
-    // If an unverified node has had the key without a break, the refill only extends the key. After
-    // a refill that could set the key anew, the node's votes on renewals might not count for 5 s
-    // (N9).
+    // If an unverified node has had the key without a break, the refill only extends the key. A
+    // refill that could set the key anew would hide a restart, so the node's votes on renewals
+    // might then not count for 5 s (N9).
     c.options.extends_only = (context_.nodes.unverified & keys_.kept).contains(n);
     send_refill(c, out);
   }

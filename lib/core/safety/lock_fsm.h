@@ -147,8 +147,8 @@ class lock_fsm {
   [[nodiscard]] time_point next_timeout() const noexcept {
     return round_.is_open() ? round_.deadline() : never;
   }
-  // True if `r` is a yes to a renewal, but must not count as a vote because its node is guarded
-  // (N9).
+  // True if `r` is a yes to a renewal, but must not count as a vote. Its node is guarded, and may
+  // have forgotten a vote for a rival's attempt (N9).
   [[nodiscard]] bool discounts(const reply& r) const noexcept;
   // True if a release, renewal or refill is waiting for a node to reconnect.
   [[nodiscard]] bool waits_for_nodes() const noexcept;

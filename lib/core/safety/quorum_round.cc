@@ -134,8 +134,7 @@ void quorum_round::apply_changes(outbox& out) noexcept {
 }
 
 // Unverified nodes may vote on an adoption, even while they are guarded. A newly started client
-// guards every unverified node. Without this exception, it could not adopt a lease on such nodes
-// (T3).
+// guards every unverified node, so it could otherwise not adopt a lease on such nodes (T3).
 node_set quorum_round::guarded_nodes(round_kind kind) const noexcept {
   if (kind == round_kind::acquire) return context_.nodes.guarded;
   if (kind == round_kind::adopt) return context_.nodes.guarded - context_.nodes.unverified;
