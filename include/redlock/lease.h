@@ -37,7 +37,9 @@ inline constexpr bool gives_back_when_dropped<lease> = true;
 /// that is not polling, but can be late. Time passes between a check and the action that follows
 /// it, so where that matters, let the resource check fence() too.
 ///
-/// A lost lease stays lost. A new acquire returns a new lease. Leases are move-only.
+/// A lost lease stays lost. Its remaining keys keep other clients out until the last expires_at()
+/// that it reported, so that work has time to stop. They can refuse this client too: release or
+/// destroy a lost lease before you acquire the lock again. Leases are move-only.
 ///
 /// Thread safety: all members from any threads at once, except move and destruction. The queries
 /// never wait for a node. held() and expires_at() read the clock once, and remaining() twice.
@@ -179,7 +181,8 @@ class [[nodiscard]] REDLOCK_API lease {
   ///
   /// Errors:
   /// - `no_quorum`: the release is unconfirmed. Remaining keys expire with their TTL.
-  /// - `lost`: the lease had ended before the call.
+  /// - `lost`: the lease had ended before the call. Any keys that it has kept are deleted in the
+  ///   background, ahead of this manager's later acquires.
   /// - `not_held`: the lease is released, detached, moved from or empty.
   /// - `shut_down`: the manager was closed.
   /// - `would_deadlock`: called on the thread of options::loop. The lease is not released.

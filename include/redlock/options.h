@@ -115,7 +115,9 @@ struct REDLOCK_API endpoint {
   ///
   /// That needs `appendonly yes`, `appendfsync always` and `no-appendfsync-on-rewrite no`. The
   /// library checks these settings if the server allows CONFIG GET. If they differ, the node is
-  /// guarded like any other, and node_status::last_error says why. See options::restart_guard.
+  /// guarded like any other, and node_status::last_error says why. The AOF must also be complete
+  /// and on a disk that survives, and no replica may ever take the server's place. The library
+  /// cannot check that. See options::restart_guard.
   bool durable = false;
 
   /// The kind of deployment. Unless it is standalone, `host` and `port` name the first Sentinel or
