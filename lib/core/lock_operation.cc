@@ -131,7 +131,7 @@ void lock_operation::set_config(const lock_config& config, time_point now) noexc
 }
 
 void lock_operation::release(time_point now, outbox& out) noexcept {
-  if (lock_.state() == lock_state::lost) return stop_signalled(out);
+  if (lock_.state() == lock_state::lost) return lock_.release_lost(out);
   check(lock_.is_held());
   open_release(now, out);
   // The round may have failed already, if too few nodes are up.

@@ -64,7 +64,7 @@ class lock_operation {
   void release_after(milliseconds ttl, time_point now, outbox& out) noexcept;
   void detach() noexcept { lock_.detach(); }
   void holder_saw_expiry(time_point now, outbox& out) noexcept;
-  void stop_signalled(outbox& out) noexcept { lock_.stop_signalled(out); }
+  void stop_signalled(time_point now, outbox& out) noexcept { lock_.stop_signalled(now, out); }
   void forget_releases() noexcept { lock_.forget_releases(); }
 
   // ---- The client's inputs ----

@@ -154,11 +154,16 @@ class cluster::state final : public detail::virtual_platform,
 
   void lose(lease& victim) {
     const redlock::options& o = cluster_access::runtime_of(victim).options();
-    // A set is lost with its first resource, and then releases the others.
-    const std::string key = o.key_prefix + victim.resources().front();
+    const auto erase_keys = [&] {
+      network.erase_holder(o.key_prefix + victim.resources().front(), victim.token());
+      // The other resources of a set have tokens of their own, and no other holder.
+      for (const std::string& other : victim.resources().subspan(1)) {
+        network.erase(o.key_prefix + other);
+      }
+    };
     // A renewal that is already in flight can still succeed, so this may take a second round.
     while (victim.held()) {
-      time->apply([&] { network.erase_holder(key, victim.token()); });
+      time->apply(erase_keys);
       if (victim.renew()) continue;
       time->advance(victim.expires_at() - cluster_loop::origin, [&] { return !victim.held(); });
     }

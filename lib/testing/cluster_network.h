@@ -37,6 +37,9 @@ class cluster_network {
   void reconnect(std::size_t client) { cut_off_.erase(client); }
   // Deletes the key, or its entry in a shared lock, wherever it carries the token.
   void erase_holder(std::string_view key, std::string_view token);
+  void erase(std::string_view key) {
+    for (server& s : servers_) s.node.keys().erase(key);
+  }
 
  private:
   class connection;

@@ -108,7 +108,7 @@ class conversation {
     say([&] { op_.release_after(ttl, now_, out_); });
   }
   void signalled() {
-    say([&] { op_.stop_signalled(out_); });
+    say([&] { op_.stop_signalled(now_, out_); });
   }
   void expired() {
     say([&] { op_.holder_saw_expiry(now_, out_); });

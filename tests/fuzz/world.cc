@@ -125,7 +125,7 @@ void world::see_expiry() {
   say([&] { op_.holder_saw_expiry(now_, out_); });
 }
 void world::signal_stop() {
-  if (is_in(lock_operation::state::lost)) say([&] { op_.stop_signalled(out_); });
+  if (is_in(lock_operation::state::lost)) say([&] { op_.stop_signalled(now_, out_); });
 }
 void world::forget_releases() {
   if (is_in(lock_operation::state::ended)) say([&] { op_.forget_releases(); });

@@ -124,12 +124,20 @@ void lease_state::release_after(nanoseconds delay, recipient<void> w) {
   end_by_release(std::chrono::ceil<core::milliseconds>(delay), w);
 }
 
+std::optional<std::stop_source> lease_state::let_go(state how, failure why) {
+  const bool is_first = !has_let_go_.exchange(true);
+  if (auto source = stop_.end(how, std::move(why))) return source;
+  // A lost lease may still keep its keys, and its stop signal may not have fired yet (R5).
+  if (is_first && stop_.reason()->code() == errc::lost) return stop_.source();
+  return {};
+}
+
 void lease_state::end_by_release(core::milliseconds delay, recipient<void> w) {
-  has_let_go_ = true;
-  const bool held = runtime_->now() < valid_until();
+  bool held = runtime_->now() < valid_until();
   // End the lease before any release is sent, since a rival may be granted at once (R4).
-  const auto source = stop_.end(state::released, held ? failure(errc::not_held) : why_ran_out());
+  const auto source = let_go(state::released, held ? failure(errc::not_held) : why_ran_out());
   if (!source) return runtime_->deliver(w, why().value_or(errc::not_held));
+  held = held && validity_.was_ended_by_holder();  // the loop may have just reported a loss
   // Stop callbacks may keep this thread busy, so the loop's own thread must send the release.
   if (source->stop_possible() && w.how == delivery::waiting) w.how = delivery::direct;
   stop_signal::fire(*source, [this, w, held, delay] {
@@ -161,8 +169,7 @@ result<std::string> lease_state::detach() {
 }
 
 void lease_state::abandon() noexcept {
-  has_let_go_ = true;
-  const auto source = stop_.end(state::dropped, errc::not_held);
+  const auto source = let_go(state::dropped, errc::not_held);
   if (!source) return;
   stop_signal::fire(*source, [this] {
     try {
@@ -388,7 +395,7 @@ bool lease_state::on_lost(failure why) noexcept {
   const auto source = stop_.end(state::lost, why);
   record_.ended(this->why(), how);
   end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
-  return source ? signal_then_release(*source) : !validity_.was_ended_by_holder();
+  return source ? signal_then_report(*source) : !validity_.was_ended_by_holder();
 }
 
 bool lease_state::on_closing() noexcept {
@@ -397,14 +404,15 @@ bool lease_state::on_closing() noexcept {
   const auto source = stop_.end(state::lost, errc::shut_down);
   record_.ended(why());
   end_renewals(errc::shut_down);
-  if (source) return signal_then_release(*source);
+  if (source) return signal_then_report(*source);
   // A dropped handle has posted its release, but the user's loop may never run that job.
   if (validity_.current() == state::dropped) return !stop_.has_waiting_listeners();
   return !validity_.was_ended_by_holder();
 }
 
-// Returns true if the session may release at once. Otherwise tells it after the stop signal (R5).
-bool lease_state::signal_then_release(const std::stop_source& source) {
+// Returns true if the stop signal has fired, or has no listener. Otherwise fires it, and then tells
+// the session, which releases nothing before that (N5).
+bool lease_state::signal_then_report(const std::stop_source& source) {
   if (!source.stop_possible() || source.stop_requested()) return true;
   runtime_->signal([self = shared_from_this(), source] {
     stop_signal::fire(source, [self] {

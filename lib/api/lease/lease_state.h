@@ -80,6 +80,9 @@ class lease_state final : public client::lock_observer,
   void request_renewal(renewal_call call);
   [[nodiscard]] bool is_plain() const noexcept { return resources_.size() == 1 && !is_shared_; }
   [[nodiscard]] failure why_ran_out() const;
+  // Ends the lease for its holder. Returns the source to fire, after which the caller must have the
+  // loop release the lease. Returns nothing if the holder has let go before.
+  [[nodiscard]] std::optional<std::stop_source> let_go(state how, failure why);
   // A `delay` of 0 deletes the keys.
   void end_by_release(core::milliseconds delay, recipient<void> w);
 
@@ -107,7 +110,7 @@ class lease_state final : public client::lock_observer,
   void release_unobserved();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_on(std::stop_token stop);
   void stop_waiting() noexcept;
-  [[nodiscard]] bool signal_then_release(const std::stop_source& source);
+  [[nodiscard]] bool signal_then_report(const std::stop_source& source);
   void start_renewal(core::milliseconds ttl);
   void end_round(const result<void>& how);
   void end_renewals(const result<void>& how);

@@ -40,6 +40,12 @@ class stop_signal {
     return source_.stop_possible() && !source_.stop_requested();
   }
 
+  // Returns the source, for a caller that must not act before the stop is requested.
+  [[nodiscard]] std::stop_source source() const {
+    const std::lock_guard lock(mutex_);
+    return source_;
+  }
+
   // Records why the lease is about to expire, unless it has ended. The lease stays held.
   [[nodiscard]] std::stop_source warn(failure why) {
     const std::lock_guard lock(mutex_);

@@ -41,6 +41,7 @@ lock_session::~lock_session() {
   if (!admission.is_idle()) services_.admission.leave(admission, services_.loop.now());
   if (watch_list != nullptr)
     services_.table.watch_nodes(*this, core::lock_operation::interest::none);
+  if (is_lost()) services_.keys.count_lost(key_state_, false);
   services_.keys.close(key_state_);
   notifier_.observer().on_destroyed();
 }
@@ -128,6 +129,9 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   const bool was_held = before == core::lock_operation::state::held;
   if (config_->mode == core::lock_mode::shared) {
     wait_coordinator::invite_readers(wait_context());
+  }
+  if (is_lost() || before == core::lock_operation::state::lost) {
+    services_.keys.count_lost(key_state_, is_lost());
   }
   if (is_over() && stage_ == stage::active) {
     stage_ = stage::over;
@@ -279,11 +283,18 @@ void lock_session::release_after(core::milliseconds ttl, core::time_point now) n
 
 void lock_session::stop_signalled(core::time_point now) noexcept {
   notice_detached(now);
-  if (is_lost()) {
-    step({input_kind::stop_signalled}, now, [&](core::outbox& out) { op_.stop_signalled(out); });
-  } else if (notifier_.is_closing() && is_held()) {
+  if (!is_held() && !is_lost()) return;
+  if (notifier_.is_closing() || (is_lost() && notifier_.observer().is_abandoned())) {
     release(now);
+  } else if (is_lost()) {
+    step({input_kind::stop_signalled}, now,
+         [&](core::outbox& out) { op_.stop_signalled(now, out); });
   }
+}
+
+void lock_session::lose(core::time_point now) noexcept {
+  step({input_kind::holder_saw_expiry}, now,
+       [&](core::outbox& out) { op_.holder_saw_expiry(now, out); });
 }
 
 void lock_session::on_nodes_changed(core::time_point now) noexcept {
@@ -312,6 +323,8 @@ void lock_session::close(core::time_point now) noexcept {
   notifier_.on_closing();
   if (is_held()) {
     if (notifier_.observer().on_closing()) release(now);
+  } else if (is_lost()) {
+    if (op_.lock().lease().is_signalled()) release(now);
   } else {
     cancel(now);
   }
@@ -419,9 +432,7 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
   const auto next =
       notifier_.notify(e, op_, label(), [this](errc code) { return failure_for(code); });
   if (next == lease_notifier::follow_up::stop_signalled) stop_signalled(now);
-  if (next != lease_notifier::follow_up::holder_saw_expiry) return;
-  step({input_kind::holder_saw_expiry}, now,
-       [&](core::outbox& out) { op_.holder_saw_expiry(now, out); });
+  if (next == lease_notifier::follow_up::holder_saw_expiry) lose(now);
 }
 
 failure lock_session::why_waiting() const {
@@ -435,7 +446,8 @@ failure lock_session::why_waiting() const {
 }
 
 failure lock_session::failure_for(errc code) const {
-  return report_.explain(code, op_, nodes(), services_.loop.now());
+  return report_.explain(code, op_, nodes(), services_.keys.has_lost(key_state_),
+                         services_.loop.now());
 }
 
 const protocol::call_words& lock_session::on_write(const core::command& c,

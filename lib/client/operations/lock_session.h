@@ -165,6 +165,8 @@ class lock_session final : public session, public sender, public core::local_que
   void release_after(core::milliseconds ttl, core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
   void notice_detached(core::time_point now) noexcept override;
+  // Ends the lease as lost, because it has already ended for its holder.
+  void lose(core::time_point now) noexcept;
   // Renews the lease, and raises its fence to at least `fence`. REQUIRES: is_held().
   void renew(core::time_point now, std::uint64_t fence) noexcept;
   // Replaces the settings, and restarts max_hold from now. REQUIRES: is_held(), and the TTL stays
@@ -180,7 +182,8 @@ class lock_session final : public session, public sender, public core::local_que
   // Gives up the releases that are waiting for a node to reconnect. REQUIRES: is_ended().
   void forget_releases() noexcept;
 
-  // Ends a wait with errc::shut_down. For a lease, it calls the observer's on_closing().
+  // Ends a wait with errc::shut_down. For a held lease, it calls the observer's on_closing(). A
+  // lost lease is released as soon as its stop signal has fired.
   void close(core::time_point now) noexcept;
 
   [[nodiscard]] const std::string& key() const noexcept { return *key_state_.key; }

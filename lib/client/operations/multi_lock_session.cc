@@ -97,11 +97,13 @@ class multi_lock_session::member_observer final : public lock_observer {
       return true;
     }
     if (!std::exchange(set_->is_lost_, true)) {
-      set_->may_release_ = set_->observer_->on_lost(set_->named(i_, why));
-      if (set_->may_release_) set_->act_later();
+      set_->is_signalled_ = set_->observer_->on_lost(set_->named(i_, why));
+      set_->act_later();
     }
-    return set_->may_release_;
+    return set_->is_signalled_;
   }
+
+  bool is_abandoned() const noexcept override { return !is_current(); }
 
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
     if (!is_current() || set_->is_lost_) return;
@@ -117,9 +119,9 @@ class multi_lock_session::member_observer final : public lock_observer {
       return true;
     }
     if (!set_->is_lost_ && !std::exchange(set_->is_closing_, true)) {
-      set_->may_release_ = set_->observer_->on_closing();
+      set_->is_signalled_ = set_->observer_->on_closing();
     }
-    return set_->may_release_;
+    return set_->is_signalled_;
   }
 
   void on_destroyed() noexcept override {
@@ -150,9 +152,6 @@ multi_lock_session::~multi_lock_session() {
   observer_->on_destroyed();
 }
 
-// Carries out the steps that the set's state machine, plan_, asks for. Once the set is granted,
-// this function also applies the set's settings to each resource's session. After a loss, it
-// releases all resources instead, as soon as may_release_ is set.
 void multi_lock_session::act() noexcept {
   // This call also handles the events that the steps below cause, so act_later() need not post
   // another call.
@@ -163,14 +162,22 @@ void multi_lock_session::act() noexcept {
   will_act_ = false;
   if (plan_.has_failed() && !has_reported_) fail(why_);
   if (!plan_.is_complete()) return;
-  if (!is_lost_) {
-    for (const member& m : members_) {
-      const bool is_held = m.its_session != nullptr && m.its_session->is_held();
-      if (is_held) m.its_session->set_config(config_, now);
-    }
-  } else if (may_release_) {
-    release(now);
+  if (is_lost_) return wind_down(now);
+  for (const member& m : members_) {
+    const bool is_held = m.its_session != nullptr && m.its_session->is_held();
+    if (is_held) m.its_session->set_config(config_, now);
   }
+}
+
+// Ends the resources of a lost set that are still held. Each would keep its keys for its own
+// validity, but the holder relies on them only for the set's, which is the shortest.
+void multi_lock_session::wind_down(core::time_point now) noexcept {
+  for (const member& m : members_) {
+    if (m.its_session != nullptr && m.its_session->is_held()) m.its_session->lose(now);
+  }
+  if (!is_signalled_) return;
+  if (now >= valid_until()) return release(now);
+  loop_.timers().set(*this, valid_until());
 }
 
 // Posts act(), because an observer must not call a session during that session's input.
@@ -289,14 +296,20 @@ void multi_lock_session::renew(core::time_point now) noexcept {
 }
 
 void multi_lock_session::release(core::time_point now) noexcept {
-  may_release_ = true;
+  is_signalled_ = true;
   for (const member& m : members_) {
     lock_session* const part = m.its_session;
     if (part != nullptr && (part->is_held() || part->is_lost())) part->release(now);
   }
 }
 
-void multi_lock_session::stop_signalled(core::time_point now) noexcept { release(now); }
+void multi_lock_session::stop_signalled(core::time_point now) noexcept {
+  is_signalled_ = true;
+  for (const member& m : members_) {
+    if (m.its_session != nullptr) m.its_session->stop_signalled(now);
+  }
+  if (is_lost_) wind_down(now);
+}
 
 failure multi_lock_session::why_waiting() const {
   for (std::size_t i = 0; i < members_.size(); ++i) {

@@ -1,6 +1,7 @@
 // multi_lock_session: acquires several resources as one lease, with a lock_session for each. Its
 // multi_lock_fsm decides which resource to request, and when the set is granted. From then on, the
-// lease ends as soon as any one resource is lost.
+// lease ends as soon as any one resource is lost. All resources then keep their keys until the
+// set's validity has ended (R5).
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_MULTI_LOCK_SESSION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_MULTI_LOCK_SESSION_H
@@ -67,8 +68,9 @@ class multi_lock_session final : public session,
   // ---- Acquiring the set ----
   void on_time(core::time_point) noexcept override { act(); }
   // Carries out the steps that the state machine plan_ asks for. Once the set is granted, this also
-  // applies the set's settings to each resource's session, or releases the sessions after a loss.
+  // applies the set's settings to each resource's session, or calls wind_down() after a loss.
   void act() noexcept;
+  void wind_down(core::time_point now) noexcept;
   void act_later() noexcept;
   void carry_out(const core::multi_lock_fsm::step& s, core::time_point now);
   void ask(const core::multi_lock_fsm::step& s, core::time_point now);
@@ -98,9 +100,8 @@ class multi_lock_session final : public session,
   bool is_expiring_ = false;
   bool is_lost_ = false;
   bool is_closing_ = false;
-  // True once the resources may be released after a loss or shutdown. The release must wait for the
-  // stop signal, unless nobody listens for that signal.
-  bool may_release_ = false;
+  // True once the stop signal has fired after a loss or shutdown, or if nobody listens for it.
+  bool is_signalled_ = false;
   bool will_act_ = false;  // True while act() is running or posted.
 };
 

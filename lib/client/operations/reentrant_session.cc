@@ -260,19 +260,18 @@ void reentrant_session::cancel(core::time_point now) noexcept {
 
 void reentrant_session::renew(core::time_point now) noexcept { acquire_->session_->renew(now); }
 
-// Only the last member's release goes to the nodes.
+// Only the last member's release goes to the nodes. That holds after a loss too, since the work of
+// the other members may still be stopping (R5).
 void reentrant_session::release(core::time_point now) noexcept {
-  if (is_lost()) {
-    stop_signalled(now);
-  } else if (acquire_->members_.size() == 1) {
+  if (acquire_->members_.size() == 1) {
     acquire_->session_->release(now);
   } else {
     shared_acquire& from = *acquire_;
     const std::unique_ptr<reentrant_session> self = from.take_out(*this);
     observer_->on_released(true, {});
     observer_->on_destroyed();
-    // A shutdown releases the lock once every member's stop signal has fired. The member that has
-    // just left may have been the last one without a signal, so check the remaining members.
+    // After a loss or shutdown, the session waits until every member's stop signal has fired. The
+    // member that has just left may have been the last one without a signal.
     if (from.is_signalled()) from.session_->stop_signalled(now);
   }
 }

@@ -153,6 +153,7 @@ class shared_acquire final : public lock_observer,
 
   bool on_lost(failure why) noexcept override;
   bool on_closing() noexcept override;
+  bool is_abandoned() const noexcept override { return members_.empty(); }
 
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
     for (const auto& member : members_) member->observer_->on_released(confirmed, votes);

@@ -73,7 +73,8 @@ class lock_observer {
   // true instead.
   [[nodiscard]] virtual bool on_closing() noexcept = 0;
 
-  // True once the user has released or destroyed a lost lease.
+  // True if no work relies on a lost lease any more, so that it need not keep its keys (R5). That
+  // is so once the user has released or destroyed it, or if the user never got it.
   [[nodiscard]] virtual bool is_abandoned() const noexcept { return true; }
 
   // The session is being destroyed, and must not be called again.
@@ -86,9 +87,10 @@ class session {
   virtual void cancel(core::time_point now) noexcept = 0;
   // REQUIRES: is_held().
   virtual void renew(core::time_point now) noexcept = 0;
-  // REQUIRES: is_held() or is_lost().
+  // Also deletes the keys that a lost lease has kept. REQUIRES: is_held() or is_lost().
   virtual void release(core::time_point now) noexcept = 0;
-  // The stop signal has fired, after on_lost() or on_closing().
+  // The stop signal has fired, after on_lost() or on_closing(). A closing manager releases the
+  // lease now. Otherwise a lost lease keeps its keys until its validity has ended (R5).
   virtual void stop_signalled(core::time_point now) noexcept = 0;
   // Ends the session without a release if its observer is_detached().
   virtual void notice_detached(core::time_point now) noexcept = 0;

@@ -88,7 +88,7 @@ void vote_report::remember(const core::command& c, const protocol::node_reply& r
 }
 
 failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
-                             core::time_point now) const {
+                             bool has_lost_lease, core::time_point now) const {
   const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
   if (code == errc::held_by_other && lacks_refusal(op)) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
@@ -149,6 +149,10 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     }
   }
   if (was_stalled) detail = "it was queued behind other acquires";
+  const bool is_refusal = code == errc::held_by_other || code == errc::no_quorum;
+  if (has_lost_lease && is_refusal && !was_held && !adopts && votes.refused > 0) {
+    detail = "a lost lease of this lock_manager still keeps its keys: release or destroy it first";
+  }
   if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);
   if (code == errc::lost && was_held && now >= op.valid_until()) detail = ran_out;
   return {code, votes, std::move(nodes), std::move(detail)};

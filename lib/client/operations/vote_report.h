@@ -27,8 +27,9 @@ class vote_report {
   }
 
   // Returns a failure with this code, and with each node's answer in the round that decided it.
+  // `has_lost_lease` is true if a lost lease of this manager still keeps keys of the same lock.
   [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
-                                core::time_point now) const;
+                                bool has_lost_lease, core::time_point now) const;
 
  private:
   // The parts of one node's last reply that a failure can show.

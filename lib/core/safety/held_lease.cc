@@ -77,8 +77,8 @@ void held_lease::confirm(node_id n, time_point until) noexcept {
   context_.releases.add_possible_keys({n});
 }
 
-// This sends no release. The holder must get its stop signal before another client can take the
-// lock (N5).
+// This sends no release. The holder's work may go on until valid_until_, and the remaining keys
+// must keep other clients out that long (R5).
 void held_lease::lose(time_point now, outbox& out) noexcept {
   context_.state = lock_state::lost;
   context_.error = errc::lost;
@@ -86,6 +86,8 @@ void held_lease::lose(time_point now, outbox& out) noexcept {
   release_lost_at_ = std::max(now, valid_until_) + longest_ttl_ + config().drift(longest_ttl_);
   out.emit(event::lost);
 }
+
+void held_lease::on_stop_signalled() noexcept { release_lost_at_ = valid_until_; }
 
 void held_lease::advance(time_point now, outbox& out) noexcept {
   const bool is_lost = !is_expiring() && round_.is_key_lost() && !out.has_event();

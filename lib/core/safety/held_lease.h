@@ -77,6 +77,8 @@ class held_lease {
   // Takes a reply to a refill, or to a round that has already closed.
   void on_late_reply(const reply& r, time_point now) noexcept;
   void lose(time_point now, outbox& out) noexcept;
+  // The stop signal of the lost lease has fired, so only valid_until() still delays its release.
+  void on_stop_signalled() noexcept;
   [[nodiscard]] time_point next_timer() const noexcept;
   // True if this queued refill should still be written.
   [[nodiscard]] bool wants_refill(const command& c) const noexcept;
@@ -98,8 +100,11 @@ class held_lease {
   [[nodiscard]] std::size_t nodes_held() const noexcept {
     return keys_.confirmed_until(valid_until_).size();
   }
-  // The deadline for releasing a lost lease, in case the holder's stop callbacks never return.
+  // When a lost lease is released, unless its holder releases it earlier. This is valid_until()
+  // once the stop signal has fired. Before that it is a TTL later, in case the signal never fires.
   [[nodiscard]] time_point release_lost_at() const noexcept { return release_lost_at_; }
+  // True if the lease is lost, and its stop signal has fired.
+  [[nodiscard]] bool is_signalled() const noexcept { return release_lost_at_ == valid_until_; }
   [[nodiscard]] key_tracker& keys() noexcept { return keys_; }
 
  private:

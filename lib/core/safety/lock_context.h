@@ -17,7 +17,7 @@ enum class lock_state : std::uint8_t {
   adopting,   // The operation is renewing a token from another lease, to take it over (T3).
   held,
   expiring,  // Still held, but the stop signal has fired, so the lease is not renewed (N5).
-  lost,      // The lease has ended. Its release waits until the stop signal has fired (N5).
+  lost,      // The lease has ended, but keeps its keys while its work may be stopping (R5).
   releasing,
   ended,     // The operation is over, but may still be resending releases.
   detached,  // The operation is over and releases nothing, since another lease may use its keys.

@@ -54,7 +54,7 @@ void lock_fsm::start_attempt(const attempt_request& request, time_point now, out
 }
 
 lock_fsm::outcome lock_fsm::advance(time_point now, outbox& out) noexcept {
-  if (state() == lock_state::lost && now >= lease_.release_lost_at()) stop_signalled(out);
+  if (state() == lock_state::lost && now >= lease_.release_lost_at()) release_lost(out);
   round_.advance(out);
   if (is_held()) {
     lease_.advance(now, out);
@@ -203,8 +203,14 @@ lock_fsm::outcome lock_fsm::finish_release(outbox& out) noexcept {
   return keeps_keys ? outcome::none : outcome::released;
 }
 
-void lock_fsm::stop_signalled(outbox& out) noexcept {
+void lock_fsm::stop_signalled(time_point now, outbox& out) noexcept {
   if (state() != lock_state::lost) return;
+  lease_.on_stop_signalled();
+  if (now >= lease_.release_lost_at()) release_lost(out);
+}
+
+void lock_fsm::release_lost(outbox& out) noexcept {
+  check(state() == lock_state::lost);
   context_.state = lock_state::ended;
   roll_back(out);
 }

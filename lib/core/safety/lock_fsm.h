@@ -11,7 +11,8 @@
 //     abandon(), in idle or acquiring                                  │            │
 //       └────────────────────────────► ended ◄── a quorum, or timeout ─┘            │
 //                                        ▲                                          │
-//                                        └────────────── stop_signalled() ──────────┘
+//                                        └── release_lost(), or valid_until once ───┘
+//                                            the stop signal has fired (R5)
 //
 // An operation with a token from another lease never makes an acquire attempt (T1):
 //
@@ -93,11 +94,14 @@ class lock_fsm {
   void release_after(milliseconds ttl, time_point now, outbox& out) noexcept;
   // Ends the operation and leaves its keys alone. REQUIRES: the lease is held or lost.
   void detach() noexcept;
-  // Marks the lease as lost, because the holder's thread has already seen it expire. A lease that
-  // was seen to expire must never be held again (N4).
+  // Marks the lease as lost, because it has already ended for its holder: a thread has seen it
+  // expire, or another resource of its set is lost. It must never be held again (N4, S2).
   void holder_saw_expiry(time_point now, outbox& out) noexcept;
-  // Releases a lost lease, now that its stop signal has fired.
-  void stop_signalled(outbox& out) noexcept;
+  // The stop signal of a lost lease has fired. The lease keeps its keys until valid_until, since
+  // its work may take that long to stop, and is released then (R5).
+  void stop_signalled(time_point now, outbox& out) noexcept;
+  // Releases a lost lease at once, because its holder is done with it. REQUIRES: the lease is lost.
+  void release_lost(outbox& out) noexcept;
   // Gives up the releases to nodes that are down. REQUIRES: is_over().
   void forget_releases() noexcept;
 
