@@ -324,18 +324,18 @@ void handshake::on_record_read(const redisReply& reply, core::time_point /*now*/
   if (is_transient(reply)) error_ = error_from_reply("GET", reply);
 }
 
-// Applies the promotion record, and returns true if it must be written (D7). A server that forgets
-// its promotion also changes its replication ID, so the run ID alone identifies the record then.
+// Applies the promotion record, and returns true if it must be written (D7). If INFO shows no
+// promotion, any record applies: a server that forgets its promotion changes its replication ID,
+// and a durable one that forgets it in a restart changes its run ID too.
 bool handshake::apply_record() {
   const identity& who = server_.who;
   if (!who.has_ids()) return false;
-  const std::size_t time_at = record_.rfind(' ');
-  const auto since = util::number_in<std::uint64_t>(std::string_view(record_).substr(time_at + 1));
-  const bool is_ours = who.promoted ? record_.substr(0, time_at) == recorded_identity(who)
-                                    : record_.starts_with(who.run_id + ' ');
-  if (!is_ours || !since) return who.promoted;
-  const auto shown = static_cast<std::uint64_t>(server_.clock.shown / core::milliseconds{1});
-  const core::milliseconds age{shown > *since ? static_cast<std::int64_t>(shown - *since - 1) : 0};
+  const std::optional<core::milliseconds> since = read_promotion_time(record_);
+  const bool applies =
+      !who.promoted || record_.substr(0, record_.rfind(' ')) == recorded_identity(who);
+  if (!applies || !since) return who.promoted;
+  const auto shown = std::chrono::floor<core::milliseconds>(server_.clock.shown);
+  const core::milliseconds age{shown > *since ? (shown - *since).count() - 1 : 0};
   server_.record_age = std::min(age, record_age_max);
   // Rewrite a record from the future. The clock has gone back, and the guard would last that much
   // longer.

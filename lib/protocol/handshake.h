@@ -63,7 +63,7 @@ struct server_info {
   std::string marker_denial;  // The server's error if the user may not read markers; else empty.
   bool durable = false;  // True if declared durable, unless the server's settings contradict that.
   std::string not_durable;  // The contradicting setting, such as "appendfsync is everysec".
-  // A lower bound on the age of its promotion record, if that record is for this process (D7).
+  // A lower bound on the age of its promotion record, if it has one that applies (D7).
   std::optional<core::nanoseconds> record_age;
   // True if writing the record has failed with a transient error.
   bool must_rewrite_record = false;

@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <cstring>
+#include <limits>
 
 #include "core/safety/types.h"
 #include "protocol/wire.h"
@@ -74,6 +75,14 @@ std::string fence_key(std::string_view lock_key) {
   return std::string(fence_prefix).append(lock_key);
 }
 std::string promotion_record_key() { return internal_key({}, "promotion"); }
+
+std::optional<core::milliseconds> read_promotion_time(std::string_view record) {
+  const auto time = util::number_in<std::uint64_t>(record.substr(record.rfind(' ') + 1));
+  if (!time) return {};
+  constexpr std::uint64_t time_max = std::numeric_limits<std::int64_t>::max();
+  return core::milliseconds{static_cast<std::int64_t>(std::min(*time, time_max))};
+}
+
 std::string probe_key(const core::operation_id& random) {
   return internal_key({}, "probe:") + hexadecimal(random);
 }

@@ -37,6 +37,8 @@ inline constexpr std::string_view internal_prefix = "redlock-queue:redlock-queue
 [[nodiscard]] std::string queue_key(std::string_view lock_key);
 [[nodiscard]] std::string fence_key(std::string_view lock_key);
 [[nodiscard]] std::string promotion_record_key();
+// Returns the time in a promotion record, since 1970; nothing if the record is malformed.
+[[nodiscard]] std::optional<core::milliseconds> read_promotion_time(std::string_view record);
 [[nodiscard]] std::string probe_key(const core::operation_id& random);
 
 // `tag` is the hash tag of a slot that the server owns, and empty outside a cluster.

@@ -51,12 +51,13 @@ struct a_pipeline : testing::Test,
   void on_reply(const redisReply& r, at now) noexcept override { pipeline.on_reply(r, now); }
   void on_event_end(at /*now*/) noexcept override {}
   void on_broken(protocol::connect_error why, at now) noexcept override { fail(why, now); }
-  void on_script_write(request& r) noexcept override { checker.on_script_write(r); }
+  void on_script_write(request& r, at /*now*/) noexcept override { checker.on_script_write(r); }
   void on_write_end(at now) noexcept override { checker.on_write_end(now); }
   bool on_script_error(request& /*r*/, const redisReply& /*e*/, at /*now*/) noexcept override {
     return false;
   }
-  void on_script_reply(const request& to, const protocol::node_reply& r, at now) noexcept override {
+  void on_script_reply(const request& to, const protocol::node_reply& r, at /*sent*/,
+                       at now) noexcept override {
     checker.on_script_reply(to, r, now);
   }
   void on_redirected(const redisReply& /*e*/, at /*now*/) noexcept override {
@@ -79,6 +80,9 @@ struct a_pipeline : testing::Test,
   }
   void on_replication(const protocol::identity& seen, at /*sent*/, at /*now*/) noexcept override {
     events += seen.role + ';';
+  }
+  void on_promotion_record(core::milliseconds recorded, at /*now*/) noexcept override {
+    events += "recorded " + std::to_string(recorded.count()) + ';';
   }
   void on_warnings_changed() noexcept override {}
   void fail(protocol::connect_error why, at now) noexcept override {
@@ -148,6 +152,38 @@ TEST_F(a_pipeline, repeats_a_promotion_record_until_it_is_written) {  // D7
     health.start();
   }
   EXPECT_EQ(flush(), "");
+}
+
+TEST_F(a_pipeline, counts_no_vote_until_the_promotion_record_is_read) {  // D7
+  info.who.run_id = "1";
+  info.who.role = "master";
+  health.on_set_up();
+  health.read_record();
+  EXPECT_EQ(flush(), "GET ");
+  server.reply("-BUSY x\r\n");
+  EXPECT_FALSE(health.role().covers({}, {}));
+  health.start();
+  EXPECT_EQ(flush(), "INFO GET ");
+  reply_text("role:master\r\n");
+  EXPECT_FALSE(health.role().covers({}, {}));
+  reply_text("a b 17");
+  EXPECT_TRUE(health.role().covers({}, {}));
+  EXPECT_EQ(events, "master;recorded 17;");
+}
+
+TEST_F(a_pipeline, takes_no_error_for_a_check_of_the_role) {  // D2
+  info.who.run_id = "1";
+  info.who.role = "master";
+  health.on_set_up();
+  const at later{std::chrono::seconds{5}};
+  health.on_script_write({}, later);
+  EXPECT_EQ(flush(), "INFO ");
+  server.reply("-ERR x\r\n");
+  EXPECT_FALSE(health.role().covers({}, later));
+  health.on_script_write({}, later);
+  EXPECT_EQ(flush(), "INFO ");
+  reply_text("role:master\r\n");
+  EXPECT_TRUE(health.role().covers({}, later));
 }
 
 TEST_F(a_pipeline, gives_each_inspection_one_answer) {

@@ -77,12 +77,12 @@ TEST_F(NodeTable, GivesARestartedNodeItsVoteBackWhenItsTimeHasCome) {  // D3
 
 TEST_F(NodeTable, TellsTheTimeThatMostNodesShow) {  // F1
   constexpr nanoseconds ours = 7s;
-  EXPECT_EQ(servers_.wall_ahead(ours), ours) << "nobody was seen";
+  EXPECT_EQ(servers_.wall_ahead(ours, now_), ours) << "nobody was seen";
   set_up(0, 7, 24h, 1h);
-  EXPECT_EQ(servers_.wall_ahead(ours), ours) << "one is not most";
   set_up(1, 8, 24h, 2s);
+  EXPECT_EQ(servers_.wall_ahead(ours, now_), 2s);
   set_up(2, 9, 24h, 1s);
-  EXPECT_EQ(servers_.wall_ahead(ours), 2s);
+  EXPECT_EQ(servers_.wall_ahead(ours, now_), 2s);
 }
 
 TEST_F(NodeTable, NoticesAnotherProcessBehindANodeWhateverItsUptime) {  // D3

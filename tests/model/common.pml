@@ -17,7 +17,9 @@
      unverified node.
    - assume_promotion_recorded: Some client sees a promotion before it vanishes from `INFO`.
    - assume_promotion_breaks_connections: A node does not become a replica and a master again
-     unnoticed on one connection (D2).
+     unnoticed on one connection (D2). roles.pml shows when that holds.
+   - assume_long_demotion: A node that becomes a replica stays one for longer than a check of its
+     role lasts, plus the limit of an attempt.
    - assume_client_clock: If one server can be a quorum, the client's wall clock has not stepped
      together with that server's.
    - assume_listed_addresses: No listed address leads to another cluster that accepts the login.
@@ -67,6 +69,7 @@ bool no_revival = true;  /* a token is not held again after another client held 
 bool one_owner = true;   /* a replaced owner's votes stop counting within L of the new marker */
 bool one_cluster = true; /* a client accepts no reply from another cluster */
 bool true_age = true;    /* a valid marker is no older than the last loss of keys or other owner */
+bool no_early_rival = true; /* no rival is granted before a lost lease's last valid_until */
 bool goal_unreached = true;
 
 /* These are macros because Spin garbles `(a -> b : c)` in an argument of a nested inline. */

@@ -18,7 +18,8 @@ mtype:rule = {
   D4_compares_unwatched,
   D6_longest_ttl,          /* off: a client's guard covers only its own TTL */
   D7_always_reads,         /* off: the record is read only if INFO shows a promotion */
-  D7_matches_run_id_only,  /* without a promotion in INFO, the replication ID may differ */
+  D7_any_replication_id,   /* without a promotion in INFO, the record's replication ID may differ */
+  D7_any_run_id,           /* and so may its run ID */
   D7_newer_record_guards,  /* also in a client that knows an earlier promotion of this server */
   D7_future_record_guards, /* without a promotion in INFO, a record in the future counts as new */
   D7_replaces_other_identity,
@@ -33,6 +34,10 @@ mtype:goal = { granted_after_faults, guarded_by_record_alone, record_shortens_gu
 #endif
 #ifndef UNVERIFIED
 #define UNVERIFIED 0
+#endif
+
+#ifndef DURABLE
+#define DURABLE 0
 #endif
 
 #define TTL 3
@@ -87,8 +92,9 @@ inline on_promotion_shown() {
 
 inline on_no_promotion_shown() {
   if
-  :: on(D7_always_reads) && record_run_id == run_id && record_age < guard(c) &&
-     (on(D7_matches_run_id_only) || record_replid == replid) &&
+  :: on(D7_always_reads) && record_run_id != NONE && record_age < guard(c) &&
+     (on(D7_any_run_id) || record_run_id == run_id) &&
+     (on(D7_any_replication_id) || record_replid == replid) &&
      (on(D7_future_record_guards) || record_age >= 0) &&
      (on(D7_newer_record_guards) || !me.knows_promotion) ->
      reach(guarded_by_record_alone, is_new_process && uptime == TTL);
@@ -107,8 +113,8 @@ inline set_up() {
   if
   :: UNVERIFIED -> if :: on(D3_unverified) -> guard_from(0) :: else fi
   :: else ->
-     if :: on(D3_uptime) -> guard_from(uptime) :: else fi;
-     if :: on(D3_run_id) && is_changed -> guard_from(0) :: else fi;
+     if :: on(D3_uptime) && !DURABLE -> guard_from(uptime) :: else fi;
+     if :: on(D3_run_id) && !DURABLE && is_changed -> guard_from(0) :: else fi;
      if :: shows_promotion -> on_promotion_shown() :: else -> on_no_promotion_shown() fi
   fi;
   me.known_run_id = run_id;
@@ -152,14 +158,19 @@ inline pass(ticks) {
 }
 
 #define may_fail (faults < FAULTS)
+#define may_hide_promotion (!shows_promotion || was_promotion_seen || !on(assume_promotion_recorded))
 
 active proctype server() {
   do
   /* A restart. The record may survive in a snapshot, and so may one that a replica copied. */
-  :: d_step { may_fail ->
+  :: d_step { may_fail && !DURABLE ->
        forget_key(); disconnect(); draw(run_id); draw(replid);
        uptime = 0; shows_promotion = false }
-  :: d_step { record_run_id != run_id -> drop_record() }
+  :: d_step { record_run_id != run_id && (!DURABLE || shows_promotion) -> drop_record() }
+  /* A durable server keeps its key and its record in a restart, but forgets its promotion. */
+  :: d_step { may_fail && DURABLE && may_hide_promotion ->
+       faults++; disconnect(); draw(run_id); draw(replid);
+       uptime = 0; shows_promotion = false }
   /* A failover to a replica that has long been running. */
   :: d_step { may_fail -> promote(); disconnect(); draw(run_id); uptime = TTL }
   /* The same process was a replica for a while. */
@@ -167,7 +178,7 @@ active proctype server() {
        promote();
        if :: on(assume_promotion_breaks_connections) -> disconnect() :: else fi }
   /* Another server starts to replicate from this one. */
-  :: d_step { shows_promotion && (was_promotion_seen || !on(assume_promotion_recorded)) ->
+  :: d_step { shows_promotion && may_hide_promotion ->
        shows_promotion = false; draw(replid) }
   /* The clock steps forward, and the uptime and the record with it. */
   :: d_step { may_fail ->

@@ -302,7 +302,7 @@ void queue_inspection::on_result(const core::command& c, const protocol::node_re
 // with the most unread entries is counted, since other nodes may have the same waiters.
 void queue_inspection::report(lock_status& to, core::time_point now) {
   const auto nodes_time = std::chrono::floor<core::milliseconds>(
-      std::chrono::microseconds{static_cast<std::int64_t>(pool_.median_time(now))});
+      std::chrono::microseconds{static_cast<std::int64_t>(pool_.servers_time(now))});
   std::map<std::string_view, std::size_t> index_of;  // Each manager's index in to.waiters.
   std::optional<std::size_t> unread;
   for (const queue& q : queues_) {

@@ -120,7 +120,7 @@ void lock_session::send_commands(core::lock_operation::state before,
 
 void lock_session::set_waiting_since(core::time_point now) noexcept {
   const auto waited = (now - std::min(op_.scheduler().started(), now)) / core::milliseconds{1};
-  const auto nodes_time = static_cast<std::int64_t>(services_.nodes.median_time(now) / 1000);
+  const auto nodes_time = static_cast<std::int64_t>(services_.nodes.servers_time(now) / 1000);
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(nodes_time - waited, 1));
   waiting_since_ = since & ((std::uint64_t{1} << protocol::since_bits) - 1);
 }
@@ -389,6 +389,9 @@ void lock_session::on_result(const core::command& c, const protocol::node_reply&
     reply.holder = holder_of(r);
     reply.slowest_round_trip = nodes().slowest_round_trip();
   }
+  if (c.fenced && c.what == core::verb::acquire && r.answer == answer::yes) {
+    reply.servers_time = services_.nodes.servers_time(now);
+  }
   if (r.answer != answer::yes || c.mode != core::lock_mode::exclusive) {
     coordinator_.before_reply(reply, r.owners, owner(), wait_context());
   }
@@ -462,7 +465,11 @@ const protocol::call_words& lock_session::on_write(const core::command& c,
 
 const protocol::call_words& lock_session::encode(const core::command& c, std::string_view tag,
                                                  core::time_point now) noexcept {
-  const auto median_time = [&] { return services_.nodes.median_time(now); };
+  // With less than a quorum connected, nothing may yet contradict a wrong clock. The lowest hint is
+  // safe, since the kernel corrects it once it has a quorum (F1).
+  const auto hint = [&] {
+    return nodes().view().up.size() < config_->quorum ? 1 : services_.nodes.servers_time(now);
+  };
   const command_source self{.key = key(),
                             .tag = tag,
                             .id = op_.id(),
@@ -472,7 +479,7 @@ const protocol::call_words& lock_session::encode(const core::command& c, std::st
                             .handed_token = op_.lock().handed_token(),
                             .ttl = config_->ttl,
                             .permits = config_->permits,
-                            .fence_time = c.fenced ? op_.fence_hint(median_time) : 0,
+                            .fence_time = c.fenced ? op_.fence_hint(hint) : 0,
                             .waiting_since = waiting_since_};
   return services_.encoder.encode(c, self, encoded_);
 }

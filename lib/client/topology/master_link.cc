@@ -12,6 +12,7 @@ namespace {
 
 constexpr const char* another_server = "it is not the server that the witnesses name";
 constexpr const char* has_hung = "the server has stopped answering";
+constexpr const char* unchecked_role = "its role could not be checked before its vote";
 
 send_priority priority_of(const core::command& c) noexcept {
   switch (c.what) {
@@ -95,25 +96,24 @@ void master_link::move_to(const server_address& at, std::string why,
   awaits_first_handshake_ = !at.host.empty();
   was_replica_ = false;
   disconnect(std::move(why), take_down(down_reason), now);
-  servers_.on_moved(id_, !at.host.empty());
+  servers_.on_moved(id_);
 }
 
 // ---- The handshake ----
 
 void master_link::on_connected(core::time_point now) noexcept {
-  handshake_.begin(
-      connector_.new_connection().out(), connector_.login(), connector_.target().to,
-      {.connection_name = settings_.connection_name,
-       .key_prefix = settings_.key_prefix,
-       .node_timeout = settings_.node_timeout,
-       .read_only = settings_.read_only_setup,
-       .only_observes = settings_.only_observes,
-       .requires_noeviction = settings_.require_noeviction,
-       .records_promotion = settings_.guards[entry_].restarts && !deployment_.has_markers(),
-       .was_replica = was_replica_,
-       .uses_queues = settings_.fairness,
-       .tag = own_tag()},
-      now);
+  handshake_.begin(connector_.new_connection().out(), connector_.login(), connector_.target().to,
+                   {.connection_name = settings_.connection_name,
+                    .key_prefix = settings_.key_prefix,
+                    .node_timeout = settings_.node_timeout,
+                    .read_only = settings_.read_only_setup,
+                    .only_observes = settings_.only_observes,
+                    .requires_noeviction = settings_.require_noeviction,
+                    .records_promotion = uses_promotion_record(),
+                    .was_replica = was_replica_,
+                    .uses_queues = settings_.fairness,
+                    .tag = own_tag()},
+                   now);
   connector_.new_connection().write(now);
 }
 
@@ -200,6 +200,7 @@ void master_link::finish_setup(core::time_point now) noexcept {
   was_replica_ = false;
   if (!server_.warning.empty()) last_error_ = server_.warning;
   connector_.use_new_connection(now);
+  health_.on_set_up();
   queues_ = {.is_forbidden = !server_.allows_queues};
   const core::server_table::effects e =
       servers_.on_set_up(id_,
@@ -347,9 +348,10 @@ void master_link::check_health() {
   limit_check_.check(own_tag());
 }
 
-void master_link::on_script_write(request& r) noexcept {
+void master_link::on_script_write(request& r, core::time_point now) noexcept {
   if (!server_.allows_queues && r.command.what == core::verb::release)
     r.command.queue = core::queueing::none;
+  health_.on_script_write(r.command, now);
   checker_.on_script_write(r);
 }
 
@@ -378,13 +380,16 @@ bool master_link::on_script_error(request& r, const redisReply& error,
 }
 
 void master_link::on_script_reply(const request& to, const protocol::node_reply& r,
-                                  core::time_point now) noexcept {
+                                  core::time_point sent, core::time_point now) noexcept {
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) last_error_ = r.text;
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
   // Reset the back-off here and not after the handshake, since a server can accept a handshake and
   // still fail every script.
   connector_.backoff().reset();
   if (queues_.is_silent) set_queue_state(queues_.is_silent, false, now);
+  if (r.answer == answer::yes && !health_.role().covers(to.command, sent)) {
+    return to.from->on_result(to.command, {.answer = answer::error, .text = unchecked_role}, now);
+  }
   checker_.on_script_reply(to, r, now);
   if (r.answer == answer::replica && is_up_) {
     // The server has been demoted since the handshake. Reconnect, since its name may lead to the
@@ -430,14 +435,16 @@ void master_link::on_redirected(const redisReply& error, core::time_point now) n
 
 void master_link::on_replication(const protocol::identity& seen, core::time_point sent,
                                  core::time_point now) noexcept {
+  const bool has_new_id = seen.replid != server_.who.replid;
   const bool promoted = server_.who.update_replication(seen);
   if (const auto objection = server_.who.objection(connector_.target().to)) {
     return fail(*objection, now);
   }
-  // Record the promotion, since INFO may no longer show it to later clients (D7).
-  if (promoted && settings_.guards[entry_].restarts && !settings_.read_only_setup &&
-      server_.who.has_ids() && !deployment_.has_markers()) {
-    health_.record_promotion();
+  // A promotion can vanish from INFO. So record one for other clients, and look for their record if
+  // only the new replication ID hints at one (D7).
+  if (uses_promotion_record() && server_.who.has_ids()) {
+    if (promoted && !settings_.read_only_setup) health_.record_promotion();
+    if (has_new_id && !promoted) health_.read_record();
   }
   pool_.apply(servers_.on_role(id_, server_.who.replication(), promoted, sent, now), now);
 }

@@ -152,6 +152,9 @@ class master_link final : private connector::listener,
   [[nodiscard]] bool is_expected(const protocol::server_info& server) const noexcept {
     return deployment_.expects(*this, deployment_.id_of(server.who));
   }
+  [[nodiscard]] bool uses_promotion_record() const noexcept {
+    return settings_.guards[entry_].restarts && !deployment_.has_markers();
+  }
   void switch_connection(core::time_point now) noexcept;
   [[nodiscard]] bool register_server(core::time_point now) noexcept;
   void finish_setup(core::time_point now) noexcept;
@@ -177,10 +180,10 @@ class master_link final : private connector::listener,
   }
 
   // Overrides of command_pipeline::listener.
-  void on_script_write(request& r) noexcept override;
+  void on_script_write(request& r, core::time_point now) noexcept override;
   void on_write_end(core::time_point now) noexcept override { checker_.on_write_end(now); }
   bool on_script_error(request& r, const redisReply& error, core::time_point now) noexcept override;
-  void on_script_reply(const request& to, const protocol::node_reply& r,
+  void on_script_reply(const request& to, const protocol::node_reply& r, core::time_point sent,
                        core::time_point now) noexcept override;
   void on_redirected(const redisReply& error, core::time_point now) noexcept override;
   void on_silence(core::time_point now) noexcept override {
@@ -205,6 +208,9 @@ class master_link final : private connector::listener,
 
   void on_replication(const protocol::identity& seen, core::time_point sent,
                       core::time_point now) noexcept override;
+  void on_promotion_record(core::milliseconds recorded, core::time_point now) noexcept override {
+    pool_.apply(servers_.on_record(id_, recorded, now), now);
+  }
   void on_warnings_changed() noexcept override { pool_.publish(*this); }
 
   // Overrides of wakeup_subscriber::listener.

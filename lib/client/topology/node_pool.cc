@@ -144,6 +144,8 @@ void node_pool::on_time(core::time_point now) noexcept {
 }
 
 void node_pool::apply(const core::server_table::effects& e, core::time_point now) noexcept {
+  // A new clock sample may have arrived since the time was cached.
+  servers_time_at_ = {};
   for (const core::server_id s : e.to_sample) links_[s]->check_health();
   if (!e.has_changed) {
     return loop_.timers().set(*this, std::min(servers_.next_timer(), update_at_));
@@ -283,14 +285,14 @@ core::time_point node_pool::suspected_at(core::lane_id l, core::node_set nodes,
   return at;
 }
 
-std::uint64_t node_pool::median_time(core::time_point now) noexcept {
-  if (std::exchange(median_at_, now) != now) {
+std::uint64_t node_pool::servers_time(core::time_point now) noexcept {
+  if (std::exchange(servers_time_at_, now) != now) {
     const core::nanoseconds shown =
-        now.time_since_epoch() + servers_.wall_ahead(loop_.wall_ahead_of(now));
+        now.time_since_epoch() + servers_.wall_ahead(loop_.wall_ahead_of(now), now);
     const auto micros = std::chrono::floor<std::chrono::microseconds>(shown).count();
-    median_time_ = static_cast<std::uint64_t>(std::max<std::int64_t>(0, micros));
+    servers_time_ = static_cast<std::uint64_t>(std::max<std::int64_t>(0, micros));
   }
-  return median_time_;
+  return servers_time_;
 }
 
 }  // namespace redlock::client

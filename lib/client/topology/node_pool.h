@@ -69,13 +69,13 @@ class node_pool final : private timer, private pool_listener {
   // Returns the random ID that is part of the name of this client's wake-up channel.
   [[nodiscard]] const std::string& channel() const noexcept { return channel_; }
 
-  // Returns the median of the servers' wall clocks, in microseconds since 1970. The result is
+  // Returns the time on the servers' wall clocks, in microseconds since 1970 (F1). The result is
   // cached for one value of `now`, so that locks that are taken together get the same fence.
-  [[nodiscard]] std::uint64_t median_time(core::time_point now) noexcept;
+  [[nodiscard]] std::uint64_t servers_time(core::time_point now) noexcept;
   // Returns the estimated wall clock of one server, since 1970.
   [[nodiscard]] core::nanoseconds time_on(const master_link& s,
                                           core::time_point now) const noexcept {
-    return now.time_since_epoch() + servers_.wall_ahead(s.id(), loop_.wall_ahead_of(now));
+    return now.time_since_epoch() + servers_.wall_ahead(s.id(), loop_.wall_ahead_of(now), now);
   }
 
  private:
@@ -126,8 +126,8 @@ class node_pool final : private timer, private pool_listener {
   core::server_id write_first_ = 0;  // The link that the next flush() writes first.
   // When the first command after the last flush() was queued; `never` if none has been queued.
   core::time_point queued_since_ = core::never;
-  core::time_point median_at_{};  // The `now` for which median_time_ was computed.
-  std::uint64_t median_time_ = 0;
+  core::time_point servers_time_at_{};  // The `now` for which servers_time_ was computed.
+  std::uint64_t servers_time_ = 0;
 };
 
 }  // namespace redlock::client

@@ -37,12 +37,21 @@ void health_check::start() {
     if (protocol::can_evict(server_.who) && !server_.who.has_evicted) enqueue(stats);
   }
   if (std::exchange(server_.must_rewrite_record, false)) record_promotion();
+  if (role_.awaits_record()) enqueue(record_read);
+}
+
+void health_check::read_record() {
+  role_.await_record();
+  enqueue(record_read);
 }
 
 void health_check::write(const request& r, core::time_point now) noexcept {
   constexpr std::array sections{"replication", "memory", "stats"};
-  if (r.step == record) {
+  if (r.step == replication) role_.on_written(now);
+  if (r.step == record_write) {
     protocol::append_record_promotion(pipeline_.out(), server_.who);
+  } else if (r.step == record_read) {
+    protocol::append_command(pipeline_.out(), {"GET", protocol::promotion_record_key()});
   } else {
     protocol::append_command(pipeline_.out(), {"INFO", sections[r.step]});
   }
@@ -52,7 +61,8 @@ void health_check::write(const request& r, core::time_point now) noexcept {
 void health_check::on_reply(const request& r, const redisReply& reply, core::time_point sent,
                             core::time_point now) noexcept {
   if (r.step == replication) return on_replication(reply, sent, now);
-  if (r.step == record) {
+  if (r.step == record_read) return on_record(reply, now);
+  if (r.step == record_write) {
     server_.must_rewrite_record = protocol::is_transient(reply);
     return;
   }
@@ -71,13 +81,24 @@ void health_check::on_replication(const redisReply& reply, core::time_point sent
   // The right to INFO was revoked. Reconnect, so that the handshake treats the server as
   // unverified.
   if (protocol::is_denied(reply)) return listener_.fail({"INFO: " + std::string(text)}, now);
-  if (reply.type == REDIS_REPLY_ERROR) return;
+  if (reply.type == REDIS_REPLY_ERROR) return role_.on_failed();
   protocol::identity seen;
   seen.read(text);
   if (seen.role.empty()) {
     pipeline_.on_unexpected_reply(now);
   } else {
+    role_.on_answered(sent);
     listener_.on_replication(seen, sent, now);
+  }
+}
+
+// As in the handshake, a record that the user may not read counts as missing.
+void health_check::on_record(const redisReply& reply, core::time_point now) noexcept {
+  if (protocol::is_transient(reply)) return;
+  role_.on_record_read();
+  if (reply.type != REDIS_REPLY_STRING) return;
+  if (const auto recorded = protocol::read_promotion_time(protocol::text_of(reply))) {
+    listener_.on_promotion_record(*recorded, now);
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "client/transport/command_pipeline.h"
 #include "core/safety/lanes.h"
+#include "core/safety/role_check.h"
 #include "core/safety/voter_guard.h"
 #include "protocol/reader.h"
 
@@ -30,6 +31,8 @@ class query_listener {
   // `seen` is the reply to an INFO replication that was written at `sent`.
   virtual void on_replication(const protocol::identity& seen, core::time_point sent,
                               core::time_point now) noexcept = 0;
+  // The promotion record was read again, and has this time on the server's clock.
+  virtual void on_promotion_record(core::milliseconds recorded, core::time_point now) noexcept = 0;
   // The warning about eviction or about a ttl_limit may have changed.
   virtual void on_warnings_changed() noexcept = 0;
   // Must end the connection.
@@ -40,7 +43,8 @@ class query_listener {
 };
 
 // health_check: notices on an open connection that the server's role (D2, D3) or its eviction
-// policy (D10) has changed. It also writes the promotion record (D7).
+// policy (D10) has changed. It does the I/O for the connection's core::role_check, and writes and
+// reads the promotion record (D7).
 //
 // Thread safety: the loop thread.
 class health_check final : private query {
@@ -52,15 +56,25 @@ class health_check final : private query {
         server_(server),
         requires_noeviction_(requires_noeviction) {}
 
+  // The handshake of a new connection has succeeded.
+  void on_set_up() noexcept { role_.on_set_up(server_.who.is_verified(), server_.clock.sent); }
   // Queues the periodic INFO commands. A section that the server did not answer in the handshake is
-  // left out. Also writes the promotion record again, if the last write failed with a transient
+  // left out. Also writes or reads the promotion record again, if that has failed with a transient
   // error.
   void start();
   void read_role() { enqueue(replication); }
-  void record_promotion() { enqueue(record); }
+  void record_promotion() { enqueue(record_write); }
+  // Reads the promotion record. No vote on an acquire or adoption counts until it has arrived.
+  void read_record();
+  // Writes a check of the role ahead of `c`, if its vote would not count without one.
+  void on_script_write(const core::command& c, core::time_point now) noexcept {
+    if (role_.is_due(c, now)) write({.plain = this, .step = replication}, now);
+  }
+
+  [[nodiscard]] const core::role_check& role() const noexcept { return role_; }
 
  private:
-  enum step : std::uint8_t { replication, memory, stats, record };
+  enum step : std::uint8_t { replication, memory, stats, record_write, record_read };
 
   void enqueue(step s) { pipeline_.enqueue({.plain = this, .step = s}); }
   void write(const request& r, core::time_point now) noexcept override;
@@ -68,11 +82,13 @@ class health_check final : private query {
                 core::time_point now) noexcept override;
   void on_replication(const redisReply& reply, core::time_point sent,
                       core::time_point now) noexcept;
+  void on_record(const redisReply& reply, core::time_point now) noexcept;
 
   command_pipeline& pipeline_;
   query_listener& listener_;
   protocol::server_info& server_;
   const bool requires_noeviction_;
+  core::role_check role_;
   std::uint32_t checks_ = 0;  // The number of calls of start() so far.
 };
 

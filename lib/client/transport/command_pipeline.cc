@@ -199,7 +199,7 @@ void command_pipeline::append_by_slot(core::time_point now) noexcept {
 
 inline void command_pipeline::append(request& req, bool is_last, core::time_point now) noexcept {
   if (req.plain != nullptr) return req.plain->write(req, now);
-  listener_.on_script_write(req);
+  listener_.on_script_write(req, now);
   add_pending(req, calls_.append(req.script, req.from->on_write(req.command, now), is_last), now);
 }
 
@@ -357,7 +357,7 @@ inline void command_pipeline::deliver(const protocol::node_reply& r,
   if (!rejected_.empty()) rejected_.on_executed(answered.req.from->changed_key());
   measure(now - answered.at);
   count_timeout(answered.at, now);
-  listener_.on_script_reply(answered.req, r, now);
+  listener_.on_script_reply(answered.req, r, answered.at, now);
 }
 
 // Returns true if the oldest call was rejected without running, and may succeed in another form:

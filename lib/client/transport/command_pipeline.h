@@ -101,8 +101,9 @@ class command_pipeline final : private timer, private query {
   // reply.
   class listener {
    public:
-    // A script call is about to be written. The listener may still change it.
-    virtual void on_script_write(request& r) noexcept = 0;
+    // A script call is about to be written. The listener may still change it, and append other
+    // commands ahead of it.
+    virtual void on_script_write(request& r, core::time_point now) noexcept = 0;
     // The buffered commands are about to be written to the socket. The listener may still append
     // commands that are not script calls.
     virtual void on_write_end(core::time_point now) noexcept = 0;
@@ -112,7 +113,7 @@ class command_pipeline final : private timer, private query {
                                  core::time_point now) noexcept = 0;
     // The listener must pass this reply on to the request's sender, now or later.
     virtual void on_script_reply(const request& to, const protocol::node_reply& r,
-                                 core::time_point now) noexcept = 0;
+                                 core::time_point sent, core::time_point now) noexcept = 0;
     // The server does not serve the command's hash slot at present (V8).
     virtual void on_redirected(const redisReply& error, core::time_point now) noexcept = 0;
     // The node is late with a reply, or suspected (A6).
@@ -162,7 +163,7 @@ class command_pipeline final : private timer, private query {
     return connection_->out();
   }
   // Notes that a command was appended to out(), and that its reply belongs to `r`. Call it only
-  // from query::write() or listener::on_write_end().
+  // from query::write(), listener::on_script_write() or listener::on_write_end().
   void expect_reply(const request& r, core::time_point now) noexcept { add_pending(r, false, now); }
   // Returns true, and tells the listener, if the reply redirects the command to another server.
   [[nodiscard]] bool detect_redirection(const redisReply& reply, core::time_point now) noexcept;

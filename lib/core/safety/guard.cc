@@ -63,6 +63,12 @@ void guard::on_promoted(time_point now) noexcept {
   noticed_at_ = now;
 }
 
+void guard::on_record(nanoseconds age, time_point now) noexcept {
+  if (age >= length()) return;
+  promoted_at_ = std::max(promoted_at_.value_or(now - age), now - age);
+  noticed_at_ = now;
+}
+
 clock_change guard::on_sample(const clock_sample& s) noexcept {
   ahead_at_most_ = s.shown - s.sent.time_since_epoch();
   if (!config_.clocks) return clock_change::none;

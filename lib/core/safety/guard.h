@@ -52,10 +52,10 @@ struct handshake_info {
   // True if that promotion may have happened since the previous handshake.
   bool is_new_promotion = false;
   std::chrono::seconds uptime{0};
-  // True if the user has declared that the server loses no data in a crash, and the server's
-  // settings confirm that.
+  // True if the user has declared that the server loses no data in a crash, and nothing that the
+  // server shows contradicts that. A server that denies CONFIG confirms nothing.
   bool durable = false;
-  // A lower bound on the age of the promotion record, if the server has one for this process (D7).
+  // A lower bound on the age of the promotion record, if the server has one that applies (D7).
   std::optional<nanoseconds> record_age = {};
   // True for a master of a Sentinel group or cluster. Its markers replace the restart guard (V5).
   bool has_markers = false;
@@ -104,6 +104,8 @@ class guard {
   void on_set_up(const handshake_info& server, time_point now) noexcept;
   // The server has been promoted since the handshake, without losing its connection.
   void on_promoted(time_point now) noexcept;
+  // The server has a promotion record that is at least `age` old, although INFO shows no promotion.
+  void on_record(nanoseconds age, time_point now) noexcept;
   // Notes that the client has seen the server as a replica. The guard after a promotion then starts
   // when this client sees the promotion, and not at the time in the promotion record (D7).
   void on_seen_as_replica() noexcept { was_seen_ = true; }

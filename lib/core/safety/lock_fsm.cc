@@ -388,6 +388,7 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
   if (r.to.what == verb::acquire && vote_of(r.answer) == vote::no) releases.remove_possible_key(n);
   if (round_.includes(r.to)) {
     round_.on_vote(r);
+    if (r.to.fenced) round_.check_hint(r.servers_time, now);
     if (is_held()) lease_.on_vote(r, now);
     if (r.answer == answer::yes) lease_.keys().refill_due.erase(n);
   } else if (is_held()) {

@@ -115,8 +115,9 @@ struct command {
   // True for an extra refill, which is sent after a failed refill or a reconnect (N8). False for
   // the ordinary refill after a successful round.
   bool is_extra_refill : 1 = false;
-  bool fenced : 1 = false;  // True if the command updates the lock's fence counter.
-  permit_id permit = 0;     // The permit of a semaphore; 0 for other locks.
+  bool is_adoption : 1 = false;  // True for the renewal with which an operation adopts a token.
+  bool fenced : 1 = false;       // True if the command updates the lock's fence counter.
+  permit_id permit = 0;          // The permit of a semaphore; 0 for other locks.
   command_options options = {};
   std::uint32_t join_id = 0;    // For a join: its number within the operation, from 1.
   std::uint32_t streak_ms = 0;  // For a release: copied from queue_hints.
@@ -155,6 +156,8 @@ struct reply {
   // For a join, the number of waiters ahead. For a release, the number that are queued or woken.
   std::uint32_t waiting = 0;
   std::uint64_t fence = 0;  // After a yes to a fenced command: the value of the node's counter.
+  // After a yes to a fenced acquire: the servers' time in microseconds, as now known (F1).
+  std::uint64_t servers_time = 0;
   // After a refusal: true if readers or permits hold the lock. The waiter can then set a flag to
   // keep further ones out.
   bool is_shared = false;

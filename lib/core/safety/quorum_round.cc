@@ -110,6 +110,7 @@ command quorum_round::command_for(node_id n, verb what) const noexcept {
           .mode = context_.config->mode,
           .attempt = context_.attempt,
           .round = id_,
+          .is_adoption = kind_ == round_kind::adopt,
           .fenced = context_.config->fenced,
           .permit = context_.permit,
           .ttl = ttl_,
@@ -167,6 +168,20 @@ void quorum_round::on_vote(const reply& r) noexcept {
   if (r.to.what == verb::raise && r.answer != answer::yes)
     votes_.retract(n, r.answer == answer::unsent ? why_not_asked(n) : r.answer);
   if (assigns_fence() && votes_.yes().contains(n)) fence_->on_counter(n, r.fence);
+}
+
+// A client that had only slow or old clock samples has sent a hint that is too low. If the nodes
+// have lost their counters, the fence could then be below an earlier one. The samples behind a
+// quorum's votes are better, since none of them took longer than the attempt.
+//
+// The tolerance is 1 s by default, which is how far the servers' clocks may differ.
+void quorum_round::check_hint(std::uint64_t servers_time, time_point now) noexcept {
+  if (kind_ != round_kind::acquire || !has_won()) return;
+  const auto micros = [](nanoseconds t) {
+    return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(t).count());
+  };
+  const std::uint64_t at_start = servers_time - std::min(servers_time, micros(now - start_));
+  fence_->correct_hint(at_start, micros(context_.config->attempt_limit) / 5);
 }
 
 void quorum_round::on_release_reply(const reply& r) noexcept {

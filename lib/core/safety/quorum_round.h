@@ -38,6 +38,14 @@ class fencing {
     return hint_;
   }
 
+  // `time` is the servers' time at the attempt's start, as the votes have shown it. If the hint was
+  // more than `tolerance` below that, the fence becomes at least `time`.
+  void correct_hint(std::uint64_t time, std::uint64_t tolerance) noexcept {
+    if (hint_ + tolerance >= time) return;
+    hint_ = time;
+    raise(time);
+  }
+
   void raise(std::uint64_t value) noexcept { value_ = std::max(value_, value); }
   // Forgets which nodes were sent a raise, so that a new round asks them again.
   void ask_again() noexcept { asked_ = {}; }
@@ -109,6 +117,9 @@ class quorum_round {
   [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
   // Counts a reply to this round. REQUIRES: includes(r.to).
   void on_vote(const reply& r) noexcept;
+  // Checks the hint of a fenced attempt that has its quorum. `servers_time` is the servers' time at
+  // `now`, in microseconds (F1).
+  void check_hint(std::uint64_t servers_time, time_point now) noexcept;
   void on_release_reply(const reply& r) noexcept;
   // Notes whether the node has the key, from its reply to a renewal of any round.
   void on_renewal_reply(const reply& r) noexcept;

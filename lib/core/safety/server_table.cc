@@ -10,18 +10,21 @@ server_table::server_table(std::vector<guard_config> configs) : configs_(std::mo
 }
 
 server_id server_table::add(std::size_t entry) {
-  servers_.push_back({.entry = entry, .guard = guard(configs_[entry])});
+  servers_.push_back({.entry = entry,
+                      .guard = guard(configs_[entry]),
+                      .offset = clock_offset(configs_[entry].drift_factor)});
   offsets_.reserve(servers_.size());
+  bounds_.reserve(servers_.size());
   return static_cast<server_id>(servers_.size() - 1);
 }
 
-// The guard is reset, since the difference between the clocks of the old and the new server would
-// otherwise look like a step. The run ID is kept, since the old server may have voted in a round
-// that is still open (D1).
-void server_table::on_moved(server_id s, bool has_address) noexcept {
+// The guard and the offset are reset, since the difference between the clocks of the old and the
+// new server would otherwise look like a step. The run ID is kept, since the old server may have
+// voted in a round that is still open (D1).
+void server_table::on_moved(server_id s) noexcept {
   check(!servers_[s].is_connected());
-  servers_[s].has_address = has_address;
   servers_[s].guard = guard(configs_[servers_[s].entry]);
+  servers_[s].offset = clock_offset(configs_[servers_[s].entry].drift_factor);
   servers_[s].heard = {};
 }
 
@@ -127,6 +130,16 @@ server_table::effects server_table::on_role(server_id s, std::uint64_t replicati
   return {.has_changed = was_promoted || (is_new && node.id != 0)};
 }
 
+// A record from the future counts as new. Its time is rounded down to a millisecond.
+server_table::effects server_table::on_record(server_id s, milliseconds recorded,
+                                              time_point now) noexcept {
+  const offset_bounds offset = servers_[s].offset.at(now).value_or(offset_bounds{});
+  const auto shown = std::chrono::floor<milliseconds>(now.time_since_epoch() + offset.least);
+  servers_[s].guard.on_record(
+      shown > recorded ? shown - recorded - milliseconds{1} : milliseconds{0}, now);
+  return {.has_changed = true};
+}
+
 time_point server_table::next_timer() const noexcept {
   time_point at = never;
   for (const record& node : servers_) {
@@ -152,6 +165,7 @@ void server_table::on_sample(server_id s, const clock_sample& sample, nanosecond
   record& node = servers_[s];
   node.is_sampling = false;
   node.heard = now;
+  node.offset.on_sample(sample);
   if (node.guard.on_sample(sample) == clock_change::forward) note_step(s, now, e);
   if (node.guard.was_unwatched()) is_compared_ = false;
   if (!is_compared_) compare_clocks(wall, now, e);
@@ -182,12 +196,12 @@ void server_table::compare_clocks(nanoseconds wall, time_point now, effects& e) 
   for (const record& node : servers_) is_compared_ = is_compared_ && !node.guard.is_imprecise();
 }
 
-nanoseconds server_table::wall_ahead(nanoseconds wall) const noexcept {
-  offsets_.clear();
-  for (server_id s = 0; s < servers_.size(); ++s) {
-    if (servers_[s].has_address) offsets_.push_back(wall_ahead(s, wall));
+nanoseconds server_table::wall_ahead(nanoseconds wall, time_point now) const noexcept {
+  bounds_.clear();
+  for (const record& node : servers_) {
+    if (const std::optional<offset_bounds> known = node.offset.at(now)) bounds_.push_back(*known);
   }
-  return offsets_.empty() ? wall : lower_median(offsets_);
+  return servers_offset(bounds_, wall);
 }
 
 void server_table::note_step(server_id s, time_point now, effects& e) noexcept {

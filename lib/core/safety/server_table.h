@@ -21,6 +21,7 @@
 #include <span>
 #include <vector>
 
+#include "core/safety/clock_offset.h"
 #include "core/safety/guard.h"
 #include "core/safety/types.h"
 #include "core/safety/voter_guard.h"
@@ -40,7 +41,7 @@ class server_table {
     std::uint64_t replication = 0;
     bool promoted = false;                       // True if the server may once have been a replica.
     std::optional<std::chrono::seconds> uptime;  // Empty if the server did not identify itself.
-    // True if the user has declared that it loses no data in a crash, and its settings agree.
+    // True if the user has declared that it loses no data in a crash, and nothing contradicts that.
     bool durable = false;
     // A lower bound on the age of its promotion record, if it has one (D7).
     std::optional<nanoseconds> record_age = {};
@@ -64,9 +65,9 @@ class server_table {
 
   // Adds a further server for this entry of the node list.
   server_id add(std::size_t entry);
-  // The address of server s has changed. If `has_address` is false, the server has no address any
-  // more. This resets the server's guard. REQUIRES: the server is not connected.
-  void on_moved(server_id s, bool has_address) noexcept;
+  // The address of server s has changed, or it has none any more. This resets the server's guard
+  // and clock offset. REQUIRES: the server is not connected.
+  void on_moved(server_id s) noexcept;
 
   // The handshake with server s has shown this hashed run ID; 0 if the server hides it.
   void on_introduced(server_id s, std::uint64_t process) noexcept;
@@ -96,6 +97,9 @@ class server_table {
   effects on_role(server_id s, std::uint64_t replication, bool was_promoted, time_point sent,
                   time_point now) noexcept;
 
+  // The server's promotion record has this time, on the server's clock since 1970 (D7).
+  effects on_record(server_id s, milliseconds recorded, time_point now) noexcept;
+
   // When the next clock sample is due; `never` if none is planned.
   [[nodiscard]] time_point next_timer() const noexcept;
   effects on_timer(time_point now) noexcept;
@@ -121,13 +125,13 @@ class server_table {
     return servers_[s].guard.is_ahead_of_client();
   }
 
-  // Returns the offset of the servers' wall clocks from the client's boot clock. The result is the
-  // median of all servers, so that a few wrong clocks do not matter. `wall` is the offset of the
-  // client's own wall clock, and stands in for servers that were never sampled.
-  [[nodiscard]] nanoseconds wall_ahead(nanoseconds wall) const noexcept;
-  // Returns the same offset for one server.
-  [[nodiscard]] nanoseconds wall_ahead(server_id s, nanoseconds wall) const noexcept {
-    return servers_[s].guard.ahead_at_most().value_or(wall);
+  // Returns the offset of the servers' wall clocks from the client's boot clock, as
+  // servers_offset() defines it. `wall` is the offset of the client's own wall clock.
+  [[nodiscard]] nanoseconds wall_ahead(nanoseconds wall, time_point now) const noexcept;
+  // Returns the most that the offset of one server can be, or `wall` if it was never sampled.
+  [[nodiscard]] nanoseconds wall_ahead(server_id s, nanoseconds wall,
+                                       time_point now) const noexcept {
+    return servers_[s].offset.at(now).value_or(offset_bounds{wall, wall}).most;
   }
 
   // The result of check_registration(). If several entries of the node list lead to one server,
@@ -158,7 +162,6 @@ class server_table {
  private:
   struct record {
     std::size_t entry = 0;  // The entry of the node list that the server belongs to.
-    bool has_address = true;
     server_state state = server_state::connecting;
     answer down_reason = answer::unreachable;
     // The hash of the ID by which witnesses name the server; 0 for a standalone server.
@@ -166,6 +169,7 @@ class server_table {
     std::uint64_t process = 0;  // The hashed run ID from the latest handshake; 0 if hidden.
 
     core::guard guard;
+    clock_offset offset;
     // The hashed run ID and replication ID from the last time that the server identified itself.
     std::uint64_t last_process = 0, last_replication = 0;
     time_point master_since{};  // Since when the server has provably been a master.
@@ -192,7 +196,9 @@ class server_table {
 
   std::vector<guard_config> configs_;
   std::vector<record> servers_;
-  mutable std::vector<nanoseconds> offsets_;  // A reusable buffer for computing medians.
+  // Reusable buffers for computing medians.
+  std::vector<nanoseconds> offsets_;
+  mutable std::vector<offset_bounds> bounds_;
   // True if each clock has been compared with the median. A gap in any server's samples resets
   // this.
   bool is_compared_ = false;
