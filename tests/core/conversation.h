@@ -168,11 +168,17 @@ class conversation {
     refuse_as_shared(n, false, before);
   }
   // It has the key, and its counter shows that number.
-  void accept(node_id n, std::uint64_t number) {
+  void accept(node_id n, std::uint64_t number, std::uint64_t servers_time = 0) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
     EXPECT_TRUE(c.fenced);
-    say([&] { op_.on_reply({.to = c, .answer = answer::yes, .fence = number}, now_, out_); });
+    say([&] {
+      op_.on_reply({.to = c, .answer = answer::yes, .fence = number, .servers_time = servers_time},
+                   now_, out_);
+    });
+  }
+  void send_hint(std::uint64_t time) {
+    EXPECT_EQ(op_.fence_hint([time] { return time; }), time);
   }
   void expect_others(node_set at) { op_.others().expect_others(at); }
   void call(node_id from, bool handed = true, nanoseconds streak = 0ns, permit_id free = 0) {

@@ -40,6 +40,25 @@ TEST(FencedOperation, IsGrantedOnceAQuorumHasAcceptedTheGreatestNumber) {  // F2
   EXPECT_EQ(c.op().fence(), 102U);
 }
 
+TEST(FencedOperation, RaisesAFenceWhoseHintWasOverASecondBehindTheServers) {  // F1
+  constexpr std::uint64_t hint = 50'000'000;
+  for (const std::uint64_t behind : {1'000'000U, 1'000'001U}) {
+    conversation c(fenced_terms());
+    c.acquire();
+    c.send_hint(hint);
+    c.pass(3ms);
+    c.accept(0, hint, 2 * hint);  // Nothing has contradicted this server yet.
+    c.accept(1, hint, hint + behind + 3'000);
+    if (behind > 1'000'000) {
+      ASSERT_EQ(c.sent(verb::raise), (std::vector<node_id>{0, 1}));
+      c.accept(0, hint + behind);
+      c.accept(1, hint + behind);
+    }
+    EXPECT_EQ(c.emitted(), event::acquired);
+    EXPECT_EQ(c.op().fence(), behind > 1'000'000 ? hint + behind : hint);
+  }
+}
+
 TEST(FencedOperation, FollowsANumberThatGrowsMeanwhile) {  // F2
   conversation c(fenced_terms());
   c.acquire();

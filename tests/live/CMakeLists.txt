@@ -11,7 +11,7 @@ set(subjects access callbacks contention coroutine credentials end environment e
 if(REDLOCK_TLS)
   list(APPEND subjects input_files node_connection tls)
 endif()
-list(APPEND subjects election failover reconnect refill split_vote takeover)
+list(APPEND subjects election failover reconnect refill role split_vote takeover)
 list(APPEND subjects batch c_api fair_kinds many_waiters pause setup wakeups)
 list(APPEND subjects deployment_access deployment_errors deployment_locks deployment_pause)
 if(REDLOCK_TLS)

@@ -79,6 +79,15 @@ TEST_F(a_promoted_node, stays_guarded_by_its_record_when_info_forgets_the_promot
   EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::none);
 }
 
+TEST_F(a_promoted_node, stays_guarded_by_its_record_through_a_durable_restart) {
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  nodes_[0].restart();
+  ASSERT_EQ(nodes_[0].info("replication", "second_repl_offset"), "-1");
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::promoted);
+  age_record();
+  EXPECT_EQ(seen_by_a_new_client(), no_vote_reason::none);
+}
+
 TEST_F(a_promoted_node, gets_its_record_from_a_client_that_stayed_connected) {
   const connected_manager witness(options_);
   const std::string record = nodes_.get(0, record_key);

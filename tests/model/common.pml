@@ -4,7 +4,8 @@
    name does not compile. -DOFF=name turns a switch off, and -DGOAL=name makes reaching a goal an
    error, which shows that the model can get there.
 
-   Switches named assume_ stand for limits of the promise. Turning one off gives two holders. In
+   Switches named assume_ stand for conditions of the promise, or for limits of the guards that
+   work beyond it. Turning one off gives two holders. In
    witnesses and sentinels it gives two owners of one vote, and in membership a client in the wrong
    cluster.
    - assume_one_adopter: A token is adopted only after its lease has ended.
@@ -47,8 +48,8 @@
      one.
    - assume_common_master: The two lists share a master. A cluster's only master has no witness to
      its replacement.
-   - assume_max_ttl_first, assume_old_limit_waited, assume_lists_raised_first, assume_all_upgraded:
-     A TTL limit is changed as the runbook says.
+   - assume_long_ttls_ended, assume_max_ttl_first, assume_old_limit_waited,
+     assume_lists_raised_first, assume_all_upgraded: A TTL limit is changed as the runbook says.
    - assume_promotion_stays: `INFO` shows a promotion for two polls, or the server was a replica for
      less than one.
    - assume_four_endpoints: If an endpoint without witnesses can lead to two masters at once, the

@@ -327,8 +327,9 @@ TEST_F(setup_of, a_server_that_shows_no_promotion_still_has_its_record_read) {  
     return server_.record_age;
   };
   EXPECT_EQ(age_with(bulk("abc old 2499")), core::milliseconds{10'000});
+  EXPECT_EQ(age_with(bulk("earlier_process old 2499")), core::milliseconds{10'000});
   for (const std::string& none :
-       {bulk("abcd old 2499"), bulk("abc old x"), bulk("abc"), bulk(""), std::string("$-1\r\n"),
+       {bulk("abc old x"), bulk("abc"), bulk(""), std::string("$-1\r\n"),
         std::string("-NOPERM no permissions\r\n"), std::string("-WRONGTYPE a list\r\n")}) {
     EXPECT_EQ(age_with(none), std::nullopt) << none;
   }
