@@ -76,8 +76,8 @@ void directory::raise_group_size(std::size_t to) noexcept {
 
 // Sets the assumed number of Sentinels to the largest group size that any of them reports (V10).
 //
-// The number changes only if at least half of the Sentinels assumed so far have replied. Otherwise
-// an isolated Sentinel that has forgotten its peers would be a majority by itself.
+// This changes the number only if at least half of the Sentinels assumed so far have replied.
+// Otherwise an isolated Sentinel that has forgotten its peers would be a majority by itself.
 //
 // The reported size must also be at least the number of replies. A smaller size means that the
 // Sentinels have not found each other yet.

@@ -23,7 +23,7 @@ struct lease_config {
   nanoseconds connect_timeout{0};  // How long a call waits for connections that are being made.
   // The pause before an unconfirmed release is first resent. The node timeout caps it (R4).
   nanoseconds resend_pause = nanoseconds::max();
-  milliseconds max_ttl{0};  // The longest TTL that the guards cover (D6).
+  milliseconds max_ttl{0};  // The longest TTL of a lease. The guards cover at least that (D6).
   double drift_factor = 0.01;
   milliseconds attempt_limit = default_attempt_limit;
 

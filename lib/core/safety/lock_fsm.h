@@ -134,7 +134,7 @@ class lock_fsm {
   // a yes that must not count into answer::guarded.
   void filter_reply(reply& r, time_point now) noexcept;
   void on_reply(const reply& r, time_point now, outbox& out) noexcept;
-  // Returns the hint of a fenced attempt: the current time, which the nodes use as the least value
+  // Returns the hint of a fenced attempt: the servers' time, which the nodes use as the least value
   // of the fence. All nodes get the same hint (F1). `read` returns the time in microseconds.
   // REQUIRES: the lock is fenced.
   template <class Clock>

@@ -30,8 +30,8 @@ class fencing {
     asked_ = {};
   }
   // Returns the attempt's hint, which is the least value that a node may choose as the fence. The
-  // first call in an attempt calls read() to get the time. Later calls return the same value, so
-  // that all nodes receive the same hint.
+  // first call in an attempt calls read() to get the time. Later calls return the same value
+  // until correct_hint() changes it, so that all nodes receive the same hint.
   template <class Clock>
   [[nodiscard]] std::uint64_t hint(Clock read) noexcept {
     if (hint_ == 0) hint_ = read();

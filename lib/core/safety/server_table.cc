@@ -117,8 +117,8 @@ server_table::effects server_table::on_clock(server_id s, const clock_sample& sa
 }
 
 // Resets master_since to `now` if the server was promoted (V11). It does the same if a regular
-// check of the role was skipped. INFO shows a promotion only for a limited time, so the client may
-// then have missed a promotion.
+// check of the role was skipped or slow. INFO shows a promotion only for a limited time, so the
+// client may then have missed a promotion.
 server_table::effects server_table::on_role(server_id s, std::uint64_t replication,
                                             bool was_promoted, time_point sent,
                                             time_point now) noexcept {

@@ -173,10 +173,10 @@ class server_table {
     // The hashed run ID and replication ID from the last time that the server identified itself.
     std::uint64_t last_process = 0, last_replication = 0;
     time_point master_since{};  // Since when the server has provably been a master.
-    time_point role_asked{};    // When the last answered INFO was sent.
+    time_point role_asked{};    // When the last answered INFO was sent, or the handshake ended.
     time_point next_sample{};
     time_point heard{};        // When the last clock sample arrived.
-    bool is_sampling = false;  // True while a requested clock sample is outstanding.
+    bool is_sampling = false;  // True from a request for a sample until any sample arrives.
 
     [[nodiscard]] bool is_connected() const noexcept {
       return state == server_state::ready || state == server_state::hung;

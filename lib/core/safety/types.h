@@ -109,7 +109,7 @@ struct node_availability {
   // and takes the renewals of leases that have their key there (D5).
   node_set hung = {};
   node_set denied = {};      // The node is not up, for a reason that an operator must fix.
-  node_set duplicate = {};   // The node is not up, because an earlier node is the same server (D1).
+  node_set duplicate = {};   // The node is not up, because another node is the same server (D1).
   node_set replica = {};     // The node is not up, because it is not a master (D2).
   node_set guarded = {};     // The node is connected, but has no vote on acquires (D3, D4).
   node_set unverified = {};  // The node is guarded, but only because it does not identify itself.
