@@ -162,6 +162,8 @@ TEST(AnAdoptedOperation, IsRenewedLostAndReleasedLikeAnyOther) {  // N1, N3, N5,
   c.answer_all(answer::absent);
   EXPECT_EQ(c.where(), state::lost);
   c.signalled();
+  EXPECT_TRUE(c.sent().empty());
+  c.release();
   EXPECT_EQ(c.sent(verb::release), (std::vector<node_id>{0, 1, 2}));
 }
 

@@ -46,7 +46,7 @@ struct lossy_world {
   }
   [[nodiscard]] bool is_free(std::string_view resource = "r") {
     nodes.advance(1ms);
-    const bool is_granted = rival.acquire(resource).has_value();
+    const bool is_granted = rival.acquire(resource, {.max_attempts = 1}).has_value();
     nodes.advance(1ms);
     return is_granted;
   }
@@ -76,7 +76,7 @@ TEST(a_lost_lease, deletes_its_keys_at_once_when_its_holder_lets_go) {
   const std::array<std::function<void(lossy_world&, lease&)>, 3> ways{
       [](lossy_world&, lease& l) { EXPECT_EQ(error_of(l.release()), errc::lost); },
       [](lossy_world&, lease& l) { l = lease(); },
-      [](lossy_world& w, lease&) { EXPECT_TRUE(w.locks.close()); }};
+      [](lossy_world& w, lease&) { EXPECT_TRUE(w.locks.close().get()); }};
   for (const kind_of_lease& kind : kinds_of_lease) {
     for (std::size_t way = 0; way < ways.size(); ++way) {
       lossy_world w;
