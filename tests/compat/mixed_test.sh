@@ -14,6 +14,7 @@ all_kinds=$REDLOCK_RELEASES/20a68ef/bin/redlock
 batching=$REDLOCK_RELEASES/afa8315/bin/redlock
 with_failover=$REDLOCK_RELEASES/3927951/bin/redlock
 with_warnings=$REDLOCK_RELEASES/a456dec/bin/redlock
+with_help=$REDLOCK_RELEASES/f56e2e4/bin/redlock
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -54,6 +55,8 @@ it_excludes_3927951() { expect_exclusion "$current" "$with_failover"; }
 it_is_excluded_by_3927951() { expect_exclusion "$with_failover" "$current"; }
 it_excludes_a456dec() { expect_exclusion "$current" "$with_warnings"; }
 it_is_excluded_by_a456dec() { expect_exclusion "$with_warnings" "$current"; }
+it_excludes_f56e2e4() { expect_exclusion "$current" "$with_help"; }
+it_is_excluded_by_f56e2e4() { expect_exclusion "$with_help" "$current"; }
 
 pass_token() {  # FROM TO
   local token
@@ -68,7 +71,8 @@ pass_token() {  # FROM TO
 
 it_exchanges_tokens() {
   local released
-  for released in "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings"; do
+  for released in "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
+    "$with_help"; do
     pass_token "$released" "$current"
     pass_token "$current" "$released"
   done
@@ -83,7 +87,7 @@ it_continues_the_fences_of_a_release() {
   done
   for kind in --ttl=10s --resource=q --owner=a --shared; do
     for tool in "$all_kinds" "$current" "$batching" "$current" "$with_failover" "$current" \
-      "$with_warnings" "$current" "$all_kinds"; do
+      "$with_warnings" "$current" "$with_help" "$current" "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
@@ -104,7 +108,7 @@ serve_one_at_a_time() {  # TOOL...
 # bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
 it_serves_waiters_of_all_versions_one_at_a_time() {
   serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$current"
+    "$with_help" "$current"
 }
 
 # Stored format 4: both versions must agree on the ownership markers, and on a cluster's lanes.
@@ -135,6 +139,8 @@ it_shares_a_sentinel_group_with_3927951() { on_deployment 3927951 --sentinel; }
 it_shares_a_cluster_with_3927951() { on_deployment 3927951 --cluster; }
 it_shares_a_sentinel_group_with_a456dec() { on_deployment a456dec --sentinel; }
 it_shares_a_cluster_with_a456dec() { on_deployment a456dec --cluster; }
+it_shares_a_sentinel_group_with_f56e2e4() { on_deployment f56e2e4 --sentinel; }
+it_shares_a_cluster_with_f56e2e4() { on_deployment f56e2e4 --cluster; }
 
 has_queue() { [ "$(redis-cli -p "$1" EXISTS redlock-queue:redlock:r)" = 1 ]; }
 

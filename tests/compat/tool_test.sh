@@ -229,4 +229,81 @@ it_keeps_the_interface_of_a456dec() {
   done
 }
 
+# Runs the read-only commands with the monitoring ACL that f56e2e4 documents for the topology of the
+# enclosing sandbox. Its ACLs for clients and Sentinels are those of a456dec.
+use_the_acls_of_f56e2e4() {
+  local port waiter nodes=$REDLOCK_NODES more=()
+  case $nodes in
+    redis+cluster:*) more=('+cluster|nodes' '+cluster|myid') ;;
+    redis+sentinel:*)
+      add_user sentinel observer '+sentinel|master' '+sentinel|myid' '+sentinel|sentinels' \
+        '+sentinel|replicas' '+client|setname'
+      nodes+='&sentinel_username=observer&sentinel_password=secret'
+      ;;
+  esac
+  add_user data watcher '~redlock:*' '~redlock-queue:*' '~redlock-fence:*' \
+    +get +getrange +pttl +hgetall +hrandfield +llen +lindex \
+    +scan +time +select +info +ping '+client|setname' "${more[@]}"
+  local watcher=${nodes//:\/\//://watcher:secret@}
+
+  gives 0 acquire --wait 30s --ttl 1m --fence watched
+  "$redlock" run --wait 50s watched -- true &
+  waiter=$!
+  await shows_one_waiter "$watcher"
+  gives 0 list --node "$watcher"
+  gives 0 top --node "$watcher" --times 1
+  gives 0 nodes --node "$watcher"
+  gives 0 doctor --node "$watcher" --change-to "$watcher"
+  kill "$waiter"
+  for port in $(ports_of data); do
+    [ -z "$(redis-cli -p "$port" ACL LOG)" ] || fail "denied: $(redis-cli -p "$port" ACL LOG)"
+  done
+}
+
+shows_one_waiter() {  # URI
+  exits 0 "$redlock" status --node "$1" --json watched && contains "$scratch/exits.out" '"waiting":1,'
+}
+
+names_a_failover_leader() {
+  "$redlock" nodes --json >"$scratch/nodes" || true
+  contains "$scratch/nodes" "\"failover_leaders\":[\"127.0.0.1:$1\"]"
+}
+
+begins_a_failover() { [ "$(redis-cli -p "$1" SENTINEL FAILOVER "$2")" = OK ]; }  # PORT GROUP
+
+# The replicas refuse their promotion, so the Sentinel remains the leader.
+show_a_failover_leader() {
+  local port sentinel group=${REDLOCK_NODES##*master=}
+  group=${group%%[&,]*}
+  for port in $(ports_of data); do
+    redis-cli -p "$port" ACL SETUSER default -slaveof -replicaof >/dev/null
+  done
+  sentinel=$(ports_of sentinel | sed -n 1p)
+  redis-cli -p "$sentinel" SENTINEL SET "$group" failover-timeout 600000 >/dev/null
+  await begins_a_failover "$sentinel" "$group"
+  await names_a_failover_leader "$sentinel"
+  "$redlock" doctor --json >"$scratch/findings" || true
+  expect_line "$scratch/findings" '"finding":"failover_leader"'
+}
+
+it_keeps_the_interface_of_f56e2e4() {
+  local command topology
+  gives 0 help
+  for command in run acquire renew release status list top nodes doctor bench sandbox; do
+    gives 0 help "$command"
+    "$redlock" "$command" --help | cmp - "$scratch/exits.out" || fail "two helps for $command"
+  done
+
+  use_the_acls_of_f56e2e4
+  for topology in --sentinel --cluster; do
+    "$redlock" sandbox "$topology" -- bash "$0" "$redlock" use_the_acls_of_f56e2e4
+  done
+  "$redlock" sandbox --sentinel -- bash "$0" "$redlock" show_a_failover_leader
+
+  local first=${REDLOCK_NODES%%,*}
+  gives 0 acquire --node "$first" --wait 30s --ttl 1m long
+  gives 0 doctor --node "$first" --max-ttl 10s --change-to "$first&ttl_limit=10s" --json
+  expect_line "$scratch/exits.out" '"severity":"weak","finding":"long_ttl"'
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
