@@ -76,6 +76,19 @@ void proxy::block(std::set<loopback_host> sources) {
   });
 }
 
+void proxy::vanish(const std::set<loopback_host>& sources) {
+  ask([this, &sources] {
+    for (link& l : links_) {
+      if (!sources.contains(l.source)) continue;
+      l.vanished = true;
+      abort_connection(l.ends[index(direction::replies)]);
+      l.streams[index(direction::requests)] = {};
+      stream& replies = l.streams[index(direction::replies)] = {};
+      replies.source_ended = replies.finished = true;
+    }
+  });
+}
+
 void proxy::half_close(direction d) {
   ask([this, d] {
     for (link& l : links_) l.streams[index(d)].source_ended = true;

@@ -58,6 +58,8 @@ class proxy {
   void accept();                                // ends refuse()
   // Resets the connections from these hosts, present and future. Replaces the previous set.
   void block(std::set<loopback_host> sources);
+  // Ends the present connections from these hosts for the server, and never tells their clients.
+  void vanish(const std::set<loopback_host>& sources);
 
   [[nodiscard]] std::size_t held(direction d) const;       // bytes kept back now
   [[nodiscard]] std::size_t swallowed(direction d) const;  // bytes lost so far
@@ -89,6 +91,7 @@ class proxy {
     stream streams[2];
     bool stranded = false;
     loopback_host source = 0;
+    bool vanished = false;  // only the client's end is left, and its requests are lost
   };
 
   void tell(direction d, rule r);

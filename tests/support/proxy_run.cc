@@ -94,6 +94,8 @@ void proxy::receive(link& l, std::size_t d, time_point now) {
     if (would_block(n)) return;
     if (n <= 0) {
       s.source_ended = true;
+    } else if (l.vanished) {
+      swallowed_[d] += static_cast<std::size_t>(n);
     } else if (rules_[d].how == treatment::swallow) {
       s.incomplete = true;
       swallowed_[d] += static_cast<std::size_t>(n);

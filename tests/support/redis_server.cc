@@ -218,7 +218,10 @@ std::size_t redis_server::calls(const std::string& name) const {
   return at == std::string::npos ? 0 : std::stoul(stats.substr(at + word.size()));
 }
 
-void redis_server::forget() { std::filesystem::remove_all(dir_.path() / "appendonlydir"); }
+void redis_server::forget() {
+  std::filesystem::remove_all(dir_.path() / "appendonlydir");
+  std::filesystem::remove(dir_.path() / "dump.rdb");
+}
 
 void redis_server::fill() {
   command({"EVAL",
@@ -226,6 +229,10 @@ void redis_server::fill() {
            "0"});
   // What is rewritten is loaded key by key, with a look at the clients in between.
   command({"BGREWRITEAOF"});
+  await_rewrite();
+}
+
+void redis_server::await_rewrite() const {
   const bool rewritten = eventually([&] {
     const std::string info = command({"INFO", "persistence"}).text;
     return info.find("aof_rewrite_in_progress:0") != std::string::npos &&

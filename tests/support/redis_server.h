@@ -71,6 +71,9 @@ class redis_server {
   void forget();         // while it is killed: what it kept is gone too
   void fill();           // with so much to keep, in database 15, that it can be seen loading
   void start_loading();  // as start(), but returns while it is loading, which takes seconds
+  // As start(), with more arguments for this one process.
+  void start_with(const std::vector<std::string>& arguments) { start("PONG", arguments); }
+  void await_rewrite() const;        // of its AOF. Throws std::runtime_error if that does not end.
   void stop() { process_->stop(); }  // SIGSTOP: connections stand, nothing is answered
   void cont() { process_->cont(); }
   [[nodiscard]] bool answers() const noexcept { return process_ && !process_->stopped(); }
