@@ -16,7 +16,7 @@ target_compile_definitions(fault_fixture
 target_link_libraries(fault_fixture PUBLIC live_fixture)
 redlock_test_code(fault_fixture)
 
-add_executable(fault_client client_main.cc source_address.cc wander.cc)
+add_executable(fault_client client_main.cc forked_child.cc source_address.cc wander.cc)
 target_link_libraries(fault_client PRIVATE short_guards fault_fixture ${CMAKE_DL_LIBS})
 redlock_test_code(fault_client)
 
@@ -28,6 +28,8 @@ add_library(storm_parts STATIC
   migration.cc
   node_faults.cc
   path_faults.cc
+  restart_faults.cc
+  settled.cc
   storm.cc
   storm_report.cc
   vigil.cc
@@ -43,7 +45,7 @@ add_dependencies(redlock-storm clock_shim fault_client)
 
 redlock_tests(fault_tests SUBJECTS fixture campaign clients clock nodes operations oracle paths restart vigil
   carry_over cluster_failover cluster_split mixed_list resharding sentinel_failover sentinel_leaders
-  sentinel_split
+  sentinel_split storm
   LINK short_guards storm_parts LABEL fault)
 target_sources(fault_tests PRIVATE partition.cc workload.cc)
 redlock_test(live_processes SOURCES processes_test.cc LINK fault_fixture LABEL live)
@@ -51,7 +53,7 @@ foreach(program fault_tests live_processes)
   add_dependencies(${program} clock_shim fault_client)
 endforeach()
 
-redlock_tsan_options()
+redlock_tsan_options(OPTIONS die_after_fork=0)
 
 # Only the long stages run these tests, so only the target `fault` builds them.
 set_target_properties(fault_tests PROPERTIES EXCLUDE_FROM_ALL ON)

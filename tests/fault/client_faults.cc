@@ -16,6 +16,13 @@ std::vector<fault_kind> client_faults(ground& where) {
          where.clients[i].kill();
          return [&where, i] { where.clients[i].restart(); };
        }},
+      // The client forks as soon as it holds a lease.
+      {"client forked", target::client, 3, 0,
+       [&where](std::size_t i) {
+         where.clients[i].written().must_fork = true;
+         return [] {};
+       },
+       [&where](std::size_t i) { return !where.clients[i].written().must_fork; }},
   };
 }
 

@@ -14,7 +14,7 @@
 
 namespace redlock::fault {
 
-enum class target : std::size_t { node, path, client };
+enum class target : std::size_t { node, path, client, network };
 
 // A place never suffers two faults at once: so what heals one finds it as it was left.
 struct fault_kind {
@@ -27,12 +27,19 @@ struct fault_kind {
   // Whether it may strike there now. Empty: anywhere, at any time.
   std::function<bool(std::size_t place)> possible = {};
   bool needs_calm = false;  // all other faults are healed first
+  // Whether a listed fault that struck there now would keep the promise's conditions. Empty:
+  // always.
+  std::function<bool(std::size_t place)> keeps_conditions = {};
+  std::int64_t shortest_ms = 0;
 };
 
 // The kinds refer to `where` and `chance`, which must outlive them.
 [[nodiscard]] std::vector<fault_kind> node_faults(ground& where);
 [[nodiscard]] std::vector<fault_kind> standalone_faults(ground& where);
-[[nodiscard]] std::vector<fault_kind> member_faults(ground& where, random& chance);
+[[nodiscard]] std::vector<fault_kind> member_faults(ground& where, const client_plan& plan,
+                                                    random& chance);
+// For the servers that store locks. Those of Sentinel groups and clusters are in member_faults().
+[[nodiscard]] std::vector<fault_kind> restart_faults(ground& where, const client_plan& plan);
 [[nodiscard]] std::vector<fault_kind> clock_faults(ground& where, const client_plan& plan,
                                                    random& chance);
 [[nodiscard]] std::vector<fault_kind> path_faults(ground& where, random& chance);

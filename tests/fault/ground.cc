@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 namespace redlock::fault {
 namespace {
@@ -82,6 +83,7 @@ ground::ground(client_plan plan, std::size_t clients_count, topology of) : kind(
     std::ranges::generate(client_hosts, live::new_host);
   }
   past.resize(nodes.size());
+  blocked.resize(paths.size());
   const std::uint64_t seed = plan.seed;
   for (std::size_t i = 0; i < clients_count; ++i) {
     plan.uris = uris_for(*this, i % groups_count);
@@ -90,6 +92,16 @@ ground::ground(client_plan plan, std::size_t clients_count, topology of) : kind(
     plan.seed = (seed * clients_count + i) * seeds_per_client;
     clients.add(plan);
   }
+}
+
+void ground::block(std::size_t place, std::set<live::loopback_host> blocks::*cause,
+                   std::set<live::loopback_host> hosts) {
+  blocks& now = blocked[place];
+  now.*cause = std::move(hosts);
+  std::set<live::loopback_host> all = now.by_cut;
+  all.insert(now.by_split.begin(), now.by_split.end());
+  if (members.empty()) return path(place).block(std::move(all));
+  members[place]->block(all);
 }
 
 }  // namespace redlock::fault

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "client_plan.h"
@@ -39,6 +40,13 @@ struct ground {
   live::redis_server& node(std::size_t place) { return *nodes[place]; }
   live::proxy& path(std::size_t place) { return *paths[place]; }
 
+  // The hosts that a path refuses, by cause, so that the end of one fault does not end another.
+  struct blocks {
+    std::set<live::loopback_host> by_cut, by_split;
+  };
+  void block(std::size_t place, std::set<live::loopback_host> blocks::*cause,
+             std::set<live::loopback_host> hosts);
+
   const topology kind;
   live::authority signs;
   std::optional<live::masters> masters;
@@ -49,6 +57,7 @@ struct ground {
   std::vector<live::redis_server*> nodes;  // includes replicas and Sentinels
   std::vector<live::member*> members;      // the same servers, unless they are standalone
   std::vector<live::proxy*> paths;
+  std::vector<blocks> blocked;  // by path
   std::array<live::loopback_host, groups_count> client_hosts{1, 1};
   crowd clients;
 

@@ -44,10 +44,12 @@ struct belief {
   std::atomic<std::uint32_t> owner;  // leases of one owner never conflict; 0: none
   std::atomic<std::int64_t> from;
   std::atomic<std::int64_t> until;
+  // The last expires_at() that the holder saw, or when it let go of the lease if that was earlier.
+  std::atomic<std::int64_t> valid_until;
 };
 
-// One client's. Written by its process alone, but for `stops`; another process may go on with the
-// page of one that has ended.
+// One client's. Written by its process alone, but for `stops` and the beliefs of a forked child;
+// another process may go on with the page of one that has ended.
 struct page {
   std::atomic<std::uint64_t> operations;  // calls that have ended
   std::atomic<std::uint64_t> grants;
@@ -63,6 +65,9 @@ struct page {
   std::atomic<std::int64_t> limit;         // by when it must have ended
   std::atomic<std::uint32_t> stops;        // the bench's: how often the process was stopped
   std::atomic<std::uint64_t> late_writes;  // of a lease that was over, refused by its number
+  std::atomic<std::uint64_t> kept_losses;  // leases lost early, and kept until their valid_until
+  std::atomic<bool> must_fork;             // set by the bench, and cleared by the client
+  std::atomic<std::uint64_t> forks;        // children that have ended without finding a fault
   std::atomic<std::uint64_t> beliefs_count;
   belief beliefs[beliefs_max];
 };

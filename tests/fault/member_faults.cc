@@ -8,6 +8,7 @@
 
 #include "faults.h"
 #include "migration.h"
+#include "settled.h"
 #include "support/eventually.h"
 
 namespace redlock::fault {
@@ -26,6 +27,20 @@ fault_kind master_restart(ground& where) {
             return [&where, i] { where.node(i).start(); };
           },
           [&where](std::size_t i) { return where.members[i]->is_master(); }};
+}
+
+// A Sentinel and a cluster node keep their configuration files. The replica of a Sentinel group
+// comes back as an empty master, until the Sentinels correct it.
+fault_kind other_restart(ground& where) {
+  return {"replica or Sentinel restarted",
+          target::node,
+          1,
+          300,
+          [&where](std::size_t i) {
+            where.node(i).kill();
+            return [&where, i] { where.node(i).start(); };
+          },
+          [&where](std::size_t i) { return !where.members[i]->is_master(); }};
 }
 
 fault_kind master_flush(ground& where) {
@@ -52,7 +67,9 @@ fault_kind sentinel_failover(ground& where) {
           },
           [&where](std::size_t i) {
             return !where.node(i).command({"SENTINEL", "MYID"}).failed();
-          }};
+          },
+          /*needs_calm=*/false,
+          [&where](std::size_t i) { return is_settled(where, i); }};
 }
 
 // Several of them may then lead at once, even under one epoch.
@@ -81,12 +98,48 @@ fault_kind cluster_failover(ground& where) {
             where.node(i).command({"CLUSTER", "FAILOVER", "FORCE"});
             return [] {};
           },
-          [&where](std::size_t i) { return where.members[i]->is_synced_replica(); }};
+          [&where](std::size_t i) { return where.members[i]->is_synced_replica(); },
+          /*needs_calm=*/false,
+          [&where](std::size_t i) { return is_settled(where, i); }};
+}
+
+void fail_over_from(ground& where, const live::member& master) {
+  if (!where.cluster) {
+    const live::member& leader = group_of(where, master).sentinels().front();
+    leader->command({"SENTINEL", "FAILOVER", live::sentinel_group::name});
+    return;
+  }
+  for (const live::member& one : *where.cluster) {
+    if (!one->answers()) continue;
+    if (one->info("replication", "master_port") != std::to_string(master.port())) continue;
+    one->command({"CLUSTER", "FAILOVER", "FORCE"});
+  }
+}
+
+// The old master continues in that role, and executes what clients have sent meanwhile.
+fault_kind paused_master_failover(ground& where) {
+  return {.name = "failover of a paused master",
+          .target = target::node,
+          .weight = 6,
+          .longest_ms = 5000,
+          .strike =
+              [&where](std::size_t i) {
+                where.node(i).stop();
+                fail_over_from(where, *where.members[i]);
+                return [&where, i] { where.node(i).cont(); };
+              },
+          .possible = [&where](std::size_t i) { return where.members[i]->is_master(); },
+          .needs_calm = true,
+          .keeps_conditions = [&where](std::size_t i) { return is_settled(where, i); },
+          .shortest_ms = 1000};
 }
 
 // The source keeps some slots, so the list of masters stays the same.
 void move_some_slots(live::cluster& nodes, random& chance) {
-  if (!live::eventually([&] { return std::ranges::all_of(nodes, live::is_cluster_ok); })) {
+  const auto has_recovered = [&] {
+    return std::ranges::all_of(nodes, live::is_cluster_ok) && is_settled(nodes);
+  };
+  if (!live::eventually(has_recovered)) {
     throw std::runtime_error("the cluster does not recover");
   }
   const std::vector<live::member*> masters = nodes.masters();
@@ -126,8 +179,10 @@ void space_out(std::vector<fault_kind>& changes) {
 
 }  // namespace
 
-std::vector<fault_kind> member_faults(ground& where, random& chance) {
-  std::vector<fault_kind> all{master_restart(where), master_flush(where)};
+std::vector<fault_kind> member_faults(ground& where, const client_plan& plan, random& chance) {
+  std::vector<fault_kind> all = restart_faults(where, plan);
+  all.insert(all.end(),
+             {master_restart(where), master_flush(where), paused_master_failover(where)});
   if (where.cluster) {
     all.push_back(slot_migration(*where.cluster, chance));
     all.push_back(cluster_failover(where));
@@ -136,10 +191,12 @@ std::vector<fault_kind> member_faults(ground& where, random& chance) {
     all.push_back(failover_by_all_sentinels(where, chance));
   }
   space_out(all);
+  all.push_back(other_restart(where));
   all.push_back(
       {"cut off from half the clients", target::path, 4, 5000, [&where, &chance](std::size_t i) {
-         where.path(i).block({where.client_hosts.at(chance.index(groups_count))});
-         return [&where, i] { where.path(i).block({}); };
+         const live::loopback_host host = where.client_hosts.at(chance.index(groups_count));
+         where.block(i, &ground::blocks::by_cut, {host});
+         return [&where, i] { where.block(i, &ground::blocks::by_cut, {}); };
        }});
   return all;
 }

@@ -1,6 +1,9 @@
 // What befalls a server.
 
+#include <chrono>
+#include <csignal>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 
@@ -58,6 +61,22 @@ std::function<void()> make_busy(redis_server& node) {
   };
 }
 
+// Lets the process run for a tenth of the time, as on a host that is overloaded.
+std::function<void()> slow_down(const redis_server& node) {
+  auto brake = std::make_shared<std::jthread>([pid = node.pid()](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      ::kill(pid, SIGSTOP);
+      std::this_thread::sleep_for(std::chrono::milliseconds{90});
+      ::kill(pid, SIGCONT);
+      std::this_thread::sleep_for(std::chrono::milliseconds{10});
+    }
+  });
+  return [brake] {
+    brake->request_stop();
+    brake->join();
+  };
+}
+
 std::function<void()> change_password(redis_server& node) {
   node.set_password("another");
   node.command({"CLIENT", "KILL", "TYPE", "normal"});
@@ -97,14 +116,17 @@ std::vector<fault_kind> standalone_faults(ground& where) {
 }
 
 std::vector<fault_kind> node_faults(ground& where) {
+  const auto pause = [&where](std::size_t i) {
+    where.node(i).stop();
+    return [&where, i] { where.node(i).cont(); };
+  };
   return {
-      {"stopped", target::node, 4, 1500,
-       [&where](std::size_t i) {
-         where.node(i).stop();
-         return [&where, i] { where.node(i).cont(); };
-       }},
+      {"stopped", target::node, 4, 1500, pause},
+      {"slow", target::node, 2, 3000, [&where](std::size_t i) { return slow_down(where.node(i)); }},
       setting(where, "read-only", "min-replicas-to-write", "1", "0"),
       setting(where, "out of memory", "maxmemory", "1", "0"),
+      // This can outlast a guard.
+      {"stopped for long", target::node, 1, 6000, pause},
       blow(where, "scripts flushed", {"SCRIPT", "FLUSH"}),
       blow(where, "connections killed", {"CLIENT", "KILL", "TYPE", "normal"}),
       blow(where, "wake-ups cut", {"CLIENT", "KILL", "TYPE", "pubsub"}),

@@ -32,6 +32,12 @@ class an_oracle : public testing::Test {
     b.from = from;
     b.until = until;
   }
+  // Gives the page's last belief a valid_until.
+  void claim(std::size_t page, std::int64_t valid_until) {
+    fault::page& p = shared_->pages[page];
+    p.beliefs[p.beliefs_count - 1].valid_until = valid_until;
+  }
+  [[nodiscard]] book& written() const { return *shared_; }
   [[nodiscard]] std::vector<overlap> found() const { return overlaps(*shared_); }
 
  private:
@@ -126,6 +132,60 @@ TEST_F(an_oracle, finds_a_client_that_got_in_twice) {
   note(0, 0, 10, 20);
   note(0, 0, 15, 25);
   EXPECT_EQ(found().size(), 1U);
+}
+
+TEST_F(an_oracle, finds_a_grant_before_the_valid_until_of_a_lease_that_is_no_longer_held) {
+  note(0, 0, 10, 20);
+  claim(0, 50);
+  note(1, 0, 50, 55);
+  claim(1, 55);
+  EXPECT_TRUE(early_grants(written()).empty());
+  note(2, 0, 49, 49);  // one look proves a grant
+  claim(2, 50);
+  EXPECT_TRUE(found().empty());
+  const std::vector<overlap> early = early_grants(written());
+  ASSERT_EQ(early.size(), 1U);
+  EXPECT_EQ(early[0].first, 0U);
+  EXPECT_EQ(early[0].second, 2U);
+  EXPECT_EQ(early[0].from, 49);
+  EXPECT_EQ(grants_before(written(), 50), 2U);
+}
+
+TEST_F(an_oracle, finds_no_early_grant_among_leases_that_share) {
+  note(0, 0, 10, 20, any_number);
+  claim(0, 50);
+  note(1, 0, 30, 35, any_number);
+  claim(1, 35);
+  EXPECT_TRUE(early_grants(written()).empty());
+  note(2, 0, 40, 45);
+  claim(2, 45);
+  EXPECT_EQ(early_grants(written()).size(), 1U);
+}
+
+TEST_F(an_oracle, holds_a_lost_lease_to_its_valid_until_unless_the_holder_has_let_go) {
+  live::masters nodes(1);
+  lock_manager locks(nodes.options());
+  const lock_options o{.ttl = 60s, .wait = live::patience};
+  const auto lose_one = [&](testimony& seen) {
+    lease held = locks.acquire("r", o).value();
+    EXPECT_TRUE(seen.look(held));
+    nodes.del(0, live::key_of("r"));
+    EXPECT_TRUE(eventually([&] { return !held.renew() && !seen.look(held); }));
+    return held;
+  };
+  {
+    testimony let_go(written().pages[0], 0);
+    const lease first = lose_one(let_go);
+  }
+  testimony kept(written().pages[1], 0);
+  const lease second = lose_one(kept);
+  EXPECT_TRUE(early_grants(written()).empty());
+
+  testimony rival(written().pages[2], 0);
+  const lease third = lose_one(rival);
+  EXPECT_TRUE(found().empty());
+  ASSERT_EQ(early_grants(written()).size(), 1U);
+  EXPECT_EQ(early_grants(written())[0].first, 1U);
 }
 
 // Two holders that both believe: their keys are taken away behind the back of the first, which is

@@ -1,6 +1,8 @@
 // What befalls the bytes between a client and a server.
 
 #include <chrono>
+#include <set>
+#include <vector>
 
 #include "faults.h"
 
@@ -39,6 +41,30 @@ void add(std::vector<fault_kind>& all, ground& where, std::string_view name,
                  }});
 }
 
+// Puts each server on the side of one group of clients, and cuts all paths between the sides.
+std::function<void()> split(ground& where, random& chance) {
+  std::vector<std::size_t> side(where.nodes.size());
+  for (std::size_t& one : side) one = chance.index(groups_count);
+  for (std::size_t i = 0; i < where.paths.size(); ++i) {
+    const std::size_t own = side[i % side.size()];
+    std::set<live::loopback_host> others;
+    for (std::size_t group = 0; group < groups_count; ++group) {
+      // A standalone master has one path for each group.
+      const bool uses_path = !where.members.empty() || group == i / side.size();
+      if (group != own && uses_path) others.insert(where.client_hosts.at(group));
+    }
+    for (std::size_t m = 0; m < where.members.size(); ++m) {
+      if (side[m] != own) others.insert(where.members[m]->host());
+    }
+    where.block(i, &ground::blocks::by_split, others);
+  }
+  return [&where] {
+    for (std::size_t i = 0; i < where.paths.size(); ++i) {
+      where.block(i, &ground::blocks::by_split, {});
+    }
+  };
+}
+
 }  // namespace
 
 std::vector<fault_kind> path_faults(ground& where, random& chance) {
@@ -69,6 +95,13 @@ std::vector<fault_kind> path_faults(ground& where, random& chance) {
   add(
       all, where, "connections refused", 1500, [](proxy& p) { p.refuse(); },
       [](proxy& p) { p.accept(); });
+  // Only those of clients, because a replica or a Sentinel would not notice for up to a minute.
+  const std::set clients(where.client_hosts.begin(), where.client_hosts.end());
+  add(
+      all, where, "connections vanished", 0, [clients](proxy& p) { p.vanish(clients); },
+      [](proxy&) {});
+  all.push_back({"network split", target::network, 2, 4000,
+                 [&where, &chance](std::size_t /*place*/) { return split(where, chance); }});
   return all;
 }
 

@@ -23,6 +23,7 @@ int run(int count, char** words) {
   std::int64_t seconds = 60;
   client_plan plan{.seed = 1};
   std::size_t clients = 8;
+  bool is_listed_only = false;
   bool without_restart_guard = false;
   bool without_clock_guard = false;
   const std::map<std::string, topology> topologies{{"standalone", topology::standalone},
@@ -41,6 +42,8 @@ int run(int count, char** words) {
       ->check(CLI::Range(0, 100));
   app.add_option("--permits", plan.permit_seekers, "per cent of the others who want a permit")
       ->check(CLI::Range(0, 100));
+  app.add_flag("--listed", is_listed_only,
+               "only the faults that the promise lists: judges valid_until throughout");
   app.add_flag("--no-restart-guard", without_restart_guard,
                "let restarted nodes vote: finds violations, sooner or later");
   app.add_flag("--no-clock-guard", without_clock_guard,
@@ -51,7 +54,7 @@ int run(int count, char** words) {
 
   std::cout << "seed: " << plan.seed << ", seconds: " << seconds << std::endl;
   ground where(plan, clients, topologies.at(kind));
-  storm over(plan, where);
+  storm over(plan, where, is_listed_only ? fault_set::listed : fault_set::all);
   over.rage(std::chrono::seconds(seconds));
   over.calm_down();
   over.report();

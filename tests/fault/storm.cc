@@ -5,6 +5,7 @@
 #include <numeric>
 #include <thread>
 
+#include "listed_faults.h"
 #include "oracle.h"
 #include "support/eventually.h"
 
@@ -27,20 +28,25 @@ void append(std::vector<fault_kind>& all, std::vector<fault_kind> more) {
 
 }  // namespace
 
-storm::storm(const client_plan& plan, ground& where)
+storm::storm(const client_plan& plan, ground& where, fault_set chosen)
     : plan_(plan),
       ground_(where),
+      chosen_(chosen),
       random_(plan.seed),
       vigil_(where, std::chrono::milliseconds(plan.max_ttl_ms)),
       kinds_(node_faults(where)) {
   if (where.kind == topology::standalone) {
     append(kinds_, standalone_faults(where));
+    append(kinds_, restart_faults(where, plan));
     append(kinds_, clock_faults(where, plan, random_));
   } else {
-    append(kinds_, member_faults(where, random_));
+    append(kinds_, member_faults(where, plan, random_));
   }
   append(kinds_, path_faults(where, random_));
   append(kinds_, client_faults(where));
+  if (chosen == fault_set::listed) {
+    std::erase_if(kinds_, [](const fault_kind& kind) { return !is_listed(kind.name); });
+  }
 }
 
 void storm::rage(std::chrono::seconds duration) {
@@ -72,16 +78,34 @@ void storm::strike() {
   const std::size_t count = places(kind->target);
   const std::size_t first = random_.index(count);
   const std::size_t last = random_.chance(everywhere_percent) ? first + count - 1 : first;
-  const auto duration = random_.milliseconds(0, kind->longest_ms);
+  const auto duration = random_.milliseconds(kind->shortest_ms, kind->longest_ms);
   for (std::size_t place = first; place <= last; ++place) strike(*kind, place % count, duration);
 }
 
-void storm::strike(const fault_kind& kind, std::size_t place, std::chrono::milliseconds duration) {
-  if (is_struck(kind.target, place) || (kind.possible && !kind.possible(place))) return;
+bool storm::inject(std::string_view name) {
+  const auto kind = std::ranges::find(kinds_, name, &fault_kind::name);
+  if (kind == kinds_.end()) return false;
+  const auto duration = random_.milliseconds(kind->shortest_ms, kind->longest_ms);
+  for (std::size_t place = 0; place < places(kind->target); ++place) {
+    if (!strike(*kind, place, duration)) continue;
+    std::this_thread::sleep_for(duration);
+    heal(clock::time_point::max());
+    return true;
+  }
+  return false;
+}
+
+bool storm::strike(const fault_kind& kind, std::size_t place, std::chrono::milliseconds duration) {
+  if (is_struck(kind.target, place) || (kind.possible && !kind.possible(place))) return false;
+  if (!is_listed(kind.name) || (kind.keeps_conditions && !kind.keeps_conditions(place))) {
+    if (chosen_ == fault_set::listed) return false;
+    outside_since_ = std::min(outside_since_, ticks());
+  }
   if (kind.needs_calm) heal(clock::time_point::max());
   ++struck_[kind.name];
   faults_.push_back({&kind, place, {}, kind.strike(place)});
   faults_.back().end = clock::now() + duration;
+  return true;
 }
 
 const fault_kind& storm::drawn_kind() {
@@ -106,6 +130,8 @@ std::size_t storm::places(target t) const {
       return ground_.nodes.size();
     case target::path:
       return ground_.paths.size();
+    case target::network:
+      return 1;
     case target::client:
       break;
   }
@@ -149,8 +175,19 @@ void storm::calm_down() {
     }
   }
   vigil_.see_keys_go();
-  const std::vector<overlap> found = overlaps(ground_.clients.written());
-  for (const overlap& each : found) vigil_.tell(each.text());
+  judge_history();
+}
+
+void storm::judge_history() {
+  const book& written = ground_.clients.written();
+  for (const overlap& each : overlaps(written)) vigil_.tell(each.text());
+  for (const overlap& each : early_grants(written)) {
+    if (each.from < outside_since_) {
+      vigil_.tell(each.early_text());
+    } else {
+      ++exempt_early_grants_;
+    }
+  }
 }
 
 }  // namespace redlock::fault

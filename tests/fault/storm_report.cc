@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <iostream>
 
+#include "listed_faults.h"
 #include "oracle.h"
 #include "redlock/failure.h"
 #include "storm.h"
@@ -18,6 +19,8 @@ struct sums {
   std::uint64_t grants_by_kind[grant_kind_names.size()] = {};
   std::uint64_t losses = 0;
   std::uint64_t late_writes = 0;
+  std::uint64_t kept_losses = 0;
+  std::uint64_t forks = 0;
   std::uint64_t failures[codes_max] = {};
   const page* worst = nullptr;  // the one that waited longest
 };
@@ -33,6 +36,8 @@ sums sums_of(const crowd& clients) {
     }
     all.losses += each.losses;
     all.late_writes += each.late_writes;
+    all.kept_losses += each.kept_losses;
+    all.forks += each.forks;
     for (std::size_t code = 0; code < codes_max; ++code) {
       all.failures[code] += each.failures_by_code[code];
     }
@@ -56,10 +61,17 @@ void storm::report() const {
   for (std::size_t kind = 0; kind < grant_kind_names.size(); ++kind) {
     std::cout << "  " << all.grants_by_kind[kind] << " x " << grant_kind_names[kind] << '\n';
   }
+  const std::size_t judged = grants_before(ground_.clients.written(), outside_since_);
+  std::cout << "valid_until: judged=" << judged << " after_a_fault_outside_the_promise="
+            << grants_before(ground_.clients.written(), never) - judged << " (early "
+            << exempt_early_grants_ << "), lost leases kept: " << all.kept_losses << '\n';
+  std::cout << "forked children: " << all.forks << '\n';
   std::size_t faults = 0;
   for (const auto& [kind, count] : struck_) faults += count;
   std::cout << "faults: " << faults << '\n';
-  for (const auto& [kind, count] : struck_) std::cout << "  " << count << " x " << kind << '\n';
+  for (const auto& [kind, count] : struck_) {
+    std::cout << "  " << count << " x " << kind << (is_listed(kind) ? "" : " (unlisted)") << '\n';
+  }
   const auto wait =
       std::chrono::ceil<std::chrono::milliseconds>(nanoseconds(all.worst->worst_wait.load()));
   std::cout << "worst wait: " << wait.count() << " ms beyond the limit, of "

@@ -4,6 +4,7 @@
 #ifndef REDLOCK_FAULT_TESTIMONY_H
 #define REDLOCK_FAULT_TESTIMONY_H
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -28,12 +29,21 @@ namespace redlock::fault {
 // and nothing is added after the last. A process that is stopped between two looks adds the time
 // in between only if it then finds the lease still held: it believed in it all along.
 //
+// It also writes down the last expires_at() that it saw. That claim outlasts the loss of the lease
+// and the death of the process, and ends early only with this object. So destroy it before the
+// lease is released, destroyed or detached, or its manager is closed.
+//
 // Thread safety: one thread at a time.
 class testimony {
  public:
   // `most` and `owner`: as in belief.
   testimony(page& where, std::uint32_t resource, std::uint32_t most = 1, std::uint32_t owner = 0)
       : page_(where), resource_(resource), most_(most), owner_(owner) {}
+  testimony(const testimony&) = delete;
+  testimony& operator=(const testimony&) = delete;
+  ~testimony() {
+    if (mine_ != nullptr) mine_->valid_until = std::min(mine_->valid_until.load(), ticks());
+  }
 
   // Whether the lease is held; written down.
   bool look(const lease& l) {
@@ -44,20 +54,27 @@ class testimony {
     } else {
       mine_->until = before;
     }
+    if (const clock::time_point end = l.expires_at(); end != clock::time_point{}) {
+      mine_->valid_until = end.time_since_epoch().count();
+    }
     return true;
+  }
+
+  // The last expires_at() that a look saw, or the clock's epoch.
+  [[nodiscard]] clock::time_point valid_until() const {
+    return clock::time_point(nanoseconds(mine_ != nullptr ? mine_->valid_until.load() : 0));
   }
 
  private:
   void open(std::int64_t from) {
-    const std::uint64_t count = page_.beliefs_count;
-    if (count == beliefs_max) detail::broken("the ledger is full");
+    const std::uint64_t count = page_.beliefs_count++;
+    if (count >= beliefs_max) detail::broken("the ledger is full");
     mine_ = &page_.beliefs[count];
     mine_->resource = resource_;
     mine_->most = most_;
     mine_->owner = owner_;
     mine_->from = from;
     mine_->until = from;
-    page_.beliefs_count = count + 1;
   }
 
   page& page_;

@@ -1,6 +1,7 @@
 #include "wander.h"
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
 #include <string>
 #include <thread>
@@ -35,7 +36,8 @@ wanderer::wanderer(const client_plan& plan, book& shared)
       page_(shared.pages[plan.page]),
       random_(plan.seed),
       options_(plan.options()),
-      locks_(std::make_unique<lock_manager>(options_)) {}
+      locks_(std::make_unique<lock_manager>(options_)),
+      child_(page_, options_) {}
 
 void wanderer::run() {
   while (now() != phase::end) {
@@ -45,6 +47,7 @@ void wanderer::run() {
     locks_ = std::make_unique<lock_manager>(options_);
   }
   close_manager();
+  child_.await_end();
 }
 
 // One, or sometimes several: sets that overlap, in any order.
@@ -133,7 +136,7 @@ void wanderer::upgrade(const lease& read, std::uint32_t resource, const lock_opt
 
 void wanderer::hold(lease held, const numbers& resources, milliseconds ttl, std::uint32_t most,
                     std::uint32_t owner) {
-  std::vector<testimony> seen;
+  std::deque<testimony> seen;
   for (const std::uint32_t one : resources) seen.emplace_back(page_, one, most, owner);
   const auto look = [&] {
     return std::ranges::count_if(seen, [&](testimony& t) { return t.look(held); }) > 0;
@@ -150,10 +153,12 @@ void wanderer::hold(lease held, const numbers& resources, milliseconds ttl, std:
     if (!look()) {
       ++page_.losses;
       expect_signal(held);
+      if (random_.chance(70)) keep_lost(seen.front().valid_until());
       std::this_thread::sleep_for(random_.milliseconds(0, 500));  // others have it by then
       if (most == 1 && !write(held, resources)) ++page_.late_writes;
       return;
     }
+    child_.fork_if_told(held, locks_, resources[0]);
     if (renews && random_.chance(1)) {
       static_cast<void>(
           watched(page_, call::renew, options_.node_timeout, [&] { return held.renew(); }));
@@ -161,6 +166,7 @@ void wanderer::hold(lease held, const numbers& resources, milliseconds ttl, std:
     std::this_thread::sleep_for(1ms);  // of work that the lock protects
   }
   look();
+  seen.clear();  // the claim to valid_until ends before the lease does
   give_back(std::move(held), resources, {.ttl = ttl});
 }
 
@@ -198,6 +204,13 @@ void wanderer::give_back(lease held, const numbers& resources, const lock_option
   }
   static_cast<void>(
       watched(page_, call::release, options_.node_timeout, [&] { return held.release(); }));
+}
+
+// As work does that is slow to stop. No rival may get the lock meanwhile.
+void wanderer::keep_lost(clock::time_point valid_until) {
+  if (clock::now() >= valid_until) return;
+  std::this_thread::sleep_until(valid_until);
+  ++page_.kept_losses;
 }
 
 // A lease that is no longer held has said so, or is about to.

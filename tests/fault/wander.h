@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "client_plan.h"
+#include "forked_child.h"
 #include "ledger.h"
 #include "random.h"
 #include "redlock/redlock.h"
@@ -37,6 +38,7 @@ class wanderer {
   void enter_again(const lease& held, const std::string& resource, const lock_options& o);
   [[nodiscard]] bool write(const lease& held, const numbers& resources);
   void give_back(lease held, const numbers& resources, const lock_options& o);
+  void keep_lost(clock::time_point valid_until);
   void expect_signal(const lease& lost);
   void close_manager();
 
@@ -48,6 +50,7 @@ class wanderer {
   random random_;
   const redlock::options options_;
   std::unique_ptr<lock_manager> locks_;
+  forked_child child_;
 };
 
 }  // namespace redlock::fault
