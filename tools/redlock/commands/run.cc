@@ -111,7 +111,10 @@ int run_under(lock_manager& locks, lease& l, watched_job& work, const run_reques
   supervisor s(work, signals, {.wake = over.fd(), .wake_at = limit, .must_end = must_end});
   int status = 0;
   try {
-    work.start([&l] { return l.expires_at(); });
+    // A lost lease reports no expiry, but its keys keep rivals out until the last one that it did.
+    work.start([&l, last = clock::time_point{}]() mutable {
+      return last = std::max(last, l.expires_at());
+    });
     status = s.wait();
   } catch (...) {
     work.close();  // before the lease's destructor releases the lock
