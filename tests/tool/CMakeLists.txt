@@ -17,7 +17,7 @@ redlock_test(message_queue_test SOURCES message_queue_test.cc ${tool}/output/mes
   LINK live_fixture LABEL unit)
 target_include_directories(message_queue_test PRIVATE ${tool})
 
-set(subjects change_gate doctor_servers once_per)
+set(subjects change_gate doctor_servers durable once_per)
 if(REDLOCK_TLS)
   list(APPEND subjects deployment replicas tls)
 endif()

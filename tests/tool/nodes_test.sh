@@ -84,6 +84,8 @@ it_shows_that_clients_disagree_on_the_ttl_limit() {
     expect_line "$scratch/exits.out" 'warning: .*another one can use TTLs up to 60 s'
   done
   doctor_says 'first set max_ttl to 10 s' --node "$plain" --change-to "$plain&ttl_limit=10s"
+  doctor_says 'keep max_ttl, lower all TTLs to 60 s or less, and wait 300 s; only then set max_ttl' \
+    --node "$plain" --max-ttl 5m --change-to "$plain&ttl_limit=10s"
 }
 
 it_waits_for_a_quorum_but_not_for_a_holder() {

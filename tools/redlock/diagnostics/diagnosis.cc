@@ -38,6 +38,24 @@ bool is_replica(const node_report& n) {
   return !role.empty() && role != "master";
 }
 
+bool has_replicas(const node_report& n) {
+  const std::string count = field(n.info, "connected_slaves");
+  return !count.empty() && count != "0";
+}
+
+// Nothing is durable while Redis writes the AOF that follows `CONFIG SET appendonly yes` or a full
+// synchronisation. INFO shows that as an ordinary rewrite. A rewrite is taken for an ordinary one
+// if the server has loaded or completed an AOF before, and shows no past as a replica.
+bool may_lack_first_aof(const node_report& n) {
+  const auto shows = [&n](const char* name, const char* value) {
+    return field(n.info, name) == value;
+  };
+  if (!shows("aof_enabled", "1")) return false;
+  if (!shows("aof_rewrite_in_progress", "1") && !shows("aof_rewrite_scheduled", "1")) return false;
+  const bool was_replica = !shows("second_repl_offset", "-1") && !shows("second_repl_offset", "");
+  return shows("aof_base_size", "0") || was_replica;
+}
+
 bool is_loopback(const std::string& address) {
   return address.starts_with("127.") || address == "::1";
 }
@@ -52,6 +70,21 @@ std::int64_t whole_milliseconds(nanoseconds t) {
 
 std::string guard_text(nanoseconds ttl) {
   return ttl == std::chrono::minutes{1} ? "a minute" : fmt::format("{} s", whole_seconds(ttl));
+}
+
+// A lower max_ttl shortens a client's guards at once, down to a minute. Locks that last longer must
+// therefore have ended first.
+std::string fix_for_lower_limit(std::int64_t limit_s, std::int64_t old_ttl_s) {
+  constexpr std::int64_t minute_s = 60;
+  const std::string start =
+      old_ttl_s <= minute_s
+          ? "first"
+          : fmt::format("keep max_ttl, lower all TTLs to {} s or less, and wait {} s; only then",
+                        minute_s, old_ttl_s);
+  return fmt::format(
+      "{0} set max_ttl to {1} s on all clients, upgrade them to 0.6.0, and wait {2} s; then "
+      "repeat this check with --max-ttl {1}s",
+      start, limit_s, std::min(old_ttl_s, minute_s));
 }
 
 // The server's error may be wrapped in that of a script.
@@ -80,6 +113,7 @@ class diagnosis {
       check_identity(n);
       check_eviction(n);
       check_restarts(n);
+      check_durable(n);
       check_coverage(n);
       check_clock(n);
       check_rights(n);
@@ -145,8 +179,7 @@ class diagnosis {
               ", and has no vote",
           n.topology != topology::standalone
               ? "wait until the witnesses name the new master"
-              : "name a master that is not a node yet, or make this one: " + n.client +
-                    " REPLICAOF NO ONE");
+              : "name an independent master, or restart this server empty and without replicaof");
     }
   }
 
@@ -194,11 +227,29 @@ class diagnosis {
     } else if (n.is_declared_durable && syncs.empty()) {
       add(severity::unsafe, "restart", n,
           "is declared durable, but does not tell whether it is (CONFIG GET)", "");
-    } else if (!n.is_declared_durable && syncs == "always") {
+    } else if (!n.is_declared_durable && syncs == "always" && !has_replicas(n) &&
+               !may_lack_first_aof(n)) {
       add(severity::weak, "undeclared", n,
           "forgets nothing in a restart, but has no vote for " + guard_text(guarded_ttl(n)) +
               " after it",
-          "say that it is durable: redis://...?durable=1");
+          "if its disk survives a crash, and no replica ever takes its place, declare it: "
+          "redis://...?durable=1");
+    }
+  }
+
+  // The conditions of durable=1 that are not settings.
+  void check_durable(const node_report& n) {
+    if (!n.is_declared_durable || n.topology != topology::standalone) return;
+    if (has_replicas(n)) {
+      add(severity::unsafe, "durable_replicas", n,
+          "is declared durable, but has replicas: one that takes its place may lack locks",
+          "detach the replicas, or remove durable=1; for failovers, use a redis+sentinel:// URI");
+    }
+    if (may_lack_first_aof(n)) {
+      add(severity::unsafe, "first_aof", n,
+          "is declared durable, but its first AOF may be unfinished: a crash would lose locks",
+          "use durable=1 only once this shows no AOF rewrite in progress or scheduled: " +
+              n.client + " INFO persistence");
     }
   }
 
@@ -502,9 +553,7 @@ std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_node
           {severity::unsafe, "ttl_limit", n.where.name(),
            fmt::format("gets a ttl_limit of {} s, but current clients can use TTLs up to {} s",
                        limit, old_ttl),
-           fmt::format("first set max_ttl to {0} s on all clients, upgrade them to 0.4.0, and wait "
-                       "{1} s; then repeat this check with --max-ttl {0}s",
-                       limit, old_ttl)});
+           fix_for_lower_limit(limit, old_ttl)});
     } else if (old_guard < detail::longest_ttl(after)) {
       found.push_back(
           {severity::weak, "ttl_limit", n.where.name(),

@@ -42,7 +42,7 @@ std::optional<finding> judge_sync(const reply& info, const std::string& client) 
   auto fields = fields_of(info);
   if (fields["role"] == "master") {
     return finding{severity::weak, "role", "", "still acts as a master",
-                   "begin no failover until the Sentinels have demoted it, or stop it"};
+                   "begin no failover until the Sentinels have demoted it, or shut it down"};
   }
   if (fields["master_link_status"] != "down") return {};
   return finding{severity::weak, "sync", "", unsynced_replica_text,
