@@ -1,9 +1,11 @@
 // Restarts of a master from its own files, and its replacement. These apply to every topology.
 
 #include <chrono>
+#include <stdexcept>
 #include <thread>
 
 #include "faults.h"
+#include "support/eventually.h"
 
 namespace redlock::fault {
 namespace {
@@ -19,7 +21,10 @@ bool stores_locks(ground& where, std::size_t i) {
 // The server saves now, and crashes at the end of the fault. It then lacks the locks that were
 // granted in between, and has those that were released.
 std::function<void()> restart_from_rdb(ground& where, std::size_t i) {
-  where.node(i).require({"SAVE"});
+  // SAVE fails while the server sends its data to a replica.
+  if (!live::eventually([&] { return !where.node(i).command({"SAVE"}).failed(); })) {
+    throw std::runtime_error("a server does not save its data");
+  }
   return [&where, i] {
     where.node(i).restart();
     where.node(i).forget();  // so that its other restarts are empty

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "listed_faults.h"
 #include "settled.h"
@@ -33,12 +34,36 @@ bool injects(storm& over, std::string_view name) {
       settling_limit);
 }
 
+// Waits until the last failover is over in all groups or shards.
+std::vector<const live::member*> settled_masters(ground& where) {
+  std::vector<const live::member*> masters;
+  for (std::size_t i = 0; i < where.members.size(); ++i) {
+    EXPECT_TRUE(eventually([&] { return is_settled(where, i); }, settling_limit));
+    if (where.members[i]->is_master()) masters.push_back(where.members[i]);
+  }
+  return masters;
+}
+
+// A witness may refuse or abandon a failover, so the fault is repeated.
+bool changes_a_master(storm& over, ground& where, std::string_view name) {
+  const std::vector<const live::member*> before = settled_masters(where);
+  return eventually([&] { return injects(over, name) && settled_masters(where) != before; },
+                    settling_limit);
+}
+
 void inject_each_listed_fault(topology kind) {
   const client_plan plan{.seed = 1};
   ground where(plan, 2, kind);
   storm over(plan, where, fault_set::listed);
   for (const listed_fault& one : listed_faults) {
-    EXPECT_TRUE(one.is_on(kind) ? injects(over, one.name) : !over.inject(one.name)) << one.name;
+    SCOPED_TRACE(one.name);
+    if (!one.is_on(kind)) {
+      EXPECT_FALSE(over.inject(one.name));
+    } else if (one.event == listed_event::failover) {
+      EXPECT_TRUE(changes_a_master(over, where, one.name));
+    } else {
+      EXPECT_TRUE(injects(over, one.name));
+    }
   }
   EXPECT_FALSE(over.inject("scripts flushed"));
   EXPECT_TRUE(eventually([&] { return where.clients[0].written().forks > 0; }, settling_limit));
@@ -96,6 +121,19 @@ TEST(a_storm, reports_an_early_grant_unless_an_unlisted_fault_came_before_it) {
     EXPECT_FALSE(over.is_within_promise());
     EXPECT_EQ(over.violations(), is_grant_first ? 1U : 0U);
   }
+}
+
+TEST(a_wanderer, sometimes_keeps_a_lost_lease_until_its_valid_until) {
+  live::masters nodes(1);
+  crowd clients;
+  const client_plan plan{.resources = 1, .restart_guard = false, .uris = {nodes[0].uri()}};
+  const page& written = clients.add(plan).written();
+  EXPECT_TRUE(eventually(
+      [&] {
+        nodes.del(0, live::key_of(resource_name(0)));
+        return written.kept_losses > 0;
+      },
+      settling_limit));
 }
 
 // Returns the keys that the first server has after the fault, of "before" and "during".
