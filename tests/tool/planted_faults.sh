@@ -46,7 +46,7 @@ trap 'kill "${started[@]}"' EXIT
 {
   ask 2 CONFIG SET maxmemory-policy allkeys-lru
   ask 3 CONFIG SET appendonly no
-  ask 4 REPLICAOF 127.0.0.1 "${ports[0]}"
+  ask 4 REPLICAOF 127.0.0.1 1  # a master with this replica would have a fault too
   ask 7 ACL SETUSER locker on '>secret' '~redlock:*' '+@all' -pexpire -time -rpush
 } >/dev/null
 restart 5 'cluster-enabled yes'
