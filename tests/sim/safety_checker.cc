@@ -65,6 +65,7 @@ void safety_checker::on_input(const client::operation_input& input) {
       break;
     case kind::release:
       has_ended_ = true;
+      is_kept_ = false;
       [[fallthrough]];
     case kind::stop_signalled:
       unsignalled_loss_.reset();
@@ -112,7 +113,7 @@ void safety_checker::on_clock_step(core::node_id n) {
 void safety_checker::judge(const client::operation_input& input, const operation_output& out) {
   using enum core::event;
   on_input(input);
-  if (out.told == lost) unsignalled_loss_ = now();
+  if (out.told == lost) unsignalled_loss_ = now(), is_kept_ = true;
   has_ended_ = has_ended_ || out.told == lost || out.told == gave_up;
   is_stopped_ = is_stopped_ || out.told == expiring;
   const bool has_succeeded = out.told == acquired || out.told == renewed;
@@ -239,7 +240,7 @@ bool safety_checker::may_extend() const noexcept {
 bool safety_checker::may_release() const noexcept {
   if (!was_granted_) return !adopts_;  // T3
   if (!has_ended_ || keeps_keys_) return false;
-  if (!unsignalled_loss_) return true;
+  if (!unsignalled_loss_) return !is_kept_ || now() >= valid_until_;
   // N5: the holder is told first, unless the key must have expired anyway.
   const ns ttl = length(longest_ttl_);
   return now() >= std::max(*unsignalled_loss_, valid_until_) + ttl + drift_of(ttl);

@@ -114,6 +114,7 @@ class safety_checker {
   core::milliseconds longest_ttl_ = terms_.ttl;
   std::optional<core::milliseconds> last_extension_;
   std::optional<ns> unsignalled_loss_;  // its time, until the holder has been told
+  bool is_kept_ = false;                // it is lost, and has not been released by its holder
   bool adopts_ = false;
   bool was_granted_ = false;
   bool is_stopped_ = false;  // the stop signal has fired

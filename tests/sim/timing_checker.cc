@@ -101,6 +101,7 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
          "a round times out early although no quorum has replied");
   const state is = c.where();
   seen_ = nodes;
+  follow_hint(c);
   started_ = std::min(started_, local(c.scheduler().started()));  // E9
   if (c.scheduler().is_ending() && !std::exchange(is_ending_, true)) {
     is_early_ = true;
@@ -155,6 +156,11 @@ void timing_checker::judge(const core::lock_operation& c, const core::outbox& ou
     // A round has sent nothing so far if all its nodes were reconnecting (A7).
     if (c.lock().round().cut_off().empty()) judge_refilled(nodes, now);
     if (!expiring_) refills_.judge_extra_due(c, hold_, load_, nodes, now, found_);
+  }
+  if (is == state::lost) {
+    expect(released_at_ == 0, "R5", "a lost lease keeps its keys after its holder has let go");
+    expect(!is_signalled_ || now < hold_.valid_until, "R5",
+           "a lost lease keeps its keys beyond its validity");
   }
   if (is == state::releasing) {
     expect(read_until_ < released_at_ + timeout() + reconnect_time(released_at_) ||
@@ -369,6 +375,7 @@ void timing_checker::judge_timer(const core::lock_operation& c, ns now) {
       [[fallthrough]];
     case state::lost:
       expect(at != no_time, "G4", "waits, and no timer would end it");
+      expect(!is_signalled_ || at <= hold_.valid_until, "R5", "no timer for the kept keys");
       break;
     case state::held: {
       const bool renews = config_.renew_every > core::nanoseconds{0} && !expiring_ && !hold_.capped;
@@ -490,6 +497,25 @@ void timing_checker::on_reply(const core::reply& r, core::node_set guarded,
   if (r.answer == answer::yes) round_.yes.insert(n);
   if (r.answer == answer::yes) note_number(n, r.fence);
   if (is_no(r.answer) && !no_vote) round_.no.insert(n);
+  note_servers_time(r, now);
+}
+
+void timing_checker::note_servers_time(const core::reply& r, ns now) noexcept {
+  if (r.servers_time == 0 || !round_.open || won_before_ || round_.yes.size() < config_.quorum)
+    return;
+  servers_time_ = r.servers_time - static_cast<std::uint64_t>((now - round_.start + us - 1) / us);
+}
+
+// F1: the fence must rise to the servers' time if the hint was too low. A plain lock's counters
+// are never below the hint, so low ones prove that. An entry may inherit an older fence (E4).
+void timing_checker::follow_hint(const core::lock_operation& c) noexcept {
+  const std::uint64_t time = std::exchange(servers_time_, 0);
+  const auto tolerance = static_cast<std::uint64_t>(length(config_.attempt_limit) / us / 5);
+  const bool must_rise =
+      config_.mode == core::lock_mode::exclusive && time > round_.greatest + tolerance;
+  if (must_rise || time == c.lock().round().fence()) {
+    round_.greatest = std::max(round_.greatest, time);
+  }
 }
 
 void timing_checker::note_number(core::node_id n, std::uint64_t number) noexcept {

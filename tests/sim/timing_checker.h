@@ -50,6 +50,7 @@ class timing_checker {
   }
   void on_renew_for(core::milliseconds ttl) noexcept;
   void on_owner_saw_expiry() noexcept { owner_saw_expiry_ = true; }
+  void on_stop_signalled() noexcept { is_signalled_ = was_lost_; }
   void on_clock_step(core::node_id n) noexcept;
   void on_reconnected(core::node_id n, ns now) noexcept { refills_.on_reconnected(n, now); }
   void on_timer(ns read_until) noexcept;
@@ -76,6 +77,8 @@ class timing_checker {
   // The nodes that said yes, and in a numbered round have accepted the greatest fence.
   [[nodiscard]] core::node_set acks() const noexcept;
   void note_number(core::node_id n, std::uint64_t number) noexcept;
+  void note_servers_time(const core::reply& r, ns now) noexcept;
+  void follow_hint(const core::lock_operation& c) noexcept;
   void judge_raise(const core::command& cmd, state is, ns now);
 
   void judge_state(state now_in);
@@ -179,6 +182,8 @@ class timing_checker {
   core::milliseconds renewal_ttl_ = config_.ttl, longest_ttl_ = config_.ttl;
   std::uint64_t number_ = 0;         // of the grant, or what it is raised to
   std::uint64_t to_raise_to_ = 0;    // with this input
+  std::uint64_t servers_time_ = 0;   // at the attempt's start, as this input has shown it (F1)
+  bool is_signalled_ = false;        // the holder has been told of its loss
   bool raises_ = false;              // no quorum has accepted the number yet
   core::node_set disowned_by_;       // said so last, and were not refilled since
   core::node_set release_answered_;  // finally, of the held attempt

@@ -120,8 +120,7 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   pass_on(traced, input, local_now);
   // These change no state, and leave the deadlines to the timer.
   using enum client::operation_input::kind;
-  const bool is_ignored = (input.what == cancel || input.what == stop_signalled) &&
-                          c.where() == traced.was && !traced.is_waiting();
+  const bool is_ignored = input.what == cancel && c.where() == traced.was && !traced.is_waiting();
   if (is_ignored || input.what == set_config || input.what == on_reconnected ||
       input.what == forget_releases)
     return;
@@ -266,6 +265,7 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
       }
       return c.timing.on_forget_releases();
     case kind::stop_signalled:
+      return c.timing.on_stop_signalled();
     case kind::on_nodes_changed:
     case kind::on_prompt:
     case kind::on_admitted:
