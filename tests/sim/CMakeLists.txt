@@ -12,6 +12,7 @@ add_library(sim_world STATIC
   contract_checker.cc
   corner_finder.cc
   coverage.cc
+  covered_worlds.cc
   extreme_options.cc
   fault_injector.cc
   fault_profile.cc
@@ -29,6 +30,7 @@ add_library(sim_world STATIC
   place_checker.cc
   refill_checker.cc
   release_checker.cc
+  rollout.cc
   safety_checker.cc
   server.cc
   service.cc
@@ -38,6 +40,7 @@ add_library(sim_world STATIC
   timing_checker.cc
   traced_platform.cc
   user.cc
+  valid_until_checker.cc
   world.cc)
 target_include_directories(sim_world PUBLIC ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/lib)
 target_link_libraries(sim_world PUBLIC redlock::testing PRIVATE redlock_flags INTERFACE short_guards)
@@ -61,7 +64,8 @@ else()
   set(worlds 1500)
 endif()
 
-redlock_test(sim_test SOURCES sim_test.cc checker_test.cc must_fail_test.cc regression_test.cc
+redlock_test(sim_test
+  SOURCES sim_test.cc checker_test.cc covered_worlds_test.cc must_fail_test.cc regression_test.cc
   LINK sim_world LABEL sim)
 if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")

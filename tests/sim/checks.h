@@ -47,6 +47,8 @@ enum class check : std::uint8_t {
   node_fence,
   known_fence,
   fence_order,
+  // valid_until_checker
+  valid_until,
   // Timing. Each of these stands for a group of checks, which report their own messages.
   operation_timing,
   call_deadline,
@@ -91,12 +93,18 @@ inline constexpr auto safety_checks = std::to_array<safety_check>({
     {"node_fence", "F1", "a node repeats the fence of an earlier holder"},
     {"known_fence", "F2", "a fence is no greater than an earlier one that its quorum knew"},
     {"fence_order", "F1", "a fence falls"},
+    {"valid_until", "promise", "a rival gets the lock before a holder's last valid_until"},
 });
 inline constexpr auto timing_check_words = std::to_array<std::string_view>(
     {"operation_timing", "call_deadline", "call_effect", "node_answer", "overtaking"});
 inline constexpr std::size_t check_count = safety_checks.size() + timing_check_words.size();
 static_assert(static_cast<std::size_t>(check::operation_timing) == safety_checks.size());
 static_assert(static_cast<std::size_t>(check::overtaking) + 1 == check_count);
+
+// The checks that state the promise. In a covered world, exempting a case of one is a violation.
+inline constexpr std::array promise_checks{check::exclusion,    check::lease,
+                                           check::valid_until,  check::fence_order,
+                                           check::fence_quorum, check::fence_kept};
 
 enum class exemption : std::uint8_t {
   // The world's faults or options rule the check out.

@@ -66,7 +66,7 @@ void append(std::string& line, std::string_view word, coverage::count n) {
 }  // namespace
 
 coverage& coverage::operator+=(const coverage& o) noexcept {
-  worlds_ += o.worlds_, events_ += o.events_;
+  worlds_ += o.worlds_, covered_worlds_ += o.covered_worlds_, events_ += o.events_;
   add(faults_, o.faults_);
   add(watched_, o.watched_);
   add(turns_, o.turns_);
@@ -74,6 +74,7 @@ coverage& coverage::operator+=(const coverage& o) noexcept {
   add(batches_, o.batches_);
   add(corners_, o.corners_);
   add(judged_, o.judged_);
+  add(covered_judged_, o.covered_judged_);
   for (std::size_t i = 0; i < exempt_.size(); ++i) add(exempt_[i], o.exempt_[i]);
   saw_free(o.free_);
   saw_overtaken(o.overtaken_);
@@ -104,6 +105,10 @@ std::string coverage::check_summary() const {
       if (exempt_[c][e] != 0) append(text, exemption_words[e], exempt_[c][e]);
     }
   }
+  text += "\njudged in covered worlds, which allow no exemption:";
+  for (const check c : promise_checks) {
+    append(text, safety_checks[static_cast<std::size_t>(c)].name, judged_if_covered(c));
+  }
   text += "\nunused exemptions:";
   for (std::size_t e = 0; e < exemption_words.size(); ++e) {
     if (of(static_cast<exemption>(e)) == 0) text.append(" ").append(exemption_words[e]);
@@ -114,6 +119,7 @@ std::string coverage::check_summary() const {
 std::string coverage::summary() const {
   std::string text = "worlds:";
   append(text, "run", worlds_);
+  append(text, "covered", covered_worlds_);
   append(text, "events", events_);
   text += "\nfaults:";
   for (std::size_t i = 0; i < faults_.size(); ++i) append(text, fault_words[i], faults_[i]);

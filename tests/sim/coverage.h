@@ -150,8 +150,19 @@ enum class fault : std::uint8_t {
   forced_failover,
   several_leaders,
   early_failback,  // a failover's leader hears that its old master is the master again
+  long_pause,      // of a client, for longer than a guard
+  long_stop,       // the same of a server
+  slow_load,
+  durable_restart,
+  replace_server,
+  widespread,  // one fault hits several servers at once
+  ttl_limit_change,
+  wall_ahead,  // a client's wall clock, by more than a guard
+  wall_behind,
+  paused_failover,
+  slots_moved,  // a migration has completed
 };
-inline constexpr std::array<std::string_view, 50> fault_words{"delayed",
+inline constexpr std::array<std::string_view, 61> fault_words{"delayed",
                                                               "cut",
                                                               "cut_reply",
                                                               "batch_error",
@@ -200,7 +211,18 @@ inline constexpr std::array<std::string_view, 50> fault_words{"delayed",
                                                               "stale_name",
                                                               "forced_failover",
                                                               "several_leaders",
-                                                              "early_failback"};
+                                                              "early_failback",
+                                                              "long_pause",
+                                                              "long_stop",
+                                                              "slow_load",
+                                                              "durable_restart",
+                                                              "replace_server",
+                                                              "widespread",
+                                                              "ttl_limit_change",
+                                                              "wall_ahead",
+                                                              "wall_behind",
+                                                              "paused_failover",
+                                                              "slots_moved"};
 
 class coverage {
  public:
@@ -230,9 +252,13 @@ class coverage {
     events_ += events;
   }
 
+  void saw_covered_world() noexcept { ++covered_worlds_; }
+  void saw_judged_if_covered(check c) noexcept { ++covered_judged_[static_cast<std::size_t>(c)]; }
+
   coverage& operator+=(const coverage& o) noexcept;
 
   [[nodiscard]] count worlds() const noexcept { return worlds_; }
+  [[nodiscard]] count covered_worlds() const noexcept { return covered_worlds_; }
   [[nodiscard]] count of(fault f) const noexcept { return faults_[static_cast<std::size_t>(f)]; }
   [[nodiscard]] count of(core::event n) const noexcept {
     return news_[static_cast<std::size_t>(n)];
@@ -240,6 +266,9 @@ class coverage {
   [[nodiscard]] count of(corner c) const noexcept { return corners_[static_cast<std::size_t>(c)]; }
   [[nodiscard]] count judged(check c) const noexcept {
     return judged_[static_cast<std::size_t>(c)];
+  }
+  [[nodiscard]] count judged_if_covered(check c) const noexcept {
+    return covered_judged_[static_cast<std::size_t>(c)];
   }
   [[nodiscard]] count of(exemption why) const noexcept;  // in all checks
 
@@ -252,14 +281,14 @@ class coverage {
  private:
   [[nodiscard]] std::string check_summary() const;
 
-  count worlds_ = 0, events_ = 0;
+  count worlds_ = 0, covered_worlds_ = 0, events_ = 0;
   std::array<count, fault_words.size()> faults_{};
   std::array<count, watched_words.size()> watched_{};
   std::array<count, turn_words.size()> turns_{};
   std::array<count, sharing_words.size()> sharings_{};
   std::array<count, batching_words.size()> batches_{};
   std::array<count, corner_words.size()> corners_{};
-  std::array<count, check_count> judged_{};
+  std::array<count, check_count> judged_{}, covered_judged_{};
   std::array<std::array<count, exemption_words.size()>, check_count> exempt_{};
   std::int64_t free_ = 0;  // the longest that it was free while somebody waited, after all faults
   count overtaken_ = 0;    // how often one of an orderly queue was, at most

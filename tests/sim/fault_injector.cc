@@ -47,7 +47,17 @@ constexpr std::array weights{
     weight{fault::forced_failover, &fault_profile::forced_failover},
     weight{fault::migration, &fault_profile::migration},
     weight{fault::stale_name, &fault_profile::stale_name},
+    weight{fault::paused_failover, &fault_profile::paused_failover},
+    weight{fault::replace_server, &fault_profile::replace_server},
+    weight{fault::die, &fault_profile::crash_client},
 };
+
+bool ends_process(fault f) {
+  return f == fault::crash_node || f == fault::amnesia || f == fault::replace_server;
+}
+
+// The faults that can have a common cause, such as a power cut.
+bool can_spread(fault f) { return f == fault::stop_node || ends_process(f); }
 
 void put_stranger(server& s, ns ttl) {
   s.put_foreign_key({std::string("stranger"), (s.local_time() + ttl) / ms});
@@ -63,7 +73,9 @@ fault_injector::fault_injector(run_state& run, layout& nodes, std::deque<machine
 }
 
 void fault_injector::schedule_next() {
-  run_.at(run_.now() + 1 + run_.random.upto(2 * run_.profile.fault_gap_ms * ms), [this] {
+  const real from =
+      std::max(run_.now(), run_.random.of_1000(run_.profile.in_turn) ? passed_at_ : 0);
+  run_.at(from + 1 + run_.random.upto(2 * run_.profile.fault_gap_ms * ms), [this] {
     if (run_.is_calm) return;
     server& s = layout_.draw_server();
     const auto client = static_cast<std::size_t>(run_.random.upto(run_.profile.clients - 1));
@@ -122,7 +134,9 @@ void fault_injector::strike(server& s, std::size_t client, ns longest) {
   const fault f = std::ranges::find_if(weights, [&](const weight& w) {
                     return (drawn -= p.*w.knob) < 0;
                   })->what;
-  const real end = fault_end(longest);
+  const real end = fault_end(p.down_ms != 0 && ends_process(f) ? p.down_ms * ms : longest);
+  if (!is_allowed(f, s, client)) return;
+  passed_at_ = end + (ends_process(f) ? p.guard_length() + 2'000 * ms : 0);  // D3 rounds up
   run_.seen.saw(f);
   run_.note([&] {
     return std::string("FAULT ").append(fault_words.at(static_cast<std::size_t>(f))) + ", server " +
@@ -132,6 +146,33 @@ void fault_injector::strike(server& s, std::size_t client, ns longest) {
   afflict_client(f, client, s, end);
   replicated_set* const set = layout_.set_of(s);
   set != nullptr ? afflict_member(f, *set, s, end) : afflict_server(f, s, end);
+  if (!can_spread(f) || !run_.strikes(fault::widespread, p.widespread)) return;
+  for (server& other : servers_) {
+    if (&other == &s || run_.random.of_1000(200)) continue;
+    run_.note([&] { return "it hits server " + std::to_string(other.id) + " too"; });
+    afflict_server(f, other, end);
+  }
+}
+
+bool fault_injector::is_allowed(fault f, const server& s, std::size_t client) {
+  const fault_profile& p = run_.profile;
+  const replicated_set* const set = layout_.set_of(s);
+  switch (f) {
+    case fault::die:
+      return machines_[client].is_alive() &&
+             std::ranges::count_if(machines_, &machine::is_alive) > 1;
+    case fault::replace_server:  // a durable one must be back when the faults stop
+      return p.durable == 0 || run_.now() + p.guard_length() <= p.chaos_ms * ms;
+    case fault::migration:
+      return !p.is_covered() || (set != nullptr && set->is_cluster() && set->is_ready_for_change());
+    case fault::failover:
+    case fault::split_brain:
+    case fault::forced_failover:
+    case fault::paused_failover:
+      return !p.is_covered() || (set != nullptr && set->is_ready_for_change() && set->has_heir(s));
+    default:
+      return true;
+  }
 }
 
 void fault_injector::afflict_client(fault f, std::size_t client, const server& s, real end) {
@@ -165,6 +206,8 @@ void fault_injector::afflict_client(fault f, std::size_t client, const server& s
     case fault::suspend:
       host.pause_until(run_.now() + ttl + run_.random.upto(ttl));
       return static_cast<void>(std::ranges::for_each(host.paths, &path::sever_all));
+    case fault::die:
+      return host.die();
     case fault::restart_client:
       return services_[client].restart(services_[client].nodes());
     case fault::cut_wakeups:
@@ -178,8 +221,7 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
   const ns some_ttl = run_.random.upto(run_.profile.ttl_ms * ms);
   switch (f) {
     case fault::stop_node:
-      s.stopped = end;
-      return;
+      return stop(s, end);
     case fault::refuse:
       s.refuses = end;
       return;
@@ -216,6 +258,8 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
       [[fallthrough]];
     case fault::crash_node:
       return restart(s, end);
+    case fault::replace_server:
+      return replace(s, end);
     case fault::failover:
       forget(s);
       disconnect_all(s);
@@ -254,8 +298,15 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
       set.freeze(set.master_of(shard), end);
       owners_.fail_over(set, shard);
       return;
+    case fault::paused_failover:
+      stop(set.master_of(shard), end);
+      // It serves its clients for a moment before it hears the news.
+      set.freeze(set.master_of(shard),
+                 std::min(end + run_.random.upto(p.witness_window_ms * ms), p.chaos_ms * ms));
+      owners_.fail_over(set, shard);
+      return;
     case fault::migration:
-      return set.maintain(shard);
+      return p.is_covered() ? set.migrate() : set.maintain(shard);
     case fault::stale_name:
       return owners_.mislead(s, set.draw_member(), end);
     case fault::flush_all:  // it takes the markers too (V5)
@@ -271,7 +322,35 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
   }
 }
 
+void fault_injector::stop(server& s, real end) {
+  const fault_profile& p = run_.profile;
+  s.stopped = end;
+  if (end - run_.now() > p.guard_length()) run_.seen.saw(fault::long_stop);
+  replicated_set* const set = layout_.set_of(s);
+  if (set != nullptr && p.is_covered()) set->freeze(s, end);
+}
+
 void fault_injector::restart(server& s, real end) {
+  const fault_profile& p = run_.profile;
+  replicated_set* const set = layout_.set_of(s);
+  if (p.durable != 0) run_.seen.saw(fault::durable_restart);
+  // A second fault must not cut short the wait for a replacement.
+  const real earliest = p.is_covered() ? std::max(s.down, run_.now()) : 0;
+  const bool loads =
+      (set == nullptr || !set->is_sentinel(s)) && run_.strikes(fault::slow_load, p.slow_loads);
+  disconnect_all(s);
+  s.restart(std::max(earliest, loads ? run_.now() + (end - run_.now()) / 10 : end));
+  if (loads) s.loads = end;
+  if (set != nullptr) set->on_restarted(s);
+}
+
+// Clients trust a durable server at once, so the runbook lets the old one's locks expire first.
+void fault_injector::replace(server& s, real end) {
+  const fault_profile& p = run_.profile;
+  s.forgot = run_.now();
+  lose_keys(s, p.notices_restarts());
+  s.lose_files();
+  if (p.durable != 0) end = run_.now() + p.guard_length();
   disconnect_all(s);
   s.restart(end);
   if (replicated_set* const set = layout_.set_of(s)) set->on_restarted(s);
@@ -316,6 +395,7 @@ void fault_injector::step_clock_forward(server& s) {
 void fault_injector::forget(server& s) {
   s.forgot = run_.now();
   lose_keys(s, run_.profile.notices_restarts());
+  if (run_.profile.is_covered()) s.keys().clear();  // the markers too
   if (run_.strikes(fault::snapshot, run_.profile.snapshots)) s.restore_snapshot();
 }
 

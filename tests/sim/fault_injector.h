@@ -24,10 +24,13 @@ class fault_injector {
   void thin_out_quorum(core::node_id id, std::size_t client);
   [[nodiscard]] real fault_end(ns longest);
   void strike(server& s, std::size_t client, ns longest);
+  [[nodiscard]] bool is_allowed(fault f, const server& s, std::size_t client);
   void afflict_client(fault f, std::size_t client, const server& s, real end);
   void afflict_server(fault f, server& s, real end);
   void afflict_member(fault f, replicated_set& set, server& s, real end);
+  void stop(server& s, real end);
   void restart(server& s, real end);
+  void replace(server& s, real end);
   void cut_wakeups(path& p, real end);
   void disconnect_all(const server& s);
   [[nodiscard]] server& draw_stepping_server();
@@ -43,6 +46,7 @@ class fault_injector {
   std::deque<service>& services_;
   checkers& checkers_;
   owner_faults owners_{run_, servers_, machines_};
+  real passed_at_ = 0;          // when the latest fault and its guard will be over
   server* stepping_ = nullptr;  // the only member of a deployment whose clock steps forward
 };
 

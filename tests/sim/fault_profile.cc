@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "sim/chance.h"
+#include "sim/covered_worlds.h"
 #include "sim/extreme_options.h"
 
 namespace redlock::sim {
@@ -17,6 +18,7 @@ namespace {
   knob { #field, &fault_profile::field, fault_profile{}.field }
 
 constexpr std::array all_knobs{
+    REDLOCK_SIM_KNOB(covered),
     REDLOCK_SIM_KNOB(nodes),
     REDLOCK_SIM_KNOB(deployments),
     REDLOCK_SIM_KNOB(shards),
@@ -150,6 +152,18 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(short_waits),
     REDLOCK_SIM_KNOB(suspicion_ms),
     REDLOCK_SIM_KNOB(script_us),
+    REDLOCK_SIM_KNOB(ttl_limit_ms),
+    REDLOCK_SIM_KNOB(keeps_lost),
+    REDLOCK_SIM_KNOB(paused_failover),
+    REDLOCK_SIM_KNOB(replace_server),
+    REDLOCK_SIM_KNOB(crash_client),
+    REDLOCK_SIM_KNOB(widespread),
+    REDLOCK_SIM_KNOB(slow_loads),
+    REDLOCK_SIM_KNOB(wall_error_ms),
+    REDLOCK_SIM_KNOB(clock_spread_ms),
+    REDLOCK_SIM_KNOB(hasty_rollouts),
+    REDLOCK_SIM_KNOB(down_ms),
+    REDLOCK_SIM_KNOB(in_turn),
 };
 
 #undef REDLOCK_SIM_KNOB
@@ -637,6 +651,7 @@ void draw_slow_failovers(fault_profile& w, chance& c) {
 }  // namespace
 
 fault_profile fault_profile::drawn(std::uint64_t seed) {
+  if (seed % 4 == 0) return draw_covered_world(seed);
   return seed % 3 == 0 ? drawn_with_owners(seed) : drawn_standalone(seed);
 }
 

@@ -34,6 +34,8 @@ enum class deployment_kind : std::uint8_t {
 };
 
 struct fault_profile {
+  knob_value covered = 0;  // it has only the faults that the promise lists (covered_worlds.h)
+
   // What there is, and what is asked for.
   knob_value nodes = 1;
   knob_value unanimous = 0;  // the quorum is all of them
@@ -62,6 +64,8 @@ struct fault_profile {
   knob_value burst = 0;           // without pauses, nothing may fail for want of a quorum
   knob_value persistent = 0;      // users go on until the faults stop, and then need one more grant
   knob_value rollouts = 0;        // changes of the node list
+  knob_value ttl_limit_ms = 0;    // not 0: the nodes' ttl_limit moves between this and ttl_ms (D11)
+  knob_value keeps_lost = 0;      // of 1000 acts on a lost lease, those that leave it as it is
 
   // The library's internal limits, which small worlds reach only if they are small too.
   knob_value attempt_limit_ms = 5'000;  // G8
@@ -94,6 +98,7 @@ struct fault_profile {
   knob_value short_lived = 0;      // clients that start a new lock_manager for each acquire
   knob_value forced_failover = 0;  // weight: as `split`, but all clients reach both masters
   knob_value split = 0;            // weight: a master is replaced, and lives on
+  knob_value paused_failover = 0;  // weight: a paused master is replaced, and resumes
   knob_value migration = 0;        // weight: maintenance that loses no key
   knob_value stale_name = 0;       // weight: a name leads to another member for a while
 
@@ -116,14 +121,19 @@ struct fault_profile {
   knob_value chaos_ms = 500;  // the phase in which faults happen
   knob_value fault_gap_ms = 0;
   knob_value fault_ms = 0;  // how long they last, at most
-  knob_value block = 0;     // one link, one direction
-  knob_value part = 0;      // all links of some clients to some nodes, both directions
+  knob_value down_ms = 0;   // not 0: the same for a restart or a replacement
+  // Of 1000 faults, those after which the next one waits for their end, and for any guard.
+  knob_value in_turn = 0;
+  knob_value block = 0;  // one link, one direction
+  knob_value part = 0;   // all links of some clients to some nodes, both directions
   knob_value stop_node = 0;
   knob_value slow_node = 0;
-  knob_value refuse = 0;       // a server takes no new connections, and serves the others
-  knob_value fail_lookup = 0;  // one client can resolve no name
-  knob_value lose_flows = 0;   // a NAT forgets one client's connections to one server
-  knob_value crash_node = 0;   // and restart with its memory
+  knob_value refuse = 0;          // a server takes no new connections, and serves the others
+  knob_value fail_lookup = 0;     // one client can resolve no name
+  knob_value lose_flows = 0;      // a NAT forgets one client's connections to one server
+  knob_value crash_node = 0;      // and restart with its memory
+  knob_value replace_server = 0;  // by an empty one, which starts after the old one has ended
+  knob_value crash_client = 0;    // never the last one
   knob_value flush_scripts = 0;
   knob_value out_of_memory = 0;
   knob_value errors = 0;  // LOADING, BUSY, MISCONF
@@ -139,6 +149,8 @@ struct fault_profile {
   knob_value lose_queue = 0;  // of one node
   // Of 1000 votes, those whose node gets one of these faults while the round's other requests wait.
   knob_value aimed = 0;
+  knob_value widespread = 0;  // of 1000 faults of a server, those that hit most others too
+  knob_value slow_loads = 0;  // of 1000 restarts, those after which the server replies LOADING
 
   // Clients. Cases per thousand events of a client.
   knob_value pause = 0;
@@ -161,11 +173,13 @@ struct fault_profile {
   knob_value readers = 0;  // of 1000 operations, those that share the lock with others who read
   knob_value owners = 0;   // of 1000 operations, those of an owner who may have several
   knob_value permits = 0;  // of a semaphore, that may be held at once
-  knob_value permit_claims = 0;  // of 1000 operations, those that ask for one of them
-  knob_value wrong_walls = 0;    // of 1000 clients, those whose wall clock is off by seconds
+  knob_value permit_claims = 0;      // of 1000 operations, those that ask for one of them
+  knob_value wrong_walls = 0;        // of 1000 clients, those whose wall clock is wrong,
+  knob_value wall_error_ms = 3'000;  // and by how much, at most
 
   // How far the rates of clocks are off, at most.
   knob_value clock_ppm = 0;
+  knob_value clock_spread_ms = wall_spread / ms;  // how far apart the servers' clocks start
 
   // Outside the promise, the first two only without a restart guard, and clock_forward only without
   // a clock guard. Losses of keys that no guard notices are counted against what a lease
@@ -177,11 +191,12 @@ struct fault_profile {
   knob_value overwrite = 0;      // weight: a rude stranger
   knob_value clock_forward = 0;  // weight
   knob_value fast_nodes_ppm = 0;
-  knob_value swap_nodes = 0;     // a rollout adds and removes a node in one step (D9)
-  knob_value strict = 0;         // judge it as if it were inside
-  knob_value any_scheduler = 0;  // check nothing that depends on when attempts are made
-  knob_value holders_only = 0;   // look for two holders, and at nothing that leads to them
-  knob_value only_check = 0;     // knob_for() a safety check: report only that, and skip no world
+  knob_value swap_nodes = 0;      // a rollout adds and removes a node in one step (D9)
+  knob_value hasty_rollouts = 0;  // the next one begins before the old list's locks have expired
+  knob_value strict = 0;          // judge it as if it were inside
+  knob_value any_scheduler = 0;   // check nothing that depends on when attempts are made
+  knob_value holders_only = 0;    // look for two holders, and at nothing that leads to them
+  knob_value only_check = 0;      // knob_for() a safety check: report only that, and skip no world
 
   // Bugs planted in the scripts (broken_scripts.h), which the checkers must find.
   knob_value blind_release = 0;    // delete whatever key there is
@@ -196,7 +211,7 @@ struct fault_profile {
   knob_value stuck_counter = 0;    // every fence is 1 (F1)
   knob_value broken_client = 0;    // plant a bug in the client that `only_check` must find
 
-  // Every third seed has Sentinel groups or a cluster.
+  // Every fourth seed has a covered world. A third of the others have Sentinel or Cluster.
   static fault_profile drawn(std::uint64_t seed);
   static fault_profile drawn_standalone(std::uint64_t seed);
   static fault_profile drawn_with_owners(std::uint64_t seed);
@@ -208,15 +223,25 @@ struct fault_profile {
   [[nodiscard]] deployment_kind deployment() const noexcept {
     return static_cast<deployment_kind>(deployments);
   }
+  [[nodiscard]] bool is_covered() const noexcept { return covered != 0; }
   [[nodiscard]] bool is_standalone() const noexcept { return deployments == 0; }
   [[nodiscard]] bool has_duplicate_node() const noexcept { return twins != 0 && is_standalone(); }
   // Whether a vote can move to another server.
   [[nodiscard]] bool changes_masters() const noexcept {
-    return !is_standalone() && split + forced_failover + failover + migration > 0;
+    return !is_standalone() && split + forced_failover + paused_failover + failover + migration > 0;
   }
   // What V7 adds to every guard.
   [[nodiscard]] core::milliseconds succession_wait() const noexcept {
     return core::milliseconds{is_standalone() ? 0 : witness_window_ms};
+  }
+  // The longest guard, with twice its drift.
+  [[nodiscard]] ns guard_length() const noexcept {
+    return (longest_ttl() + succession_wait()).count() * ms / 50 * 51;
+  }
+  // When every vote must be back, and every persistent user done. The guards of a covered world are
+  // not shrunk, and a new client may have to wait for one of its own.
+  [[nodiscard]] real recovers_by() const noexcept {
+    return (chaos_ms + 15'000) * ms + (is_covered() ? 2 * guard_length() : 0);
   }
   [[nodiscard]] bool checks_recovery() const noexcept {
     return persistent != 0 && checks_operations();
@@ -247,7 +272,7 @@ struct fault_profile {
     return clock_guard != 0 && clock_back == 0 && has_measure;
   }
   [[nodiscard]] bool loses_unnoticed() const noexcept {
-    const bool forgets = amnesia + failover > 0 && !notices_restarts();
+    const bool forgets = amnesia + failover + replace_server > 0 && !notices_restarts();
     const bool notices_flushes = !is_standalone() && notices_restarts();  // V5
     return forgets || (flush_all > 0 && !notices_flushes) || lose_key + overwrite > 0;
   }
@@ -261,8 +286,8 @@ struct fault_profile {
   // Whether a key stands for as long as it should, so that a holder always has a quorum of them.
   [[nodiscard]] bool keys_stand() const noexcept {
     const bool guarded = restart_guard + clock_guard > 0;
-    const bool calm = amnesia + failover + clock_forward == 0 &&
-                      (is_standalone() || split + forced_failover + migration + flush_all == 0);
+    const bool calm = amnesia + failover + replace_server + clock_forward == 0 &&
+                      (is_standalone() || (!changes_masters() && flush_all == 0));
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
   // Whether without faults an attempt ends well in time, also one that asks the lead first.

@@ -34,11 +34,13 @@ void fence_checker::check_vote(check which, const traced_operation& c, const cas
   run_.judge(which, !is_known);
 }
 
-// F1: the hint keeps fences growing when counters are lost, if the clocks are right.
+// F1: the hint keeps fences growing when counters are lost, if the servers' clocks are right.
 void fence_checker::check_order(const traced_operation& c, std::uint64_t fence) {
   const fault_profile& p = run_.profile;
+  // A shrunk guard may be too short for the error that a hint is allowed to have.
+  const bool trusts_hints = p.is_covered() || p.wrong_walls == 0;
   const bool clocks_are_right =
-      p.clock_forward + p.clock_back + p.wrong_walls + p.fast_nodes_ppm == 0;
+      p.clock_forward + p.clock_back + p.fast_nodes_ppm == 0 && trusts_hints;
   if (run_.skips(check::fence_order, exemption::wrong_clocks, !clocks_are_right) ||
       run_.skips(check::fence_order, exemption::lost_keys, !p.within_promise())) {
     return;

@@ -18,11 +18,11 @@ void guard_checker::on_success(const traced_operation& c, core::event what) {
   const bool is_grant = what == core::event::acquired;
   is_grant ? check_grant(c, left) : check_renewal(c, left);
   if (!run_.profile.changes_masters()) return;
-  check_succession(c, is_grant ? run_.profile.longest_ttl() : attempt_limit(), left);
+  check_succession(c, is_grant ? c.guarded_ttl : attempt_limit(), left);
 }
 
 void guard_checker::check_grant(const traced_operation& c, tally& left) {
-  const nanoseconds guard = run_.profile.longest_ttl() + run_.profile.succession_wait();
+  const nanoseconds guard = c.guarded_ttl + run_.profile.succession_wait();
   const auto is_guarded = [guard](const cast_vote& v, real fault_at) {
     return v.at >= fault_at && nanoseconds{v.at - fault_at} < guard;
   };

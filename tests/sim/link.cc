@@ -226,8 +226,10 @@ void link::deliver_late(const std::string& commands) {
   }
   --run_.late_commands;
   if (path_.to.down > run_.now()) return;
-  // Only a proxy could carry a command across a restart. N9 excludes that for unverified nodes.
-  if (!path_.user.may_use_info && path_.to.restarted > opened_) return;
+  // Only a proxy could carry a command across a restart. N9 excludes that for unverified nodes,
+  // and the promise for all.
+  const bool has_no_proxy = !path_.user.may_use_info || run_.profile.is_covered();
+  if (has_no_proxy && path_.to.restarted > opened_) return;
   run_.seen.saw(fault::executed_late);
   static_cast<void>(execute(commands));
   unsubscribe();

@@ -79,7 +79,10 @@ machine::machine(run_state& run, std::size_t number, server_list& servers,
             run.random.between(-run.profile.clock_ppm, run.profile.clock_ppm)},
       run_(run) {
   const fault_profile& p = run.profile;
-  if (run.random.of_1000(p.wrong_walls)) wall_error_ = run.random.between(-3'000, 3'000) * ms;
+  if (run.random.of_1000(p.wrong_walls))
+    wall_error_ = run.random.between(-p.wall_error_ms, p.wall_error_ms) * ms;
+  if (wall_error_ > p.guard_length()) run.seen.saw(fault::wall_ahead);
+  if (wall_error_ < -p.guard_length()) run.seen.saw(fault::wall_behind);
   const account user{.may_use_info = !run.random.of_1000(p.no_info),
                      .may_load_scripts = !run.random.of_1000(p.odd_options),
                      .may_use_digests = !run.random.of_1000(p.odd_options / 2),
@@ -123,6 +126,9 @@ real machine::first_runs_from(real t) const noexcept {
 }
 
 void machine::pause_until(real end) {
+  const fault_profile& p = run_.profile;
+  if (p.is_covered()) end = std::min(end, p.chaos_ms * ms);  // see recovers_by()
+  if (end - run_.now() > p.guard_length()) run_.seen.saw(fault::long_pause);
   pauses_.emplace_back(run_.now(), end);
   paused_until_ = std::max(paused_until_, end);
   run_.note([&] { return name + " pauses until " + std::to_string(paused_until_ / ms) + " ms"; });

@@ -42,6 +42,7 @@ class machine {
   }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the closure owns the job
 
   void pause_until(real end);
+  void die();
   // Lets a dead machine run again, so that its objects can be destroyed.
   void revive();
 
@@ -79,7 +80,6 @@ class machine {
 
   void dispatch(platform::job j);
   void run_backlog();
-  void die();
 
   run_state& run_;
   ns wall_error_ = 0;

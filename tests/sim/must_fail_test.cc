@@ -50,6 +50,7 @@ const std::map<check, std::string> breaking_knobs{
     {check::node_fence, "fenced=1 stuck_counter=1"},
     {check::known_fence, "fenced=1 stuck_counter=1"},
     {check::fence_order, "fenced=1 stuck_counter=1"},
+    {check::valid_until, "nodes=1 flush_all=1 strict=1"},
 };
 
 using each_safety_check = ::testing::TestWithParam<std::size_t>;

@@ -7,6 +7,7 @@
 //   redlock-sim … --with 'amnesia=10 strict=1'   with these knobs turned
 //   redlock-sim … --owners                 only worlds with Sentinel groups or a cluster
 //   redlock-sim … --standalone             only worlds with standalone masters
+//   redlock-sim … --covered                only worlds with the faults that the promise lists
 //   redlock-sim --world 'nodes=3 …' --seed 1     with these knobs and no others
 //
 // The last line is the number of violations. Exit: 0 if there are none, 1 if there are, 64 usage.
@@ -21,6 +22,7 @@
 #include <string>
 #include <thread>
 
+#include "sim/covered_worlds.h"
 #include "sim/run_seeds.h"
 #include "sim/shrink.h"
 
@@ -39,6 +41,7 @@ struct arguments {
   bool hashes = false;
   bool owners = false;
   bool standalone = false;
+  bool covered = false;
 };
 
 void turn_knobs(fault_profile& c, const std::string& assignments) {
@@ -49,7 +52,8 @@ void turn_knobs(fault_profile& c, const std::string& assignments) {
 }
 
 fault_profile profile_of(const arguments& a, std::uint64_t seed) {
-  fault_profile c = a.owners       ? fault_profile::drawn_with_owners(seed)
+  fault_profile c = a.covered      ? draw_covered_world(seed)
+                    : a.owners     ? fault_profile::drawn_with_owners(seed)
                     : a.standalone ? fault_profile::drawn_standalone(seed)
                                    : fault_profile::drawn(seed);
   if (!a.world.empty()) c = {};
@@ -162,6 +166,9 @@ int run(int argc, char** argv) {
   app.add_flag("--owners", a.owners, "Only worlds with Sentinel groups or a cluster");
   app.add_flag("--standalone", a.standalone, "Only worlds with standalone masters")
       ->excludes("--owners");
+  app.add_flag("--covered", a.covered, "Only worlds with the faults that the promise lists")
+      ->excludes("--owners")
+      ->excludes("--standalone");
   app.add_option("--jobs", a.jobs, "Threads")->check(CLI::Range(1U, 1024U));
   app.add_option("--with", a.with, "Knobs to turn: 'name=value …'");
   app.add_option("--world", a.world, "A world with these knobs turned and no others");

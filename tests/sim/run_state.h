@@ -3,6 +3,7 @@
 #ifndef REDLOCK_TESTS_SIM_RUN_STATE_H
 #define REDLOCK_TESTS_SIM_RUN_STATE_H
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
@@ -74,19 +75,25 @@ struct run_state {
   void judge(check c, bool holds) {
     if (is_over) return;
     seen.saw_judged(c);
+    if (profile.is_covered()) seen.saw_judged_if_covered(c);
     if (holds || !profile.reports(c)) return;
     const safety_check& broken = safety_checks.at(static_cast<std::size_t>(c));
     violated(std::string(broken.rule), std::string(broken.violation));
   }
 
   // Returns `applies`, and counts it as a case that the check has let pass for this reason.
-  [[nodiscard]] bool exempts(check c, exemption why, bool applies) noexcept {
-    if (applies && !is_over) seen.saw_exempt(c, why);
-    return applies;
+  [[nodiscard]] bool exempts(check c, exemption why, bool applies) {
+    if (!applies || is_over) return applies;
+    seen.saw_exempt(c, why);
+    if (profile.is_covered() && std::ranges::count(promise_checks, c) != 0) {
+      violated("promise", "a covered world exempts a case of " +
+                              std::string(safety_checks.at(static_cast<std::size_t>(c)).name));
+    }
+    return true;
   }
 
   // The same for a reason that covers the whole world. The knob `only_check` overrides it.
-  [[nodiscard]] bool skips(check c, exemption why, bool applies) noexcept {
+  [[nodiscard]] bool skips(check c, exemption why, bool applies) {
     return exempts(c, why, applies && profile.only_check != knob_for(c));
   }
 

@@ -58,8 +58,14 @@ server::server(run_state& run, std::size_t number, script_observer on_script)
       on_script_(std::move(on_script)),
       node_(scripts_of_thread().engine) {
   const fault_profile& p = run.profile;
-  clock = {wall_clock + run.random.upto(wall_spread),
+  clock = {wall_clock + run.random.upto(p.clock_spread_ms * ms),
            run.random.between(-p.clock_ppm, p.clock_ppm) + p.fast_nodes_ppm};
+  if (p.is_covered()) {
+    // The clocks stay as far apart as they start, often at the limit.
+    clock.ppm = chance(run.seed).between(-p.clock_ppm, p.clock_ppm);
+    if (run.random.of_1000(700))
+      clock.offset = wall_clock + run.random.upto(1) * p.clock_spread_ms * ms;
+  }
   restart(run.random.of_1000(p.young) ? -run.random.upto(3'000 * ms) : -long_ago);
 }
 
@@ -97,11 +103,14 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
   testing::resp_value reply =
       node_.execute(from, changed.empty() ? words : changed, nanoseconds{local_time()});
   node_.state().run_id ^= as.run_id_mask;
+  if (loads > run_.now() && words[0] == "INFO" && words[1] == "persistence") {
+    reply.text = "loading:1\r\naof_enabled:0\r\n";
+  }
   if (broken && words[0] == "SCRIPT") reply.text = original;
   if (words[0].starts_with("EVAL") && words[2] != "0") after_script(words, reply);
   // The reply to a batch that has run can be an error, for example from a proxy (B2).
   if (words[0] == "EVALSHA" && scripts_of_thread().batches.contains(words[1]) &&
-      run_.strikes(fault::batch_error, run_.profile.cut_reply * 4)) {
+      !run_.profile.is_covered() && run_.strikes(fault::batch_error, run_.profile.cut_reply * 4)) {
     return testing::resp_value::error("ERR the call was interrupted");
   }
   return reply;
@@ -138,6 +147,10 @@ const char* server::refusal_of(const account& as, testing::command_words words) 
   if (as.denied_until > run_.now()) {
     return words[0] == "AUTH" ? "WRONGPASS invalid username-password pair"
                               : "NOAUTH Authentication required.";
+  }
+  if (loads > run_.now() && (is_script || words[0] == "SCRIPT" || words[0] == "GET" ||
+                             words[0] == "PING" || words[0] == "CLUSTER")) {
+    return "LOADING Redis is loading the dataset in memory";
   }
   if (errors > run_.now() && (is_script || words[0] == "SCRIPT" || words[0] == "TIME"))
     return "BUSY Redis is busy running a script.";
@@ -245,7 +258,7 @@ bool server::has_waiter(std::size_t key, core::node_id vote, std::string_view ba
 
 void server::restart(real up_at) {
   down = up_at;
-  stopped = 0;
+  stopped = loads = 0;
   restarted = run_.now();
   promoted = recorded = no_time;
   run_id_ = run_.random.next();
@@ -310,6 +323,12 @@ void server::lose_locks() {
     }
   }
   read_locks();
+}
+
+void server::lose_files() {
+  lose_locks();
+  node_.keys().clear();
+  snapshot_.clear();
 }
 
 void server::restore_snapshot() {

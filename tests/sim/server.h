@@ -77,6 +77,7 @@ class server {
 
   // Faults. A restart keeps the keys.
   void restart(real up_at);
+  void lose_files();  // all keys, and the snapshot
   void replace_by_replica(real up_at);
   void demote(real until);
   void change_replication_id();  // as for a first replica or a backup
@@ -92,7 +93,7 @@ class server {
   std::function<std::optional<testing::resp_value>(testing::command_words)> intercept;
   skewed_clock clock;
   // The ends of the faults that last.
-  real down = 0, stopped = 0, slow = 0, refuses = 0, out_of_memory = 0, errors = 0;
+  real down = 0, stopped = 0, slow = 0, refuses = 0, out_of_memory = 0, errors = 0, loads = 0;
   ns lag = 0;    // added to the time of each reply
   ns cycle = 0;  // not 0: other clients' commands take so long, and it reads only between them
   // When it last forgot keys or stepped its clock in a way that a guard can notice.

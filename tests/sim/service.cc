@@ -12,7 +12,13 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr ns recovery_max = 15'000 * ms;  // before users give up
+// A world that changes its TTL limit starts with the lower one or with the higher one.
+ttl_settings first_ttls(const run_state& run) {
+  const fault_profile& p = run.profile;
+  if (p.ttl_limit_ms == 0) return {.max_ttl = p.longest_ttl()};
+  const milliseconds limit{chance(~run.seed).of_1000(500) ? p.ttl_limit_ms : p.ttl_ms};
+  return {.max_ttl = limit, .ttl_limit = limit};
+}
 
 options manager_options(const fault_profile& p, chance& random) {
   options o;
@@ -21,6 +27,8 @@ options manager_options(const fault_profile& p, chance& random) {
   o.hung_timeout = 2 * o.connect_timeout;
   // A late reply of a witness must be able to arrive (V4).
   if (p.persistent != 0) o.hung_timeout = milliseconds{2 * p.witness_window_ms};
+  if (p.is_covered()) o.connect_timeout = options{}.connect_timeout;
+  if (p.is_covered() && random.of_1000(500)) o.hung_timeout = options{}.hung_timeout;
   o.max_ttl = p.longest_ttl();
   o.restart_guard = p.restart_guard != 0;
   o.clock_guard = p.clock_guard != 0;
@@ -44,8 +52,8 @@ lock_options acquire_options(const fault_profile& p, chance& random) {
           .wait = p.wait_ms < 0 ? wait_forever : milliseconds{p.wait_ms},
           .max_attempts = static_cast<std::uint32_t>(p.attempts),
           .policy = static_cast<retry_policy>(p.policy),
-          .retry_delay = milliseconds{5},
-          .retry_max = milliseconds{40},
+          .retry_delay = milliseconds{p.is_covered() ? 50 : 5},
+          .retry_max = milliseconds{p.is_covered() ? 600 : 40},
           .renewal = p.renews != 0 ? renewal::automatic() : renewal::manual(),
           .max_hold = milliseconds{p.max_hold_ms},
           .min_validity = milliseconds{p.min_validity_ms},
@@ -63,6 +71,7 @@ service::service(run_state& run, machine& host, const layout& servers, const nod
       checkers_(all),
       options_(manager_options(run.profile, run.random)),
       nodes_(nodes),
+      ttls_(first_ttls(run)),
       work_{[this]() -> lock_manager& { return managers_.back(); },
             [this] { replace_manager(); },
             acquire_options(run.profile, run.random),
@@ -74,18 +83,21 @@ service::service(run_state& run, machine& host, const layout& servers, const nod
     draw_extremes(work_.options, options_, run.random, run.profile.extremes);
   start_manager(nodes);
   for (knob_value i = 0; i < run.profile.users; ++i)
-    users_.emplace_back(run, host, work_, all.safety);
+    users_.emplace_back(run, host, work_, all.safety, all.valid_until);
 }
 
 void service::start_manager(const node_list& nodes) {
   options o = options_;
   o.nodes = layout_.endpoints(nodes, host_);
+  o.max_ttl = work_.max_ttl = ttls_.max_ttl;
+  for (endpoint& e : o.nodes) e.ttl_limit = ttls_.ttl_limit;
   if (run_.profile.unanimous != 0) o.quorum = nodes.size();
   o.client_name = host_.name;
   o.on_event = [this, started = run_.now()](const event& e) {
     if (e.resources.empty() && !run_.is_over) on_node_event(e, started);
   };
-  o.platform = std::make_shared<traced_platform>(run_, host_, nodes, checkers_);
+  o.platform = std::make_shared<traced_platform>(
+      run_, host_, nodes, std::max(ttls_.max_ttl, ttls_.ttl_limit), checkers_);
   contract_.on_new_manager(nodes, o.quorum);
   managers_.emplace_back(std::move(o));
 }
@@ -113,11 +125,17 @@ void service::restart(const node_list& nodes) {
   });
 }
 
+void service::restart(const ttl_settings& ttls) {
+  ttls_ = ttls;
+  restart(nodes_);
+}
+
 void service::replace_manager() {
   run_.note(
       [&] { return host_.name + " restarts with " + std::to_string(nodes_.size()) + " nodes"; });
   ++closing_;
   public_call& call = contract_.begin({.kind = call_kind::close});
+  checkers_.valid_until.on_close(host_);
   managers_.back().close().then([this, &call](const result<void>& outcome) {
     contract_.end(call, outcome);
     --closing_;
@@ -137,7 +155,7 @@ bool service::is_done() const {
 void service::check() {
   for (user& u : users_) u.check();
   const fault_profile& p = run_.profile;
-  if (p.checks_recovery() && run_.now() > p.chaos_ms * ms + recovery_max && !is_done()) {
+  if (p.checks_recovery() && run_.now() > p.recovers_by() && !is_done()) {
     run_.violated("V3", "a vote or the lock does not return after the faults");
   }
 }

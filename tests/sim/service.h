@@ -10,6 +10,12 @@
 
 namespace redlock::sim {
 
+// What a change of the TTL limit sets in a client (D11).
+struct ttl_settings {
+  core::milliseconds max_ttl{0};
+  core::milliseconds ttl_limit{0};  // of every node; 0: none
+};
+
 class service {
  public:
   service(run_state& run, machine& host, const layout& servers, const node_list& nodes,
@@ -17,6 +23,9 @@ class service {
 
   // Closes its lock_manager, as at the end of a process, and starts another with this list.
   void restart(const node_list& nodes);
+  void restart(const ttl_settings& ttls);
+  [[nodiscard]] const ttl_settings& ttls() const noexcept { return ttls_; }
+  [[nodiscard]] bool has_crashed() const noexcept { return !host_.is_alive(); }
   [[nodiscard]] const node_list& nodes() const noexcept { return nodes_; }
   [[nodiscard]] bool is_restarting() const noexcept { return host_.is_alive() && closing_ > 0; }
 
@@ -37,6 +46,7 @@ class service {
   checkers& checkers_;
   options options_;
   node_list nodes_;
+  ttl_settings ttls_;
   contract_checker contract_{run_, host_, options_};
   workload work_;
   std::deque<user> users_;

@@ -5,6 +5,8 @@
 #include <array>
 #include <utility>
 
+#include "sim/covered_worlds.h"
+
 namespace redlock::sim {
 namespace {
 
@@ -14,8 +16,8 @@ constexpr std::uint64_t seeds_tried = 60;
 constexpr std::uint64_t seeds_tried_last = 1'000;
 
 bool says_what_is_looked_for(const knob& k) {
-  return k.field == &fault_profile::strict || k.field == &fault_profile::holders_only ||
-         k.field == &fault_profile::only_check;
+  return k.field == &fault_profile::covered || k.field == &fault_profile::strict ||
+         k.field == &fault_profile::holders_only || k.field == &fault_profile::only_check;
 }
 
 // The shortest history among the first `most` seeds in which this profile breaks the same rule.
@@ -41,6 +43,7 @@ bool turn(specimen& best, const knob& k) {
     if (to == from) continue;
     fault_profile c = best.where;
     c.*k.field = to;
+    if (c.is_covered() && !broken_condition(c).empty()) continue;
     auto smaller = shortest(c, best, seeds_tried, true);
     if (!smaller) continue;
     best = std::move(*smaller);

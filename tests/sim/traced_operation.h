@@ -38,6 +38,7 @@ struct traced_operation {
   const lock_kind kind;
   const std::string base;  // in hexadecimal
   const real asked;
+  const core::milliseconds guarded_ttl;  // by the options of its lock_manager (D6, D11)
   safety_checker safety{run, host.clock, nodes, op.config()};
   timing_checker timing{run, op.config()};
   corner_finder corners{run, host};

@@ -93,7 +93,8 @@ void traced_platform::on_open(const core::lock_operation& c, std::string_view ke
                                   .base = token.empty()
                                               ? protocol::hexadecimal(c.id())
                                               : std::string(token.substr(0, protocol::base_digits)),
-                                  .asked = run_.now()});
+                                  .asked = run_.now(),
+                                  .guarded_ttl = guarded_ttl_});
   if (token.empty()) return;
   checkers_.safety.allow_leftovers(checkers_.operations.back(), exemption::handed_token);
   for (traced_operation& earlier : checkers_.operations) {

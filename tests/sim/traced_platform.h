@@ -8,6 +8,7 @@
 #include "sim/contention_checker.h"
 #include "sim/invariant_checker.h"
 #include "sim/liveness_checker.h"
+#include "sim/valid_until_checker.h"
 
 namespace redlock::sim {
 
@@ -15,19 +16,26 @@ struct checkers {
   checkers(run_state& run, layout& of)
       : nodes(of),
         safety(run, nodes.servers(), operations),
+        valid_until(run),
         liveness(run, nodes, operations),
         contention(run, nodes.servers(), operations) {}
   layout& nodes;
   operation_list operations;
   invariant_checker safety;
+  valid_until_checker valid_until;
   liveness_checker liveness;
   contention_checker contention;
 };
 
 class traced_platform final : public detail::virtual_platform, private client::operation_tracer {
  public:
-  traced_platform(run_state& run, machine& host, node_list nodes, checkers& all)
-      : run_(run), host_(host), nodes_(std::move(nodes)), checkers_(all) {}
+  traced_platform(run_state& run, machine& host, node_list nodes, core::milliseconds guarded_ttl,
+                  checkers& all)
+      : run_(run),
+        host_(host),
+        nodes_(std::move(nodes)),
+        guarded_ttl_(guarded_ttl),
+        checkers_(all) {}
 
   std::unique_ptr<platform::virtual_loop> make_loop(const options& /*o*/) override {
     return host_.make_loop();
@@ -58,6 +66,7 @@ class traced_platform final : public detail::virtual_platform, private client::o
   run_state& run_;
   machine& host_;
   const node_list nodes_;
+  const core::milliseconds guarded_ttl_;
   checkers& checkers_;
   core::node_set guarded_;  // as last seen
 };

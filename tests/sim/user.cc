@@ -6,14 +6,17 @@
 
 namespace redlock::sim {
 
-user::user(run_state& run, machine& host, workload& work, invariant_checker& checker)
-    : run_(run), host_(host), work_(work), checker_(checker) {
+user::user(run_state& run, machine& host, workload& work, invariant_checker& checker,
+           valid_until_checker& holders)
+    : run_(run), host_(host), work_(work), checker_(checker), holders_(holders) {
   const ns connected = run.profile.fresh == 0 ? 4 * run.profile.delay_max() : 0;
   host.at(connected + 1 + run.random.upto(run.profile.spread_us * us), [this] { begin(); });
 }
 
 void user::check() {
-  if (lease_ && host_.is_running()) checker_.check_lease(host_, *lease_, kind_);
+  if (!lease_ || !host_.is_running()) return;
+  checker_.check_lease(host_, *lease_, kind_);
+  holders_.on_look(*lease_);
 }
 
 template <class T>
@@ -59,12 +62,14 @@ void user::begin() {
 ns user::draw_pause(ns longest) {
   const ns pause = run_.random.upto(longest);
   if (run_.profile.persistent == 0) return pause;
-  return std::min(pause, std::max(run_.profile.chaos_ms * ms - run_.now(), 10 * ms));
+  const ns afterwards = (run_.profile.is_covered() ? 500 : 10) * ms;
+  return std::min(pause, std::max(run_.profile.chaos_ms * ms - run_.now(), afterwards));
 }
 
 // A stale token is tried again after a failure.
 void user::adopt(const std::string& token, lock_options o, bool is_stale) {
   o.fenced = false;
+  o.ttl = std::min<nanoseconds>(o.ttl, work_.max_ttl);
   await({.kind = call_kind::adopt, .options = o, .token = token},
         work_.locks().adopt_async(lock_keys[0], token, o), is_stale);
 }
@@ -88,6 +93,7 @@ void user::note_release(const std::string& token) {
 void user::acquire(lock_options o) {
   const fault_profile& p = run_.profile;
   chance& random = run_.random;
+  o.ttl = std::min<nanoseconds>(o.ttl, work_.max_ttl);
   if (random.of_1000(p.short_waits)) o.wait = nanoseconds{random.upto(5 * p.node_timeout_ms * ms)};
   if (random.of_1000(p.sets))
     return await({.is_set = true, .options = o},
@@ -115,6 +121,7 @@ void user::acquire(lock_options o) {
 
 void user::await(public_call asked, operation<lease> op, bool is_stale) {
   is_waiting_ = true;
+  max_ttl_ = work_.max_ttl;
   // A re-entry shares the expiry of an earlier lease.
   if (!asked.has_owner)
     asked.lasts_until = host_.local_time() + work_.contract.validity_of(asked.options.ttl);
@@ -128,6 +135,7 @@ void user::await(public_call asked, operation<lease> op, bool is_stale) {
     acquired_by_ = &begun;
     rounds_since_.clear();
     lease_ = std::move(*r);
+    holders_.on_grant(host_, begun.manager, *lease_, kind_);
     if (lease_->resources().size() > 1) run_.seen.saw(sharing::sets);
     // With a stop token, a lost lease is released only after the signal (N5).
     if (run_.random.of_1000(700)) static_cast<void>(lease_->stop_token());
@@ -140,7 +148,7 @@ void user::act() {
   if (run_.random.of_1000(20))
     call({.kind = call_kind::inspect}, work_.locks().inspect_async(lock_keys[0]));
   // Some worlds can grant nothing, for example because a round trip outlasts the validity.
-  const bool is_late = run_.now() > (p.chaos_ms + 20'000) * ms;
+  const bool is_late = run_.now() > p.recovers_by() + 5'000 * ms;
   const knob_value cancels = p.wait_ms < 0 ? p.cancels / 3 : p.cancels;
   if (is_waiting_ && (is_late || (!is_last_ && run_.random.of_1000(cancels))))
     cancel_.request_stop();
@@ -191,16 +199,21 @@ void user::use_lease() {
   chance& random = run_.random;
   if (lease_->held() && random.of_1000(300)) {
     if (run_.profile.renews != 0 || random.of_1000(500)) return renew({});
-    const ns longest = nanoseconds{run_.profile.longest_ttl()}.count();
+    const ns longest = nanoseconds{max_ttl_}.count();
     if (random.of_1000(300)) renew({});
     renew(nanoseconds{random.of_1000(500) ? longest : 1 + random.upto(longest - 1)});
     if (random.of_1000(300)) renew({});
     return;
   }
-  if (lease_->held() && random.of_1000(300)) return;
-  if (lease_->resource() == lock_keys[0] && random.of_1000(run_.profile.hand_over)) {
+  if (random.of_1000(lease_->held() ? 300 : run_.profile.keeps_lost)) return;
+  holders_.on_let_go(*lease_);
+  // Keys that stay would keep each of the remaining users waiting for a TTL.
+  const bool may_leave_keys = !run_.profile.is_covered() || !run_.is_calm;
+  if (may_leave_keys && lease_->resource() == lock_keys[0] &&
+      random.of_1000(run_.profile.hand_over)) {
     if (random.of_1000(200)) {
-      const nanoseconds delay{ms + random.upto(3 * run_.profile.ttl_ms * ms)};
+      const knob_value ttls = run_.profile.is_covered() ? 1 : 3;  // see recovers_by()
+      const nanoseconds delay{ms + random.upto(ttls * run_.profile.ttl_ms * ms)};
       public_call asked = about_lease(call_kind::release_after);
       asked.is_invalid = asked.is_set || kind_.mode != core::lock_mode::exclusive ||
                          delay > std::chrono::days{365};

@@ -13,6 +13,7 @@
 #include "redlock/lock_manager.h"
 #include "sim/contract_checker.h"
 #include "sim/invariant_checker.h"
+#include "sim/valid_until_checker.h"
 
 namespace redlock::sim {
 
@@ -30,12 +31,14 @@ struct workload {
   knob_value locks_left = 0;
   loose_tokens& tokens;
   contract_checker& contract;
-  bool is_short_lived = false;  // each acquire has a new lock_manager, as with the tool
+  bool is_short_lived = false;    // each acquire has a new lock_manager, as with the tool
+  core::milliseconds max_ttl{0};  // of the present lock_manager
 };
 
 class user {
  public:
-  user(run_state& run, machine& host, workload& work, invariant_checker& checker);
+  user(run_state& run, machine& host, workload& work, invariant_checker& checker,
+       valid_until_checker& holders);
 
   [[nodiscard]] bool is_done() const noexcept { return is_done_ && calls_ == 0; }
   void check();  // before time passes
@@ -59,7 +62,9 @@ class user {
   machine& host_;
   workload& work_;
   invariant_checker& checker_;
+  valid_until_checker& holders_;
   lock_kind kind_;
+  core::milliseconds max_ttl_{0};  // of the lease's lock_manager
   std::stop_source cancel_;
   std::optional<lease> lease_;
   const public_call* acquired_by_ = nullptr;

@@ -58,6 +58,7 @@ class world {
     }
     for (const service& s : services_) s.check_at_rest();
     run_.seen.saw_world(run_.events);
+    if (run_.profile.is_covered()) run_.seen.saw_covered_world();
   }
 
  private:

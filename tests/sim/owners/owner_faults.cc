@@ -8,8 +8,9 @@ server* owner_faults::fail_over(replicated_set& set, std::size_t shard) {
   server* const heir = set.fail_over(shard);
   if (heir == nullptr) return nullptr;
   run_.note([&] { return "server " + std::to_string(heir->id) + " is promoted"; });
-  // The promise does not cover a master that becomes a replica and a master again unnoticed.
-  if (heir->forgot == run_.now()) {
+  // The promise does not cover a master that becomes a replica and a master again unnoticed. In a
+  // covered world that takes a second, and only Sentinel closes the connections.
+  if (heir->forgot == run_.now() && !(run_.profile.is_covered() && set.is_cluster())) {
     for (const machine& m : machines_) m.paths[heir->id].sever_all();
   }
   return heir;

@@ -8,6 +8,12 @@
 #include "protocol/stored_format.h"
 
 namespace redlock::sim {
+namespace {
+
+// The promise needs this long between the end of a master's role and its return.
+constexpr ns return_delay = 1'000 * ms;
+
+}  // namespace
 
 replicated_set::replicated_set(run_state& run, server_list& servers, std::size_t votes,
                                core::node_id first_vote, const server::script_observer& on_script)
@@ -104,6 +110,19 @@ bool replicated_set::is_settled() const {
          });
 }
 
+bool replicated_set::is_ready_for_change() const {
+  if (migrating_ || (sentinels_ && sentinels_->agreed_since() > run_.now())) return false;
+  return std::ranges::all_of(members_,
+                             [this](const member& m) { return m.view + 1 == history_.size(); });
+}
+
+bool replicated_set::has_heir(const server& s) const {
+  if (std::ranges::count(masters_with_slots(history_.back()), index_of(s)) == 0) return false;
+  const member& heir = members_[index_of(s) ^ 1U];
+  return std::max({heir.promotable_from, heir.host.down, heir.host.stopped, heir.host.loads}) <=
+         run_.now();
+}
+
 void replicated_set::write_old_markers() {
   const configuration& c = history_.back();
   for (std::size_t slot = 0; slot < (is_cluster() ? slots_.size() : 1); ++slot) {
@@ -174,13 +193,27 @@ void replicated_set::maintain(std::size_t shard) {
   if (sentinels_) return run_.random.of_1000(500) ? sentinels_->reset() : sentinels_->raise_epoch();
   if (migrating_) return;
   migrating_ = draw_slot();
-  run_.at(run_.now() + run_.random.upto(run_.profile.ttl_ms * ms),
-          [this] { move_slots(*std::exchange(migrating_, std::nullopt)); });
+  run_.at(run_.now() + run_.random.upto(run_.profile.ttl_ms * ms), [this] {
+    const std::size_t slot = *std::exchange(migrating_, std::nullopt);
+    if (auto next = draw_move(slot)) move_slots(slot, *std::move(next));
+  });
+}
+
+void replicated_set::migrate() {
+  const std::size_t slot = draw_slot();
+  const std::optional<configuration> next = draw_move(slot);
+  if (!next) return;
+  migrating_ = slot;
+  const real end = run_.now() + run_.random.upto(run_.profile.ttl_ms * ms / 4);
+  run_.at(std::min(end, run_.profile.chaos_ms * ms), [this, slot, next = *next] {
+    migrating_.reset();
+    move_slots(slot, next);
+  });
 }
 
 // The receiver raises its epoch, unless that is the highest.
-void replicated_set::move_slots(std::size_t slot) {
-  const configuration before = history_.back();
+std::optional<replicated_set::configuration> replicated_set::draw_move(std::size_t slot) {
+  const configuration& before = history_.back();
   configuration next = before;
   const std::size_t from = before.shard_of.at(slot);
   const auto to = static_cast<std::size_t>(run_.random.upto(std::ssize(next.masters) - 1));
@@ -189,10 +222,19 @@ void replicated_set::move_slots(std::size_t slot) {
     if (one == slot || (moves_all && before.shard_of.at(one) == from)) next.shard_of.at(one) = to;
   }
   if (next.masters[to].epoch < highest_epoch()) next.masters[to].epoch = highest_epoch() + 1;
-  if (from == to || run_.is_calm || !keeps_lists_close(next)) return;
+  if (from == to || run_.is_calm || !keeps_lists_close(next)) return {};
   // The promise does not cover a master that takes over again before clients know that it lost.
-  if (members_[index_of(to, next)].imports_from > run_.now()) return;
-  members_[index_of(from, next)].imports_from = run_.now() + window();
+  if (members_[index_of(to, next)].imports_from > run_.now()) return {};
+  return next;
+}
+
+void replicated_set::move_slots(std::size_t slot, configuration next) {
+  const configuration before = history_.back();
+  const std::size_t from = before.shard_of.at(slot);
+  const std::size_t to = next.shard_of.at(slot);
+  members_[index_of(from, next)].imports_from =
+      run_.now() + (run_.profile.is_covered() ? return_delay : window());
+  run_.seen.saw(fault::slots_moved);
   run_.note(
       [&] { return "shard " + std::to_string(from) + " gives slots to " + std::to_string(to); });
   if (masters_with_slots(next) != masters_with_slots(before)) run_.seen.saw(fault::other_shards);
@@ -244,8 +286,9 @@ void replicated_set::learn(std::size_t i, std::size_t version) {
   const configuration& c = history_[m.view];
   if (i / 2 >= c.masters.size()) return;  // a Sentinel
   const bool is_replica = index_of(i / 2, c) != i;
-  if (std::exchange(m.is_replica, is_replica) != is_replica)
-    m.host.demote(is_replica ? no_time : 0);
+  if (std::exchange(m.is_replica, is_replica) == is_replica) return;
+  m.host.demote(is_replica ? no_time : 0);
+  m.promotable_from = run_.now() + return_delay;
 }
 
 }  // namespace redlock::sim

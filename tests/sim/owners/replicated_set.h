@@ -36,6 +36,12 @@ class replicated_set {
   }
   [[nodiscard]] server& master_of(std::size_t shard) const;
   [[nodiscard]] bool is_replica(const server& s) const { return members_[index_of(s)].is_replica; }
+  [[nodiscard]] bool is_sentinel(const server& s) const { return sentinels_ && index_of(s) >= 2; }
+  // True if a failover or migration would not overlap the last one: every witness has seen its
+  // result, and its old master has rejoined.
+  [[nodiscard]] bool is_ready_for_change() const;
+  // True for a master with slots whose replica is running, and has been a replica for a second.
+  [[nodiscard]] bool has_heir(const server& s) const;
   // True if all servers have known the latest configuration for a witness window.
   [[nodiscard]] bool is_settled() const;
 
@@ -48,6 +54,8 @@ class replicated_set {
   // Does something that loses no key: gives a master a first replica, moves slots to another shard,
   // or resets the Sentinels or their epoch.
   void maintain(std::size_t shard);
+  // Starts a migration that will complete, if there is one to make. REQUIRES: a cluster.
+  void migrate();
   // The replica's copy of the keys stays as it is now, until the next call.
   void replicate(std::size_t shard) { lagging_.at(shard) = master_of(shard).keys(); }
   void on_restarted(const server& s);
@@ -71,6 +79,7 @@ class replicated_set {
     real frozen_until = 0;
     real imports_from = 0;  // it takes no slot before then
     bool is_replica = false;
+    real promotable_from = 0;
   };
 
   [[nodiscard]] std::size_t index_of(std::size_t shard, const configuration& c) const noexcept {
@@ -91,7 +100,9 @@ class replicated_set {
   [[nodiscard]] std::uint64_t highest_epoch() const;
   void publish(configuration next);
   void learn(std::size_t i, std::size_t version);
-  void move_slots(std::size_t slot);
+  // Returns nothing if the drawn receiver cannot take the slot.
+  [[nodiscard]] std::optional<configuration> draw_move(std::size_t slot);
+  void move_slots(std::size_t slot, configuration next);
 
   [[nodiscard]] std::optional<testing::resp_value> answer(std::size_t i,
                                                           testing::command_words words);

@@ -64,6 +64,7 @@ void sentinel_group::fail_over(std::size_t master) {
   std::iter_swap(able.begin(), able.begin() + run_.random.upto(std::ssize(able) - 1));
   for (sentinel* const s : able) {
     const bool is_first = s == able.front();
+    if (!is_first && run_.profile.is_covered()) break;  // the failovers would overlap
     if (!is_first && (run_.profile.failover_ms == 0 || !run_.random.of_1000(150))) continue;
     // A further leader takes a later epoch only if it has heard of the first one's.
     if (!is_first && run_.random.of_1000(500)) ++latest_.epoch;

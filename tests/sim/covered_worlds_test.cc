@@ -1,0 +1,116 @@
+// Shows that the covered worlds have exactly the events that the promise lists, are many enough,
+// and allow no exemption.
+
+#include "sim/covered_worlds.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <string>
+
+#include "sim/shrink.h"
+#include "sim/test_worlds.h"
+#include "sim/world.h"
+
+namespace redlock::sim {
+namespace {
+
+// Returns the first violation in a covered world with these knobs and no others.
+std::string first_violation_in(const std::string& knobs_to_turn) {
+  const fault_profile world =
+      turned({},
+             "covered=1 persistent=1 restart_guard=1 clock_guard=1 ttl_ms=10000 "
+             "node_timeout_ms=500 wait_ms=-1 cancels=0 delay_us=1000 " +
+                 knobs_to_turn);
+  for (std::uint64_t seed = 1; seed <= seeds / 10; ++seed) {
+    if (const auto found = run_world(world, seed)) return found->broken.what;
+  }
+  return "none";
+}
+
+TEST(covered_worlds, are_a_quarter_of_any_four_consecutive_seeds) {
+  // The stages start at 1 and 201, and at a multiple of 1000 that depends on the commit.
+  for (const std::uint64_t base : {std::uint64_t{1}, std::uint64_t{0xffff'ffff'ffff} * 1000}) {
+    for (std::uint64_t first = base; first < base + seeds; ++first) {
+      const std::array four{first, first + 1, first + 2, first + 3};
+      ASSERT_TRUE(std::ranges::any_of(four, [](std::uint64_t seed) {
+        return fault_profile::drawn(seed).is_covered();
+      })) << first;
+    }
+  }
+}
+
+TEST(covered_worlds, obey_the_conditions) {
+  for (std::uint64_t seed = 1; seed <= 10 * seeds; ++seed) {
+    ASSERT_EQ(broken_condition(draw_covered_world(seed)), "") << seed;
+  }
+}
+
+TEST(covered_worlds, are_known_to_break_a_condition_with_any_of_these_knobs) {
+  const fault_profile sound = turned({}, "covered=1 restart_guard=1 clock_guard=1 ttl_ms=10000");
+  ASSERT_EQ(broken_condition(sound), "");
+  for (const char* const knobs_to_turn :
+       {"restart_guard=0", "ttl_ms=9999", "attempt_limit_ms=100", "clock_ppm=5000",
+        "clock_spread_ms=1001", "clock_forward=1", "durable=1 amnesia=1", "hand_over=1 no_info=1",
+        "stale_tokens=1", "fenced=1 permit_claims=1", "swap_nodes=1", "hasty_rollouts=1"}) {
+    EXPECT_NE(broken_condition(turned(sound, knobs_to_turn)), "") << knobs_to_turn;
+  }
+}
+
+using covered_worlds_of_a_topology = ::testing::TestWithParam<deployment_kind>;
+
+TEST_P(covered_worlds_of_a_topology, have_every_listed_event_and_no_other) {
+  std::set<fault> listed;
+  for (const listed_event& event : listed_events(GetParam())) {
+    listed.insert(event.faults.begin(), event.faults.end());
+  }
+  coverage seen;
+  const auto has_occurred = [&seen](fault f) { return seen.of(f) > 0; };
+  for (std::uint64_t seed = 1; seed <= seeds && !std::ranges::all_of(listed, has_occurred);
+       ++seed) {
+    const fault_profile world = fault_profile::drawn(seed);
+    if (!world.is_covered() || world.deployment() != GetParam()) continue;
+    const auto found = simulate(world, seed, seen).found;
+    ASSERT_FALSE(found) << "seed " << seed << ": " << found->broken.what;
+  }
+
+  for (std::size_t i = 0; i < fault_words.size(); ++i) {
+    const auto f = static_cast<fault>(i);
+    EXPECT_EQ(has_occurred(f), listed.contains(f)) << fault_words.at(i);
+  }
+  for (const check c : promise_checks) EXPECT_GT(seen.judged_if_covered(c), 0U);
+}
+
+INSTANTIATE_TEST_SUITE_P(sim, covered_worlds_of_a_topology,
+                         ::testing::Values(deployment_kind::standalone, deployment_kind::one_group,
+                                           deployment_kind::whole_cluster));
+
+TEST(a_covered_world, fails_if_it_exempts_a_case_of_the_promise) {
+  for (const check c : promise_checks) {
+    for (const bool is_covered : {false, true}) {
+      coverage seen;
+      run_state run{{.covered = is_covered ? 1 : 0}, 1, chance(1), seen, history()};
+
+      EXPECT_TRUE(run.skips(c, exemption::lost_keys, true));
+
+      EXPECT_EQ(run.verdict.has_value(), is_covered);
+    }
+  }
+}
+
+TEST(a_covered_world, fails_if_its_faults_would_excuse_a_fence) {
+  EXPECT_EQ(first_violation_in("fenced=1 clock_back=1"),
+            "a covered world exempts a case of fence_order");
+}
+
+// Two rollouts lead from the list A to the list B, which knows nothing of A's holders and fences.
+TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_crashed_clients) {
+  EXPECT_EQ(first_violation_in("hasty_rollouts=1 rollouts=4 clients=3 chaos_ms=20000 renews=1 "
+                               "hold_ms=8000 fault_gap_ms=2000 crash_client=1"),
+            "a rival gets the lock before a holder's last valid_until");
+}
+
+}  // namespace
+}  // namespace redlock::sim
