@@ -104,6 +104,7 @@ void draw_covered_faults(fault_profile& w, chance& c) {
   draw_weights({&w.stop_node}, 600, 10, c);
   draw_weights({&w.crash_node, &w.replace_server}, w.durable != 0 ? 800 : 300, 5, c);
   if (w.durable == 0) draw_weights({&w.amnesia}, 700, 10, c);
+  if (w.durable == 0 && c.of_1000(200)) w.disown = 500;
   w.snapshots = c.of_1000(500) ? 600 : 0;
   w.slow_loads = c.of_1000(500) ? 500 : 0;
   if (w.is_standalone()) return;
@@ -134,7 +135,7 @@ void draw_disowned_leases(fault_profile& w, chance& c) {
   w.down_ms = 300;
   w.out_of_memory = 6;
   w.block = c.upto(1);
-  w.amnesia = 1;
+  w.disown = 1'000;
 }
 
 // The servers lose their counters soon after a pause has made the samples of their clocks slow
@@ -238,7 +239,8 @@ std::string_view broken_condition(const fault_profile& p) {
   if (p.clock_spread_ms > clock_agreement_ms || p.clock_forward + p.clock_back != 0) {
     return "the servers' clocks agree, and do not step";
   }
-  if (p.durable != 0 && p.amnesia + p.failover != 0) return "a durable server keeps its files";
+  if (p.durable != 0 && p.amnesia + p.disown + p.failover != 0)
+    return "a durable server keeps its files";
   if (p.hand_over != 0 && p.no_info != 0) return "adopt() has INFO";
   if (p.stale_tokens != 0) return "no released token is adopted";
   if (p.fenced != 0 && p.permit_claims != 0) return "every holder is fenced";

@@ -85,6 +85,10 @@ void fault_injector::schedule_next() {
 }
 
 void fault_injector::on_script(const server& on, const script_run& script) {
+  using enum protocol::script;
+  const bool renews =
+      script.what == renew || script.what == renew_fenced || script.what == renew_entry;
+  if (renews && !script.has_set_key) disown(script);
   if (!script.has_set_key || run_.profile.aimed == 0) return;
   const auto voter = std::ranges::find_if(checkers_.operations, [&](const traced_operation& c) {
     return script.token.starts_with(c.base) && c.op.where() != traced_operation::state::ended;
@@ -119,6 +123,23 @@ void fault_injector::thin_out_quorum(core::node_id id, std::size_t client) {
   const real end = fault_end(4 * run_.profile.ttl_ms * ms);
   paths[static_cast<std::size_t>(run_.random.upto(std::ssize(paths) - 1))].blocked_out = end;
   paths[id].blocked_out = end;
+}
+
+// The lease lacks one key already, and loses another that its quorum may need.
+void fault_injector::disown(const script_run& renewal) {
+  const fault_profile& p = run_.profile;
+  if (run_.now() < disowns_from_ || !run_.strikes(fault::aimed, p.disown)) return;
+  const auto keeper = std::ranges::find_if(servers_, [&renewal](const server& s) {
+    return std::ranges::count(s.holders(renewal.key), renewal.token, &stored_holder::token) > 0;
+  });
+  if (keeper == servers_.end()) return;
+  disowns_from_ = run_.now() + p.guard_length();
+  run_.at(run_.now() + 3 * p.delay_max(), [this, &s = *keeper] {
+    if (run_.is_calm) return;
+    run_.seen.saw(fault::amnesia);
+    run_.note([&] { return "FAULT amnesia, aimed at a key on server " + std::to_string(s.id); });
+    afflict_server(fault::amnesia, s, fault_end(run_.profile.down_ms * ms));
+  });
 }
 
 real fault_injector::fault_end(ns longest) {

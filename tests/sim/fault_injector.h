@@ -22,6 +22,7 @@ class fault_injector {
   void schedule_next();
   void hit_voting_node(core::node_id id, std::size_t client);
   void thin_out_quorum(core::node_id id, std::size_t client);
+  void disown(const script_run& renewal);
   [[nodiscard]] real fault_end(ns longest);
   void strike(server& s, std::size_t client, ns longest);
   [[nodiscard]] bool is_allowed(fault f, const server& s, std::size_t client);
@@ -46,7 +47,8 @@ class fault_injector {
   std::deque<service>& services_;
   checkers& checkers_;
   owner_faults owners_{run_, servers_, machines_};
-  real passed_at_ = 0;          // when the latest fault and its guard will be over
+  real passed_at_ = 0;  // when the latest fault and its guard will be over
+  real disowns_from_ = 0;
   server* stepping_ = nullptr;  // the only member of a deployment whose clock steps forward
 };
 

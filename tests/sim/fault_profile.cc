@@ -164,6 +164,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(hasty_rollouts),
     REDLOCK_SIM_KNOB(down_ms),
     REDLOCK_SIM_KNOB(in_turn),
+    REDLOCK_SIM_KNOB(disown),
 };
 
 #undef REDLOCK_SIM_KNOB

@@ -149,6 +149,8 @@ struct fault_profile {
   knob_value lose_queue = 0;  // of one node
   // Of 1000 votes, those whose node gets one of these faults while the round's other requests wait.
   knob_value aimed = 0;
+  // Of 1000 renewals that find no key, those after which a server that has it forgets it (amnesia).
+  knob_value disown = 0;
   knob_value widespread = 0;  // of 1000 faults of a server, those that hit most others too
   knob_value slow_loads = 0;  // of 1000 restarts, those after which the server replies LOADING
 
@@ -262,7 +264,7 @@ struct fault_profile {
   // Whether guards see all restarts with a loss, and all steps.
   [[nodiscard]] bool notices_restarts() const noexcept {
     // A durable node that was promoted, and is restarted before anybody has met it, has its vote.
-    const bool rightly_durable = amnesia == 0 && (failover == 0 || crash_node == 0);
+    const bool rightly_durable = amnesia + disown == 0 && (failover == 0 || crash_node == 0);
     return restart_guard != 0 && (durable == 0 || rightly_durable);
   }
   [[nodiscard]] bool notices_steps() const noexcept {
@@ -272,7 +274,7 @@ struct fault_profile {
     return clock_guard != 0 && clock_back == 0 && has_measure;
   }
   [[nodiscard]] bool loses_unnoticed() const noexcept {
-    const bool forgets = amnesia + failover + replace_server > 0 && !notices_restarts();
+    const bool forgets = amnesia + disown + failover + replace_server > 0 && !notices_restarts();
     const bool notices_flushes = !is_standalone() && notices_restarts();  // V5
     return forgets || (flush_all > 0 && !notices_flushes) || lose_key + overwrite > 0;
   }
@@ -286,7 +288,7 @@ struct fault_profile {
   // Whether a key stands for as long as it should, so that a holder always has a quorum of them.
   [[nodiscard]] bool keys_stand() const noexcept {
     const bool guarded = restart_guard + clock_guard > 0;
-    const bool calm = amnesia + failover + replace_server + clock_forward == 0 &&
+    const bool calm = amnesia + disown + failover + replace_server + clock_forward == 0 &&
                       (is_standalone() || (!changes_masters() && flush_all == 0));
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
