@@ -202,6 +202,12 @@ std::vector<listed_event> listed_events(deployment_kind topology) {
   return events;
 }
 
+bool is_listed(fault f, deployment_kind topology) {
+  return std::ranges::any_of(listed_events(topology), [f](const listed_event& event) {
+    return std::ranges::count(event.faults, f) > 0;
+  });
+}
+
 fault_profile draw_covered_world(std::uint64_t seed) {
   chance c(seed ^ 0xc07e'4edU);
   fault_profile w{.covered = 1, .persistent = 1, .restart_guard = 1, .clock_guard = 1};

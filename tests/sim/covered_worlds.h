@@ -24,6 +24,7 @@ struct listed_event {
 
 // The events of the topology.
 [[nodiscard]] std::vector<listed_event> listed_events(deployment_kind topology);
+[[nodiscard]] bool is_listed(fault f, deployment_kind topology);
 
 [[nodiscard]] fault_profile draw_covered_world(std::uint64_t seed);
 

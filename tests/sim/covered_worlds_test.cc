@@ -100,6 +100,11 @@ TEST(a_covered_world, fails_if_it_exempts_a_case_of_the_promise) {
   }
 }
 
+TEST(a_covered_world, fails_if_it_has_a_fault_that_the_promise_does_not_list) {
+  EXPECT_EQ(first_violation_in("fault_gap_ms=100 flush_scripts=1"),
+            "the promise does not list flush_scripts");
+}
+
 TEST(a_covered_world, fails_if_its_faults_would_excuse_a_fence) {
   EXPECT_EQ(first_violation_in("fenced=1 clock_back=1"),
             "a covered world exempts a case of fence_order");

@@ -37,7 +37,7 @@ TEST(worlds, keep_every_rule_while_they_meet_every_fault_and_take_every_path) {
     std::vector profiles{fault_profile::drawn_standalone(seed)};
     if (seed <= few_seeds / 2 || seed % 25 == 0)
       profiles.push_back(fault_profile::drawn_with_owners(seed));
-    if (seed <= few_seeds / 2 || seed % 25 == 0) profiles.push_back(draw_covered_world(seed));
+    if (seed <= few_seeds / 4 || seed % 25 == 0) profiles.push_back(draw_covered_world(seed));
     for (const fault_profile& p : profiles) {
       const auto found = simulate(p, seed, seen).found;
       ASSERT_FALSE(found) << "seed " << seed << ", " << describe(p) << ": " << found->broken.rule

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "short_guards/short_guards.h"
+#include "sim/covered_worlds.h"
 #include "sim/fault_injector.h"
 #include "sim/rollout.h"
 
@@ -87,6 +88,18 @@ class world {
   rollout rollout_{run_, services_, layout_.votes()};
 };
 
+// `before`: the counts at the start of the world.
+std::optional<violation> unlisted_fault(const run_state& run, const coverage& before) {
+  for (std::size_t i = 0; i < fault_words.size(); ++i) {
+    const auto f = static_cast<fault>(i);
+    if (run.seen.of(f) == before.of(f) || is_listed(f, run.profile.deployment())) continue;
+    return violation{{"covered", "the promise does not list " + std::string(fault_words.at(i))},
+                     run.now(),
+                     run.events};
+  }
+  return {};
+}
+
 }  // namespace
 
 run_outcome simulate(const fault_profile& p, std::uint64_t seed, coverage& seen,
@@ -95,7 +108,9 @@ run_outcome simulate(const fault_profile& p, std::uint64_t seed, coverage& seen,
   detail::shorten_ttl_limit(std::chrono::milliseconds{1});
   run_state run{p.fitted_to_topology(), seed, chance(seed ^ 0xfeedU), seen,
                 history(std::move(print))};
+  const coverage before = seen;
   world(run).run();
+  if (p.is_covered() && !run.verdict) run.verdict = unlisted_fault(run, before);
   return {run.verdict, run.log.hash()};
 }
 
