@@ -28,12 +28,24 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
   }
 }
 
+// W6: after 2 s behind one holder, a waiter pauses for an eighth of that time, and at most 2 s. A
+// waiter whose join has failed pauses as if the reply were missing, for up to a node timeout.
+void liveness_checker::on_join_reply(traced_operation& c, answer a) const {
+  constexpr ns idle = 2'000 * ms;
+  const ns same_holder = run_.now() - std::max(c.asked, granted_at_.at(c.key));
+  const ns pause = a == answer::error                            ? c.config().node_timeout.count()
+                   : a == answer::refused && same_holder >= idle ? std::min(same_holder / 8, idle)
+                                                                 : 0;
+  c.dozes_until = run_.now() + pause - poll_interval_max;
+}
+
 void liveness_checker::on_input(const traced_operation& c, core::event told) {
   const bool is_abandoned = c.was == traced_operation::state::held && c.op.where() != c.was;
   if (is_abandoned && core::is_writer(c.kind.mode)) sharing_since_ = run_.now();
   if (told == core::event::lost) has_expired_ = true;
   if (told != core::event::acquired) return;
   free_since_.at(c.key) = no_time;
+  granted_at_.at(c.key) = run_.now();
   if (run_.profile.is_orderly() && run_.profile.contended == 0) check_order(c);
 }
 
@@ -91,7 +103,7 @@ void liveness_checker::check_local_queue(const traced_operation& c) {
 
 bool liveness_checker::could_have_it(const traced_operation& c) const {
   if (!c.is_waiting() || c.op.where() == traced_operation::state::queued || !c.host.is_running() ||
-      c.host.is_sick)
+      c.host.is_sick || run_.now() < c.dozes_until)
     return false;
   bool is_held = false;
   bool is_one_semaphore = true;

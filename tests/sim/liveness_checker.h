@@ -15,6 +15,7 @@ class liveness_checker {
 
   void on_script(const server& on, const script_run& script);
   // After each input, while `was` is the state before it.
+  void on_join_reply(traced_operation& c, answer a) const;
   void on_input(const traced_operation& c, core::event told);
   // Before time passes.
   void check();
@@ -32,6 +33,7 @@ class liveness_checker {
   std::array<real, lock_keys.size()> free_since_{no_time, no_time};
   real sharing_since_ = 0;    // since when more readers or permits could come in
   bool has_expired_ = false;  // the last lease was not released in time
+  std::array<real, lock_keys.size()> granted_at_{};
 };
 
 }  // namespace redlock::sim

@@ -48,7 +48,9 @@ void refill_checker::judge_extra(const core::command& cmd, const hold_record& ho
   found.expect(!hold.renew_failed, "N8", "an extra refill after a round that failed");
   const ns until = now + length(cmd.ttl) - drift(length(cmd.ttl));
   found.expect(until >= hold.valid_until - us, "N8", "an extra refill that ends before the lease");
-  found.expect(until <= hold.valid_until + 2 * ms, "N8", "an extra refill that outlasts the lease");
+  // The TTL is rounded up, and its drift is that of a TTL with the longest drift added.
+  const ns excess = ms + (drift(max_ttl_) + ms) / 100 + us;
+  found.expect(until <= hold.valid_until + excess, "N8", "an extra refill that outlasts the lease");
   const bool is_backed = ((hold.confirmed & nodes.up) - to_refill_).size() >= quorum_;
   found.expect(is_backed || hold.capped || !hold.success_confirmed.contains(cmd.node), "N8",
                "refills hide that a quorum may have lost the key");

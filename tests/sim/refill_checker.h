@@ -14,7 +14,7 @@ namespace redlock::sim {
 class refill_checker {
  public:
   explicit refill_checker(const core::lock_config& t) noexcept
-      : nodes_(t.nodes), quorum_(t.quorum) {}
+      : nodes_(t.nodes), quorum_(t.quorum), max_ttl_(length(t.max_ttl)) {}
 
   void on_success(ns now) noexcept;  // of an acquire or a renewal
   void on_reconnected(core::node_id n, ns now) noexcept;
@@ -38,6 +38,7 @@ class refill_checker {
 
   std::size_t nodes_;
   std::size_t quorum_;
+  ns max_ttl_;
   core::node_set refilled_;   // since the success
   core::node_set to_refill_;  // N8: a refill failed there, or it reconnected, since the success
   std::array<ns, nodes_max> refill_by_{};

@@ -54,6 +54,7 @@ struct traced_operation {
   real joined = no_time;        // a queue, for the first time
   real queued_since = no_time;  // on a node that can wake it
   real placed_since = no_time;  // in the lead's queue, without a break
+  real dozes_until = 0;         // the end of a pause that is longer than one between ordinary polls
   std::size_t overtaken = 0;    // since then
   real overtaken_at = 0;
   real joined_readers = -1;   // when a node last admitted it beside another reader

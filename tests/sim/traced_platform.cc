@@ -254,6 +254,7 @@ void traced_platform::pass_on(traced_operation& c, const client::operation_input
       return c.timing.on_reconnected(node, now);
     case kind::on_wakeup:
       run_.seen.saw(queueing_event::told);
+      c.dozes_until = 0;
       return c.timing.on_wakeup(node);
     case kind::on_reply:
       if (!input.is_discounted) return on_reply(c, *input.reply, now);
@@ -280,6 +281,7 @@ void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now
   const core::node_set guarded = c.op.scheduler().nodes().guarded;
   c.timing.on_reply(r, guarded, c.op.scheduler().nodes().reconnecting, now);
   run_.seen.saw(r.to.what, r.answer);
+  if (r.to.what == core::verb::join) checkers_.liveness.on_join_reply(c, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
   // R2's limit: an aimed fault can hold a command back for a TTL, and its reply can be lost.
