@@ -10,6 +10,7 @@ endfunction()
 
 docs_test(cases ${here}/cases_test.sh)
 docs_test(rules ${here}/rules_test.py)
+docs_test(events ${here}/events_test.py)
 docs_test(snippets ${here}/snippets_test.sh)
 docs_test(links ${here}/links_test.sh)
 docs_test(example_testing example_testing)

@@ -54,6 +54,7 @@ enum class check : std::uint8_t {
   call_deadline,
   call_effect,
   node_answer,
+  free_lock,
   overtaking,
 };
 
@@ -96,7 +97,7 @@ inline constexpr auto safety_checks = std::to_array<safety_check>({
     {"valid_until", "promise", "a rival gets the lock before a holder's last valid_until"},
 });
 inline constexpr auto timing_check_words = std::to_array<std::string_view>(
-    {"operation_timing", "call_deadline", "call_effect", "node_answer", "overtaking"});
+    {"operation_timing", "call_deadline", "call_effect", "node_answer", "free_lock", "overtaking"});
 inline constexpr std::size_t check_count = safety_checks.size() + timing_check_words.size();
 static_assert(static_cast<std::size_t>(check::operation_timing) == safety_checks.size());
 static_assert(static_cast<std::size_t>(check::overtaking) + 1 == check_count);
@@ -141,6 +142,8 @@ enum class exemption : std::uint8_t {
   joining_readers,     // E3
   readers_on_a_node,   // they overlap there, but not in their clients
   room_for_both,       // the waiter's part of the lock is reserved
+  idle_pause,          // the waiter has been behind one holder for 2 s, and polls less often (W6)
+  failed_join,         // an error has answered its join, so it waits for its next attempt (W6)
   distant_lead,        // the client has yet to learn of the waiter (W13)
 };
 inline constexpr auto exemption_words = std::to_array<std::string_view>({
@@ -154,7 +157,8 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "late_start",         "late_renewal_write",  "unwritten_renewal",
     "refused_reentry",    "new_master",          "fence_raises",
     "holding_owner",      "joining_readers",     "readers_on_a_node",
-    "room_for_both",      "distant_lead",
+    "room_for_both",      "idle_pause",          "failed_join",
+    "distant_lead",
 });
 static_assert(static_cast<std::size_t>(exemption::distant_lead) + 1 == exemption_words.size());
 

@@ -36,6 +36,7 @@ void liveness_checker::on_join_reply(traced_operation& c, answer a) const {
   const ns pause = a == answer::error                            ? c.config().node_timeout.count()
                    : a == answer::refused && same_holder >= idle ? std::min(same_holder / 8, idle)
                                                                  : 0;
+  c.has_failed_join = a == answer::error;
   c.dozes_until = run_.now() + pause - poll_interval_max;
 }
 
@@ -80,10 +81,14 @@ void liveness_checker::check() {
   if (!run_.is_calm || p.fair == 0 || !p.is_quick() || p.clock_back != 0) return;
   for (std::size_t key = 0; key < lock_keys.size(); ++key) {
     real& since = free_since_.at(key);
-    const bool is_wanted = std::ranges::any_of(
-        operations_, [&](const traced_operation& c) { return c.key == key && could_have_it(c); });
+    const bool is_wanted = std::ranges::any_of(operations_, [&](const traced_operation& c) {
+      const exemption pause = c.has_failed_join ? exemption::failed_join : exemption::idle_pause;
+      return c.key == key && could_have_it(c) &&
+             !run_.exempts(check::free_lock, pause, run_.now() < c.dozes_until);
+    });
     since = is_wanted ? std::min(since, run_.now()) : no_time;
     if (!is_wanted) continue;
+    run_.seen.saw_judged(check::free_lock);
     run_.seen.saw_free(run_.now() - since);
     if (run_.now() - since > 1'000 * ms + 40 * p.zone_us * us)
       run_.violated("W", "it is free, others wait, and nobody gets it");
@@ -103,7 +108,7 @@ void liveness_checker::check_local_queue(const traced_operation& c) {
 
 bool liveness_checker::could_have_it(const traced_operation& c) const {
   if (!c.is_waiting() || c.op.where() == traced_operation::state::queued || !c.host.is_running() ||
-      c.host.is_sick || run_.now() < c.dozes_until)
+      c.host.is_sick)
     return false;
   bool is_held = false;
   bool is_one_semaphore = true;

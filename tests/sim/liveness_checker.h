@@ -14,8 +14,8 @@ class liveness_checker {
       : run_(run), layout_(nodes), servers_(nodes.servers()), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
-  // After each input, while `was` is the state before it.
   void on_join_reply(traced_operation& c, answer a) const;
+  // After each input, while `was` is the state before it.
   void on_input(const traced_operation& c, core::event told);
   // Before time passes.
   void check();

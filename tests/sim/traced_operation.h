@@ -55,7 +55,8 @@ struct traced_operation {
   real queued_since = no_time;  // on a node that can wake it
   real placed_since = no_time;  // in the lead's queue, without a break
   real dozes_until = 0;         // the end of a pause that is longer than one between ordinary polls
-  std::size_t overtaken = 0;    // since then
+  bool has_failed_join = false;  // that pause follows an error
+  std::size_t overtaken = 0;     // since then
   real overtaken_at = 0;
   real joined_readers = -1;   // when a node last admitted it beside another reader
   bool may_overtake = false;  // its owner has held the lock while it waited (E6)
