@@ -120,6 +120,25 @@ TEST(a_lost_lease, is_named_when_it_refuses_its_own_manager) {
   }
 }
 
+TEST(a_lost_lease, of_a_permit_is_named_when_it_refuses_the_next_one) {
+  lossy_world w;
+  lease held = w.locks.acquire("r", {.permits = 1}).value();
+  w.disown(held);
+  const result<lease> refused = w.locks.acquire("r", {.permits = 1});
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().message().find("lost lease"), std::string::npos);
+}
+
+TEST(a_lost_lease, without_keys_is_not_blamed_for_a_rivals_lock) {
+  lossy_world w;
+  const lease held = w.locks.acquire("r").value();
+  w.nodes.lose(held);
+  const lease other = w.rival.acquire("r").value();
+  const result<lease> refused = w.locks.acquire("r");
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().message().find("lost lease"), std::string::npos);
+}
+
 TEST(a_lost_lease, of_an_owner_keeps_its_keys_until_all_its_leases_are_released) {
   lossy_world w;
   lease outer = w.locks.acquire("r", {.owner = "me"}).value();

@@ -72,14 +72,6 @@ core::node_set key_table::others_at(const std::string& key) const {
   return found == others_.end() ? core::node_set{} : found->second;
 }
 
-void key_table::count_lost(const key_state& e, bool enters) {
-  if (enters) {
-    ++lost_[&e];
-  } else if (--lost_[&e] == 0) {
-    lost_.erase(&e);
-  }
-}
-
 std::optional<core::early_attempt> key_table::enter(key_state& e, lock_session& s) {
   const core::lock_mode mode = s.config().mode;
   const bool waits = s.config().wait > core::nanoseconds{0};

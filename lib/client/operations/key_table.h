@@ -66,11 +66,6 @@ class key_table {
   void note_others(const std::string& key, core::node_set at);
   [[nodiscard]] core::node_set others_at(const std::string& key) const;
 
-  // Counts the leases on the key that are lost, but still keep their keys on the nodes (R5). Call
-  // it when a session enters that state, and when it leaves it.
-  void count_lost(const key_state& e, bool enters);
-  [[nodiscard]] bool has_lost(const key_state& e) const { return lost_.contains(&e); }
-
   // Takes a session out of its queue when it stops waiting or releases the lock, so that the next
   // one can move up.
   void leave(key_state& e, lock_session& s, bool held, core::time_point now);
@@ -103,7 +98,6 @@ class key_table {
   std::vector<key_state*> changed_;  // The keys whose queues start_due() must look at.
   // For each key, the nodes on which other processes were last seen waiting.
   std::unordered_map<std::string, core::node_set> others_;
-  std::unordered_map<const key_state*, std::size_t> lost_;  // The counts of count_lost(), if not 0.
 };
 
 }  // namespace redlock::client

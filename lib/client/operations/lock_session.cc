@@ -41,7 +41,7 @@ lock_session::~lock_session() {
   if (!admission.is_idle()) services_.admission.leave(admission, services_.loop.now());
   if (watch_list != nullptr)
     services_.table.watch_nodes(*this, core::lock_operation::interest::none);
-  if (is_lost()) services_.keys.count_lost(key_state_, false);
+  if (is_lost()) services_.lost.erase(base());
   services_.keys.close(key_state_);
   notifier_.observer().on_destroyed();
 }
@@ -130,9 +130,8 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   if (config_->mode == core::lock_mode::shared) {
     wait_coordinator::invite_readers(wait_context());
   }
-  if (is_lost() || before == core::lock_operation::state::lost) {
-    services_.keys.count_lost(key_state_, is_lost());
-  }
+  if (is_lost()) services_.lost.insert(base());
+  if (before == core::lock_operation::state::lost) services_.lost.erase(base());
   if (is_over() && stage_ == stage::active) {
     stage_ = stage::over;
     if (was_held && config_cache::times_holds(*config_)) services_.config.on_holder(key(), {}, now);
@@ -449,8 +448,7 @@ failure lock_session::why_waiting() const {
 }
 
 failure lock_session::failure_for(errc code) const {
-  return report_.explain(code, op_, nodes(), services_.keys.has_lost(key_state_),
-                         services_.loop.now());
+  return report_.explain(code, op_, nodes(), services_.lost, services_.loop.now());
 }
 
 const protocol::call_words& lock_session::on_write(const core::command& c,

@@ -115,6 +115,7 @@ struct session_services {
   command_encoder encoder;
   admission_queue admission;
   key_table keys = {};
+  lost_leases lost = {};
   config_cache config = {};
   core::outbox outbox = {};  // Reused for every input of every session.
 };

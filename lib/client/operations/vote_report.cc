@@ -1,6 +1,7 @@
 #include "client/operations/vote_report.h"
 
 #include "client/operations/session.h"
+#include "protocol/stored_format.h"
 #include "util/text.h"
 
 namespace redlock::client {
@@ -84,11 +85,22 @@ void vote_report::remember(const core::command& c, const protocol::node_reply& r
   if (c.what == core::verb::release && r.text.empty()) return;
   if (said_ == nullptr) said_ = std::make_unique<std::vector<remark>>();
   if (said_->size() <= c.node) said_->resize(c.node + std::size_t{1});
-  (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer};
+  (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer, std::string(r.permit_holder)};
+}
+
+bool vote_report::names_any(const lost_leases& lost, core::node_set refusing) const {
+  if (lost.empty() || said_ == nullptr) return false;
+  for (const core::node_id n : refusing& core::node_set::first(said_->size())) {
+    const remark& said = (*said_)[n];
+    const auto token =
+        protocol::parse_token(said.permit_holder.empty() ? said.text : said.permit_holder);
+    if (token && lost.contains(token->base)) return true;
+  }
+  return false;
 }
 
 failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
-                             bool has_lost_lease, core::time_point now) const {
+                             const lost_leases& lost, core::time_point now) const {
   const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
   if (code == errc::held_by_other && lacks_refusal(op)) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
@@ -149,8 +161,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     }
   }
   if (was_stalled) detail = "it was queued behind other acquires";
-  const bool is_refusal = code == errc::held_by_other || code == errc::no_quorum;
-  if (has_lost_lease && is_refusal && !was_held && !adopts && votes.refused > 0) {
+  if ((code == errc::held_by_other || code == errc::no_quorum) && names_any(lost, b.no())) {
     detail = "a lost lease of this lock_manager still keeps its keys: release or destroy it first";
   }
   if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);

@@ -5,6 +5,7 @@
 #define REDLOCK_LIB_CLIENT_OPERATIONS_VOTE_REPORT_H
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@
 #include "core/lock_operation.h"
 
 namespace redlock::client {
+
+// The token bases of a manager's leases that are lost, but still keep their keys (R5).
+using lost_leases = std::set<core::operation_id>;
 
 // Returns the text for nodes that have timed out under the same limit. `fastest` and `slowest` are
 // the extremes of their measured round trips.
@@ -27,9 +31,8 @@ class vote_report {
   }
 
   // Returns a failure with this code, and with each node's answer in the round that decided it.
-  // `has_lost_lease` is true if a lost lease of this manager still keeps keys of the same lock.
   [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
-                                bool has_lost_lease, core::time_point now) const;
+                                const lost_leases& lost, core::time_point now) const;
 
  private:
   // The parts of one node's last reply that a failure can show.
@@ -37,8 +40,11 @@ class vote_report {
     std::string text;
     core::milliseconds key_left{0};
     redlock::answer answer = answer::yes;
+    std::string permit_holder;
   };
   void remember(const core::command& c, const protocol::node_reply& r);
+  // True if a node in `refusing` has named the token of one of the `lost` leases.
+  [[nodiscard]] bool names_any(const lost_leases& lost, core::node_set refusing) const;
 
   // One remark for each node. It is null until a reply has a text, to keep uncontended locks small.
   std::unique_ptr<std::vector<remark>> said_;
