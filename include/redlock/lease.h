@@ -209,7 +209,8 @@ class [[nodiscard]] REDLOCK_API lease {
   /// - `invalid_argument`: `delay` is out of range, or the lease is on several resources, or is a
   ///   shared lock, a re-entrant lock or a permit. The lease stays held.
   /// - `no_quorum`: too few nodes confirmed. The keys that were extended stay.
-  /// - `lost`: the lease had ended before the call, or too many nodes lack its key.
+  /// - `lost`: the lease had ended before the call, and is released as by release(). Or too many
+  ///   nodes lack its key.
   /// - `not_held`, `shut_down`, `would_deadlock`: as for release().
   result<void> release_after(clock::duration delay);
 

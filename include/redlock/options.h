@@ -298,14 +298,14 @@ struct options {
   /// - for a node that denies INFO, each new connection. Such a node still votes on adoptions;
   /// - behind Sentinel or in a cluster, the time when the first client found the new master.
   ///
-  /// Turn it off only if all nodes keep every write through any crash, or for throw-away nodes.
+  /// The promise (docs/guarantees.md) needs it. Turn it off only for throw-away nodes.
   bool restart_guard = true;
 
   /// If true, a node whose clock jumped forward cannot vote on acquires or adoptions for about a
   /// minute.
   ///
   /// Its keys expired early. Its earlier votes become void, so a lease without a quorum on the
-  /// other nodes is lost at once. Turn it off only if no node's clock is ever stepped.
+  /// other nodes is lost at once. The promise (docs/guarantees.md) needs this guard on.
   bool clock_guard = true;
 
   /// The most that a node's clock may be ahead of most other nodes' clocks.

@@ -226,7 +226,7 @@ redlock_status redlock_lease_renew(redlock_lease* lease, int64_t ttl_ms, char** 
 /// Ends the lease, and waits for a quorum to confirm. The handle must still be freed. Any thread.
 redlock_status redlock_lease_release(redlock_lease* lease, char** message);
 
-/// Frees a lease. If it is held, it is released in the background. Any thread.
+/// Frees a lease. If it is held or lost, its keys are deleted in the background. Any thread.
 void redlock_lease_free(redlock_lease* lease);
 
 /// Creates a candidate or observer of the election `name`. The caller owns it. Any thread.

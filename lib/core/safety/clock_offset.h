@@ -35,9 +35,9 @@ class clock_offset {
   time_point received_ = never;  // When the kept sample arrived; `never` if there is none.
 };
 
-// Returns the offset of the servers' common time. It is never ahead of every server, and a server
-// that most others contradict does not move it. It can be behind by the round trip of the most
-// precise sample.
+// Returns the offset of the servers' common time. It is never ahead of every server, and can be
+// behind by the round trip of the most precise sample. One fast server raises it at most to the
+// median of the upper bounds.
 //
 // `wall` is the offset of the client's wall clock. It only chooses between the two middle servers
 // of an even number, and is the result if `servers` is empty. Reorders `servers`.

@@ -42,7 +42,7 @@ void guard::on_set_up(const handshake_info& server, time_point now) noexcept {
   const time_point born_by = now - server.uptime;
   born_by_ = born_by_ && !server.is_new_process ? std::max(*born_by_, born_by) : born_by;
   // INFO stops showing a promotion when the server restarts or drops its backlog. So promoted_at_
-  // is never cleared, and changes only for a new promotion.
+  // is never cleared, and changes only for a new promotion or a recent record.
   const bool is_new = !promoted_at_ || server.is_new_process || server.is_new_promotion;
   const nanoseconds age = server.record_age.value_or(nanoseconds{0});
   if (server.promoted && is_new) {

@@ -106,8 +106,8 @@ class guard {
   void on_promoted(time_point now) noexcept;
   // The server has a promotion record that is at least `age` old, although INFO shows no promotion.
   void on_record(nanoseconds age, time_point now) noexcept;
-  // Notes that the client has seen the server as a replica. The guard after a promotion then starts
-  // when this client sees the promotion, and not at the time in the promotion record (D7).
+  // Notes that the client has seen the server as a replica. The guard for a promotion that INFO
+  // shows then starts when this client sees it, and not at the time in the promotion record (D7).
   void on_seen_as_replica() noexcept { was_seen_ = true; }
 
   // Compares a clock reading with the earlier ones, and starts a guard after a forward step.

@@ -100,7 +100,8 @@ class lock_fsm {
   // The stop signal of a lost lease has fired. The lease keeps its keys until valid_until, since
   // its work may take that long to stop, and is released then (R5).
   void stop_signalled(time_point now, outbox& out) noexcept;
-  // Releases a lost lease at once, because its holder is done with it. REQUIRES: the lease is lost.
+  // Releases a lost lease at once, for its holder or at release_lost_at(). REQUIRES: the lease is
+  // lost.
   void release_lost(outbox& out) noexcept;
   // Gives up the releases to nodes that are down. REQUIRES: is_over().
   void forget_releases() noexcept;
@@ -134,8 +135,8 @@ class lock_fsm {
   // a yes that must not count into answer::guarded.
   void filter_reply(reply& r, time_point now) noexcept;
   void on_reply(const reply& r, time_point now, outbox& out) noexcept;
-  // Returns the hint of a fenced attempt: the servers' time, which the nodes use as the least value
-  // of the fence. All nodes get the same hint (F1). `read` returns the time in microseconds.
+  // Returns the hint of a fenced attempt: the least value that the nodes may choose as its fence.
+  // `read` supplies it once for all nodes, and is normally the servers' time in microseconds (F1).
   // REQUIRES: the lock is fenced.
   template <class Clock>
   [[nodiscard]] std::uint64_t fence_hint(Clock read) noexcept {

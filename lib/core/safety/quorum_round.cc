@@ -170,11 +170,11 @@ void quorum_round::on_vote(const reply& r) noexcept {
   if (assigns_fence() && votes_.yes().contains(n)) fence_->on_counter(n, r.fence);
 }
 
-// A client that had only slow or old clock samples has sent a hint that is too low. If the nodes
-// have lost their counters, the fence could then be below an earlier one. The samples behind a
-// quorum's votes are better, since none of them took longer than the attempt.
+// A client that had only slow or old clock samples, or too few nodes, has sent a hint that is too
+// low. If the nodes have lost their counters, the fence could then be below an earlier one. The
+// samples behind a quorum's votes are better, since none of them took longer than the attempt.
 //
-// The tolerance is 1 s by default, which is how far the servers' clocks may differ.
+// The tolerance is a fifth of attempt_limit: 1 s, by which the promise lets servers' clocks differ.
 void quorum_round::check_hint(std::uint64_t servers_time, time_point now) noexcept {
   if (kind_ != round_kind::acquire || !has_won()) return;
   const auto micros = [](nanoseconds t) {

@@ -17,8 +17,9 @@ namespace redlock::core {
 // fencing: chooses a fence that is greater than that of every earlier grant (F1, F2).
 //
 // Each node increases its counter when it grants the lock, and returns the new value. The fence is
-// the highest of these values. The fence is valid once the counters of a quorum equal it exactly.
-// Every later quorum includes one of those nodes, and so gets a greater fence.
+// the highest of these values, unless a corrected hint or a set's fence is higher. The fence is
+// valid once the counters of a quorum equal it exactly. Every later quorum includes one of those
+// nodes, and so gets a greater fence.
 class fencing {
  public:
   explicit fencing(std::size_t nodes) : counters_(nodes) {}
@@ -75,7 +76,7 @@ class fencing {
 
  private:
   std::vector<std::uint64_t> counters_;  // Each node's fence counter; 0 if unknown.
-  std::uint64_t value_ = 0;              // The fence: the highest counter so far.
+  std::uint64_t value_ = 0;              // The fence so far.
   std::uint64_t hint_ = 0;               // The hint that this attempt sends to all nodes.
   node_set asked_;                       // The nodes that have yet to answer a raise.
 };

@@ -31,7 +31,7 @@ class role_check {
   void on_failed() noexcept { written_ = answered_; }
 
   // A check has shown a new replication ID, but no promotion. Only the promotion record can tell
-  // whether there was one, so no vote counts until on_record_read() (D7).
+  // whether there was one, so no vote on an acquire or adoption counts until on_record_read() (D7).
   void await_record() noexcept { awaits_record_ = true; }
   void on_record_read() noexcept { awaits_record_ = false; }
   [[nodiscard]] bool awaits_record() const noexcept { return awaits_record_; }
