@@ -144,6 +144,7 @@ enum class exemption : std::uint8_t {
   room_for_both,       // the waiter's part of the lock is reserved
   idle_pause,          // the waiter has been behind one holder for 2 s, and polls less often (W6)
   failed_join,         // an error has answered its join, so it waits for its next attempt (W6)
+  delayed_message,     // a message that was delayed before the faults stopped is still on its way
   distant_lead,        // the client has yet to learn of the waiter (W13)
 };
 inline constexpr auto exemption_words = std::to_array<std::string_view>({
@@ -158,7 +159,7 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "refused_reentry",    "new_master",          "fence_raises",
     "holding_owner",      "joining_readers",     "readers_on_a_node",
     "room_for_both",      "idle_pause",          "failed_join",
-    "distant_lead",
+    "delayed_message",    "distant_lead",
 });
 static_assert(static_cast<std::size_t>(exemption::distant_lead) + 1 == exemption_words.size());
 

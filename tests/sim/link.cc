@@ -83,8 +83,11 @@ void link::finish_connecting() {
 ns link::travel_time() {
   const fault_profile& p = run_.profile;
   const bool is_slow = run_.strikes(fault::delayed, path_.to.slow > run_.now() ? 1000 : p.slow);
-  return path_.latency +
-         run_.random.upto(is_slow ? std::max<knob_value>(p.slow_ms, 50) * ms : p.delay_us * us);
+  const ns time =
+      path_.latency +
+      run_.random.upto(is_slow ? std::max<knob_value>(p.slow_ms, 50) * ms : p.delay_us * us);
+  if (is_slow) path_.delayed_until = std::max(path_.delayed_until, run_.now() + time);
+  return time;
 }
 
 std::size_t link::send(std::string_view bytes) {

@@ -25,6 +25,7 @@ struct path {
   account user = {};
   // The ends of the faults that last. `deaf`: wake-ups are lost.
   real blocked_out = 0, blocked_back = 0, deaf = 0;
+  real delayed_until = 0;    // when the last message that a fault has delayed arrives
   bool has_records = false;  // TLS: a busy server reads only one write in each cycle
   real closed_at = -1;       // when the client last ended a working connection for lock commands
   real last_error = -1;      // when the server last replied with one

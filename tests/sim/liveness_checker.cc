@@ -130,7 +130,8 @@ bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
   std::size_t free = 0;
   for (const core::node_id n : known.up - known.guarded) {
     if (!layout_.is_settled(c.nodes[n])) continue;
-    const server& s = servers_[layout_.master_of(c.key, c.nodes[n])];
+    const std::size_t master = layout_.master_of(c.key, c.nodes[n]);
+    const server& s = servers_[master];
     const auto blocks = [&](const stored_holder& h) {
       using enum stored_holder::role;
       if (h.vote != c.nodes[n] || h.until <= s.local_time()) return false;
@@ -139,7 +140,9 @@ bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
       if (h.until <= s.inherited_until) return true;
       return slot == 0 ? h.as != kept && h.as != flag : h.as != permit || h.slot == slot;
     };
-    if (std::ranges::none_of(s.holders(c.key), blocks)) ++free;
+    if (std::ranges::any_of(s.holders(c.key), blocks)) continue;
+    const bool is_delayed = run_.now() < c.host.paths[master].delayed_until;
+    if (!run_.exempts(check::free_lock, exemption::delayed_message, is_delayed)) ++free;
   }
   return free >= c.config().quorum;
 }
