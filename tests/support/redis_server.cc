@@ -262,7 +262,17 @@ reply redis_server::require(const std::vector<std::string>& words) const {
 }
 
 std::string redis_server::info(const std::string& section, const std::string& field) const {
-  const std::string all = command({"INFO", section}).text;
+  // A Sentinel kills a server's client connections when it changes that server's role.
+  constexpr int tries_max = 3;
+  std::string all;
+  for (int tries = 1;; ++tries) {
+    try {
+      all = command({"INFO", section}).text;
+      break;
+    } catch (const std::runtime_error&) {
+      if (tries == tries_max) throw;
+    }
+  }
   const std::size_t line = all.find('\n' + field + ':');
   if (line == std::string::npos) return {};
   const std::size_t value = line + field.size() + 2;
