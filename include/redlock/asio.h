@@ -4,6 +4,9 @@
 #ifndef REDLOCK_ASIO_H
 #define REDLOCK_ASIO_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <asio/associated_allocator.hpp>
 #include <asio/associated_executor.hpp>
 #include <asio/async_result.hpp>
@@ -136,4 +139,5 @@ inline constexpr detail::asio_adapter<detail::standalone_asio_traits> async{};
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_ASIO_H

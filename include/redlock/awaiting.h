@@ -4,6 +4,10 @@
 #ifndef REDLOCK_AWAITING_H
 #define REDLOCK_AWAITING_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include "redlock/detail/awaiting.h"
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_AWAITING_H

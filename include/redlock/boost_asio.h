@@ -4,6 +4,9 @@
 #ifndef REDLOCK_BOOST_ASIO_H
 #define REDLOCK_BOOST_ASIO_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <boost/asio/associated_allocator.hpp>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
@@ -99,4 +102,5 @@ inline constexpr detail::asio_adapter<detail::boost_asio_traits> async{};
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_BOOST_ASIO_H

@@ -4,6 +4,10 @@
 #ifndef REDLOCK_COMPLETION_H
 #define REDLOCK_COMPLETION_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include "redlock/detail/completion.h"
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_COMPLETION_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_ELECTION_H
 #define REDLOCK_ELECTION_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -199,4 +202,5 @@ class REDLOCK_API election {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_ELECTION_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_EVENT_H
 #define REDLOCK_EVENT_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -78,4 +81,5 @@ struct event {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_EVENT_H

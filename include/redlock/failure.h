@@ -4,6 +4,9 @@
 #ifndef REDLOCK_FAILURE_H
 #define REDLOCK_FAILURE_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -231,4 +234,5 @@ template <>
 struct std::is_error_code_enum<redlock::errc> : std::true_type {};
 /// @endcond
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_FAILURE_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_LEASE_H
 #define REDLOCK_LEASE_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -240,4 +243,5 @@ class [[nodiscard]] REDLOCK_API lease {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_LEASE_H

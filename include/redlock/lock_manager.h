@@ -4,6 +4,9 @@
 #ifndef REDLOCK_LOCK_MANAGER_H
 #define REDLOCK_LOCK_MANAGER_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <initializer_list>
 #include <memory>
 #include <span>
@@ -77,7 +80,7 @@ class REDLOCK_API lock_manager {
   /// Throws: lock_error with `invalid_argument`, before any I/O, if an option is outside its
   /// limits; std::system_error if a thread or descriptor cannot be created, or with `not_supported`
   /// if the process uses an incompatible hiredis or libuv.
-  explicit lock_manager(options o);
+  REDLOCK_SAME_LAYOUT explicit lock_manager(options o);
 
   /// Creates a manager for `nodes` with the default options. Throws like the other constructor.
   // This is a template, and the deleted copy constructor takes a non-const lvalue, because g++ 12
@@ -243,15 +246,15 @@ class REDLOCK_API lock_manager {
   ///
   /// Errors: `invalid_argument`, `shut_down`; `limit_reached` if options::max_locks inspections are
   /// in progress.
-  result<lock_status> inspect(std::string_view resource);
+  REDLOCK_SAME_LAYOUT result<lock_status> inspect(std::string_view resource);
 
   /// The asynchronous form of inspect().
-  operation<lock_status> inspect_async(std::string_view resource);
+  REDLOCK_SAME_LAYOUT operation<lock_status> inspect_async(std::string_view resource);
 
   /// Returns the state of each node, in the order of options::nodes. It never waits for a node.
   ///
   /// A cluster has one element for each master with votes, so the size can change.
-  [[nodiscard]] std::vector<node_status> nodes() const;
+  [[nodiscard]] REDLOCK_SAME_LAYOUT std::vector<node_status> nodes() const;
 
   /// Returns the resources that this manager holds or waits for, sorted by name. It has no tokens.
   ///
@@ -262,13 +265,13 @@ class REDLOCK_API lock_manager {
   /// An acquire of several resources counts for each of them, and as a waiter until it has all. A
   /// lease or an acquire that begins or ends during the call may be missing. A lease that is
   /// destroyed or lost is listed until the loop has noticed that.
-  [[nodiscard]] std::vector<local_lock> locks() const;
+  [[nodiscard]] REDLOCK_SAME_LAYOUT std::vector<local_lock> locks() const;
 
   /// Like locks(), but only for the terms and campaigns of elections, and with only their work.
-  [[nodiscard]] std::vector<local_lock> elections() const;
+  [[nodiscard]] REDLOCK_SAME_LAYOUT std::vector<local_lock> elections() const;
 
   /// Returns a copy of the manager's counters. It never waits for a node, and may be called often.
-  [[nodiscard]] redlock::metrics metrics() const;
+  [[nodiscard]] REDLOCK_SAME_LAYOUT redlock::metrics metrics() const;
 
   /// Ends all leases and operations, as the destructor does, once the operation is started.
   ///
@@ -314,4 +317,5 @@ requires detail::guarded_function<F> detail::guarded_result<F> lock_manager::wit
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_LOCK_MANAGER_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_METRICS_H
 #define REDLOCK_METRICS_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -114,4 +117,5 @@ struct metrics {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_METRICS_H

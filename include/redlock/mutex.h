@@ -4,6 +4,9 @@
 #ifndef REDLOCK_MUTEX_H
 #define REDLOCK_MUTEX_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -153,4 +156,5 @@ using timed_mutex = mutex;
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_MUTEX_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_OPERATION_H
 #define REDLOCK_OPERATION_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <concepts>
 #include <future>
 #include <memory>
@@ -107,4 +110,5 @@ class [[nodiscard]] operation {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_OPERATION_H

@@ -7,6 +7,9 @@
 #ifndef REDLOCK_OPTIONS_H
 #define REDLOCK_OPTIONS_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -167,7 +170,7 @@ struct REDLOCK_API endpoint {
   ///
   /// Throws: lock_error with `invalid_argument`. The message names the invalid part, and never
   /// contains the password.
-  endpoint(std::string_view uri);  // NOLINT: a list of strings reads well
+  REDLOCK_SAME_LAYOUT endpoint(std::string_view uri);  // NOLINT: a list of strings reads well
 
   /// Parses a URI, like the overload for std::string_view.
   endpoint(const char* uri) : endpoint(std::string_view(uri)) {}  // NOLINT
@@ -189,7 +192,8 @@ struct REDLOCK_API endpoint {
 ///
 /// Throws: lock_error with `invalid_argument` for an empty, invalid or ambiguous entry. The message
 /// gives its position, and never contains a password.
-[[nodiscard]] REDLOCK_API std::vector<endpoint> parse_nodes(std::string_view list);
+[[nodiscard]] REDLOCK_API REDLOCK_SAME_LAYOUT std::vector<endpoint> parse_nodes(
+    std::string_view list);
 
 /// The user and password of a connection, as options::credentials returns them.
 struct credentials {
@@ -243,7 +247,7 @@ struct options {
   /// parse_nodes() describes the format.
   ///
   /// Throws: lock_error with `invalid_argument` if the variable names no node, or an invalid one.
-  [[nodiscard]] REDLOCK_API static options from_environment();
+  [[nodiscard]] REDLOCK_API REDLOCK_SAME_LAYOUT static options from_environment();
 
   /// The nodes: 1 to 31, each listed once. An even number tolerates no more failures than one
   /// fewer. A cluster with `votes=3` stands alone, and counts as three nodes.
@@ -646,4 +650,5 @@ struct lock_options {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_OPTIONS_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_PROMETHEUS_H
 #define REDLOCK_PROMETHEUS_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <prometheus/collectable.h>
 #include <prometheus/metric_family.h>
 
@@ -121,4 +124,5 @@ class prometheus_collector final : public prometheus::Collectable {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_PROMETHEUS_H

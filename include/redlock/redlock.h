@@ -4,6 +4,9 @@
 #ifndef REDLOCK_REDLOCK_H
 #define REDLOCK_REDLOCK_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include "redlock/clock.h"
 #include "redlock/election.h"
 #include "redlock/event.h"
@@ -20,4 +23,5 @@
 #include "redlock/version.h"
 #include "redlock/with.h"
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_REDLOCK_H

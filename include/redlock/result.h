@@ -4,6 +4,9 @@
 #ifndef REDLOCK_RESULT_H
 #define REDLOCK_RESULT_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <functional>
 #include <type_traits>
 #include <utility>
@@ -222,4 +225,5 @@ class [[nodiscard]] result<void> {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_RESULT_H

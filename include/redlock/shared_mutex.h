@@ -4,6 +4,9 @@
 #ifndef REDLOCK_SHARED_MUTEX_H
 #define REDLOCK_SHARED_MUTEX_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <mutex>
 #include <string>
 #include <thread>
@@ -101,4 +104,5 @@ class REDLOCK_API shared_mutex {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_SHARED_MUTEX_H

@@ -5,6 +5,9 @@
 #ifndef REDLOCK_STATUS_H
 #define REDLOCK_STATUS_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -307,4 +310,5 @@ struct local_lock {
 
 }  // namespace redlock
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_STATUS_H

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_TESTING_H
 #define REDLOCK_TESTING_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <cstddef>
 #include <memory>
 #include <string_view>
@@ -85,7 +88,7 @@ class cluster {
   /// options::node_timeout is 50 ms. The names are "client-1", "client-2" and so on. You may change
   /// the options, but lock_manager refuses `loop`, TLS, other databases and addresses that are not
   /// this cluster's.
-  [[nodiscard]] redlock::options options() const;
+  [[nodiscard]] REDLOCK_SAME_LAYOUT redlock::options options() const;
 
   /// Returns the number of nodes.
   [[nodiscard]] std::size_t size() const noexcept;
@@ -152,4 +155,5 @@ class cluster {
 
 }  // namespace redlock::testing
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_TESTING_H

@@ -44,6 +44,9 @@
 #ifndef REDLOCK_WITH_H
 #define REDLOCK_WITH_H
 
+#include "redlock/detail/toolchain.h"
+#ifdef REDLOCK_TOOLCHAIN_OK
+
 #include <concepts>
 #include <functional>
 #include <stop_token>
@@ -133,4 +136,5 @@ guarded_result<F> guarded_call(result<lease> granted, F&& f, const std::stop_tok
 
 }  // namespace redlock::detail
 
+#endif  // REDLOCK_TOOLCHAIN_OK
 #endif  // REDLOCK_WITH_H
