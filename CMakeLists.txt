@@ -12,6 +12,7 @@ set(REDLOCK_BENCH OFF CACHE STRING
 set(REDLOCK_TLS AUTO CACHE STRING "Speak TLS: ON, OFF, or AUTO, which is if there is OpenSSL")
 option(REDLOCK_INSTALL "Install the library" ${PROJECT_IS_TOP_LEVEL})
 set(REDLOCK_SANITIZE "" CACHE STRING "For the whole build: address,undefined or thread")
+option(REDLOCK_PORTABLE "Use the code for macOS on Linux too, in order to test it" OFF)
 option(REDLOCK_FUZZ "Build the fuzz targets for libFuzzer, and all else to suit; needs clang" OFF)
 option(REDLOCK_CCACHE "Use ccache if it is installed; only as the top-level project" OFF)
 

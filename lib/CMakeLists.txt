@@ -17,7 +17,12 @@ file(STRINGS sources.txt scripts REGEX "^protocol/scripts/[^/]+$")
 file(STRINGS sources.txt script_modules REGEX "^protocol/scripts/modules/")
 file(STRINGS sources.txt tls REGEX "^platform/uv/tls")
 file(STRINGS sources.txt sources REGEX "^[^#]")
-list(FILTER sources EXCLUDE REGEX "^(c/|core/|protocol/scripts/|platform/uv/tls|testing/)")
+list(FILTER sources EXCLUDE REGEX "^(c/|core/|protocol/scripts/|platform/uv/(tls|linux/|portable/)|testing/)")
+if(REDLOCK_PORTABLE OR APPLE)
+  file(STRINGS sources.txt system_sources REGEX "^platform/uv/portable/")
+else()
+  file(STRINGS sources.txt system_sources REGEX "^platform/uv/linux/")
+endif()
 if(NOT openssl_FOUND)
   set(tls platform/uv/no_tls.cc)
   message(STATUS "No TLS: a rediss:// node will be refused")
@@ -37,7 +42,8 @@ add_custom_command(OUTPUT ${script_texts}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
   DEPENDS ${scripts} ${script_modules} protocol/scripts/embed.sh VERBATIM)
 
-add_library(redlock ${sources} ${tls} ${script_texts} $<TARGET_OBJECTS:redlock_core>)
+add_library(redlock ${sources} ${system_sources} ${tls} ${script_texts}
+  $<TARGET_OBJECTS:redlock_core>)
 add_library(redlock::redlock ALIAS redlock)
 target_compile_features(redlock PUBLIC cxx_std_20)
 target_include_directories(redlock
@@ -55,7 +61,16 @@ set_target_properties(redlock redlock_core PROPERTIES
 set_target_properties(redlock PROPERTIES
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 # A manager that dlclose() itself destroys is too late to keep the library loaded for its threads.
-target_link_options(redlock PRIVATE LINKER:-z,nodelete)
+# macOS never unloads a library with thread-local variables, such as this one.
+if(APPLE)
+  set(c_exports LINKER:-exported_symbols_list,${CMAKE_CURRENT_SOURCE_DIR}/c/exports.txt)
+  set(own_directory @loader_path)
+else()
+  set(stay_loaded LINKER:-z,nodelete)
+  set(c_exports LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
+  set(own_directory $ORIGIN)
+endif()
+target_link_options(redlock PRIVATE ${stay_loaded})
 
 # The C API. Its shared library contains the static C++ library, or needs the shared one.
 add_library(redlock_c_objects OBJECT ${c_sources})
@@ -70,12 +85,11 @@ add_library(redlock_c SHARED $<TARGET_OBJECTS:redlock_c_objects>)
 add_library(redlock::c ALIAS redlock_c)
 target_include_directories(redlock_c INTERFACE ${PROJECT_SOURCE_DIR}/include)
 target_link_libraries(redlock_c PRIVATE redlock redlock_flags)
-target_link_options(redlock_c PRIVATE
-  LINKER:-z,nodelete LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
+target_link_options(redlock_c PRIVATE ${stay_loaded} ${c_exports})
 set_target_properties(redlock_c PROPERTIES OUTPUT_NAME redlock-c SOVERSION 1 LINKER_LANGUAGE CXX
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
 if(BUILD_SHARED_LIBS)
-  set_target_properties(redlock_c PROPERTIES INSTALL_RPATH "$ORIGIN")
+  set_target_properties(redlock_c PROPERTIES INSTALL_RPATH ${own_directory})
 endif()
 if(NOT REDLOCK_INSTALL)
   set_target_properties(redlock_c redlock_c_objects PROPERTIES EXCLUDE_FROM_ALL ON)
@@ -101,7 +115,7 @@ if(PROJECT_IS_TOP_LEVEL)
   endforeach()
   redlock_compile_together(redlock)
   # All but some that tests look at, or replace, one by one: clocks_test.sh, and tests/mutants.
-  set_source_files_properties(${tls} ${script_texts}
+  set_source_files_properties(${system_sources} ${tls} ${script_texts}
     api/runtime/runtime.cc platform/uv/clock.cc platform/uv/loop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()

@@ -36,6 +36,8 @@ foreach line : fs.read('sources.txt').split('\n')
     script_modules += files(line)
   elif line.startswith('protocol/scripts/')
     scripts += files(line)
+  elif line.startswith('platform/uv/portable/')
+    continue
   elif line.startswith('testing/')
     testing_sources += files(line)
   elif openssl.found() or not line.startswith('platform/uv/tls')

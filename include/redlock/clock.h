@@ -10,7 +10,7 @@
 
 namespace redlock {
 
-/// The clock of every lease and deadline: Linux's CLOCK_BOOTTIME.
+/// The clock of every lease and deadline: CLOCK_BOOTTIME, or on macOS CLOCK_MONOTONIC_RAW.
 ///
 /// It meets the standard's Clock requirements, never goes back, and keeps counting while the
 /// machine is suspended. On std::chrono::steady_clock, a lease would still look valid after a

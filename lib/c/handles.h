@@ -9,6 +9,7 @@
 #include <stop_token>
 #include <string>
 
+#include "redlock/detail/descriptor_latch.h"
 #include "redlock/election.h"
 #include "redlock/lock_manager.h"
 #include "redlock/redlock_c.h"
@@ -49,6 +50,7 @@ struct redlock_lease {
 
   redlock::lease value;
   std::mutex mutex;  // guards the members below
+  redlock::detail::descriptor_latch stop_latch;
   int stop_fd = -1;
   std::optional<std::stop_callback<std::function<void()>>> on_stop;
 };

@@ -1,6 +1,5 @@
 // Leases of the C API.
 
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -48,12 +47,11 @@ redlock_status redlock_lease_stop_fd(redlock_lease* lease, int* fd, char** messa
     *c::required(fd, "the pointer for the result") = -1;
     const std::lock_guard lock(c::required(lease, "the lease")->mutex);
     if (lease->stop_fd < 0) {
-      // A semaphore with the highest count stays readable even if the caller reads it.
-      const int made = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK | EFD_SEMAPHORE);
-      if (made < 0) throw std::system_error(errno, std::generic_category(), "eventfd");
-      lease->stop_fd = made;
-      lease->on_stop.emplace(lease->value.stop_token(),
-                             [made] { static_cast<void>(::eventfd_write(made, UINT64_MAX - 1)); });
+      lease->stop_fd = lease->stop_latch.open();
+      if (lease->stop_fd < 0) {
+        throw std::system_error(errno, std::generic_category(), "cannot open a descriptor");
+      }
+      lease->on_stop.emplace(lease->value.stop_token(), [lease] { lease->stop_latch.set(); });
     }
     *fd = lease->stop_fd;
     return {};

@@ -4,11 +4,10 @@
 #ifndef REDLOCK_DETAIL_ASIO_WAKEUP_H
 #define REDLOCK_DETAIL_ASIO_WAKEUP_H
 
-#include <sys/eventfd.h>
-
 #include <memory>
 #include <utility>
 
+#include "redlock/detail/descriptor_latch.h"
 #include "redlock/detail/pending_handlers.h"
 
 namespace redlock::detail {
@@ -24,16 +23,16 @@ class asio_wakeup {
   // Has the context post the handler's ticket after signal(). Returns false if the system gives no
   // descriptor.
   [[nodiscard]] bool open(std::shared_ptr<pending_handler> handler) {
-    fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (fd_ < 0) return false;
-    descriptor_.assign(fd_);
+    const int fd = latch_.open();
+    if (fd < 0) return false;
+    descriptor_.assign(fd);
     descriptor_.async_wait(descriptor::wait_read, [to = std::move(handler)](const auto& error) {
       if (!error) to->post_ticket();
     });
     return true;
   }
 
-  void signal() const noexcept { ::eventfd_write(fd_, 1); }
+  void signal() const noexcept { latch_.set(); }
 
  private:
   // Names the context, whose type is unknown here, and runs the reactor's completion in place.
@@ -54,8 +53,8 @@ class asio_wakeup {
   };
   using descriptor = typename Asio::template descriptor<reactor_executor>;
 
+  descriptor_latch latch_;
   descriptor descriptor_;
-  int fd_ = -1;
 };
 
 }  // namespace redlock::detail

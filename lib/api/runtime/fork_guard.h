@@ -13,10 +13,12 @@
 #include <cstdint>
 #include <system_error>
 
+#include "platform/uv/system_calls.h"
+
 namespace redlock::detail {
 
 // A page that the kernel zeroes in a child detects every kind of fork without a system call. Where
-// MADV_WIPEONFORK is refused (gVisor, Linux before 4.14), the process id is compared instead. A
+// it cannot (macOS, gVisor, Linux before 4.14), the process id is compared instead. A
 // fork handler covers what those two miss: an emulator that ignores the advice, and a descendant
 // with the same process id.
 //
@@ -28,7 +30,7 @@ class fork_guard {
       : page_(::mmap(nullptr, page_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1,
                      0)) {
     if (page_ == MAP_FAILED) throw std::system_error(errno, std::system_category(), "mmap");
-    is_wiped_on_fork_ = ::madvise(page_, page_bytes, MADV_WIPEONFORK) == 0;
+    is_wiped_on_fork_ = platform::uv::wipe_on_fork(page_, page_bytes);
     *static_cast<char*>(page_) = 1;
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     ::pthread_once(&once, [] { ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; }); });

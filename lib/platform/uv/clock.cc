@@ -4,11 +4,13 @@
 
 #include <ctime>
 
+#include "platform/uv/system.h"
+
 namespace redlock {
 
 clock::time_point clock::now() noexcept {
   timespec t{};
-  clock_gettime(CLOCK_BOOTTIME, &t);
+  clock_gettime(platform::uv::os::lease_clock, &t);
   return time_point{std::chrono::seconds{t.tv_sec} + std::chrono::nanoseconds{t.tv_nsec}};
 }
 

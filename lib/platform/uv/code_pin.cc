@@ -1,9 +1,8 @@
 #include "platform/uv/code_pin.h"
 
 #include <dlfcn.h>
-#include <sys/auxv.h>
 
-#include <bit>
+#include "platform/uv/system.h"
 
 namespace redlock::platform::uv {
 namespace {
@@ -12,7 +11,7 @@ void keep_object_of(const void* address) noexcept {
   Dl_info object{};
   Dl_info program{};
   if (address == nullptr || ::dladdr(address, &object) == 0) return;
-  ::dladdr(std::bit_cast<const void*>(::getauxval(AT_PHDR)), &program);
+  ::dladdr(os::program_address(), &program);
   if (object.dli_fbase == program.dli_fbase) return;
   // The handle is never closed. RTLD_NODELETE would abort if dlclose() is already under way.
   static_cast<void>(::dlopen(object.dli_fname, RTLD_LAZY | RTLD_NOLOAD));

@@ -3,10 +3,8 @@
 #include "platform/uv/input_file.h"
 
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <poll.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <array>
@@ -18,13 +16,13 @@
 #include <system_error>
 
 #include "platform/uv/process_gate.h"
+#include "platform/uv/system_calls.h"
 #include "util/user_input.h"
 
 namespace redlock::platform::uv {
 namespace {
 
 using file_status = struct stat;
-using file_system_status = struct statfs;
 
 constexpr std::size_t file_bytes_max = std::size_t{16} << 20;
 constexpr std::size_t remembered_pipes_max = 64;
@@ -74,11 +72,14 @@ class open_file {
 class remembered_pipe {
  public:
   remembered_pipe(const std::string& path, const file_status& status)
-      : path_(path), status_(status) {
-    file_system_status system{};
-    expects_writers_ = S_ISFIFO(status.st_mode) && ::statfs(path.c_str(), &system) == 0 &&
-                       system.f_type != PIPEFS_MAGIC;
-    if (expects_writers_) pin_.emplace(path, O_PATH);
+      : path_(path),
+        status_(status),
+        expects_writers_(S_ISFIFO(status.st_mode) && is_named_pipe(path)),
+        pin_(expects_writers_ ? pin_named_pipe(path) : -1) {}
+  remembered_pipe(const remembered_pipe&) = delete;
+  remembered_pipe& operator=(const remembered_pipe&) = delete;
+  ~remembered_pipe() {
+    if (pin_ >= 0) ::close(pin_);
   }
 
   // Without a status the path is gone, as when a script removes its pipe after writing to it.
@@ -124,11 +125,11 @@ class remembered_pipe {
 
   const std::string path_;
   const file_status status_;
-  std::optional<open_file> pin_;  // keeps the inode number from being reused by another pipe
   pid_t process_ = ::getpid();
   std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();
   std::string text_;
-  bool expects_writers_ = false;
+  bool expects_writers_;
+  const int pin_;  // keeps the inode number from being reused by another pipe
 };
 
 // Returns null for a missing path that never was a pipe.

@@ -1,18 +1,15 @@
 #include "platform/uv/loop.h"
 
-#include <sys/eventfd.h>
-#include <sys/random.h>
-#include <sys/timerfd.h>
-#include <unistd.h>
 #include <uv.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <string>
 #include <system_error>
 
+#include "platform/uv/alarm.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/standard_descriptors.h"
+#include "platform/uv/system_calls.h"
 #include "platform/uv/uv_handle.h"
 
 namespace redlock::platform::uv {
@@ -27,102 +24,7 @@ void check_libuv() {
                           why.append(uv_version_string()));
 }
 
-void throw_if_failed(int uv_status, const char* call) {
-  if (uv_status != 0) throw std::system_error(-uv_status, std::system_category(), call);
-}
-
-// The first uv_loop_init() of a process aborts if it gets no pipe, and a later one may leak a
-// descriptor when it fails. So this first opens as many as our own loop needs in any case.
-void check_free_descriptors() {
-  std::array<int, 7> probes{};
-  int error = 0;
-  for (int& fd : probes) {
-    fd = ::eventfd(0, EFD_CLOEXEC);
-    if (fd < 0) error = errno;
-  }
-  for (const int fd : probes) {
-    if (fd >= 0) ::close(fd);
-  }
-  if (error != 0) throw std::system_error(error, std::system_category(), "eventfd");
-}
-
-// getrandom() fails if the kernel lacks it or a sandbox forbids it, and can be interrupted while
-// the system boots.
-void check_random_source() {
-  char byte = 0;
-  while (::getrandom(&byte, 1, 0) < 0) {
-    if (errno != EINTR) throw std::system_error(errno, std::system_category(), "getrandom");
-  }
-}
-
 }  // namespace
-
-// Wakes the loop at a time of redlock::clock, sometimes earlier. It uses a timerfd on
-// CLOCK_BOOTTIME (C4), since a uv timer stops while the machine is suspended.
-//
-// Thread safety: set() on any one thread, and the rest on the loop thread.
-class loop::alarm {
- public:
-  // Throws std::system_error if the system gives no working timer.
-  explicit alarm(loop& owner) : loop_(owner) {
-    // Allocated first, so that a failure cannot leak the descriptor.
-    auto poll = std::make_unique<uv_poll_t>();
-    fd_ = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-    if (fd_ < 0) throw std::system_error(errno, std::system_category(), "timerfd_create");
-    try {
-      const itimerspec off{};
-      // Test the timer now, since set() cannot report an error.
-      if (timerfd_settime(fd_, 0, &off, nullptr) != 0) {
-        throw std::system_error(errno, std::system_category(), "timerfd_settime");
-      }
-      throw_if_failed(uv_poll_init(loop_.uv(), poll.get(), fd_), "uv_poll_init");
-    } catch (...) {
-      ::close(fd_);
-      throw;
-    }
-    poll_.reset(poll.release());
-    poll_->data = this;
-    util::check(uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* handle, int, int) {
-                  static_cast<alarm*>(handle->data)->on_ring();
-                }) == 0);
-  }
-  ~alarm() {
-    leave_loop();  // The poll handle must close before its descriptor.
-    ::close(fd_);
-  }
-
-  // After this call, set() is still allowed, but wakes nothing.
-  void leave_loop() noexcept { poll_.reset(); }
-
-  // Sets the alarm to `at` if that is earlier than its present time; never postpones it.
-  void set(time_point at) noexcept {
-    // An alarm that fires too early costs one iteration, which is cheaper than a system call for
-    // every change.
-    if (at >= armed_.load()) return;
-    armed_ = at;
-    // A time of zero would turn the timer off.
-    const auto since_boot = std::max(at.time_since_epoch(), nanoseconds{1});
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(since_boot);
-    itimerspec when{};
-    when.it_value.tv_sec = static_cast<time_t>(seconds.count());
-    when.it_value.tv_nsec = static_cast<long>((since_boot - seconds).count());
-    util::check(timerfd_settime(fd_, TFD_TIMER_ABSTIME, &when, nullptr) == 0);
-  }
-
- private:
-  void on_ring() noexcept {
-    std::uint64_t times = 0;
-    if (::read(fd_, &times, sizeof times) < 0 && errno == EAGAIN) return;
-    // The poll that reports the alarm also reports every socket that was readable by then.
-    loop_.polled_at_ = std::max(loop_.polled_at_, armed_.exchange(never));
-    loop_.begin_event(clock::now());
-  }
-
-  loop& loop_;
-  int fd_ = -1;
-  uv_handle<uv_poll_t> poll_;
-  std::atomic<time_point> armed_ = never;
-};
 
 void loop::loop_deleter::operator()(uv_loop_s* loop) const noexcept {
   // Run the loop until libuv has finished closing all handles.
@@ -167,8 +69,12 @@ loop::loop(uv_loop_s* users) : uv_(users) {
                 static_cast<loop*>(handle->data)->on_iteration_end();
               }) == 0);
 
-  alarm_ = std::make_unique<alarm>(*this);
-  if (own_) jobs_alarm_ = std::make_unique<alarm>(*this);
+  const auto on_ring = [this](time_point polled_at) {
+    polled_at_ = std::max(polled_at_, polled_at);
+    begin_event(clock::now());
+  };
+  alarm_ = alarm::make(uv_, on_ring);
+  if (own_ && alarm::is_thread_safe()) jobs_alarm_ = alarm::make(uv_, on_ring);
 }
 
 loop::~loop() = default;
@@ -178,9 +84,7 @@ std::chrono::system_clock::time_point loop::wall_now() const noexcept {
 }
 
 void loop::fill_random(std::span<std::uint64_t> words) noexcept {
-  // After check_random_source() has passed, a read of up to 256 bytes cannot fail or be short.
-  util::check(::getrandom(words.data(), words.size_bytes(), 0) ==
-              static_cast<ssize_t>(words.size_bytes()));
+  read_random(std::as_writable_bytes(words));
 }
 
 std::optional<route> loop::resolve_now(const route_request& request) {
@@ -198,7 +102,11 @@ bool loop::post(job& j, inbox::poster who) {
 // If the alarm is still set for an earlier gathering, on_iteration_end() takes over when it rings.
 bool loop::gather(job& j, time_point until) {
   if (!mail_->gather(j, until)) return false;
-  jobs_alarm_->set(until);
+  if (jobs_alarm_) {
+    jobs_alarm_->set(until);
+  } else {
+    mail_->wake();  // The loop then sets its own alarm.
+  }
   return true;
 }
 
@@ -242,7 +150,7 @@ void loop::close() noexcept {
   lookups_.finish();
   if (own_) {
     wake_.reset();
-    jobs_alarm_->leave_loop();
+    if (jobs_alarm_) jobs_alarm_->leave_loop();
   } else {
     // This handle's callback stands for all our handles. libuv runs the close callbacks of one
     // iteration together, and that of the first closed handle last.

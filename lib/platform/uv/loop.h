@@ -23,6 +23,8 @@ struct uv_prepare_s;
 
 namespace redlock::platform::uv {
 
+class alarm;
+
 class loop final : public event_loop {
  public:
   // `users`: the user's loop, or null to make our own. Throws std::system_error if the system gives
@@ -83,7 +85,6 @@ class loop final : public event_loop {
   [[nodiscard]] std::span<char> buffer() noexcept { return buffer_; }
 
  private:
-  class alarm;
   struct loop_deleter {
     void operator()(uv_loop_s* loop) const noexcept;
   };
@@ -109,7 +110,8 @@ class loop final : public event_loop {
   std::unique_ptr<uv_async_s, handle_closer> wake_;
   std::unique_ptr<uv_prepare_s, handle_closer> iteration_end_;
   std::unique_ptr<alarm> alarm_;
-  // For gather(), so it outlasts close(). Null if the loop is the user's.
+  // For gather(), so it outlasts close(). Null if the loop is the user's, or if other threads
+  // cannot set an alarm.
   std::unique_ptr<alarm> jobs_alarm_;
   std::function<void()> when_gone_;
   std::function<void()> at_iteration_end_;

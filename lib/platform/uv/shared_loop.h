@@ -8,7 +8,8 @@
 //                      an event                       leave()
 //
 // The thread that runs the loop owns everything on it. While no guests come, the loop's own thread
-// stays in it, which saves a system call for each event.
+// stays in it, which saves a system call for each event. Guests need epoll, so the portable code
+// admits none.
 
 #ifndef REDLOCK_LIB_PLATFORM_UV_SHARED_LOOP_H
 #define REDLOCK_LIB_PLATFORM_UV_SHARED_LOOP_H

@@ -10,6 +10,8 @@
 #include <cstring>
 
 #include "platform/uv/standard_descriptors.h"
+#include "platform/uv/system.h"
+#include "platform/uv/system_calls.h"
 
 namespace redlock::platform::uv {
 namespace {
@@ -24,7 +26,7 @@ void tune(int fd) noexcept {
   // Keep-alives notice within 25 seconds that an idle connection's peer has vanished. While
   // commands are pending, hung_timeout notices that sooner.
   set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  set(fd, IPPROTO_TCP, TCP_KEEPIDLE, 10);
+  set(fd, IPPROTO_TCP, os::keep_alive_idle, 10);
   set(fd, IPPROTO_TCP, TCP_KEEPINTVL, 5);
   set(fd, IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
@@ -71,8 +73,8 @@ stream_socket::~stream_socket() { close(); }
 int stream_socket::connect(const socket_address& to) noexcept {
   close();
   reserve_standard_descriptors();
-  fd_ = ::socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd_ < 0) return errno;
+  fd_ = open_socket(to.storage.ss_family);
+  if (fd_ < 0 || !os::suppress_sigpipe(fd_)) return errno;
   tune(fd_);
   const auto* name = reinterpret_cast<const sockaddr*>(&to.storage);
   if (::connect(fd_, name, to.length) == 0 || errno == EINPROGRESS) return 0;
@@ -88,7 +90,7 @@ int stream_socket::connect_error() const noexcept {
 
 std::ptrdiff_t stream_socket::send(std::string_view bytes) noexcept {
   for (;;) {
-    const ssize_t sent = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent = ::send(fd_, bytes.data(), bytes.size(), os::send_flags);
     if (sent >= 0) return sent;
     if (errno != EINTR) return errno == EWOULDBLOCK ? -EAGAIN : -errno;
   }

@@ -6,18 +6,19 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "platform/uv/system_calls.h"
+
 namespace redlock::platform::uv {
 
 // Call this before opening a descriptor. If the process has closed 0, 1 or 2, the next descriptor
 // gets that number: libuv aborts when it closes one, and the program's output could go to a server.
 //
-// Each closed number gets a permanent placeholder that behaves like a closed descriptor: reads and
-// writes fail with EBADF, and exec() closes it. dup2() may replace it. Thread safety: any thread.
+// Each closed number gets a permanent placeholder that behaves like a closed descriptor: input and
+// output fail with EBADF, and exec() closes it. dup2() may replace it. Thread safety: any thread.
 inline void reserve_standard_descriptors() noexcept {
   for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; ++standard) {
     if (::fcntl(standard, F_GETFD) >= 0) continue;
-    int placeholder = ::open("/dev/null", O_PATH | O_CLOEXEC);
-    if (placeholder < 0) placeholder = ::open("/", O_PATH | O_CLOEXEC);  // a chroot without /dev
+    const int placeholder = open_placeholder(standard);
     if (placeholder > STDERR_FILENO) ::close(placeholder);  // another thread took the number
   }
 }

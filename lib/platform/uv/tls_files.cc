@@ -16,6 +16,7 @@
 
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
+#include "platform/uv/system.h"
 #include "util/text.h"
 #include "util/user_input.h"
 
@@ -50,7 +51,7 @@ tls_files::file read_pem(const std::string& role, const std::string& path) {
 
 // Returns the path of the system's trust store, chosen in the same way as by OpenSSL.
 std::string system_path(const char* variable, const char* fallback) {
-  const char* const set = ::secure_getenv(variable);
+  const char* const set = os::trusted_variable(variable);
   return set != nullptr ? set : fallback;
 }
 
@@ -61,7 +62,8 @@ bool is_hash_name(std::string_view name) {
 }
 
 std::string change_time(const struct stat& status) {
-  return std::to_string(status.st_ctim.tv_sec) + '.' + std::to_string(status.st_ctim.tv_nsec);
+  const timespec changed = os::change_time(status);
+  return std::to_string(changed.tv_sec) + '.' + std::to_string(changed.tv_nsec);
 }
 
 // Describes the file behind all links. Its time alone could miss a change within one clock tick.

@@ -1,4 +1,4 @@
-// Frees libuv handles: a handle must live until the loop has closed it.
+// Owns libuv handles, which must live until the loop has closed them, and reports libuv's errors.
 
 #ifndef REDLOCK_LIB_PLATFORM_UV_UV_HANDLE_H
 #define REDLOCK_LIB_PLATFORM_UV_UV_HANDLE_H
@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include <memory>
+#include <system_error>
 
 namespace redlock::platform::uv {
 
@@ -22,6 +23,10 @@ struct uv_closer {
 
 template <class Handle>
 using uv_handle = std::unique_ptr<Handle, uv_closer<Handle>>;
+
+inline void throw_if_failed(int uv_status, const char* call) {
+  if (uv_status != 0) throw std::system_error(-uv_status, std::system_category(), call);
+}
 
 }  // namespace redlock::platform::uv
 
