@@ -83,29 +83,31 @@ class deployment_test : public testing::Test {
     for (const redis_server* server : servers) server->require({"CONFIG", "RESETSTAT"});
   }
 
-  // The queue entries whose manager listens on the server that keeps them.
-  [[nodiscard]] std::size_t listening_waiters() const {
+  // The ids of the queue entries whose manager listens on the server that keeps them.
+  [[nodiscard]] std::set<std::string> listening_waiters() const {
     constexpr std::size_t id_digits = 32;
-    std::size_t found = 0;
+    std::set<std::string> found;
     for (const redis_server* server : servers) {
       const bool is_sharded = server->info("cluster", "cluster_enabled") == "1";
       const reply channels =
           server->require({"PUBSUB", is_sharded ? "SHARDCHANNELS" : "CHANNELS", "redlock-wake:*"});
       for (const std::string& queue : keys_on(*server, "redlock-queue:redlock:*orders")) {
         for (const reply& entry : server->require({"LRANGE", queue, "0", "-1"}).items) {
-          found += std::ranges::any_of(channels.items, [&](const reply& channel) {
+          const bool listens = std::ranges::any_of(channels.items, [&](const reply& channel) {
             const std::string id = channel.text.substr(channel.text.size() - id_digits);
             return entry.text.find(id) != std::string::npos;
           });
+          if (listens) found.insert(entry.text.substr(0, id_digits));
         }
       }
     }
     return found;
   }
+  // It looks for a new entry, since that of an earlier waiter may still be on its way out.
   [[nodiscard]] pending<lease> join_queue(lock_manager& manager) const {
-    const std::size_t before = listening_waiters();
+    const std::set<std::string> before = listening_waiters();
     pending<lease> waiter(manager.acquire_async("orders", asks_when_told));
-    EXPECT_TRUE(eventually([&] { return listening_waiters() > before; }));
+    EXPECT_TRUE(eventually([&] { return !std::ranges::includes(before, listening_waiters()); }));
     return waiter;
   }
 
