@@ -49,4 +49,9 @@ if(kind STREQUAL "STATIC_LIBRARY")
     LINK redlock::redlock LABEL unit)
   set_source_files_properties(validate_options_test.cc PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON)  # it reads like validate_lock_test.cc, with the same names
+  if(NOT REDLOCK_SANITIZE)
+    add_test(NAME api_toolchain_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/toolchain_test.sh
+      ${CMAKE_CXX_COMPILER} $<TARGET_FILE:redlock>)
+    set_tests_properties(api_toolchain_test PROPERTIES LABELS consumer TIMEOUT 300)
+  endif()
 endif()
