@@ -32,8 +32,8 @@ class loop_handler {
   // Called when the alarm is due, and before any other event, so that deadlines come first (C4).
   virtual void on_event(time_point now) noexcept = 0;
   // Called before the loop waits. The streams have delivered all data that arrived before
-  // `read_until`. Once an alarm has fired, `read_until` is at least its time. Returns the time of
-  // the next alarm, or `never`.
+  // `read_until`. It reaches the time of an alarm that has fired in this call or the next. Returns
+  // the time of the next alarm, or `never`.
   [[nodiscard]] virtual time_point on_iteration_end(time_point read_until,
                                                     time_point now) noexcept = 0;
 

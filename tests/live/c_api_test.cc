@@ -146,7 +146,7 @@ TEST_F(the_c_api, signals_a_loss_through_a_descriptor_that_stays_readable) {
   EXPECT_EQ(redlock_lease_renew(held.get(), 0, nullptr), REDLOCK_LOST);
   ASSERT_TRUE(eventually([&] { return is_readable(fd); }));
   std::uint64_t count = 0;
-  EXPECT_EQ(::read(fd, &count, sizeof count), 8);
+  EXPECT_EQ(::read(fd, &count, sizeof count), is_portable_build() ? 0 : 8);
   EXPECT_TRUE(is_readable(fd));
   EXPECT_EQ(redlock_lease_why(held.get(), nullptr), REDLOCK_LOST);
 }

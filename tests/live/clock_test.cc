@@ -2,6 +2,7 @@
 
 #include "clocks.h"
 #include "support/live.h"
+#include "support/locations.h"
 
 namespace redlock::live {
 namespace {
@@ -76,6 +77,17 @@ TEST(a_lease, is_over_after_a_suspend_that_outlasted_it) {
   EXPECT_TRUE(succeeded(locks.inspect("other")));  // whatever turns the loop
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
   // After a real one the keys have expired by themselves, so no release need reach the nodes.
+}
+
+TEST(a_lease, is_signalled_after_a_suspend_without_any_other_event) {
+  if (!is_portable_build()) GTEST_SKIP() << "Only a real suspend would ring a timerfd.";
+  masters nodes(3);
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r", for_a_minute()));
+  signal_log signal(held);
+  ASSERT_TRUE(throughout(200ms, [&] { return signal.count() == 0; }));  // The loop falls asleep.
+  const shifted_clock resumed(CLOCK_BOOTTIME, 1h);
+  EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
 }
 
 // What runs out while the machine sleeps is seen before anything that the loop finds to do.

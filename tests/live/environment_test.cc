@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "support/live.h"
+#include "support/locations.h"
 
 namespace redlock::live {
 namespace {
@@ -29,10 +30,14 @@ testing::AssertionResult is_true_in_child(const std::function<bool()>& check,
   return testing::AssertionResult(code == 0) << "exit code " << code;
 }
 
+// POSIX has no descriptor that refuses both directions, so the portable code refuses the usual one.
 bool behaves_as_closed(int fd) {
   char byte = 'x';
-  return ::write(fd, &byte, 1) < 0 && errno == EBADF && ::read(fd, &byte, 1) < 0 &&
-         errno == EBADF && (::fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0;
+  const bool refuses_output = ::write(fd, &byte, 1) < 0 && errno == EBADF;
+  const bool refuses_input = ::read(fd, &byte, 1) < 0 && errno == EBADF;
+  if ((::fcntl(fd, F_GETFD) & FD_CLOEXEC) == 0) return false;
+  if (is_portable_build()) return fd == STDIN_FILENO ? refuses_input : refuses_output;
+  return refuses_input && refuses_output;
 }
 
 TEST(closed_standard_descriptors, are_not_used_by_a_lock_manager) {

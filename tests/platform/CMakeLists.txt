@@ -7,14 +7,20 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
+if(NOT REDLOCK_PORTABLE)
+  set(guest_tests shared_loop_test.cc)
+endif()
 redlock_test(platform_test
-  SOURCES check_test.cc inbox_test.cc process_gate_test.cc resolver_test.cc shared_loop_test.cc
-    socket_test.cc
+  SOURCES check_test.cc inbox_test.cc process_gate_test.cc resolver_test.cc ${guest_tests}
+    socket_test.cc system_calls_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
 
 # The sanitizers themselves need the system calls that this test takes away.
 if(NOT REDLOCK_SANITIZE)
-  redlock_test(system_failure_test SOURCES system_failure_test.cc LINK redlock::redlock LABEL unit)
+  redlock_test(system_failure_test SOURCES system_failure_test.cc
+    LINK redlock::redlock PkgConfig::libuv LABEL unit)
+  target_compile_definitions(system_failure_test
+    PRIVATE REDLOCK_IS_PORTABLE=$<BOOL:${REDLOCK_PORTABLE}>)
 endif()
 
 # The sanitizers and the compiler's own checks may need more than the sources ask for.

@@ -6,11 +6,13 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/timerfd.h>
+#include <uv.h>
 
 #include <cerrno>
 #include <filesystem>
 #include <future>
 #include <string_view>
+#include <vector>
 
 #include "api/runtime/worker.h"
 #include "redlock/lock_manager.h"
@@ -67,10 +69,13 @@ TEST(a_new_manager, reports_a_lack_of_descriptors) {
 TEST(a_new_manager, reports_each_failing_system_call_and_leaks_no_descriptor) {
   ASSERT_FALSE(start_manager());
   const auto before = open_descriptors();
-  for (const auto& [call, uses] : {std::pair{"getrandom", 1},
-                                   {"timerfd_settime", 2},
-                                   {"epoll_ctl", 3},
-                                   {"pthread_create", 4}}) {
+  std::vector<std::pair<const char*, int>> calls{{"pthread_create", 4}};
+#if REDLOCK_IS_PORTABLE
+  calls.emplace_back("uv_random", 1);
+#else
+  calls.insert(calls.end(), {{"getrandom", 1}, {"timerfd_settime", 2}, {"epoll_ctl", 3}});
+#endif
+  for (const auto& [call, uses] : calls) {
     for (int successes = 0; successes < uses; ++successes) {
       failing_call = call;
       successes_left = successes;
@@ -99,13 +104,19 @@ TEST(a_stopping_worker, runs_a_late_job_itself_if_no_thread_can_be_started) {
 }  // namespace
 }  // namespace redlock
 
-// These replace the C library's functions in the whole program.
+// These replace functions of the C library and of libuv in the whole program.
 
 using redlock::fails;
 using redlock::original;
 
 extern "C" ssize_t getrandom(void* buffer, size_t length, unsigned flags) {
   return fails(__func__) ? -1 : original(getrandom, __func__)(buffer, length, flags);
+}
+
+extern "C" int uv_random(uv_loop_t* loop, uv_random_t* req, void* buf, size_t buflen,
+                         unsigned flags, uv_random_cb cb) {
+  return fails(__func__) ? UV_EPERM
+                         : original(uv_random, __func__)(loop, req, buf, buflen, flags, cb);
 }
 
 extern "C" int timerfd_settime(int ufd, int flags, const itimerspec* utmr,

@@ -1,4 +1,4 @@
-// The absolute paths of the files and programs that tests use.
+// The absolute paths of the files and programs that tests use, and the kind of build.
 //
 // Only locations.cc contains them. A path in a macro would keep ccache from reusing the objects of
 // a whole test program in another clone.
@@ -18,6 +18,9 @@ std::string program_path(const std::string& name);
 
 // The directory that contains libredlock-c.so.
 std::string c_library_directory();
+
+// True in a build with REDLOCK_PORTABLE.
+bool is_portable_build();
 
 }  // namespace redlock::live
 

@@ -18,9 +18,9 @@
 namespace redlock::detail {
 
 // A page that the kernel zeroes in a child detects every kind of fork without a system call. Where
-// it cannot (macOS, gVisor, Linux before 4.14), the process id is compared instead. A
-// fork handler covers what those two miss: an emulator that ignores the advice, and a descendant
-// with the same process id.
+// it cannot (macOS, gVisor, Linux before 4.14), the process id is compared instead. A fork handler
+// covers what those two miss: an emulator that ignores the request, and a descendant with the same
+// process id.
 //
 // Thread safety: any thread.
 class fork_guard {

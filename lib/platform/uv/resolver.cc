@@ -50,8 +50,12 @@ bool succeeds(const char* without, route& result, Ask ask) noexcept {
 route stated_route(const endpoint& to) {
   const std::vector<socket_address> all =
       to.unix_path.empty() ? numeric_addresses(to.host, to.port) : unix_addresses(to.unix_path);
-  return {.addresses = std::vector<std::any>(all.begin(), all.end()),
-          .who = {to.username, to.password}};
+  route stated{.addresses = std::vector<std::any>(all.begin(), all.end()),
+               .who = {to.username, to.password}};
+  if (all.empty() && !to.unix_path.empty()) {
+    stated.error = "the path of the socket is too long for this system";
+  }
+  return stated;
 }
 
 security security_for(const route_request& what) {
