@@ -29,8 +29,12 @@
 #   api-docs    builds the API reference
 #   lint        checks the sources
 #   roots       makes a bare Debian to test in
+#   macos       runs tests/cross/macos
+#   arm64       runs tests/cross/arm64
+#   libraries   the libraries of `build`, without its programs
 #
 # It starts no service, and enables none. On a system without apt, it only lists the packages.
+# `packages.sh --names SET…` prints the packages, and installs nothing.
 set -eu
 
 # Each distribution counts its releases in its own way. Others get the names that all Debians have.
@@ -88,6 +92,9 @@ sets_of() {
         sets_of api-docs
         echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv
         ;;
+      macos) sets_of testing && echo libasio-dev binutils python3 python3-venv ;;
+      arm64) echo g++-aarch64-linux-gnu qemu-user-static ;;
+      libraries) sets_of build | tr ' ' '\n' | grep -e '-dev$' ;;
       roots) echo mmdebstrap debian-archive-keyring util-linux git tar ;;
       *)
         echo "packages.sh: no such set: $set" >&2
@@ -147,6 +154,12 @@ install() {
   done
   return $result
 }
+
+if [ "${1:-}" = --names ]; then
+  shift
+  sets_of "$@"
+  exit
+fi
 
 names=$(sets_of "$@")
 # Word splitting is meant here and below: names are words.
