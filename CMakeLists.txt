@@ -64,8 +64,8 @@ function(redlock_compile_in_large_units target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 endfunction()
 
-# redlock_find_hiredis(): defines PkgConfig::hiredis. The flags of 0.14 and 1.0 suit only
-# <hiredis.h>, so <hiredis/hiredis.h> would be the system's header whichever library was chosen.
+# redlock_find_hiredis(): defines PkgConfig::hiredis, for the tests. The flags of 0.14 and 1.0 suit
+# only <hiredis.h>, so <hiredis/hiredis.h> would be the system's header whichever library was chosen.
 function(redlock_find_hiredis)
   pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
   foreach(directory IN LISTS hiredis_INCLUDE_DIRS)

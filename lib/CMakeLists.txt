@@ -1,13 +1,35 @@
 # The library in its layers; docs/internals/architecture.md says who may include whom.
-find_package(PkgConfig REQUIRED)
+include(redlockDependencies.cmake)
 find_package(Threads REQUIRED)
-redlock_find_hiredis()
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
-set(openssl_FOUND FALSE)
+
+# The libraries to link, as targets and as NAME>=VERSION for the installed files.
+set(dependencies "")
+set(modules "")
+macro(redlock_use name minimum is_required)
+  redlock_find_dependency(${name} ${minimum})
+  if(NOT redlock_problem)
+    list(APPEND dependencies redlock_dependency::${name})
+    list(APPEND modules ${name}>=${minimum})
+  elseif(${is_required})
+    message(FATAL_ERROR "${redlock_problem}")
+  endif()
+endmacro()
+
+redlock_use(hiredis 0.14.1 TRUE)
+# Many copies of hiredis give flags that suit only <hiredis.h>. Then <hiredis/hiredis.h> would be
+# missing, or be the system's header whichever library was chosen.
+if(redlock_header MATCHES "^(.+)/hiredis/+hiredis\\.h$")
+  target_include_directories(redlock_dependency::hiredis INTERFACE "${CMAKE_MATCH_1}")
+elseif(redlock_header)
+  set(forwarding ${CMAKE_CURRENT_BINARY_DIR}/forwarding)
+  file(CONFIGURE OUTPUT ${forwarding}/hiredis/hiredis.h CONTENT "#include \"${redlock_header}\"\n")
+  target_include_directories(redlock_dependency::hiredis INTERFACE ${forwarding})
+endif()
+redlock_use(libuv 1.42 TRUE)
 if(REDLOCK_TLS STREQUAL "AUTO")
-  pkg_check_modules(openssl IMPORTED_TARGET openssl>=1.1.1)
+  redlock_use(openssl 1.1.1 FALSE)
 elseif(REDLOCK_TLS)
-  pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl>=1.1.1)
+  redlock_use(openssl 1.1.1 TRUE)
 endif()
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sources.txt)
@@ -23,7 +45,7 @@ if(REDLOCK_PORTABLE OR APPLE)
 else()
   file(STRINGS sources.txt system_sources REGEX "^platform/uv/linux/")
 endif()
-if(NOT openssl_FOUND)
+if(NOT redlock_dependency::openssl IN_LIST dependencies)
   set(tls platform/uv/no_tls.cc)
   message(STATUS "No TLS: a rediss:// node will be refused")
 endif()
@@ -51,10 +73,7 @@ target_include_directories(redlock
   PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(redlock
   PUBLIC Threads::Threads
-  PRIVATE PkgConfig::hiredis PkgConfig::libuv $<BUILD_INTERFACE:redlock_flags>)
-if(openssl_FOUND)
-  target_link_libraries(redlock PRIVATE PkgConfig::openssl)
-endif()
+  PRIVATE ${dependencies} $<BUILD_INTERFACE:redlock_flags>)
 set_target_properties(redlock redlock_core PROPERTIES
   CXX_EXTENSIONS OFF
   CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
@@ -96,12 +115,11 @@ if(NOT REDLOCK_INSTALL)
 endif()
 
 # A header that exports metrics, and what it needs, if that is there.
-pkg_search_module(prometheus_cpp QUIET IMPORTED_TARGET GLOBAL
-  prometheus-cpp-pull prometheus-cpp-core)
-if(prometheus_cpp_FOUND)
+redlock_find_prometheus(prometheus)
+if(prometheus)
   add_library(redlock_prometheus INTERFACE)
   add_library(redlock::prometheus ALIAS redlock_prometheus)
-  target_link_libraries(redlock_prometheus INTERFACE redlock::redlock PkgConfig::prometheus_cpp)
+  target_link_libraries(redlock_prometheus INTERFACE redlock::redlock ${prometheus})
 endif()
 
 # An object of its own in every kind of build: tests/short_guards replaces it.

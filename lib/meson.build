@@ -1,7 +1,7 @@
 # The library in its layers; docs/internals/architecture.md says who may include whom.
 fs = import('fs')
 hiredis = dependency('hiredis', version: '>=0.14.1')
-# See redlock_find_hiredis() in CMakeLists.txt. The compiler finds the system's header by itself.
+# See CMakeLists.txt. The compiler finds the system's header by itself.
 hiredis_headers = hiredis.get_variable(pkgconfig: 'includedir', default_value: '/usr/include')
 if fs.name(hiredis_headers) == 'hiredis'
   hiredis_headers = fs.parent(hiredis_headers)
@@ -126,11 +126,13 @@ if is_top_level
   endif
   # A static library is linked with what it needs by whoever links it.
   modules = ['hiredis>=0.14.1', 'libuv>=1.42']
-  needs = ';$<LINK_ONLY:PkgConfig::hiredis>;$<LINK_ONLY:PkgConfig::libuv>'
   if openssl.found()
     modules += 'openssl>=1.1.1'
-    needs += ';$<LINK_ONLY:PkgConfig::openssl>'
   endif
+  needs = ''
+  foreach module : modules
+    needs += ';$<LINK_ONLY:redlock_dependency::@0@>'.format(module.split('>=')[0])
+  endforeach
   package = configuration_data({
     'REDLOCK_VERSION': meson.project_version(),
     'REDLOCK_POINTER_SIZE': cpp.sizeof('void*'),
@@ -152,7 +154,8 @@ if is_top_level
     install_dir: libdir / 'pkgconfig')
   configure_file(input: 'c/redlock-c.pc.in', output: 'redlock-c.pc', configuration: package,
     install_dir: libdir / 'pkgconfig')
-  install_data('c/redlockC.cmake', install_dir: libdir / 'cmake' / 'redlock')
+  install_data('c/redlockC.cmake', 'redlockDependencies.cmake',
+    install_dir: libdir / 'cmake' / 'redlock')
   foreach name : ['redlockConfig.cmake', 'redlockConfigVersion.cmake', 'redlockTargets.cmake']
     configure_file(input: name + '.in', output: name, configuration: package,
       install_dir: libdir / 'cmake' / 'redlock')

@@ -3,6 +3,8 @@ add_test(NAME packages_progress COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/progress_tes
 add_test(NAME packages_version COMMAND ${PROJECT_SOURCE_DIR}/debian/check-version)
 add_test(NAME packages_distributions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/distributions_test.sh)
 add_test(NAME packages_dependencies COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dependencies_test.sh cmake)
+add_test(NAME packages_lookup COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lookup_test.sh)
 set_tests_properties(packages_progress packages_version packages_distributions packages_dependencies
-  PROPERTIES LABELS consumer TIMEOUT 300)
-set_tests_properties(packages_progress packages_dependencies PROPERTIES SKIP_RETURN_CODE 77)
+  packages_lookup PROPERTIES LABELS consumer TIMEOUT 300)
+set_tests_properties(packages_progress packages_dependencies packages_lookup
+  PROPERTIES SKIP_RETURN_CODE 77)

@@ -19,12 +19,14 @@ fail() {
   exit 1
 }
 
+# CMake must not fall back on the system's Lua, so it finds no headers by itself.
 configure() {
   rm -rf "$build"
   case $system in
     cmake)
       cmake -S . -B "$build" -G Ninja -DREDLOCK_TESTS=OFF -DREDLOCK_TOOLS=OFF -DREDLOCK_TLS=OFF \
-        -DREDLOCK_TESTING=ON -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
+        -DREDLOCK_TESTING=ON -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
+        -DCMAKE_FIND_ROOT_PATH="$work/nothing" -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY
       ;;
     meson) meson setup "$build" -Dtools=disabled -Dtls=disabled -Dtesting=enabled ;;
     *) false ;;
