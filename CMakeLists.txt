@@ -3,6 +3,9 @@ cmake_minimum_required(VERSION 3.22)
 file(STRINGS include/redlock/version.h version_line REGEX "define REDLOCK_VERSION ")
 string(REGEX REPLACE ".*\"(.*)\".*" "\\1" version "${version_line}")
 project(redlock VERSION ${version} LANGUAGES CXX)
+if(NOT CMAKE_SYSTEM_NAME MATCHES "^(Linux|Darwin)$")
+  message(FATAL_ERROR "redlock supports Linux and macOS, but not ${CMAKE_SYSTEM_NAME}.")
+endif()
 
 option(REDLOCK_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(REDLOCK_TESTING "Build redlock::testing even without the tests; needs Lua 5.1" OFF)
@@ -15,6 +18,17 @@ set(REDLOCK_SANITIZE "" CACHE STRING "For the whole build: address,undefined or 
 option(REDLOCK_PORTABLE "Use the code for macOS on Linux too, in order to test it" OFF)
 option(REDLOCK_FUZZ "Build the fuzz targets for libFuzzer, and all else to suit; needs clang" OFF)
 option(REDLOCK_CCACHE "Use ccache if it is installed; only as the top-level project" OFF)
+
+# redlock_only_on_linux(OPTION PART): turns the option off on other systems.
+function(redlock_only_on_linux option part)
+  if(${option} AND NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+    message(STATUS "Leaving out the ${part}: only Linux is supported")
+    set(${option} OFF PARENT_SCOPE)
+  endif()
+endfunction()
+redlock_only_on_linux(REDLOCK_TOOLS "tool")
+redlock_only_on_linux(REDLOCK_TESTS "tests")
+redlock_only_on_linux(REDLOCK_BENCH "benchmarks")
 
 include(GNUInstallDirs)
 if(PROJECT_IS_TOP_LEVEL)

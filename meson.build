@@ -7,6 +7,11 @@ project('redlock', 'cpp',
   meson_version: '>=1.0',
   default_options: ['cpp_std=c++20', 'warning_level=3', 'buildtype=release'])
 
+if host_machine.system() != 'linux'
+  error('Meson builds redlock only on Linux, and not on @0@. For macOS, use CMake.'.format(
+    host_machine.system()))
+endif
+
 cpp = meson.get_compiler('cpp')
 is_top_level = not meson.is_subproject()
 

@@ -106,7 +106,7 @@ target_include_directories(redlock_c INTERFACE ${PROJECT_SOURCE_DIR}/include)
 target_link_libraries(redlock_c PRIVATE redlock redlock_flags)
 target_link_options(redlock_c PRIVATE ${stay_loaded} ${c_exports})
 set_target_properties(redlock_c PROPERTIES OUTPUT_NAME redlock-c SOVERSION 1 LINKER_LANGUAGE CXX
-  LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
+  LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map;${CMAKE_CURRENT_SOURCE_DIR}/c/exports.txt")
 if(BUILD_SHARED_LIBS)
   set_target_properties(redlock_c PROPERTIES INSTALL_RPATH ${own_directory})
 endif()

@@ -1,17 +1,26 @@
 #!/bin/sh
-# private_lua.sh ARCHIVE OUTPUT OBJCOPY COMPILER…: makes one object file of what the test library
-# needs from the static Lua 5.1 in ARCHIVE. The functions that private_lua.h lists get its names,
-# and all other symbols become local.
+# private_lua.sh ARCHIVE OUTPUT OBJCOPY|--ld64 COMPILER…: makes one object file of what the test
+# library needs from the static Lua 5.1 in ARCHIVE. The functions that private_lua.h lists get its
+# names, and all other symbols become local. With --ld64, Apple's linker does all of that.
 set -eu
 archive=$1
 output=$2
 objcopy=$3
 shift 3
 
+names=$(sed -n 's/^#define \(lua[A-Za-z_]*\) redlock_.*/\1/p' "$(dirname "$0")/private_lua.h")
+
+if [ "$objcopy" = --ld64 ]; then
+  # Symbols that are not exported become private, and -r makes private symbols local.
+  for name in $names; do
+    set -- "$@" "-Wl,-u,_$name,-alias,_$name,_redlock_$name,-exported_symbol,_redlock_$name"
+  done
+  exec "$@" -r -nostdlib "$archive" -o "$output"
+fi
+
 wanted=
 kept=
 renamed=
-names=$(sed -n 's/^#define \(lua[A-Za-z_]*\) redlock_.*/\1/p' "$(dirname "$0")/private_lua.h")
 for name in $names; do
   wanted="$wanted -Wl,-u,$name"
   kept="$kept --keep-global-symbol $name"

@@ -20,6 +20,9 @@ text_of() {
     BEGIN { put(file) }'
 }
 
+# macOS has no sha1sum.
+sha1() { if command -v sha1sum >/dev/null; then sha1sum; else shasum -a 1; fi; }
+
 {
   echo '// Made from lib/protocol/scripts/*.lua.'
   echo '#include "protocol/scripts.h"'
@@ -33,7 +36,7 @@ text_of() {
   echo '}  // namespace script_text'
   echo 'std::string_view digest_of(std::string_view text) noexcept {'
   for file; do
-    sum=$(text_of "$file" | sha1sum)
+    sum=$(text_of "$file" | sha1)
     printf '  if (text.data() == script_text::%s) return "%.40s";\n' "$(basename "$file" .lua)" "$sum"
   done
   echo '  return {};'

@@ -1,0 +1,25 @@
+#!/bin/bash
+# embed_test.sh: embed.sh writes the same with only the programs of macOS, which has shasum instead
+# of sha1sum, and the awk that Debian calls original-awk. It fails if it cannot compute a digest.
+set -euo pipefail
+cd "$(dirname "$0")/../../lib/protocol/scripts"
+if ! command -v shasum >/dev/null || ! command -v original-awk >/dev/null; then
+  echo "SKIPPED: shasum or original-awk is not installed"
+  exit 77
+fi
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+ln -s "$(command -v original-awk)" "$work/awk"
+ln -s "$(command -v basename)" "$(command -v dirname)" "$work"
+# The sh of macOS is bash, with an echo that expands backslashes.
+as_on_macos() { PATH=$work "$BASH" --posix -O xpg_echo embed.sh "$work/macos.cc" ./*.lua; }
+
+if as_on_macos 2>/dev/null; then
+  echo "embed_test: it succeeds without a program for SHA-1"
+  exit 1
+fi
+ln -s "$(command -v shasum)" "$work"
+as_on_macos
+sh embed.sh "$work/linux.cc" ./*.lua
+diff "$work/linux.cc" "$work/macos.cc"
