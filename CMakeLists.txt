@@ -51,6 +51,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
   # g++ 11 thinks that std::string_view::ends_with() reads beyond the end.
   target_compile_options(redlock_flags INTERFACE -Wno-stringop-overread)
 endif()
+# The library needs both, even in a program that does without them.
+if(NOT PROJECT_IS_TOP_LEVEL OR CMAKE_CXX_FLAGS MATCHES "-fno-(exceptions|rtti)")
+  target_compile_options(redlock_flags INTERFACE -fexceptions -frtti)
+endif()
 if(REDLOCK_SANITIZE)
   # By default UBSan prints a report and goes on, so the test would pass.
   target_compile_options(redlock_flags INTERFACE

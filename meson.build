@@ -15,7 +15,12 @@ endif
 cpp = meson.get_compiler('cpp')
 is_top_level = not meson.is_subproject()
 
-flags = ['-Wconversion', '-Wshadow', '-Wold-style-cast']
+# The library needs exceptions and RTTI, even in a program that does without them.
+flags = ['-fexceptions', '-frtti', '-Wconversion', '-Wshadow', '-Wold-style-cast']
+# In newer Mesons, a parent's -Dcpp_std overrides the default above.
+if not get_option('cpp_std').contains('++2')
+  flags += '-std=c++20'
+endif
 if cpp.get_id() == 'gcc'
   # See CMakeLists.txt.
   flags += ['-Wno-restrict', '-Wno-maybe-uninitialized']

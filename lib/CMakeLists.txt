@@ -125,18 +125,20 @@ endif()
 # An object of its own in every kind of build: tests/short_guards replaces it.
 set_source_files_properties(api/config/ttl_limit.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# The standard headers that most files include, compiled once.
+# The standard headers that most files include, compiled once. Not for a parent project, whose
+# compiler cache or clang-tidy may not cope with that.
 if(PROJECT_IS_TOP_LEVEL)
   foreach(part redlock_core redlock)
     target_precompile_headers(${part} PRIVATE
       <algorithm> <chrono> <functional> <memory> <optional> <string> <string_view> <utility> <vector>)
   endforeach()
-  redlock_compile_together(redlock)
-  # All but some that tests look at, or replace, one by one: clocks_test.sh, and tests/mutants.
-  set_source_files_properties(${system_sources} ${tls} ${script_texts}
-    api/runtime/runtime.cc platform/uv/clock.cc platform/uv/loop.cc
-    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
+
+redlock_compile_together(redlock)
+# All but some that tests look at, or replace, one by one: clocks_test.sh, and tests/mutants.
+set_source_files_properties(${system_sources} ${tls} ${script_texts}
+  api/runtime/runtime.cc platform/uv/clock.cc platform/uv/loop.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Every reply passes through most classes of the core, so the compiler should see them together. The
 # simulator replaces the scheduler.

@@ -24,7 +24,11 @@ core_sources = []
 scripts = []
 script_modules = []
 testing_sources = []
-sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
+sources = []
+# Leaving out the same files as CMake gives the same unity units, and so no other clashes of names.
+separate_names = ['api/config/ttl_limit.cc', 'api/runtime/runtime.cc', 'platform/uv/clock.cc',
+  'platform/uv/loop.cc']
+separate_sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
 foreach line : fs.read('sources.txt').split('\n')
   if line == '' or line.startswith('#')
     continue
@@ -40,7 +44,11 @@ foreach line : fs.read('sources.txt').split('\n')
     continue
   elif line.startswith('testing/')
     testing_sources += files(line)
-  elif openssl.found() or not line.startswith('platform/uv/tls')
+  elif line.startswith('platform/uv/tls')
+    separate_sources += openssl.found() ? files(line) : []
+  elif line in separate_names or line.startswith('platform/uv/linux/')
+    separate_sources += files(line)
+  else
     sources += files(line)
   endif
 endforeach
@@ -72,15 +80,31 @@ redlock_c_objects = static_library('redlock_c_objects', c_sources,
   build_by_default: false,
   pic: true)
 
-is_static = get_option('default_library') == 'static'
-redlock = library('redlock', sources, script_texts,
+# See redlock_core. This file then has the last unit to itself.
+if sources.length() % 7 == 0
+  sources += script_texts
+else
+  separate_sources += script_texts
+endif
+redlock_separate = static_library('redlock_separate', separate_sources,
   include_directories: [internal, include],
   implicit_include_directories: false,
   dependencies: [hiredis, libuv, openssl, threads],
-  link_whole: is_static ? [redlock_core, redlock_c_objects] : redlock_core,
+  cpp_args: flags,
+  gnu_symbol_visibility: 'inlineshidden',
+  override_options: ['unity=off'],
+  pic: true)
+
+is_static = get_option('default_library') == 'static'
+redlock = library('redlock', sources,
+  include_directories: [internal, include],
+  implicit_include_directories: false,
+  dependencies: [hiredis, libuv, openssl, threads],
+  link_whole: [redlock_core, redlock_separate] + (is_static ? [redlock_c_objects] : []),
   link_args: '-Wl,-z,nodelete',  # see CMakeLists.txt
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
+  override_options: ['unity=on', 'unity_size=7'],
   pic: true,
   version: meson.project_version(),
   soversion: minor_version,

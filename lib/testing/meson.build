@@ -12,6 +12,7 @@ redlock_testing = static_library('redlock-testing', testing_sources, private_lua
   dependencies: [redlock_dep.partial_dependency(includes: true),
     lua.partial_dependency(compile_args: true, includes: true), threads],
   cpp_args: flags,
+  override_options: ['unity=on', 'unity_size=7'],
   pic: true,
   install: is_top_level)
 

@@ -57,8 +57,11 @@ for names in lua-5.1:lua-5.1 lua51:lua5.1 lua5.1:lua lua:lua; do
   grep -qF "$work/lua/lib/lib${names#*:}.a" "$build/build.ninja" || fail "not the Lua of $names"
 done
 
-object=$(ninja -C "$build" -t targets all | grep -o '^[^:]*protocol[/_]reader\.cc\.o:')
-if ninja -C "$build" "${object%:}" >"$work/log" || ! grep -q 'the chosen hiredis' "$work/log"; then
+# Preprocesses the unit that has reader.cc. Ninja would build the core first.
+unit=$(cd "$build" && grep -rl --include='*unity*.cpp' 'protocol/reader\.cc') || unit=protocol/reader.cc
+command=$(ninja -C "$build" -t commands | grep -E " -c [^ ]*${unit#./}\$")
+if (cd "$build" && sh -c "${command/ -c / -E }") >"$work/log" 2>&1 ||
+  ! grep -q 'the chosen hiredis' "$work/log"; then
   fail "the header is not that of the chosen hiredis"
 fi
 
