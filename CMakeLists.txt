@@ -3,6 +3,9 @@ cmake_minimum_required(VERSION 3.22)
 file(STRINGS include/redlock/version.h version_line REGEX "define REDLOCK_VERSION ")
 string(REGEX REPLACE ".*\"(.*)\".*" "\\1" version "${version_line}")
 project(redlock VERSION ${version} LANGUAGES CXX)
+if(NOT CMAKE_SYSTEM_NAME MATCHES "^(Linux|Darwin)$")
+  message(FATAL_ERROR "redlock supports Linux and macOS, but not ${CMAKE_SYSTEM_NAME}.")
+endif()
 
 option(REDLOCK_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(REDLOCK_TESTING "Build redlock::testing even without the tests; needs Lua 5.1" OFF)
@@ -15,6 +18,17 @@ set(REDLOCK_SANITIZE "" CACHE STRING "For the whole build: address,undefined or 
 option(REDLOCK_PORTABLE "Use the code for macOS on Linux too, in order to test it" OFF)
 option(REDLOCK_FUZZ "Build the fuzz targets for libFuzzer, and all else to suit; needs clang" OFF)
 option(REDLOCK_CCACHE "Use ccache if it is installed; only as the top-level project" OFF)
+
+# redlock_only_on_linux(OPTION PART): turns the option off on other systems.
+function(redlock_only_on_linux option part)
+  if(${option} AND NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+    message(STATUS "Leaving out the ${part}: only Linux is supported")
+    set(${option} OFF PARENT_SCOPE)
+  endif()
+endfunction()
+redlock_only_on_linux(REDLOCK_TOOLS "tool")
+redlock_only_on_linux(REDLOCK_TESTS "tests")
+redlock_only_on_linux(REDLOCK_BENCH "benchmarks")
 
 include(GNUInstallDirs)
 if(PROJECT_IS_TOP_LEVEL)
@@ -36,6 +50,10 @@ target_compile_options(redlock_flags INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
   # g++ 11 thinks that std::string_view::ends_with() reads beyond the end.
   target_compile_options(redlock_flags INTERFACE -Wno-stringop-overread)
+endif()
+# The library needs both, even in a program that does without them.
+if(NOT PROJECT_IS_TOP_LEVEL OR CMAKE_CXX_FLAGS MATCHES "-fno-(exceptions|rtti)")
+  target_compile_options(redlock_flags INTERFACE -fexceptions -frtti)
 endif()
 if(REDLOCK_SANITIZE)
   # By default UBSan prints a report and goes on, so the test would pass.
@@ -64,8 +82,8 @@ function(redlock_compile_in_large_units target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 endfunction()
 
-# redlock_find_hiredis(): defines PkgConfig::hiredis. The flags of 0.14 and 1.0 suit only
-# <hiredis.h>, so <hiredis/hiredis.h> would be the system's header whichever library was chosen.
+# redlock_find_hiredis(): defines PkgConfig::hiredis, for the tests. The flags of 0.14 and 1.0 suit
+# only <hiredis.h>, so <hiredis/hiredis.h> would be the system's header whichever library was chosen.
 function(redlock_find_hiredis)
   pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14.1)
   foreach(directory IN LISTS hiredis_INCLUDE_DIRS)

@@ -1,7 +1,7 @@
 # The library in its layers; docs/internals/architecture.md says who may include whom.
 fs = import('fs')
 hiredis = dependency('hiredis', version: '>=0.14.1')
-# See redlock_find_hiredis() in CMakeLists.txt. The compiler finds the system's header by itself.
+# See CMakeLists.txt. The compiler finds the system's header by itself.
 hiredis_headers = hiredis.get_variable(pkgconfig: 'includedir', default_value: '/usr/include')
 if fs.name(hiredis_headers) == 'hiredis'
   hiredis_headers = fs.parent(hiredis_headers)
@@ -24,7 +24,11 @@ core_sources = []
 scripts = []
 script_modules = []
 testing_sources = []
-sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
+sources = []
+# Leaving out the same files as CMake gives the same unity units, and so no other clashes of names.
+separate_names = ['api/config/ttl_limit.cc', 'api/runtime/runtime.cc', 'platform/uv/clock.cc',
+  'platform/uv/loop.cc']
+separate_sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
 foreach line : fs.read('sources.txt').split('\n')
   if line == '' or line.startswith('#')
     continue
@@ -40,7 +44,11 @@ foreach line : fs.read('sources.txt').split('\n')
     continue
   elif line.startswith('testing/')
     testing_sources += files(line)
-  elif openssl.found() or not line.startswith('platform/uv/tls')
+  elif line.startswith('platform/uv/tls')
+    separate_sources += openssl.found() ? files(line) : []
+  elif line in separate_names or line.startswith('platform/uv/linux/')
+    separate_sources += files(line)
+  else
     sources += files(line)
   endif
 endforeach
@@ -72,15 +80,31 @@ redlock_c_objects = static_library('redlock_c_objects', c_sources,
   build_by_default: false,
   pic: true)
 
-is_static = get_option('default_library') == 'static'
-redlock = library('redlock', sources, script_texts,
+# See redlock_core. This file then has the last unit to itself.
+if sources.length() % 7 == 0
+  sources += script_texts
+else
+  separate_sources += script_texts
+endif
+redlock_separate = static_library('redlock_separate', separate_sources,
   include_directories: [internal, include],
   implicit_include_directories: false,
   dependencies: [hiredis, libuv, openssl, threads],
-  link_whole: is_static ? [redlock_core, redlock_c_objects] : redlock_core,
+  cpp_args: flags,
+  gnu_symbol_visibility: 'inlineshidden',
+  override_options: ['unity=off'],
+  pic: true)
+
+is_static = get_option('default_library') == 'static'
+redlock = library('redlock', sources,
+  include_directories: [internal, include],
+  implicit_include_directories: false,
+  dependencies: [hiredis, libuv, openssl, threads],
+  link_whole: [redlock_core, redlock_separate] + (is_static ? [redlock_c_objects] : []),
   link_args: '-Wl,-z,nodelete',  # see CMakeLists.txt
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
+  override_options: ['unity=on', 'unity_size=7'],
   pic: true,
   version: meson.project_version(),
   soversion: minor_version,
@@ -126,11 +150,13 @@ if is_top_level
   endif
   # A static library is linked with what it needs by whoever links it.
   modules = ['hiredis>=0.14.1', 'libuv>=1.42']
-  needs = ';$<LINK_ONLY:PkgConfig::hiredis>;$<LINK_ONLY:PkgConfig::libuv>'
   if openssl.found()
     modules += 'openssl>=1.1.1'
-    needs += ';$<LINK_ONLY:PkgConfig::openssl>'
   endif
+  needs = ''
+  foreach module : modules
+    needs += ';$<LINK_ONLY:redlock_dependency::@0@>'.format(module.split('>=')[0])
+  endforeach
   package = configuration_data({
     'REDLOCK_VERSION': meson.project_version(),
     'REDLOCK_POINTER_SIZE': cpp.sizeof('void*'),
@@ -152,7 +178,8 @@ if is_top_level
     install_dir: libdir / 'pkgconfig')
   configure_file(input: 'c/redlock-c.pc.in', output: 'redlock-c.pc', configuration: package,
     install_dir: libdir / 'pkgconfig')
-  install_data('c/redlockC.cmake', install_dir: libdir / 'cmake' / 'redlock')
+  install_data('c/redlockC.cmake', 'redlockDependencies.cmake',
+    install_dir: libdir / 'cmake' / 'redlock')
   foreach name : ['redlockConfig.cmake', 'redlockConfigVersion.cmake', 'redlockTargets.cmake']
     configure_file(input: name + '.in', output: name, configuration: package,
       install_dir: libdir / 'cmake' / 'redlock')
