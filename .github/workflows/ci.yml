@@ -41,3 +41,48 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: .ci/run
+
+  arm64:
+    name: Debian 13 on arm64
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 90
+    container:
+      image: debian:13
+      options: --init
+    env:
+      LANG: C.UTF-8
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: tools/check
+
+  # The test suite needs Linux, so this runs the manual's examples against real servers.
+  macos:
+    name: macOS
+    runs-on: macos-26
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: brew install asio hiredis libuv openssl@3 redis
+      - name: Build Lua 5.1 for the test library
+        working-directory: ${{ runner.temp }}
+        run: |
+          curl --fail --silent --show-error --remote-name https://www.lua.org/ftp/lua-5.1.5.tar.gz
+          echo '2640fc56a795f29d28ef15e13c34a47e223960b0240e8cb0a82d9b0738695333  lua-5.1.5.tar.gz' |
+            shasum -a 256 -c
+          tar -xf lua-5.1.5.tar.gz
+          make -C lua-5.1.5 posix install INSTALL_TOP="$RUNNER_TEMP/installed"
+      - name: Build and install
+        run: |
+          cmake -B build/library -DCMAKE_BUILD_TYPE=Release -DREDLOCK_TLS=ON -DREDLOCK_TESTING=ON \
+            -DCMAKE_PREFIX_PATH="$RUNNER_TEMP/installed"
+          cmake --build build/library --parallel 3
+          cmake --install build/library --prefix "$RUNNER_TEMP/installed"
+      - name: Run the examples
+        run: |
+          cmake -S tests/cross/examples -B build/examples -DCMAKE_PREFIX_PATH="$RUNNER_TEMP/installed"
+          cmake --build build/examples --parallel 3
+          ctest --test-dir build/examples --output-on-failure --no-tests=error

@@ -21,10 +21,11 @@ jobs:
       fail-fast: false
       matrix:
         stage: [tidy, model, mutants, sim, coverage, fault, storm, asan, repeat, quickstart, builds,
-                monitoring, libcxx, compat, fuzz, valkey, slow, bench]
+                monitoring, libcxx, compat, fuzz, valkey, slow, bench, macos, arm64]
         # These create namespaces and mounts, or turn off address randomisation.
         include:
           - {stage: tsan, options: --privileged}
+          - {stage: portable, options: --privileged}
           - {stage: packages, options: --privileged}
           - {stage: same, options: --privileged}
           - {stage: other, options: --privileged}

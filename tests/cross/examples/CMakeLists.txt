@@ -19,6 +19,8 @@ foreach(name asio blocking callback cancel coroutine mutex renewal stop_token)
   example(${name} docs/examples/${name}.cc redlock::redlock)
 endforeach()
 target_include_directories(asio SYSTEM PRIVATE ${ASIO_INCLUDE_DIR})
+# Debian 12's Asio does not detect that clang has coroutines.
+target_compile_definitions(asio PRIVATE ASIO_HAS_CO_AWAIT ASIO_HAS_STD_COROUTINE)
 example(leader docs/examples/c/leader.c redlock::c)
 if(TARGET redlock::testing)
   example(lose_lock tests/consumer/lose_lock/main.cc redlock::testing)
