@@ -2,6 +2,7 @@
 // deals with CMD; this file is what stands between them.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

@@ -3,6 +3,7 @@
 #include "diagnostics/lock_scan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>

@@ -4,6 +4,7 @@
 #include "diagnostics/server_probes.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

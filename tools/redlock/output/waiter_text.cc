@@ -1,6 +1,7 @@
 #include "output/waiter_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "output/table.h"
 #include "output/text.h"
