@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/runtime/callback_thread.h"
 #include "redlock/detail/contract.h"
 
 namespace redlock::testing {
@@ -293,7 +294,7 @@ void time_driver::note_caller() {
 void time_driver::wake_watchdog() {
   if (!needs_watchdog()) return;
   if (!watchdog_.joinable()) {
-    watchdog_ = std::thread([self = shared_from_this()] { self->watch(); });
+    watchdog_ = detail::quiet_thread([self = shared_from_this()] { self->watch(); });
   }
   watchdog_needed_.notify_one();
 }

@@ -1,5 +1,6 @@
 // How virtual time moves, with one thread and with several.
 
+#include <csignal>
 #include <functional>
 #include <latch>
 #include <thread>
@@ -149,6 +150,19 @@ TEST_F(cluster_time, a_future_that_needs_time_does_not_hang) {
   block("r", 30s);
   EXPECT_TRUE(locks.acquire_async("r", {.wait = 1min}).future().get());
   EXPECT_EQ(std::chrono::round<std::chrono::seconds>(elapsed()), 30s);
+}
+
+TEST_F(cluster_time, the_background_thread_blocks_signals_as_a_real_manager_does) {
+  block("r", 30s);
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  locks.acquire_async("r", {.wait = 1s}).then([&](const result<lease>&) {
+    pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
+  });
+  // Only the background thread moves the time, and runs callbacks, during this wait.
+  EXPECT_TRUE(rival.acquire_async("r", {.wait = 1min}).future().get());
+  EXPECT_EQ(sigismember(&blocked, SIGTERM), 1);
+  EXPECT_EQ(sigismember(&blocked, SIGSEGV), 0);
 }
 
 TEST_F(cluster_time, a_wait_does_not_jump_ahead_of_an_expected_thread) {
