@@ -341,6 +341,24 @@ class StalledOutput(Case):
         self.assertEqual(process.wait(30), 143)
         self.assert_released()
 
+    def test_no_thread_blocks_the_signals_of_a_fault(self) -> None:
+        names = "SEGV BUS FPE ILL TRAP SYS".split()
+        faults = sum(1 << (signal.Signals[f"SIG{name}"] - 1) for name in names)
+        # The warning about --once-per starts the thread that writes to a full pipe.
+        line = ["env", "--block-signal", *self.run_line("--once-per=1h"), "sh", "-c", IDLE]
+        process = self.spawn_into(self.full_pipe(), line)
+        await_true(is_idle)
+
+        def blocks_no_fault() -> bool:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a thread has ended
+                threads = map(int, os.listdir(f"/proc/{process.pid}/task"))
+                return not any(int(status_field(one, "SigBlk"), 16) & faults for one in threads)
+            return False
+
+        await_true(blocks_no_fault)  # libc blocks everything while a thread starts
+        process.terminate()
+        self.assertEqual(process.wait(30), 143)
+
     def test_a_signal_releases_a_token_that_cannot_be_printed(self) -> None:
         line = ["redlock", "acquire", "--wait=30s", "--ttl=1m", self.resource]
         process = self.spawn_into(self.full_pipe(), line)

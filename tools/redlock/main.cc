@@ -60,6 +60,7 @@ int perform_and_report(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  unblock_fault_signals();
   occupy_standard_descriptors();
   name_options_as_flags();
   const int code = perform_and_report(argc, argv);

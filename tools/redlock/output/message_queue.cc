@@ -18,6 +18,8 @@
 #include <thread>
 #include <utility>
 
+#include "process/signals.h"
+
 namespace redlock::tool {
 namespace {
 
@@ -56,14 +58,13 @@ bool write_what_fits(int fd, std::string_view text) noexcept {
   return true;
 }
 
-// The thread blocks all signals, so that it takes none from a signal_queue, and so that a closed
+// The thread blocks signals, so that it takes none from a signal_queue, and so that a closed
 // reader only fails its write. Returns false if the system refuses a thread.
 template <class Work>
 bool start_writer_thread(Work work) noexcept {
-  sigset_t all;
+  const sigset_t blocked = all_signals_but_faults();
   sigset_t before;
-  sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
+  ::pthread_sigmask(SIG_SETMASK, &blocked, &before);
   bool has_started = true;
   try {
     std::thread(std::move(work)).detach();

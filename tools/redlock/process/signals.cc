@@ -21,6 +21,13 @@ bool is_fatal_by_default(int signal) noexcept {
 
 }  // namespace
 
+void unblock_fault_signals() noexcept {
+  sigset_t faults;
+  sigemptyset(&faults);
+  for (const int fault : fault_signals) sigaddset(&faults, fault);
+  ::pthread_sigmask(SIG_UNBLOCK, &faults, nullptr);
+}
+
 bool is_ignored(int signal) noexcept {
   struct sigaction now {};
   return ::sigaction(signal, nullptr, &now) == 0 && (now.sa_flags & SA_SIGINFO) == 0 &&
@@ -63,9 +70,7 @@ signal_queue::signal_queue() {
   if (is_ignored(SIGCHLD)) std::signal(SIGCHLD, SIG_DFL);
 
   // Linux queues a blocked signal even if it is ignored, and SIGCONT continues us all the same.
-  sigset_t blocked;
-  sigfillset(&blocked);
-  for (const int s : {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS}) sigdelset(&blocked, s);
+  const sigset_t blocked = all_signals_but_faults();
   if (const int rc = ::pthread_sigmask(SIG_BLOCK, &blocked, nullptr); rc != 0) {
     errno = rc;
     throw system_failure("pthread_sigmask");

@@ -5,7 +5,9 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <chrono>
+#include <csignal>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -13,6 +15,20 @@
 #include "process/descriptor.h"
 
 namespace redlock::tool {
+
+// No thread blocks these, since a crash would then skip the handler of a sanitizer or a preloaded
+// crash reporter.
+inline constexpr std::array fault_signals{SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS};
+
+[[nodiscard]] inline sigset_t all_signals_but_faults() noexcept {
+  sigset_t all;
+  sigfillset(&all);
+  for (const int fault : fault_signals) sigdelset(&all, fault);
+  return all;
+}
+
+// The tool may have been started with them blocked. Call this before any thread is started.
+void unblock_fault_signals() noexcept;
 
 struct received_signal {
   int number = 0;
