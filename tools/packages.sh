@@ -76,7 +76,7 @@ sets_of() {
       monitoring) echo prometheus python3 gnuplot-nox ;;
       manifests) echo docker-compose etcd-server openssl python3 ;;
       test)
-        sets_of server && echo zsh python3 python3-yaml
+        sets_of server && echo openssl zsh python3 python3-yaml
         if has_valkey; then echo valkey-server; fi
         ;;
       coverage) echo gcovr ;;

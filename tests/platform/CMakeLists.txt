@@ -9,7 +9,7 @@ pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 redlock_test(platform_test
   SOURCES check_test.cc inbox_test.cc process_gate_test.cc resolver_test.cc shared_loop_test.cc
-    socket_test.cc thread_test.cc
+    socket_test.cc thread_test.cc tls_session_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
 
 # The sanitizers themselves need the system calls that this test takes away.

@@ -35,6 +35,11 @@ endforeach()
 add_test(NAME tool_signal
   COMMAND redlock_tool sandbox -n 1 -- ${CMAKE_CURRENT_SOURCE_DIR}/signal_test.py)
 set_tests_properties(tool_signal PROPERTIES LABELS live TIMEOUT 600)
+if(REDLOCK_TLS)
+  add_test(NAME tool_tls_names
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tls_names_test.py $<TARGET_FILE:redlock_tool>)
+  set_tests_properties(tool_tls_names PROPERTIES LABELS live TIMEOUT 600)
+endif()
 set_tests_properties(tool_run PROPERTIES COST 100)  # it takes long, so it goes first
 add_dependencies(live clock_shim)
 set_property(TEST tool_doctor PROPERTY ENVIRONMENT "REDLOCK_CLOCK_SHIM=$<TARGET_FILE:clock_shim>")

@@ -51,10 +51,10 @@ long control(BIO* /*bio*/, int command, long /*number*/, void* /*pointer*/) noex
 using bio_method = std::unique_ptr<BIO_METHOD, void (*)(BIO_METHOD*)>;
 
 // The method reserves no type index: a process has only 127, and a plug-in would use one up each
-// time it is loaded.
+// time it is loaded. Returns null on failure.
 bio_method socket_method() {
   bio_method made(BIO_meth_new(BIO_TYPE_SOURCE_SINK, "redlock"), BIO_meth_free);
-  if (made == nullptr) throw std::bad_alloc();
+  if (made == nullptr) return made;
   BIO_meth_set_write(made.get(), write_some);
   BIO_meth_set_read(made.get(), read_some);
   BIO_meth_set_ctrl(made.get(), control);
@@ -145,16 +145,46 @@ bool name_matches(const ASN1_STRING* certified, const std::string& name) {
          pattern.substr(1) == name.substr(dot);
 }
 
+// Makes the handshake compare the certificate with the canonical `name`. Returns false if OpenSSL
+// would not, and so accept a certificate for any name.
+bool require_name(SSL& session, const std::string& name) noexcept {
+  if (name.empty()) return false;
+  X509_VERIFY_PARAM* const expected = SSL_get0_param(&session);
+  if (is_ip_address(name)) return X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) == 1;
+#if OPENSSL_VERSION_NUMBER >= 0x40000000L
+  // By default, OpenSSL 4 takes only well-formed host names. Certificates also have others, such as
+  // "*.example.com", "Redis Server" or "a", which earlier versions compare like any name.
+  X509_VERIFY_PARAM_set1_host_input_validation(expected,
+                                               [](const char*, std::size_t) { return 1; });
+#endif
+  X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+  return X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) == 1;
+}
+
 }  // namespace
 
 struct tls_session::parts {
   struct deleter {
     void operator()(SSL* s) const noexcept { SSL_free(s); }
   };
+
+  // Creates `session` on top of `socket`. Returns false if OpenSSL fails.
+  [[nodiscard]] bool open(SSL_CTX* context) noexcept {
+    session.reset(SSL_new(context));
+    BIO* const bio = session != nullptr && method != nullptr ? BIO_new(method.get()) : nullptr;
+    if (bio == nullptr) return false;
+    BIO_set_data(bio, &socket);
+    BIO_set_init(bio, 1);
+    SSL_set_bio(session.get(), bio, bio);
+    SSL_set_connect_state(session.get());
+    SSL_set_verify(session.get(), SSL_get_verify_mode(session.get()), verify_name);
+    return SSL_set_ex_data(session.get(), server_name_slot, &expected) == 1;
+  }
+
   wire socket;
   bio_method method = socket_method();
   security expected;
-  std::unique_ptr<SSL, deleter> session;
+  std::unique_ptr<SSL, deleter> session;  // null if the session could not be set up
 };
 
 bool has_tls() noexcept { return true; }
@@ -163,30 +193,23 @@ tls_session::tls_session(const security& s, stream_socket& over) {
   const process_gate gate(gate_section::tls_session);
   parts_ = std::make_unique<parts>();
   parts_->socket.over = &over;
-  parts_->session.reset(SSL_new(s.with.get()));
-  BIO* const bio = BIO_new(parts_->method.get());
-  SSL* const session = parts_->session.get();
-  if (session == nullptr || bio == nullptr) throw std::bad_alloc();
-  BIO_set_data(bio, &parts_->socket);
-  BIO_set_init(bio, 1);
-  SSL_set_bio(session, bio, bio);
-  SSL_set_connect_state(session);
-  X509_VERIFY_PARAM* const expected = SSL_get0_param(session);
   parts_->expected = {.names = s.names, .advice = s.advice};
   for (std::string& one : parts_->expected.names) one = canonical_server_name(one);
   std::string& name = parts_->expected.names.at(0);
-  if (SSL_set_ex_data(session, server_name_slot, &parts_->expected) != 1) throw std::bad_alloc();
-  SSL_set_verify(session, SSL_get_verify_mode(session), verify_name);
-  if (is_ip_address(name)) {
-    if (X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) != 1) throw std::bad_alloc();
-  } else {
-    X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    if (X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) != 1) {
-      throw std::bad_alloc();  // Going on without the name would accept any certificate.
-    }
-    // This is SSL_set_tlsext_host_name() without its C cast.
-    SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
+  ERR_clear_error();
+  if (!parts_->open(s.with.get())) {
+    error_ = {"TLS: OpenSSL cannot start a session: " + text_of(ERR_peek_last_error())};
+    parts_->session.reset();
+  } else if (SSL_get_verify_mode(parts_->session.get()) != SSL_VERIFY_NONE &&
+             !require_name(*parts_->session, name)) {
+    error_ = {"TLS: OpenSSL cannot check a certificate for the name '" + name + "'", true, true};
+    parts_->session.reset();
+  } else if (!is_ip_address(name)) {
+    // This is SSL_set_tlsext_host_name() without its C cast. A name that it refuses is not sent.
+    SSL_ctrl(parts_->session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
+             name.data());
   }
+  ERR_clear_error();
 }
 
 tls_session::~tls_session() {
@@ -195,6 +218,7 @@ tls_session::~tls_session() {
 }
 
 tls_session::handshake tls_session::shake_hands() noexcept {
+  if (parts_->session == nullptr) return handshake::failed;
   const process_gate gate(gate_section::tls_session);
   ERR_clear_error();
   const int code = SSL_do_handshake(parts_->session.get());

@@ -41,7 +41,8 @@ struct security {
 
 class tls_session {
  public:
-  // `over` must be connected, and outlive this.
+  // `over` must be connected, and outlive this. If OpenSSL refuses the session or the name,
+  // shake_hands() fails.
   tls_session(const security& s, stream_socket& over);
   tls_session(const tls_session&) = delete;
   tls_session& operator=(const tls_session&) = delete;

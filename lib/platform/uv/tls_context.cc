@@ -23,6 +23,14 @@ void check_openssl() {
                       std::string(OpenSSL_version(OPENSSL_VERSION)));
 }
 
+// The usual cause is an openssl.cnf that leaves no cipher, or names a missing provider.
+[[noreturn]] void throw_setup_error() {
+  const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
+  ERR_clear_error();
+  throw std::runtime_error(std::string("OpenSSL cannot be set up: ") +
+                           (reason != nullptr ? reason : "unknown error"));
+}
+
 struct context {
   explicit context(tls_files from) : files(std::move(from)) {
     check_openssl();
@@ -31,7 +39,7 @@ struct context {
     OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
     ERR_clear_error();
     made.reset(SSL_CTX_new(TLS_client_method()));
-    if (made == nullptr) throw std::bad_alloc();
+    if (made == nullptr) throw_setup_error();
     SSL_CTX& to = *made;
     SSL_CTX_set_min_proto_version(&to, TLS1_2_VERSION);
     SSL_CTX_set_options(&to, SSL_OP_NO_RENEGOTIATION);
