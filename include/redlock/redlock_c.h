@@ -21,7 +21,8 @@
 /// **Interpreters.** Free the manager before an interpreter that runs its callbacks shuts down. If
 /// a callback ends its thread with pthread_exit(), as Python does then, that thread runs no further
 /// callbacks, and redlock_manager_free() does not wait for them. It does wait for a thread that is
-/// only blocked, as Python 3.13.8 and later leave it.
+/// only blocked, as Python 3.13.8 and later leave it. During such a shutdown, call only
+/// redlock_manager_close(), which releases the locks, and keep the callbacks valid.
 ///
 /// **fork().** A child may only free its inherited handles, and call redlock_lease_held(), which
 /// returns 0. It needs a manager of its own.

@@ -10,6 +10,7 @@ import os
 import signal
 import subprocess
 import sys
+import textwrap
 import threading
 import time
 import unittest
@@ -162,7 +163,8 @@ class TheBinding(unittest.TestCase):
             sys.setprofile(None)
 
 
-# Leaves a callback that runs or is still to come, and a manager that is freed during shutdown.
+# Leaves a callback that runs or is still to come, and a manager that is ended during shutdown,
+# as redlock_c.h advises.
 PROGRAM = """
 import os, sys, threading, time
 from ctypes import *
@@ -197,23 +199,28 @@ if how != "event":
 if how != "pending": started.wait()
 
 class Owner:
-    def __del__(self, free=lib.redlock_manager_free, locks=locks, write=os.write):
-        free(locks)
-        write(1, b"freed")
+    end = lib.redlock_manager_close if sys.version_info >= (3, 13, 8) else lib.redlock_manager_free
+
+    def __del__(self, locks=locks, write=os.write):
+        self.end(locks, None)
+        write(1, b"ended")
 
 sys.owner = Owner()
 sys.exit(7)
 """
 
 
-@unittest.skipIf(sys.version_info >= (3, 13, 8), "this Python blocks late threads, and ends none")
+def run_python(program: str, argument: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        [sys.executable, "-Bc", program, argument],
+        cwd=EXAMPLES, capture_output=True, text=True, timeout=PATIENCE,
+    )
+
+
 class TheInterpreter(unittest.TestCase):
     def assert_exits(self, how: str) -> None:
-        done = subprocess.run(
-            [sys.executable, "-Bc", PROGRAM, how],
-            cwd=EXAMPLES, capture_output=True, text=True, timeout=PATIENCE,
-        )
-        self.assertEqual((done.returncode, done.stdout), (7, "freed"), done.stderr)
+        done = run_python(PROGRAM, how)
+        self.assertEqual((done.returncode, done.stdout), (7, "ended"), done.stderr)
 
     def test_exits_while_a_callback_is_pending(self) -> None:
         self.assert_exits("pending")
@@ -223,6 +230,94 @@ class TheInterpreter(unittest.TestCase):
 
     def test_exits_while_the_event_callback_runs(self) -> None:
         self.assert_exits("event")
+
+
+PRELUDE = """
+import atexit, contextlib, logging, os, sys, threading, time
+import journal
+from journal import lock, manager
+
+name, stack, started = sys.argv[1], contextlib.ExitStack(), threading.Event()
+patient = {"node_timeout_ms": 5000, "connect_timeout_ms": 5000}
+lasting = {"ttl_ms": 60_000, "wait_ms": 60_000}
+
+def hold():
+    locks = stack.enter_context(manager(**patient))
+    return locks, stack.enter_context(lock(locks, name, **lasting))
+"""
+
+
+class AProgramWithOpenBlocks(unittest.TestCase):
+    """Python ends such blocks while it shuts down, when no other thread can run Python code."""
+
+    def assert_exits(self, program: str, output: str = "") -> None:
+        done = run_python(PRELUDE + textwrap.dedent(program) + "sys.exit(7)", self.id())
+        self.assertEqual((done.returncode, done.stdout), (7, output), done.stderr)
+        self.assertNotRegex(done.stderr, "Exception|Fatal")
+        # Without a wait, since a lock that was left behind would expire.
+        with manager(**PATIENT) as locks, lock(locks, self.id()):
+            pass
+
+    def test_exits_from_an_exit_stack(self) -> None:
+        self.assert_exits("hold()\n")
+
+    def test_keeps_the_lock_of_a_generator_until_its_block_ends(self) -> None:
+        self.assert_exits("""
+            def rows():
+                with manager(**patient) as locks, lock(locks, name, **lasting) as lease:
+                    try:
+                        yield
+                    finally:
+                        os.write(1, b"held" if lease.held() else b"lost")
+            reader = rows()
+            next(reader)
+        """, "held")
+
+    def test_exits_after_python_has_cleared_the_binding(self) -> None:
+        self.assert_exits("""
+            hold()
+            sys.kept = journal, stack  # sys is cleared last
+        """)
+
+    def test_exits_while_a_warning_is_logged(self) -> None:
+        self.assert_exits("""
+            def stall(record):
+                started.set()
+                while True: time.sleep(0.001)
+            logging.getLogger("redlock").addFilter(stall)
+            hold()
+            stack.enter_context(manager(nodes="unix:///nonexistent/redis.sock"))
+            started.wait()
+            sys.kept = stack  # the stalled thread keeps this module's variables alive
+            del stack
+        """)
+
+    def test_exits_while_a_daemon_thread_waits(self) -> None:
+        self.assert_exits("""
+            locks, _ = hold()
+            waiting = lock(locks, name, wait_ms=-1)
+            threading.Thread(target=waiting.__enter__, daemon=True).start()
+        """)
+
+    def test_can_lock_in_a_finalizer(self) -> None:
+        self.assert_exits("""
+            class Owner:
+                def __del__(self):
+                    with manager(**patient) as locks, lock(locks, name, **lasting):
+                        os.write(1, b"locked" if sys.is_finalizing() else b"too early")
+            owner = Owner()
+        """, "locked")
+
+    def test_exits_in_a_forked_child_and_leaves_the_parents_lock_alone(self) -> None:
+        self.assert_exits("""
+            locks, lease = hold()
+            if os.fork() == 0: sys.exit(3)
+            print(os.waitstatus_to_exitcode(os.wait()[1]), end=" ")
+            try:
+                stack.enter_context(lock(stack.enter_context(manager(**patient)), name))
+            except journal.RedlockError as refusal:
+                print(refusal.status)
+        """, f"3 {HELD_BY_OTHER}\n")
 
 
 if __name__ == "__main__":

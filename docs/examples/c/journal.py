@@ -33,6 +33,8 @@ from ctypes import (
     c_uint64,
     c_ulong,
     c_void_p,
+    py_object,
+    pythonapi,
     string_at,
 )
 from functools import wraps
@@ -127,6 +129,9 @@ def wait_in_thread(wait: Callable[[c_void_p], None]) -> None:
     The thread has ended when this returns or raises. threading.Thread cannot promise that, because
     a handler may raise in its start() and join().
     """
+    if sys.is_finalizing():  # Python now runs neither another thread nor a signal handler
+        wait(c_void_p())
+        return
     errors: list[Exception] = []
     running = threading.Lock()
     running.acquire()
@@ -158,6 +163,28 @@ def wait_in_thread(wait: Callable[[c_void_p], None]) -> None:
         raise errors.pop()
 
 
+def exit_hook(locks: c_void_p) -> Callable[[], None]:
+    """Returns a function to call before a manager is freed.
+
+    Python ends a block that is still open, as in a generator, while it shuts down. Since 3.13.8, it
+    then blocks for ever any other thread that enters it, and redlock_manager_free() would wait for
+    the thread of on_event. So the function only closes the manager, which releases its locks.
+    """
+    # Python may have cleared the names of this module by then.
+    is_finalizing, version = sys.is_finalizing, sys.version_info
+    getpid, creator = os.getpid, os.getpid()
+    close, keep, callback = lib.redlock_manager_close, pythonapi.Py_IncRef, py_object(on_event)
+
+    def hook() -> None:
+        # A forked child may only free the manager, and has no thread to wait for.
+        if version >= (3, 13, 8) and is_finalizing() and getpid() == creator:
+            keep(callback)  # the thread may still call it
+            close(locks, None)
+            locks.value = None
+
+    return hook
+
+
 @scoped
 def handle(kind: str, function: str, *arguments: object) -> Steps[c_void_p]:
     """Calls a function that returns a handle, and frees the handle after the block.
@@ -167,6 +194,7 @@ def handle(kind: str, function: str, *arguments: object) -> Steps[c_void_p]:
     made = c_void_p()
     free = getattr(lib, f"redlock_{kind}_free")
     free.argtypes = [c_void_p]
+    before_free = exit_hook(made) if kind == "manager" else None
     try:
         if kind in ("lease", "leader"):
             wait_in_thread(lambda cancel: call(function, *arguments[:-1], cancel, byref(made)))
@@ -174,8 +202,12 @@ def handle(kind: str, function: str, *arguments: object) -> Steps[c_void_p]:
             call(function, *arguments, byref(made))
         yield made
     finally:
-        address, made.value = made.value, None  # the library refuses a later use of NULL
-        free(address)
+        try:
+            if before_free:
+                before_free()
+        finally:
+            address, made.value = made.value, None  # the library refuses a later use of NULL
+            free(address)
 
 
 @scoped
@@ -231,6 +263,8 @@ def lock(locks: c_void_p, resource: str, **settings: int | str) -> Steps[Lease]:
                 yield Lease(made)
             except GeneratorExit:
                 pass  # the block has ended, normally or not
+            if not locks and sys.is_finalizing():
+                return  # Python ends open blocks in any order, and has ended the manager's first
             if sys.exception() is handled_before and not lib.redlock_lease_held(made):
                 call("lease_why", made)
                 raise RedlockError(LOST, "the lease was lost")
