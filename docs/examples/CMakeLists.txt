@@ -4,8 +4,8 @@ pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 pkg_check_modules(prometheus_cpp_pull REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(spdlog REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)
-foreach(name adopt asio blocking callback cancel coroutine election events fencing future metrics
-             mutex partitions renewal scheduler stop_token user_loop with)
+foreach(name adopt asio blocking callback cancel child_process coroutine election events fencing
+             future metrics mutex partitions renewal scheduler stop_token user_loop with)
   add_executable(example_${name} ${name}.cc)
   target_link_libraries(example_${name} PRIVATE redlock::redlock redlock_test_flags asio_coroutines)
 endforeach()

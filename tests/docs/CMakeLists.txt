@@ -27,8 +27,8 @@ if(TARGET redlock_tool)
   redlock_tsan_options(TESTS docs_deploy)
   docs_test(example_partitions
     ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)
-  foreach(example adopt asio blocking callback cancel coroutine election events fencing future
-                  metrics mutex renewal scheduler stop_token user_loop with)
+  foreach(example adopt asio blocking callback cancel child_process coroutine election events
+                  fencing future metrics mutex renewal scheduler stop_token user_loop with)
     docs_test(example_${example}
       ${here}/run.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_${example}>)
   endforeach()
