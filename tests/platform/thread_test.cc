@@ -93,6 +93,7 @@ void abort_without_unblocking() {
 }
 
 TEST(a_crash_in_a_callback, runs_the_handler_of_the_program) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");  // the child starts threads
   for (const auto crash : {write_to_forbidden_page, abort_without_unblocking}) {
     EXPECT_EXIT(crash_in_callback(crash, false), testing::ExitedWithCode(reported), "");
     EXPECT_EXIT(crash_in_callback(crash, true), testing::ExitedWithCode(reported), "");
