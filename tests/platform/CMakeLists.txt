@@ -12,7 +12,7 @@ if(NOT REDLOCK_PORTABLE)
 endif()
 redlock_test(platform_test
   SOURCES check_test.cc inbox_test.cc process_gate_test.cc resolver_test.cc ${guest_tests}
-    socket_test.cc system_calls_test.cc
+    socket_test.cc system_calls_test.cc thread_test.cc tls_session_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
 
 # The sanitizers themselves need the system calls that this test takes away.
