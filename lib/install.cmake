@@ -3,8 +3,10 @@
 get_target_property(type redlock TYPE)
 if(type STREQUAL STATIC_LIBRARY)
   set(REDLOCK_STATIC TRUE)
+  set(REDLOCK_PC_REQUIRES_FIELD Requires)  # every link needs them, with or without --static
 else()
   set(REDLOCK_STATIC FALSE)
+  set(REDLOCK_PC_REQUIRES_FIELD Requires.private)
 endif()
 list(JOIN modules " " REDLOCK_MODULES)
 list(JOIN modules ", " REDLOCK_PC_REQUIRES)

@@ -167,6 +167,7 @@ if is_top_level
     'REDLOCK_NEEDS': is_static ? needs : '',
     'REDLOCK_MODULES': ' '.join(modules),
     'REDLOCK_PC_REQUIRES': ', '.join(modules).replace('>=', ' >= '),
+    'REDLOCK_PC_REQUIRES_FIELD': is_static ? 'Requires' : 'Requires.private',
     'REDLOCK_PC_PREFIX': pc_prefix,
     'REDLOCK_PC_LIBDIR': '${prefix}' / libdir,
     'REDLOCK_PC_INCLUDEDIR': '${prefix}' / includedir,

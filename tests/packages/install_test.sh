@@ -51,6 +51,10 @@ apt_get install "$packages"/libredlock-testing-dev_*.deb
 expect_not_installed liblua5.1-0-dev
 echo "ok  redlock::testing works, and nothing needs an installed Lua"
 
+"$source/tools/progress" "Linking as the manual says" \
+  redlock sandbox -n 3 -- "$source/tests/consumer/documented_links" /usr
+echo "ok  the manual's link commands work"
+
 [ -n "$(installed_files)" ] || fail "the search for leftovers misses installed files"
 apt_get remove redlock libredlock-c1 libredlock-dev libredlock-testing-dev "libredlock${version%.*}"
 [ -z "$(installed_files)" ] || fail "left after removal: $(installed_files)"
