@@ -14,6 +14,8 @@
 #   lintian     checks them
 #   sudo        lets the package test build them as an ordinary user
 #   subproject  fetches the library from git into a CMake or Meson project
+#   conan       installs Conan from PyPI
+#   vcpkg       runs vcpkg
 #   meson       builds with Meson as well, and with clang
 #   libcxx      builds with clang and libc++
 #   bench       builds the benchmarks and evaluates their results
@@ -62,6 +64,8 @@ sets_of() {
       lintian) echo lintian ;;
       sudo) echo sudo ;;
       subproject) echo git meson ;;
+      conan) echo ca-certificates python3 python3-venv ;;
+      vcpkg) echo curl git tar unzip zip ;;
       libcxx) echo clang-19 libc++-19-dev libc++abi-19-dev ;;
       meson) echo meson clang binutils dpkg-dev ;;
       fuzz) echo clang libclang-rt-dev ;;

@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         stage: [tidy, model, mutants, sim, coverage, fault, storm, asan, repeat, quickstart, builds,
-                monitoring, libcxx, compat, fuzz, valkey, slow, bench]
+                monitoring, libcxx, compat, fuzz, valkey, slow, bench, conan]
         # These create namespaces and mounts, or turn off address randomisation.
         include:
           - {stage: tsan, options: --privileged}
