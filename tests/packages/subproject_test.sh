@@ -15,13 +15,14 @@ git -C origin init --quiet --initial-branch=main
 git -C origin add --all
 git -C origin -c user.name=test -c user.email=test@redlock.invalid commit --quiet --message=test
 url=file://$PWD/origin
+commit=$(git -C origin rev-parse HEAD)
 
 cp -R "$source/tests/consumer/take_lock" project
 mkdir project/subprojects
 cat >project/subprojects/redlock.wrap <<END
 [wrap-git]
 url = $url
-revision = main
+revision = $commit
 
 [provide]
 dependency_names = redlock
@@ -36,7 +37,8 @@ build_and_run() {  # TREE LIBRARY-DIRECTORY
   echo "ok  $1 builds only the library and takes a lock"
 }
 
-"$source/tools/progress" Configuring cmake -S project -B fetch_content -G Ninja -DURL="$url"
+"$source/tools/progress" Configuring cmake -S project -B fetch_content -G Ninja -DURL="$url" \
+  -DCOMMIT="$commit"
 build_and_run fetch_content _deps/redlock-build/lib
 "$source/tools/progress" Configuring meson setup meson_wrap project --buildtype=plain
 build_and_run meson_wrap subprojects/redlock/lib

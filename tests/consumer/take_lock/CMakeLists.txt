@@ -1,10 +1,10 @@
-# A project that needs only the library: installed, or fetched from git if URL is set.
+# A project that needs only the library: installed, or fetched from git if URL and COMMIT are set.
 cmake_minimum_required(VERSION 3.22)
 project(take_lock LANGUAGES CXX)
 
 if(URL)
   include(FetchContent)
-  FetchContent_Declare(redlock GIT_REPOSITORY ${URL} GIT_TAG main)
+  FetchContent_Declare(redlock GIT_REPOSITORY ${URL} GIT_TAG ${COMMIT})
   FetchContent_MakeAvailable(redlock)
 else()
   find_package(redlock 0.1 CONFIG REQUIRED)
