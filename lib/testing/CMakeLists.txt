@@ -32,7 +32,8 @@ add_library(redlock_testing_objects OBJECT ${sources})
 target_include_directories(redlock_testing_objects
   PRIVATE ${PROJECT_SOURCE_DIR}/lib ${PROJECT_SOURCE_DIR}/include)
 target_include_directories(redlock_testing_objects SYSTEM PRIVATE ${lua_includes})
-target_link_libraries(redlock_testing_objects PRIVATE redlock_flags Threads::Threads)
+target_link_libraries(redlock_testing_objects
+  PRIVATE redlock_flags redlock_dependency::hiredis Threads::Threads)
 set_target_properties(redlock_testing_objects PROPERTIES
   CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
 redlock_compile_together(redlock_testing_objects)

@@ -10,6 +10,7 @@ redlock_testing = static_library('redlock-testing', testing_sources, private_lua
   include_directories: internal,
   implicit_include_directories: false,
   dependencies: [redlock_dep.partial_dependency(includes: true),
+    hiredis.partial_dependency(compile_args: true, includes: true),
     lua.partial_dependency(compile_args: true, includes: true), threads],
   cpp_args: flags,
   override_options: ['unity=on', 'unity_size=7'],

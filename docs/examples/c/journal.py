@@ -47,7 +47,7 @@ Steps = Generator[T, None, None]
 LOST = 4  # REDLOCK_LOST
 
 libc = CDLL(None)
-lib = CDLL("libredlock-c.so.1")
+lib = CDLL("libredlock-c.1.dylib" if sys.platform == "darwin" else "libredlock-c.so.1")
 lib.redlock_lease_fence.restype = c_uint64  # the default would cut it to 32 bits
 
 
