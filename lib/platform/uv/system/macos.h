@@ -3,6 +3,7 @@
 
 #ifndef REDLOCK_LIB_PLATFORM_UV_SYSTEM_MACOS_H
 #define REDLOCK_LIB_PLATFORM_UV_SYSTEM_MACOS_H
+#ifdef __APPLE__  // The linter reads every header on Linux.
 
 #include <mach-o/dyld.h>
 #include <netinet/tcp.h>
@@ -38,4 +39,5 @@ inline const void* program_address() noexcept { return ::_dyld_get_image_header(
 
 }  // namespace redlock::platform::uv::os
 
+#endif  // __APPLE__
 #endif  // REDLOCK_LIB_PLATFORM_UV_SYSTEM_MACOS_H
