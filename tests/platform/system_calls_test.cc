@@ -50,7 +50,9 @@ TEST(a_descriptor_latch, works_while_a_forked_child_has_copies_of_its_descriptor
   const int fd = latch.open();
   const pid_t child = ::fork();
   ASSERT_GE(child, 0);
-  while (child == 0) ::pause();
+  if (child == 0) {
+    for (;;) ::pause();
+  }
   latch.set();
   EXPECT_TRUE(is_readable(fd));
   ::kill(child, SIGKILL);

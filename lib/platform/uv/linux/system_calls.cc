@@ -77,7 +77,7 @@ bool wipe_on_fork(void* pages, std::size_t bytes) noexcept {
 namespace redlock::detail {
 
 // An eventfd is both ends at once, so the caller closes the only descriptor.
-descriptor_latch::~descriptor_latch() = default;
+descriptor_latch::~descriptor_latch() {}  // NOLINT(modernize-use-equals-default): see portable/
 
 int descriptor_latch::open() noexcept {
   return written_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK | EFD_SEMAPHORE);

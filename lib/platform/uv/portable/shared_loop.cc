@@ -9,7 +9,7 @@ namespace redlock::platform::uv {
 shared_loop::shared_loop(uv_loop_s* loop, const bool& is_unsettled)
     : loop_(loop), is_unsettled_(is_unsettled) {}
 
-shared_loop::~shared_loop() = default;
+shared_loop::~shared_loop() {}  // NOLINT(modernize-use-equals-default): the one in linux/ has work
 
 void shared_loop::run() noexcept {
   runner_ = std::this_thread::get_id();
