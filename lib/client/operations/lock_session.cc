@@ -122,7 +122,8 @@ void lock_session::set_waiting_since(core::time_point now) noexcept {
   const auto waited = (now - std::min(op_.scheduler().started(), now)) / core::milliseconds{1};
   const auto nodes_time = static_cast<std::int64_t>(services_.nodes.servers_time(now) / 1000);
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(nodes_time - waited, 1));
-  waiting_since_ = since & ((std::uint64_t{1} << protocol::since_bits) - 1);
+  constexpr std::uint64_t mask = (std::uint64_t{1} << protocol::since_bits) - 1;
+  waiting_since_ = since & mask;
 }
 
 void lock_session::on_new_state(core::lock_operation::state before, core::time_point now) noexcept {
