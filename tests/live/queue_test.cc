@@ -207,6 +207,7 @@ TEST(a_try, is_refused_while_others_wait_even_if_the_lock_is_free) {
   for (redis_server& node : nodes) {
     ASSERT_TRUE(eventually([&] { return refusals(node) >= 1; }));
   }
+  ASSERT_TRUE(succeeded(locks.inspect("r")));             // Its replies follow the refusals.
   for (proxy& way : ways) way.hold(direction::requests);  // whoever waits does not get it meanwhile
   for (std::size_t i = 0; i < 3; ++i) nodes.del(i, key_of("r"));
   const failure refused = must_fail(errc::held_by_other, locks.acquire("r"));
