@@ -31,7 +31,8 @@ enum class node_state : std::uint8_t {
   down,
 
   /// The node refuses permanently (password, permissions or certificate), or is not the kind of
-  /// server that its URI says. The client still retries.
+  /// server that its URI says. The client still retries. A node that denies only some resources
+  /// is `up`.
   denied,
 
   /// The node is the same server as an earlier one in the list, and has no vote.

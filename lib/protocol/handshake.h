@@ -89,6 +89,10 @@ class handshake {
 
   [[nodiscard]] const connect_error& error() const noexcept { return *error_; }
 
+  // True if all reads before the first script have been answered, and that script has not.
+  [[nodiscard]] bool awaits_first_script() const noexcept {
+    return read_ < due_.size() && due_[read_] == &handshake::on_script && next_script_ == 0;
+  }
   [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
   // True if the follow-up loads scripts.
   [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }

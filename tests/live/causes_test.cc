@@ -112,6 +112,64 @@ INSTANTIATE_TEST_SUITE_P(on, a_cause,
                          testing::Values(topology::standalone, topology::sentinel,
                                          topology::cluster));
 
+TEST_P(a_cause, that_denies_all_locks_takes_the_votes_until_it_ends) {
+  lock_manager locks(settings);
+  const auto has_quorum = [&] { return locks.metrics().voters >= locks.metrics().quorum; };
+  const auto is_denied = [](const node_status& n) {
+    return n.state == node_state::denied && n.last_error.starts_with("grants no lock: ");
+  };
+  for (const char* rule : {"-set", "-@scripting"}) {
+    ASSERT_TRUE(eventually([&] { return locks.acquire("works").has_value(); })) << rule;
+    everywhere({"ACL", "SETUSER", "app", rule});
+    EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("r"))) << rule;
+    EXPECT_TRUE(eventually([&] { return !has_quorum(); })) << rule;
+    EXPECT_TRUE(std::ranges::any_of(locks.nodes(), is_denied)) << rule;
+    everywhere({"ACL", "SETUSER", "app", "+@all"});
+    EXPECT_TRUE(eventually([&] { return has_quorum() && all_vote(locks.nodes()); })) << rule;
+  }
+}
+
+TEST(a_user_of_some_resources, keeps_its_votes_until_it_loses_all_keys) {
+  masters nodes(1);
+  nodes[0].require({"ACL", "SETUSER", "default", "resetkeys", "~redlock:a*", "~redlock-queue:*"});
+  connected_manager locks(nodes.options());
+  const std::size_t writes = nodes[0].calls("set");
+  EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("b")));
+  EXPECT_TRUE(eventually([&] {
+    EXPECT_EQ(locks.nodes()[0].state, node_state::up);
+    return nodes[0].calls("set") > writes;  // the probe
+  }));
+  EXPECT_EQ(locks.metrics().voters, 1U);
+
+  nodes[0].require({"ACL", "SETUSER", "default", "resetkeys"});
+  EXPECT_TRUE(eventually([&] {
+    return !locks.acquire("a").has_value() && locks.nodes()[0].state == node_state::denied;
+  }));
+}
+
+TEST(a_server_with_paused_writes, is_named_to_running_and_to_new_clients) {
+  masters nodes(1);
+  options o = nodes.options();
+  o.node_timeout = 100ms;
+  o.connect_timeout = 300ms;
+  lock_manager running(o);
+  EXPECT_TRUE(succeeded(running.acquire("r", {.wait = patience})));
+  nodes[0].require({"CLIENT", "PAUSE", "600000", "WRITE"});
+  EXPECT_TRUE(advises("wait for the failover of, or run CLIENT UNPAUSE on,", o));
+  EXPECT_TRUE(advises("wait for the failover of, or run CLIENT UNPAUSE on,", running));
+}
+
+TEST(a_dead_master_of_a_group, may_be_failed_over) {
+  sentinel_group group({.replicas = 0});
+  group.skip_guard();
+  lock_manager locks(options_for({group.uri()}));
+  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
+  group.master()->kill();
+  EXPECT_TRUE(eventually([&] {
+    return has_text(must_fail(errc::no_quorum, locks.acquire("r")).message(), "failover");
+  }));
+}
+
 TEST(a_restarted_server, is_said_to_load_its_data) {
   masters nodes(1, {.keeps_data = true});
   nodes[0].fill();

@@ -46,6 +46,8 @@ enum class node_trouble : std::uint8_t {
   replicas,  // It has fewer than min-replicas-to-write.
   cluster_down,
   slot_moves,
+  paused,       // It answers reads, but holds scripts back, as after CLIENT PAUSE WRITE.
+  lost_master,  // It is the master of a Sentinel group or a shard, and cannot be reached.
 };
 
 struct answer_cause {

@@ -23,8 +23,10 @@ struct node_votes : node_status {
   std::size_t possible = 0;
   // True if the user may not read the markers, so that the server's votes are unknown.
   bool is_unchecked = false;
-  // True if its state is `down` only because it refuses writes. It is still connected.
+  // True if it is not `up` only because it refuses writes. It is still connected.
   bool refuses_writes = false;
+  // True if the tool has seen it answer reads, but no write in time.
+  bool delays_writes = false;
   // For `ownership == unmarked`: the server's reply, if it has refused to read or write the marker.
   std::string marker_error = {};
 

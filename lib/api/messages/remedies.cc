@@ -59,6 +59,10 @@ advice advice_for(node_trouble t, answer a) noexcept {
       return {"cluster down", "give every slot a running master in the cluster of"};
     case slot_moves:
       return {"redirects", "wait for, or complete, the migration or failover of"};
+    case paused:
+      return {"writes paused", "wait for the failover of, or run CLIENT UNPAUSE on,"};
+    case lost_master:
+      return {"unreachable", "restore, or wait for the failover of,"};
   }
   return {};
 }

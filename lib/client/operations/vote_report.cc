@@ -62,7 +62,11 @@ void name_guard(node_answer& one, const core::guard::status& guard, const std::s
 // Sets the trouble behind an error or a missing connection.
 void name_trouble(node_answer& one, const master_link& link) {
   if (one.answer != answer::error && (one.answer != answer::denied || !link.is_up())) {
-    if (!link.is_up()) one.cause.trouble = link.trouble();
+    if (link.is_up()) return;
+    const bool may_fail_over = one.answer == answer::unreachable && !link.address().host.empty();
+    const bool is_named = link.trouble() != protocol::node_trouble::unknown;
+    one.cause.trouble =
+        may_fail_over && !is_named ? protocol::node_trouble::lost_master : link.trouble();
   } else if (auto text = protocol::blame_version(link.server(), one.text)) {
     one.text = *std::move(text);
     one.cause.trouble = protocol::node_trouble::too_old;

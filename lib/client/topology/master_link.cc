@@ -220,6 +220,10 @@ void master_link::finish_setup(core::time_point now) noexcept {
 }
 
 void master_link::on_setup_failed(protocol::connect_error why, core::time_point now) noexcept {
+  if (why.trouble == protocol::node_trouble::silent && handshake_.awaits_first_script()) {
+    why.message = "it answers reads, but no script in time";
+    why.trouble = protocol::node_trouble::paused;
+  }
   if (!address_.host.empty()) {
     if (why.down_reason == answer::replica) servers_.on_seen_as_replica(id_);
     if (connector_.try_elsewhere(why, now)) return;
@@ -391,6 +395,7 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
   if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) {
     last_error_ = r.text;
     writes_.on_error(r.text);  // on_reply() does not see the errors inside a batch
+    if (r.answer == answer::denied && to.command.what == core::verb::acquire) writes_.on_denied();
   } else if (!writes_.refusal().empty() && r.answer == answer::yes &&
              to.command.what == core::verb::acquire) {
     writes_.on_granted();
@@ -515,7 +520,8 @@ node_snapshot master_link::status() const {
   s.node = name_;
   const answer down_reason = servers_.down_reason(id_);
   const bool is_trying = connector_.is_trying() || (is_connecting() && deployment_.has_markers());
-  s.state = refuses_writes()                   ? node_state::down
+  const node_state refusing = writes_.lacks_rights() ? node_state::denied : node_state::down;
+  s.state = refuses_writes()                   ? refusing
             : is_up()                          ? node_state::up
             : down_reason == answer::denied    ? node_state::denied
             : down_reason == answer::duplicate ? node_state::duplicate

@@ -13,17 +13,23 @@ namespace redlock::client {
 void write_check::on_set_up() {
   has_refused_ = !server_.write_error.empty();
   refusal_ = has_refused_ ? server_.write_error : protocol::shown_refusal(server_.who);
-  is_denied_ = has_recovered_ = false;
+  is_denied_ = has_denied_ = has_recovered_ = false;
 }
 
 void write_check::check(std::string_view tag) {
   tag_ = tag;
   has_recovered_ = false;
   const bool has_refused = std::exchange(has_refused_, false);
+  if (std::exchange(has_denied_, false) || lacks_rights())
+    return pipeline_.enqueue({.plain = this, .step = script_probe});
   const std::string_view shown = protocol::shown_refusal(server_.who);
   if (!has_refused && (settings_.read_only_setup || is_denied_)) set_refusal(shown);
   const bool is_suspect = has_refused || !shown.empty() || !refusal_.empty();
   if (is_suspect && !is_denied_) pipeline_.enqueue({.plain = this});
+}
+
+bool write_check::lacks_rights() const noexcept {
+  return !refusal_.empty() && protocol::trouble_of(refusal_) == protocol::node_trouble::permission;
 }
 
 // A server at its memory limit can change its answer with every command. So after a recovery, the
@@ -46,20 +52,30 @@ void write_check::write(const request& r, core::time_point now) noexcept {
   if (settings_.read_only_setup) {
     protocol::append_command(pipeline_.out(), {"PING"});
   } else {
-    const std::string lock =
-        settings_.key_prefix + std::string(tag_) + protocol::hexadecimal(loop_.draw_base());
+    if (probe_name_.empty()) probe_name_ = protocol::hexadecimal(loop_.draw_base());
+    const std::string lock = settings_.key_prefix + std::string(tag_) + probe_name_;
     const std::string key = server_.allows_queues ? protocol::queue_key(lock) : lock;
-    protocol::append_command(pipeline_.out(), {"SET", key, "", "XX"});
+    if (r.step == script_probe) {
+      protocol::append_command(pipeline_.out(),
+                               {"EVAL", "return redis.call('SET', KEYS[1], '', 'XX')", "1", key});
+    } else {
+      protocol::append_command(pipeline_.out(), {"SET", key, "", "XX"});
+    }
   }
   pipeline_.expect_reply(r, now);
 }
 
 // The link has passed an error to on_error() already.
-void write_check::on_reply(const request& /*r*/, const redisReply& reply, core::time_point /*sent*/,
+void write_check::on_reply(const request& r, const redisReply& reply, core::time_point /*sent*/,
                            core::time_point /*now*/) noexcept {
   if (reply.type == REDIS_REPLY_ERROR) {
-    listener_.on_probe_error(protocol::text_of(reply));
-    is_denied_ = protocol::is_denied(reply) && !protocol::is_redirection(reply);
+    const std::string_view text = protocol::text_of(reply);
+    listener_.on_probe_error(text);
+    if (r.step == plain_probe) {
+      is_denied_ = protocol::is_denied(reply) && !protocol::is_redirection(reply);
+    } else if (protocol::trouble_of(text) == protocol::node_trouble::permission) {
+      set_refusal(protocol::plain_error(text));
+    }
   } else if (!settings_.read_only_setup) {
     set_refusal({});
   }

@@ -4,6 +4,7 @@
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_WRITE_CHECK_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_WRITE_CHECK_H
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,9 @@ namespace redlock::client {
 // A refusal begins with an error of the server, or with INFO. It ends with a granted acquire, or
 // with a probe, so that an idle client notices the end too. A client that may not probe ends it
 // after one health check without an error, unless INFO still shows it.
+//
+// A denied acquire is not yet a refusal, since an ACL may limit a user to some resources. It causes
+// a probe in a script, on a key that every user may write.
 //
 // Thread safety: the loop thread.
 class write_check final : private query {
@@ -28,13 +32,19 @@ class write_check final : private query {
   void check(std::string_view tag);
   // The server has replied to any command with this error.
   void on_error(std::string_view text);
+  // The server has denied an acquire.
+  void on_denied() noexcept { has_denied_ = true; }
   // The server has said yes to an acquire.
   void on_granted();
 
   // The reason why the server refuses writes; empty if it is not known to.
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
+  // True if that reason is the user's ACL.
+  [[nodiscard]] bool lacks_rights() const noexcept;
 
  private:
+  enum step : std::uint8_t { plain_probe, script_probe };
+
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
                 core::time_point now) noexcept override;
@@ -47,9 +57,12 @@ class write_check final : private query {
   const settings& settings_;
   std::string_view tag_;
   std::string refusal_;
+  // The random part of the probe's key. It is drawn once, so that the ACL log gets one entry.
+  std::string probe_name_;
   // True once this connection was denied the probe or PING. Asking again would fill the ACL log.
   bool is_denied_ = false;
-  // These two describe the time since the last health check.
+  // These three describe the time since the last health check.
+  bool has_denied_ = false;
   bool has_refused_ = false;
   bool has_recovered_ = false;
 };
