@@ -49,7 +49,9 @@ TEST(the_gate, waits_for_a_sentinel_and_an_old_master_that_have_missed_a_failove
 
   lagging->kill();
   EXPECT_TRUE(gate_waits_because(group.uri(), "the old master " + old_master.address()));
-  EXPECT_TRUE(run_patiently(group.uri(), "doctor").says("still acts as a master"));
+  const outcome verdict = run_patiently(group.uri(), "doctor");
+  EXPECT_TRUE(verdict.says("still acts as a master"));
+  EXPECT_FALSE(verdict.says("shut it down")) << "a failover may be promoting it";
 
   old_master->kill();
   EXPECT_TRUE(

@@ -124,7 +124,29 @@ TEST(the_tool, reads_while_writes_are_paused) {
   for (const char* command : {"status job", "list", "top -n 1"}) {
     EXPECT_TRUE(tool(one, command).is(0, {"somebody"})) << command;
   }
-  EXPECT_TRUE(tool(one, "nodes").is(0, {"PAUSE"}));
+  EXPECT_TRUE(tool(one, "nodes").is(0, {"PAUSE", "unknown"}));
+}
+
+TEST(the_tool, escapes_a_byte_in_a_message_once) {
+  EXPECT_TRUE(tool("redis://127.0.0.1:1", "acquire r --label \"$(printf 'a\\033')\"")
+                  .is(64, {"has \\x1b at"}));
+}
+
+TEST(nodes, says_what_a_user_that_only_reads_cannot_see) {
+  masters nodes(1, durable());
+  nodes[0].require({"ACL", "SETUSER", "watcher", "on", ">pw", "~*", "+@all"});
+  const std::string uri = "redis://watcher:pw@" + nodes[0].name() + "?durable=1";
+  EXPECT_TRUE(tool(uri, "nodes").is(0, {"Only reads were tried"}));
+  EXPECT_FALSE(tool(uri, "nodes --require all").says("Only reads were tried"));
+}
+
+TEST(nodes_with_require, names_a_node_that_denies_locks_or_their_release) {
+  masters nodes(1, durable());
+  const std::string one = list_of(nodes, "A");
+  nodes[0].require({"ACL", "SETUSER", "default", "-del"});
+  EXPECT_TRUE(tool(one, "nodes --require all").is(0, {"releases no lock", "redlock doctor"}));
+  nodes[0].require({"ACL", "SETUSER", "default", "+del", "-set"});
+  EXPECT_TRUE(tool(one, "nodes --require all").is(69, {"grants no lock", "redlock doctor"}));
 }
 
 TEST(top, survives_a_server_that_closes_idle_connections) {

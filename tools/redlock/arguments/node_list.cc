@@ -45,7 +45,7 @@ std::vector<endpoint> node_list(const std::vector<std::string>& given) {
   try {
     if (given.empty()) return options::from_environment().nodes;
   } catch (const lock_error& e) {
-    throw failed(exit_code::usage, printable(e.why().message()));
+    throw failed(exit_code::usage, printable_message(e.why().message()));
   }
   std::vector<endpoint> nodes;
   for (std::size_t i = 0; i < given.size(); ++i) {
@@ -62,7 +62,8 @@ std::vector<endpoint> nodes_in(const std::string& option, const std::string& lis
   try {
     return parse_nodes(list);
   } catch (const lock_error& e) {
-    throw failed(exit_code::usage, fmt::format("{}: {}", option, printable(e.why().message())));
+    throw failed(exit_code::usage,
+                 fmt::format("{}: {}", option, printable_message(e.why().message())));
   }
 }
 

@@ -30,12 +30,13 @@ struct node_look {
   vote_map map;
   std::vector<node_votes> nodes;
   change_report change = {};
+  bool has_only_read = false;
 };
 
 node_look look_once(const options& o) {
   auto map = std::async(std::launch::async, find_votes, o);
   std::vector<node_votes> all = look_at_nodes(o);
-  return {map.get(), std::move(all)};
+  return {.map = map.get(), .nodes = std::move(all), .has_only_read = may_lack_rights(o)};
 }
 
 // Each look is that of a new client, as the job behind the gate will be.
@@ -65,7 +66,7 @@ double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(
 bool has_all_votes(const node_votes& n) { return n.usable() > 0 && n.usable() == n.possible; }
 
 std::string vote_text(const node_votes& n) {
-  if (has_all_votes(n)) return "yes";
+  if (has_all_votes(n)) return n.delays_writes ? "unknown" : "yes";
   if (n.is_unchecked) return "unknown";
   return n.no_vote == no_vote_reason::none ? "no" : guard_text(n);
 }
@@ -116,6 +117,9 @@ std::string as_table(const node_look& seen, const options& o) {
     }
   }
   notes += quorum_note(seen, o);
+  if (seen.has_only_read && voters(seen.nodes) >= quorum_of(o)) {
+    notes += "Only reads were tried. To try locks, add --require all, as the clients' user.\n";
+  }
   if (o.nodes.size() == 1 && o.nodes[0].topology == topology::standalone) {
     notes += "One node tolerates no failure: take three, or five.\n";
   }
@@ -163,13 +167,21 @@ int nodes(const nodes_request& r) {
   print(r.json ? as_json(seen) : as_table(seen, r.nodes));
   const std::size_t able = voters(seen.nodes);
   for (const std::string& warning : seen.change.warnings) warn(warning);
+  const auto keeps_locks = [](const node_status& n) {
+    return n.last_error.starts_with(denied_release_text);
+  };
+  if (std::ranges::any_of(seen.nodes, keeps_locks)) {
+    warn("warning: a node denies releases, so locks last their whole TTL: see `redlock doctor`");
+  }
   if (!seen.change.unfinished.empty()) {
     throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change.unfinished);
   }
   if (able >= needed) return exit_code::ok;
   const auto is_denied = [](const node_status& n) { return n.state == node_state::denied; };
   if (is_gate && std::ranges::all_of(seen.nodes, is_denied)) {
-    warn("this check takes locks, so it needs the clients' user");
+    warn(
+        "this check takes locks, so it needs the clients' user; `redlock doctor` names what a "
+        "user lacks");
   }
   if (needs_all) {
     warn(fmt::format("{} of {} nodes vote{}, and all are required", able, count,

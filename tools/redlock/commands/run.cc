@@ -71,12 +71,12 @@ void release_at(lease& l, clock::time_point keys_until, const run_request& r) {
     if (const auto kept = l.release_after(left); !kept) {
       warn(fmt::format(
           "cannot keep the lock on {} for --once-per, so the job may run again early: {}",
-          printable(names_of(r)), printable(kept.error().message())));
+          printable(names_of(r)), printable_message(kept.error().message())));
     }
   } else if (const auto released = l.release(); !released) {
     warn(fmt::format("cannot release the lock on {}, which ends by itself after at most {}: {}",
                      printable(names_of(r)), to_text(r.lock.ttl),
-                     printable(released.error().message())));
+                     printable_message(released.error().message())));
   }
 }
 

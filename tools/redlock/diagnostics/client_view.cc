@@ -17,12 +17,6 @@
 namespace redlock::tool {
 namespace {
 
-// A server does not tell a user its rights, and logs each denied command. So any named user is
-// assumed to be one for monitoring.
-bool may_lack_rights(const options& o) {
-  return std::ranges::any_of(o.nodes, [](const endpoint& e) { return !e.username.empty(); });
-}
-
 bool has_settled(const node_status& n) {
   return n.state == node_state::up || !n.last_error.empty();
 }
@@ -93,6 +87,13 @@ std::string scratch_resource_on(const voting_server& server) {
   return {};
 }
 
+void try_release(lease& scratch, node_votes& n) {
+  const result<void> released = scratch.release();
+  if (released || released.error().nodes().empty()) return;
+  const node_answer& said = released.error().nodes()[0];
+  if (said.answer == answer::denied) n.last_error = std::string(denied_release_text) + said.text;
+}
+
 // Marks the servers of this entry that should vote, but refuse a lock.
 void try_entry(const options& all, const vote_map& map, std::size_t entry,
                std::vector<node_votes>& nodes) {
@@ -106,8 +107,11 @@ void try_entry(const options& all, const vote_map& map, std::size_t entry,
     const std::string resource = server != map.servers.end() ? scratch_resource_on(*server) : "";
     if (resource.empty()) continue;
     if (!locks) static_cast<void>(settled_nodes(locks.emplace(o), setup_limit(o)));
-    const result<lease> taken = take_scratch_lock(*locks, o, resource);
-    if (taken) continue;
+    result<lease> taken = take_scratch_lock(*locks, o, resource);
+    if (taken) {
+      try_release(*taken, n);
+      continue;
+    }
     const failure& why = taken.error();
     n.state = why.code() == errc::bad_configuration ? node_state::denied : node_state::down;
     std::ranges::fill(n.by_lane, 0);
@@ -123,6 +127,12 @@ std::vector<node_votes> with_trials(std::vector<node_votes> all, const options& 
 }
 
 }  // namespace
+
+// A server does not tell a user its rights, and logs each denied command. So any named user is
+// assumed to be one for monitoring.
+bool may_lack_rights(const options& o) {
+  return std::ranges::any_of(o.nodes, [](const endpoint& e) { return !e.username.empty(); });
+}
 
 std::unique_ptr<lock_manager> start_reader(const options& o) {
   if (may_lack_rights(o)) return detail::tool_access::start_observer(o);
@@ -173,6 +183,7 @@ std::vector<node_votes> look_at_nodes(const options& o) {
       n.last_error = same->last_error;
     } else if (n.state == node_state::up && (same != written.end() || n.address.empty())) {
       n.last_error = "it answers reads, but no write in time (CLIENT PAUSE WRITE?)";
+      n.delays_writes = true;
     }
   }
   return all;

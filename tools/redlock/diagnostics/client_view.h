@@ -7,12 +7,19 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "diagnostics/vote_map.h"
 #include "redlock/lock_manager.h"
 
 namespace redlock::tool {
+
+// The start of last_error for a node that has granted a scratch lock, but denied its release.
+inline constexpr std::string_view denied_release_text = "releases no lock: ";
+
+// True if the URIs name a user, for which look_at_nodes() only reads.
+[[nodiscard]] bool may_lack_rights(const options& o);
 
 // Starts a manager that writes nothing. If the URIs name a user, it needs only the ACL for
 // monitoring.

@@ -42,7 +42,8 @@ std::optional<finding> judge_sync(const reply& info, const std::string& client) 
   auto fields = fields_of(info);
   if (fields["role"] == "master") {
     return finding{severity::weak, "role", "", "still acts as a master",
-                   "begin no failover until the Sentinels have demoted it, or shut it down"};
+                   "wait until the Sentinels have named it as the master or demoted it, and begin "
+                   "no failover until then"};
   }
   if (fields["master_link_status"] != "down") return {};
   return finding{severity::weak, "sync", "", unsynced_replica_text,

@@ -50,11 +50,11 @@ std::string_view timeout_advice(const failure& why) {
 void name_options_as_flags() noexcept { detail::spell_options_with(flag_for); }
 
 std::string error_text(const failure& why) {
-  return printable(why.message()).append(timeout_advice(why));
+  return printable_message(why.message()).append(timeout_advice(why));
 }
 
 std::string event_text(const redlock::event& e) {
-  return printable(e.message()).append(e.why ? timeout_advice(*e.why) : "");
+  return printable_message(e.message()).append(e.why ? timeout_advice(*e.why) : "");
 }
 
 std::string error_text(std::string_view resource, const failure& why) {

@@ -46,6 +46,15 @@ bool is_harmless(std::uint32_t c) {
 
 }  // namespace
 
+std::string printable_message(std::string_view message) {
+  std::string out;
+  for (std::size_t end = 0; (end = message.find('\\')) != message.npos;) {
+    out += printable(message.substr(0, end)) + '\\';
+    message.remove_prefix(end + 1);
+  }
+  return out + printable(message);
+}
+
 std::string printable(std::string_view bytes) {
   std::string out;
   out.reserve(bytes.size());

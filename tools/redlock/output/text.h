@@ -14,6 +14,9 @@ namespace redlock::tool {
 // backslash as two. The names of resources and holders, and whatever servers say, go through here.
 [[nodiscard]] std::string printable(std::string_view bytes);
 
+// The same for a message of the library, whose own escapes keep their single backslash.
+[[nodiscard]] std::string printable_message(std::string_view message);
+
 // Printable text in at most `bytes` bytes, with ".." for what is left out. Most of the rest is the
 // end, since similar names usually differ there.
 [[nodiscard]] std::string shortened(std::string_view text, std::size_t bytes);
