@@ -51,28 +51,28 @@ class Kinds(unittest.TestCase):
 
 
 class Applying(unittest.TestCase):
-    def mutated(self, text, old, file="lib/core/a.cc"):
+    def mutated(self, text: str, old: str, file: str = "lib/core/a.cc") -> str:
         return RUN["mutated"](RUN["Mutant"]("name", file, old, "NEW", False), text)
 
-    def test_the_piece_must_occur_exactly_once(self):
+    def test_the_piece_must_occur_exactly_once(self) -> None:
         self.assertEqual(self.mutated("a(); b();", "b();"), "a(); NEW")
         self.assertRaisesRegex(RUN["Unfit"], "0 times", self.mutated, "a();", "b();")
         self.assertRaisesRegex(RUN["Unfit"], "2 times", self.mutated, "b(); b();", "b();")
 
-    def test_the_piece_never_matches_a_comment(self):
+    def test_the_piece_never_matches_a_comment(self) -> None:
         script = "lib/protocol/scripts/a.lua"
         self.assertRaises(RUN["Unfit"], self.mutated, "a(1'000);  // b(), isn't it", "b()")
         self.assertRaises(RUN["Unfit"], self.mutated, "a(/*b=*/1);", "b=")
         self.assertRaises(RUN["Unfit"], self.mutated, "// Why.\nb();", "// Why.\nb();")
         self.assertRaises(RUN["Unfit"], self.mutated, "a()  -- b()", "b()", script)
 
-    def test_a_comment_counts_as_white_space(self):
+    def test_a_comment_counts_as_white_space(self) -> None:
         self.assertEqual(self.mutated("a();\n// b();\nb(); c();", "a(); b();"), "NEW c();")
 
-    def test_a_literal_or_a_decrement_is_no_comment(self):
+    def test_a_literal_or_a_decrement_is_no_comment(self) -> None:
         self.assertEqual(self.mutated('a("x://y"); --i; b();', "b();"), 'a("x://y"); --i; NEW')
 
-    def test_one_stale_mutant_fails_the_check(self):
+    def test_one_stale_mutant_fails_the_check(self) -> None:
         good = RUN["read_mutants"]()[0]
         for stale in (good._replace(old="no such code"), good._replace(file="lib/gone.cc")):
             with contextlib.redirect_stdout(io.StringIO()) as output:
