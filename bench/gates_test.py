@@ -17,28 +17,41 @@ class GateTest(unittest.TestCase):
 
 
 class CountsTest(GateTest):
-    def judge(self, client: int, master: int, compiler: str = "A", server: str = "B") -> bool:
-        expected = {"compiler": "A", "server": "B", "client_x": "1000", "master_x": "1000"}
+    def judge(self, client: int, master: int, compiler: str = "A", server: str = "B") -> int:
+        systems = [
+            {"compiler": "A", "server": "B", "client_x": "1000", "master_x": "1000"},
+            {"compiler": "C", "server": "D", "client_x": "3000", "master_x": "4000"},
+        ]
         tools = {"compiler": compiler, "server": server}
-        return counts["judge"](expected, tools, {"client_x": client, "master_x": master})
+        return counts["judge"](systems, tools, {"client_x": client, "master_x": master})
 
     def test_a_count_may_differ_by_less_than_three_percent(self) -> None:
-        self.assertTrue(self.judge(1029, 971))
+        self.assertEqual(self.judge(1029, 971), 0)
 
     def test_a_loss_fails_and_so_does_a_gain(self) -> None:
-        self.assertFalse(self.judge(1031, 1000))
-        self.assertFalse(self.judge(1000, 969))
+        self.assertEqual(self.judge(1031, 1000), 1)
+        self.assertEqual(self.judge(1000, 969), 1)
         self.assertIn("count client_x 1031 1000 MORE (+3.1%)\n", self.output.getvalue())
 
-    def test_another_tool_excuses_only_its_own_rows(self) -> None:
-        self.assertTrue(self.judge(2000, 1000, compiler="other"))
-        self.assertTrue(self.judge(1000, 2000, server="other"))
-        self.assertFalse(self.judge(1000, 2000, compiler="other"))
-        self.assertFalse(self.judge(2000, 1000, server="other"))
+    def test_each_system_is_judged_by_its_own_counts(self) -> None:
+        self.assertEqual(self.judge(3000, 4000, "C", "D"), 0)
+        self.assertEqual(self.judge(1000, 1000, "C", "D"), 1)
+
+    def test_an_unknown_tool_is_a_skip_and_never_a_pass(self) -> None:
+        self.assertEqual(self.judge(1000, 1000, compiler="other"), 79)
+        self.assertEqual(self.judge(1000, 2000, server="other"), 79)
+
+    def test_an_unknown_tool_hides_no_failure_of_the_other_rows(self) -> None:
+        self.assertEqual(self.judge(1000, 2000, compiler="other"), 1)
+        self.assertEqual(self.judge(2000, 1000, server="other"), 1)
 
     def test_a_row_without_a_measurement_fails(self) -> None:
         with self.assertRaisesRegex(SystemExit, "held_bytes"):
-            counts["judge"]({"held_bytes": "1"}, {}, {})
+            counts["judge"]([{"held_bytes": "1"}], {}, {})
+
+    def test_both_debians_have_all_rows(self) -> None:
+        older, newer = counts["read_expected"](Path(__file__).with_name("counts.txt"))
+        self.assertEqual(older.keys(), newer.keys())
 
 
 class ReportTest(GateTest):
@@ -52,6 +65,12 @@ class ReportTest(GateTest):
 
     def test_an_interval_that_reaches_the_limit_passes(self) -> None:
         self.assertTrue(report["judge"]({"rate": [0.5] * 11 + [0.9] * 4}))
+
+    def test_a_longer_time_is_worse_and_so_is_a_lower_rate_or_share(self) -> None:
+        for figure in ("p50", "p99", "acquire_p50"):
+            self.assertEqual(report["ratio"](figure, 2, 1), 0.5)
+        for figure in ("rate", "share"):
+            self.assertEqual(report["ratio"](figure, 1, 2), 0.5)
 
     def test_an_unknown_revision_is_named(self) -> None:
         with self.assertRaisesRegex(SystemExit, "'no such thing' is not a commit"):

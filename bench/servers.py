@@ -1,4 +1,4 @@
-"""Starts masters without persistence, for bench/counts and bench/report."""
+"""Starts masters and a cluster without persistence, for bench/counts and bench/report."""
 
 import contextlib
 import socket
@@ -9,10 +9,14 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+SLOTS = 16384
+
 
 class Master(NamedTuple):
     uri: str
     control: socket.socket  # a connection for the caller's own commands
+    port: int
+    process: subprocess.Popen[str]
 
 
 @contextlib.contextmanager
@@ -30,7 +34,9 @@ def free_port() -> int:
         return int(listener.getsockname()[1])
 
 
-def start_master(stack: contextlib.ExitStack, prefix: Sequence[str] = ()) -> Master:
+def start_master(
+    stack: contextlib.ExitStack, prefix: Sequence[str] = (), in_cluster: bool = False
+) -> Master:
     """The master ends with `stack`. `prefix` is a program that runs it."""
     work = stack.enter_context(tempfile.TemporaryDirectory())
     control = stack.enter_context(socket.socket(socket.AF_UNIX))
@@ -40,9 +46,38 @@ def start_master(stack: contextlib.ExitStack, prefix: Sequence[str] = ()) -> Mas
         port = free_port()
         command = [*prefix, "redis-server", "--bind", "127.0.0.1", "--port", str(port), "--hz", "1"]
         command += ["--unixsocket", f"{work}/socket", "--dir", work, "--save", ""]
+        if in_cluster:
+            command += ["--cluster-enabled", "yes", "--cluster-port", str(free_port())]
         server = stack.enter_context(running([*command, "--logfile", "/dev/null"]))
         while server.poll() is None and time.monotonic() < deadline:
             if control.connect_ex(f"{work}/socket") == 0:
-                return Master(f"redis://127.0.0.1:{port}?restart_guard=0", control)
+                return Master(f"redis://127.0.0.1:{port}?restart_guard=0", control, port, server)
             time.sleep(0.02)
     sys.exit("redis-server did not start")
+
+
+def ask(master: Master, command: str) -> str:
+    """Returns the raw reply, which must be short. No word of the command may contain a space."""
+    master.control.sendall(f"{command}\r\n".encode())
+    reply = master.control.recv(1 << 16).decode()
+    if reply.startswith("-"):
+        sys.exit(f"{command}: {reply}")
+    return reply
+
+
+def start_cluster(stack: contextlib.ExitStack) -> str:
+    """Returns the URI of a cluster of three shards, which ends with `stack`."""
+    shards = [start_master(stack, in_cluster=True) for _ in range(3)]
+    for i, shard in enumerate(shards):
+        # Equal epochs would be raised at some later time, which looks like a change of owner.
+        ask(shard, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
+        ask(shard, f"CLUSTER ADDSLOTSRANGE {SLOTS * i // 3} {SLOTS * (i + 1) // 3 - 1}")
+        bus_port = ask(shard, "CONFIG GET cluster-port").split()[-1]
+        for earlier in shards[:i]:
+            ask(earlier, f"CLUSTER MEET 127.0.0.1 {shard.port} {bus_port}")
+    deadline = time.monotonic() + 120
+    while not all("cluster_state:ok" in ask(shard, "CLUSTER INFO") for shard in shards):
+        if time.monotonic() > deadline:
+            sys.exit("the cluster did not form")
+        time.sleep(0.1)
+    return f"redis+cluster://127.0.0.1:{shards[0].port}?votes=3&restart_guard=0"
