@@ -34,7 +34,8 @@ TEST(a_node_whose_password_was_changed, is_missed_by_nobody_and_comes_back_with_
 TEST(nodes_whose_password_was_changed, stop_renewals_and_the_lease_ends_when_it_said_it_would) {
   masters nodes(3);
   connected_manager locks(nodes.options());
-  const lease held = must(locks.acquire("r", {.ttl = 2s, .renewal = renewal::every(50ms)}));
+  const lease held =
+      must(locks.acquire("r", {.ttl = 2s, .wait = patience, .renewal = renewal::every(50ms)}));
   signal_log signal(held);
   for (std::size_t i = 0; i < 2; ++i) {
     nodes[i].set_password("another");

@@ -279,25 +279,20 @@ TEST_P(a_deployment, keeps_a_lock_for_the_delay_of_release_after) {
   }));
 }
 
-TEST_P(a_deployment, serves_waiters_in_order) {
+// A waiter that stalls loses its turn, so sim/trouble/fairness_test.cc tests the order.
+TEST_P(a_deployment, serves_all_waiters) {
   const std::vector waiting{rival, &add_manager(), &add_manager()};
-  EXPECT_TRUE(in_most_rounds([&] {
-    lease held = locks->acquire("orders", patiently).value();
-    std::vector<pending<lease>> waiters;
-    waiters.reserve(waiting.size());
-    for (lock_manager* manager : waiting) waiters.push_back(join_queue(*manager));
-    bool is_in_order = true;
-    while (!waiters.empty()) {
-      EXPECT_TRUE(succeeded(held.release()));
-      EXPECT_TRUE(eventually([&] { return std::ranges::any_of(waiters, &pending<lease>::ended); }));
-      const auto next = std::ranges::find_if(waiters, &pending<lease>::ended);
-      if (next == waiters.end()) return false;
-      is_in_order = is_in_order && next == waiters.begin();
-      held = next->take().value();
-      waiters.erase(next);
-    }
-    return is_in_order;
-  }));
+  lease held = locks->acquire("orders", patiently).value();
+  std::vector<pending<lease>> waiters;
+  waiters.reserve(waiting.size());
+  for (lock_manager* manager : waiting) waiters.push_back(join_queue(*manager));
+  while (!waiters.empty()) {
+    EXPECT_TRUE(succeeded(held.release()));
+    ASSERT_TRUE(eventually([&] { return std::ranges::any_of(waiters, &pending<lease>::ended); }));
+    const auto next = std::ranges::find_if(waiters, &pending<lease>::ended);
+    held = next->take().value();
+    waiters.erase(next);
+  }
 }
 
 // A release takes the waiter's entry, so a poll after it would add the entry again (W9).

@@ -111,7 +111,7 @@ TEST_F(a_lock_manager, takes_one_node_timeout_at_most_to_be_destroyed) {
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   locks.reset();
-  EXPECT_LT(clock::now() - start, 2s);
+  EXPECT_LT(clock::now() - start, at_once);  // testing/lease_timing_test.cc has the exact time
   EXPECT_FALSE(held.held());
 }
 

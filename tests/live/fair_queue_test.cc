@@ -18,19 +18,16 @@ namespace {
 
 class waiters_on : public testing::TestWithParam<std::size_t> {};
 
-TEST_P(waiters_on, n_nodes_are_served_in_the_order_in_which_they_came) {
+// A waiter that stalls loses its turn, so testing/fair_order_test.cc tests the order.
+TEST_P(waiters_on, n_nodes_are_all_served) {
   masters nodes(GetParam());
-  EXPECT_TRUE(in_most_rounds([&] {
-    EXPECT_TRUE(wait_for_subscribers(nodes, 0));
-    connected_manager holder(nodes.options());
-    lease held = must(holder.acquire("r"));
-    crowd all(nodes);
-    for (int i = 0; i < 3; ++i) EXPECT_TRUE(all.join());
-    EXPECT_TRUE(succeeded(held.release()));
-    EXPECT_TRUE(all.is_served());
-    EXPECT_TRUE(nodes.become_empty());
-    return std::ranges::is_sorted(all.served());
-  }));
+  connected_manager holder(nodes.options());
+  lease held = must(holder.acquire("r"));
+  crowd all(nodes);
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(all.join());
+  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(all.is_served());
+  EXPECT_TRUE(nodes.become_empty());
 }
 
 TEST_P(waiters_on, n_nodes_that_have_to_look_are_served) {

@@ -118,7 +118,7 @@ TEST_P(without_a_majority_that, answers_the_signal_comes_when_validity_ends) {
     return signal.count() > 0;
   }));
   EXPECT_GE(signal.at(), last_end);
-  EXPECT_LE(signal.at(), last_end + 200ms);  // the signal's thread may have to wait for a CPU
+  EXPECT_LE(signal.at(), last_end + at_once);  // testing/lease_timing_test.cc has the exact time
   expect_lost(held, signal);
   EXPECT_TRUE(nodes.reach_count(key_of("r"), 0));
   EXPECT_EQ(signal.count(), 1);

@@ -1,13 +1,10 @@
 // Clients that queue, and one of another make, which does not, on the same key.
 
-#include <algorithm>
-#include <array>
 #include <atomic>
 #include <string>
 #include <thread>
-#include <vector>
 
-#include "support/live.h"
+#include "kinds.h"
 
 namespace redlock::live {
 namespace {
@@ -38,46 +35,59 @@ class plain_client {
   masters& nodes_;
 };
 
-constexpr int enough = 5;  // turns
+// That plain clients get turns under steady demand (W11) is tested in testing/fair_order_test.cc.
+TEST(plain_clients, and_those_that_queue_take_over_from_each_other) {
+  masters nodes(3);
+  connected_manager one(nodes.options());
+  connected_manager two(nodes.options());
+  plain_client plain(nodes);
+  ASSERT_TRUE(plain.acquire());
+  pending<lease> first = enqueue(nodes, plain_request.wait_in(one));
+  EXPECT_FALSE(first.ended());
+  plain.release();
+  lease held = must(first.take());
+  EXPECT_FALSE(plain.acquire());
 
-TEST(plain_clients, and_those_that_queue_exclude_each_other_and_all_get_their_turns) {
+  pending<lease> second = enqueue(nodes, plain_request.wait_in(two));
+  ASSERT_TRUE(succeeded(held.release()));
+  held = must(second.take());
+  EXPECT_FALSE(plain.acquire());
+  ASSERT_TRUE(succeeded(held.release()));
+  ASSERT_TRUE(nodes.become_empty());
+  EXPECT_TRUE(plain.acquire());
+}
+
+TEST(plain_clients, and_those_that_queue_exclude_each_other) {
+  constexpr int turns = 20;
   masters nodes(3);
   connected_manager one(nodes.options());
   connected_manager two(nodes.options());
   std::atomic<int> inside = 0;
   std::atomic<int> overlaps = 0;
-  std::array<std::atomic<int>, 3> turns{};
-  const auto use = [&](std::size_t me) {
+  std::atomic<int> queueing = 2;
+  const auto use = [&] {
     if (inside++ != 0) ++overlaps;
     for (int i = 0; i < 20; ++i) std::this_thread::yield();
     if (--inside != 0) ++overlaps;
-    ++turns[me];
   };
-  const auto run = [&](const std::stop_token& over, lock_manager& locks, std::size_t me) {
-    while (!over.stop_requested()) {
+  const auto run = [&](lock_manager& locks) {
+    for (int turn = 0; turn < turns; ++turn) {
       result<lease> held = locks.acquire("r", {.ttl = 60s, .wait = wait_forever});
-      ASSERT_TRUE(succeeded(held));
-      use(me);
-      ASSERT_TRUE(succeeded(held->release()));
+      if (held) use();
+      EXPECT_TRUE(held ? succeeded(held->release()) : succeeded(held));
     }
+    --queueing;
   };
   {
-    std::vector<std::jthread> users;
-    users.emplace_back([&](const std::stop_token& over) { run(over, one, 0); });
-    users.emplace_back([&](const std::stop_token& over) { run(over, two, 1); });
-    users.emplace_back([&](const std::stop_token& over) {
-      plain_client plain(nodes);
-      while (!over.stop_requested()) {
-        if (!plain.acquire()) continue;
-        use(2);
-        plain.release();
-      }
-    });
-    EXPECT_TRUE(eventually([&] {
-      return std::all_of(turns.begin(), turns.end(), [](const auto& n) { return n >= enough; });
-    })) << turns[0]
-        << ' ' << turns[1] << ' ' << turns[2];
-    for (std::jthread& user : users) user.request_stop();
+    const std::jthread first([&] { run(one); });
+    const std::jthread second([&] { run(two); });
+    plain_client plain(nodes);
+    for (int turn = 0; turn < turns || queueing > 0;) {
+      if (!plain.acquire()) continue;
+      use();
+      plain.release();
+      ++turn;
+    }
   }
   EXPECT_EQ(overlaps, 0);
   EXPECT_TRUE(nodes.become_empty());

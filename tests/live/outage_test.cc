@@ -196,7 +196,8 @@ TEST(a_node_that_hangs_for_long, is_reconnected_to_without_a_leak_and_used_again
   const auto end = clock::now() + 4s;
   for (int i = 0; clock::now() < end; ++i) {
     EXPECT_TRUE(succeeded(locks.acquire("r" + std::to_string(i), {.wait = patience})));
-    EXPECT_LE(descriptors(), before + 1);
+    // A healthy node that stalls has a second connection for a moment. A leak would stay.
+    ASSERT_TRUE(eventually([&] { return descriptors() <= before + 1; })) << descriptors() - before;
   }
   EXPECT_NE(locks.nodes()[0].state, node_state::up);
   nodes[0].cont();

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "support/fair_queue.h"
 #include "support/live.h"
 #include "support/paths.h"
 
@@ -98,7 +99,11 @@ TEST(acquires_that_wait, ask_one_at_a_time_while_somebody_else_holds_it) {
   all.start(20, asks_once);
   ASSERT_TRUE(succeeded(locks.acquire("s")));
   EXPECT_GE(refusals(nodes[0]), 1U);
-  EXPECT_LT(refusals(nodes[0]), 20U);  // its place in the queue is kept up, on a slow machine
+  EXPECT_EQ(locks.metrics().attempts, 2U) << "one for each resource";
+  // Polls count as refusals too, and their number grows with the time. Each waiter that polls has
+  // an entry.
+  EXPECT_TRUE(eventually([&] { return refusals(nodes[0]) >= 3; }));
+  EXPECT_EQ(places(nodes).size(), 1U);
 }
 
 TEST(acquires_that_wait, all_ask_without_fairness) {

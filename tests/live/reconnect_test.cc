@@ -91,10 +91,11 @@ TEST(stalled_masters_that_take_no_new_connection, renew_a_lease_over_the_old_one
   }
   ASSERT_TRUE(eventually(
       [&] { return std::ranges::count(locks.nodes(), node_state::up, &node_status::state) == 0; }));
+  const std::vector<node_status> stalled = locks.nodes();
   const clock::time_point before = held.expires_at();
   for (std::size_t n = 0; n < 3; ++n) nodes[n].cont();
   EXPECT_TRUE(eventually([&] { return held.expires_at() > before; }));
-  for (const node_status& n : locks.nodes()) EXPECT_EQ(n.connects, 1U);
+  for (std::size_t n = 0; n < 3; ++n) EXPECT_EQ(locks.nodes()[n].connects, stalled[n].connects);
 }
 
 }  // namespace

@@ -172,7 +172,7 @@ TEST(a_release, takes_no_longer_than_one_node_timeout) {
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   EXPECT_TRUE(failed_with(errc::no_quorum, held.release()));
-  EXPECT_LT(clock::now() - start, 2s);
+  EXPECT_LT(clock::now() - start, at_once);  // testing/lease_timing_test.cc has the exact time
   for (redis_server& node : nodes) node.cont();
   EXPECT_TRUE(nodes.become_empty());
 }

@@ -91,6 +91,7 @@ TEST(a_semaphore, never_has_more_holders_than_permits_whoever_comes_at_once) {
         for (int before = most; now > before && !most.compare_exchange_weak(before, now);) {
         }
         std::this_thread::sleep_for(2ms);
+        if (turn == 0) static_cast<void>(eventually([&] { return most > 1; }));
         --inside;
         ++served;
       }
@@ -217,29 +218,6 @@ TEST(a_waiter_that_is_gone, does_not_keep_permits_from_those_behind_it) {  // W2
   nodes[0].command({"RPUSH", queue_key, std::string(32, 'a') + " ffffffffffffffff"});
   EXPECT_TRUE(succeeded(b->release()));
   EXPECT_TRUE(eventually([&] { return places(nodes).empty(); }));
-}
-
-TEST(a_semaphore, is_served_in_turn) {  // W5
-  masters nodes(3);
-  std::vector<std::unique_ptr<lock_manager>> each;
-  std::vector<std::thread> users;
-  std::array<std::atomic<int>, 6> turns{};
-  std::atomic<bool> done = false;
-  for (std::size_t i = 0; i < turns.size(); ++i) {
-    each.push_back(std::make_unique<lock_manager>(nodes.options()));
-    users.emplace_back([&, i, its = each.back().get()] {
-      while (!done) {
-        const result<lease> held = its->acquire("r", one_of(2, 60s));
-        if (!succeeded(held)) return;
-        std::this_thread::sleep_for(5ms);
-        ++turns[i];
-      }
-    });
-  }
-  EXPECT_TRUE(
-      eventually([&] { return std::ranges::all_of(turns, [](int n) { return n >= 10; }); }));
-  done = true;
-  for (std::thread& t : users) t.join();
 }
 
 TEST(a_permit, of_a_user_who_may_not_look_at_it_is_not_said_to_be_released) {

@@ -1,4 +1,4 @@
-// Clients in different zones ask for a free lock at the same moment: one of them gets it (G7, S4).
+// Clients in different zones ask for a free lock at the same moment: at most one gets it (G7, S4).
 
 #include <barrier>
 #include <deque>
@@ -25,8 +25,8 @@ class zones {
 
   masters& nodes() { return nodes_; }
 
-  // In each round, all clients call take(manager, resource) together. Returns how many rounds did
-  // not have exactly one winner.
+  // In each round, all clients call take(manager, resource) together. Returns how many rounds had
+  // several winners.
   template <class Take>
   int bad_rounds(Take take) {
     std::vector<std::atomic<int>> winners(30);
@@ -44,7 +44,8 @@ class zones {
       });
     }
     threads.clear();
-    return static_cast<int>(std::ranges::count_if(winners, [](const auto& n) { return n != 1; }));
+    EXPECT_TRUE(std::ranges::any_of(winners, [](const auto& n) { return n > 0; }));
+    return static_cast<int>(std::ranges::count_if(winners, [](const auto& n) { return n > 1; }));
   }
 
   int bad_rounds_with(const lock_options& o) {
@@ -58,34 +59,33 @@ class zones {
   int races_ = 0;
 };
 
-// A busy machine can delay a vote by more than the few round trips that a client waits for it.
-constexpr int delayed_rounds_max = 1;
-
-TEST(a_split_vote, has_one_winner_for_every_kind_of_lock) {
+// A busy machine can delay a vote by more than the few round trips that a client waits for it, and
+// then nobody wins. sim/trouble/split_vote_test.cc shows that somebody does otherwise.
+TEST(a_split_vote, has_at_most_one_winner_for_every_kind_of_lock) {
   zones z(3, 3);
-  EXPECT_LE(z.bad_rounds_with({}), delayed_rounds_max);
-  EXPECT_LE(z.bad_rounds_with({.wait = 1ms}), delayed_rounds_max);
-  EXPECT_LE(z.bad_rounds_with({.fenced = true}), delayed_rounds_max);
-  EXPECT_LE(z.bad_rounds_with({.permits = 1}), delayed_rounds_max);
+  EXPECT_EQ(z.bad_rounds_with({}), 0);
+  EXPECT_EQ(z.bad_rounds_with({.wait = 1ms}), 0);
+  EXPECT_EQ(z.bad_rounds_with({.fenced = true}), 0);
+  EXPECT_EQ(z.bad_rounds_with({.permits = 1}), 0);
   std::atomic<int> owners = 0;
   const auto as_owner = [&](lock_manager& m, const std::string& r) {
     return m.acquire(r, {.owner = std::to_string(++owners)});
   };
-  EXPECT_LE(z.bad_rounds(as_owner), delayed_rounds_max);
+  EXPECT_EQ(z.bad_rounds(as_owner), 0);
   const auto as_set = [](lock_manager& m, const std::string& r) {
     return m.acquire(std::vector{r + "a", r + "b", r + "c"});
   };
-  EXPECT_LE(z.bad_rounds(as_set), delayed_rounds_max);
+  EXPECT_EQ(z.bad_rounds(as_set), 0);
 }
 
-TEST(a_split_vote, between_a_reader_and_a_writer_has_one_winner_with_a_dead_minority) {
+TEST(a_split_vote, between_a_reader_and_a_writer_has_at_most_one_winner_with_a_dead_minority) {
   zones z(3, 2);
   z.nodes()[2].kill();
   std::atomic<int> calls = 0;
   const auto read_or_write = [&](lock_manager& m, const std::string& r) {
     return ++calls % 2 == 0 ? m.acquire(r) : m.acquire_shared(r);
   };
-  EXPECT_LE(z.bad_rounds(read_or_write), delayed_rounds_max);
+  EXPECT_EQ(z.bad_rounds(read_or_write), 0);
 }
 
 TEST(a_split_vote, that_lasts_takes_five_attempts_or_max_attempts) {

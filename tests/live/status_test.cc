@@ -59,11 +59,12 @@ TEST(a_hung_node, shows_what_it_has_not_answered) {
 
 TEST(the_state_of_the_nodes, is_told_at_once_even_if_none_answers) {
   masters nodes(3);
-  connected_manager locks(nodes.options());
+  connected_manager locks(nodes.options({.node_timeout = 30s, .hung_timeout = 60s}));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   for (int i = 0; i < 100; ++i) EXPECT_EQ(locks.nodes().size(), 3U);
-  EXPECT_LT(clock::now() - start, 2s);
+  EXPECT_LT(clock::now() - start, at_once);
+  for (redis_server& node : nodes) node.cont();
 }
 
 TEST(an_inspection, tells_who_holds_a_resource_where_and_for_how_long) {
@@ -211,22 +212,22 @@ TEST(an_inspection, takes_no_longer_than_one_node_timeout) {
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   const result<lock_status> seen = locks.inspect("r");
-  EXPECT_LT(clock::now() - start, 2s);
+  EXPECT_LT(clock::now() - start, at_once);  // testing/lease_timing_test.cc has the exact time
   ASSERT_TRUE(succeeded(seen));
   EXPECT_FALSE(seen->known);
 }
 
 TEST(queries, of_a_lease_never_wait_for_a_node) {
   masters nodes(3);
-  lock_manager locks(nodes.options());
-  const lease held = must(locks.acquire("r", {.ttl = 30s}));
+  lock_manager locks(nodes.options({.node_timeout = 30s, .hung_timeout = 60s}));
+  const lease held = must(locks.acquire("r", {.ttl = 60s}));
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   for (int i = 0; i < 100'000; ++i) {
     ASSERT_TRUE(held.held());
     ASSERT_GT(held.remaining(), 0s);
   }
-  EXPECT_LT(clock::now() - start, 3s);
+  EXPECT_LT(clock::now() - start, patience) << "less than one node timeout";
   for (redis_server& node : nodes) node.cont();
 }
 

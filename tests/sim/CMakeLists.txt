@@ -84,9 +84,12 @@ redlock_test(scripted_test
   LINK sim_world LABEL sim)
 
 redlock_test(trouble_test
-  SOURCES trouble/hung_connection_test.cc trouble/idle_waiter_test.cc
-    trouble/random_trouble_test.cc trouble/reconnect_test.cc
+  SOURCES trouble/fairness_test.cc trouble/hung_connection_test.cc trouble/idle_waiter_test.cc
+    trouble/random_trouble_test.cc trouble/reconnect_test.cc trouble/split_vote_test.cc
   LINK sim_world LABEL sim)
+if(REDLOCK_SANITIZE)
+  redlock_slow_cases(trouble_test a_split_vote.* */a_distant_waiter.* */waiting_clients.*)
+endif()
 
 # The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.
 # They follow those of short_sim. The long stages add new seeds for each commit.

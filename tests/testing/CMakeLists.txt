@@ -16,7 +16,8 @@ if(REDLOCK_SANITIZE)  # thousands of locks each; the bursts that are cancelled, 
   redlock_slow_cases(cluster_test
     admission.a_burst_* admission.a_first_* admission.a_renewal_* admission.a_slow_*
     admission.a_woken_* admission.beyond_* admission.first_* admission.metrics_*
-    admission.renewals_* admission.waiters_* node_loss.more_waiters_* long_waits.* endless_waits.*)
+    admission.renewals_* admission.waiters_* node_loss.more_waiters_* long_waits.* endless_waits.*
+    steady_demand.*)
 endif()
 
 # The others use lib/protocol, which a shared library hides.

@@ -1,6 +1,7 @@
 // Renewal, expiry and waiting: behaviour of the library that only needs time to pass.
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,35 @@ TEST_F(a_lease, is_held_over_many_ttls) {
   nodes.cut_off(locks);
   nodes.advance(301ms);
   EXPECT_TRUE(rival.acquire("r")) << "renewals do not add up";
+}
+
+TEST_F(a_lease, signals_exactly_at_the_end_of_its_validity_without_a_majority) {  // C4, N5
+  for (const bool is_dead : {false, true}) {
+    cluster five(5);
+    lock_manager holder(five.options());
+    const lease held = holder.acquire("r", {.ttl = 2s}).value();
+    const std::stop_token stop = held.stop_token();
+    for (std::size_t node = 0; node < 3; ++node) is_dead ? five.stop(node) : five.delay(node, 1h);
+    five.advance(held.remaining() - 1us);
+    EXPECT_FALSE(stop.stop_requested());
+    five.advance(1us);
+    EXPECT_TRUE(stop.stop_requested());
+  }
+}
+
+TEST(silent_nodes, delay_a_release_an_inspection_or_a_shutdown_by_one_node_timeout) {
+  const auto time_of = [](auto call) {
+    cluster nodes(3);
+    std::optional<lock_manager> locks(std::in_place, nodes.options());
+    lease held = locks->acquire("r", {.ttl = 60s, .wait = wait_forever}).value();
+    for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 1h);
+    const clock::time_point start = nodes.now();
+    call(locks, held);
+    return std::chrono::round<std::chrono::milliseconds>(nodes.now() - start);
+  };
+  EXPECT_EQ(time_of([](auto& /*locks*/, lease& held) { EXPECT_FALSE(held.release()); }), 50ms);
+  EXPECT_EQ(time_of([](auto& locks, lease& /*held*/) { EXPECT_TRUE(locks->inspect("r")); }), 50ms);
+  EXPECT_EQ(time_of([](auto& locks, lease& /*held*/) { locks.reset(); }), 50ms);
 }
 
 TEST_F(a_lease, lasts_as_long_as_it_is_renewed_manually) {

@@ -10,11 +10,15 @@ export WORKER=$here/worker.sh
 launcher=(env --default-signal)
 
 # Runs SCRIPT under the lock, in the background and in a fresh directory.
-start_job() {  # SCRIPT [OPTION...]
+launch_job() {  # SCRIPT [OPTION...]
   cd "$(mktemp -d -p "$scratch")"
   "${launcher[@]}" "$redlock" run --wait 30s --kill-after 1h "${@:2}" r -- \
     bash -c 'echo $PPID >parent.pid; echo $$ >cmd.pid; '"$1" 2>err &
   holder=$!
+}
+
+start_job() {  # SCRIPT [OPTION...]
+  launch_job "$@"
   await_started cmd
 }
 
@@ -209,10 +213,17 @@ it_ignores_a_helper_that_the_job_itself_kills() {
   expect_exit 0
 }
 
+# Returns false if the hold ended before the worker had started, as it can on a slow machine.
+worker_reaches_max_hold() {  # OPTION...
+  launch_job 'setsid "$WORKER" a &' "$@" --max-hold 500ms
+  expect_exit 74
+  test -s a.pid
+}
+
 it_ends_the_whole_job_whatever_it_signals_or_waits_for() {
   local options=(--wait-for-children --signal-command-only)
-  start_job 'setsid "$WORKER" a &' "${options[@]}" --max-hold 500ms
-  expect_exit 74
+  await worker_reaches_max_hold "${options[@]}"
+  expect_ended a
   start_job 'setsid "$WORKER" a &' "${options[@]}" --ttl 1m --key-prefix killed:
   await_started a
   kill -KILL "$holder"
