@@ -37,7 +37,14 @@ constexpr std::size_t cells_max = 32'768;
                                     : std::string("this is not a Redis server: ") + failed.errstr;
 }
 
-detail::reply copy_of(const redisReply& r) {
+// Copying and freeing a reply recurse, and hiredis has no limit of its own since 1.0.
+void check_depth(int depth) {
+  constexpr int depth_max = 8;
+  if (depth > depth_max) throw std::runtime_error("this is not a Redis server");
+}
+
+detail::reply copy_of(const redisReply& r, int depth = 0) {
+  check_depth(depth);
   detail::reply made;
   switch (r.type) {
     case REDIS_REPLY_STRING:
@@ -55,7 +62,8 @@ detail::reply copy_of(const redisReply& r) {
       break;
     case REDIS_REPLY_ARRAY:
       made.is = detail::reply::type::list;
-      for (std::size_t i = 0; i < r.elements; ++i) made.items.push_back(copy_of(*r.element[i]));
+      for (std::size_t i = 0; i < r.elements; ++i)
+        made.items.push_back(copy_of(*r.element[i], depth + 1));
       break;
     default:
       break;
@@ -267,9 +275,9 @@ void copying_reader::feed(std::string_view bytes, std::vector<detail::reply>& in
     if (redisReaderGetReply(reader_.get(), &parsed) != REDIS_OK) {
       throw std::runtime_error("this is not a Redis server");
     }
-    if (parsed == nullptr) return;
+    if (parsed == nullptr) return check_depth(reader_->ridx);
+    const std::unique_ptr<void, void (*)(void*)> owned(parsed, freeReplyObject);
     into.push_back(copy_of(*static_cast<redisReply*>(parsed)));
-    freeReplyObject(parsed);
   }
 }
 

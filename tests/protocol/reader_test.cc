@@ -5,10 +5,12 @@
 #include <gtest/gtest.h>
 #include <hiredis/hiredis.h>
 
+#include <stdexcept>
 #include <string>
 #include <vector>
 
 #include "protocol/parsed.h"
+#include "redlock/detail/node_connection.h"
 
 namespace redlock::protocol {
 namespace {
@@ -132,6 +134,16 @@ TEST(Reader, SaysWhatIsNoRedis) {
   r.feed("HTTP/1.1 400 Bad Request\r\n");
   EXPECT_EQ(r.next(), nullptr);
   EXPECT_TRUE(r.error().starts_with("this is not a Redis server: ")) << r.error();
+}
+
+// hiredis has no limit of its own since 1.0.
+TEST(copying_reader, rejects_deeply_nested_replies_whether_complete_or_not) {
+  std::string nested;
+  for (int depth = 0; depth < 100; ++depth) nested += "*1\r\n";
+  for (const std::string& bytes : {nested, nested + ":1\r\n"}) {
+    std::vector<detail::reply> got;
+    EXPECT_THROW(copying_reader().feed(bytes, got), std::runtime_error);
+  }
 }
 
 TEST(AReply, HasTheTextThatTheServerSentOrNone) {
