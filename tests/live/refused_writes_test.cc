@@ -2,11 +2,14 @@
 // again.
 
 #include <filesystem>
+#include <future>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "support/deployments.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {
@@ -93,6 +96,28 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Combine(testing::Values(topology::standalone, topology::sentinel, topology::cluster),
                      testing::Values(write_fault{"maxmemory", "OOM"},
                                      write_fault{"min-replicas-to-write", "NOREPLICAS"})));
+
+// The errors of a burst arrive inside batches.
+TEST(distant_masters_that_refuse_a_burst, have_no_votes_until_they_work) {
+  masters nodes(3);
+  paths route(nodes);
+  for (proxy& path : route) path.delay(direction::replies, 50ms);
+  connected_manager locks(route.options());
+  using words = std::vector<std::string>;
+  for (const auto& [cause, cure] : {std::pair{words{"CONFIG", "SET", "maxmemory", "1"},
+                                              words{"CONFIG", "SET", "maxmemory", "0"}},
+                                    std::pair{words{"ACL", "SETUSER", "default", "-set"},
+                                              words{"ACL", "SETUSER", "default", "+set"}}}) {
+    for (redis_server& node : nodes) node.require(cause);
+    std::vector<std::future<result<lease>>> burst;
+    for (int i = 0; i < 2'000; ++i)
+      burst.push_back(locks.acquire_async(std::to_string(i)).future());
+    for (auto& one : burst) ASSERT_FALSE(one.get().has_value());
+    EXPECT_TRUE(eventually([&] { return locks.metrics().voters == 0; })) << cause[3];
+    for (redis_server& node : nodes) node.require(cure);
+    EXPECT_TRUE(eventually([&] { return locks.metrics().voters == 3; })) << cause[3];
+  }
+}
 
 TEST(a_master_that_cannot_save, is_down_for_a_client_that_only_reads_and_sends_no_write) {
   masters nodes(1, {.password = "secret"});
