@@ -84,9 +84,12 @@ redlock_test(scripted_test
   LINK sim_world LABEL sim)
 
 redlock_test(trouble_test
-  SOURCES trouble/hung_connection_test.cc trouble/idle_waiter_test.cc
+  SOURCES trouble/contention_test.cc trouble/hung_connection_test.cc trouble/idle_waiter_test.cc
     trouble/random_trouble_test.cc trouble/reconnect_test.cc
   LINK sim_world LABEL sim)
+if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls
+  redlock_slow_cases(trouble_test a_busy_lock.* early_wakeups.*)
+endif()
 
 # The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.
 # They follow those of short_sim. The long stages add new seeds for each commit.

@@ -41,8 +41,7 @@ class default_world {
   }
 
   // Starts a client on a machine of its own, and lets it connect.
-  lock_manager& add_client(bool uses_tls = false) {
-    options o;
+  lock_manager& add_client(bool uses_tls = false, options o = {}) {
     machine& host = machines.emplace_back(run, machines.size(), nodes.servers(),
                                           std::array<ns, zones>{latency_, latency_, latency_});
     o.key_prefix.clear();
