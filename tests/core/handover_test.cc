@@ -69,6 +69,17 @@ TEST(a_handover, wakes_one_waiter_however_often_the_release_is_sent) {  // W3
   EXPECT_EQ(release.hints_for({.node = 1, .is_resent = true}, false).queue, queueing::none);
 }
 
+TEST(a_handover, ends_the_streak_when_it_leaves_the_lock_free) {  // W11
+  const auto streak_sent_after = [](nanoseconds streak) {
+    known_waiters seen{.streak_start = time_point{}, .has_met_others = true};
+    handover release;
+    static_cast<void>(release.begin(plan_for(seen, {.now = time_point{streak}}), seen));
+    return release.hints_for({.node = 1}, true).streak_ms;
+  };
+  EXPECT_EQ(streak_sent_after(999ms), 999U);
+  EXPECT_EQ(streak_sent_after(1s), 0U) << "or the next release would leave the lock free too";
+}
+
 TEST(a_handover, learns_from_the_replies_where_others_wait) {  // W10
   known_waiters seen{.has_met_others = true};
   handover release;

@@ -118,20 +118,17 @@ TEST(AWaiter, RemembersACallThatComesDuringAnAttempt) {
   EXPECT_EQ(queue_of(c, verb::acquire, 0), queueing::take_over);
 }
 
-TEST(AWaiter, GivesOthersAMomentIfTheKeyIsFreeForAll) {  // W11
-  conversation c = one_who_waits();
-  c.call(1, false, 1s);
-  EXPECT_EQ(c.sent(verb::acquire), (nodes{}));
-  EXPECT_GE(c.wakes_at() - c.clock(), 1ms);
-  EXPECT_LE(c.wakes_at() - c.clock(), 5ms);
-}
-
-TEST(AWaiter, MostlyComesAtOnceThoughNothingIsKeptForIt) {  // E5
+TEST(AWaiter, MostlyComesAtOnceThoughNothingIsKeptForIt) {  // E5, W11
   int at_once = 0;
   for (std::uint64_t i = 1; i <= 100; ++i) {
     conversation c = one_who_waits(0, {i, 2});
     c.call(1, false);
-    at_once += c.sent(verb::acquire).empty() ? 0 : 1;
+    if (c.sent(verb::acquire).empty()) {
+      EXPECT_GE(c.wakes_at() - c.clock(), 1ms);
+      EXPECT_LE(c.wakes_at() - c.clock(), 5ms);
+    } else {
+      ++at_once;
+    }
   }
   EXPECT_GT(at_once, 50);
   EXPECT_LT(at_once, 100);

@@ -59,6 +59,7 @@ queue_hints handover::hints_for(const command& release, bool had_turn) const noe
   // A resent release leaves the queue alone, or it could wake a second waiter (W3).
   if (release.is_resent) return {};
   if (release.node != plan_.wake_node) return {.queue = plan_.on_others};
+  // A release that reserves nothing ends the streak, so the woken waiter counts from 0 (W11).
   return {.queue = plan_.on_wake_node,
           .options = {.has_turn = had_turn,
                       .ignores_stale_key = is_writer(release.mode) && plan_.suspects_stale_key,

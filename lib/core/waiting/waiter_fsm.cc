@@ -101,10 +101,9 @@ bool gives_way(const wakeup& w, request_port& port) noexcept {
   if (w.is_contested && !is_writer(port.lock().context().config->mode)) return true;
   // The lock is reserved for this waiter, so no other client could use the pause.
   if (w.has_token) return false;
-  // The release has left the lock free. Always pause after a long streak of hand-overs (W11).
-  // Otherwise pause only one time in four: a waiter that paused every time would always lose to a
-  // releaser that acquires the lock again at once.
-  return w.streak >= streak_max || port.random() % 4 == 0;
+  // The release has left the lock free. Pause only one time in four: a waiter that paused every
+  // time would always lose to a releaser that acquires the lock again at once (W11).
+  return port.random() % 4 == 0;
 }
 
 }  // namespace
