@@ -1,7 +1,6 @@
 // Owners and waiters without wake-ups get their turn. sim/trouble/fairness_test.cc has the other
 // kinds of waiters, in virtual time.
 
-#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -64,33 +63,24 @@ TEST_P(a_holding_owner, leaves_a_local_queue_that_it_joined_before_it_held_the_l
 INSTANTIATE_TEST_SUITE_P(behind, a_holding_owner, testing::Bool(),
                          [](const auto& test) { return test.param ? "owners" : "plain_waiters"; });
 
-TEST(a_waiter_without_wakeups, is_served_before_those_that_queued_later) {  // W6
+// testing/fair_order_test.cc shows that such an entry keeps its place.
+TEST(a_waiter_without_wakeups, says_so_in_its_entry_and_is_served) {  // W6
   masters nodes(3);
   options turned_off = nodes.options(), denied = nodes.options();
   turned_off.wakeups = false;
   for (std::size_t n = 0; n < nodes.size(); ++n)
     denied.nodes[n] = as_user(nodes[n], {"~*", "&*", "+@all", "-subscribe"});
-  lock_manager holder(nodes.options()), later(nodes.options());
+  lock_manager holder(nodes.options());
   for (const options& o : {turned_off, denied}) {
     lock_manager polling(o);
     for (const lock_request& kind :
          {lock_request{}, lock_request{.owner = "a"}, lock_request{.permits = 1}}) {
-      EXPECT_TRUE(in_most_rounds([&] {
-        std::stop_source give_up;
-        result<lease> held = kind.wait_in(holder, {}).get();
-        const queue_watch queue(nodes);
-        const lock_request rival{.permits = kind.permits};
-        pending<lease> first(rival.wait_in(polling, give_up.get_token()));
-        EXPECT_TRUE(eventually([&] { return queue.has_new_entry(" 0"); }));
-        const queue_watch behind(nodes);
-        pending<lease> second(rival.wait_in(later, give_up.get_token()));
-        EXPECT_TRUE(eventually([&] { return behind.has_new_entry(""); }));
-        EXPECT_TRUE(succeeded(held->release()));
-        EXPECT_TRUE(eventually([&] { return first.ended() || second.ended(); }));
-        const bool is_in_order = first.ended();
-        give_up.request_stop();
-        return is_in_order;
-      }));
+      result<lease> held = kind.wait_in(holder, {}).get();
+      const queue_watch queue(nodes);
+      pending<lease> waiter(lock_request{.permits = kind.permits}.wait_in(polling));
+      EXPECT_TRUE(eventually([&] { return queue.has_new_entry(" 0"); }));
+      EXPECT_TRUE(succeeded(held->release()));
+      EXPECT_TRUE(succeeded(waiter.take()));
     }
   }
 }

@@ -95,19 +95,6 @@ class queue_watch {
   });
 }
 
-// True if `round` succeeds in most of seven rounds. A client that stalls for longer than its
-// reservation legitimately loses its turn, so one round proves nothing about order.
-template <std::predicate F>
-[[nodiscard]] bool in_most_rounds(F round) {
-  constexpr int majority = 4;
-  int successes = 0;
-  int failures = 0;
-  while (successes < majority && failures < majority && !testing::Test::HasFailure()) {
-    ++(round() ? successes : failures);
-  }
-  return successes == majority;
-}
-
 }  // namespace redlock::live
 
 #endif  // REDLOCK_LIVE_KINDS_H

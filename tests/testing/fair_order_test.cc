@@ -114,6 +114,27 @@ TEST_F(steady_demand, leaves_turns_for_a_client_that_does_not_queue) {  // W11
 
 using waiters = on_cluster;
 
+TEST_F(waiters, without_wakeups_are_served_before_those_that_queued_later) {  // W6
+  options without = nodes.options();
+  without.wakeups = false;
+  lock_manager polling(without);
+  for (const lock_options& kind : {lock_options{}, {.owner = "a"}, {.permits = 1}}) {
+    lease held = rival.acquire("r", kind).value();
+    const lock_options how{.wait = 1h, .permits = kind.permits};
+    {
+      const started<lease> first(polling.acquire_async("r", how));
+      nodes.advance(100ms);
+      const started<lease> second(locks.acquire_async("r", how));
+      nodes.advance(100ms);
+      EXPECT_TRUE(held.release());
+      nodes.advance(100ms);
+      EXPECT_TRUE(first.has_ended() && first.outcome());
+      EXPECT_FALSE(second.has_ended());
+    }
+    nodes.advance(1s);
+  }
+}
+
 TEST_F(waiters, that_read_in_one_manager_enter_together_between_two_writers) {
   for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 10ms);
   lock_manager writing(nodes.options());
