@@ -92,6 +92,21 @@ TEST(Operation, WritesNoAcquireToANodeThatIsGuardedByThen) {  // D3
   EXPECT_EQ(c.sent(verb::release), std::vector<node_id>{1}) << "nothing was sent to it";
 }
 
+TEST(Operation, AsksNoNodeThatBecameGuardedWhileItOwedAReply) {  // D3, R4
+  lock_config t = plain_config();
+  t.wait = wait_forever;
+  conversation c(t);
+  c.acquire();
+  c.answer(0, answer::refused);
+  c.answer(1, answer::refused);
+  c.pass(c.wakes_at() - c.clock());
+  ASSERT_EQ(c.sent(verb::acquire), (std::vector<node_id>{0, 1}));
+  c.guard(2);
+  c.answer(2, answer::refused);  // the first attempt
+  c.answer(2, answer::foreign);  // its rollback
+  EXPECT_TRUE(c.sent(verb::acquire).empty());
+}
+
 TEST(Operation, CountsALateAcquireOfAGuardedNodeNowhere) {  // D3, D4
   conversation c(plain_config());
   c.acquire();

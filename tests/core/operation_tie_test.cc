@@ -49,6 +49,19 @@ TEST(ASplitVote, IsRetriedFourTimesOrUpToMaxAttempts) {
   }
 }
 
+TEST(ASplitVote, IsRetriedForAtMostFourNodeTimeouts) {
+  const lock_config t = plain_config();
+  conversation c(t, all_up(3), middle);
+  c.acquire();
+  while (c.where() == lock_operation::state::acquiring) {
+    c.pass(43ms);
+    split(c, 800, 900);
+    if (c.where() == lock_operation::state::pausing) c.pass(c.wakes_at() - c.clock());
+  }
+  EXPECT_EQ(c.op().attempt(), 3U);
+  EXPECT_LE(c.clock(), 4 * t.node_timeout);
+}
+
 TEST(ASplitVote, IsRetriedBeyondAWaitThatIsTooShortForThat) {
   lock_config t = plain_config();
   t.wait = 1ms;
