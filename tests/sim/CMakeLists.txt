@@ -20,6 +20,7 @@ add_library(sim_world STATIC
   guard_checker.cc
   invariant_checker.cc
   layout.cc
+  leftover_excuses.cc
   link.cc
   liveness_checker.cc
   machine.cc
@@ -27,16 +28,16 @@ add_library(sim_world STATIC
   owners/replicated_set.cc
   owners/replicated_set_replies.cc
   owners/sentinel_group.cc
-  place_checker.cc
-  refill_checker.cc
-  release_checker.cc
   rollout.cc
   safety_checker.cc
   server.cc
   service.cc
   shrink.cc
   stored_lock.cc
-  tie_checker.cc
+  timing/command_rules.cc
+  timing/lease_rules.cc
+  timing/operation_record.cc
+  timing/round_rules.cc
   timing_checker.cc
   traced_platform.cc
   user.cc

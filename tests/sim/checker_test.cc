@@ -1,5 +1,5 @@
-// Gives the checkers short histories on both sides of a limit, to show that an exemption excuses no
-// more than its rule allows.
+// Gives the checkers short histories, to show that each timing rule can fail, and that an exemption
+// excuses no more than its rule allows.
 
 #include <gtest/gtest.h>
 
@@ -7,21 +7,37 @@
 #include <string>
 
 #include "sim/contract_checker.h"
+#include "sim/invariant_checker.h"
+#include "sim/liveness_checker.h"
 #include "sim/test_worlds.h"
 
 namespace redlock::sim {
 namespace {
 
-using input_kind = client::operation_input::kind;
-
 // A world with three idle servers and one machine, but no lock_manager.
 class quiet_world : public ::testing::Test {
  protected:
-  static server_list three_servers(run_state& run) {
-    server_list all;
-    for (std::size_t i = 0; i < 3; ++i) all.emplace_back(run, i, server::script_observer{});
-    return all;
+  explicit quiet_world(const std::string& knobs = "")
+      : run_{turned({}, "nodes=3 " + knobs), 1, chance(1), seen_, history()} {}
+
+  static server_list& servers_of(layout& nodes) {
+    nodes.add_servers([](const server&, const script_run&) {});
+    return nodes.servers();
   }
+
+  static core::lock_config lock_terms() {
+    return {{.nodes = 3,
+             .quorum = 2,
+             .node_timeout = nanoseconds{100 * ms},
+             .max_ttl = core::milliseconds{1000},
+             .ttl = core::milliseconds{1000}},
+            {},
+            0,
+            {},
+            {}};
+  }
+
+  void pass(ns span) { pass_until(run_.now() + span); }
 
   void pass_until(real end) {
     run_.at(end, [] {});
@@ -33,8 +49,9 @@ class quiet_world : public ::testing::Test {
   }
 
   coverage seen_;
-  run_state run_{turned({}, "nodes=3"), 1, chance(1), seen_, history()};
-  server_list servers_ = three_servers(run_);
+  run_state run_;
+  layout layout_{run_};
+  server_list& servers_ = servers_of(layout_);
   machine host_{run_, 0, servers_, {}};
   const node_list nodes_{0, 1, 2};
 };
@@ -135,6 +152,13 @@ class an_exemption : public quiet_world {
                   errc::no_quorum, counted, {{.node = "1.invalid:2", .answer = answer::refused}}}});
   }
 
+  // Reports an acquire with a wait of one timeout, which fails after `span`.
+  void fail_after_waiting(ns span) {
+    public_call& call = contract_.begin({.options = {.wait = nanoseconds{timeout}}});
+    pass(span);
+    contract_.end(call, result<lease>{failure{errc::no_quorum, votes{}, {}}});
+  }
+
   options options_;
   contract_checker contract_{run_, host_, options_};
 };
@@ -185,6 +209,477 @@ TEST_F(an_exemption, covers_no_other_node_for_a_refused_reentry) {  // E6
   fail_after_a_refused_reentry_on(0);
 
   EXPECT_EQ(verdict(), "acquire wrongly shows a node as refused");
+}
+
+// ---- contract_checker ----
+
+using a_wait = an_exemption;
+
+TEST_F(a_wait, may_fail_at_its_end) {  // G4
+  fail_after_waiting(timeout);
+
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_F(a_wait, must_not_fail_sooner) {  // G4
+  fail_after_waiting(timeout - 1);
+
+  EXPECT_EQ(verdict(), "acquire gives up before the end of its wait");
+}
+
+// The parameter is the failure that node 0 has had: a failed lookup or a hung connection.
+class an_unreachable_node : public an_exemption, public ::testing::WithParamInterface<bool> {
+ protected:
+  // Returns the client's end of a connection, which ignores what arrives.
+  std::shared_ptr<testing::stream_port> deaf_port() {
+    auto port = std::make_shared<testing::stream_port>(dynamic_cast<testing::memory_loop&>(*loop_),
+                                                       *stream_, handler_);
+    port->detach();
+    return port;
+  }
+
+  // Lets the failure occur. The node then has a working connection if it `recovers`.
+  void fail(bool recovers) {
+    path& over = host_.paths.at(0);
+    const bool hangs = GetParam();
+    if (!hangs) host_.lookup_failed_at[endpoint_of(0, 0).host] = run_.now();
+    if (hangs) over.blocked_out = run_.now() + options_.hung_timeout.count() * (recovers ? 1 : 9);
+    if (hangs || recovers) {
+      over.links.push_back(std::make_shared<link>(run_, over, deaf_port()));
+      over.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+    }
+    pass((options_.hung_timeout + 2 * options_.connect_timeout).count());
+  }
+
+  void report_it() {
+    public_call& call = contract_.begin({.kind = call_kind::release});
+    const votes counted{.nodes = 3, .quorum = 2, .yes = 0, .refused = 0, .faults = 2};
+    contract_.end(
+        call,
+        result<void>{failure{
+            errc::no_quorum, counted, {{.node = "0.invalid:1", .answer = answer::unreachable}}}});
+  }
+
+  struct no_handler final : platform::stream::handler {
+    void on_connected(platform::time_point /*now*/) noexcept override {}
+    void on_data(std::string_view /*bytes*/, platform::time_point /*now*/) noexcept override {}
+    void on_writable(platform::time_point /*now*/) noexcept override {}
+    void on_broken(platform::stream_error /*error*/,
+                   platform::time_point /*now*/) noexcept override {}
+  } handler_;
+  const std::unique_ptr<platform::virtual_loop> loop_ = host_.make_loop();
+  const std::unique_ptr<platform::stream> stream_ = loop_->make_stream(handler_);
+};
+
+TEST_P(an_unreachable_node, may_be_reported_until_it_has_a_working_connection) {
+  fail(false);
+  report_it();
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_P(an_unreachable_node, must_not_be_reported_afterwards) {
+  fail(true);
+  report_it();
+  EXPECT_EQ(verdict(), "release wrongly shows a node as unreachable");
+}
+
+INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_node, ::testing::Bool());
+
+// ---- The promotion record (D7) ----
+
+// Returns the verdict on a new client that ignores the record, in a world with these faults.
+std::string verdict_on_a_whole_guard(const std::string& faults) {
+  struct world : quiet_world {
+    explicit world(const std::string& knobs) : quiet_world(knobs) {}
+    void TestBody() override {}
+    std::string run() {
+      operation_list none;
+      servers_[0].recorded = 0;
+      node_status seen;
+      seen.no_vote = no_vote_reason::promoted;
+      seen.no_vote_for = run_.profile.longest_ttl();
+      invariant_checker(run_, servers_, none)
+          .check_first_guard(servers_[0], seen, 50 * ms, 50 * ms);
+      return verdict();
+    }
+  };
+  return world(faults).run();
+}
+
+TEST(a_guard_that_ignores_the_record, is_excused_by_faults_that_hide_or_distort_the_record) {
+  for (const char* const fault : {"deny_queues=1", "clock_back=1", "pause=1", "slow=1"})
+    EXPECT_EQ(verdict_on_a_whole_guard(fault), "") << fault;
+}
+
+TEST(a_guard_that_ignores_the_record, is_not_excused_by_faults_that_only_prevent_connections) {
+  EXPECT_EQ(verdict_on_a_whole_guard("refuse=1 fail_lookup=1 lose_flows=1"),
+            "a new client does not count its guard from the record");
+}
+
+// ---- liveness_checker ----
+
+// A waiter has asked for a free lock, and the faults have stopped. The waiter never gets the lock.
+class an_idle_waiter : public quiet_world {
+ protected:
+  static constexpr const char* starves = "it is free, others wait, and nobody gets it";
+  static constexpr ns free_max = 1'000 * ms;  // How long the lock may stay free without an excuse.
+  static constexpr ns poll = 300 * ms;        // The part of a pause that `free_max` allows for.
+
+  an_idle_waiter() : quiet_world("fair=1") {
+    run_.is_calm = true;
+    config_.node_timeout = nanoseconds{2'000 * ms};
+    core::outbox out;
+    op_.acquire(host_.local_time(), out);
+    operations_.push_back({run_, op_, host_, nodes_, 0, {}, "a", 0, config_.ttl});
+  }
+
+  // Expects the violation exactly when `excused` and then `free_max` have passed.
+  void expect_an_excuse_for(ns excused, exemption why) {
+    for (const ns span : {excused - 1, ns{1}, free_max}) {
+      checker_.check();
+      pass(span);
+    }
+    checker_.check();
+    EXPECT_EQ(verdict(), "");
+    EXPECT_GT(seen_.of(why), 0U);
+    pass(1);
+    checker_.check();
+    EXPECT_EQ(verdict(), starves);
+  }
+
+  core::lock_config config_ = lock_terms();
+  core::lock_operation op_{config_, {1, 2}, core::node_view{{.up = {0, 1, 2}}}};
+  operation_list operations_;
+  liveness_checker checker_{run_, layout_, operations_};
+};
+
+TEST_F(an_idle_waiter, may_pause_for_an_eighth_of_its_time_behind_one_holder) {  // W6
+  pass(8'000 * ms);
+  checker_.on_join_reply(operations_.back(), answer::refused);
+  expect_an_excuse_for(1'000 * ms - poll, exemption::idle_pause);
+}
+
+TEST_F(an_idle_waiter, may_never_pause_for_more_than_two_seconds) {  // W6
+  pass(80'000 * ms);
+  checker_.on_join_reply(operations_.back(), answer::refused);
+  expect_an_excuse_for(2'000 * ms - poll, exemption::idle_pause);
+}
+
+TEST_F(an_idle_waiter, may_pause_for_a_node_timeout_after_a_failed_join) {  // W6
+  checker_.on_join_reply(operations_.back(), answer::error);
+  expect_an_excuse_for(config_.node_timeout.count() - poll, exemption::failed_join);
+}
+
+TEST_F(an_idle_waiter, is_excused_while_delayed_messages_leave_it_no_quorum) {
+  host_.paths.at(0).delayed_until = 500 * ms;
+  host_.paths.at(1).delayed_until = 9'000 * ms;
+  expect_an_excuse_for(500 * ms, exemption::delayed_message);
+}
+
+// ---- timing_checker and leftover_excuses ----
+
+// Plays both an operation on three nodes and its client. Each function is one step.
+class an_operation : public quiet_world {
+ protected:
+  using enum core::verb;
+  using event = core::event;
+  using commands = std::vector<core::command>;
+
+  // Returns the commands of a new round, or of the refills that follow a success.
+  commands round(core::verb what, core::node_set to = {0, 1, 2}) {
+    if (what == acquire) ++attempt_;
+    if (what != release) ++round_;
+    commands all;
+    for (const core::node_id n : to) {
+      all.push_back(
+          {.node = n, .what = what, .attempt = attempt_, .round = round_, .ttl = config_.ttl});
+    }
+    return all;
+  }
+
+  // The commands are written at once.
+  void step(client::operation_input input, const commands& sent = {}, event told = event::none) {
+    if (told == event::acquired || told == event::renewed)
+      valid_until_ = local(host_.local_time()) + length(config_.ttl) - drift(length(config_.ttl));
+    const operation_step s{input, view_, sent, told, errc::held_by_other, valid_until_};
+    checker_.on_new_config(config_);
+    checker_.judge(s);
+    excuses_.on_step(s);
+    for (const core::command& cmd : sent) {
+      last_.at(cmd.node) = cmd;
+      checker_.judge_write(cmd);
+      excuses_.on_write(cmd);
+    }
+  }
+  void wake(const commands& sent = {}, event told = event::none) {
+    step({input_kind::on_timer}, sent, told);
+  }
+  void reply(core::node_id n, answer a, event told = event::none, const commands& sent = {}) {
+    const core::reply r{.to = last_.at(n), .answer = a, .holder = n};
+    step({input_kind::on_reply, 0, &r}, sent, told);
+  }
+
+  void start() { step({input_kind::acquire}, round(acquire)); }
+  // Nodes 0 and 1 grant the lock, and node 2 then gives the answer `last`.
+  void grant(answer last = answer::yes) {
+    start();
+    reply(0, answer::yes);
+    reply(1, answer::yes, event::acquired);
+    reply(2, last, event::none, last == answer::yes ? commands{} : round(refill, {2}));
+    if (last != answer::yes) reply(2, last);
+  }
+  void hang(core::node_id n) {
+    view_.up.erase(n);
+    view_.hung.insert(n);
+  }
+  void expect_excused(exemption why) {
+    EXPECT_EQ(verdict(), "");
+    EXPECT_GT(seen_.of(why), 0U);
+  }
+
+  core::lock_config config_ = lock_terms();
+  core::node_availability view_{.up = {0, 1, 2}};
+  timing_checker checker_{run_, host_, config_};
+  leftover_excuses excuses_{run_, host_, config_.ttl};
+  std::array<core::command, 3> last_{};  // By node: the command that reply() answers.
+  core::attempt_id attempt_ = 0;
+  core::round_id round_ = 0;
+  ns valid_until_ = 0;
+};
+
+TEST_F(an_operation, must_not_write_a_command_after_its_round) {  // R3
+  grant();
+  checker_.judge_write(last_[2]);
+  EXPECT_EQ(verdict(), "a command is written after its round");
+}
+
+TEST_F(an_operation, must_not_ask_a_guarded_node) {  // D3
+  view_.guarded = {2};
+  start();
+  EXPECT_EQ(verdict(), "a guarded node gets an acquire");
+}
+
+TEST_F(an_operation, must_not_ask_a_node_that_owes_a_reply) {  // R4
+  start();
+  wake(round(acquire));
+  EXPECT_EQ(verdict(), "a node is asked again before it has answered");
+}
+
+TEST_F(an_operation, must_renew_on_a_hung_node_that_has_confirmed_the_key) {  // D5
+  grant();
+  hang(2);
+  step({input_kind::renew}, round(renew, {0, 1}));
+  EXPECT_EQ(verdict(), "a renewal leaves a node out");
+}
+
+TEST_F(an_operation, need_not_renew_on_a_hung_node_that_never_had_the_key) {  // D5
+  grant(answer::refused);
+  hang(2);
+  step({input_kind::renew}, round(renew, {0, 1}));
+  expect_excused(exemption::hung_without_key);
+}
+
+TEST_F(an_operation, must_roll_back_a_refused_attempt_at_once) {  // R1
+  start();
+  reply(0, answer::refused);
+  reply(1, answer::refused);
+  EXPECT_EQ(verdict(), "a failed attempt is not rolled back at once");
+}
+
+TEST_F(an_operation, must_not_wait_beyond_a_quorum) {  // G4
+  config_.fenced = true;
+  start();
+  reply(0, answer::yes);
+  reply(1, answer::yes);
+  EXPECT_EQ(verdict(), "an attempt goes on after a quorum has said yes");
+}
+
+TEST_F(an_operation, may_wait_beyond_a_quorum_while_it_raises_the_fence) {  // F2
+  config_.fenced = true;
+  start();
+  reply(0, answer::yes);
+  reply(1, answer::yes, event::none, {{.node = 0, .what = raise, .attempt = 1, .round = 1}});
+  expect_excused(exemption::fence_raises);
+}
+
+TEST_F(an_operation, must_not_time_out_early_without_a_quorum_of_replies) {  // A6
+  start();
+  reply(0, answer::yes);
+  step({input_kind::on_timer, static_cast<std::uint64_t>(local(host_.local_time()) + 1)},
+       round(release));
+  EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
+}
+
+TEST_F(an_operation, must_retry_a_split_vote) {  // G7
+  start();
+  reply(0, answer::yes);
+  reply(1, answer::refused);
+  reply(2, answer::refused, event::gave_up, round(release, {0}));
+  EXPECT_EQ(verdict(), "a split vote is not retried");
+}
+
+TEST_F(an_operation, must_not_report_a_release_that_no_quorum_has_confirmed) {  // R4
+  grant();
+  step({input_kind::release}, round(release));
+  reply(0, answer::yes, event::released);
+  EXPECT_EQ(verdict(), "the result of a release contradicts its replies");
+}
+
+TEST_F(an_operation, must_not_renew_with_the_votes_for_another_ttl) {  // N1
+  grant();
+  step({input_kind::renew}, round(renew));
+  step({input_kind::renew_for, 500});
+  reply(0, answer::yes);
+  reply(1, answer::yes, event::renewed);
+  EXPECT_EQ(verdict(), "a renewal succeeds with the votes of a closed round");
+}
+
+TEST_F(an_operation, must_begin_a_renewal_while_a_node_is_free) {  // N6
+  grant();
+  view_.up = {0};
+  step({input_kind::renew});
+  EXPECT_EQ(verdict(), "a renewal that was asked for does not begin");
+}
+
+TEST_F(an_operation, may_send_no_renewal_while_no_node_is_free) {  // N6, A7
+  grant();
+  view_ = {.reconnecting = {0, 1, 2}};
+  step({input_kind::renew});
+  expect_excused(exemption::hidden_round);
+}
+
+TEST_F(an_operation, must_not_replace_a_renewal_that_is_in_flight) {  // N6
+  grant();
+  step({input_kind::renew}, round(renew));
+  reply(0, answer::yes);
+  step({input_kind::renew}, round(renew, {0}));
+  EXPECT_EQ(verdict(), "two renewals are in flight");
+}
+
+TEST_F(an_operation, may_replace_a_renewal_that_has_waited_for_a_reconnect) {  // A7
+  grant();
+  view_ = {.up = {0}, .reconnecting = {1, 2}};
+  step({input_kind::renew}, round(renew, {0}));
+  reply(0, answer::yes);
+  view_ = {.up = {0, 1, 2}};
+  step({input_kind::on_nodes_changed}, round(renew));
+  expect_excused(exemption::reconnect);
+}
+
+TEST_F(an_operation, may_lose_its_lease_to_a_clock_step_that_leaves_no_quorum) {  // D4
+  grant(answer::refused);
+  step({input_kind::on_clock_step, 0}, {}, event::lost);
+  expect_excused(exemption::clock_step);
+}
+
+TEST_F(an_operation, must_not_lose_it_to_the_clock_step_of_a_node_without_a_vote) {  // N3
+  grant(answer::refused);
+  step({input_kind::on_clock_step, 2}, {}, event::lost);
+  EXPECT_EQ(verdict(), "a lease is lost although a quorum may have its key");
+}
+
+// One node says yes to a renewal, and one fails. The operation disregards the third node's yes.
+class a_disregarded_yes : public an_operation {
+ protected:
+  void renew_with_a_guard_until(ns end) {
+    step({input_kind::renew}, round(renew));
+    reply(0, answer::yes);
+    reply(1, answer::error);
+    const core::reply r{
+        .to = last_[2], .answer = answer::yes, .guard = {core::time_point{nanoseconds{end}}}};
+    step({input_kind::on_reply, 0, &r, true}, {}, event::renew_failed);
+  }
+};
+
+TEST_F(a_disregarded_yes, is_excused_by_a_guard_that_may_cover_the_renewal) {  // N9
+  grant();
+  renew_with_a_guard_until(valid_until_ - length(config_.max_ttl) + 1);
+  expect_excused(exemption::guarded_renewal);
+}
+
+TEST_F(a_disregarded_yes, is_not_excused_by_an_older_guard) {  // N9
+  grant();
+  renew_with_a_guard_until(valid_until_ - length(config_.max_ttl));
+  EXPECT_EQ(verdict(), "a renewal fails before its outcome is certain");
+}
+
+// The client is paused from before the stop signal is due until 50 ms after that.
+class a_late_stop_signal : public an_operation {
+ protected:
+  void fire_after_the_pause(ns delay) {
+    config_.stop_margin = nanoseconds{200 * ms};
+    grant();
+    host_.pause_until(host_.clock.when(valid_until_ - 150 * ms));
+    pass_until(host_.resumes_at() + delay);
+    wake({}, event::expiring);
+  }
+};
+
+TEST_F(a_late_stop_signal, is_excused_until_the_client_resumes) {  // N5
+  fire_after_the_pause(0);
+  expect_excused(exemption::paused_client);
+}
+
+TEST_F(a_late_stop_signal, is_excused_no_longer) {  // N5
+  fire_after_the_pause(1);
+  EXPECT_EQ(verdict(), "the stop signal is late");
+}
+
+TEST_F(an_operation, must_repeat_a_refused_refill_after_50_ms) {  // N8
+  grant(answer::refused);
+  pass(50 * ms + 1);
+  wake();
+  EXPECT_EQ(verdict(), "a node that lacks the key is not refilled");
+}
+
+// Node 0 confirms the release, node 1 is silent, and node 2 is down.
+class a_leftover_key : public an_operation {
+ protected:
+  void release_in_part() {
+    grant();
+    view_.up.erase(2);
+    step({input_kind::release}, round(release, {0, 1}));
+    reply(0, answer::yes);
+  }
+  [[nodiscard]] core::node_set excused_by(exemption why) const {
+    core::node_set nodes;
+    for (const core::node_id n : nodes_) {
+      if (excuses_.of(n) == why) nodes.insert(n);
+    }
+    return nodes;
+  }
+};
+
+TEST_F(a_leftover_key, is_excused_by_a_close_only_where_the_release_is_unconfirmed) {  // R2
+  release_in_part();
+  EXPECT_TRUE(excused_by(exemption::closed_unfinished).empty());
+  excuses_.on_manager_closed();
+  EXPECT_EQ(excused_by(exemption::closed_unfinished), (core::node_set{1, 2}));
+}
+
+TEST_F(a_leftover_key, is_not_excused_by_a_close_that_sends_no_release) {  // R2
+  grant();
+  excuses_.on_manager_closed();
+  EXPECT_TRUE(excused_by(exemption::closed_unfinished).empty());
+}
+
+TEST_F(a_leftover_key, is_excused_beyond_max_locks_and_only_on_a_node_that_is_down) {  // R2
+  release_in_part();
+  excuses_.on_releases_forgotten(2, 2);
+  EXPECT_TRUE(excused_by(exemption::forgotten_releases).empty());
+  excuses_.on_releases_forgotten(3, 2);
+  EXPECT_EQ(excused_by(exemption::forgotten_releases), core::node_set{2});
+}
+
+TEST_F(a_leftover_key, is_excused_by_a_pause_after_its_write_only_if_that_outlasts_the_ttl) {  // R2
+  step({input_kind::acquire}, round(acquire, {0}));
+  host_.pause_until(run_.now() + length(config_.ttl));
+  pass_until(host_.resumes_at());
+  wake(round(release, {1}));
+  host_.pause_until(run_.now() + length(config_.ttl) + 1);
+  pass_until(host_.resumes_at());
+  wake();
+  EXPECT_EQ(excused_by(exemption::delayed_command), core::node_set{1});
 }
 
 }  // namespace

@@ -51,10 +51,29 @@ enum class check : std::uint8_t {
   // valid_until_checker
   valid_until,
   // The timing checks. Each name stands for a group of checks, which have their own messages.
-  operation_timing,
+  // timing/command_rules.cc
+  stale_command,
+  guarded_node,
+  backlog,
+  hung_node,
+  rollback,
+  // timing/round_rules.cc
+  decision,
+  early_timeout,
+  split_vote,
+  release_result,
+  // timing/lease_rules.cc
+  renewal_result,
+  renewal_start,
+  loss,
+  stop_signal,
+  refill,
+  // contract_checker, invariant_checker, liveness_checker and contention_checker
   call_deadline,
+  whole_wait,
   call_effect,
   node_answer,
+  promotion_record,
   free_lock,
   overtaking,
 };
@@ -98,9 +117,13 @@ inline constexpr auto safety_checks = std::to_array<safety_check>({
     {"valid_until", "promise", "a rival gets the lock before a holder's last valid_until"},
 });
 inline constexpr auto timing_check_words = std::to_array<std::string_view>(
-    {"operation_timing", "call_deadline", "call_effect", "node_answer", "free_lock", "overtaking"});
+    {"stale_command", "guarded_node",  "backlog",     "hung_node",        "rollback",
+     "decision",      "early_timeout", "split_vote",  "release_result",   "renewal_result",
+     "renewal_start", "loss",          "stop_signal", "refill",           "call_deadline",
+     "whole_wait",    "call_effect",   "node_answer", "promotion_record", "free_lock",
+     "overtaking"});
 inline constexpr std::size_t check_count = safety_checks.size() + timing_check_words.size();
-static_assert(static_cast<std::size_t>(check::operation_timing) == safety_checks.size());
+static_assert(static_cast<std::size_t>(check::stale_command) == safety_checks.size());
 static_assert(static_cast<std::size_t>(check::overtaking) + 1 == check_count);
 
 // The checks that state the promise. In a covered world, exempting a case of one is a violation.
@@ -128,19 +151,23 @@ enum class exemption : std::uint8_t {
   inherited_key,        // The key came from another master, and has that master's expiry.
   last_extension,       // release_after() leaves its keys, and may exceed the TTL (R6).
   handed_token,         // The token was detached, so another operation may use its keys.
-  forgotten_releases,   // max_locks made the client give them up
-  closed_unfinished,    // the operation was destroyed while it owed a release
-  delayed_command,      // a pause or an aimed fault held a command back for a TTL (R2)
+  forgotten_releases,   // More than max_locks operations had ended, and the node was down (R2).
+  closed_unfinished,    // The manager was closed before the node had confirmed the release.
+  delayed_command,      // A pause or an aimed fault held the node's command back for a TTL (R2).
   // These excuse one case of a timing check.
-  clock_step,          // The input was a clock step, which a release ignores.
-  resend_under_way,    // A resent release is still in transit (A4, V8).
+  paused_client,       // A pause of the client explains the delay.
+  hidden_round,        // No node was free for a renewal, so one may be open without a command (R4).
+  hung_without_key,    // A hung node that has not confirmed the key gets no renewal (D5).
+  guarded_renewal,     // A yes to a renewal does not count, since its node was guarded (N9).
+  clock_step,          // A clock step has voided a vote that the lease may need (D4).
+  unusable_record,     // The client may be unable to read the promotion record (D7).
   reconnect,           // A connection broke shortly before the call, or during it (A7).
   late_start,          // The client was paused when the call was made (A5).
   late_renewal_write,  // A renewal was written late, and its timeout counts from then (A2).
   unwritten_renewal,   // A renewal is not written yet, so its timeout has not begun (A2).
   refused_reentry,     // A free node refuses an attempt that only tries to re-enter (E6).
   new_master,          // The client may not have connected to a new master yet (V8).
-  fence_raises,        // Each raise of the fence may add a round trip (F2).
+  fence_raises,        // A raise of the fence is under way, or may add a round trip (F2).
   holding_owner,       // An owner that holds the lock re-enters ahead of the waiters (E6).
   joining_readers,     // Readers may join other readers until a flag stops them (E3).
   readers_on_a_node,   // A reader joined another on a node, before that one's release arrived.
@@ -157,12 +184,13 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "restarted_twin",     "unverified_adoption", "kept_key",
     "inherited_key",      "last_extension",      "handed_token",
     "forgotten_releases", "closed_unfinished",   "delayed_command",
-    "clock_step",         "resend_under_way",    "reconnect",
-    "late_start",         "late_renewal_write",  "unwritten_renewal",
-    "refused_reentry",    "new_master",          "fence_raises",
-    "holding_owner",      "joining_readers",     "readers_on_a_node",
-    "room_for_both",      "idle_pause",          "failed_join",
-    "delayed_message",    "distant_lead",
+    "paused_client",      "hidden_round",        "hung_without_key",
+    "guarded_renewal",    "clock_step",          "unusable_record",
+    "reconnect",          "late_start",          "late_renewal_write",
+    "unwritten_renewal",  "refused_reentry",     "new_master",
+    "fence_raises",       "holding_owner",       "joining_readers",
+    "readers_on_a_node",  "room_for_both",       "idle_pause",
+    "failed_join",        "delayed_message",     "distant_lead",
 });
 static_assert(static_cast<std::size_t>(exemption::distant_lead) + 1 == exemption_words.size());
 

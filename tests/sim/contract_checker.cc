@@ -175,7 +175,10 @@ nanoseconds contract_checker::validity_of(nanoseconds ttl) const noexcept {
 
 void contract_checker::end(public_call& call, const result<lease>& r) {
   expect(std::exchange(call.end, run_.now()) == no_time, call, "ends twice");
+  if (!r) check_whole_wait(call, r.error().code());
   if (!r) return check_failure(call, r.error());
+  if (call.kind == call_kind::adopt) leases_.erase(call.token);
+  leases_.try_emplace(std::string(r->token()), &call);
   expect(r->resource() == lock_keys.at(call.key) && r->resources().size() == (call.is_set ? 2 : 1),
          call, "gives a lease on other resources");
   expect((r->fence() != 0) == call.options.fenced, call, "disregards `fenced`");
@@ -235,6 +238,18 @@ std::size_t contract_checker::keys_lasting(const public_call& call, real until) 
 }
 
 // ---- Failures ----
+
+// Checks that an acquire waits until the end of its wait, unless its attempts are limited (G4).
+void contract_checker::check_whole_wait(const public_call& call, errc code) {
+  const lock_options& o = call.options;
+  if (call.kind != call_kind::acquire || (code != errc::held_by_other && code != errc::no_quorum) ||
+      o.max_attempts != 0 || o.policy == retry_policy::spin) {
+    return;
+  }
+  run_.seen.saw_judged(check::whole_wait);
+  expect(host_.clock.at(run_.now()) - host_.clock.at(call.start) >= o.wait.count(), call,
+         "gives up before the end of its wait");
+}
 
 void contract_checker::check_failure(const public_call& call, const failure& why) {
   run_.note([&] { return host_.name + " is told: " + why.message(); });
@@ -333,7 +348,7 @@ bool contract_checker::is_true(const public_call& call, const failure& why) cons
     case errc::limit_reached:
       return options_.max_locks < options{}.max_locks;
     default:
-      return true;  // timing_checker checks too_slow and lost.
+      return true;  // timing/lease_rules.cc checks `lost`.
   }
 }
 
@@ -345,6 +360,41 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
   return std::ranges::any_of(host_.paths, [&](const path& over) {
     return over.to.first_vote() == named.first_vote() && is_true(call, key, over, said);
   });
+}
+
+// True if the call's manager may have lacked a working connection on this path during the call.
+// A failed lookup, a closed connection or a hung one explains that only until a connection works
+// again. A call on a lease may also report the lease's earlier rounds.
+bool contract_checker::was_unreachable(const public_call& call, const path& over) const {
+  const auto lease = leases_.find(call.token);
+  const bool is_on_lease = call.kind != call_kind::adopt && lease != leases_.end();
+  const public_call& first = is_on_lease ? *lease->second : call;
+  const real since = first.kind == call_kind::acquire ? oldest_evidence(first) : first.start;
+  // D5. The client's clock may be fast.
+  const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
+  real failed_at = -1;
+  for (const char* const prefix : {"", "service."}) {  // the second is one name for a group
+    const auto found = host_.lookup_failed_at.find(prefix + endpoint_of(over.to.id, 0).host);
+    if (found != host_.lookup_failed_at.end()) failed_at = std::max(failed_at, found->second);
+  }
+  for (const auto& one : over.links) {
+    if (one->manager() != first.manager) continue;
+    failed_at =
+        std::max({failed_at, one->last_silent_for(hung), one->is_open() ? -1 : one->ended_at()});
+  }
+  if (failed_at < 0) return false;
+  // A paused client learns of a failure, and of its end, only when it resumes.
+  if (std::max(failed_at, host_.resumes_at()) >= since) return true;
+  // A handshake's next step, if it has one, takes at most a connect_timeout.
+  const bool needs_locks = std::ranges::any_of(over.links, &link::carries_locks);
+  const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
+    return one->manager() == first.manager && one->is_open() &&
+           one->carries_locks() == needs_locks &&
+           one->set_up_at() < since - options_.connect_timeout.count();
+  });
+  // A standalone server that is listed twice has a connection for each entry.
+  const node_list& listed = managers_[first.manager].nodes;
+  return working < (run_.profile.is_standalone() ? std::ranges::count(listed, over.to.id) : 1);
 }
 
 bool contract_checker::is_true(const public_call& call, std::size_t key, const path& over,
@@ -370,14 +420,7 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
-      for (const char* const prefix : {"", "service."}) {  // the second is one name for a group
-        if (host_.unresolved.contains(prefix + endpoint_of(over.to.id, 0).host)) return true;
-      }
-      return std::ranges::any_of(over.links, [this](const auto& one) {
-        // D5. The client's clock may be fast.
-        const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
-        return !one->is_open() || one->longest_silence() >= hung;
-      });
+      return was_unreachable(call, over);
     case answer::timed_out:
     case answer::unsent:
       // Even without faults, the end of a wait cuts an attempt short, and the attempts for a permit

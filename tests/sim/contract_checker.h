@@ -6,6 +6,7 @@
 #define REDLOCK_TESTS_SIM_CONTRACT_CHECKER_H
 
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -72,6 +73,7 @@ class contract_checker {
   [[nodiscard]] ns reconnect_time_of(const public_call& call) const;
   [[nodiscard]] ns late_start_of(const public_call& call) const;
   [[nodiscard]] renewal_delay delay_of(const public_call& call) const;
+  void check_whole_wait(const public_call& call, errc code);
   void check_failure(const public_call& call, const failure& why);
   [[nodiscard]] bool is_true(const public_call& call, const failure& why) const;
   // `refused_reentry` is true if the node has refused this call's attempt to re-enter.
@@ -84,6 +86,7 @@ class contract_checker {
                              answer said) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const path& over,
                              answer said) const;
+  [[nodiscard]] bool was_unreachable(const public_call& call, const path& over) const;
   [[nodiscard]] real oldest_evidence(const public_call& call) const;
   [[nodiscard]] std::size_t keys_lasting(const public_call& call, real until) const;
   void expect(bool holds, const public_call& call, const std::string& what);
@@ -93,6 +96,8 @@ class contract_checker {
   const options& options_;
   std::deque<manager> managers_;
   std::deque<public_call> calls_;
+  // By token: the call that this client's lease came from. Re-entries share the first one's token.
+  std::map<std::string, const public_call*> leases_;
 };
 
 }  // namespace redlock::sim

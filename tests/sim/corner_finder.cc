@@ -26,12 +26,19 @@ void corner_finder::on_input(const core::lock_operation& c, const client::operat
     }
   }
   if (out.emitted() == core::event::gave_up) on_failure(c);
+  if (out.emitted() == core::event::gave_up && had_open_attempt_ && wait_is_over &&
+      c.config().wait.count() > 0 && reopened_ > 0 &&
+      c.attempt() > std::max(reopened_, last_sent_)) {
+    run_.seen.saw(corner::wait_ends_unsent_reopened_attempt);
+  }
   if (!round.is_open()) unsent_while_fresh_ = {};
   for (const core::command& cmd : out.commands()) {
+    if (cmd.what == core::verb::acquire) last_sent_ = cmd.attempt;
     if (cmd.what == core::verb::release) release_issued_.at(cmd.node) = run_.now();
   }
   if (c.scheduler().is_reopening()) reopened_ = c.attempt();
   awaited_admission_ = c.scheduler().awaits_admission();
+  had_open_attempt_ = c.has_open_attempt();
   up_ = c.scheduler().nodes().up;
   unconfirmed_ = c.lock().context().releases.unconfirmed();
 }

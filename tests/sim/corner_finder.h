@@ -26,14 +26,15 @@ class corner_finder {
   run_state& run_;
   machine& host_;
   std::array<real, nodes_max> written_{}, acquire_written_{}, release_issued_{};
-  core::attempt_id reopened_ = 0;  // The last attempt that was reopened (A4).
+  core::attempt_id last_sent_ = 0;  // The last attempt that has issued a command.
+  core::attempt_id reopened_ = 0;   // The last attempt that was reopened (A4).
   // The attempt during which a yes to that reopened attempt arrived.
   core::attempt_id follows_late_yes_ = 0;
   // The connecting nodes to which a pause kept the open attempt from being sent.
   core::node_set unsent_while_fresh_;
   // The operation's state before the present input.
   core::node_set up_, unconfirmed_;
-  bool awaited_admission_ = false;
+  bool awaited_admission_ = false, had_open_attempt_ = false;
 };
 
 }  // namespace redlock::sim

@@ -251,13 +251,6 @@ struct fault_profile {
 
   // One way, without faults.
   [[nodiscard]] ns delay_max() const noexcept { return (delay_us + zone_us + far_us) * us; }
-  // Whether every client can read a promotion record, and nothing distorts its age.
-  [[nodiscard]] bool has_usable_records() const noexcept {
-    return twins + disagree + deny_queues + deny + errors + clock_back + clock_forward +
-               wrong_walls + pause + suspend + slow + slow_node + block + part + fragment + refuse +
-               fail_lookup + lose_flows ==
-           0;
-  }
   [[nodiscard]] core::milliseconds longest_ttl() const noexcept {
     return core::milliseconds{std::max(ttl_ms, max_ttl_ms)};
   }

@@ -30,8 +30,11 @@ void invariant_checker::on_script(const server& on, const script_run& script) {
   if (!script.has_set_key) return;
   const std::string_view base = script.token.substr(0, protocol::base_digits);
   if (skips_cleanup(check::late_key)) return;
-  if (finished_.contains(base) || !may_leave_keys(check::late_key, base)) {
-    run_.judge(check::late_key, !finished_.contains(base));
+  const auto finished = finished_.find(base);
+  if (finished == finished_.end()) {
+    if (!may_leave_keys(check::late_key, base)) run_.judge(check::late_key, true);
+  } else if (!excuses(check::late_key, finished->second, script.vote)) {
+    run_.judge(check::late_key, false);
   }
 }
 
@@ -78,13 +81,23 @@ bool invariant_checker::may_leave_keys(check which, std::string_view base) {
   return allowed != may_leave_keys_.end() && run_.exempts(which, allowed->second, true);
 }
 
+bool invariant_checker::excuses(check which, const excuses_by_vote& all, core::node_id vote) {
+  const auto found = all.find(vote);
+  return found != all.end() && run_.exempts(which, found->second, true);
+}
+
 // Checks that a finished operation has left no key behind (R1, R2, R4).
 void invariant_checker::on_finished(const traced_operation& c) {
-  if (!may_leave_keys_.contains(c.base)) finished_.insert(c.base);
+  excuses_by_vote excused;
+  for (std::size_t n = 0; n < c.nodes.size(); ++n) {
+    if (const auto why = c.excuses.of(static_cast<core::node_id>(n))) excused[c.nodes[n]] = *why;
+  }
+  if (!may_leave_keys_.contains(c.base)) finished_.emplace(c.base, excused);
   if (skips_cleanup(check::leftover) || may_leave_keys(check::leftover, c.base)) return;
-  run_.judge(check::leftover, std::ranges::none_of(servers_, [&c](const server& s) {
+  run_.judge(check::leftover, std::ranges::none_of(servers_, [&](const server& s) {
                return std::ranges::any_of(s.holders(c.key), [&](const stored_holder& h) {
-                 return h.is_lease() && h.token.starts_with(c.base) && h.until > s.local_time();
+                 return h.is_lease() && h.token.starts_with(c.base) && h.until > s.local_time() &&
+                        !excuses(check::leftover, excused, h.vote);
                });
              }));
 }
@@ -178,12 +191,24 @@ void invariant_checker::check_guard_after_failover(const node_status& seen) {
 void invariant_checker::check_first_guard(const server& of, const node_status& seen, real at,
                                           real started) {
   const fault_profile& p = run_.profile;
-  if (seen.no_vote != no_vote_reason::promoted || of.recorded >= started || !p.has_usable_records())
+  if (seen.no_vote != no_vote_reason::promoted || of.recorded >= started) return;
+  const ns guard = nanoseconds{p.longest_ttl()}.count();
+  const ns slack = 2 * p.delay_max() + guard / 50 + 5 * ms;
+  const bool holds = at + seen.no_vote_for.count() <= of.recorded + guard + slack;
+  const auto exempts = [this](exemption why, knob_value faults) {
+    return run_.exempts(check::promotion_record, why, faults != 0);
+  };
+  // The client learns the record's age from a reply, so a late reply makes the record look younger.
+  if (!holds &&
+      (exempts(exemption::unusable_record,
+               p.twins + p.disagree + p.deny_queues + p.deny + p.errors) ||
+       exempts(exemption::wrong_clocks, p.clock_back + p.clock_forward + p.wrong_walls) ||
+       exempts(exemption::paused_client, p.pause + p.suspend) ||
+       exempts(exemption::delayed_message, p.slow + p.slow_node + p.block + p.part + p.fragment))) {
     return;
-  const ns slack = 2 * p.delay_max() + nanoseconds{p.longest_ttl()}.count() / 50 + 5 * ms;
-  if (at + seen.no_vote_for.count() > of.recorded + nanoseconds{p.longest_ttl()}.count() + slack) {
-    run_.violated("D7", "a new client does not count its guard from the record");
   }
+  run_.seen.saw_judged(check::promotion_record);
+  if (!holds) run_.violated("D7", "a new client does not count its guard from the record");
 }
 
 // Each resource needs an operation with the lease's fence and owner, which is valid for at least as

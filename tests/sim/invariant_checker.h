@@ -48,12 +48,15 @@ class invariant_checker {
   void check_first_guard(const server& of, const node_status& seen, real at, real started);
 
  private:
+  using excuses_by_vote = std::map<core::node_id, exemption>;
+
   void check_exclusion(traced_operation& c);
   [[nodiscard]] bool withstands_losses(const traced_operation& c) const;
   void check_backing(const traced_operation& c);
   void check_key_ttls(const server& on, std::size_t key);
   [[nodiscard]] bool skips_cleanup(check which);
   [[nodiscard]] bool may_leave_keys(check which, std::string_view base);
+  [[nodiscard]] bool excuses(check which, const excuses_by_vote& all, core::node_id vote);
 
   run_state& run_;
   const server_list& servers_;
@@ -62,7 +65,8 @@ class invariant_checker {
   fence_checker fences_{run_};
   std::vector<real> losses_;  // When a node lost a key in a way that no guard can detect.
   // These three identify operations by their token base.
-  std::set<std::string, std::less<>> finished_, extended_;
+  std::map<std::string, excuses_by_vote, std::less<>> finished_;
+  std::set<std::string, std::less<>> extended_;
   std::map<std::string, exemption, std::less<>> may_leave_keys_;
 };
 

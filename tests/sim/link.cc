@@ -62,11 +62,22 @@ real path::silent_since() const {
   return last == nullptr ? 0 : last->silent_since();
 }
 
-link::link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port)
-    : run_(run), path_(over), port_(std::move(port)) {
+link::link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port,
+           std::size_t manager)
+    : run_(run), path_(over), port_(std::move(port)), manager_(manager) {
   const bool is_slow = over.links.empty() && run.random.of_1000(run.profile.fresh);
   const ns extra = is_slow ? run.random.upto(150 * ms) : 0;
   run.at(run.now() + over.latency + travel_time() + extra, [this] { finish_connecting(); });
+}
+
+real link::last_silent_for(ns span) const noexcept {
+  const real end = is_open_ ? run_.now() : ended_at_;
+  if (unanswered_ != 0 && end - silent_since_ >= span) return end;
+  real last = -1;
+  for (const auto& [ended, silence] : silences_) {
+    if (silence >= span) last = ended;
+  }
+  return last;
 }
 
 void link::finish_connecting() {
@@ -144,6 +155,7 @@ void link::deliver_next() {
                                    next_read(path_.to, run_.now())});
   if (unblocked > run_.now()) return run_.at(unblocked, [this] { deliver_next(); });
   std::string replies = execute(in_transit_.front());
+  const bool is_setup = set_up_at_ == no_time || in_transit_.front().find("\r\nSCRIPT\r\n") < 16;
   in_transit_.pop_front();
   if (path_.has_records && path_.to.cycle != 0) readable_at_ = run_.now() + 1;
   if (run_.strikes(fault::cut_reply, run_.profile.cut_reply)) return sever();
@@ -153,6 +165,7 @@ void link::deliver_next() {
     replies.erase(0, first);
   }
   reply(std::move(replies), true);
+  if (is_setup) set_up_at_ = last_reply_;
 }
 
 std::string link::execute(std::string_view commands) {
@@ -192,7 +205,9 @@ void link::reply(std::string bytes, bool completes_answer) {
       std::max({last_reply_, run_.now() + travel_time() + path_.to.lag, path_.blocked_back});
   run_.at(last_reply_, [this, bytes = std::move(bytes), completes_answer]() mutable {
     if (muted_until_ != 0) return;
-    longest_silence_ = longest_silence();
+    const ns silence = unanswered_ == 0 ? 0 : run_.now() - silent_since_;
+    while (!silences_.empty() && silences_.back().second <= silence) silences_.pop_back();
+    silences_.emplace_back(run_.now(), silence);
     if (completes_answer) --unanswered_;
     has_answered_ = true;
     silent_since_ = run_.now();

@@ -43,8 +43,9 @@ struct path {
 // A link is owned by its path, which outlives all events.
 class link final : public testing::transport, private testing::memory_node::peer {
  public:
-  // Starts to connect.
-  link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port);
+  // Starts to connect. `manager` counts the lock_managers of the client, from 0.
+  link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port,
+       std::size_t manager = 0);
 
   std::size_t send(std::string_view bytes) override;
   void close() override;
@@ -55,6 +56,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   void fall_silent(real until);
   // The server drops the subscription, and the client is not told.
   void unsubscribe();
+  [[nodiscard]] std::size_t manager() const noexcept { return manager_; }
   [[nodiscard]] bool is_open() const noexcept { return is_open_; }
   [[nodiscard]] real ended_at() const noexcept { return ended_at_; }
   [[nodiscard]] bool is_subscribed() const noexcept { return is_subscribed_; }
@@ -62,9 +64,10 @@ class link final : public testing::transport, private testing::memory_node::peer
   [[nodiscard]] real silent_since() const noexcept {
     return unanswered_ == 0 ? no_time : silent_since_;
   }
-  [[nodiscard]] ns longest_silence() const noexcept {
-    return std::max(longest_silence_, unanswered_ == 0 ? 0 : run_.now() - silent_since_);
-  }
+  // Returns the latest time at which it had been silent for at least `span`, or -1.
+  [[nodiscard]] real last_silent_for(ns span) const noexcept;
+  // Returns when the reply to its handshake or to its last script upload arrives, or no_time.
+  [[nodiscard]] real set_up_at() const noexcept { return set_up_at_; }
 
  private:
   void finish_connecting();
@@ -80,6 +83,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   run_state& run_;
   path& path_;
   const std::shared_ptr<testing::stream_port> port_;
+  const std::size_t manager_;
   std::string unsent_;  // The start of a command whose rest the client has not written yet.
   std::string piece_;   // Complete commands that will travel together with the next one.
   std::size_t probe_parts_ = 0;
@@ -92,7 +96,9 @@ class link final : public testing::transport, private testing::memory_node::peer
   real last_request_ = 0, last_reply_ = 0;  // When the latest command and the latest reply arrive.
   std::size_t unanswered_ = 0;  // The number of pieces whose replies have not reached the client.
   real silent_since_ = 0;
-  ns longest_silence_ = 0;  // The longest of the silences that have ended.
+  // The end and length of each silence that was longer than all later ones.
+  std::vector<std::pair<real, ns>> silences_;
+  real set_up_at_ = no_time;
   real readable_at_ = 0, muted_until_ = 0;
   real ended_at_ = 0;
   bool carries_locks_ = false;

@@ -15,7 +15,7 @@ endpoint endpoint_of(core::node_id server, std::size_t position) {
 
 class machine::loop final : public testing::memory_loop {
  public:
-  explicit loop(machine& on) noexcept : on_(on), run_(on.run_) {}
+  explicit loop(machine& on) noexcept : on_(on), run_(on.run_), manager_(on.loops_++) {}
 
   [[nodiscard]] platform::time_point now() const noexcept override { return on_.local_time(); }
   [[nodiscard]] std::chrono::system_clock::time_point wall_now() const noexcept override {
@@ -30,7 +30,7 @@ class machine::loop final : public testing::memory_loop {
   std::shared_ptr<testing::transport> connect(const endpoint& to,
                                               std::shared_ptr<testing::stream_port> port) override {
     path& over = on_.paths.at(std::stoul(to.host));
-    return over.links.emplace_back(std::make_shared<link>(run_, over, std::move(port)));
+    return over.links.emplace_back(std::make_shared<link>(run_, over, std::move(port), manager_));
   }
 
   // Runs user callbacks in order after a random delay, as a sometimes slow thread would.
@@ -56,7 +56,7 @@ class machine::loop final : public testing::memory_loop {
  private:
   [[nodiscard]] std::vector<std::string> hosts_of(const std::string& name) const override {
     if (on_.lookups_fail_until > run_.now()) {
-      on_.unresolved.insert(name);
+      on_.lookup_failed_at[name] = run_.now();
       return {};
     }
     return on_.names.contains(name) ? on_.names.at(name) : std::vector{name};
@@ -68,6 +68,7 @@ class machine::loop final : public testing::memory_loop {
 
   machine& on_;
   run_state& run_;
+  const std::size_t manager_;
   real last_deferred_ = 0;
 };
 

@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -65,7 +64,7 @@ class machine {
   const skewed_clock clock;
   std::map<std::string, std::vector<std::string>> names;  // The hosts to which each name resolves.
   real lookups_fail_until = 0;
-  std::set<std::string> unresolved;  // The names for which a lookup has failed.
+  std::map<std::string, real> lookup_failed_at;  // By name: its latest failed lookup.
 
   std::deque<path> paths;  // By server.
   // True if the client reaches only the lead for a while after the faults have stopped.
@@ -90,6 +89,7 @@ class machine {
 
   run_state& run_;
   ns wall_error_ = 0;
+  std::size_t loops_ = 0;  // Each lock_manager has one.
   bool is_alive_ = true;
   real paused_until_ = 0;
   std::vector<std::pair<real, real>> pauses_;  // The start and end of each pause.

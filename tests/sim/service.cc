@@ -96,7 +96,7 @@ void service::start_manager(const node_list& nodes) {
   o.on_event = [this, started = run_.now()](const event& e) {
     if (e.resources.empty() && !run_.is_over) on_node_event(e, started);
   };
-  o.platform = std::make_shared<traced_platform>(
+  o.platform = platform_ = std::make_shared<traced_platform>(
       run_, host_, nodes, std::max(ttls_.max_ttl, ttls_.ttl_limit), checkers_);
   contract_.on_new_manager(nodes, o.quorum);
   managers_.emplace_back(std::move(o));
@@ -137,6 +137,7 @@ void service::replace_manager() {
   ++closing_;
   public_call& call = contract_.begin({.kind = call_kind::close});
   checkers_.valid_until.on_close(host_);
+  platform_->on_closing();
   managers_.back().close().then([this, &call](const result<void>& outcome) {
     contract_.end(call, outcome);
     --closing_;

@@ -50,7 +50,8 @@ class service {
   contract_checker contract_{run_, host_, options_};
   workload work_;
   std::deque<user> users_;
-  std::deque<lock_manager> managers_;  // Only the last one is open.
+  std::shared_ptr<traced_platform> platform_;  // That of the latest manager.
+  std::deque<lock_manager> managers_;          // Only the last one is open.
   int closing_ = 0;
 };
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/corner_finder.h"
+#include "sim/leftover_excuses.h"
 #include "sim/machine.h"
 #include "sim/safety_checker.h"
 #include "sim/timing_checker.h"
@@ -41,7 +42,8 @@ struct traced_operation {
   // The longest TTL that the guards of the operation's manager must cover (D6, D11).
   const core::milliseconds guarded_ttl;
   safety_checker safety{run, host.clock, nodes, op.config()};
-  timing_checker timing{run, op.config()};
+  timing_checker timing{run, host, op.config()};
+  leftover_excuses excuses{run, host, op.config().ttl};
   corner_finder corners{run, host};
   state was = state::idle;
 
@@ -54,7 +56,6 @@ struct traced_operation {
   bool is_passed_on = false;
   std::uint64_t fence = 0;  // The fence that was last checked.
 
-  real written = no_time;       // When it last wrote a command, if it has had no input since.
   real joined = no_time;        // When it first joined a queue.
   real queued_since = no_time;  // When it first joined on a node that can wake it.
   real placed_since = no_time;  // Since when it has been in the lead's queue without a break.

@@ -103,34 +103,22 @@ void traced_platform::on_open(const core::lock_operation& c, std::string_view ke
 }
 
 void traced_platform::on_input(const core::lock_operation& c, const client::operation_input& input,
-                               const core::outbox& out, core::time_point now) noexcept {
+                               const core::outbox& out, core::time_point /*now*/) noexcept {
   if (++run_.inputs_in_event > 100'000) run_.abandon("an operation spins");
   if (run_.is_over) return;
   traced_operation& traced = find(c);
-  const ns local_now = now.time_since_epoch().count();
   run_.note([&] { return describe_step(traced, input, out); });
   record(run_.log, c, out);
-  // R2's limit: a client that pauses right after a write may send that command a TTL late.
-  const real written = std::exchange(traced.written, no_time);
-  if (run_.profile.pause != 0 && written != no_time &&
-      nanoseconds{run_.now() - written} > traced.config().ttl) {
-    checkers_.safety.allow_leftovers(traced, exemption::delayed_command);
-  }
   check_safety(traced, input, out);
   traced.corners.on_input(c, input, out);
-  pass_on(traced, input, local_now);
-  // The timing checks skip these inputs, which change no state and act on no deadline.
+  check_timing(traced, input, out);
+  note_input(traced, input);
+  // The remaining checks skip these inputs, which change no state and act on no deadline.
   using enum client::operation_input::kind;
   const bool is_ignored = input.what == cancel && c.where() == traced.was && !traced.is_waiting();
   if (is_ignored || input.what == set_config || input.what == on_reconnected ||
       input.what == forget_releases)
     return;
-  traced.timing.judge(c, out, c.scheduler().nodes(), local_now);
-  // A timer must leave nothing overdue, except after an event or the end of an attempt, when more
-  // work may be due at once.
-  if (input.what == on_timer && !out.has_event() && !out.defers_attempt())
-    traced.timing.judge_wake(c, local_now);
-  report_timing(traced);
   note_holder(traced, input);
   if (out.emitted() == core::event::acquired && traced.kind.mode == core::lock_mode::exclusive)
     host_.last_exclusive_base.at(traced.key) = traced.base;
@@ -214,83 +202,52 @@ void traced_platform::check_burst(const core::lock_operation& c, core::event tol
   if (told == core::event::lost) run_.violated("A5", "a lease is lost in a burst");
 }
 
-void traced_platform::pass_on(traced_operation& c, const client::operation_input& input, ns now) {
-  using kind = client::operation_input::kind;
-  const auto attempt = static_cast<core::attempt_id>(input.number);
-  const auto node = static_cast<core::node_id>(input.number);
+void traced_platform::check_timing(traced_operation& c, const client::operation_input& input,
+                                   const core::outbox& out) {
+  const operation_step step{.input = input,
+                            .nodes = c.op.lock().context().nodes,
+                            .commands = out.commands(),
+                            .told = out.emitted(),
+                            .error = c.op.error(),
+                            .valid_until = local(c.op.valid_until()),
+                            .fence = c.op.fence()};
+  if (input.what == input_kind::set_config) c.timing.on_new_config(c.config());
+  c.timing.judge(step);
+  c.excuses.on_step(step);
+}
+
+void traced_platform::note_input(traced_operation& c, const client::operation_input& input) {
   switch (input.what) {
-    case kind::acquire:
-      return c.timing.on_acquire(now);
-    case kind::queue:
-      return c.timing.on_queue(now);
-    case kind::attempt_early:
-      return c.timing.on_early_attempt(now);
-    case kind::reach_head:
-      return c.timing.on_admit(now);
-    case kind::adopt:
-      return c.timing.on_adopt(attempt, now);
-    case kind::release_by_token:
-      return c.timing.on_take_back(attempt, now);
-    case kind::detach:
-      checkers_.safety.allow_leftovers(c, exemption::handed_token);
-      return c.timing.on_detach();
-    case kind::cancel:
-      return c.timing.on_cancel();
-    case kind::renew:
-      return c.timing.on_renew(input.number);
-    case kind::renew_for:
-      return c.timing.on_renew_for(core::milliseconds{input.number});
-    case kind::set_config:
-      return c.timing.on_keep_under(c.config(), now);
-    case kind::release:
-      return c.timing.on_release(now);
-    case kind::release_after:
-      checkers_.safety.allow_last_extension(c);
-      return c.timing.on_release_after(core::milliseconds{input.number}, now);
-    case kind::holder_saw_expiry:
-      return c.timing.on_owner_saw_expiry();
-    case kind::on_clock_step:
-      run_.seen.saw(watched::stepped);
-      return c.timing.on_clock_step(node);
-    case kind::on_reconnected:
-      return c.timing.on_reconnected(node, now);
-    case kind::on_wakeup:
-      run_.seen.saw(queueing_event::told);
+    case input_kind::detach:
+      return checkers_.safety.allow_leftovers(c, exemption::handed_token);
+    case input_kind::release_after:
+      return checkers_.safety.allow_last_extension(c);
+    case input_kind::on_clock_step:
+      return run_.seen.saw(watched::stepped);
+    case input_kind::on_wakeup:
       c.dozes_until = 0;
-      return c.timing.on_wakeup(node);
-    case kind::on_reply:
-      if (!input.is_discounted) return on_reply(c, *input.reply, now);
+      return run_.seen.saw(queueing_event::told);
+    case input_kind::on_reply:
+      if (!input.is_discounted) return on_reply(c, *input.reply);
       run_.seen.saw(watched::discounted);
-      return on_reply(c, {.to = input.reply->to, .answer = answer::guarded}, now);
-    case kind::forget_releases:
-      // Only these knobs make max_locks small enough.
-      if (run_.profile.odd_options + run_.profile.extremes != 0) {
-        checkers_.safety.allow_leftovers(c, exemption::forgotten_releases);
-      }
-      return c.timing.on_forget_releases();
-    case kind::stop_signalled:
-      return c.timing.on_stop_signalled();
-    case kind::on_nodes_changed:
-    case kind::on_prompt:
-    case kind::on_admitted:
+      return on_reply(c, {.to = input.reply->to, .answer = answer::guarded});
+    case input_kind::forget_releases: {
+      const auto ended = std::ranges::count_if(checkers_.operations, [this](const auto& one) {
+        return &one.nodes == &nodes_ && one.op.where() > traced_operation::state::held;
+      });
+      return c.excuses.on_releases_forgotten(static_cast<std::size_t>(ended), max_locks_);
+    }
+    default:
       return;
-    case kind::on_timer:
-      return c.timing.on_timer(static_cast<ns>(input.number));
   }
 }
 
-void traced_platform::on_reply(traced_operation& c, const core::reply& r, ns now) {
+void traced_platform::on_reply(traced_operation& c, const core::reply& r) {
   const core::node_set guarded = c.op.scheduler().nodes().guarded;
-  c.timing.on_reply(r, guarded, c.op.scheduler().nodes().reconnecting, now);
   run_.seen.saw(r.to.what, r.answer);
   if (r.to.what == core::verb::join) checkers_.liveness.on_join_reply(c, r.answer);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
-  // R2's limit: an aimed fault can hold a command back for a TTL, and its reply can be lost.
-  if (run_.profile.aimed != 0 && r.answer == answer::unreachable &&
-      r.to.what < core::verb::release && nanoseconds{run_.now() - c.asked} > c.config().ttl) {
-    checkers_.safety.allow_leftovers(c, exemption::delayed_command);
-  }
   if (r.answer != answer::yes) return;
   if (r.to.options.extends_only) run_.seen.saw(watched::extended);
   if (r.to.what != core::verb::acquire) return;
@@ -308,7 +265,6 @@ void traced_platform::count_nodes(const core::node_view& known) {
 void traced_platform::on_write(const core::lock_operation& c, const core::command& command,
                                core::time_point now) noexcept {
   traced_operation& traced = find(c);
-  traced.written = run_.now();
   if (command.what == core::verb::renew) {
     if (now > c.attempt_start()) host_.renewal_delays[traced.base].written_late_at = run_.now();
     traced.renewal_written.at(command.node) = command.round;
@@ -316,25 +272,15 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
   }
   traced.safety.judge_write(command);
   traced.corners.on_write(command);
-  traced.timing.judge_write(command, now.time_since_epoch().count());
-  report_timing(traced);
+  traced.timing.judge_write(command);
+  traced.excuses.on_write(command);
 }
 
 void traced_platform::on_close(const core::lock_operation& c) noexcept {
-  if (!run_.exempts(check::leftover, exemption::closed_unfinished, !c.finished())) {
-    checkers_.safety.on_finished(find(c));
-  }
+  if (is_closing_) find(c).excuses.on_manager_closed();
+  checkers_.safety.on_finished(find(c));
   host_.renewal_delays[find(c).base].unwritten_on.clear();
   checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });
-}
-
-void traced_platform::report_timing(const traced_operation& c) {
-  const fault_profile& p = run_.profile;
-  if (!p.reports_all() ||
-      run_.skips(check::operation_timing, exemption::odd_options, !p.checks_operations()))
-    return;
-  run_.seen.saw_judged(check::operation_timing);
-  if (const auto& found = c.timing.found()) run_.violated(found->rule, found->what);
 }
 
 }  // namespace redlock::sim

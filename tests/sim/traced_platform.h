@@ -37,11 +37,14 @@ class traced_platform final : public detail::virtual_platform, private client::o
         guarded_ttl_(guarded_ttl),
         checkers_(all) {}
 
-  std::unique_ptr<platform::virtual_loop> make_loop(const options& /*o*/) override {
+  std::unique_ptr<platform::virtual_loop> make_loop(const options& o) override {
+    max_locks_ = o.max_locks;
     return host_.make_loop();
   }
   client::operation_tracer* tracer() noexcept override { return this; }
   [[nodiscard]] client::internal_limits limits() const noexcept override;
+  // Call when the user closes the manager.
+  void on_closing() noexcept { is_closing_ = true; }
 
  private:
   void on_open(const core::lock_operation& c, std::string_view key, std::string_view owner,
@@ -55,13 +58,14 @@ class traced_platform final : public detail::virtual_platform, private client::o
   [[nodiscard]] traced_operation& find(const core::lock_operation& c) noexcept;
   void check_safety(traced_operation& c, const client::operation_input& input,
                     const core::outbox& out);
-  void pass_on(traced_operation& c, const client::operation_input& input, ns now);
-  void on_reply(traced_operation& c, const core::reply& r, ns now);
+  void check_timing(traced_operation& c, const client::operation_input& input,
+                    const core::outbox& out);
+  void note_input(traced_operation& c, const client::operation_input& input);
+  void on_reply(traced_operation& c, const core::reply& r);
   void note_unwritten_renewal(const traced_operation& c);
   void note_holder(const traced_operation& c, const client::operation_input& input);
   void check_burst(const core::lock_operation& c, core::event told);
   void count_nodes(const core::node_view& known);
-  void report_timing(const traced_operation& c);
 
   run_state& run_;
   machine& host_;
@@ -69,6 +73,8 @@ class traced_platform final : public detail::virtual_platform, private client::o
   const core::milliseconds guarded_ttl_;
   checkers& checkers_;
   core::node_set guarded_;  // The nodes that were guarded at the last input.
+  std::size_t max_locks_ = 0;
+  bool is_closing_ = false;
 };
 
 }  // namespace redlock::sim

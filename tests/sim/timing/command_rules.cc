@@ -1,0 +1,133 @@
+// The rules for which commands a node may get, and which it must get.
+
+#include <algorithm>
+
+#include "sim/timing/rule_checker.h"
+
+namespace redlock::sim {
+namespace {
+
+// R3: a command that is still unsent when its round ends is dropped.
+struct stale_command_checker final : rule_checker {
+  explicit stale_command_checker(const context& c) : rule_checker(c, check::stale_command, "R3") {}
+
+  void on_write(const core::command& cmd) override {
+    if (cmd.what == core::verb::refill) {
+      expect(cmd.round > op.success.id, "a refill is written after the next success");
+    } else if (cmd.what < core::verb::release) {
+      expect(cmd.round == op.round.id && op.round.is_open, "a command is written after its round");
+    }
+    if (cmd.what != core::verb::acquire) return;
+    expect(op.now < op.round.start + op.timeout() - op.timeout() / 4,
+           "an acquire is written in the last quarter of its attempt");
+  }
+};
+
+// D3, T3: a guarded node gets no acquire. It gets an adoption only if it is merely unverified.
+struct guarded_node_checker final : rule_checker {
+  explicit guarded_node_checker(const context& c) : rule_checker(c, check::guarded_node, "D3") {}
+
+  void on_command(const core::command& cmd) override { on_write(cmd); }
+  void on_write(const core::command& cmd) override {
+    const core::node_availability& nodes = op.step.nodes;
+    if (cmd.what == core::verb::acquire) {
+      expect(!nodes.guarded.contains(cmd.node), "a guarded node gets an acquire");
+    } else if (cmd.what == core::verb::renew && op.valid_until == 0) {
+      expect(!(nodes.guarded - nodes.unverified).contains(cmd.node),
+             "a guarded node gets an adoption");
+    }
+  }
+};
+
+// R4: a node that owes a reply gets no further request, so that a stopped node has no backlog.
+struct backlog_checker final : rule_checker {
+  explicit backlog_checker(const context& c) : rule_checker(c, check::backlog, "R4") {}
+
+  void on_input() override {
+    if (const core::reply* const r = op.reply_to(core::verb::release)) --releases.at(r->to.node);
+  }
+  void on_command(const core::command& cmd) override {
+    if (cmd.what == core::verb::release) ++releases.at(cmd.node);
+    if (cmd.what >= core::verb::release) return;
+    const bool owes_release = cmd.what == core::verb::acquire && releases.at(cmd.node) > 0;
+    expect(!op.owing.contains(cmd.node) && !owes_release,
+           "a node is asked again before it has answered");
+  }
+
+  std::array<int, nodes_max> releases{};  // By node: the unanswered releases.
+};
+
+// D5: a renewal goes to all connected nodes, and to each hung node that has confirmed the key. A
+// node that is not connected gets no other command.
+struct hung_node_checker final : rule_checker {
+  explicit hung_node_checker(const context& c) : rule_checker(c, check::hung_node, "D5") {}
+
+  void on_input() override {
+    const core::reply* const r = op.step.input.reply;
+    if (r != nullptr && r->answer == answer::yes && r->to.what < core::verb::release) {
+      said_yes.insert(r->to.node);
+      // The refills that follow a success have the next round number.
+      const bool is_late_yes =
+          op.is_held && op.step.told == core::event::none &&
+          r->to.round == op.success.id + (r->to.what == core::verb::refill ? 1 : 0);
+      if (is_late_yes && !op.step.nodes.guarded.contains(r->to.node)) confirmed.insert(r->to.node);
+    }
+    if (op.input_is(input_kind::on_clock_step))
+      confirmed.erase(static_cast<core::node_id>(op.step.input.number));
+    confirmed = confirmed - op.step.nodes.duplicate;
+  }
+  void on_command(const core::command& cmd) override {
+    const core::node_availability& nodes = op.step.nodes;
+    const bool is_renewal = cmd.what == core::verb::renew && op.is_held;
+    const core::node_set hung = is_renewal ? nodes.hung & said_yes : core::node_set{};
+    expect((nodes.reachable() | hung).contains(cmd.node), "a command for a node that is not up");
+    if (!is_renewal || !op.opens_round(cmd)) return;
+    core::node_set skipped = (nodes.reachable() | nodes.hung) - op.owing;
+    for (const core::command& other : op.step.commands) skipped.erase(other.node);
+    for (const core::node_id n : skipped) {
+      if (exempts(exemption::hung_without_key, (nodes.hung - confirmed).contains(n))) continue;
+      // A node that was down when a hidden round began has no part in that round.
+      if (!exempts(exemption::hidden_round, op.may_hide_round))
+        expect(false, "a renewal leaves a node out");
+    }
+  }
+  void on_done() override { confirmed = confirmed | op.success.yes; }
+
+  // The nodes that have ever set the key, and those that have confirmed it in or after a success.
+  core::node_set said_yes, confirmed;
+};
+
+// R1: a failed attempt is released at once, wherever it may have set the key. A release that must
+// wait for a new connection is left to the check `leftover`.
+struct rollback_checker final : rule_checker {
+  explicit rollback_checker(const context& c) : rule_checker(c, check::rollback, "R1") {}
+
+  void on_write(const core::command& cmd) override {
+    if (cmd.what == core::verb::acquire) written.insert(cmd.node);
+  }
+  void on_input() override {
+    written = written & op.step.nodes.reachable();
+    const core::reply* const r = op.reply_to(core::verb::acquire);
+    if (r != nullptr && r->answer != answer::yes && r->answer != answer::error)
+      written.erase(r->to.node);
+    if (!op.attempt_fails()) return;
+    for (const core::command& cmd : op.step.commands) {
+      if (cmd.what == core::verb::release) written.erase(cmd.node);
+    }
+    expect(written.empty(), "a failed attempt is not rolled back at once");
+  }
+
+  core::node_set written;  // The connected nodes on which the attempt may have set the key.
+};
+
+}  // namespace
+
+void add_command_rules(rule_checkers& all, const rule_checker::context& c) {
+  all.push_back(std::make_unique<stale_command_checker>(c));
+  all.push_back(std::make_unique<guarded_node_checker>(c));
+  all.push_back(std::make_unique<backlog_checker>(c));
+  all.push_back(std::make_unique<hung_node_checker>(c));
+  all.push_back(std::make_unique<rollback_checker>(c));
+}
+
+}  // namespace redlock::sim

@@ -1,0 +1,178 @@
+// The rules for a held lease: its renewals, its refills, and its end.
+
+#include <algorithm>
+
+#include "sim/timing/rule_checker.h"
+
+namespace redlock::sim {
+namespace {
+
+// N1: a renewal succeeds only with a round for the TTL that was asked for, and shortens no lease.
+struct renewal_result_checker final : rule_checker {
+  explicit renewal_result_checker(const context& c)
+      : rule_checker(c, check::renewal_result, "N1") {}
+
+  void on_input() override {
+    if (op.step.told != core::event::renewed) return;
+    expect(op.is_open(core::verb::renew), "a renewal succeeds with the votes of a closed round");
+    expect(op.step.valid_until >= op.valid_until, "a renewal shortens the validity");
+  }
+};
+
+// N6: a renewal begins when the holder asks or its interval has passed, unless one is in flight.
+struct renewal_start_checker final : rule_checker {
+  explicit renewal_start_checker(const context& c) : rule_checker(c, check::renewal_start, "N6") {}
+
+  void on_input() override { expect_not_overdue(due, "an automatic renewal is late"); }
+  void on_command(const core::command& cmd) override {
+    if (!op.is_held || !op.opens_round(cmd)) return;
+    const bool is_in_flight = op.round.is_open && !op.round.has_failed;
+    if (is_in_flight && exempts(exemption::reconnect, op.round.saw_reconnect)) return;
+    expect(!is_in_flight, "two renewals are in flight");
+  }
+  void on_done() override {
+    // max_hold shortens the TTL of the last automatic renewal (N7).
+    const bool renews = op.config.renew_every.count() > 0 && op.success.ttl == op.renewal_ttl;
+    const bool is_idle = op.may_renew() && op.round.id == op.success.id && !op.round.has_failed;
+    due = is_idle && renews ? std::max(op.now, op.success.start + op.config.renew_every.count())
+                            : no_time;
+    if (due != no_time && exempts(exemption::hidden_round, op.may_hide_round)) due = no_time;
+
+    const bool is_asked = op.input_is(input_kind::renew) || op.input_is(input_kind::renew_for);
+    if (!is_asked || !op.may_renew() || op.step.told != core::event::none) return;
+    if (!op.round.is_open && exempts(exemption::hidden_round, op.may_hide_round)) return;
+    expect(op.round.is_open, "a renewal that was asked for does not begin");
+  }
+
+  ns due = no_time;  // When the next automatic renewal must begin.
+};
+
+// N3: a lease is lost once too many nodes lack its key, and not for other faults. A renewal waits
+// for the replies that could still win it, or show such a loss.
+struct loss_checker final : rule_checker {
+  explicit loss_checker(const context& c) : rule_checker(c, check::loss, "N3") {}
+
+  void on_input() override {
+    expect_not_overdue(due, "a lease stays held although too many nodes lack its key");
+    const core::reply* const r = op.reply_to(core::verb::renew);
+    if (r != nullptr && (op.may_renew() || op.valid_until == 0)) {
+      if (r->answer == answer::yes) without_key.erase(r->to.node);
+      if (r->answer == answer::absent || r->answer == answer::foreign)
+        without_key.insert(r->to.node);
+    }
+    if (op.step.told == core::event::lost) judge_loss();
+    if (op.step.told == core::event::renew_failed) judge_failure();
+    if (op.step.told == core::event::acquired || op.step.told == core::event::renewed)
+      has_extended = op.step.valid_until > op.valid_until;
+  }
+  void on_command(const core::command& cmd) override {
+    if (cmd.what == core::verb::refill && !cmd.is_extra_refill) without_key.erase(cmd.node);
+  }
+  void on_done() override {
+    due = op.may_renew() && op.blocks_quorum(without_key) ? op.now : no_time;
+  }
+
+  void judge_loss() {
+    const bool has_cause = op.now >= op.valid_until || op.input_is(input_kind::holder_saw_expiry) ||
+                           op.blocks_quorum(without_key);
+    // After a shorter renewal, the validity rests on the votes of an earlier round.
+    const bool may_lack_votes = op.success.yes.size() < op.config.quorum || !has_extended;
+    const bool is_voided = op.input_is(input_kind::on_clock_step) && may_lack_votes;
+    if (!has_cause && exempts(exemption::clock_step, is_voided)) return;
+    expect(has_cause, "a lease is lost although a quorum may have its key");
+  }
+  void judge_failure() {
+    if (!op.round.is_open && !op.may_hide_round) {  // The failed round began in this step.
+      const auto asks = [this](const core::command& cmd) { return op.opens_round(cmd); };
+      expect(std::ranges::none_of(op.step.commands, asks),
+             "a renewal fails without awaiting its replies");
+    }
+    if (!op.is_open(core::verb::renew) || op.round.has_failed || op.round.has_timed_out) return;
+    const bool is_certain = (op.round.yes | op.round.pending()).size() < op.config.quorum &&
+                            !op.blocks_quorum(without_key | op.round.pending());
+    if (!is_certain && exempts(exemption::reconnect, op.round.saw_reconnect)) return;
+    expect(is_certain, "a renewal fails before its outcome is certain");
+  }
+
+  core::node_set without_key;  // The nodes that have said so, and have not been refilled since.
+  ns due = no_time;            // When the loss must be reported.
+  bool has_extended = false;   // True if the latest success has moved the end of the validity.
+};
+
+// N5: the stop signal fires at the stop margin, and the lease is lost when its validity ends.
+struct stop_signal_checker final : rule_checker {
+  explicit stop_signal_checker(const context& c) : rule_checker(c, check::stop_signal, "N5") {}
+
+  void on_input() override {
+    expect_not_overdue(due,
+                       has_fired ? "a lease outlives its validity" : "the stop signal is late");
+    if (op.step.told != core::event::expiring) return;
+    expect(!std::exchange(has_fired, true) && op.now >= op.signal_at(),
+           "the stop signal fires early, or twice");
+  }
+  void on_done() override {
+    due = !op.is_held ? no_time : has_fired ? op.valid_until : op.signal_at();
+  }
+
+  ns due = no_time;  // When the holder must next be told.
+  bool has_fired = false;
+};
+
+// N2, N8: between rounds, each node that lacks the key gets a refill, which lasts as long as the
+// lease. A refill that fails is repeated, with pauses that double from 50 ms.
+struct refill_checker final : rule_checker {
+  explicit refill_checker(const context& c) : rule_checker(c, check::refill, "N2") {}
+
+  void on_input() override {
+    expect_not_overdue(due, "a node that lacks the key is not refilled");
+    const core::reply* const r = op.step.input.reply;
+    if (op.step.told == core::event::acquired || op.step.told == core::event::renewed) {
+      refilled = failed = {};
+      said_yes = op.round.yes;
+      succeeded_at = op.now;
+    } else if (r != nullptr && r->to.what < core::verb::release && r->to.round >= op.success.id) {
+      if (r->answer == answer::yes) said_yes.insert(r->to.node);
+      if (r->answer == answer::yes || r->to.what != core::verb::refill) return;
+      failed.insert(r->to.node);
+      pause_ends = op.now + (op.now - succeeded_at) + 50 * ms;
+    }
+  }
+  void on_command(const core::command& cmd) override {
+    if (cmd.what != core::verb::refill) return;
+    refilled.insert(cmd.node);
+    const ns ttl = length(cmd.ttl);
+    expect(op.now + ttl - drift(ttl) >= op.valid_until - us, "a refill ends before the lease");
+    const bool is_in_round = op.round.is_open && !op.round.has_failed;
+    if (is_in_round && exempts(exemption::reconnect, op.round.saw_reconnect)) return;
+    expect(!is_in_round, "a refill is sent during a round");
+  }
+  void on_done() override {
+    due = no_time;
+    has_had_key = has_had_key | said_yes;
+    if (!op.may_renew() || op.round.id != op.success.id || op.round.has_failed) return;
+    const core::node_set lacking = op.step.nodes.up - said_yes - op.owing;
+    // N8 limits the repeated refills of a guarded node, and of one that has confirmed the key.
+    if (!((lacking & failed) - op.step.nodes.guarded - has_had_key).empty())
+      due = std::max(op.now, pause_ends);
+    if (!(lacking - refilled).empty()) due = op.now;
+    if (due != no_time && exempts(exemption::hidden_round, op.may_hide_round)) due = no_time;
+  }
+
+  // Since the latest success: the nodes that got a refill, failed one, or confirmed the key.
+  core::node_set refilled, failed, said_yes;
+  core::node_set has_had_key;  // The nodes that have confirmed the key since the grant.
+  ns succeeded_at = 0, pause_ends = 0;
+  ns due = no_time;  // When the next refill must be sent.
+};
+
+}  // namespace
+
+void add_lease_rules(rule_checkers& all, const rule_checker::context& c) {
+  all.push_back(std::make_unique<renewal_result_checker>(c));
+  all.push_back(std::make_unique<renewal_start_checker>(c));
+  all.push_back(std::make_unique<loss_checker>(c));
+  all.push_back(std::make_unique<stop_signal_checker>(c));
+  all.push_back(std::make_unique<refill_checker>(c));
+}
+
+}  // namespace redlock::sim

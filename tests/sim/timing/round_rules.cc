@@ -1,0 +1,120 @@
+// The rules for when an attempt or a release ends, and with which result.
+
+#include <algorithm>
+
+#include "sim/timing/rule_checker.h"
+
+namespace redlock::sim {
+namespace {
+
+// G4: an attempt ends as soon as its outcome is certain, and no sooner.
+struct decision_checker final : rule_checker {
+  explicit decision_checker(const context& c) : rule_checker(c, check::decision, "G4") {}
+
+  void on_input() override {
+    if (!op.is_open(core::verb::acquire) || op.step.told == core::event::acquired) return;
+    const bool has_quorum = op.round.yes.size() >= op.config.quorum;
+    if (op.input_is(input_kind::cancel)) {
+      expect(op.step.told == core::event::gave_up, "an attempt outlives its cancellation");
+    } else if (!op.attempt_fails()) {
+      if (has_quorum && exempts(exemption::fence_raises, may_raise())) return;
+      expect(!has_quorum, "an attempt goes on after a quorum has said yes");
+    } else if (!op.round.has_timed_out && !has_quorum) {  // G3 and G8 can reject a quorum.
+      expect((op.round.yes | op.round.pending()).size() < op.config.quorum,
+             "an attempt fails while a quorum is possible");
+    }
+  }
+
+  // True if a yes may still need a raise: one is under way, or its node is not connected (F2).
+  [[nodiscard]] bool may_raise() const {
+    core::node_set raised = op.owing;
+    for (const core::command& cmd : op.step.commands) raised.insert(cmd.node);
+    return op.config.fenced && !(op.round.yes - (op.step.nodes.reachable() - raised)).empty();
+  }
+};
+
+// A6: a round times out before its deadline only if a quorum has replied.
+struct early_timeout_checker final : rule_checker {
+  explicit early_timeout_checker(const context& c) : rule_checker(c, check::early_timeout, "A6") {}
+
+  void on_input() override {
+    // The number of a timer is the time up to which the client claims to have read all replies.
+    if (!op.input_is(input_kind::on_timer) || std::cmp_less_equal(op.step.input.number, op.now))
+      return;
+    expect((op.round.yes | op.round.no).size() >= op.config.quorum,
+           "a round times out early although no quorum has replied");
+  }
+};
+
+// G7: an acquire without a wait retries a split vote, and no other refusal, up to four times.
+struct split_vote_checker final : rule_checker {
+  static constexpr std::size_t tries_max = 5;
+
+  explicit split_vote_checker(const context& c) : rule_checker(c, check::split_vote, "G7") {}
+
+  void on_input() override {
+    if (op.config.wait.count() != 0) return;
+    if (op.input_is(input_kind::acquire)) retries_until = op.now + 3 * op.timeout();
+    if (const core::reply* const r = op.reply_to(core::verb::acquire)) {
+      has_won_vote = has_won_vote || r->answer == answer::yes;
+      if (r->to.attempt == op.attempt && op.round.no.contains(r->to.node))
+        rivals.push_back(r->holder);
+    }
+    if (op.attempt_fails() && op.blocks_quorum(op.round.no)) ++refusals, was_refused = true;
+    if (op.step.told != core::event::gave_up || op.step.error != errc::held_by_other) return;
+    const std::size_t limit = op.config.max_attempts != 0 ? op.config.max_attempts : tries_max;
+    const bool may_retry = op.now < retries_until && op.attempt < std::min(limit, tries_max);
+    expect(!may_retry || op.round.yes.empty() || has_seen_holder(), "a split vote is not retried");
+  }
+  void on_command(const core::command& cmd) override {
+    if (!op.opens_round(cmd) || cmd.what != core::verb::acquire) return;
+    // After a refusal, a semaphore may always ask for another permit (E7).
+    if (std::exchange(was_refused, false) && op.config.permits == 0) {
+      expect(has_won_vote, "a refusal is retried although no vote was won");
+      expect(refusals < tries_max, "a split vote is retried too often");
+    }
+    rivals.clear();
+  }
+
+  [[nodiscard]] bool has_seen_holder() const {
+    return std::ranges::any_of(rivals, [this](core::holder_id one) {
+      return std::cmp_greater_equal(std::ranges::count(rivals, one), op.config.quorum);
+    });
+  }
+
+  // The tie-break lasts four node timeouts, and its last retry may need one of them.
+  ns retries_until = 0;
+  std::vector<core::holder_id> rivals;  // The token that each refusal of this attempt has named.
+  std::size_t refusals = 0;             // The number of attempts that refusals have ended.
+  bool was_refused = false, has_won_vote = false;
+};
+
+// R4, R6: a release or last extension succeeds if and only if a quorum confirms it. A last
+// extension is never repeated, so it also waits for the other nodes until its timeout.
+struct release_result_checker final : rule_checker {
+  explicit release_result_checker(const context& c)
+      : rule_checker(c, check::release_result, "R4") {}
+
+  void on_input() override {
+    const bool is_released = op.step.told == core::event::released;
+    if (!is_released && op.step.told != core::event::unconfirmed) return;
+    // The reply to a resent release may come after its node has been counted as a fault.
+    const core::node_set yes = is_released ? op.round.yes : op.round.yes - op.round.resent;
+    expect(is_released == (op.round.is_open && yes.size() >= op.config.quorum),
+           "the result of a release contradicts its replies");
+    if (!is_released || op.round.what != core::verb::renew) return;
+    expect(op.round.pending().empty() || op.round.has_timed_out,
+           "a last extension does not wait for a slow node");
+  }
+};
+
+}  // namespace
+
+void add_round_rules(rule_checkers& all, const rule_checker::context& c) {
+  all.push_back(std::make_unique<decision_checker>(c));
+  all.push_back(std::make_unique<early_timeout_checker>(c));
+  all.push_back(std::make_unique<split_vote_checker>(c));
+  all.push_back(std::make_unique<release_result_checker>(c));
+}
+
+}  // namespace redlock::sim
