@@ -385,6 +385,8 @@ class an_operation : public quiet_world {
   using event = core::event;
   using commands = std::vector<core::command>;
 
+  explicit an_operation(const std::string& knobs = "") : quiet_world(knobs) {}
+
   // Returns the commands of a new round, or of the refills that follow a success.
   commands round(core::verb what, core::node_set to = {0, 1, 2}) {
     if (what == acquire) ++attempt_;
@@ -632,9 +634,11 @@ TEST_F(an_operation, must_repeat_a_refused_refill_after_50_ms) {  // N8
   EXPECT_EQ(verdict(), "a node that lacks the key is not refilled");
 }
 
-// Node 0 confirms the release, node 1 is silent, and node 2 is down.
 class a_leftover_key : public an_operation {
  protected:
+  a_leftover_key() : an_operation("aimed=1") {}
+
+  // Node 0 confirms the release, node 1 is silent, and node 2 is down.
   void release_in_part() {
     grant();
     view_.up.erase(2);
@@ -679,6 +683,15 @@ TEST_F(a_leftover_key, is_excused_by_a_pause_after_its_write_only_if_that_outlas
   host_.pause_until(run_.now() + length(config_.ttl) + 1);
   pass_until(host_.resumes_at());
   wake();
+  EXPECT_EQ(excused_by(exemption::delayed_command), core::node_set{1});
+}
+
+TEST_F(a_leftover_key, is_excused_by_a_lost_command_only_if_that_was_held_back_for_a_ttl) {  // R2
+  start();
+  pass(length(config_.ttl));
+  reply(0, answer::unreachable);
+  pass(1);
+  reply(1, answer::unreachable, event::none, round(release, {2}));
   EXPECT_EQ(excused_by(exemption::delayed_command), core::node_set{1});
 }
 

@@ -10,7 +10,9 @@ void leftover_excuses::on_write(const core::command& cmd) noexcept {
   if (cmd.what > core::verb::release) return;
   written_at_.at(cmd.node) = run_.now();
   just_written_.insert(cmd.node);
-  if (cmd.what != core::verb::release) may_have_key_.insert(cmd.node);
+  if (cmd.what == core::verb::release) return;
+  key_written_at_.at(cmd.node) = run_.now();
+  may_have_key_.insert(cmd.node);
 }
 
 void leftover_excuses::on_step(const operation_step& step) noexcept {
@@ -23,7 +25,7 @@ void leftover_excuses::on_step(const operation_step& step) noexcept {
     if (r->to.what < core::verb::release && r->answer == answer::unreachable) {
       lost_command_.insert(n);
       // An aimed fault can hold a command back for a TTL, and its reply can then be lost.
-      if (run_.profile.aimed != 0 && run_.now() - written_at_.at(n) > ttl_) delayed_.insert(n);
+      if (run_.profile.aimed != 0 && run_.now() - key_written_at_.at(n) > ttl_) delayed_.insert(n);
     }
     const bool is_gone =
         r->answer == answer::yes || r->answer == answer::absent || r->answer == answer::foreign;

@@ -33,8 +33,9 @@ class leftover_excuses {
   const run_state& run_;
   const machine& host_;
   const ns ttl_;
-  std::array<real, nodes_max> written_at_{};  // By node: when a command was last written.
-  core::node_set just_written_;               // The nodes with a write since the last step.
+  // By node: when a command was last written, and when one that sets the key was.
+  std::array<real, nodes_max> written_at_{}, key_written_at_{};
+  core::node_set just_written_;  // The nodes with a write since the last step.
   core::node_set up_;
   core::node_set may_have_key_;  // The key was written, and no release has been confirmed since.
   core::node_set lost_command_;  // A command that sets the key was lost, and may still run (R4).
