@@ -520,6 +520,19 @@ TEST_F(an_operation, must_retry_a_split_vote) {  // G7
   EXPECT_EQ(verdict(), "a split vote is not retried");
 }
 
+TEST_F(an_operation, must_not_retry_a_split_vote_a_fifth_time) {  // G7
+  start();
+  for (int retry = 1; retry <= 5; ++retry) {
+    reply(0, answer::yes);
+    reply(1, answer::refused);
+    reply(2, answer::refused, event::none, round(release, {0}));
+    reply(0, answer::yes);
+    ASSERT_EQ(verdict(), "");
+    wake(round(acquire));
+  }
+  EXPECT_EQ(verdict(), "a split vote is retried too often");
+}
+
 TEST_F(an_operation, must_not_report_a_release_that_no_quorum_has_confirmed) {  // R4
   grant();
   step({input_kind::release}, round(release));

@@ -161,7 +161,7 @@ enum class exemption : std::uint8_t {
   guarded_renewal,     // A yes to a renewal does not count, since its node was guarded (N9).
   clock_step,          // A clock step has voided a vote that the lease may need (D4).
   unusable_record,     // The client may be unable to read the promotion record (D7).
-  reconnect,           // A connection broke shortly before the call, or during it (A7).
+  reconnect,           // A connection broke shortly before the call or round, or during it (A7).
   late_start,          // The client was paused when the call was made (A5).
   late_renewal_write,  // A renewal was written late, and its timeout counts from then (A2).
   unwritten_renewal,   // A renewal is not written yet, so its timeout has not begun (A2).

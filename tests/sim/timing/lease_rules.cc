@@ -106,6 +106,7 @@ struct stop_signal_checker final : rule_checker {
   void on_input() override {
     expect_not_overdue(due,
                        has_fired ? "a lease outlives its validity" : "the stop signal is late");
+    if (op.step.told == core::event::lost) expect(op.is_held, "a lease is lost after its end");
     if (op.step.told != core::event::expiring) return;
     expect(!std::exchange(has_fired, true) && op.now >= op.signal_at(),
            "the stop signal fires early, or twice");

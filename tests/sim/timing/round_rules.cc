@@ -60,7 +60,11 @@ struct split_vote_checker final : rule_checker {
       if (r->to.attempt == op.attempt && op.round.no.contains(r->to.node))
         rivals.push_back(r->holder);
     }
-    if (op.attempt_fails() && op.blocks_quorum(op.round.no)) ++refusals, was_refused = true;
+    if (op.attempt_fails() && op.blocks_quorum(op.round.no)) {
+      ++refusals;
+      was_refused = true;
+      was_split = !has_seen_holder();
+    }
     if (op.step.told != core::event::gave_up || op.step.error != errc::held_by_other) return;
     const std::size_t limit = op.config.max_attempts != 0 ? op.config.max_attempts : tries_max;
     const bool may_retry = op.now < retries_until && op.attempt < std::min(limit, tries_max);
@@ -70,7 +74,7 @@ struct split_vote_checker final : rule_checker {
     if (!op.opens_round(cmd) || cmd.what != core::verb::acquire) return;
     // After a refusal, a semaphore may always ask for another permit (E7).
     if (std::exchange(was_refused, false) && op.config.permits == 0) {
-      expect(has_won_vote, "a refusal is retried although no vote was won");
+      expect(has_won_vote && was_split, "a refusal is retried although the vote was not split");
       expect(refusals < tries_max, "a split vote is retried too often");
     }
     rivals.clear();
@@ -86,7 +90,8 @@ struct split_vote_checker final : rule_checker {
   ns retries_until = 0;
   std::vector<core::holder_id> rivals;  // The token that each refusal of this attempt has named.
   std::size_t refusals = 0;             // The number of attempts that refusals have ended.
-  bool was_refused = false, has_won_vote = false;
+  bool was_refused = false, was_split = false;  // How the latest attempt has ended.
+  bool has_won_vote = false;
 };
 
 // R4, R6: a release or last extension succeeds if and only if a quorum confirms it. A last
