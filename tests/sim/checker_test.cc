@@ -319,13 +319,13 @@ TEST(a_guard_that_ignores_the_record, is_not_excused_by_faults_that_only_prevent
 // ---- liveness_checker ----
 
 // A waiter has asked for a free lock, and the faults have stopped. The waiter never gets the lock.
-class an_idle_waiter : public quiet_world {
+class a_waiter_for_a_free_lock : public quiet_world {
  protected:
   static constexpr const char* starves = "it is free, others wait, and nobody gets it";
   static constexpr ns free_max = 1'000 * ms;  // How long the lock may stay free without an excuse.
   static constexpr ns poll = 300 * ms;        // The part of a pause that `free_max` allows for.
 
-  an_idle_waiter() : quiet_world("fair=1") {
+  a_waiter_for_a_free_lock() : quiet_world("fair=1") {
     run_.is_calm = true;
     config_.node_timeout = nanoseconds{2'000 * ms};
     core::outbox out;
@@ -353,24 +353,24 @@ class an_idle_waiter : public quiet_world {
   liveness_checker checker_{run_, layout_, operations_};
 };
 
-TEST_F(an_idle_waiter, may_pause_for_an_eighth_of_its_time_behind_one_holder) {  // W6
+TEST_F(a_waiter_for_a_free_lock, may_pause_for_an_eighth_of_its_time_behind_one_holder) {  // W6
   pass(8'000 * ms);
   checker_.on_join_reply(operations_.back(), answer::refused);
   expect_an_excuse_for(1'000 * ms - poll, exemption::idle_pause);
 }
 
-TEST_F(an_idle_waiter, may_never_pause_for_more_than_two_seconds) {  // W6
+TEST_F(a_waiter_for_a_free_lock, may_never_pause_for_more_than_two_seconds) {  // W6
   pass(80'000 * ms);
   checker_.on_join_reply(operations_.back(), answer::refused);
   expect_an_excuse_for(2'000 * ms - poll, exemption::idle_pause);
 }
 
-TEST_F(an_idle_waiter, may_pause_for_a_node_timeout_after_a_failed_join) {  // W6
+TEST_F(a_waiter_for_a_free_lock, may_pause_for_a_node_timeout_after_a_failed_join) {  // W6
   checker_.on_join_reply(operations_.back(), answer::error);
   expect_an_excuse_for(config_.node_timeout.count() - poll, exemption::failed_join);
 }
 
-TEST_F(an_idle_waiter, is_excused_while_delayed_messages_leave_it_no_quorum) {
+TEST_F(a_waiter_for_a_free_lock, is_excused_while_delayed_messages_leave_it_no_quorum) {
   host_.paths.at(0).delayed_until = 500 * ms;
   host_.paths.at(1).delayed_until = 9'000 * ms;
   expect_an_excuse_for(500 * ms, exemption::delayed_message);

@@ -13,12 +13,13 @@ struct stale_command_checker final : rule_checker {
 
   void on_write(const core::command& cmd) override {
     if (cmd.what == core::verb::refill) {
-      expect(cmd.round > op.success.id, "a refill is written after the next success");
+      expect(cmd.round > op_.success.id, "a refill is written after the next success");
     } else if (cmd.what < core::verb::release) {
-      expect(cmd.round == op.round.id && op.round.is_open, "a command is written after its round");
+      expect(cmd.round == op_.round.id && op_.round.is_open,
+             "a command is written after its round");
     }
     if (cmd.what != core::verb::acquire) return;
-    expect(op.now < op.round.start + op.timeout() - op.timeout() / 4,
+    expect(op_.now < op_.round.start + op_.timeout() - op_.timeout() / 4,
            "an acquire is written in the last quarter of its attempt");
   }
 };
@@ -29,10 +30,10 @@ struct guarded_node_checker final : rule_checker {
 
   void on_command(const core::command& cmd) override { on_write(cmd); }
   void on_write(const core::command& cmd) override {
-    const core::node_availability& nodes = op.step.nodes;
+    const core::node_availability& nodes = op_.step.nodes;
     if (cmd.what == core::verb::acquire) {
       expect(!nodes.guarded.contains(cmd.node), "a guarded node gets an acquire");
-    } else if (cmd.what == core::verb::renew && op.valid_until == 0) {
+    } else if (cmd.what == core::verb::renew && op_.valid_until == 0) {
       expect(!(nodes.guarded - nodes.unverified).contains(cmd.node),
              "a guarded node gets an adoption");
     }
@@ -44,13 +45,13 @@ struct backlog_checker final : rule_checker {
   explicit backlog_checker(const context& c) : rule_checker(c, check::backlog, "R4") {}
 
   void on_input() override {
-    if (const core::reply* const r = op.reply_to(core::verb::release)) --releases.at(r->to.node);
+    if (const core::reply* const r = op_.reply_to(core::verb::release)) --releases.at(r->to.node);
   }
   void on_command(const core::command& cmd) override {
     if (cmd.what == core::verb::release) ++releases.at(cmd.node);
     if (cmd.what >= core::verb::release) return;
     const bool owes_release = cmd.what == core::verb::acquire && releases.at(cmd.node) > 0;
-    expect(!op.owing.contains(cmd.node) && !owes_release,
+    expect(!op_.owing.contains(cmd.node) && !owes_release,
            "a node is asked again before it has answered");
   }
 
@@ -63,35 +64,35 @@ struct hung_node_checker final : rule_checker {
   explicit hung_node_checker(const context& c) : rule_checker(c, check::hung_node, "D5") {}
 
   void on_input() override {
-    const core::reply* const r = op.step.input.reply;
+    const core::reply* const r = op_.step.input.reply;
     if (r != nullptr && r->answer == answer::yes && r->to.what < core::verb::release) {
       said_yes.insert(r->to.node);
       // The refills that follow a success have the next round number.
       const bool is_late_yes =
-          op.is_held && op.step.told == core::event::none &&
-          r->to.round == op.success.id + (r->to.what == core::verb::refill ? 1 : 0);
-      if (is_late_yes && !op.step.nodes.guarded.contains(r->to.node)) confirmed.insert(r->to.node);
+          op_.is_held && op_.step.told == core::event::none &&
+          r->to.round == op_.success.id + (r->to.what == core::verb::refill ? 1 : 0);
+      if (is_late_yes && !op_.step.nodes.guarded.contains(r->to.node)) confirmed.insert(r->to.node);
     }
-    if (op.input_is(input_kind::on_clock_step))
-      confirmed.erase(static_cast<core::node_id>(op.step.input.number));
-    confirmed = confirmed - op.step.nodes.duplicate;
+    if (op_.input_is(input_kind::on_clock_step))
+      confirmed.erase(static_cast<core::node_id>(op_.step.input.number));
+    confirmed = confirmed - op_.step.nodes.duplicate;
   }
   void on_command(const core::command& cmd) override {
-    const core::node_availability& nodes = op.step.nodes;
-    const bool is_renewal = cmd.what == core::verb::renew && op.is_held;
+    const core::node_availability& nodes = op_.step.nodes;
+    const bool is_renewal = cmd.what == core::verb::renew && op_.is_held;
     const core::node_set hung = is_renewal ? nodes.hung & said_yes : core::node_set{};
     expect((nodes.reachable() | hung).contains(cmd.node), "a command for a node that is not up");
-    if (!is_renewal || !op.opens_round(cmd)) return;
-    core::node_set skipped = (nodes.reachable() | nodes.hung) - op.owing;
-    for (const core::command& other : op.step.commands) skipped.erase(other.node);
+    if (!is_renewal || !op_.opens_round(cmd)) return;
+    core::node_set skipped = (nodes.reachable() | nodes.hung) - op_.owing;
+    for (const core::command& other : op_.step.commands) skipped.erase(other.node);
     for (const core::node_id n : skipped) {
       if (exempts(exemption::hung_without_key, (nodes.hung - confirmed).contains(n))) continue;
       // A node that was down when a hidden round began has no part in that round.
-      if (!exempts(exemption::hidden_round, op.may_hide_round))
+      if (!exempts(exemption::hidden_round, op_.may_hide_round))
         expect(false, "a renewal leaves a node out");
     }
   }
-  void on_done() override { confirmed = confirmed | op.success.yes; }
+  void on_done() override { confirmed = confirmed | op_.success.yes; }
 
   // The nodes that have ever set the key, and those that have confirmed it in or after a success.
   core::node_set said_yes, confirmed;
@@ -106,12 +107,12 @@ struct rollback_checker final : rule_checker {
     if (cmd.what == core::verb::acquire) written.insert(cmd.node);
   }
   void on_input() override {
-    written = written & op.step.nodes.reachable();
-    const core::reply* const r = op.reply_to(core::verb::acquire);
+    written = written & op_.step.nodes.reachable();
+    const core::reply* const r = op_.reply_to(core::verb::acquire);
     if (r != nullptr && r->answer != answer::yes && r->answer != answer::error)
       written.erase(r->to.node);
-    if (!op.attempt_fails()) return;
-    for (const core::command& cmd : op.step.commands) {
+    if (!op_.attempt_fails()) return;
+    for (const core::command& cmd : op_.step.commands) {
       if (cmd.what == core::verb::release) written.erase(cmd.node);
     }
     expect(written.empty(), "a failed attempt is not rolled back at once");

@@ -13,9 +13,9 @@ struct renewal_result_checker final : rule_checker {
       : rule_checker(c, check::renewal_result, "N1") {}
 
   void on_input() override {
-    if (op.step.told != core::event::renewed) return;
-    expect(op.is_open(core::verb::renew), "a renewal succeeds with the votes of a closed round");
-    expect(op.step.valid_until >= op.valid_until, "a renewal shortens the validity");
+    if (op_.step.told != core::event::renewed) return;
+    expect(op_.is_open(core::verb::renew), "a renewal succeeds with the votes of a closed round");
+    expect(op_.step.valid_until >= op_.valid_until, "a renewal shortens the validity");
   }
 };
 
@@ -25,23 +25,23 @@ struct renewal_start_checker final : rule_checker {
 
   void on_input() override { expect_not_overdue(due, "an automatic renewal is late"); }
   void on_command(const core::command& cmd) override {
-    if (!op.is_held || !op.opens_round(cmd)) return;
-    const bool is_in_flight = op.round.is_open && !op.round.has_failed;
-    if (is_in_flight && exempts(exemption::reconnect, op.round.saw_reconnect)) return;
+    if (!op_.is_held || !op_.opens_round(cmd)) return;
+    const bool is_in_flight = op_.round.is_open && !op_.round.has_failed;
+    if (is_in_flight && exempts(exemption::reconnect, op_.round.saw_reconnect)) return;
     expect(!is_in_flight, "two renewals are in flight");
   }
   void on_done() override {
     // max_hold shortens the TTL of the last automatic renewal (N7).
-    const bool renews = op.config.renew_every.count() > 0 && op.success.ttl == op.renewal_ttl;
-    const bool is_idle = op.may_renew() && op.round.id == op.success.id && !op.round.has_failed;
-    due = is_idle && renews ? std::max(op.now, op.success.start + op.config.renew_every.count())
+    const bool renews = op_.config.renew_every.count() > 0 && op_.success.ttl == op_.renewal_ttl;
+    const bool is_idle = op_.may_renew() && op_.round.id == op_.success.id && !op_.round.has_failed;
+    due = is_idle && renews ? std::max(op_.now, op_.success.start + op_.config.renew_every.count())
                             : no_time;
-    if (due != no_time && exempts(exemption::hidden_round, op.may_hide_round)) due = no_time;
+    if (due != no_time && exempts(exemption::hidden_round, op_.may_hide_round)) due = no_time;
 
-    const bool is_asked = op.input_is(input_kind::renew) || op.input_is(input_kind::renew_for);
-    if (!is_asked || !op.may_renew() || op.step.told != core::event::none) return;
-    if (!op.round.is_open && exempts(exemption::hidden_round, op.may_hide_round)) return;
-    expect(op.round.is_open, "a renewal that was asked for does not begin");
+    const bool is_asked = op_.input_is(input_kind::renew) || op_.input_is(input_kind::renew_for);
+    if (!is_asked || !op_.may_renew() || op_.step.told != core::event::none) return;
+    if (!op_.round.is_open && exempts(exemption::hidden_round, op_.may_hide_round)) return;
+    expect(op_.round.is_open, "a renewal that was asked for does not begin");
   }
 
   ns due = no_time;  // When the next automatic renewal must begin.
@@ -54,43 +54,44 @@ struct loss_checker final : rule_checker {
 
   void on_input() override {
     expect_not_overdue(due, "a lease stays held although too many nodes lack its key");
-    const core::reply* const r = op.reply_to(core::verb::renew);
-    if (r != nullptr && (op.may_renew() || op.valid_until == 0)) {
+    const core::reply* const r = op_.reply_to(core::verb::renew);
+    if (r != nullptr && (op_.may_renew() || op_.valid_until == 0)) {
       if (r->answer == answer::yes) without_key.erase(r->to.node);
       if (r->answer == answer::absent || r->answer == answer::foreign)
         without_key.insert(r->to.node);
     }
-    if (op.step.told == core::event::lost) judge_loss();
-    if (op.step.told == core::event::renew_failed) judge_failure();
-    if (op.step.told == core::event::acquired || op.step.told == core::event::renewed)
-      has_extended = op.step.valid_until > op.valid_until;
+    if (op_.step.told == core::event::lost) judge_loss();
+    if (op_.step.told == core::event::renew_failed) judge_failure();
+    if (op_.step.told == core::event::acquired || op_.step.told == core::event::renewed)
+      has_extended = op_.step.valid_until > op_.valid_until;
   }
   void on_command(const core::command& cmd) override {
     if (cmd.what == core::verb::refill && !cmd.is_extra_refill) without_key.erase(cmd.node);
   }
   void on_done() override {
-    due = op.may_renew() && op.blocks_quorum(without_key) ? op.now : no_time;
+    due = op_.may_renew() && op_.blocks_quorum(without_key) ? op_.now : no_time;
   }
 
   void judge_loss() {
-    const bool has_cause = op.now >= op.valid_until || op.input_is(input_kind::holder_saw_expiry) ||
-                           op.blocks_quorum(without_key);
+    const bool has_cause = op_.now >= op_.valid_until ||
+                           op_.input_is(input_kind::holder_saw_expiry) ||
+                           op_.blocks_quorum(without_key);
     // After a shorter renewal, the validity rests on the votes of an earlier round.
-    const bool may_lack_votes = op.success.yes.size() < op.config.quorum || !has_extended;
-    const bool is_voided = op.input_is(input_kind::on_clock_step) && may_lack_votes;
+    const bool may_lack_votes = op_.success.yes.size() < op_.config.quorum || !has_extended;
+    const bool is_voided = op_.input_is(input_kind::on_clock_step) && may_lack_votes;
     if (!has_cause && exempts(exemption::clock_step, is_voided)) return;
     expect(has_cause, "a lease is lost although a quorum may have its key");
   }
   void judge_failure() {
-    if (!op.round.is_open && !op.may_hide_round) {  // The failed round began in this step.
-      const auto asks = [this](const core::command& cmd) { return op.opens_round(cmd); };
-      expect(std::ranges::none_of(op.step.commands, asks),
+    if (!op_.round.is_open && !op_.may_hide_round) {  // The failed round began in this step.
+      const auto asks = [this](const core::command& cmd) { return op_.opens_round(cmd); };
+      expect(std::ranges::none_of(op_.step.commands, asks),
              "a renewal fails without awaiting its replies");
     }
-    if (!op.is_open(core::verb::renew) || op.round.has_failed || op.round.has_timed_out) return;
-    const bool is_certain = (op.round.yes | op.round.pending()).size() < op.config.quorum &&
-                            !op.blocks_quorum(without_key | op.round.pending());
-    if (!is_certain && exempts(exemption::reconnect, op.round.saw_reconnect)) return;
+    if (!op_.is_open(core::verb::renew) || op_.round.has_failed || op_.round.has_timed_out) return;
+    const bool is_certain = (op_.round.yes | op_.round.pending()).size() < op_.config.quorum &&
+                            !op_.blocks_quorum(without_key | op_.round.pending());
+    if (!is_certain && exempts(exemption::reconnect, op_.round.saw_reconnect)) return;
     expect(is_certain, "a renewal fails before its outcome is certain");
   }
 
@@ -106,13 +107,13 @@ struct stop_signal_checker final : rule_checker {
   void on_input() override {
     expect_not_overdue(due,
                        has_fired ? "a lease outlives its validity" : "the stop signal is late");
-    if (op.step.told == core::event::lost) expect(op.is_held, "a lease is lost after its end");
-    if (op.step.told != core::event::expiring) return;
-    expect(!std::exchange(has_fired, true) && op.now >= op.signal_at(),
+    if (op_.step.told == core::event::lost) expect(op_.is_held, "a lease is lost after its end");
+    if (op_.step.told != core::event::expiring) return;
+    expect(!std::exchange(has_fired, true) && op_.now >= op_.signal_at(),
            "the stop signal fires early, or twice");
   }
   void on_done() override {
-    due = !op.is_held ? no_time : has_fired ? op.valid_until : op.signal_at();
+    due = !op_.is_held ? no_time : has_fired ? op_.valid_until : op_.signal_at();
   }
 
   ns due = no_time;  // When the holder must next be told.
@@ -126,37 +127,37 @@ struct refill_checker final : rule_checker {
 
   void on_input() override {
     expect_not_overdue(due, "a node that lacks the key is not refilled");
-    const core::reply* const r = op.step.input.reply;
-    if (op.step.told == core::event::acquired || op.step.told == core::event::renewed) {
+    const core::reply* const r = op_.step.input.reply;
+    if (op_.step.told == core::event::acquired || op_.step.told == core::event::renewed) {
       refilled = failed = {};
-      said_yes = op.round.yes;
-      succeeded_at = op.now;
-    } else if (r != nullptr && r->to.what < core::verb::release && r->to.round >= op.success.id) {
+      said_yes = op_.round.yes;
+      succeeded_at = op_.now;
+    } else if (r != nullptr && r->to.what < core::verb::release && r->to.round >= op_.success.id) {
       if (r->answer == answer::yes) said_yes.insert(r->to.node);
       if (r->answer == answer::yes || r->to.what != core::verb::refill) return;
       failed.insert(r->to.node);
-      pause_ends = op.now + (op.now - succeeded_at) + 50 * ms;
+      pause_ends = op_.now + (op_.now - succeeded_at) + 50 * ms;
     }
   }
   void on_command(const core::command& cmd) override {
     if (cmd.what != core::verb::refill) return;
     refilled.insert(cmd.node);
     const ns ttl = length(cmd.ttl);
-    expect(op.now + ttl - drift(ttl) >= op.valid_until - us, "a refill ends before the lease");
-    const bool is_in_round = op.round.is_open && !op.round.has_failed;
-    if (is_in_round && exempts(exemption::reconnect, op.round.saw_reconnect)) return;
+    expect(op_.now + ttl - drift(ttl) >= op_.valid_until - us, "a refill ends before the lease");
+    const bool is_in_round = op_.round.is_open && !op_.round.has_failed;
+    if (is_in_round && exempts(exemption::reconnect, op_.round.saw_reconnect)) return;
     expect(!is_in_round, "a refill is sent during a round");
   }
   void on_done() override {
     due = no_time;
     has_had_key = has_had_key | said_yes;
-    if (!op.may_renew() || op.round.id != op.success.id || op.round.has_failed) return;
-    const core::node_set lacking = op.step.nodes.up - said_yes - op.owing;
+    if (!op_.may_renew() || op_.round.id != op_.success.id || op_.round.has_failed) return;
+    const core::node_set lacking = op_.step.nodes.up - said_yes - op_.owing;
     // N8 limits the repeated refills of a guarded node, and of one that has confirmed the key.
-    if (!((lacking & failed) - op.step.nodes.guarded - has_had_key).empty())
-      due = std::max(op.now, pause_ends);
-    if (!(lacking - refilled).empty()) due = op.now;
-    if (due != no_time && exempts(exemption::hidden_round, op.may_hide_round)) due = no_time;
+    if (!((lacking & failed) - op_.step.nodes.guarded - has_had_key).empty())
+      due = std::max(op_.now, pause_ends);
+    if (!(lacking - refilled).empty()) due = op_.now;
+    if (due != no_time && exempts(exemption::hidden_round, op_.may_hide_round)) due = no_time;
   }
 
   // Since the latest success: the nodes that got a refill, failed one, or confirmed the key.

@@ -12,24 +12,24 @@ struct decision_checker final : rule_checker {
   explicit decision_checker(const context& c) : rule_checker(c, check::decision, "G4") {}
 
   void on_input() override {
-    if (!op.is_open(core::verb::acquire) || op.step.told == core::event::acquired) return;
-    const bool has_quorum = op.round.yes.size() >= op.config.quorum;
-    if (op.input_is(input_kind::cancel)) {
-      expect(op.step.told == core::event::gave_up, "an attempt outlives its cancellation");
-    } else if (!op.attempt_fails()) {
+    if (!op_.is_open(core::verb::acquire) || op_.step.told == core::event::acquired) return;
+    const bool has_quorum = op_.round.yes.size() >= op_.config.quorum;
+    if (op_.input_is(input_kind::cancel)) {
+      expect(op_.step.told == core::event::gave_up, "an attempt outlives its cancellation");
+    } else if (!op_.attempt_fails()) {
       if (has_quorum && exempts(exemption::fence_raises, may_raise())) return;
       expect(!has_quorum, "an attempt goes on after a quorum has said yes");
-    } else if (!op.round.has_timed_out && !has_quorum) {  // G3 and G8 can reject a quorum.
-      expect((op.round.yes | op.round.pending()).size() < op.config.quorum,
+    } else if (!op_.round.has_timed_out && !has_quorum) {  // G3 and G8 can reject a quorum.
+      expect((op_.round.yes | op_.round.pending()).size() < op_.config.quorum,
              "an attempt fails while a quorum is possible");
     }
   }
 
   // True if a yes may still need a raise: one is under way, or its node is not connected (F2).
   [[nodiscard]] bool may_raise() const {
-    core::node_set raised = op.owing;
-    for (const core::command& cmd : op.step.commands) raised.insert(cmd.node);
-    return op.config.fenced && !(op.round.yes - (op.step.nodes.reachable() - raised)).empty();
+    core::node_set raised = op_.owing;
+    for (const core::command& cmd : op_.step.commands) raised.insert(cmd.node);
+    return op_.config.fenced && !(op_.round.yes - (op_.step.nodes.reachable() - raised)).empty();
   }
 };
 
@@ -39,9 +39,9 @@ struct early_timeout_checker final : rule_checker {
 
   void on_input() override {
     // The number of a timer is the time up to which the client claims to have read all replies.
-    if (!op.input_is(input_kind::on_timer) || std::cmp_less_equal(op.step.input.number, op.now))
+    if (!op_.input_is(input_kind::on_timer) || std::cmp_less_equal(op_.step.input.number, op_.now))
       return;
-    expect((op.round.yes | op.round.no).size() >= op.config.quorum,
+    expect((op_.round.yes | op_.round.no).size() >= op_.config.quorum,
            "a round times out early although no quorum has replied");
   }
 };
@@ -53,27 +53,27 @@ struct split_vote_checker final : rule_checker {
   explicit split_vote_checker(const context& c) : rule_checker(c, check::split_vote, "G7") {}
 
   void on_input() override {
-    if (op.config.wait.count() != 0) return;
-    if (op.input_is(input_kind::acquire)) retries_until = op.now + 3 * op.timeout();
-    if (const core::reply* const r = op.reply_to(core::verb::acquire)) {
+    if (op_.config.wait.count() != 0) return;
+    if (op_.input_is(input_kind::acquire)) retries_until = op_.now + 3 * op_.timeout();
+    if (const core::reply* const r = op_.reply_to(core::verb::acquire)) {
       has_won_vote = has_won_vote || r->answer == answer::yes;
-      if (r->to.attempt == op.attempt && op.round.no.contains(r->to.node))
+      if (r->to.attempt == op_.attempt && op_.round.no.contains(r->to.node))
         rivals.push_back(r->holder);
     }
-    if (op.attempt_fails() && op.blocks_quorum(op.round.no)) {
+    if (op_.attempt_fails() && op_.blocks_quorum(op_.round.no)) {
       ++refusals;
       was_refused = true;
       was_split = !has_seen_holder();
     }
-    if (op.step.told != core::event::gave_up || op.step.error != errc::held_by_other) return;
-    const std::size_t limit = op.config.max_attempts != 0 ? op.config.max_attempts : tries_max;
-    const bool may_retry = op.now < retries_until && op.attempt < std::min(limit, tries_max);
-    expect(!may_retry || op.round.yes.empty() || has_seen_holder(), "a split vote is not retried");
+    if (op_.step.told != core::event::gave_up || op_.step.error != errc::held_by_other) return;
+    const std::size_t limit = op_.config.max_attempts != 0 ? op_.config.max_attempts : tries_max;
+    const bool may_retry = op_.now < retries_until && op_.attempt < std::min(limit, tries_max);
+    expect(!may_retry || op_.round.yes.empty() || has_seen_holder(), "a split vote is not retried");
   }
   void on_command(const core::command& cmd) override {
-    if (!op.opens_round(cmd) || cmd.what != core::verb::acquire) return;
+    if (!op_.opens_round(cmd) || cmd.what != core::verb::acquire) return;
     // After a refusal, a semaphore may always ask for another permit (E7).
-    if (std::exchange(was_refused, false) && op.config.permits == 0) {
+    if (std::exchange(was_refused, false) && op_.config.permits == 0) {
       expect(has_won_vote && was_split, "a refusal is retried although the vote was not split");
       expect(refusals < tries_max, "a split vote is retried too often");
     }
@@ -82,7 +82,7 @@ struct split_vote_checker final : rule_checker {
 
   [[nodiscard]] bool has_seen_holder() const {
     return std::ranges::any_of(rivals, [this](core::holder_id one) {
-      return std::cmp_greater_equal(std::ranges::count(rivals, one), op.config.quorum);
+      return std::cmp_greater_equal(std::ranges::count(rivals, one), op_.config.quorum);
     });
   }
 
@@ -101,14 +101,14 @@ struct release_result_checker final : rule_checker {
       : rule_checker(c, check::release_result, "R4") {}
 
   void on_input() override {
-    const bool is_released = op.step.told == core::event::released;
-    if (!is_released && op.step.told != core::event::unconfirmed) return;
+    const bool is_released = op_.step.told == core::event::released;
+    if (!is_released && op_.step.told != core::event::unconfirmed) return;
     // The reply to a resent release may come after its node has been counted as a fault.
-    const core::node_set yes = is_released ? op.round.yes : op.round.yes - op.round.resent;
-    expect(is_released == (op.round.is_open && yes.size() >= op.config.quorum),
+    const core::node_set yes = is_released ? op_.round.yes : op_.round.yes - op_.round.resent;
+    expect(is_released == (op_.round.is_open && yes.size() >= op_.config.quorum),
            "the result of a release contradicts its replies");
-    if (!is_released || op.round.what != core::verb::renew) return;
-    expect(op.round.pending().empty() || op.round.has_timed_out,
+    if (!is_released || op_.round.what != core::verb::renew) return;
+    expect(op_.round.pending().empty() || op_.round.has_timed_out,
            "a last extension does not wait for a slow node");
   }
 };

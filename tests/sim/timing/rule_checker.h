@@ -21,7 +21,7 @@ class rule_checker {
   };
 
   rule_checker(const context& c, check name, const char* rule) noexcept
-      : op(c.op), run_(c.run), host_(c.host), name_(name), rule_(rule) {}
+      : op_(c.op), run_(c.run), host_(c.host), name_(name), rule_(rule) {}
   virtual ~rule_checker() = default;
 
   // In on_input(), the record has the step's input but none of its outputs. In on_command(), it
@@ -55,7 +55,7 @@ class rule_checker {
     expect(!is_late, violation);
   }
 
-  const operation_record& op;
+  const operation_record& op_;
 
  private:
   run_state& run_;
