@@ -355,18 +355,26 @@ class a_waiter_for_a_free_lock : public quiet_world {
 
 TEST_F(a_waiter_for_a_free_lock, may_pause_for_an_eighth_of_its_time_behind_one_holder) {  // W6
   pass(8'000 * ms);
-  checker_.on_join_reply(operations_.back(), answer::refused);
+  checker_.on_join_reply(operations_.back(), {.to = {}, .answer = answer::refused});
+  expect_an_excuse_for(1'000 * ms - poll, exemption::idle_pause);
+}
+
+TEST_F(a_waiter_for_a_free_lock, keeps_its_pause_whatever_another_queue_replies) {  // W6, W10
+  pass(8'000 * ms);
+  checker_.on_join_reply(operations_.back(), {.to = {}, .answer = answer::refused});
+  const core::command elsewhere{.queue = core::queueing::join_if_waiters};
+  checker_.on_join_reply(operations_.back(), {.to = elsewhere, .answer = answer::absent});
   expect_an_excuse_for(1'000 * ms - poll, exemption::idle_pause);
 }
 
 TEST_F(a_waiter_for_a_free_lock, may_never_pause_for_more_than_two_seconds) {  // W6
   pass(80'000 * ms);
-  checker_.on_join_reply(operations_.back(), answer::refused);
+  checker_.on_join_reply(operations_.back(), {.to = {}, .answer = answer::refused});
   expect_an_excuse_for(2'000 * ms - poll, exemption::idle_pause);
 }
 
 TEST_F(a_waiter_for_a_free_lock, may_pause_for_a_node_timeout_after_a_failed_join) {  // W6
-  checker_.on_join_reply(operations_.back(), answer::error);
+  checker_.on_join_reply(operations_.back(), {.to = {}, .answer = answer::error});
   expect_an_excuse_for(config_.node_timeout.count() - poll, exemption::failed_join);
 }
 

@@ -30,8 +30,10 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
 
 // Records how long the waiter may now pause (W6). After 2 s behind one holder, that is an eighth of
 // that time, and at most 2 s. After a failed join, it is up to a node timeout, as for a missing
-// reply.
-void liveness_checker::on_join_reply(traced_operation& c, answer a) const {
+// reply. Asking another node for its waiters (W10) neither starts nor ends a pause.
+void liveness_checker::on_join_reply(traced_operation& c, const core::reply& r) const {
+  if (r.to.queue == core::queueing::join_if_waiters) return;
+  const answer a = r.answer;
   constexpr ns idle = 2'000 * ms;
   const ns same_holder = run_.now() - std::max(c.asked, granted_at_.at(c.key));
   const ns pause = a == answer::error                            ? c.config().node_timeout.count()

@@ -14,7 +14,7 @@ class liveness_checker {
       : run_(run), layout_(nodes), servers_(nodes.servers()), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
-  void on_join_reply(traced_operation& c, answer a) const;
+  void on_join_reply(traced_operation& c, const core::reply& r) const;
   // Call after each input of the operation, while `c.was` is still its state before that input.
   void on_input(const traced_operation& c, core::event told);
   // Call before virtual time advances.

@@ -245,7 +245,7 @@ void traced_platform::note_input(traced_operation& c, const client::operation_in
 void traced_platform::on_reply(traced_operation& c, const core::reply& r) {
   const core::node_set guarded = c.op.scheduler().nodes().guarded;
   run_.seen.saw(r.to.what, r.answer);
-  if (r.to.what == core::verb::join) checkers_.liveness.on_join_reply(c, r.answer);
+  if (r.to.what == core::verb::join) checkers_.liveness.on_join_reply(c, r);
   if (r.would_deadlock) run_.seen.saw(sharing::deadlock);
   if (r.answer == answer::guarded) run_.seen.saw(watched::voided);
   if (r.answer != answer::yes) return;
