@@ -107,8 +107,8 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   ask(out, {"INFO", "server"}, &handshake::on_server);
   ask(out, {"INFO", "replication"}, &handshake::on_replication);
   ask(out, {"INFO", "memory"}, &handshake::on_memory);
-  if (to.topology == topology::cluster) {
-    ask(out, {"CLUSTER", "MYID"}, &handshake::on_node_id);
+  if (to.topology == topology::cluster) ask(out, {"CLUSTER", "MYID"}, &handshake::on_node_id);
+  if (to.topology != topology::standalone) {
     marker_key_ = marker_key(s.tag);
     ask(out, {"GET", marker_key_}, &handshake::on_marker);
   }
@@ -235,7 +235,8 @@ void handshake::on_node_id(const redisReply& reply, core::time_point /*now*/) {
 }
 
 // A cluster's master has dozens of markers. Trying one first keeps a user without the right to them
-// from filling the ACL log. Such a user can never vote, but can still inspect locks.
+// from filling the ACL log. Such a user can never vote, so no master may seem to be up for it,
+// unless it only inspects locks.
 void handshake::on_marker(const redisReply& reply, core::time_point /*now*/) {
   if (!is_denied(reply) || is_redirection(reply)) return;
   server_.marker_denial = text_of(reply);

@@ -143,7 +143,7 @@ class handshake {
   bool was_replica_ = false;
   bool checks_record_ = false;  // True if the restart guard is on.
   bool writes_record_ = false;
-  std::string marker_key_;  // In a cluster: the marker that on_marker() is about.
+  std::string marker_key_;  // The marker that on_marker() is about.
   std::string record_;      // The promotion record as it was read; empty if there is none.
 };
 

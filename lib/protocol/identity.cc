@@ -147,9 +147,11 @@ std::optional<connect_error> identity::objection(const endpoint& to) const {
     return wrong_kind(*this, to);
   }
   if (role == "slave" || role == "replica") {
-    return connect_error{
-        "it is a replica of " + master + (is_standalone ? ": name the master itself" : ""),
-        answer::replica};
+    return connect_error{"it is a replica of " + master +
+                             (is_standalone ? ": name the master itself, but if that is listed "
+                                              "too, restart this server empty and without replicaof"
+                                            : ""),
+                         answer::replica};
   }
   if (!role.empty() && role != "master") {
     return connect_error{"its role is " + role + ": a node must be a master", answer::replica};

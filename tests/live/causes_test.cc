@@ -147,6 +147,45 @@ TEST(a_user_of_some_resources, keeps_its_votes_until_it_loses_all_keys) {
   }));
 }
 
+TEST(a_user_of_some_resources, has_no_votes_while_a_resource_that_worked_is_denied) {
+  masters nodes(1);
+  lock_manager locks(nodes.options());
+  EXPECT_TRUE(succeeded(must(locks.acquire("r", {.wait = patience})).release()));
+  nodes[0].require({"ACL", "SETUSER", "default", "resetkeys", "~redlock-queue:*"});
+  EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("r")));
+  EXPECT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::denied; }));
+  nodes[0].require({"ACL", "SETUSER", "default", "~redlock:r"});
+  EXPECT_TRUE(all_up(locks));
+}
+
+TEST(a_denied_release, is_named_to_the_next_acquire_until_a_release_works) {
+  masters nodes(1);
+  connected_manager locks(nodes.options());
+  const auto refusal = [&] { return must_fail(errc::held_by_other, locks.acquire("r")).message(); };
+  nodes[0].require({"ACL", "SETUSER", "default", "-del"});
+  EXPECT_FALSE(must(locks.acquire("r", {.ttl = 60s})).release());
+  EXPECT_TRUE(has_text(refusal(), "releases are denied"));
+  nodes[0].require({"ACL", "SETUSER", "default", "+del"});
+  EXPECT_TRUE(succeeded(must(locks.acquire("s")).release()));
+  EXPECT_FALSE(has_text(refusal(), "releases are denied"));
+}
+
+TEST(a_master_of_a_group, that_denies_its_marker_is_not_reported_as_up_in_between) {
+  sentinel_group group({.replicas = 0});
+  group.skip_guard();
+  group.master()->require({"ACL", "SETUSER", "app", "on", ">pw", "~*", "&*", "+@all"});
+  options o = options_for({group.uri()});
+  o.nodes[0].username = "app";
+  o.nodes[0].password = "pw";
+  lock_manager locks(o);
+  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
+  const std::uint64_t connects = locks.nodes()[0].connects;
+  group.master()->require({"ACL", "SETUSER", "app", "-get"});
+  const std::size_t logins = group.master()->calls("auth");
+  EXPECT_TRUE(eventually([&] { return group.master()->calls("auth") >= logins + 3; }));
+  EXPECT_EQ(locks.nodes()[0].connects, connects);
+}
+
 TEST(a_server_with_paused_writes, is_named_to_running_and_to_new_clients) {
   masters nodes(1);
   options o = nodes.options();

@@ -140,12 +140,14 @@ TEST(nodes, says_what_a_user_that_only_reads_cannot_see) {
   EXPECT_FALSE(tool(uri, "nodes --require all").says("Only reads were tried"));
 }
 
-TEST(nodes_with_require, names_a_node_that_denies_locks_or_their_release) {
+TEST(nodes_with_require, names_a_node_that_denies_an_acquire_a_renewal_or_a_release) {
   masters nodes(1, durable());
   const std::string one = list_of(nodes, "A");
   nodes[0].require({"ACL", "SETUSER", "default", "-del"});
   EXPECT_TRUE(tool(one, "nodes --require all").is(0, {"releases no lock", "redlock doctor"}));
-  nodes[0].require({"ACL", "SETUSER", "default", "+del", "-set"});
+  nodes[0].require({"ACL", "SETUSER", "default", "+del", "-pexpire"});
+  EXPECT_TRUE(tool(one, "nodes --require all").is(0, {"renews no lock", "redlock doctor"}));
+  nodes[0].require({"ACL", "SETUSER", "default", "+pexpire", "-set"});
   EXPECT_TRUE(tool(one, "nodes --require all").is(69, {"grants no lock", "redlock doctor"}));
 }
 

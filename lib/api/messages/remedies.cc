@@ -114,6 +114,8 @@ std::string_view label_of(answer a, const answer_cause& cause) noexcept {
 
 // The trouble of an unconfirmed master is that of its witnesses.
 std::string remedy_for(errc code, answer a, const answer_cause& cause) {
+  if (cause.ownership == owner_guard::unconfirmed && cause.trouble == node_trouble::lost_master)
+    return "wait for the failover of, or restore the witnesses of,";
   const bool is_exact = cause.trouble != node_trouble::unknown;
   std::string text((is_exact ? advice_for(cause.trouble, a) : advice_for(code, a, cause)).remedy);
   return cause.ownership == owner_guard::unconfirmed ? text + " the witnesses of" : text;

@@ -181,6 +181,12 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     }
     if (absent || a == answer::error) name_trouble(one, lane[n]);
   }
+  for (const core::node_id n : b.no()) {
+    if (code == errc::held_by_other && lane[n].denies_releases())
+      detail =
+          "this client's releases are denied, so its locks last their whole TTL: complete the "
+          "user's ACL";
+  }
   if (was_stalled) detail = "it was queued behind other acquires";
   if ((code == errc::held_by_other || code == errc::no_quorum) && names_any(lost, b.no())) {
     detail = "a lost lease of this lock_manager still keeps its keys: release or destroy it first";

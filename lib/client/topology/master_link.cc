@@ -396,9 +396,13 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
     last_error_ = r.text;
     writes_.on_error(r.text);  // on_reply() does not see the errors inside a batch
     if (r.answer == answer::denied && to.command.what == core::verb::acquire) writes_.on_denied();
-  } else if (!writes_.refusal().empty() && r.answer == answer::yes &&
-             to.command.what == core::verb::acquire) {
-    writes_.on_granted();
+    if (r.answer == answer::denied && to.command.what == core::verb::release)
+      denies_releases_ = true;
+  } else if (r.answer == answer::yes && to.command.what == core::verb::release) {
+    denies_releases_ = false;
+  } else if (r.answer == answer::yes && to.command.what == core::verb::acquire &&
+             writes_.awaits_grant()) {
+    writes_.on_granted(to.from->changed_key());
   }
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
   // Reset the back-off here and not after the handshake, since a server can accept a handshake and

@@ -104,6 +104,8 @@ class master_link final : private connector::listener,
   [[nodiscard]] bool refuses_writes() const noexcept {
     return is_up_ && !writes_.refusal().empty();
   }
+  // True if the server has denied a release, and confirmed none since. Only reports may use this.
+  [[nodiscard]] bool denies_releases() const noexcept { return denies_releases_; }
   // True until the link's very first handshake has succeeded or failed.
   [[nodiscard]] bool is_connecting() const noexcept {
     return servers_.state(id_) == core::server_state::connecting;
@@ -246,6 +248,7 @@ class master_link final : private connector::listener,
   std::vector<core::voter_id> voters_;
   std::string name_ = listed().name();
   std::string last_error_;
+  bool denies_releases_ = false;
   protocol::node_trouble trouble_ = protocol::node_trouble::unknown;
   queue_support queues_;
   bool is_up_ = false;

@@ -219,9 +219,9 @@ std::string_view replicated::marker_error(core::voter_id id) const noexcept {
 
 protocol::node_trouble replicated::trouble(core::voter_id id, owner_guard why) const {
   if (why == owner_guard::unmarked) return protocol::trouble_of(marker_error(id));
-  const bool lacks_witnesses =
-      why == owner_guard::unconfirmed && !voters_[id].guard.owner().is_disputed;
-  return lacks_witnesses ? witnesses_.failures().trouble : protocol::node_trouble::unknown;
+  if (why != owner_guard::unconfirmed) return protocol::node_trouble::unknown;
+  return voters_[id].guard.owner().is_disputed ? protocol::node_trouble::lost_master
+                                               : witnesses_.failures().trouble;
 }
 
 std::string replicated::explain(core::voter_id id, const core::guard::status& status) const {

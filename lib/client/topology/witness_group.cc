@@ -207,6 +207,8 @@ protocol::connect_error witness_group::failures() const {
   for (const auto& s : links_) {
     if (!s->leads_failover()) continue;
     reasons.push_back(s->name() + " leads a failover, and names no master until that is over");
+    if (result.trouble == protocol::node_trouble::unknown)
+      result.trouble = protocol::node_trouble::lost_master;
   }
   while (!failed.empty()) reasons.push_back(take_same_failures(failed));
   result.message.clear();

@@ -7,6 +7,7 @@
 #include "protocol/errors.h"
 #include "protocol/reader.h"
 #include "protocol/stored_format.h"
+#include "protocol/wire.h"
 
 namespace redlock::client {
 
@@ -18,7 +19,7 @@ void write_check::on_set_up() {
 
 void write_check::check(std::string_view tag) {
   tag_ = tag;
-  has_recovered_ = false;
+  has_recovered_ = has_sample_ = false;
   const bool has_refused = std::exchange(has_refused_, false);
   if (std::exchange(has_denied_, false) || lacks_rights())
     return pipeline_.enqueue({.plain = this, .step = script_probe});
@@ -40,7 +41,10 @@ void write_check::on_error(std::string_view text) {
   if (!has_recovered_) set_refusal(protocol::plain_error(text));
 }
 
-void write_check::on_granted() {
+void write_check::on_granted(std::string_view key) {
+  granted_key_ = key;
+  has_sample_ = true;
+  if (refusal_.empty()) return;
   has_recovered_ = true;
   set_refusal({});
 }
@@ -56,8 +60,12 @@ void write_check::write(const request& r, core::time_point now) noexcept {
     const std::string lock = settings_.key_prefix + std::string(tag_) + probe_name_;
     const std::string key = server_.allows_queues ? protocol::queue_key(lock) : lock;
     if (r.step == script_probe) {
-      protocol::append_command(pipeline_.out(),
-                               {"EVAL", "return redis.call('SET', KEYS[1], '', 'XX')", "1", key});
+      std::string worked = key;
+      if (!granted_key_.empty())
+        protocol::assign_tagged(worked, granted_key_, settings_.key_prefix.size(), tag_);
+      protocol::append_command(
+          pipeline_.out(),
+          {"EVAL", "return redis.call('SET', KEYS[1], '', 'XX')", "2", key, worked});
     } else {
       protocol::append_command(pipeline_.out(), {"SET", key, "", "XX"});
     }

@@ -17,7 +17,7 @@ namespace redlock::client {
 // after one health check without an error, unless INFO still shows it.
 //
 // A denied acquire is not yet a refusal, since an ACL may limit a user to some resources. It causes
-// a probe in a script, on a key that every user may write.
+// a probe in a script, which writes a key that every user may write, and names one that has worked.
 //
 // Thread safety: the loop thread.
 class write_check final : private query {
@@ -34,8 +34,10 @@ class write_check final : private query {
   void on_error(std::string_view text);
   // The server has denied an acquire.
   void on_denied() noexcept { has_denied_ = true; }
-  // The server has said yes to an acquire.
-  void on_granted();
+  // True if the next granted acquire must be passed to on_granted(). Most need not be.
+  [[nodiscard]] bool awaits_grant() const noexcept { return !has_sample_ || !refusal_.empty(); }
+  // The server has said yes to an acquire of this key.
+  void on_granted(std::string_view key);
 
   // The reason why the server refuses writes; empty if it is not known to.
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
@@ -59,9 +61,11 @@ class write_check final : private query {
   std::string refusal_;
   // The random part of the probe's key. It is drawn once, so that the ACL log gets one entry.
   std::string probe_name_;
+  std::string granted_key_;  // A sample of the keys that the server has granted; empty if none.
   // True once this connection was denied the probe or PING. Asking again would fill the ACL log.
   bool is_denied_ = false;
-  // These three describe the time since the last health check.
+  // These describe the time since the last health check.
+  bool has_sample_ = false;
   bool has_denied_ = false;
   bool has_refused_ = false;
   bool has_recovered_ = false;

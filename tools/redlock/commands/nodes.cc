@@ -167,11 +167,8 @@ int nodes(const nodes_request& r) {
   print(r.json ? as_json(seen) : as_table(seen, r.nodes));
   const std::size_t able = voters(seen.nodes);
   for (const std::string& warning : seen.change.warnings) warn(warning);
-  const auto keeps_locks = [](const node_status& n) {
-    return n.last_error.starts_with(denied_release_text);
-  };
-  if (std::ranges::any_of(seen.nodes, keeps_locks)) {
-    warn("warning: a node denies releases, so locks last their whole TTL: see `redlock doctor`");
+  if (std::ranges::any_of(seen.nodes, denies_upkeep)) {
+    warn("warning: a node denies renewals or releases; `redlock doctor` names what the user lacks");
   }
   if (!seen.change.unfinished.empty()) {
     throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change.unfinished);

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <functional>
 #include <random>
+#include <string_view>
 #include <thread>
 
 #include "diagnostics/each_node.h"
@@ -87,11 +88,13 @@ std::string scratch_resource_on(const voting_server& server) {
   return {};
 }
 
-void try_release(lease& scratch, node_votes& n) {
-  const result<void> released = scratch.release();
-  if (released || released.error().nodes().empty()) return;
-  const node_answer& said = released.error().nodes()[0];
-  if (said.answer == answer::denied) n.last_error = std::string(denied_release_text) + said.text;
+constexpr std::string_view denied_renewal = "renews no lock: ";
+constexpr std::string_view denied_release = "releases no lock: ";
+
+void note_denial(const result<void>& outcome, std::string_view what, node_votes& n) {
+  if (outcome || outcome.error().nodes().empty()) return;
+  const node_answer& said = outcome.error().nodes()[0];
+  if (said.answer == answer::denied) n.last_error = std::string(what) + said.text;
 }
 
 // Marks the servers of this entry that should vote, but refuse a lock.
@@ -109,7 +112,8 @@ void try_entry(const options& all, const vote_map& map, std::size_t entry,
     if (!locks) static_cast<void>(settled_nodes(locks.emplace(o), setup_limit(o)));
     result<lease> taken = take_scratch_lock(*locks, o, resource);
     if (taken) {
-      try_release(*taken, n);
+      note_denial(taken->renew(), denied_renewal, n);
+      note_denial(taken->release(), denied_release, n);
       continue;
     }
     const failure& why = taken.error();
@@ -132,6 +136,10 @@ std::vector<node_votes> with_trials(std::vector<node_votes> all, const options& 
 // assumed to be one for monitoring.
 bool may_lack_rights(const options& o) {
   return std::ranges::any_of(o.nodes, [](const endpoint& e) { return !e.username.empty(); });
+}
+
+bool denies_upkeep(const node_status& n) {
+  return n.last_error.starts_with(denied_renewal) || n.last_error.starts_with(denied_release);
 }
 
 std::unique_ptr<lock_manager> start_reader(const options& o) {

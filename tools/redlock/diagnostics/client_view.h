@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "diagnostics/vote_map.h"
@@ -15,8 +14,8 @@
 
 namespace redlock::tool {
 
-// The start of last_error for a node that has granted a scratch lock, but denied its release.
-inline constexpr std::string_view denied_release_text = "releases no lock: ";
+// True if try_each_node() got a lock from this node, but was denied its renewal or release.
+[[nodiscard]] bool denies_upkeep(const node_status& n);
 
 // True if the URIs name a user, for which look_at_nodes() only reads.
 [[nodiscard]] bool may_lack_rights(const options& o);
