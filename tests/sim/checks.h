@@ -142,8 +142,8 @@ enum class exemption : std::uint8_t {
   overload,        // Under overload, a call waits as long as the nodes reply (A1, A2).
   // These excuse one case of a safety check.
   several_servers,  // Several servers set the key, so the one that voted is unknown.
-  // The round had more votes than a quorum. It is judged, but its votes are not recorded for later
-  // rounds, since it is unknown which of them counted.
+  // The round had more yes votes than a quorum, so it is unknown which of them the client counted.
+  // The round itself is judged. Only the comparison of later rounds with its votes is skipped.
   surplus_votes,
   restarted_twin,       // One server voted under two addresses, before and after a restart (D1).
   unverified_adoption,  // An adoption may count an unverified node that restarted (T3).
@@ -153,10 +153,10 @@ enum class exemption : std::uint8_t {
   handed_token,         // The token was detached, so another operation may use its keys.
   forgotten_releases,   // More than max_locks operations had ended, and the node was down (R2).
   closed_unfinished,    // The manager was closed before the node had confirmed the release.
-  delayed_command,      // A pause or an aimed fault held the node's command back for a TTL (R2).
+  delayed_command,      // A pause or the knob `aimed` delayed a command for a whole TTL (R2).
   // These excuse one case of a timing check.
   paused_client,       // A pause of the client explains the delay.
-  hidden_round,        // No node was free for a renewal, so one may be open without a command (R4).
+  hidden_round,        // All nodes owed a reply, so a renewal may be open but unsent (R4).
   hung_without_key,    // A hung node that has not confirmed the key gets no renewal (D5).
   guarded_renewal,     // A yes to a renewal does not count, since its node was guarded (N9).
   clock_step,          // A clock step has voided a vote that the lease may need (D4).
@@ -165,7 +165,7 @@ enum class exemption : std::uint8_t {
   late_start,          // The client was paused when the call was made (A5).
   late_renewal_write,  // A renewal was written late, and its timeout counts from then (A2).
   unwritten_renewal,   // A renewal is not written yet, so its timeout has not begun (A2).
-  refused_reentry,     // A free node refuses an attempt that only tries to re-enter (E6).
+  refused_reentry,     // An attempt that may only re-enter is refused if there is no key (E6).
   new_master,          // The client may not have connected to a new master yet (V8).
   fence_raises,        // A raise of the fence is under way, or may add a round trip (F2).
   holding_owner,       // An owner that holds the lock re-enters ahead of the waiters (E6).

@@ -169,7 +169,8 @@ renewal_delay contract_checker::delay_of(const public_call& call) const {
 // ---- Successes ----
 
 nanoseconds contract_checker::validity_of(nanoseconds ttl) const noexcept {
-  // The library rounds the TTL up, and a capped one down, to whole milliseconds.
+  // The library subtracts 2 ms beside the drift. The third allows for its rounding of the TTL to
+  // whole milliseconds.
   return ttl - std::chrono::ceil<nanoseconds>(ttl * options_.drift_factor) - nanoseconds{3 * ms};
 }
 
@@ -333,8 +334,9 @@ bool contract_checker::is_true(const public_call& call, const failure& why) cons
       }
       return v.refused > spare || (v.refused > 0 && v.yes + v.refused >= v.quorum);
     case errc::no_quorum:
-      // There may be no votes at all if the wait ends while the manager first connects. Refusals
-      // count as faults in a renewal, which a set also needs before its grant (S2).
+      // There may be no votes at all if the wait ends while the manager first connects. In a
+      // renewal, refusals count as faults. That also applies to the acquire of a set, which renews
+      // its resources before the grant (S2).
       return v.yes + v.refused + v.faults == 0 ||
              v.faults + (acquires && !call.is_set ? 0 : v.refused) > spare;
     case errc::bad_configuration:
@@ -385,8 +387,9 @@ bool contract_checker::was_unreachable(const public_call& call, const path& over
   if (failed_at < 0) return false;
   // A paused client learns of a failure, and of its end, only when it resumes.
   if (std::max(failed_at, host_.resumes_at()) >= since) return true;
-  // A handshake's next step, if it has one, takes at most a connect_timeout.
   const bool needs_locks = std::ranges::any_of(over.links, &link::carries_locks);
+  // A connection counts as working one connect_timeout after its set-up, since the handshake may
+  // still load scripts until then.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
     return one->manager() == first.manager && one->is_open() &&
            one->carries_locks() == needs_locks &&

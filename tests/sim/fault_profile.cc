@@ -13,7 +13,7 @@
 namespace redlock::sim {
 namespace {
 
-// One name for a knob, here and in the struct.
+// Gives a knob the name of its field.
 #define REDLOCK_SIM_KNOB(field) \
   knob { #field, &fault_profile::field, fault_profile{}.field }
 
@@ -172,7 +172,7 @@ constexpr std::array all_knobs{
 static_assert(sizeof(fault_profile) == all_knobs.size() * sizeof(knob_value),
               "a field without a knob");
 
-// What keeps a queue from being served in order, or a node from answering in time.
+// The knobs that can disturb the order of a queue, or make a node's reply late.
 constexpr std::array faults{&fault_profile::hand_over,     &fault_profile::unfair,
                             &fault_profile::disagree,      &fault_profile::lose_wakeups,
                             &fault_profile::slow,          &fault_profile::cut,
@@ -257,7 +257,7 @@ void draw_faults(fault_profile& w, chance& c) {
   maybe(&fault_profile::clock_forward, 100);
 }
 
-// Old connections that fall silent, and new ones that cannot be made (D5).
+// Adds faults that silence existing connections, or prevent new ones (D5).
 void draw_connection_faults(fault_profile& w, chance& c) {
   if (w.fault_gap_ms == 0 || w.cut + w.stop_node + w.block + w.split == 0) return;
   for (knob_value* const weight : {&w.refuse, &w.fail_lookup, &w.lose_flows}) {
@@ -265,8 +265,8 @@ void draw_connection_faults(fault_profile& w, chance& c) {
   }
 }
 
-// Half of all worlds have guards, and half of those what guards are there for: restarts and steps
-// at a pace that lets them end.
+// Half of all worlds have guards. Half of those also have restarts and clock steps, far enough
+// apart for a guard to end in between.
 void draw_guards(fault_profile& w, chance& c) {
   if (c.of_1000(500)) return;
   w.restart_guard = c.of_1000(800) ? 1 : 0;
@@ -296,8 +296,8 @@ void draw_guards(fault_profile& w, chance& c) {
   }
 }
 
-// Half of all worlds have queues, with more who wait in them; and in a few of those nothing goes
-// wrong at all, so that they must be served in order.
+// Half of all worlds have queues, and often more waiters. A few of those have no faults, so their
+// waiters must be served in order.
 void draw_queue(fault_profile& w, chance& c) {
   if (c.of_1000(500)) return;
   w.fair = 1;
@@ -321,7 +321,8 @@ void draw_queue(fault_profile& w, chance& c) {
   if (c.of_1000(300)) w.stale = 1;
 }
 
-// Short fenced holds of owners and readers, and commands that arrive several holders late.
+// Owners and readers hold fenced locks briefly. Some commands are so late that the lock has had
+// several holders meanwhile.
 void draw_late_refills(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 2, .claims = 20, .ttl_ms = 400, .wait_ms = -1, .hold_ms = 10};
   w.cancels = 30;
@@ -402,7 +403,7 @@ void draw_failovers(fault_profile& w, chance& c) {
   w.restart_client = 4;
 }
 
-// Slow attempts of a rival, and leases on a bare quorum, while nodes forget their votes (G8, N9).
+// Nodes lose keys while a rival's attempt is slow, and a lease has no key to spare (G8, N9).
 void draw_forgotten_votes(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 2, .claims = 4, .ttl_ms = 1'000, .wait_ms = -1, .renews = 1};
   w.node_timeout_ms = w.ttl_ms / 2;
@@ -417,7 +418,8 @@ void draw_forgotten_votes(fault_profile& w, chance& c) {
   w.aimed = 100;
 }
 
-// Tokens that are released while a node is away, and that another node brings back (T3).
+// A token is released while one node is down, and another node then restores an old copy of its
+// key. Nobody may adopt that token (T3).
 void draw_returning_tokens(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 3, .claims = 15, .ttl_ms = 3'000, .wait_ms = 50, .hold_ms = 60};
   w.stale_tokens = w.snapshots = 1'000;
@@ -432,7 +434,8 @@ void draw_returning_tokens(fault_profile& w, chance& c) {
   w.fair = c.of_1000(300) ? 1 : 0;
 }
 
-// Waiters of several kinds in each manager, which is slow to tell them that a connection broke.
+// Each manager has waiters for several kinds of lock, and takes several iterations of its loop to
+// tell them all that a connection broke.
 void draw_broken_leads(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 2, .claims = 12, .users = 6, .ttl_ms = 400, .wait_ms = -1};
   w.fair = w.watchers = 1;
@@ -446,7 +449,7 @@ void draw_broken_leads(fault_profile& w, chance& c) {
   w.cut = c.between(10, 40);
 }
 
-// Many more acquires at once than the windows take, from clients that may be paused.
+// Clients start far more acquires at once than fit into the send windows, and may be paused.
 void draw_burst(fault_profile& w, chance& c) {
   w = {.nodes = c.between(1, 5), .clients = c.between(1, 2), .ttl_ms = 3'000, .renews = 1};
   w.burst = 1;
@@ -668,7 +671,7 @@ fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {
     w.claims += 2;
   }
   draw_queue(w, c);
-  // Where a quorum can be without one of them, and all clients can find out.
+  // List one server twice only if the other nodes are a quorum, and INFO reveals the duplicate.
   if (w.nodes >= 3 && w.unanimous == 0 && w.no_info == 0 && c.of_1000(200)) w.twins = 1;
   if (c.of_1000(300)) {
     w.fenced = 1;
@@ -691,7 +694,7 @@ fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {
   if (c.of_1000(40)) draw_contention(w, c);
   if (c.of_1000(10)) draw_broken_leads(w, c);
   if (c.of_1000(30)) draw_burst(w, c);
-  c.next();  // unused, but tests and mutants depend on the draws that follow
+  c.next();  // Unused. Removing it would give each seed another world than tests expect.
   if (w.contended + w.burst == 0 && !w.is_orderly()) {
     if (c.of_1000(400)) w.suspicion_ms = std::max<knob_value>(w.node_timeout_ms / 10, 5);
     if (c.of_1000(200)) w.short_waits = 400;
@@ -720,7 +723,7 @@ fault_profile fault_profile::fitted_to_topology() const noexcept {
   if (deployment() == whole_cluster) w.rollouts = 0;  // it must be the only entry
   w.durable = 0;                                      // the library refuses it
   w.no_info = w.deny_queues = 0;                      // these permissions are mandatory
-  w.disagree = 0;         // markers need all clients to see the same run IDs
+  w.disagree = 0;         // It alters run IDs, but markers need all clients to see the same.
   w.erase_promotion = 0;  // markers replace D7
   return w;
 }

@@ -1,9 +1,12 @@
-// fault_profile: what kind of world it is. Which faults exist in it, and how strong they are, is
-// itself drawn from the seed, so that worlds differ in kind: a fault hides less where others are
-// absent.
+// fault_profile: the settings of one world. The seed decides which kinds of fault the world has,
+// and how strong they are. Each world has only some kinds, since one fault can hide another.
 //
-// Every field is a knob: an integer that has a name, and a value at which it does nothing. That is
-// enough to print a world, to take one from the command line, and to shrink one.
+// Every field is a knob: a named integer, with a default at which it does nothing. So a world can
+// be printed, given on the command line, and shrunk. Many knobs are of one of three kinds:
+//
+//   A switch is on if it is not 0.
+//   A per mille knob says in how many of 1000 cases something happens.
+//   A weight is a fault's share of all faults: its chance is its weight divided by their sum.
 
 #ifndef REDLOCK_TESTS_SIM_FAULT_PROFILE_H
 #define REDLOCK_TESTS_SIM_FAULT_PROFILE_H
@@ -34,184 +37,205 @@ enum class deployment_kind : std::uint8_t {
 };
 
 struct fault_profile {
-  knob_value covered = 0;  // it has only the faults that the promise lists (covered_worlds.h)
+  knob_value covered = 0;  // Switch: only faults that the promise lists (covered_worlds.h).
 
-  // What there is, and what is asked for.
+  // The clients, their options and their workload. A world has two resources.
   knob_value nodes = 1;
-  knob_value unanimous = 0;  // the quorum is all of them
+  knob_value unanimous = 0;  // Switch: the quorum is all nodes.
   knob_value clients = 1;
-  knob_value claims = 1;  // of each client
-  knob_value users = 1;   // of each client at once, in one line
+  knob_value claims = 1;  // The number of acquires that each client makes.
+  knob_value users = 1;   // The number of each client's threads.
   knob_value ttl_ms = 100;
   knob_value node_timeout_ms = 20;
-  knob_value wait_ms = 0;  // -1: for ever
-  knob_value attempts = 0;
-  knob_value policy = 0;
-  knob_value renews = 0;       // by itself, at a third of the ttl
-  knob_value max_hold_ms = 0;  // 0: none
+  knob_value wait_ms = 0;      // -1 means for ever.
+  knob_value attempts = 0;     // lock_options::max_attempts.
+  knob_value policy = 0;       // A retry_policy, by its number.
+  knob_value renews = 0;       // Switch: leases renew themselves after a third of the TTL.
+  knob_value max_hold_ms = 0;  // 0 means no limit.
   knob_value stop_margin_ms = 0;
   knob_value min_validity_ms = 1;
-  knob_value hand_over = 0;       // of 1000 acts on a lease: its token goes to another client
-  knob_value stale_tokens = 0;    // of 1000 released tokens, those that a client then adopts
-  knob_value short_ttl_ms = 0;    // 0: ttl_ms; of half the clients
-  knob_value max_ttl_ms = 0;      // that any client may ask for (D6); less than ttl_ms: that
-  knob_value hold_ms = 100;       // how long a user keeps it, at most, between two actions
-  knob_value cancels = 300;       // of 1000 actions during a wait; a third of that if it has no end
-  knob_value spread_us = 50'000;  // of the users' first acquires
-  knob_value odd_options = 0;     // of 1000 clients, for each of some rarely used options
-  knob_value extremes = 0;        // of 1000 options, those drawn from their whole range
-  knob_value short_waits = 0;     // of 1000 acquires, those with a wait of up to five node timeouts
-  knob_value burst = 0;           // without pauses, nothing may fail for want of a quorum
-  knob_value persistent = 0;      // users go on until the faults stop, and then need one more grant
-  knob_value rollouts = 0;        // changes of the node list
-  knob_value ttl_limit_ms = 0;    // not 0: the nodes' ttl_limit moves between this and ttl_ms (D11)
-  knob_value keeps_lost = 0;      // of 1000 acts on a lost lease, those that leave it as it is
+  knob_value hand_over = 0;     // Per mille of a holder's actions: it gives its token away.
+  knob_value stale_tokens = 0;  // Per mille of released tokens: a client tries to adopt it.
+  knob_value short_ttl_ms = 0;  // If not 0, half the clients use this in place of ttl_ms.
+  knob_value max_ttl_ms = 0;    // options::max_ttl (D6). ttl_ms takes its place if that is longer.
+  knob_value hold_ms = 100;     // The longest time between two actions of a holder.
+  // Per mille of a waiter's actions: it cancels. Endless waits use a third of this rate.
+  knob_value cancels = 300;
+  knob_value spread_us = 50'000;  // The users' first acquires are spread over this time.
+  knob_value odd_options = 0;     // Per mille of clients, for each of some rare options: it is set.
+  knob_value extremes = 0;        // Per mille of options: the value is drawn from the whole range.
+  knob_value short_waits = 0;     // Per mille of acquires: the wait is at most five node timeouts.
+  // Switch: no acquire may fail with no_quorum, unless clients can be paused.
+  knob_value burst = 0;
+  // Switch: users go on until the faults stop, and must then get one more grant.
+  knob_value persistent = 0;
+  knob_value rollouts = 0;  // The number of changes of the node list.
+  // If not 0, the nodes' ttl_limit changes between this and ttl_ms (D11).
+  knob_value ttl_limit_ms = 0;
+  knob_value keeps_lost = 0;  // Per mille of actions on a lost lease: the user does not release it.
 
-  // The library's internal limits, which small worlds reach only if they are small too.
-  knob_value attempt_limit_ms = 5'000;  // G8
-  knob_value watchers = 1'000;          // the slice of each kind of work in one iteration (A5)
-  knob_value window = 256;              // A2
-  knob_value suspicion_ms = 0;          // A6; 0: the node timeout counts as an explicit one
-  knob_value batch_items = 64;
-  knob_value unindexed = 8;  // holders in a hash without an index (E8)
+  // The library's internal limits. A small world reaches them only if they are small too.
+  knob_value attempt_limit_ms = 5'000;  // The longest time that an attempt may take (G8).
+  knob_value watchers = 1'000;  // The most work of each kind in one iteration of the loop (A5).
+  knob_value window = 256;      // The first size of a send window (A2).
+  // The least silence before a node is suspected (A6). 0 turns that rule off.
+  knob_value suspicion_ms = 0;
+  knob_value batch_items = 64;  // The most commands in one batch.
+  knob_value unindexed = 8;     // The most holders in a hash that has no index (E8).
 
   // The queue.
-  knob_value fair = 0;
-  knob_value contended = 0;  // no faults, and users that want the lock again at once
-  knob_value script_us = 0;  // not 0: a crowd of waiters, and servers that take so long for a call
-  knob_value wakeups = 0;    // waiters listen for them
-  knob_value unfair = 0;     // of 1000 clients, those that do not queue
-  knob_value disagree = 0;   // of 1000 clients, those that choose other leads
-  knob_value lose_wakeups = 0;  // of 1000
-  // For some seconds after all other faults have stopped:
-  knob_value sick = 0;   // of 1000 clients, those that reach the lead and no quorum
-  knob_value stale = 0;  // the lead has a key that nobody holds
+  knob_value fair = 0;       // Switch: options::fairness.
+  knob_value contended = 0;  // Switch: there are no faults, and users acquire again at once.
+  // If not 0, each script takes this long, and there are hundreds of waiters.
+  knob_value script_us = 0;
+  knob_value wakeups = 0;  // Switch: options::wakeups.
+  knob_value unfair = 0;   // Per mille of clients: it does not queue.
+  // Per mille of clients: it sees altered run IDs, and so may choose another lead.
+  knob_value disagree = 0;
+  knob_value lose_wakeups = 0;  // Per mille of wake-ups: it is lost.
+  // These two apply for some seconds after all other faults have stopped.
+  knob_value sick = 0;   // Per mille of clients: it reaches the lead, but no quorum.
+  knob_value stale = 0;  // Switch: the lead has a key that no client holds.
 
   // Sentinel and Cluster. See fitted_to_topology() for the knobs that they override.
-  knob_value deployments = 0;
+  knob_value deployments = 0;  // A deployment_kind, by its number.
   knob_value shards = 2;
   knob_value sentinels = 1;
-  knob_value one_name = 0;               // clients list one name for them (V10)
-  knob_value witness_window_ms = 3'000;  // V4
-  knob_value gossip_ms = 0;              // how late a server learns of a change, at most
-  knob_value failover_ms = 0;      // how long a promotion, a sync or a hello of Sentinels can take
-  knob_value short_lived = 0;      // clients that start a new lock_manager for each acquire
-  knob_value forced_failover = 0;  // weight: as `split`, but all clients reach both masters
-  knob_value split = 0;            // weight: a master is replaced, and lives on
-  knob_value paused_failover = 0;  // weight: a paused master is replaced, and resumes
-  knob_value migration = 0;        // weight: maintenance that loses no key
-  knob_value stale_name = 0;       // weight: a name leads to another member for a while
+  knob_value one_name = 0;               // Switch: clients list one name for all Sentinels (V10).
+  knob_value witness_window_ms = 3'000;  // The length of the witness window (V4).
+  knob_value gossip_ms = 0;              // The longest time before a server learns of a change.
+  // The longest time that a promotion, a replica's sync or a Sentinel's hello message takes.
+  knob_value failover_ms = 0;
+  knob_value short_lived = 0;  // The number of clients that start a new manager for each acquire.
+  knob_value forced_failover = 0;  // Weight: as `split`, but all clients reach both masters.
+  knob_value split = 0;            // Weight: a master is replaced, but keeps running.
+  knob_value paused_failover = 0;  // Weight: a paused master is replaced, and then resumes.
+  knob_value migration = 0;        // Weight: maintenance that loses no key, such as moving a slot.
+  knob_value stale_name = 0;       // Weight: a host name leads to another server for a while.
 
-  // The network. Delays are at most so long; the rest is cases per thousand messages.
-  knob_value delay_us = 0;
-  knob_value zone_us = 0;   // the fixed delay between two of the three zones, one way
-  knob_value far_us = 0;    // added to it for the first client
-  knob_value fragment = 0;  // writes and replies that are split
-  knob_value slow = 0;      // take slow_ms at most instead
+  // The network.
+  knob_value delay_us = 0;  // The longest random delay of a message.
+  knob_value zone_us = 0;   // The fixed one-way delay between two of the three zones.
+  knob_value far_us = 0;    // The first client's further one-way delay.
+  knob_value fragment = 0;  // Per mille of writes and replies: it arrives in pieces.
+  knob_value slow = 0;      // Per mille of messages: it is delayed by up to slow_ms instead.
   knob_value slow_ms = 0;
-  knob_value cut = 0;  // requests with which the connection breaks
-  // Executed requests with which the connection breaks. Four times as many batches end in an error.
+  knob_value cut = 0;  // Per mille of requests: the connection breaks as it is sent.
+  // Per mille of requests: the connection breaks after the server has run it. Batches end in an
+  // error at four times this rate.
   knob_value cut_reply = 0;
-  knob_value after_cut = 0;  // requests on a broken connection that are executed all the same, and
-  knob_value late_ms = 0;    // how late, at most: also behind what is sent on the next connection
-  knob_value fresh = 0;      // of 1000 connections, those whose first set-up is still under way
+  // Per mille of requests on a broken connection: the server still runs it.
+  knob_value after_cut = 0;
+  // The longest delay of such a request. Requests on the next connection can overtake it.
+  knob_value late_ms = 0;
+  // Per mille of first connections: it is still being set up when users begin.
+  knob_value fresh = 0;
 
-  // Faults that last for a while; `fault_gap_ms` between them on average, of kinds by their
-  // weights.
-  knob_value chaos_ms = 500;  // the phase in which faults happen
-  knob_value fault_gap_ms = 0;
-  knob_value fault_ms = 0;  // how long they last, at most
-  knob_value down_ms = 0;   // not 0: the same for a restart or a replacement
-  // Of 1000 faults, those after which the next one waits for their end, and for any guard.
+  // Faults that last for a while.
+  knob_value chaos_ms = 500;    // Faults occur during this time, from the world's start.
+  knob_value fault_gap_ms = 0;  // The average time between two faults.
+  knob_value fault_ms = 0;      // The longest time that a fault lasts.
+  knob_value down_ms = 0;       // If not 0, this replaces fault_ms for a restart or a replacement.
+  // Per mille of faults: the next one waits for its end, and for any guard.
   knob_value in_turn = 0;
-  knob_value block = 0;  // one link, one direction
-  knob_value part = 0;   // all links of some clients to some nodes, both directions
-  knob_value stop_node = 0;
-  knob_value slow_node = 0;
-  knob_value refuse = 0;          // a server takes no new connections, and serves the others
-  knob_value fail_lookup = 0;     // one client can resolve no name
-  knob_value lose_flows = 0;      // a NAT forgets one client's connections to one server
-  knob_value crash_node = 0;      // and restart with its memory
-  knob_value replace_server = 0;  // by an empty one, which starts after the old one has ended
-  knob_value crash_client = 0;    // never the last one
-  knob_value flush_scripts = 0;
-  knob_value out_of_memory = 0;
-  knob_value errors = 0;  // LOADING, BUSY, MISCONF
-  knob_value replica = 0;
-  knob_value deny = 0;       // the next set-ups of a connection are refused
-  knob_value stranger = 0;   // another program takes a free key, with an expiry
-  knob_value stuck_key = 0;  // a key of another type, or without expiry, where there was none
-  knob_value clock_back = 0;
-  knob_value suspend = 0;  // a client's machine sleeps: longer than the ttl, and connections die
-  knob_value cut_wakeups = 0;  // one client's connection for them, to one node
-  knob_value deny_queues = 0;  // one client loses its right to them on one node
-  knob_value restart_client = 0;
-  knob_value lose_queue = 0;  // of one node
-  // Of 1000 votes, those whose node gets one of these faults while the round's other requests wait.
+  // The weights of these faults.
+  knob_value block = 0;      // The path from one client to one server is blocked, in one direction.
+  knob_value part = 0;       // About half of all paths are blocked, in both directions.
+  knob_value stop_node = 0;  // A server's process is paused.
+  knob_value slow_node = 0;  // A server replies slowly.
+  knob_value refuse = 0;     // A server refuses new connections, but serves the existing ones.
+  knob_value fail_lookup = 0;     // One client can resolve no name.
+  knob_value lose_flows = 0;      // A NAT forgets one client's connections to one server.
+  knob_value crash_node = 0;      // A server crashes, and restarts with its keys.
+  knob_value replace_server = 0;  // A server ends, and then an empty one starts at its address.
+  knob_value crash_client = 0;    // A client dies, unless it is the last one.
+  knob_value flush_scripts = 0;   // A server empties its script cache.
+  knob_value out_of_memory = 0;   // A server refuses writes with OOM.
+  knob_value errors = 0;          // A server replies LOADING, BUSY or MISCONF.
+  knob_value replica = 0;         // A server is a replica for a while.
+  knob_value deny = 0;            // A server refuses one client's logins.
+  knob_value stranger = 0;        // Another program sets the key of a free lock, with an expiry.
+  knob_value stuck_key = 0;       // It sets that key without an expiry, perhaps as a list.
+  knob_value clock_back = 0;      // A server's clock steps back, by up to a TTL.
+  knob_value suspend = 0;      // A client's host sleeps for over a TTL, and its connections break.
+  knob_value cut_wakeups = 0;  // One client's wake-up connection to one node breaks.
+  knob_value deny_queues = 0;  // One client loses its right to the queues of one node.
+  knob_value restart_client = 0;  // A client replaces its manager with a new one.
+  knob_value lose_queue = 0;      // A server loses its queues.
+
+  // Per mille of votes: an aimed fault. That node gets one of the faults above, while the round's
+  // other requests are held back.
   knob_value aimed = 0;
-  // Of 1000 renewals that find no key, those after which a server that has it forgets it (amnesia).
+  // Per mille of renewals that find no key: another server, which has the key, then restarts empty.
   knob_value disown = 0;
-  knob_value widespread = 0;  // of 1000 faults of a server, those that hit most others too
-  knob_value slow_loads = 0;  // of 1000 restarts, those after which the server replies LOADING
+  knob_value widespread = 0;  // Per mille of a server's faults: most other servers get it too.
+  knob_value slow_loads = 0;  // Per mille of restarts: the server first replies LOADING.
 
-  // Clients. Cases per thousand events of a client.
-  knob_value pause = 0;
+  // Faults of a client's process.
+  knob_value pause = 0;  // Per mille of its events: it pauses for up to pause_ms.
   knob_value pause_ms = 0;
-  knob_value die = 0;
+  knob_value die = 0;  // Per mille of its events: it dies.
 
-  // The guards: what else would be outside the promise is inside with them. A step is then one that
-  // can be noticed, and of so few nodes that the median is of the others.
-  knob_value restart_guard = 0;
-  knob_value clock_guard = 0;
-  knob_value durable = 0;    // the nodes are declared so
-  knob_value no_info = 0;    // of 1000 clients, those that nodes do not tell who they are
-  knob_value young = 0;      // of 1000 nodes, those that have just started, or have no markers
-  knob_value twins = 0;      // two nodes (D1), or two witnesses (V3), are one server
-  knob_value snapshots = 0;  // of 1000 amnesias and failovers, those that bring older keys back
-  knob_value erase_promotion = 0;  // of 1000 recorded promotions, those that vanish from INFO
+  // The guards, which extend the promise to lost keys and clock steps. With the clock guard, each
+  // step is large enough to be noticed, and hits only a minority of the nodes.
+  knob_value restart_guard = 0;    // Switch: options::restart_guard.
+  knob_value clock_guard = 0;      // Switch: options::clock_guard.
+  knob_value durable = 0;          // Switch: the nodes' URIs have durable=1.
+  knob_value no_info = 0;          // Per mille of clients: the servers deny it INFO.
+  knob_value young = 0;            // Per mille of nodes: it has just started, or has no markers.
+  knob_value twins = 0;            // Switch: two nodes (D1), or two witnesses (V3), are one server.
+  knob_value snapshots = 0;        // Per mille of amnesias and failovers: older keys come back.
+  knob_value erase_promotion = 0;  // Per mille of recorded promotions: it vanishes from INFO.
 
-  knob_value fenced = 0;   // grants have numbers
-  knob_value sets = 0;     // of 1000 acquires, those of both resources
-  knob_value readers = 0;  // of 1000 operations, those that share the lock with others who read
-  knob_value owners = 0;   // of 1000 operations, those of an owner who may have several
-  knob_value permits = 0;  // of a semaphore, that may be held at once
-  knob_value permit_claims = 0;      // of 1000 operations, those that ask for one of them
-  knob_value wrong_walls = 0;        // of 1000 clients, those whose wall clock is wrong,
-  knob_value wall_error_ms = 3'000;  // and by how much, at most
+  // The kinds of lock.
+  knob_value fenced = 0;         // Switch: acquires ask for a fencing token.
+  knob_value sets = 0;           // Per mille of acquires: it asks for both resources.
+  knob_value readers = 0;        // Per mille of acquires: it asks for a shared lock.
+  knob_value owners = 0;         // Per mille of acquires: it has an owner, and so may re-enter.
+  knob_value permits = 0;        // The number of a semaphore's permits.
+  knob_value permit_claims = 0;  // Per mille of acquires: it asks for one of these permits.
 
-  // How far the rates of clocks are off, at most.
-  knob_value clock_ppm = 0;
-  knob_value clock_spread_ms = wall_spread / ms;  // how far apart the servers' clocks start
+  // Clocks.
+  knob_value wrong_walls = 0;        // Per mille of clients: its wall clock is wrong.
+  knob_value wall_error_ms = 3'000;  // The largest error of such a clock.
+  knob_value clock_ppm = 0;          // The largest error of a clock's rate, in parts per million.
+  knob_value clock_spread_ms = wall_spread / ms;  // How far apart the servers' clocks start.
 
-  // Outside the promise, the first two only without a restart guard, and clock_forward only without
-  // a clock guard. Losses of keys that no guard notices are counted against what a lease
-  // withstands.
-  knob_value amnesia = 0;        // weight: a node crashes and forgets
-  knob_value failover = 0;       // weight: a replica that missed the key takes the node's place
-  knob_value flush_all = 0;      // weight
-  knob_value lose_key = 0;       // weight
-  knob_value overwrite = 0;      // weight: a rude stranger
-  knob_value clock_forward = 0;  // weight
-  knob_value fast_nodes_ppm = 0;
-  knob_value swap_nodes = 0;      // a rollout adds and removes a node in one step (D9)
-  knob_value hasty_rollouts = 0;  // the next one begins before the old list's locks have expired
-  knob_value strict = 0;          // judge it as if it were inside
-  knob_value any_scheduler = 0;   // check nothing that depends on when attempts are made
-  knob_value holders_only = 0;    // look for two holders, and at nothing that leads to them
-  knob_value only_check = 0;      // knob_for() a safety check: report only that, and skip no world
+  // Events outside the promise. The restart guard covers the first two, and the clock guard covers
+  // clock_forward. If no guard notices a loss of keys, the checks demand exclusion only while a
+  // lease has enough keys left.
+  knob_value amnesia = 0;         // Weight: a server crashes, and restarts without its keys.
+  knob_value failover = 0;        // Weight: a replica that lacks the key takes a server's place.
+  knob_value flush_all = 0;       // Weight: a server loses its keys and queues, but keeps running.
+  knob_value lose_key = 0;        // Weight: a server loses its lock keys, as by eviction.
+  knob_value overwrite = 0;       // Weight: another program overwrites a lock's key.
+  knob_value clock_forward = 0;   // Weight: a server's clock steps forward.
+  knob_value fast_nodes_ppm = 0;  // All servers' clocks run this much faster, in parts per million.
+  knob_value swap_nodes = 0;      // Switch: a rollout adds and removes a node in one step (D9).
+  // Switch: a rollout begins before the locks of the previous node list have expired.
+  knob_value hasty_rollouts = 0;
 
-  // Bugs planted in the scripts (broken_scripts.h), which the checkers must find.
-  knob_value blind_release = 0;    // delete whatever key there is
-  knob_value idle_release = 0;     // say deleted, and delete nothing
-  knob_value any_own_attempt = 0;  // acquire takes its own base's key whatever the attempt (T2)
-  knob_value any_takeover = 0;     // acquire of who was told takes any key (T2)
-  knob_value shortening = 0;       // renew sets half the ttl
-  knob_value blind_reading = 0;    // a reader is let in, whoever has it (E3)
-  knob_value counts_permits = 0;   // each counts permits for itself (E7)
-  knob_value idle_writes = 0;      // acquire and renew say yes, and leave no key
-  knob_value lengthening = 0;      // renew sets twice the ttl (G6)
-  knob_value stuck_counter = 0;    // every fence is 1 (F1)
-  knob_value broken_client = 0;    // plant a bug in the client that `only_check` must find
+  // Switches that change which checks apply.
+  knob_value strict = 0;         // The checks treat all faults as if the promise covered them.
+  knob_value any_scheduler = 0;  // Checks that depend on the timing of attempts are off.
+  // Only two holders are a violation, and not the steps that lead there.
+  knob_value holders_only = 0;
+  // If this is knob_for() a safety check, only that check reports, and it runs in every world.
+  knob_value only_check = 0;
+
+  // Switches that plant a bug in the scripts (broken_scripts.h), which the checkers must find.
+  knob_value blind_release = 0;  // A release deletes the key, whatever its token.
+  knob_value idle_release = 0;   // A release says yes, but deletes nothing.
+  // An acquire replaces the key of any attempt of its own operation, even a later one (T2).
+  knob_value any_own_attempt = 0;
+  knob_value any_takeover = 0;    // A woken waiter's acquire replaces any key (T2).
+  knob_value shortening = 0;      // A renewal sets half the TTL.
+  knob_value blind_reading = 0;   // A reader is admitted beside any holder (E3).
+  knob_value counts_permits = 0;  // A node gives out any free slot, not the requested one (E7).
+  knob_value idle_writes = 0;     // Acquires and renewals say yes, but leave no key.
+  knob_value lengthening = 0;     // A renewal sets twice the TTL (G6).
+  knob_value stuck_counter = 0;   // Every fence is 1 (F1).
+  knob_value broken_client = 0;   // The client has the bug that `only_check` must find.
 
   // Every fourth seed has a covered world. A third of the others have Sentinel or Cluster.
   static fault_profile drawn(std::uint64_t seed);
@@ -219,8 +243,8 @@ struct fault_profile {
   static fault_profile drawn_with_owners(std::uint64_t seed);
   // Returns a copy with the topology's number of nodes, and without the knobs that it rules out.
   [[nodiscard]] fault_profile fitted_to_topology() const noexcept;
-  [[nodiscard]] static bool is_fault(
-      const knob& k) noexcept;  // of those that is_orderly() excludes
+  // True if this knob must have its default in a world that is_orderly().
+  [[nodiscard]] static bool is_fault(const knob& k) noexcept;
 
   [[nodiscard]] deployment_kind deployment() const noexcept {
     return static_cast<deployment_kind>(deployments);
@@ -228,20 +252,20 @@ struct fault_profile {
   [[nodiscard]] bool is_covered() const noexcept { return covered != 0; }
   [[nodiscard]] bool is_standalone() const noexcept { return deployments == 0; }
   [[nodiscard]] bool has_duplicate_node() const noexcept { return twins != 0 && is_standalone(); }
-  // Whether a vote can move to another server.
+  // True if a failover or a migration can move a node to another server.
   [[nodiscard]] bool changes_masters() const noexcept {
     return !is_standalone() && split + forced_failover + paused_failover + failover + migration > 0;
   }
-  // What V7 adds to every guard.
+  // The time that each guard lasts longer with Sentinel or Cluster (V7).
   [[nodiscard]] core::milliseconds succession_wait() const noexcept {
     return core::milliseconds{is_standalone() ? 0 : witness_window_ms};
   }
-  // The longest guard, with twice its drift.
+  // The length of the longest guard, plus 2 % for clock drift.
   [[nodiscard]] ns guard_length() const noexcept {
     return (longest_ttl() + succession_wait()).count() * ms / 50 * 51;
   }
-  // When every vote must be back, and every persistent user done. The guards of a covered world are
-  // not shrunk, and a new client may have to wait for one of its own.
+  // The time by which all nodes must vote again, and all persistent users be done. A covered world
+  // has guards of the real length, and a new client may have to wait for a second one.
   [[nodiscard]] real recovers_by() const noexcept {
     return (chaos_ms + 15'000) * ms + (is_covered() ? 2 * guard_length() : 0);
   }
@@ -249,17 +273,18 @@ struct fault_profile {
     return persistent != 0 && checks_operations();
   }
 
-  // One way, without faults.
+  // The longest one-way delay of a message without faults.
   [[nodiscard]] ns delay_max() const noexcept { return (delay_us + zone_us + far_us) * us; }
   [[nodiscard]] core::milliseconds longest_ttl() const noexcept {
     return core::milliseconds{std::max(ttl_ms, max_ttl_ms)};
   }
-  // Whether guards see all restarts with a loss, and all steps.
+  // True if the restart guard notices every restart that loses keys.
   [[nodiscard]] bool notices_restarts() const noexcept {
-    // A durable node that was promoted, and is restarted before anybody has met it, has its vote.
+    // durable=1 is wrong if a restart loses keys, or if it hides a failover from all clients.
     const bool rightly_durable = amnesia + disown == 0 && (failover == 0 || crash_node == 0);
     return restart_guard != 0 && (durable == 0 || rightly_durable);
   }
+  // True if the clock guard notices every clock step.
   [[nodiscard]] bool notices_steps() const noexcept {
     // With a single entry in the node list, a server's clock is compared with the client's own.
     const bool has_measure =
@@ -274,26 +299,27 @@ struct fault_profile {
   [[nodiscard]] bool clocks_go_wrong() const noexcept {
     return (clock_forward > 0 && !notices_steps()) || fast_nodes_ppm > 0;
   }
-  // Whether the promise holds without counting.
+  // True if exclusion must hold whatever faults occur, so that no check counts lost keys.
   [[nodiscard]] bool within_promise() const noexcept {
     return strict != 0 || (!loses_unnoticed() && !clocks_go_wrong());
   }
-  // Whether a key stands for as long as it should, so that a holder always has a quorum of them.
+  // True if no key vanishes before its expiry, so that a holder always has a quorum of keys.
   [[nodiscard]] bool keys_stand() const noexcept {
     const bool guarded = restart_guard + clock_guard > 0;
     const bool calm = amnesia + disown + failover + replace_server + clock_forward == 0 &&
                       (is_standalone() || (!changes_masters() && flush_all == 0));
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
-  // Whether without faults an attempt ends well in time, also one that asks the lead first.
+  // True if no attempt times out without a fault. One that asks the lead first needs four message
+  // delays, and the fifth is a margin.
   [[nodiscard]] bool is_quick() const noexcept {
     return delay_max() * 5 <= std::min(node_timeout_ms, attempt_limit_ms) * ms &&
            std::max(min_validity_ms, stop_margin_ms) <= ttl_ms / 2;
   }
-  // Whether nothing ever hinders those who wait from being served in order.
+  // True if the world has no fault or option that can disturb the order of the waiters.
   [[nodiscard]] bool is_orderly() const noexcept;
   [[nodiscard]] bool is_overloaded() const noexcept { return window < 256 || script_us != 0; }
-  // Whether the checks of single operations and of waiting apply. They assume usual options.
+  // True if the checks of single operations and of waiting apply. They assume usual options.
   [[nodiscard]] bool checks_operations() const noexcept { return any_scheduler + extremes == 0; }
   [[nodiscard]] bool reports_all() const noexcept { return holders_only + only_check == 0; }
   [[nodiscard]] bool reports(check c) const noexcept {
@@ -306,26 +332,25 @@ struct fault_profile {
                broken_client >
            0;
   }
-  // Whether several may hold it.
+  // True if a lock can rightly have several holders.
   [[nodiscard]] bool is_shared() const noexcept { return readers + owners + permit_claims > 0; }
-  // R2 remembers a release until the key must have expired. It takes a request to be executed
-  // within a node time-out after the loss of its connection; one that comes later leaves a key for
-  // a ttl.
+  // True if releases must leave no key behind. R2 assumes that a request runs within a node timeout
+  // after its connection broke. If one can run later, its key stays for a TTL.
   [[nodiscard]] bool cleans_up() const noexcept;
 };
 
 struct knob {
   std::string_view name;
   knob_value fault_profile::*field;
-  knob_value calm;  // does nothing, or is the least there is
+  knob_value calm;  // The default, at which the knob does nothing or is smallest.
 };
 
 [[nodiscard]] std::span<const knob> knobs() noexcept;
 
-// "nodes=5 ttl_ms=200 …": what is not calm.
+// Returns the knobs that differ from their defaults, as in "nodes=5 ttl_ms=200".
 [[nodiscard]] std::string describe(const fault_profile& c);
 
-// Sets one knob, "nodes=5". False if there is none of that name, or no number.
+// Sets one knob, as in "nodes=5". Returns false for an unknown name, or a value that is no number.
 [[nodiscard]] bool set_knob(fault_profile& c, std::string_view assignment);
 
 }  // namespace redlock::sim

@@ -39,8 +39,9 @@ void guard_checker::check_grant(const traced_operation& c, tally& left) {
         [&](const cast_vote& v) { return ruling{is_guarded(v, v.by->stepped)}; });
 }
 
-// A rival may have a vote from before the fault, and can win with it until the attempt limit. A
-// renewal must not count the server during that time (N9).
+// Checks that a renewal counts no server that has just lost its keys (N9). That server may have
+// voted for a rival before, and the rival can use that vote until its attempt reaches its time
+// limit. Counting the server for both would allow two holders.
 void guard_checker::check_renewal(const traced_operation& c, tally& left) {
   const nanoseconds wait = attempt_limit() + run_.profile.succession_wait();
   const auto is_early = [&](const cast_vote& v, real fault_at) {

@@ -133,7 +133,8 @@ void invariant_checker::check_exclusion(traced_operation& c) {
 bool invariant_checker::withstands_losses(const traced_operation& c) const {
   const success& last = c.safety.last_success();
   const nanoseconds timeout = std::min(c.config().node_timeout, nanoseconds{c.config().ttl} / 2);
-  // Losses shortly before the round count too: a rival may still count its votes from those nodes.
+  // Include keys that were lost shortly before the round. A rival's attempt may still be open, and
+  // have a vote from such a node.
   const real since = last.asked - timeout.count() - ms;
   const auto losses = std::ranges::count_if(losses_, [since](real at) { return at >= since; });
   return last.keys + c.safety.quorum() > c.nodes.size() + static_cast<std::size_t>(losses);

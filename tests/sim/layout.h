@@ -12,8 +12,8 @@
 namespace redlock::sim {
 
 // The simulator's code calls a node of the world a `vote`, to tell it from a position in one
-// client's node list. Votes are numbered across the world. A standalone server's vote is its own
-// number.
+// client's node list. Each has a number that is unique in the world. For a standalone node, that
+// is the number of its server.
 class layout {
  public:
   explicit layout(run_state& run) noexcept : run_(run) {}

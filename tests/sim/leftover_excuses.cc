@@ -24,7 +24,7 @@ void leftover_excuses::on_step(const operation_step& step) noexcept {
     const core::node_id n = r->to.node;
     if (r->to.what < core::verb::release && r->answer == answer::unreachable) {
       lost_command_.insert(n);
-      // An aimed fault can hold a command back for a TTL, and its reply can then be lost.
+      // The knob `aimed` can delay a command for a whole TTL, and its reply can then be lost.
       if (run_.profile.aimed != 0 && run_.now() - key_written_at_.at(n) > ttl_) delayed_.insert(n);
     }
     const bool is_gone =

@@ -96,7 +96,8 @@ class link final : public testing::transport, private testing::memory_node::peer
   real last_request_ = 0, last_reply_ = 0;  // When the latest command and the latest reply arrive.
   std::size_t unanswered_ = 0;  // The number of pieces whose replies have not reached the client.
   real silent_since_ = 0;
-  // The end and length of each silence that was longer than all later ones.
+  // The end and length of past silences, for last_silent_for(). A silence is dropped once a later
+  // one has lasted as long.
   std::vector<std::pair<real, ns>> silences_;
   real set_up_at_ = no_time;
   real readable_at_ = 0, muted_until_ = 0;

@@ -34,7 +34,7 @@ std::string describe_step(const traced_operation& c, const client::operation_inp
   return line;
 }
 
-// Adds a command to the history's hash. Fields that no verb uses together share one number.
+// Adds a command to the history's hash. Some fields are added up, since no command uses both.
 void record(history& log, const core::command& c) {
   using core::queueing;
   const queueing queue = c.queue == queueing::join_if_waiters ? queueing::count_waiters : c.queue;

@@ -45,7 +45,7 @@ void user::begin() {
     o.wait = wait_forever;
     acquire(o);
   } else if (!detached.empty() && run_.random.of_1000(600)) {
-    // The tool starts a new manager for each command.
+    // Sometimes adopt the token in a new manager, as the `redlock` command does.
     if (run_.random.of_1000(300)) work_.restart();
     take_over(detached.back(), o);
     detached.pop_back();
@@ -140,7 +140,8 @@ void user::await(public_call asked, operation<lease> op, bool is_stale) {
     lease_ = std::move(*r);
     holders_.on_grant(host_, begun.manager, *lease_, kind_);
     if (lease_->resources().size() > 1) run_.seen.saw(sharing::sets);
-    // With a stop token, a lost lease is released only after the signal (N5).
+    // Asking for the stop token changes what the library does after a loss: it signals the token
+    // first, and only then releases the keys (N5).
     if (run_.random.of_1000(700)) static_cast<void>(lease_->stop_token());
   });
 }

@@ -8,9 +8,10 @@ server* owner_faults::fail_over(replicated_set& set, std::size_t shard) {
   server* const heir = set.fail_over(shard);
   if (heir == nullptr) return nullptr;
   run_.note([&] { return "server " + std::to_string(heir->id) + " is promoted"; });
-  // Close the promoted replica's connections, since the promise does not cover a master that
-  // becomes a replica and a master again unnoticed. A covered cluster keeps them, as real ones do:
-  // there the replica's role lasts at least a second, which clients notice.
+  // If the new master has lost keys in this failover, close its connections. A client may still
+  // have one from the server's last time as a master, and would not notice the loss. The promise
+  // does not cover that. In a covered cluster the connections stay open, as real ones do: a server
+  // is a replica there for at least a second, which clients notice.
   if (heir->forgot == run_.now() && !(run_.profile.is_covered() && set.is_cluster())) {
     for (const machine& m : machines_) m.paths[heir->id].sever_all();
   }

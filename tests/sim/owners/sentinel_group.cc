@@ -106,8 +106,9 @@ void sentinel_group::send_hellos(const sentinel& from) {
   }
 }
 
-// Follows sentinelProcessHelloMessage. If the hello names the master that a leader still shows,
-// that leader's failover goes on, and it announces its own replica under the sender's epoch.
+// Follows Redis's sentinelProcessHelloMessage. Sentinel `s` may be leading a failover. If the hello
+// names its old master, it only takes over the newer epoch. Its failover goes on, and its own
+// hellos then name the replica that it promotes.
 void sentinel_group::on_hello(sentinel& s, term heard) {
   if (heard.epoch <= s.shown.epoch) return;
   s.shown.epoch = heard.epoch;

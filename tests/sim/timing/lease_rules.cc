@@ -76,7 +76,8 @@ struct loss_checker final : rule_checker {
     const bool has_cause = op_.now >= op_.valid_until ||
                            op_.input_is(input_kind::holder_saw_expiry) ||
                            op_.blocks_quorum(without_key);
-    // After a shorter renewal, the validity rests on the votes of an earlier round.
+    // If the last renewal did not extend the lease, its validity still rests on the votes of an
+    // earlier round, which are not recorded.
     const bool may_lack_votes = op_.success.yes.size() < op_.config.quorum || !has_extended;
     const bool is_voided = op_.input_is(input_kind::on_clock_step) && may_lack_votes;
     if (!has_cause && exempts(exemption::clock_step, is_voided)) return;

@@ -25,7 +25,8 @@ struct decision_checker final : rule_checker {
     }
   }
 
-  // True if a yes may still need a raise: one is under way, or its node is not connected (F2).
+  // True if a node that said yes may still have to raise its fence counter (F2). That is possible
+  // while a command to the node is unanswered, or while the node is not connected.
   [[nodiscard]] bool may_raise() const {
     core::node_set raised = op_.owing;
     for (const core::command& cmd : op_.step.commands) raised.insert(cmd.node);

@@ -145,7 +145,7 @@ void wake_writers_early(std::uint64_t seed, int readers, ns interval, early_wake
   const std::array writers{&world.add_client(), &world.add_client(), &world.add_client()};
   std::vector<result<lease>> held;
   for (int i = 0; i < readers; ++i) {
-    // The TTL is so long that no renewal refills the lead.
+    // With a shorter TTL, a renewal would restore the entries that the lead is about to lose.
     held.push_back(reading.acquire_shared(lock_keys[0], {.ttl = 60s}));
     ASSERT_EQ(outcome_of(held.back()), "ok");
   }

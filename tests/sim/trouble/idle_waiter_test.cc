@@ -6,8 +6,8 @@
 namespace redlock::sim {
 namespace {
 
-// The script calls in ten seconds, which have six polls and four renewals. A poll costs three
-// joins, an attempt on three nodes, and a rollback on the node that answers last.
+// The most scripts that may run in ten seconds. The waiter wakes six times. Each time it may send
+// three joins, an attempt to three nodes, and one rollback. The holder renews four times.
 constexpr std::size_t waiter_calls_max = std::size_t{6} * (3 + 3 + 1);
 constexpr std::size_t holder_calls_max = std::size_t{4} * 3;
 
