@@ -1,5 +1,6 @@
 // An acquire_scheduler that makes arbitrary legal calls at arbitrary times. It ignores waits, local
-// queues, replies and wake-ups. Linked before the library, it replaces the real one.
+// queues, replies and wake-ups. The test program links this file before the library, so that this
+// scheduler replaces the real one.
 
 #include "core/waiting/acquire_scheduler.h"
 
@@ -82,7 +83,8 @@ queue_hints acquire_scheduler::hints_for(const command& c) const noexcept {
                    random())
           : any_of({none, take_over}, random());
   auto options = std::bit_cast<command_options>(static_cast<std::uint16_t>(random()));
-  options.reenters_only = random() % 16 == 0;  // Rare, or few attempts would win.
+  // This option is set rarely, because otherwise few attempts would win.
+  options.reenters_only = random() % 16 == 0;
   return {queue, options, static_cast<std::uint32_t>(random() % 2000)};
 }
 

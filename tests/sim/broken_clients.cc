@@ -1,4 +1,4 @@
-// Has one planted bug for each check that no server or network fault can make fail.
+// Plants one bug for each check that cannot be made to fail by a server or network fault.
 
 #include "sim/broken_clients.h"
 

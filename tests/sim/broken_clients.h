@@ -1,5 +1,5 @@
 // Plants bugs in the output of an operation, to show that safety_checker notices them. Only the
-// checker sees the change. The mutants in tests/mutants break the real client.
+// checker sees the changed output. For bugs in the real client, see the mutants in tests/mutants.
 
 #ifndef REDLOCK_TESTS_SIM_BROKEN_CLIENTS_H
 #define REDLOCK_TESTS_SIM_BROKEN_CLIENTS_H

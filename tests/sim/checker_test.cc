@@ -133,7 +133,8 @@ class an_exemption : public quiet_world {
     return over;
   }
 
-  // Reports a renewal that takes one and a half node timeouts, of a lease whose base is "aaa…".
+  // Reports to the checker a renewal that takes one and a half node timeouts. The lease's token
+  // base is "aaa…".
   void renew_slowly() {
     public_call& call =
         contract_.begin({.kind = call_kind::renew, .token = std::string(32, 'a') + ".1@x"});
@@ -152,7 +153,7 @@ class an_exemption : public quiet_world {
                   errc::no_quorum, counted, {{.node = "1.invalid:2", .answer = answer::refused}}}});
   }
 
-  // Reports an acquire with a wait of one timeout, which fails after `span`.
+  // Reports to the checker an acquire that fails after `span`. Its wait is one node timeout.
   void fail_after_waiting(ns span) {
     public_call& call = contract_.begin({.options = {.wait = nanoseconds{timeout}}});
     pass(span);
@@ -227,7 +228,8 @@ TEST_F(a_wait, must_not_fail_sooner) {  // G4
   EXPECT_EQ(verdict(), "acquire gives up before the end of its wait");
 }
 
-// The parameter is the failure that node 0 has had: a failed lookup or a hung connection.
+// Node 0 suffers a failure. The test parameter is true for a hung connection, and false for a
+// failed name lookup.
 class an_unreachable_node : public an_exemption, public ::testing::WithParamInterface<bool> {
  protected:
   // Returns the client's end of a connection, which ignores what arrives.
@@ -238,7 +240,7 @@ class an_unreachable_node : public an_exemption, public ::testing::WithParamInte
     return port;
   }
 
-  // Lets the failure occur. The node then has a working connection if it `recovers`.
+  // Makes node 0 fail. If `recovers` is true, the node has a working connection afterwards.
   void fail(bool recovers) {
     path& over = host_.paths.at(0);
     const bool hangs = GetParam();
@@ -287,7 +289,8 @@ INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_node, ::testing::Bool());
 
 // ---- The promotion record (D7) ----
 
-// Returns the verdict on a new client that ignores the record, in a world with these faults.
+// Returns the verdict on a new client that ignores the promotion record, and so waits for a whole
+// guard. `faults` has the world's knobs.
 std::string verdict_on_a_whole_guard(const std::string& faults) {
   struct world : quiet_world {
     explicit world(const std::string& knobs) : quiet_world(knobs) {}
@@ -322,8 +325,10 @@ TEST(a_guard_that_ignores_the_record, is_not_excused_by_faults_that_only_prevent
 class a_waiter_for_a_free_lock : public quiet_world {
  protected:
   static constexpr const char* starves = "it is free, others wait, and nobody gets it";
-  static constexpr ns free_max = 1'000 * ms;  // How long the lock may stay free without an excuse.
-  static constexpr ns poll = 300 * ms;        // The part of a pause that `free_max` allows for.
+  // How long the lock may stay free without an exemption.
+  static constexpr ns free_max = 1'000 * ms;
+  // The usual pause between polls. `free_max` already covers this much of a longer pause.
+  static constexpr ns poll = 300 * ms;
 
   a_waiter_for_a_free_lock() : quiet_world("fair=1") {
     run_.is_calm = true;
@@ -333,7 +338,8 @@ class a_waiter_for_a_free_lock : public quiet_world {
     operations_.push_back({run_, op_, host_, nodes_, 0, {}, "a", 0, config_.ttl});
   }
 
-  // Expects the violation exactly when `excused` and then `free_max` have passed.
+  // Expects that the exemption `why` applies for the time `excused`, and that the violation is
+  // reported as soon as another `free_max` has passed.
   void expect_an_excuse_for(ns excused, exemption why) {
     for (const ns span : {excused - 1, ns{1}, free_max}) {
       checker_.check();
@@ -386,7 +392,8 @@ TEST_F(a_waiter_for_a_free_lock, is_excused_while_delayed_messages_leave_it_no_q
 
 // ---- timing_checker and leftover_excuses ----
 
-// Plays both an operation on three nodes and its client. Each function is one step.
+// Imitates an operation on three nodes and its client, so that a test can give the checkers any
+// sequence of steps.
 class an_operation : public quiet_world {
  protected:
   using enum core::verb;
@@ -407,7 +414,7 @@ class an_operation : public quiet_world {
     return all;
   }
 
-  // The commands are written at once.
+  // Shows the checkers one input and its outputs. The commands in `sent` are written at once.
   void step(client::operation_input input, const commands& sent = {}, event told = event::none) {
     if (told == event::acquired || told == event::renewed)
       valid_until_ = local(host_.local_time()) + length(config_.ttl) - drift(length(config_.ttl));
@@ -626,7 +633,7 @@ TEST_F(a_disregarded_yes, is_not_excused_by_an_older_guard) {  // N9
   EXPECT_EQ(verdict(), "a renewal fails before its outcome is certain");
 }
 
-// The client is paused from before the stop signal is due until 50 ms after that.
+// The client's pause begins before the stop signal is due, and ends 50 ms after it is due.
 class a_late_stop_signal : public an_operation {
  protected:
   void fire_after_the_pause(ns delay) {

@@ -1,4 +1,4 @@
-// checks: the names of the checks, and of the exemptions, which are the reasons not to judge a
+// checks: the names of the checks and of the exemptions. An exemption is a reason not to judge a
 // case. The summary of redlock-sim counts both, so that an exemption cannot grow unnoticed.
 
 #ifndef REDLOCK_TESTS_SIM_CHECKS_H
@@ -10,8 +10,8 @@
 
 namespace redlock::sim {
 
-// Grouped by the checker that makes them. Each safety check needs a world in must_fail_test.cc in
-// which it fails.
+// The checks are grouped by the checker that makes them. For each safety check, must_fail_test.cc
+// needs a world in which that check fails.
 enum class check : std::uint8_t {
   // safety_checker
   grant_quorum,
@@ -126,7 +126,8 @@ inline constexpr std::size_t check_count = safety_checks.size() + timing_check_w
 static_assert(static_cast<std::size_t>(check::stale_command) == safety_checks.size());
 static_assert(static_cast<std::size_t>(check::overtaking) + 1 == check_count);
 
-// The checks that state the promise. In a covered world, exempting a case of one is a violation.
+// The checks that test the promise directly. In a covered world, any exemption from one of these
+// checks is a violation.
 inline constexpr std::array promise_checks{check::exclusion,    check::lease,
                                            check::valid_until,  check::fence_order,
                                            check::fence_quorum, check::fence_kept};
@@ -140,10 +141,10 @@ enum class exemption : std::uint8_t {
   other_restarts,  // The client could mistake a restart for the failover.
   odd_options,     // The world has extreme options or an arbitrary scheduler.
   overload,        // Under overload, a call waits as long as the nodes reply (A1, A2).
-  // These excuse one case of a safety check.
+  // Each of these exemptions excuses one case of a safety check.
   several_servers,  // Several servers set the key, so the one that voted is unknown.
   // The round had more yes votes than a quorum, so it is unknown which of them the client counted.
-  // The round itself is judged. Only the comparison of later rounds with its votes is skipped.
+  // The round itself is still judged, but later rounds are not compared with its votes.
   surplus_votes,
   restarted_twin,       // One server voted under two addresses, before and after a restart (D1).
   unverified_adoption,  // An adoption may count an unverified node that restarted (T3).
@@ -151,31 +152,38 @@ enum class exemption : std::uint8_t {
   inherited_key,        // The key came from another master, and has that master's expiry.
   last_extension,       // release_after() leaves its keys, and may exceed the TTL (R6).
   handed_token,         // The token was detached, so another operation may use its keys.
-  forgotten_releases,   // More than max_locks operations had ended, and the node was down (R2).
-  closed_unfinished,    // The manager was closed before the node had confirmed the release.
-  delayed_command,      // A pause or the knob `aimed` delayed a command for a whole TTL (R2).
-  // These excuse one case of a timing check.
-  paused_client,       // A pause of the client explains the delay.
-  hidden_round,        // All nodes owed a reply, so a renewal may be open but unsent (R4).
+  // The manager gave up its release to a node that was down, because more than max_locks operations
+  // had ended (R2).
+  forgotten_releases,
+  closed_unfinished,  // The manager was closed before the node had confirmed the release.
+  delayed_command,    // A pause or the knob `aimed` delayed a command for a whole TTL (R2).
+  // Each of these exemptions excuses one case of a timing check.
+  paused_client,  // A pause of the client explains the delay.
+  // Every node owed a reply or was not connected, so a renewal may have begun without sending a
+  // command (R4, A7).
+  hidden_round,
   hung_without_key,    // A hung node that has not confirmed the key gets no renewal (D5).
   guarded_renewal,     // A yes to a renewal does not count, since its node was guarded (N9).
   clock_step,          // A clock step has voided a vote that the lease may need (D4).
   unusable_record,     // The client may be unable to read the promotion record (D7).
   reconnect,           // A connection broke shortly before the call or round, or during it (A7).
   late_start,          // The client was paused when the call was made (A5).
-  late_renewal_write,  // A renewal was written late, and its timeout counts from then (A2).
+  late_renewal_write,  // A renewal was written late, and its timeout counts from that write (A2).
   unwritten_renewal,   // A renewal is not written yet, so its timeout has not begun (A2).
-  refused_reentry,     // An attempt that may only re-enter is refused if there is no key (E6).
-  new_master,          // The client may not have connected to a new master yet (V8).
-  fence_raises,        // A raise of the fence is under way, or may add a round trip (F2).
-  holding_owner,       // An owner that holds the lock re-enters ahead of the waiters (E6).
-  joining_readers,     // Readers may join other readers until a flag stops them (E3).
-  readers_on_a_node,   // A reader joined another on a node, before that one's release arrived.
-  room_for_both,       // The waiter has a reservation, and the two can share the lock.
-  idle_pause,          // After 2 s behind one holder, a waiter polls less often (W6).
-  failed_join,         // After an error reply to its join, a waiter pauses longer (W6).
-  delayed_message,     // A message that a fault delayed is still in transit.
-  distant_lead,        // The lead is far away, so the client learns of the waiter late (W13).
+  // A node refuses an attempt that only tries to re-enter, even if the lock is free (E6).
+  refused_reentry,
+  new_master,       // The client may not have connected to a new master yet (V8).
+  fence_raises,     // A raise of the fence is under way, or may add a round trip (F2).
+  holding_owner,    // An owner that holds the lock re-enters ahead of the waiters (E6).
+  joining_readers,  // Readers may join other readers until a flag stops them (E3).
+  // A node admitted a reader beside another reader, whose release had not arrived yet.
+  readers_on_a_node,
+  // The waiter has a reservation, and can share the lock with the client that overtook it.
+  room_for_both,
+  idle_pause,       // A waiter polls less often once the holder has stayed the same for 2 s (W6).
+  failed_join,      // After an error reply to its join, a waiter pauses longer (W6).
+  delayed_message,  // A message that a fault delayed is still in transit.
+  distant_lead,     // The lead is far away, so the client learns of the waiter late (W13).
 };
 inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "no_guard",           "wrong_clocks",        "lost_keys",

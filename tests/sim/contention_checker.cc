@@ -1,4 +1,5 @@
-// Order and stalls are checked at each grant, and the cost after each script call.
+// Checks the order of waiters and looks for stalls at each grant. Checks the number of script calls
+// after each such call.
 
 #include "sim/contention_checker.h"
 
@@ -11,7 +12,7 @@ namespace {
 // flag, the winning attempt, their releases, and a share of the joins and polls.
 constexpr knob_value scripts_per_acquire_max = 6;
 constexpr knob_value scripts_at_start_max = 30;
-// For each acquire and node, in worlds with `script_us`.
+// The script calls that one acquire may cost on each node, in worlds with the knob `script_us`.
 constexpr knob_value scripts_in_crowd_max = 8;
 constexpr ns poll_interval = 300 * ms;
 
@@ -50,8 +51,8 @@ void contention_checker::on_input(const traced_operation& c, const core::outbox&
   if (c.is_held() != (c.was == traced_operation::state::held)) changed_at_.at(c.key) = run_.now();
 }
 
-// Tracks since when each waiter has been in its lead's queue. A wake-up removes the queue entry, so
-// a woken waiter that loses starts again with a new place.
+// Records since when each waiter has been in its lead's queue. A wake-up removes the queue entry,
+// so a woken waiter that fails to get the lock starts again with a new place.
 void contention_checker::note_places(const server& on, const script_run& script) {
   for (traced_operation& c : operations_) {
     const std::optional<core::node_id> lead = c.op.scheduler().nodes().lead;
@@ -77,8 +78,9 @@ void contention_checker::note_reader(const server& on, const script_run& script)
   }
 }
 
-// If a node has granted or reserved the lock for `c`, the other acquires of its owner may re-enter,
-// and so overtake. That includes a hash entry of a failed attempt, or one that is being released.
+// Lets the other acquires of `c`'s owner overtake waiters, if a server has granted or reserved the
+// lock for `c`. Those acquires may then re-enter the lock (E6). A hash entry counts here even if
+// its attempt has failed, or its release is under way.
 void contention_checker::note_holding_owner(const traced_operation& c) {
   if (c.kind.owner.empty() || !has_room(c)) return;
   for (traced_operation& other : operations_) {
@@ -129,8 +131,8 @@ void contention_checker::check_order(const traced_operation& granted) {
     // While a waiter takes up its reservation, a client that can share with it may be granted too.
     if (exempts(exemption::room_for_both, c.kind.may_share_with(granted.kind) && has_room(c)))
       continue;
-    // A client that wins without the vote of a distant lead learns of the waiter a round trip
-    // later.
+    // A client can win without the vote of a distant lead. It then learns of the waiter only a
+    // round trip later, so its further grants within that time are exempt.
     const ns to_learn = 2 * run_.profile.zone_us * us;
     if (exempts(exemption::distant_lead,
                 to_learn > 0 && c.overtaken > 0 && start < c.overtaken_at + to_learn))
@@ -148,8 +150,9 @@ void contention_checker::check_order(const traced_operation& granted) {
   }
 }
 
-// Detects stalls: a hand-over that has to wait for a poll, or for a reservation to expire, takes
-// 100 ms. Rare races cause that legitimately, so one stall is tolerated in each world.
+// Checks that hand-overs do not stall. A hand-over takes 100 ms if it has to wait for a poll, or
+// for a reservation to expire. Rare races can cause such a stall in a correct client, so each world
+// may have one.
 void contention_checker::check_idle_time(const traced_operation& granted) {
   const real since = std::max(changed_at_.at(granted.key), granted.queued_since);
   if (since == no_time || has_other_holder(granted)) return;

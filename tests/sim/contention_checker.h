@@ -1,5 +1,6 @@
-// contention_checker: in worlds with steady demand and no faults, every kind of lock is handed over
-// in order, without stalls, and at a bounded cost (W13).
+// contention_checker: checks that every kind of lock is handed over in order, without stalls, and
+// with a bounded number of script calls (W13). It applies to worlds with steady demand and no
+// faults.
 
 #ifndef REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H
 #define REDLOCK_TESTS_SIM_CONTENTION_CHECKER_H
@@ -32,7 +33,8 @@ class contention_checker {
   operation_list& operations_;
   knob_value scripts_ = 0, acquires_ = 0, stalls_ = 0;
   real opened_at_ = 0;  // When a release last woke a waiter but left the lock free for all (W11).
-  std::array<real, lock_keys.size()> changed_at_{};  // By resource: the last grant or release.
+  // By resource: the time of the last grant or release.
+  std::array<real, lock_keys.size()> changed_at_{};
 };
 
 }  // namespace redlock::sim

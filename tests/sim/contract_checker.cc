@@ -1,4 +1,4 @@
-// The deadlines and error codes are those of the public headers.
+// The public headers document the deadlines and error codes that this file checks.
 
 #include "sim/contract_checker.h"
 
@@ -9,7 +9,8 @@
 namespace redlock::sim {
 namespace {
 
-constexpr ns callback_delay_max = 25 * ms;  // Covers the delay in machine::loop::defer().
+// The longest delay of a callback in machine::loop::defer(), plus a margin.
+constexpr ns callback_delay_max = 25 * ms;
 constexpr ns two_polls = 600 * ms;
 
 bool is_documented(const public_call& call, errc code) {
@@ -113,11 +114,12 @@ real contract_checker::deadline_of(const public_call& call) const {
   if (acquires && wait < 4 * timeout) rounds = 4;
   // A re-entry or a set needs further rounds (E9, S2, S4).
   if (acquires && (call.has_owner || call.is_set)) rounds *= 2;
-  // An attempt is reopened after the client's own pause (A4).
+  // The client repeats an attempt that its own pause has kept from the nodes (A4), which takes
+  // further rounds.
   if (host_.resumes_at() + timeout > call.start) rounds += 2;
   if (run_.profile.fragment + run_.profile.flush_scripts + run_.profile.fresh > 0) rounds += 3;
   // A new manager may still be connecting and loading scripts, which can take one connect_timeout
-  // for each script. That delays a call by at most two connect_timeouts.
+  // for each script. A call that starts in this period is delayed by at most two connect_timeouts.
   const ns connecting = options_.connect_timeout.count();
   const real ready = std::max(managers_[call.manager].start, host_.resumes_at()) + 16 * connecting;
   const real end = std::max(call.start + wait, host_.resumes_at()) + rounds * timeout +
@@ -138,7 +140,7 @@ ns contract_checker::reconnect_time_of(const public_call& call) const {
   return was_cut_off ? connecting + options_.node_timeout.count() : 0;
 }
 
-// Returns how long after the call its wait or its timeout may have begun.
+// Returns the extra time for a call whose wait or timeout began later than the call itself.
 ns contract_checker::late_start_of(const public_call& call) const {
   // A wait counts from when the event loop takes the call, which a pause delays (A5).
   if (call.kind == call_kind::acquire) return host_.first_runs_from(call.start) - call.start;
@@ -147,14 +149,16 @@ ns contract_checker::late_start_of(const public_call& call) const {
   const renewal_delay delay = delay_of(call);
   const ns timeout = options_.node_timeout.count();
   real written = delay.written_late_at;
-  // The client waits for the write only until the node has been silent for a timeout.
+  // An unwritten renewal extends the deadline only until its node has been silent for a node
+  // timeout.
   for (const path* const node : delay.unwritten_on) {
     written = std::max(written, std::min(run_.now() - timeout, node->silent_since()) + timeout);
   }
   return std::clamp<ns>(written - call.start, 0, 2 * timeout);
 }
 
-// Returns the worst delay among the operations of the call's own lease.
+// Returns how late the renewals of the call's lease were written. A set has several operations, so
+// the result combines their delays.
 renewal_delay contract_checker::delay_of(const public_call& call) const {
   renewal_delay worst;
   for (const std::string& base : call.bases) {
@@ -169,8 +173,8 @@ renewal_delay contract_checker::delay_of(const public_call& call) const {
 // ---- Successes ----
 
 nanoseconds contract_checker::validity_of(nanoseconds ttl) const noexcept {
-  // The library subtracts 2 ms beside the drift. The third allows for its rounding of the TTL to
-  // whole milliseconds.
+  // Besides drift_factor's share of the TTL, the library subtracts 2 ms. One more millisecond
+  // allows for the rounding of the TTL to whole milliseconds.
   return ttl - std::chrono::ceil<nanoseconds>(ttl * options_.drift_factor) - nanoseconds{3 * ms};
 }
 
@@ -268,8 +272,9 @@ void contract_checker::check_failure(const public_call& call, const failure& why
   }
 }
 
-// True if the node at `position` of the failure refused an attempt that only tries to re-enter. A
-// node does that even if the lock is free (E6).
+// True if the node `why.nodes()[position]` has refused an attempt that only tried to re-enter the
+// lock. A node refuses such an attempt even if the lock is free (E6), so the refusal proves no
+// holder.
 bool contract_checker::refused_reentry(const public_call& call, const failure& why,
                                        std::size_t position) const {
   if (call.kind != call_kind::acquire || !call.has_owner) return false;
@@ -315,8 +320,9 @@ const server& contract_checker::server_named(const std::string& node) const {
   return host_.paths.at(std::stoul(node.substr(node.find_first_of("0123456789")))).to;
 }
 
-// Returns the earliest time from which the call may report a node's answer. An acquire in a local
-// queue may report what the acquire in front of it last saw (W15).
+// Returns the earliest time at which a node can have given an answer that this call reports. That
+// time can be before the call: an acquire in a local queue may report the answers to the acquire in
+// front (W15).
 real contract_checker::oldest_evidence(const public_call& call) const {
   if (call.kind != call_kind::acquire || host_.resumes_at() > 0) return 0;
   const nanoseconds pause = std::max(call.options.retry_max, call.options.spin_interval);
@@ -335,8 +341,8 @@ bool contract_checker::is_true(const public_call& call, const failure& why) cons
       return v.refused > spare || (v.refused > 0 && v.yes + v.refused >= v.quorum);
     case errc::no_quorum:
       // There may be no votes at all if the wait ends while the manager first connects. In a
-      // renewal, refusals count as faults. That also applies to the acquire of a set, which renews
-      // its resources before the grant (S2).
+      // renewal, refusals count as faults. They also count as faults in the acquire of a set,
+      // because a set renews its resources before the grant (S2).
       return v.yes + v.refused + v.faults == 0 ||
              v.faults + (acquires && !call.is_set ? 0 : v.refused) > spare;
     case errc::bad_configuration:
@@ -364,18 +370,20 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
   });
 }
 
-// True if the call's manager may have lacked a working connection on this path during the call.
-// A failed lookup, a closed connection or a hung one explains that only until a connection works
-// again. A call on a lease may also report the lease's earlier rounds.
+// True if the call's manager may have lacked a working connection on this path. That requires a
+// failed lookup, or a closed or hung connection, and no working connection since. A call on a lease
+// may report the lease's earlier rounds, so the period to examine then begins with the lease's
+// acquire or adoption.
 bool contract_checker::was_unreachable(const public_call& call, const path& over) const {
   const auto lease = leases_.find(call.token);
   const bool is_on_lease = call.kind != call_kind::adopt && lease != leases_.end();
   const public_call& first = is_on_lease ? *lease->second : call;
   const real since = first.kind == call_kind::acquire ? oldest_evidence(first) : first.start;
-  // D5. The client's clock may be fast.
+  // A connection is hung after this much silence (D5). The 1 % less allows for a fast client clock.
   const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
   real failed_at = -1;
-  for (const char* const prefix : {"", "service."}) {  // the second is one name for a group
+  // A name with the prefix "service." stands for a whole Sentinel group.
+  for (const char* const prefix : {"", "service."}) {
     const auto found = host_.lookup_failed_at.find(prefix + endpoint_of(over.to.id, 0).host);
     if (found != host_.lookup_failed_at.end()) failed_at = std::max(failed_at, found->second);
   }
@@ -388,8 +396,8 @@ bool contract_checker::was_unreachable(const public_call& call, const path& over
   // A paused client learns of a failure, and of its end, only when it resumes.
   if (std::max(failed_at, host_.resumes_at()) >= since) return true;
   const bool needs_locks = std::ranges::any_of(over.links, &link::carries_locks);
-  // A connection counts as working one connect_timeout after its set-up, since the handshake may
-  // still load scripts until then.
+  // A connection counts as working only once a connect_timeout has passed since its set-up. Until
+  // then, the handshake may still be loading scripts.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
     return one->manager() == first.manager && one->is_open() &&
            one->carries_locks() == needs_locks &&
@@ -426,8 +434,8 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
       return was_unreachable(call, over);
     case answer::timed_out:
     case answer::unsent:
-      // Even without faults, the end of a wait cuts an attempt short, and the attempts for a permit
-      // share one timeout (E7).
+      // A node can time out even without faults: the end of a wait cuts an attempt short, and all
+      // attempts of one try for a permit share one node timeout (E7).
       return !p.is_orderly() || call.options.wait.count() > 0 || call.options.permits > 1;
     case answer::yes:
       return true;  // invariant_checker compares the votes with the keys.

@@ -1,6 +1,6 @@
 // contract_checker: checks the public calls of one client against their documentation. A call must
-// end by its deadline. Its error and the nodes' answers must be documented and match what happened
-// in the world. A successful call must have its effect.
+// end by its deadline, and a successful call must have its effect. A failure's error code and node
+// answers must be documented, and must match what happened in the world.
 
 #ifndef REDLOCK_TESTS_SIM_CONTRACT_CHECKER_H
 #define REDLOCK_TESTS_SIM_CONTRACT_CHECKER_H
@@ -32,7 +32,7 @@ struct public_call {
   bool is_set = false;
   bool has_owner = false;
   bool is_invalid = false;    // True if the documentation forbids the call's arguments.
-  lock_options options = {};  // Those of the acquire or lease, without the owner.
+  lock_options options = {};  // The options of the acquire or lease, with `owner` left empty.
   std::string token = {};
   // After a success, the lease or its keys must last at least until this time.
   clock::time_point lasts_until = {};
@@ -50,7 +50,8 @@ class contract_checker {
   contract_checker(run_state& run, const machine& host, const options& of_managers) noexcept
       : run_(run), host_(host), options_(of_managers) {}
 
-  // The client has started a manager, which gets all later calls. Its earlier managers are closed.
+  // Call when the client starts a manager. That manager gets all later calls, and the earlier
+  // managers count as closed.
   void on_new_manager(const node_list& nodes, std::size_t quorum);
 
   [[nodiscard]] public_call& begin(public_call call);
@@ -96,7 +97,8 @@ class contract_checker {
   const options& options_;
   std::deque<manager> managers_;
   std::deque<public_call> calls_;
-  // By token: the call that this client's lease came from. Re-entries share the first one's token.
+  // By token: the acquire or adoption that returned the lease. A re-entry has the token of the
+  // lease that it re-enters, so only the first call is kept.
   std::map<std::string, const public_call*> leases_;
 };
 

@@ -81,7 +81,8 @@ void corner_finder::on_failure(const core::lock_operation& c) {
   if (c.error() != errc::no_quorum) return;
   const core::ballot votes = c.votes();
   for (const core::node_id n : unsent_while_fresh_& votes.faults()) {
-    // After a connection has closed, `unreachable` would be a true answer too.
+    // If a connection to the node has closed, `unreachable` would be a true answer too. Such a run
+    // does not count as the wanted case.
     const bool was_disconnected = std::ranges::any_of(host_.paths, [n](const path& p) {
       return p.to.first_vote() == n && !std::ranges::all_of(p.links, &link::is_open);
     });

@@ -28,9 +28,10 @@ class corner_finder {
   std::array<real, nodes_max> written_{}, acquire_written_{}, release_issued_{};
   core::attempt_id last_sent_ = 0;  // The last attempt that has issued a command.
   core::attempt_id reopened_ = 0;   // The last attempt that was reopened (A4).
-  // The attempt during which a yes to that reopened attempt arrived.
+  // The attempt after `reopened_`, if a late yes to `reopened_` arrived during it. Otherwise 0.
   core::attempt_id follows_late_yes_ = 0;
-  // The connecting nodes to which a pause kept the open attempt from being sent.
+  // The nodes that were still connecting when the client resumed from a pause, and so were not sent
+  // the open attempt.
   core::node_set unsent_while_fresh_;
   // The operation's state before the present input.
   core::node_set up_, unconfirmed_;

@@ -14,7 +14,8 @@ namespace {
 constexpr knob_value shortest_guard_ms = 10'000;
 constexpr knob_value clock_agreement_ms = 1'000;
 
-// Turns each kind of fault on with a probability of `of_1000` in 1000, with a weight up to `most`.
+// Turns each fault on with a probability of `of_1000` in 1000, and gives it a weight from 1 to
+// `most`.
 void draw_weights(std::initializer_list<knob_value*> weights, knob_value of_1000, knob_value most,
                   chance& c) {
   for (knob_value* const weight : weights) {
@@ -71,7 +72,8 @@ void draw_covered_users(fault_profile& w, chance& c) {
 }
 
 void draw_covered_clocks(fault_profile& w, chance& c) {
-  // Just under half of the allowed 1 %, since two clocks may drift in opposite directions.
+  // The promise allows the rates of two clocks to differ by 1 %. Each clock gets just under half of
+  // that, since two clocks may drift in opposite directions.
   w.clock_ppm = c.of_1000(700) ? 4'900 : 0;
   w.clock_spread_ms = c.of_1000(700) ? clock_agreement_ms : 10;
   w.wrong_walls = c.of_1000(700) ? 600 : 0;
@@ -120,9 +122,11 @@ void draw_covered_procedures(fault_profile& w, chance& c) {
   w.ttl_ms = c.between(12'000, 16'000);
 }
 
-// The next three kinds of world each aim at one sequence of faults, and so leave out most others.
+// Each of the next three functions draws worlds that provoke one sequence of faults. These worlds
+// leave out most other faults.
 
-// A lease that has only a bare quorum loses a key, while a rival could win the other nodes (R5).
+// A lease that has only a bare quorum loses a key, while a rival could win the other nodes. The
+// lost lease must keep its remaining keys, to keep the rival out (R5).
 void draw_disowned_leases(fault_profile& w, chance& c) {
   w.nodes = 3;
   w.clients = 2;
@@ -139,8 +143,8 @@ void draw_disowned_leases(fault_profile& w, chance& c) {
   w.disown = 1'000;
 }
 
-// A server pauses, which makes the clients' samples of its clock imprecise. Soon afterwards it
-// loses its fence counters, so that the fence depends on the hint (F1).
+// A server pauses, which makes the clients' samples of its clock imprecise. Soon afterwards the
+// server loses its fence counters, so that only the hint keeps the fences growing (F1).
 void draw_paused_servers(fault_profile& w, chance& c) {
   w.nodes = c.of_1000(700) ? 1 : c.between(2, 3);
   w.clients = 2;
@@ -155,7 +159,8 @@ void draw_paused_servers(fault_profile& w, chance& c) {
   w.stop_node = w.amnesia = 1;
 }
 
-// New clients with wrong wall clocks win a lock before they have heard from most masters (F1).
+// New clients with wrong wall clocks win a lock before they have heard from most masters. Their
+// hints must still keep the fences growing (F1).
 void draw_first_attempts(fault_profile& w, chance& c) {
   w.deployments = static_cast<knob_value>(c.of_1000(700) ? deployment_kind::cluster_as_node
                                                          : deployment_kind::whole_cluster);

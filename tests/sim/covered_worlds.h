@@ -1,8 +1,9 @@
 // covered_worlds: worlds that have only the events that the promise lists (docs/guarantees.md), and
 // that obey its conditions. The checks in `promise_checks` allow no exemption there.
 //
-// These worlds keep the library's real time limits, because the promise depends on how those relate
-// to the servers' clocks. Their guards start at the shortest that a ttl_limit allows.
+// These worlds keep the library's real time limits. The promise depends on how those limits compare
+// with the differences between the servers' clocks. Guards last at least 10 s here, which is the
+// smallest ttl_limit.
 
 #ifndef REDLOCK_TESTS_SIM_COVERED_WORLDS_H
 #define REDLOCK_TESTS_SIM_COVERED_WORLDS_H

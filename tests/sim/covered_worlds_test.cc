@@ -32,7 +32,7 @@ std::string first_violation_in(const std::string& knobs_to_turn) {
 
 TEST(covered_worlds, are_a_quarter_of_any_four_consecutive_seeds) {
   // The stages of .ci/run start at seed 1, at 201, or at a multiple of 1000 that depends on the
-  // commit.
+  // commit. So test both small and very large seeds.
   for (const std::uint64_t base : {std::uint64_t{1}, std::uint64_t{0xffff'ffff'ffff} * 1000}) {
     for (std::uint64_t first = base; first < base + seeds; ++first) {
       const std::array four{first, first + 1, first + 2, first + 3};
@@ -111,8 +111,8 @@ TEST(a_covered_world, fails_if_its_faults_would_excuse_a_fence) {
             "a covered world exempts a case of fence_order");
 }
 
-// Without the wait, the node list soon shares no quorum with the one on which a crashed client
-// still holds the lock.
+// If rollouts do not wait for old locks to expire, a new node list soon allows a quorum that shares
+// no node with a crashed client's quorum. A rival then gets that client's lock too early.
 TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_crashed_clients) {
   EXPECT_EQ(first_violation_in("hasty_rollouts=1 rollouts=4 clients=3 chaos_ms=20000 renews=1 "
                                "hold_ms=8000 fault_gap_ms=2000 crash_client=1"),

@@ -12,7 +12,8 @@ namespace redlock::sim {
 // of magnitude.
 [[nodiscard]] std::int64_t anywhere(chance& random, std::int64_t least, std::int64_t most);
 
-// These redraw each option with a probability of `of_1000` in 1000. The options stay valid.
+// Both functions redraw each option with a probability of `of_1000` in 1000. The options stay
+// valid.
 void draw_extremes(options& o, chance& random, std::int64_t of_1000);
 void draw_extremes(lock_options& o, const options& all, chance& random, std::int64_t of_1000);
 

@@ -111,7 +111,8 @@ void fault_injector::hit_voting_node(core::node_id id, std::size_t client) {
   }
   run_.at(run_.now() + 3 * run_.profile.delay_max(), [this, id, client, end, timeout] {
     if (run_.is_calm) return;
-    // Other clients can then reach the server, while this client may still count its old vote.
+    // Unblock the server for other clients, so that they can win its vote while this client may
+    // still count the vote from before the fault.
     for (machine& m : machines_) m.paths[id].blocked_out = m.paths[id].blocked_back = 0;
     if (run_.random.of_1000(700)) machines_[client].paths[id].blocked_out = end;
     strike(servers_[id], client, timeout / 16);
@@ -185,7 +186,9 @@ bool fault_injector::is_allowed(fault f, const server& s, std::size_t client) {
     case fault::die:
       return machines_[client].is_alive() &&
              std::ranges::count_if(machines_, &machine::is_alive) > 1;
-    case fault::replace_server:  // A durable server's replacement must be up when the faults stop.
+    // A durable server's replacement stays down for the length of a guard; see replace(). So allow
+    // the fault only if that downtime ends before the faults stop.
+    case fault::replace_server:
       return p.durable == 0 || run_.now() + p.guard_length() <= p.chaos_ms * ms;
     case fault::migration:
       return !p.is_covered() || (set != nullptr && set->is_cluster() && set->is_ready_for_change());
@@ -314,7 +317,8 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
     case fault::split_brain: {
       server* const heir = owners_.split(set, shard, std::max(end, fault_end(p.fault_ms * ms)));
       if (heir == nullptr || p.clock_forward == 0 || stepping_ != nullptr) return;
-      stepping_ = heir;  // A clock step makes the new master's marker look older than it is (V7).
+      // Step the new master's clock, which makes its marker look older than it is (V7).
+      stepping_ = heir;
       return run_.at(fault_end(p.witness_window_ms * ms / 2),
                      [this] { step_clock_forward(*stepping_); });
     }
@@ -359,7 +363,8 @@ void fault_injector::restart(server& s, real end) {
   const fault_profile& p = run_.profile;
   replicated_set* const set = layout_.set_of(s);
   if (p.durable != 0) run_.seen.saw(fault::durable_restart);
-  // A restart must not end the downtime of an earlier replacement early.
+  // In a covered world, a server that is still down after a replacement must stay down. So the
+  // restart ends no earlier than that downtime.
   const real earliest = p.is_covered() ? std::max(s.down, run_.now()) : 0;
   const bool loads =
       (set == nullptr || !set->is_sentinel(s)) && run_.strikes(fault::slow_load, p.slow_loads);
@@ -369,8 +374,8 @@ void fault_injector::restart(server& s, real end) {
   if (set != nullptr) set->on_restarted(s);
 }
 
-// Replaces the server by an empty one. A durable server has no guard, so as in the runbook, its
-// replacement starts only after the old locks have expired.
+// Replaces the server by an empty one. Clients do not guard a durable server after a restart. So,
+// as in the runbook, its replacement starts only after the old locks have expired.
 void fault_injector::replace(server& s, real end) {
   const fault_profile& p = run_.profile;
   s.forgot = run_.now();
@@ -382,8 +387,8 @@ void fault_injector::replace(server& s, real end) {
   if (replicated_set* const set = layout_.set_of(s)) set->on_restarted(s);
 }
 
-// Loses all wake-ups on the path until `end`, when the client sees its subscription break. The
-// server may drop the subscription at once.
+// Drops all wake-ups on the path until `end`. Only then does the client see its subscription break,
+// although the server may have dropped the subscription at once.
 void fault_injector::cut_wakeups(path& p, real end) {
   p.deaf = end;
   for (const auto& one : p.links) {
@@ -397,8 +402,9 @@ void fault_injector::disconnect_all(const server& s) {
   for (const machine& m : machines_) m.paths[s.id].sever_all();
 }
 
-// Draws the server whose clock steps. The clock guard compares each clock with the median, so with
-// that guard, steps hit at most half of a quorum.
+// Draws the server whose clock steps. The clock guard compares each clock with the median of all
+// clocks, so the median must stay right. With that guard, the number of servers that can step is
+// therefore at most half a quorum.
 server& fault_injector::draw_stepping_server() {
   const fault_profile& p = run_.profile;
   if (!p.is_standalone()) {

@@ -15,7 +15,8 @@ class fault_injector {
   fault_injector(run_state& run, layout& nodes, std::deque<machine>& machines,
                  std::deque<service>& services, checkers& all);
 
-  // Call after each script. It may start a fault between two votes of a round.
+  // Call after each script that a server runs. This function may start a fault between two votes of
+  // a round.
   void on_script(const server& on, const script_run& script);
 
  private:

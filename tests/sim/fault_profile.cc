@@ -265,8 +265,8 @@ void draw_connection_faults(fault_profile& w, chance& c) {
   }
 }
 
-// Half of all worlds have guards. Half of those also have restarts and clock steps, far enough
-// apart for a guard to end in between.
+// Turns guards on in half of the worlds. Half of these guarded worlds may also get restarts and
+// clock steps, which are far enough apart for a guard to end in between.
 void draw_guards(fault_profile& w, chance& c) {
   if (c.of_1000(500)) return;
   w.restart_guard = c.of_1000(800) ? 1 : 0;
@@ -296,8 +296,8 @@ void draw_guards(fault_profile& w, chance& c) {
   }
 }
 
-// Half of all worlds have queues, and often more waiters. A few of those have no faults, so their
-// waiters must be served in order.
+// Turns fairness on in half of the worlds, often with more clients. A few of these fair worlds get
+// no faults, so their waiters must be served in order.
 void draw_queue(fault_profile& w, chance& c) {
   if (c.of_1000(500)) return;
   w.fair = 1;
@@ -321,8 +321,8 @@ void draw_queue(fault_profile& w, chance& c) {
   if (c.of_1000(300)) w.stale = 1;
 }
 
-// Owners and readers hold fenced locks briefly. Some commands are so late that the lock has had
-// several holders meanwhile.
+// Owners and readers hold fenced locks briefly. Some refills arrive so late that the lock has had
+// several holders meanwhile. Such a refill must not make a later holder repeat a fence (E4).
 void draw_late_refills(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 2, .claims = 20, .ttl_ms = 400, .wait_ms = -1, .hold_ms = 10};
   w.cancels = 30;
@@ -336,7 +336,7 @@ void draw_late_refills(fault_profile& w, chance& c) {
   w.readers = c.of_1000(500) ? 300 : 0;
 }
 
-// One kind of lock or two under steady demand, for contention_checker.
+// Draws a world for contention_checker: steady demand for one or two kinds of lock, and no faults.
 void draw_contention(fault_profile& w, chance& c) {
   w = {.nodes = c.of_1000(700) ? 3 : 5,
        .clients = c.between(2, 4),
@@ -377,7 +377,7 @@ void draw_contention(fault_profile& w, chance& c) {
   w.zone_us = c.of_1000(250) ? c.between(500, 3'000) : 0;
 }
 
-// Short-lived clients that meet promoted replicas.
+// Clients restart often, and meet nodes that were promoted from replicas.
 void draw_failovers(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 3, .claims = 10, .ttl_ms = c.between(300, 1'000), .wait_ms = 500};
   w.delay_us = 3'000;
@@ -387,10 +387,12 @@ void draw_failovers(fault_profile& w, chance& c) {
   w.failover = 1;
   w.restart_client = 2;
   if (c.of_1000(500)) {
-    if (c.of_1000(500)) w.deny_queues = 4;  // without the record, only INFO shows the promotion
+    // Denying the queues also denies the promotion record, so that only INFO shows the promotion.
+    if (c.of_1000(500)) w.deny_queues = 4;
     return;
   }
-  // Leases on a bare quorum outlive promotions that vanish from INFO (D7).
+  // Promotions vanish from INFO while leases on a bare quorum are still held. Only the promotion
+  // record then tells a new client to guard the node (D7).
   w.erase_promotion = 1'000;
   w.ttl_ms = 2'000;
   w.hold_ms = 1'500;
@@ -403,7 +405,8 @@ void draw_failovers(fault_profile& w, chance& c) {
   w.restart_client = 4;
 }
 
-// Nodes lose keys while a rival's attempt is slow, and a lease has no key to spare (G8, N9).
+// A node forgets its vote for a rival's slow attempt, while a lease has only a bare quorum. The
+// node must not count for both the attempt and the lease (G8, N9).
 void draw_forgotten_votes(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 2, .claims = 4, .ttl_ms = 1'000, .wait_ms = -1, .renews = 1};
   w.node_timeout_ms = w.ttl_ms / 2;
@@ -418,8 +421,8 @@ void draw_forgotten_votes(fault_profile& w, chance& c) {
   w.aimed = 100;
 }
 
-// A token is released while one node is down, and another node then restores an old copy of its
-// key. Nobody may adopt that token (T3).
+// A token is released while one node is down, and another node then restores an old copy of the
+// token's key. No client may succeed in adopting that token (T3).
 void draw_returning_tokens(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 3, .claims = 15, .ttl_ms = 3'000, .wait_ms = 50, .hold_ms = 60};
   w.stale_tokens = w.snapshots = 1'000;
@@ -434,12 +437,12 @@ void draw_returning_tokens(fault_profile& w, chance& c) {
   w.fair = c.of_1000(300) ? 1 : 0;
 }
 
-// Each manager has waiters for several kinds of lock, and takes several iterations of its loop to
-// tell them all that a connection broke.
+// Connections break often. Each manager has waiters for several kinds of lock, and needs several
+// iterations of its event loop to tell all of them of a break.
 void draw_broken_leads(fault_profile& w, chance& c) {
   w = {.nodes = 3, .clients = 2, .claims = 12, .users = 6, .ttl_ms = 400, .wait_ms = -1};
   w.fair = w.watchers = 1;
-  w.pause = 100;  // so that polls fall due between two turns
+  w.pause = 100;  // Frequent pauses make a waiter's poll fall due between two of those iterations.
   w.pause_ms = 30;
   w.chaos_ms = 1'500;
   w.sets = w.readers = w.permit_claims = 300;
@@ -467,7 +470,8 @@ void draw_burst(fault_profile& w, chance& c) {
   w.fenced = c.of_1000(300) ? 1 : 0;
   w.permits = c.between(2, 16);
   w.permit_claims = c.of_1000(300) ? 900 : 0;
-  // Too short for the whole burst, but enough for an attempt that needs one round trip (A1).
+  // This timeout is too short for the whole burst, but long enough for one round trip. So attempts
+  // succeed only if they wait in the admission queue before their timeout begins (A1).
   if (w.fenced + w.permit_claims == 0) w.node_timeout_ms = 14;
   if (c.of_1000(500)) return;
   w.pause = 2;
@@ -492,12 +496,13 @@ void draw_crowd(fault_profile& w, chance& c) {
   if (kind == 1) w.owners = 500;
 }
 
-// A loop that is often busy, so that calls, replies and timeouts meet in one iteration.
+// The client pauses very often, so that one iteration of its event loop handles calls, replies and
+// timeouts together.
 void draw_busy_client(fault_profile& w, chance& c) {
   w = {.claims = 30, .ttl_ms = 1'500, .wait_ms = -1};
   w.pause = 1000;
   w.cancels = 0;
-  if (c.of_1000(500)) {  // renewals whose replies come at about their timeout
+  if (c.of_1000(500)) {  // In this variant, the replies to renewals arrive at about their timeout.
     w.pause_ms = 10;
     w.max_ttl_ms = 5'000;
     w.delay_us = 20'000;
@@ -515,7 +520,7 @@ void draw_busy_client(fault_profile& w, chance& c) {
   w.chaos_ms = 100;
 }
 
-// Options from their whole ranges, on exact clocks, since the drift factor may be 0.
+// Draws options from their whole ranges. The clocks are exact, since the drift factor may be 0.
 void draw_extreme_world(fault_profile& w, chance& c) {
   constexpr knob_value year_ms = knob_value{365} * 24 * 3'600'000;
   w = {.nodes = c.of_1000(50) ? 31 : c.between(1, 5), .clients = 2, .claims = 4, .users = 2};
@@ -535,7 +540,8 @@ void draw_extreme_world(fault_profile& w, chance& c) {
   w.stop_node = w.crash_node = w.out_of_memory = c.upto(1);
 }
 
-// Long node timeouts, faults in the middle of a round, and limits that a small world reaches.
+// Adds long node timeouts and faults in the middle of a round. Also lowers the library's internal
+// limits, so that a small world reaches them.
 void draw_limits(fault_profile& w, chance& c) {
   if (c.of_1000(500)) w.watchers = c.between(1, 2);
   if (c.of_1000(300)) w.batch_items = c.between(2, 3);
@@ -548,11 +554,13 @@ void draw_limits(fault_profile& w, chance& c) {
     w.attempt_limit_ms = c.between(3 * w.delay_max() / ms + 1, w.node_timeout_ms);
   }
   if (c.of_1000(200)) w.aimed = c.between(10, 100);
-  // The promise does not cover an adoption on unverified nodes that return with older keys (T3).
+  // The promise does not cover an adoption on unverified nodes that restart with older keys (T3).
+  // So a world with both adoptions and unverified nodes gets no snapshots.
   if (w.no_info == 0 || w.hand_over == 0) w.snapshots = c.of_1000(500) ? 700 : 0;
 }
 
-// Zones a few milliseconds apart, regions up to 150 ms apart, and changes of the node list.
+// May put the servers in zones a few milliseconds apart, or in regions up to 150 ms apart. May also
+// add changes of the node list.
 void draw_deployment(fault_profile& w, chance& c) {
   if (c.of_1000(250)) {
     w.zone_us = c.between(500, 3'000);
@@ -613,7 +621,8 @@ void draw_master_changes(fault_profile& w, chance& c) {
     }
   }
   if (w.split + w.failover + w.migration > 0) {
-    // Without the guard, or with further losses, nothing would be promised.
+    // If masters change, exclusion is promised only with the restart guard, and only if no keys are
+    // lost in other ways.
     w.restart_guard = 1;
     w.lose_key = w.overwrite = 0;
   }
@@ -621,7 +630,8 @@ void draw_master_changes(fault_profile& w, chance& c) {
   w.witness_window_ms = c.between(250, 600) + w.chaos_ms / 8 + 8 * w.delay_max() / ms;
 }
 
-// A cluster takes the longest to simulate, because each client follows all its lanes.
+// Draws a topology with Sentinel or Cluster. A cluster takes the longest to simulate, because each
+// client watches the markers of all 32 lanes.
 void draw_topology(fault_profile& w, chance& c) {
   using enum deployment_kind;
   constexpr std::array kinds{one_group,       one_group,     one_group,     three_groups,
@@ -638,8 +648,8 @@ void draw_topology(fault_profile& w, chance& c) {
   if (w.persistent != 0 && c.of_1000(300)) w.short_lived = 1;
 }
 
-// One Sentinel group whose failovers outlast the guards and overlap, beside clients that poll it
-// only once (V15).
+// Draws one Sentinel group whose failovers overlap, and last longer than the guards. Some clients
+// are so short-lived that they poll the Sentinels only once (V15).
 void draw_slow_failovers(fault_profile& w, chance& c) {
   w.deployments = static_cast<knob_value>(deployment_kind::one_group);
   w.sentinels = c.of_1000(800) ? 3 : 5;
@@ -694,7 +704,9 @@ fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {
   if (c.of_1000(40)) draw_contention(w, c);
   if (c.of_1000(10)) draw_broken_leads(w, c);
   if (c.of_1000(30)) draw_burst(w, c);
-  c.next();  // Unused. Removing it would give each seed another world than tests expect.
+  // This draw is unused. Removing it would change the world of each seed, and tests depend on those
+  // worlds.
+  c.next();
   if (w.contended + w.burst == 0 && !w.is_orderly()) {
     if (c.of_1000(400)) w.suspicion_ms = std::max<knob_value>(w.node_timeout_ms / 10, 5);
     if (c.of_1000(200)) w.short_waits = 400;
@@ -720,11 +732,14 @@ fault_profile fault_profile::fitted_to_topology() const noexcept {
   fault_profile w = *this;
   if (is_standalone()) return w;
   w.nodes = deployment() == one_group || deployment() == cluster_as_node ? 1 : 3;
-  if (deployment() == whole_cluster) w.rollouts = 0;  // it must be the only entry
-  w.durable = 0;                                      // the library refuses it
-  w.no_info = w.deny_queues = 0;                      // these permissions are mandatory
-  w.disagree = 0;         // It alters run IDs, but markers need all clients to see the same.
-  w.erase_promotion = 0;  // markers replace D7
+  // A cluster with three votes must be the only entry of the node list, so the list cannot change.
+  if (deployment() == whole_cluster) w.rollouts = 0;
+  w.durable = 0;                  // The library refuses durable=1 for a Sentinel group or cluster.
+  w.no_info = w.deny_queues = 0;  // Sentinel and Cluster need these permissions.
+  // The knob `disagree` alters run IDs, but markers work only if all clients see the same run IDs.
+  w.disagree = 0;
+  // Sentinel and Cluster use markers, and so have no promotion records (D7).
+  w.erase_promotion = 0;
   return w;
 }
 

@@ -1,8 +1,8 @@
 // fault_profile: the settings of one world. The seed decides which kinds of fault the world has,
 // and how strong they are. Each world has only some kinds, since one fault can hide another.
 //
-// Every field is a knob: a named integer, with a default at which it does nothing. So a world can
-// be printed, given on the command line, and shrunk. Many knobs are of one of three kinds:
+// Every field is a knob: a named integer. So a world can be printed, given on the command line, and
+// shrunk. Most knobs do nothing at their default. Many are of one of three kinds:
 //
 //   A switch is on if it is not 0.
 //   A per mille knob says in how many of 1000 cases something happens.
@@ -54,31 +54,37 @@ struct fault_profile {
   knob_value max_hold_ms = 0;  // 0 means no limit.
   knob_value stop_margin_ms = 0;
   knob_value min_validity_ms = 1;
-  knob_value hand_over = 0;     // Per mille of a holder's actions: it gives its token away.
-  knob_value stale_tokens = 0;  // Per mille of released tokens: a client tries to adopt it.
+  // Per mille of leases that are detached, or ended by release_after(), instead of being released.
+  knob_value hand_over = 0;
+  knob_value stale_tokens = 0;  // Per mille of released tokens that a client later tries to adopt.
   knob_value short_ttl_ms = 0;  // If not 0, half the clients use this in place of ttl_ms.
-  knob_value max_ttl_ms = 0;    // options::max_ttl (D6). ttl_ms takes its place if that is longer.
+  knob_value max_ttl_ms = 0;    // options::max_ttl (D6). Clients use the larger of this and ttl_ms.
   knob_value hold_ms = 100;     // The longest time between two actions of a holder.
-  // Per mille of a waiter's actions: it cancels. Endless waits use a third of this rate.
+  // Per mille of a waiter's actions that cancel its acquire. For an endless wait, the rate is a
+  // third of this.
   knob_value cancels = 300;
   knob_value spread_us = 50'000;  // The users' first acquires are spread over this time.
-  knob_value odd_options = 0;     // Per mille of clients, for each of some rare options: it is set.
-  knob_value extremes = 0;        // Per mille of options: the value is drawn from the whole range.
-  knob_value short_waits = 0;     // Per mille of acquires: the wait is at most five node timeouts.
-  // Switch: no acquire may fail with no_quorum, unless clients can be paused.
+  // Per mille of clients that get a rare setting, such as a tiny max_locks or no right to load
+  // scripts. Each setting is drawn separately.
+  knob_value odd_options = 0;
+  knob_value extremes = 0;     // Per mille of options that are drawn from their whole range.
+  knob_value short_waits = 0;  // Per mille of acquires that wait for at most five node timeouts.
+  // Switch: the world tests a burst of acquires. Unless clients can pause, no acquire may then fail
+  // with no_quorum.
   knob_value burst = 0;
-  // Switch: users go on until the faults stop, and must then get one more grant.
+  // Switch: users keep acquiring until the faults stop, and must then get one more grant.
   knob_value persistent = 0;
   knob_value rollouts = 0;  // The number of changes of the node list.
-  // If not 0, the nodes' ttl_limit changes between this and ttl_ms (D11).
+  // If not 0, rollouts switch the nodes' ttl_limit between this value and ttl_ms (D11).
   knob_value ttl_limit_ms = 0;
-  knob_value keeps_lost = 0;  // Per mille of actions on a lost lease: the user does not release it.
+  knob_value keeps_lost = 0;  // Per mille of a user's actions that keep a lost lease unreleased.
 
   // The library's internal limits. A small world reaches them only if they are small too.
   knob_value attempt_limit_ms = 5'000;  // The longest time that an attempt may take (G8).
-  knob_value watchers = 1'000;  // The most work of each kind in one iteration of the loop (A5).
-  knob_value window = 256;      // The first size of a send window (A2).
-  // The least silence before a node is suspected (A6). 0 turns that rule off.
+  // The most acquires, attempts or timers that one iteration of the event loop handles (A5).
+  knob_value watchers = 1'000;
+  knob_value window = 256;  // The first size of a send window (A2).
+  // The shortest silence after which a node is suspected (A6). 0 turns early suspicion off.
   knob_value suspicion_ms = 0;
   knob_value batch_items = 64;  // The most commands in one batch.
   knob_value unindexed = 8;     // The most holders in a hash that has no index (E8).
@@ -89,12 +95,12 @@ struct fault_profile {
   // If not 0, each script takes this long, and there are hundreds of waiters.
   knob_value script_us = 0;
   knob_value wakeups = 0;  // Switch: options::wakeups.
-  knob_value unfair = 0;   // Per mille of clients: it does not queue.
-  // Per mille of clients: it sees altered run IDs, and so may choose another lead.
+  knob_value unfair = 0;   // Per mille of clients that do not join the queue.
+  // Per mille of clients that see altered run IDs, and so may choose another lead.
   knob_value disagree = 0;
-  knob_value lose_wakeups = 0;  // Per mille of wake-ups: it is lost.
-  // These two apply for some seconds after all other faults have stopped.
-  knob_value sick = 0;   // Per mille of clients: it reaches the lead, but no quorum.
+  knob_value lose_wakeups = 0;  // Per mille of wake-ups that are lost.
+  // The faults `sick` and `stale` apply for some seconds after all other faults have stopped.
+  knob_value sick = 0;   // Per mille of clients that can reach only the lead.
   knob_value stale = 0;  // Switch: the lead has a key that no client holds.
 
   // Sentinel and Cluster. See fitted_to_topology() for the knobs that they override.
@@ -116,19 +122,19 @@ struct fault_profile {
   // The network.
   knob_value delay_us = 0;  // The longest random delay of a message.
   knob_value zone_us = 0;   // The fixed one-way delay between two of the three zones.
-  knob_value far_us = 0;    // The first client's further one-way delay.
-  knob_value fragment = 0;  // Per mille of writes and replies: it arrives in pieces.
-  knob_value slow = 0;      // Per mille of messages: it is delayed by up to slow_ms instead.
+  knob_value far_us = 0;    // An extra one-way delay, for the first client only.
+  knob_value fragment = 0;  // Per mille of writes and replies that arrive in pieces.
+  knob_value slow = 0;      // Per mille of messages that are delayed by up to slow_ms.
   knob_value slow_ms = 0;
-  knob_value cut = 0;  // Per mille of requests: the connection breaks as it is sent.
-  // Per mille of requests: the connection breaks after the server has run it. Batches end in an
-  // error at four times this rate.
+  knob_value cut = 0;  // Per mille of requests that break their connection when they are sent.
+  // Per mille of requests that break their connection after the server has run them. The reply to a
+  // batch is replaced by an error at four times this rate.
   knob_value cut_reply = 0;
-  // Per mille of requests on a broken connection: the server still runs it.
+  // When a connection breaks, each request in transit still runs with this per mille chance.
   knob_value after_cut = 0;
   // The longest delay of such a request. Requests on the next connection can overtake it.
   knob_value late_ms = 0;
-  // Per mille of first connections: it is still being set up when users begin.
+  // Per mille of first connections that are slow, and so may not be ready when the users begin.
   knob_value fresh = 0;
 
   // Faults that last for a while.
@@ -136,7 +142,7 @@ struct fault_profile {
   knob_value fault_gap_ms = 0;  // The average time between two faults.
   knob_value fault_ms = 0;      // The longest time that a fault lasts.
   knob_value down_ms = 0;       // If not 0, this replaces fault_ms for a restart or a replacement.
-  // Per mille of faults: the next one waits for its end, and for any guard.
+  // Per mille of faults that wait until the previous fault, and any guard that it caused, is over.
   knob_value in_turn = 0;
   // The weights of these faults.
   knob_value block = 0;      // The path from one client to one server is blocked, in one direction.
@@ -155,7 +161,7 @@ struct fault_profile {
   knob_value replica = 0;         // A server is a replica for a while.
   knob_value deny = 0;            // A server refuses one client's logins.
   knob_value stranger = 0;        // Another program sets the key of a free lock, with an expiry.
-  knob_value stuck_key = 0;       // It sets that key without an expiry, perhaps as a list.
+  knob_value stuck_key = 0;       // Like `stranger`, but the key never expires and may be a list.
   knob_value clock_back = 0;      // A server's clock steps back, by up to a TTL.
   knob_value suspend = 0;      // A client's host sleeps for over a TTL, and its connections break.
   knob_value cut_wakeups = 0;  // One client's wake-up connection to one node breaks.
@@ -163,47 +169,51 @@ struct fault_profile {
   knob_value restart_client = 0;  // A client replaces its manager with a new one.
   knob_value lose_queue = 0;      // A server loses its queues.
 
-  // Per mille of votes: an aimed fault. That node gets one of the faults above, while the round's
-  // other requests are held back.
+  // Per mille of yes votes that trigger a fault. During an attempt, the voting server gets one of
+  // the faults above, while the attempt's other requests are held back. A holder is instead cut off
+  // from the voting server and from a random server.
   knob_value aimed = 0;
-  // Per mille of renewals that find no key: another server, which has the key, then restarts empty.
+  // When a renewal finds no key on one server, another server that has the key restarts empty with
+  // this per mille chance.
   knob_value disown = 0;
-  knob_value widespread = 0;  // Per mille of a server's faults: most other servers get it too.
-  knob_value slow_loads = 0;  // Per mille of restarts: the server first replies LOADING.
+  // Per mille of server pauses, restarts and replacements that hit most other servers too.
+  knob_value widespread = 0;
+  knob_value slow_loads = 0;  // Per mille of restarts after which the server first replies LOADING.
 
   // Faults of a client's process.
-  knob_value pause = 0;  // Per mille of its events: it pauses for up to pause_ms.
+  knob_value pause = 0;  // Per mille of loop iterations that pause the client for up to pause_ms.
   knob_value pause_ms = 0;
-  knob_value die = 0;  // Per mille of its events: it dies.
+  knob_value die = 0;  // Per mille of loop iterations in which the client dies.
 
-  // The guards, which extend the promise to lost keys and clock steps. With the clock guard, each
-  // step is large enough to be noticed, and hits only a minority of the nodes.
-  knob_value restart_guard = 0;    // Switch: options::restart_guard.
-  knob_value clock_guard = 0;      // Switch: options::clock_guard.
-  knob_value durable = 0;          // Switch: the nodes' URIs have durable=1.
-  knob_value no_info = 0;          // Per mille of clients: the servers deny it INFO.
-  knob_value young = 0;            // Per mille of nodes: it has just started, or has no markers.
-  knob_value twins = 0;            // Switch: two nodes (D1), or two witnesses (V3), are one server.
-  knob_value snapshots = 0;        // Per mille of amnesias and failovers: older keys come back.
-  knob_value erase_promotion = 0;  // Per mille of recorded promotions: it vanishes from INFO.
+  // The guards, which keep locks exclusive through lost keys and clock steps. With the clock guard,
+  // each clock step is large enough to be noticed, and hits only a minority of the nodes.
+  knob_value restart_guard = 0;  // Switch: options::restart_guard.
+  knob_value clock_guard = 0;    // Switch: options::clock_guard.
+  knob_value durable = 0;        // Switch: the nodes' URIs have durable=1.
+  knob_value no_info = 0;        // Per mille of clients to which the servers deny INFO.
+  knob_value young = 0;  // Per mille of nodes that have just started, or have no markers yet.
+  knob_value twins = 0;  // Switch: one server is listed twice, as a node (D1) or as a witness (V3).
+  // Per mille of the faults `amnesia` and `failover` that bring older keys back.
+  knob_value snapshots = 0;
+  knob_value erase_promotion = 0;  // Per mille of recorded promotions that later vanish from INFO.
 
   // The kinds of lock.
   knob_value fenced = 0;         // Switch: acquires ask for a fencing token.
-  knob_value sets = 0;           // Per mille of acquires: it asks for both resources.
-  knob_value readers = 0;        // Per mille of acquires: it asks for a shared lock.
-  knob_value owners = 0;         // Per mille of acquires: it has an owner, and so may re-enter.
+  knob_value sets = 0;           // Per mille of acquires that ask for both resources.
+  knob_value readers = 0;        // Per mille of acquires that ask for a shared lock.
+  knob_value owners = 0;         // Per mille of acquires that have an owner, and so may re-enter.
   knob_value permits = 0;        // The number of a semaphore's permits.
-  knob_value permit_claims = 0;  // Per mille of acquires: it asks for one of these permits.
+  knob_value permit_claims = 0;  // Per mille of acquires that ask for a permit.
 
   // Clocks.
-  knob_value wrong_walls = 0;        // Per mille of clients: its wall clock is wrong.
+  knob_value wrong_walls = 0;        // Per mille of clients whose wall clock is wrong.
   knob_value wall_error_ms = 3'000;  // The largest error of such a clock.
   knob_value clock_ppm = 0;          // The largest error of a clock's rate, in parts per million.
   knob_value clock_spread_ms = wall_spread / ms;  // How far apart the servers' clocks start.
 
-  // Events outside the promise. The restart guard covers the first two, and the clock guard covers
-  // clock_forward. If no guard notices a loss of keys, the checks demand exclusion only while a
-  // lease has enough keys left.
+  // Events that can break exclusion. The restart guard protects against `amnesia` and `failover`,
+  // and the clock guard against `clock_forward`. If no guard notices a loss of keys, the checks
+  // demand exclusion only while a lease has enough keys left.
   knob_value amnesia = 0;         // Weight: a server crashes, and restarts without its keys.
   knob_value failover = 0;        // Weight: a replica that lacks the key takes a server's place.
   knob_value flush_all = 0;       // Weight: a server loses its keys and queues, but keeps running.
@@ -218,9 +228,10 @@ struct fault_profile {
   // Switches that change which checks apply.
   knob_value strict = 0;         // The checks treat all faults as if the promise covered them.
   knob_value any_scheduler = 0;  // Checks that depend on the timing of attempts are off.
-  // Only two holders are a violation, and not the steps that lead there.
+  // The only violation is a second holder. The earlier mistakes that lead to it are not reported.
   knob_value holders_only = 0;
-  // If this is knob_for() a safety check, only that check reports, and it runs in every world.
+  // Set this to knob_for(c) to select the safety check `c`. Only that check then reports
+  // violations, and it runs even in worlds that would skip it.
   knob_value only_check = 0;
 
   // Switches that plant a bug in the scripts (broken_scripts.h), which the checkers must find.
@@ -231,7 +242,7 @@ struct fault_profile {
   knob_value any_takeover = 0;    // A woken waiter's acquire replaces any key (T2).
   knob_value shortening = 0;      // A renewal sets half the TTL.
   knob_value blind_reading = 0;   // A reader is admitted beside any holder (E3).
-  knob_value counts_permits = 0;  // A node gives out any free slot, not the requested one (E7).
+  knob_value counts_permits = 0;  // A node grants any free permit, not the requested one (E7).
   knob_value idle_writes = 0;     // Acquires and renewals say yes, but leave no key.
   knob_value lengthening = 0;     // A renewal sets twice the TTL (G6).
   knob_value stuck_counter = 0;   // Every fence is 1 (F1).
@@ -241,7 +252,8 @@ struct fault_profile {
   static fault_profile drawn(std::uint64_t seed);
   static fault_profile drawn_standalone(std::uint64_t seed);
   static fault_profile drawn_with_owners(std::uint64_t seed);
-  // Returns a copy with the topology's number of nodes, and without the knobs that it rules out.
+  // Returns a copy that fits the topology: `nodes` is the topology's number of nodes, and the knobs
+  // that the topology rules out are 0.
   [[nodiscard]] fault_profile fitted_to_topology() const noexcept;
   // True if this knob must have its default in a world that is_orderly().
   [[nodiscard]] static bool is_fault(const knob& k) noexcept;
@@ -256,7 +268,8 @@ struct fault_profile {
   [[nodiscard]] bool changes_masters() const noexcept {
     return !is_standalone() && split + forced_failover + paused_failover + failover + migration > 0;
   }
-  // The time that each guard lasts longer with Sentinel or Cluster (V7).
+  // How much longer each guard lasts with Sentinel or Cluster. An old owner may still vote for this
+  // long (V7).
   [[nodiscard]] core::milliseconds succession_wait() const noexcept {
     return core::milliseconds{is_standalone() ? 0 : witness_window_ms};
   }
@@ -264,8 +277,9 @@ struct fault_profile {
   [[nodiscard]] ns guard_length() const noexcept {
     return (longest_ttl() + succession_wait()).count() * ms / 50 * 51;
   }
-  // The time by which all nodes must vote again, and all persistent users be done. A covered world
-  // has guards of the real length, and a new client may have to wait for a second one.
+  // The time by which all nodes must vote again, and all persistent users must be done. A covered
+  // world gets two guard lengths more: its guards are long, and a new client may have to wait for a
+  // second guard.
   [[nodiscard]] real recovers_by() const noexcept {
     return (chaos_ms + 15'000) * ms + (is_covered() ? 2 * guard_length() : 0);
   }
@@ -280,13 +294,15 @@ struct fault_profile {
   }
   // True if the restart guard notices every restart that loses keys.
   [[nodiscard]] bool notices_restarts() const noexcept {
-    // durable=1 is wrong if a restart loses keys, or if it hides a failover from all clients.
+    // Clients do not guard a durable server after a restart. That is unsafe if a restart loses
+    // keys, or if a restart hides a failover from all clients.
     const bool rightly_durable = amnesia + disown == 0 && (failover == 0 || crash_node == 0);
     return restart_guard != 0 && (durable == 0 || rightly_durable);
   }
   // True if the clock guard notices every clock step.
   [[nodiscard]] bool notices_steps() const noexcept {
-    // With a single entry in the node list, a server's clock is compared with the client's own.
+    // With a single entry in the node list, a client compares a server's clock with its own wall
+    // clock. That wall clock must then be right.
     const bool has_measure =
         (nodes > 1 && deployment() != deployment_kind::whole_cluster) || wrong_walls == 0;
     return clock_guard != 0 && clock_back == 0 && has_measure;
@@ -299,7 +315,8 @@ struct fault_profile {
   [[nodiscard]] bool clocks_go_wrong() const noexcept {
     return (clock_forward > 0 && !notices_steps()) || fast_nodes_ppm > 0;
   }
-  // True if exclusion must hold whatever faults occur, so that no check counts lost keys.
+  // True if the checks demand exclusion without exception. In other worlds, keys can be lost
+  // unnoticed or clocks can go wrong, which may excuse a second holder.
   [[nodiscard]] bool within_promise() const noexcept {
     return strict != 0 || (!loses_unnoticed() && !clocks_go_wrong());
   }
@@ -310,8 +327,8 @@ struct fault_profile {
                       (is_standalone() || (!changes_masters() && flush_all == 0));
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
-  // True if no attempt times out without a fault. One that asks the lead first needs four message
-  // delays, and the fifth is a margin.
+  // True if no attempt times out without a fault. The bound allows an attempt four message delays,
+  // which are two round trips, and a fifth delay as a margin.
   [[nodiscard]] bool is_quick() const noexcept {
     return delay_max() * 5 <= std::min(node_timeout_ms, attempt_limit_ms) * ms &&
            std::max(min_validity_ms, stop_margin_ms) <= ttl_ms / 2;
@@ -334,8 +351,9 @@ struct fault_profile {
   }
   // True if a lock can rightly have several holders.
   [[nodiscard]] bool is_shared() const noexcept { return readers + owners + permit_claims > 0; }
-  // True if releases must leave no key behind. R2 assumes that a request runs within a node timeout
-  // after its connection broke. If one can run later, its key stays for a TTL.
+  // True if releases must leave no key behind. That requires that no fault delays a request by more
+  // than a node timeout. A later request could set its key after the last release, and that key
+  // would stay for a TTL (R2).
   [[nodiscard]] bool cleans_up() const noexcept;
 };
 

@@ -18,8 +18,8 @@ void fence_checker::on_new_fence(const traced_operation& c, std::uint64_t fence)
   fences_.push_back({c.key, c.kind, fence, votes});
 }
 
-// Checks that the vote's fence is above all that its server knows. A server knows a fence if it
-// accepted that fence before this vote, and has not lost its counter since.
+// Checks that the vote's fence is above every fence that its server knows. A server knows a fence
+// if it accepted that fence before this vote, and has not lost its counter since.
 void fence_checker::check_vote(check which, const traced_operation& c, const cast_vote& v) {
   if (run_.exempts(which, exemption::several_servers, v.by == nullptr)) return;
   bool is_known = false, was_known = false;
@@ -39,7 +39,8 @@ void fence_checker::check_vote(check which, const traced_operation& c, const cas
 // ensures that even after counters are lost (F1).
 void fence_checker::check_order(const traced_operation& c, std::uint64_t fence) {
   const fault_profile& p = run_.profile;
-  // Other worlds have shortened guards, which may not cover the error of a hint from a wrong clock.
+  // A wrong wall clock can distort a hint. Only covered worlds have guards that are long enough to
+  // make up for that error, so other worlds need right wall clocks for this check.
   const bool trusts_hints = p.is_covered() || p.wrong_walls == 0;
   const bool clocks_are_right =
       p.clock_forward + p.clock_back + p.fast_nodes_ppm == 0 && trusts_hints;

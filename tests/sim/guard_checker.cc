@@ -1,4 +1,5 @@
-// Each rule in turn removes the votes that it bars. A quorum must remain.
+// Each rule in turn removes the votes that must not count under that rule. A quorum of votes must
+// remain.
 
 #include "sim/guard_checker.h"
 
@@ -59,9 +60,10 @@ void guard_checker::check_renewal(const traced_operation& c, tally& left) {
         [&](const cast_vote& v) { return ruling{is_early(v, v.by->stepped)}; });
 }
 
-// Checks that two owners of one voter never count at the same time (V4 to V7). A server's yes is
-// barred for `wait` after another owner's yes has counted: until that one can back no lease, or in
-// a renewal, can win no attempt.
+// Checks that two owners of one voter never count at the same time (V4 to V7). After one owner's
+// yes has counted, a yes from another owner is barred for `wait`. For a grant, `wait` is the time
+// in which the earlier yes can back a lease. For a renewal, it is the time in which the earlier yes
+// can win an attempt.
 void guard_checker::check_succession(const traced_operation& c, nanoseconds wait, tally& left) {
   if (skips_restarts(check::succession)) return;
   apply(check::succession, left, [&](const cast_vote& v) {

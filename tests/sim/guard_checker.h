@@ -22,7 +22,7 @@ class guard_checker {
   void on_success(const traced_operation& c, core::event what);  // `what` is acquired or renewed.
 
  private:
-  // Whether a rule bars a vote from counting. A barred vote still counts if `exception` is set.
+  // The result of one rule for one vote. A barred vote does not count, unless `exception` is set.
   struct ruling {
     bool is_barred = false;
     std::optional<exemption> exception = {};
@@ -44,7 +44,7 @@ class guard_checker {
   [[nodiscard]] nanoseconds attempt_limit() const noexcept;
 
   run_state& run_;
-  // When the last successful round that counted this server began.
+  // For each such server: the start of the last successful round that counted its vote.
   std::map<counted_master, real> last_counted_;
 };
 

@@ -102,8 +102,9 @@ void invariant_checker::on_finished(const traced_operation& c) {
              }));
 }
 
-// Checks that `c` has no conflicting holder. If nodes lose keys unnoticed, a conflict is excused
-// once one of its holders has lost more keys than it can withstand. Those holders stay excused.
+// Checks that no other holder conflicts with `c`. If nodes lose keys unnoticed, a conflict is
+// excused once one of its holders has lost more keys than a lease can survive. All holders in that
+// conflict then stay excused.
 void invariant_checker::check_exclusion(traced_operation& c) {
   std::vector<traced_operation*> holders, in_conflict;
   for (traced_operation& other : operations_) {
@@ -133,8 +134,8 @@ void invariant_checker::check_exclusion(traced_operation& c) {
 bool invariant_checker::withstands_losses(const traced_operation& c) const {
   const success& last = c.safety.last_success();
   const nanoseconds timeout = std::min(c.config().node_timeout, nanoseconds{c.config().ttl} / 2);
-  // Include keys that were lost shortly before the round. A rival's attempt may still be open, and
-  // have a vote from such a node.
+  // Also count keys that were lost shortly before the round. A node may have voted for a rival
+  // before it lost the key, and the rival's attempt may still be open.
   const real since = last.asked - timeout.count() - ms;
   const auto losses = std::ranges::count_if(losses_, [since](real at) { return at >= since; });
   return last.keys + c.safety.quorum() > c.nodes.size() + static_cast<std::size_t>(losses);
@@ -146,7 +147,7 @@ void invariant_checker::check_backing(const traced_operation& c) {
   if (!c.is_held()) return;
   const auto skips = [&](check which) {
     // If a server is listed twice and restarts, a client cannot tell that both nodes are one
-    // server.
+    // server. It may then count that server's key twice, so such worlds are skipped.
     return run_.skips(which, exemption::lost_keys, !p.keys_stand()) ||
            run_.skips(which, exemption::restarted_twin,
                       p.has_duplicate_node() && p.crash_node != 0);
@@ -187,8 +188,8 @@ void invariant_checker::check_guard_after_failover(const node_status& seen) {
   run_.judge(check::promotion_guard, seen.no_vote_for >= nanoseconds{p.longest_ttl()} * 101 / 100);
 }
 
-// Checks that a new client counts a promoted server's guard from the promotion record, and not from
-// its own start (D7). `at` is the time of the status `seen`.
+// Checks that a new client counts a promoted server's guard from the time in the promotion record,
+// and not from the client's own start (D7). `at` is when the client reported `seen`.
 void invariant_checker::check_first_guard(const server& of, const node_status& seen, real at,
                                           real started) {
   const fault_profile& p = run_.profile;
@@ -200,6 +201,7 @@ void invariant_checker::check_first_guard(const server& of, const node_status& s
     return run_.exempts(check::promotion_record, why, faults != 0);
   };
   // The client learns the record's age from a reply, so a late reply makes the record look younger.
+  // Faults that delay replies therefore excuse a longer guard.
   if (!holds &&
       (exempts(exemption::unusable_record,
                p.twins + p.disagree + p.deny_queues + p.deny + p.errors) ||
@@ -212,8 +214,8 @@ void invariant_checker::check_first_guard(const server& of, const node_status& s
   if (!holds) run_.violated("D7", "a new client does not count its guard from the record");
 }
 
-// Each resource needs an operation with the lease's fence and owner, which is valid for at least as
-// long as the lease (S2, S3, E6).
+// Each resource of the lease needs a held operation with the lease's fence and owner. That
+// operation must be valid for at least as long as the lease (S2, S3, E6).
 void invariant_checker::check_lease(const machine& host, const lease& l,
                                     const lock_kind& asked_for) {
   const clock::time_point end = l.expires_at();

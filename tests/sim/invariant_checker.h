@@ -39,10 +39,10 @@ class invariant_checker {
   // A user may then try to adopt the token although it was released.
   [[nodiscard]] bool may_come_back(std::string_view token) const;
 
-  // Checks that a lease that the user sees as held has a held operation for each resource.
+  // Checks that each resource of a lease has a held operation, if the user sees the lease as held.
   void check_lease(const machine& host, const lease& l, const lock_kind& asked_for);
-  // Call when a manager reports a new server behind a node. A promoted one must get the whole
-  // guard.
+  // Call when a manager reports a new server behind a node. Checks that a promoted server is
+  // guarded for the guard's full length.
   void check_guard_after_failover(const node_status& seen);
   // Call when a manager that started at `started` first connects to a guarded server.
   void check_first_guard(const server& of, const node_status& seen, real at, real started);
@@ -63,8 +63,8 @@ class invariant_checker {
   operation_list& operations_;
   guard_checker guards_{run_};
   fence_checker fences_{run_};
-  std::vector<real> losses_;  // When a node lost a key in a way that no guard can detect.
-  // These three identify operations by their token base.
+  std::vector<real> losses_;  // The times at which a node lost a key that no guard can notice.
+  // The keys of these three containers are the token bases of operations.
   std::map<std::string, excuses_by_vote, std::less<>> finished_;
   std::set<std::string, std::less<>> extended_;
   std::map<std::string, exemption, std::less<>> may_leave_keys_;

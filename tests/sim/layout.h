@@ -11,9 +11,9 @@
 
 namespace redlock::sim {
 
-// The simulator's code calls a node of the world a `vote`, to tell it from a position in one
-// client's node list. Each has a number that is unique in the world. For a standalone node, that
-// is the number of its server.
+// The simulator's code calls a node of the world a `vote`, to distinguish it from a position in one
+// client's node list. Each node has a number that is unique in the world. A standalone node has the
+// number of its server.
 class layout {
  public:
   explicit layout(run_state& run) noexcept : run_(run) {}
@@ -27,7 +27,8 @@ class layout {
   [[nodiscard]] node_list draw_node_list();
   [[nodiscard]] std::vector<endpoint> endpoints(const node_list& nodes, machine& client) const;
 
-  // Returns the node's owner in the latest configuration, which others may not know yet.
+  // Returns the node's owner in the latest configuration. Some servers and clients may not know
+  // that configuration yet.
   [[nodiscard]] core::node_id master_of(std::size_t key, core::node_id vote) const;
   // True if no client can still count an earlier owner of the node (V4).
   [[nodiscard]] bool is_settled(core::node_id vote) const;

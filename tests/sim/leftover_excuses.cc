@@ -16,7 +16,8 @@ void leftover_excuses::on_write(const core::command& cmd) noexcept {
 }
 
 void leftover_excuses::on_step(const operation_step& step) noexcept {
-  // A client that pauses in the middle of a write sends the rest of the command after the pause.
+  // A client that pauses in the middle of a write sends the rest of the command after the pause. So
+  // a pause that outlasts the TTL excuses a key on that node.
   for (const core::node_id n : std::exchange(just_written_, {})) {
     if (host_.resumes_at() - written_at_.at(n) > ttl_) delayed_.insert(n);
   }
@@ -24,7 +25,8 @@ void leftover_excuses::on_step(const operation_step& step) noexcept {
     const core::node_id n = r->to.node;
     if (r->to.what < core::verb::release && r->answer == answer::unreachable) {
       lost_command_.insert(n);
-      // The knob `aimed` can delay a command for a whole TTL, and its reply can then be lost.
+      // The knob `aimed` can delay a command for a whole TTL. If the reply is then lost, the client
+      // cannot know that the key was set so late.
       if (run_.profile.aimed != 0 && run_.now() - key_written_at_.at(n) > ttl_) delayed_.insert(n);
     }
     const bool is_gone =

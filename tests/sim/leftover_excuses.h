@@ -1,6 +1,7 @@
-// leftover_excuses: decides on which nodes one operation may leave its key behind, although it has
-// neither detached nor extended its token. These are the limits of rule R2. Each excuse needs a
-// cause that the simulator has seen itself, and covers only the nodes that the cause affects.
+// leftover_excuses: decides on which nodes one operation may leave its key behind, even without a
+// detach or a last extension. These excuses are the cases in which a client cannot complete its
+// release (R2). Each excuse needs a cause that the simulator has seen itself, and covers only the
+// nodes that the cause affects.
 
 #ifndef REDLOCK_TESTS_SIM_LEFTOVER_EXCUSES_H
 #define REDLOCK_TESTS_SIM_LEFTOVER_EXCUSES_H
@@ -21,27 +22,34 @@ class leftover_excuses {
 
   void on_write(const core::command& cmd) noexcept;
   void on_step(const operation_step& step) noexcept;
-  // Call after a step in which the operation gives its releases up. `ended` is the number of its
-  // manager's operations that neither wait nor hold.
+  // Call after a step in which the operation stops resending its releases. `ended` is the number of
+  // its manager's operations that neither wait for a lock nor hold one.
   void on_releases_forgotten(std::size_t ended, std::size_t max_locks) noexcept;
   void on_manager_closed() noexcept { closed_ = unconfirmed_; }
 
-  // Returns why the key may stay on the node at position `n` of the node list, if it may.
+  // Returns why the key may stay on the node at position `n` of the node list, or nothing if the
+  // key must be gone.
   [[nodiscard]] std::optional<exemption> of(core::node_id n) const noexcept;
 
  private:
   const run_state& run_;
   const machine& host_;
   const ns ttl_;
-  // By node: when a command was last written, and when one that sets the key was.
+  // By node: when any command was last written, and when a command that sets the key was last
+  // written.
   std::array<real, nodes_max> written_at_{}, key_written_at_{};
   core::node_set just_written_;  // The nodes with a write since the last step.
   core::node_set up_;
-  core::node_set may_have_key_;  // The key was written, and no release has been confirmed since.
-  core::node_set lost_command_;  // A command that sets the key was lost, and may still run (R4).
+  // The nodes that were sent the key, and have confirmed no release since.
+  core::node_set may_have_key_;
+  // The nodes for which a command that sets the key was lost with its connection. That command may
+  // still run (R4).
+  core::node_set lost_command_;
   // The nodes that have failed to confirm a release, or could not be sent one.
   core::node_set unconfirmed_;
-  core::node_set delayed_, forgotten_, closed_;  // The nodes that each excuse covers.
+  // The nodes that have the exemption delayed_command, forgotten_releases or closed_unfinished,
+  // respectively.
+  core::node_set delayed_, forgotten_, closed_;
 };
 
 }  // namespace redlock::sim

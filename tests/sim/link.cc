@@ -1,4 +1,4 @@
-// Each command travels by itself, so that a fault can fall between any two.
+// Each command travels by itself, so that a fault can occur between any two commands.
 
 #include "sim/link.h"
 
@@ -15,7 +15,8 @@ namespace redlock::sim {
 namespace {
 
 // True for a command on the marker of a lane that has none of the world's locks. A cluster has 30
-// such lanes, whose commands would attract most faults if each travelled by itself.
+// such lanes. Their commands travel together with others, or most faults would hit them instead of
+// lock commands.
 bool is_for_idle_marker(testing::command_words words) {
   static const std::vector<core::hash_slot> slots = core::voting_slots(core::slots_per_lane);
   const bool is_script = words[0] == "EVAL" && (words[1] == protocol::script_text::write_marker ||
@@ -30,7 +31,8 @@ bool is_for_idle_marker(testing::command_words words) {
   return key.find('{') != key.npos && std::ranges::none_of(lock_keys, is_in_lane_of);
 }
 
-// Returns when a busy server next reads its connections. The servers' cycles are out of phase.
+// Returns when a busy server next reads its connections. Each server has its own offset, so that
+// the servers do not all read at the same time.
 real next_read(const server& s, real now) {
   if (s.cycle == 0) return now;
   const ns phase = s.cycle * s.id * 3 / 7;
@@ -52,8 +54,8 @@ real path::silent_since() const {
   const auto in_use = std::ranges::find_if(
       links, [](const auto& one) { return one->carries_locks() && one->is_open(); });
   if (in_use != links.end()) return (*in_use)->silent_since();
-  // If none is open, take the one that ended last. A newer one may be a replacement that was never
-  // used.
+  // If no connection is open, take the one that ended last. The newest connection would be the
+  // wrong choice, since it may be a replacement that was never used.
   const link* last = nullptr;
   for (const auto& one : links) {
     if (one->carries_locks() && (last == nullptr || one->ended_at() >= last->ended_at()))
@@ -119,7 +121,8 @@ std::size_t link::send(std::string_view bytes) {
   }
   unsent_ += bytes;
   while (const std::size_t length = testing::parse_command(unsent_, words_)) {
-    // The shard probe travels as one piece, or its many commands would attract most of the cuts.
+    // The commands of the shard probe (B4) travel as one piece. They are so many that otherwise
+    // most connection breaks would hit them instead of lock commands.
     const bool is_probe = words_.size() > 1 && words_[1] == protocol::script_text::probe_shards;
     probe_parts_ = is_probe ? probe_parts_ + 1 : 0;
     const bool is_idle = is_for_idle_marker(words_);
@@ -182,8 +185,8 @@ std::string link::execute(std::string_view commands) {
   return replies;
 }
 
-// Checks that a client that may use digests sends each script's text only once, unless the server
-// has lost its scripts (B5).
+// Checks that a client sends each script's text only once, unless the server has lost its scripts
+// (B5). This applies only to clients that may call scripts by their digests.
 void link::check_texts(const testing::resp_value& reply) {
   // Shorter scripts, such as the probes and the promotion record's, are always sent as text.
   constexpr std::size_t small_text = 1000;
@@ -247,8 +250,9 @@ void link::deliver_late(const std::string& commands) {
   }
   --run_.late_commands;
   if (path_.to.down > run_.now()) return;
-  // Only a proxy could deliver a command across a restart of the server. N9 assumes that unverified
-  // nodes have no such proxy, and the promise assumes that of all nodes.
+  // Only a proxy could deliver a command across a restart of the server. Rule N9 assumes that
+  // unverified nodes have no such proxy, and the promise assumes that no node has one. So the
+  // command is dropped in both cases.
   const bool has_no_proxy = !path_.user.may_use_info || run_.profile.is_covered();
   if (has_no_proxy && path_.to.restarted > opened_) return;
   run_.seen.saw(fault::executed_late);

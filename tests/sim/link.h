@@ -1,6 +1,6 @@
 // link: one simulated TCP connection from a client to a server. It can delay, block and split
-// messages, break, and deliver a command after the client has replaced the connection. The client's
-// own link, as in the glossary, uses a series of these.
+// messages, break, and deliver a command after the client has replaced the connection. This is not
+// the glossary's link, which lasts across reconnects and so uses a series of these connections.
 
 #ifndef REDLOCK_TESTS_SIM_LINK_H
 #define REDLOCK_TESTS_SIM_LINK_H
@@ -26,8 +26,9 @@ struct path {
   account user = {};
   // Until when commands are blocked, replies are blocked, and wake-ups are lost.
   real blocked_out = 0, blocked_back = 0, deaf = 0;
-  real delayed_until = 0;  // When the last message that a fault has delayed arrives.
-  // True with TLS: a busy server then reads only one write in each cycle.
+  real delayed_until = 0;  // The latest arrival time of any message that a fault has delayed.
+  // True with TLS, where each write is a record. A busy server then reads only one write in each
+  // server::cycle.
   bool has_records = false;
   real closed_at = -1;   // When the client last closed a working connection for lock commands.
   real last_error = -1;  // When the server last replied with an error.
@@ -43,7 +44,7 @@ struct path {
 // A link is owned by its path, which outlives all events.
 class link final : public testing::transport, private testing::memory_node::peer {
  public:
-  // Starts to connect. `manager` counts the lock_managers of the client, from 0.
+  // Starts to connect. `manager` is the index of the lock_manager among the client's managers.
   link(run_state& run, path& over, std::shared_ptr<testing::stream_port> port,
        std::size_t manager = 0);
 
@@ -52,7 +53,8 @@ class link final : public testing::transport, private testing::memory_node::peer
 
   // Closes the server's end. Unread commands are lost, and the client notices after a delay.
   void sever();
-  // Lets nothing through until `until`, and then breaks. New connections on the path still work.
+  // Drops all messages until `until`, and then breaks the connection. New connections on the path
+  // still work.
   void fall_silent(real until);
   // The server drops the subscription, and the client is not told.
   void unsubscribe();
@@ -64,9 +66,11 @@ class link final : public testing::transport, private testing::memory_node::peer
   [[nodiscard]] real silent_since() const noexcept {
     return unanswered_ == 0 ? no_time : silent_since_;
   }
-  // Returns the latest time at which it had been silent for at least `span`, or -1.
+  // Returns the latest time at which this connection had been silent for at least `span`, or -1 if
+  // it never was.
   [[nodiscard]] real last_silent_for(ns span) const noexcept;
-  // Returns when the reply to its handshake or to its last script upload arrives, or no_time.
+  // Returns when the reply to the handshake or to the last script upload arrives. Returns no_time
+  // if the server has not run the handshake yet.
   [[nodiscard]] real set_up_at() const noexcept { return set_up_at_; }
 
  private:
@@ -88,7 +92,8 @@ class link final : public testing::transport, private testing::memory_node::peer
   std::string piece_;   // Complete commands that will travel together with the next one.
   std::size_t probe_parts_ = 0;
   const real opened_ = run_.now();
-  // Pieces of whole commands that the server has not read yet.
+  // The pieces that the server has not read yet. A piece is one or more whole commands that travel
+  // together.
   std::deque<std::string> in_transit_;
   std::vector<std::string_view> words_;
   std::set<std::size_t> texts_;    // Hashes of the script texts sent since the last NOSCRIPT.

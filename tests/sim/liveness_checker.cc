@@ -7,8 +7,8 @@
 namespace redlock::sim {
 namespace {
 
-// How often a waiter may be overtaken. That happens through attempts that were already in transit,
-// and while the waiter is out of the queue after a wake-up that it could not use.
+// How often a waiter may be overtaken. Attempts that were already in transit can overtake it. So
+// can any attempt while the waiter is out of the queue, after a wake-up that it could not use.
 constexpr std::size_t overtaken_max = 8;
 constexpr ns poll_interval_max = 300 * ms;
 
@@ -28,9 +28,10 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
   }
 }
 
-// Records how long the waiter may now pause (W6). After 2 s behind one holder, that is an eighth of
-// that time, and at most 2 s. After a failed join, it is up to a node timeout, as for a missing
-// reply. Asking another node for its waiters (W10) neither starts nor ends a pause.
+// Records how long the waiter may pause before its next poll (W6). Once the holder has stayed the
+// same for 2 s, the pause may be an eighth of that holder's time, and at most 2 s. After a failed
+// join, the pause may be a node timeout. A join that only asks another node for its waiters (W10)
+// changes nothing.
 void liveness_checker::on_join_reply(traced_operation& c, const core::reply& r) const {
   if (r.to.queue == core::queueing::join_if_waiters) return;
   const answer a = r.answer;
@@ -62,7 +63,8 @@ void liveness_checker::check_order(const traced_operation& granted) {
     is_reentry = is_reentry || (!c.kind.owner.empty() && c.kind.owner == granted.kind.owner);
   }
   if (!is_shared) sharing_since_ = run_.now();
-  // An expiry wakes nobody, so the first waiter that polls gets the lock.
+  // An expiry wakes nobody, so the first waiter that polls gets the lock. Such a grant, like a
+  // re-entry, need not follow the queue's order.
   if (std::exchange(has_expired_, false) || is_reentry) return;
   for (traced_operation& c : operations_) {
     if (!c.is_waiting() || c.queued_since >= granted.asked) continue;
@@ -79,7 +81,8 @@ void liveness_checker::check_order(const traced_operation& granted) {
 
 void liveness_checker::check() {
   const fault_profile& p = run_.profile;
-  // These checks are too slow for a world with a crowd of waiters. contention_checker covers those.
+  // The checks below are too slow for worlds with hundreds of waiters. contention_checker covers
+  // those worlds.
   if (p.script_us != 0) return;
   for (const traced_operation& c : operations_) check_local_queue(c);
   if (!run_.is_calm || p.fair == 0 || !p.is_quick() || p.clock_back != 0) return;
@@ -128,8 +131,8 @@ bool liveness_checker::could_have_it(const traced_operation& c) const {
   return false;
 }
 
-// True if permit number `slot` is free on a quorum of the nodes that can vote. 0 means the whole
-// lock.
+// True if permit number `slot` is free on a quorum of the nodes that can vote. If `slot` is 0, the
+// whole lock must be free.
 bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
   const core::node_view& known = c.op.scheduler().nodes();
   std::size_t free = 0;
@@ -140,8 +143,8 @@ bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
     const auto blocks = [&](const stored_holder& h) {
       using enum stored_holder::role;
       if (h.vote != c.nodes[n] || h.until <= s.local_time()) return false;
-      // A reservation or flag that came from a master whose clock was ahead lasts longer than
-      // usual, as after a backward clock step (D4).
+      // A reservation or flag lasts longer than usual if it came from a master whose clock was
+      // ahead. So the node does not count as free until such an entry has expired.
       if (h.until <= s.inherited_until) return true;
       return slot == 0 ? h.as != kept && h.as != flag : h.as != permit || h.slot == slot;
     };

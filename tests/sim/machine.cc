@@ -33,14 +33,16 @@ class machine::loop final : public testing::memory_loop {
     return over.links.emplace_back(std::make_shared<link>(run_, over, std::move(port), manager_));
   }
 
-  // Runs user callbacks in order after a random delay, as a sometimes slow thread would.
+  // Runs user callbacks in order, each after a random delay. This imitates a callback thread that
+  // is sometimes slow.
   void defer(platform::job user_code) override {
     const ns delay = run_.random.upto(run_.random.of_1000(100) ? 20 * ms : 100 * us);
     last_deferred_ = std::max(last_deferred_, run_.now() + delay);
     on_.at(last_deferred_, std::move(user_code));
   }
 
-  // Runs the world until `done`. In a seeded world, only a manager's destructor blocks like this.
+  // Runs the world until `done` returns true. In the worlds of redlock-sim, only a manager's
+  // destructor blocks like this.
   void wait(const std::function<bool()>& done, platform::time_point /*until*/) override {
     const std::uint64_t last = run_.events + 1'000'000;
     while (!done()) {
@@ -136,8 +138,8 @@ void machine::pause_until(real end) {
   run_.note([&] { return name + " pauses until " + std::to_string(paused_until_ / ms) + " ms"; });
 }
 
-// Only some servers drop the client's subscriptions: a server notices at once that a process has
-// ended, but not that a machine has.
+// Only some servers drop the client's subscriptions. A real server notices at once that a client's
+// process has ended, but not that its machine has failed.
 void machine::die() {
   run_.note([&] { return name + " dies"; });
   is_alive_ = false;

@@ -22,7 +22,8 @@ namespace redlock::sim {
 
 // How late the renewals of one operation were written (A2).
 struct renewal_delay {
-  real written_late_at = 0;  // When a renewal was last written later than the start of its round.
+  // The last time that a renewal was written after its round had started.
+  real written_late_at = 0;
   // The paths to the nodes to which the open renewal has not been written yet.
   std::vector<const path*> unwritten_on = {};
 };
@@ -51,7 +52,7 @@ class machine {
   [[nodiscard]] bool is_running() const noexcept {
     return is_alive_ && backlog_.empty() && paused_until_ <= run_.now();
   }
-  // 0 if it has never paused.
+  // Returns the end of the latest pause, or 0 if the machine has never paused.
   [[nodiscard]] real resumes_at() const noexcept { return paused_until_; }
   // Returns `t`, or the end of the pause in which `t` falls. Only pauses that have begun are known.
   [[nodiscard]] real first_runs_from(real t) const noexcept;
@@ -75,8 +76,8 @@ class machine {
   std::array<std::string, lock_keys.size()> last_exclusive_base;
   // When a reply last arrived that was slow enough to stall the admission queue (A3).
   real slow_reply_at = -1;
-  // By resource: until when the client has had evidence of a holder, from a refusal or its own
-  // lease.
+  // By resource: the latest time for which the client has evidence that the lock was held. The
+  // evidence is a node's refusal, or the client's own lease.
   std::array<real, lock_keys.size()> saw_holder_until{};
   // By resource and node: when an attempt that only tries to re-enter was last refused (E6).
   std::array<std::array<std::optional<real>, nodes_max>, lock_keys.size()> reentry_refused_at{};
@@ -89,7 +90,7 @@ class machine {
 
   run_state& run_;
   ns wall_error_ = 0;
-  std::size_t loops_ = 0;  // Each lock_manager has one.
+  std::size_t loops_ = 0;  // The number of event loops so far. Each lock_manager has one.
   bool is_alive_ = true;
   real paused_until_ = 0;
   std::vector<std::pair<real, real>> pauses_;  // The start and end of each pause.

@@ -11,7 +11,7 @@
 namespace redlock::sim {
 namespace {
 
-// Two clients compete for a lock and renew it. No kind of fault has a weight yet.
+// Two clients compete for a lock and renew it. No fault occurs until a test adds a weight for one.
 constexpr const char* sound_world =
     "nodes=3 clients=2 claims=10 ttl_ms=300 wait_ms=500 hold_ms=200 renews=1 "
     "delay_us=1000 cancels=30 chaos_ms=3000 fault_gap_ms=100 fault_ms=50";

@@ -1,6 +1,6 @@
-// Worlds in which the simulator once found a bug, or raised a false alarm. A change in the random
-// draws moves a case to other seeds, so each test searches for its case, and fails if it finds
-// none.
+// Runs worlds in which the simulator once found a bug, or raised a false alarm. Any change in the
+// random draws moves a case to other seeds. So each test searches the seeds for its case, and fails
+// if the case never occurs.
 
 #include <gtest/gtest.h>
 
@@ -160,7 +160,8 @@ TEST(a_release, may_time_out_in_a_world_whose_only_faults_are_aimed_at_votes) { 
                          "snapshots=700");
 }
 
-// About one seed in twenty pauses the client in the middle of a write.
+// About one seed in twenty pauses the client in the middle of a write, so 60 seeds should reach
+// that case.
 TEST(a_node, is_not_hung_because_the_client_paused_in_the_middle_of_a_write) {  // A4
   const fault_profile world =
       turned({},

@@ -1,4 +1,4 @@
-// The steps of each procedure, and the waits between them.
+// Implements the steps of each runbook procedure, and the waits between them.
 
 #include "sim/rollout.h"
 
@@ -53,9 +53,10 @@ void rollout::change_node_list() {
            [this] { run_.at(run_.now() + wait_for_old_locks(), [this] { begin_change(); }); });
 }
 
-// Returns the wait before the next change, whose list may share no quorum with the previous list.
-// By then, that list's detached tokens and the locks of its crashed clients must have expired, and
-// the clocks must have passed its fences.
+// Returns how long to wait before the next change of the node list. After two changes, a quorum of
+// the new list may share no node with a quorum of the old list. So the old list's detached tokens
+// and the locks of its crashed clients must expire first, and the servers' clocks must pass its
+// fences.
 ns rollout::wait_for_old_locks() const {
   const fault_profile& p = run_.profile;
   const ns for_tokens = p.hand_over != 0 ? 2 * p.ttl_ms * ms : 0;

@@ -38,7 +38,7 @@ struct run_state {
   history log;
   testing::timeline timeline = {};
   std::uint64_t events = 0;
-  // The inputs to operations during the present event, to detect an endless loop.
+  // The number of inputs to operations during the present event. Too many show an endless loop.
   std::uint64_t inputs_in_event = 0;
   std::size_t late_commands = 0;  // The commands still in transit on closed connections.
   bool is_calm = false;           // True once the faults have stopped.
@@ -60,8 +60,8 @@ struct run_state {
     next.run();
   }
 
-  // Returns true with a probability of `of_1000` in 1000, and counts the fault. Always false once
-  // the faults have stopped.
+  // Returns true with a probability of `of_1000` in 1000, and then counts the fault `f`. Always
+  // returns false once the faults have stopped.
   [[nodiscard]] bool strikes(fault f, knob_value of_1000) noexcept {
     const bool does = !is_calm && random.of_1000(of_1000);
     if (does) seen.saw(f);
@@ -73,7 +73,7 @@ struct run_state {
     if (!is_over) log.note(now(), text);
   }
 
-  // Counts a case of a safety check, and reports a violation unless `holds`.
+  // Counts one case of a safety check, and reports a violation if `holds` is false.
   void judge(check c, bool holds) {
     if (is_over) return;
     seen.saw_judged(c);
@@ -83,7 +83,8 @@ struct run_state {
     violated(std::string(broken.rule), std::string(broken.violation));
   }
 
-  // Returns `applies`. If that is true, counts one case of the check as exempt for this reason.
+  // Returns `applies`. If `applies` is true, also counts one case of check `c` as exempt for the
+  // reason `why`.
   [[nodiscard]] bool exempts(check c, exemption why, bool applies) {
     if (!applies || is_over) return applies;
     seen.saw_exempt(c, why);

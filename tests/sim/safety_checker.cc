@@ -1,4 +1,5 @@
-// Keeps its own record of rounds, votes and key expiries, and judges each output against it.
+// The checker keeps its own record of rounds, votes and key expiries, and judges each output of the
+// operation against that record.
 
 #include "sim/safety_checker.h"
 
@@ -243,7 +244,8 @@ bool safety_checker::may_release() const noexcept {
   if (!was_granted_) return !adopts_;  // A failed adoption must leave the keys alone (T3).
   if (!has_ended_ || keeps_keys_) return false;
   if (!unsignalled_loss_) return !is_kept_ || now() >= valid_until_;
-  // The holder must be told of a loss before the release, unless the keys have expired anyway (N5).
+  // The holder has not been told of the loss yet. The operation may then release only once the keys
+  // must have expired anyway (N5).
   const ns ttl = length(longest_ttl_);
   return now() >= std::max(*unsignalled_loss_, valid_until_) + ttl + drift_of(ttl);
 }

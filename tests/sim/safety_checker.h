@@ -24,8 +24,8 @@ struct operation_output {
   bool is_held = false;
   ns valid_until = 0;
   std::uint64_t fence = 0;
-  // The start of the round, as the operation claims it. The checker uses it only if it is before
-  // the round's first command, since an earlier start makes the checks stricter.
+  // The start of the round, as the operation claims it. The checker uses the earlier of this time
+  // and the time of the round's first command, since an earlier start makes the checks stricter.
   ns round_start = no_time;
 };
 
@@ -35,15 +35,16 @@ struct cast_vote {
   core::node_id vote = 0;      // The node's number in the world; see layout.h.
   const server* by = nullptr;  // The server that voted, or null if several set the key.
   std::uint64_t run_id = 0;
-  real at = 0;           // When the server set or extended the key.
-  real key_created = 0;  // When it last ran an acquire or refill that may have created the key.
+  real at = 0;  // When the server set or extended the key.
+  // When the server last ran an acquire or refill, which may have created the key.
+  real key_created = 0;
   std::uint64_t fence = 0;
 };
 
 // A grant or a renewal.
 struct success {
   real start = 0;  // When the round began; no later than `asked`.
-  real asked = 0;  // When its first command was issued.
+  real asked = 0;  // When the round's first command was issued.
   // All votes that could have counted. The operation may have disregarded some.
   std::vector<cast_vote> votes = {};
   std::size_t keys = 0;  // The number of nodes that have set or extended the key since `asked`.
@@ -77,11 +78,11 @@ class safety_checker {
   };
   struct node_record {
     ns written = 0;  // When the client last wrote a command that sets or extends the key.
-    // The servers that have set the key since that write, and the run ID of the last one.
+    // The servers that have set the key since `written`, and the run ID of the last of them.
     std::set<const server*> set_by;
     std::uint64_t run_id = 0;
-    // Until when the node has confirmed the key, by the client's clock and less the drift. A clock
-    // step resets it to 0.
+    // The key's expiry that the node has confirmed, minus the drift, on the client's clock. A step
+    // of the node's clock resets this to 0.
     ns confirmed_until = 0;
   };
 
@@ -106,7 +107,8 @@ class safety_checker {
   core::lease_config terms_;
 
   std::array<node_record, nodes_max> at_node_{};
-  // By node of the world: when the key was last set or extended, and when it may have been created.
+  // By node number in the world (see layout.h): when the key was last set or extended, and when it
+  // may last have been created.
   std::array<real, nodes_max> key_set_{}, key_created_{};
   core::attempt_id attempt_ = 0;
   round round_;  // The latest acquire or renewal.

@@ -62,7 +62,8 @@ server::server(run_state& run, std::size_t number, script_observer on_script)
   clock = {wall_clock + run.random.upto(p.clock_spread_ms * ms),
            run.random.between(-p.clock_ppm, p.clock_ppm) + p.fast_nodes_ppm};
   if (p.is_covered()) {
-    // All servers drift alike, so their clocks stay as far apart as they start, often at the limit.
+    // All servers' clocks drift at the same rate, so they stay as far apart as they start. Often
+    // that is the largest difference that the promise allows.
     clock.ppm = chance(run.seed).between(-p.clock_ppm, p.clock_ppm);
     if (run.random.of_1000(700))
       clock.offset = wall_clock + run.random.upto(1) * p.clock_spread_ms * ms;
@@ -109,7 +110,8 @@ testing::resp_value server::execute(testing::memory_node::peer& from, const acco
   }
   if (broken && words[0] == "SCRIPT") reply.text = original;
   if (words[0].starts_with("EVAL") && words[2] != "0") after_script(words, reply);
-  // The reply to a batch that has run can be an error, for example from a proxy (B2).
+  // Sometimes replace the reply to a batch by an error, although the batch has run. A proxy can do
+  // that (B2).
   if (words[0] == "EVALSHA" && scripts_of_thread().batches.contains(words[1]) &&
       !run_.profile.is_covered() && run_.strikes(fault::batch_error, run_.profile.cut_reply * 4)) {
     return testing::resp_value::error("ERR the call was interrupted");
@@ -182,8 +184,9 @@ void server::after_script(testing::command_words words, const testing::resp_valu
   report(*what, words[3], words.subspan(words[2] == "1" ? 4 : 5), reply);
 }
 
-// May later erase the promotion from INFO, as Redis does when another server starts to replicate
-// from it. This waits for the promotion record, since without one no client could know (D7).
+// Call when a client has written the promotion record. May later erase the promotion from INFO, as
+// Redis does when another server starts to replicate from it. That fault waits for the record,
+// because otherwise no client could know of the promotion (D7).
 void server::on_promotion_recorded() {
   const real at = recorded = run_.now();
   if (!run_.strikes(fault::erase_promotion, run_.profile.erase_promotion)) return;
@@ -277,8 +280,8 @@ void server::replace_by_replica(real up_at) {
   promoted = run_.now();
 }
 
-// Makes the server a replica until `until`, and then a promoted master. It keeps its keys, but no
-// client can know that.
+// Makes the server a replica until `until`, and then a promoted master. The server keeps its keys,
+// but clients cannot know that, and so must guard it.
 void server::demote(real until) {
   replica_until_ = until;
   node_.state().was_promoted = true;
@@ -287,8 +290,8 @@ void server::demote(real until) {
   recorded = no_time;
 }
 
-// This also hides a promotion. A real server does that only after a while without replicas, so a
-// recent promotion prevents the change.
+// A new replication ID also erases a promotion from INFO. A real server forgets a promotion in this
+// way only after a while without replicas, so this function does nothing within 2 s of a promotion.
 void server::change_replication_id() {
   if (promoted != no_time && run_.now() < promoted + 2'000 * ms) return;
   node_.state().was_promoted = false;

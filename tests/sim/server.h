@@ -41,7 +41,8 @@ struct script_run {
   protocol::script what;
   std::size_t key = 0;
   core::node_id vote = 0;
-  // For a join or leave, this is the waiter's name, which also starts with the base.
+  // The token that the script got. For a join or leave, this is the waiter's name, which starts
+  // with the token's base.
   std::string_view token;
   bool has_set_key = false;
   bool is_look = false;  // True for a join that only looks for waiters on another lead (W10).
@@ -79,7 +80,7 @@ class server {
   // Call after a replication or migration has changed keys().
   void on_keys_moved();
 
-  // The functions from here on are faults. A restart keeps the keys.
+  // The functions from here on inject faults. restart() keeps the keys.
   void restart(real up_at);
   void lose_files();  // Deletes all keys and the snapshot.
   void replace_by_replica(real up_at);
@@ -93,22 +94,25 @@ class server {
   void restore_snapshot();  // Brings back the keys of some earlier moment.
 
   const core::node_id id;
-  // If this is set and returns a reply, the command does not run. Sentinel and Cluster use it.
+  // If this function is set and returns a reply, the server sends that reply and does not run the
+  // command. The simulated Sentinel groups and clusters use it.
   std::function<std::optional<testing::resp_value>(testing::command_words)> intercept;
   skewed_clock clock;
   // When each of these faults ends.
   real down = 0, stopped = 0, slow = 0, refuses = 0, out_of_memory = 0, errors = 0, loads = 0;
   ns lag = 0;  // The extra delay of each reply.
-  // If not 0, other clients keep the server busy, and it reads its connections only at this
-  // interval.
+  // If not 0, the server reads its connections only at this interval, as if other clients kept it
+  // busy.
   ns cycle = 0;
-  // When the server last forgot keys, or stepped its clock, in a way that a guard can detect.
+  // When the server last forgot keys, and when its clock last stepped. Only faults that a guard can
+  // detect are recorded here.
   real forgot = no_time, stepped = no_time;
-  real busy = 0;  // When it will have run the commands that have arrived so far.
+  real busy = 0;  // When the server will have run all commands that have arrived so far.
   real restarted = no_time;
   real lost_counter = no_time;
-  ns inherited_until = 0;   // The latest expiry among the locks that came from other servers.
-  real promoted = no_time;  // When it was promoted from a replica.
+  // The latest expiry, on this server's clock, among the locks that came from other servers.
+  ns inherited_until = 0;
+  real promoted = no_time;  // When the server was promoted from a replica.
   real recorded = no_time;  // When a client wrote the promotion record (D7).
 
  private:
@@ -138,7 +142,8 @@ class server {
   std::uint64_t run_id_ = 0;
   real replica_until_ = 0;
   std::array<std::vector<stored_holder>, lock_keys.size()> locks_;
-  // By resource: when the server last had a holder, apart from those now in `locks_`.
+  // By resource: the last time at which read_lock() replaced a list of holders that was not empty.
+  // was_taken_since() needs this for holders that are no longer in `locks_`.
   std::array<real, lock_keys.size()> taken_until_{-1, -1};
 };
 

@@ -12,7 +12,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// A world that changes its TTL limit starts with the lower one or with the higher one.
+// Returns a client's first TTL settings. If the world changes its TTL limit, the seed decides
+// whether all clients start with the lower limit or with the higher one.
 ttl_settings first_ttls(const run_state& run) {
   const fault_profile& p = run.profile;
   if (p.ttl_limit_ms == 0) return {.max_ttl = p.longest_ttl()};
@@ -25,7 +26,8 @@ options manager_options(const fault_profile& p, chance& random) {
   o.node_timeout = milliseconds{p.node_timeout_ms};
   o.connect_timeout = nanoseconds{100 * ms + 6 * (p.zone_us + p.far_us + 500 * p.script_us) * us};
   o.hung_timeout = 2 * o.connect_timeout;
-  // The connection must stay in use for long enough that a witness's late reply can arrive (V4).
+  // Lengthen hung_timeout, so that the client does not replace a connection before a witness's late
+  // reply can arrive (V4).
   if (p.persistent != 0) o.hung_timeout = milliseconds{2 * p.witness_window_ms};
   if (p.is_covered()) o.connect_timeout = options{}.connect_timeout;
   if (p.is_covered() && random.of_1000(500)) o.hung_timeout = options{}.hung_timeout;
@@ -109,7 +111,7 @@ void service::on_node_event(const event& e, real started) {
   if (node.no_vote == no_vote_reason::promoted) run_.seen.saw(watched::promoted);
   if (node.no_vote == no_vote_reason::unverified) run_.seen.saw(watched::unverified);
   if (node.last_error == "the server has stopped answering") run_.seen.saw(fault::hung);
-  // Sentinel and Cluster use markers instead of promotion records (D7).
+  // The checks below concern promotion records (D7). Sentinel and Cluster use markers instead.
   if (!run_.profile.is_standalone()) return;
   if (e.kind == event_kind::node_replaced) checkers_.safety.check_guard_after_failover(node);
   if (e.kind != event_kind::node_guarded || node.connects != 1) return;

@@ -13,7 +13,7 @@ namespace redlock::sim {
 // The options of a client that a rollout of the TTL limit changes (D11).
 struct ttl_settings {
   core::milliseconds max_ttl{0};
-  core::milliseconds ttl_limit{0};  // The same for every node; 0 for none.
+  core::milliseconds ttl_limit{0};  // The limit of every node, or 0 for no limit.
 };
 
 class service {
@@ -50,7 +50,7 @@ class service {
   contract_checker contract_{run_, host_, options_};
   workload work_;
   std::deque<user> users_;
-  std::shared_ptr<traced_platform> platform_;  // That of the latest manager.
+  std::shared_ptr<traced_platform> platform_;  // The platform of the latest manager.
   std::deque<lock_manager> managers_;          // Only the last one is open.
   int closing_ = 0;
 };

@@ -26,7 +26,7 @@ struct stored_holder {
   enum class role : std::uint8_t { writer, reader, permit, kept, flag, stranger };
   role as = role::writer;
   std::string token = {};
-  ns until = no_time;  // When it expires, by the server's clock.
+  ns until = no_time;  // When this holder's key or hash entry expires, by the server's clock.
   int slot = 0;
   std::uint8_t vote = 0;  // The node's number in the world, which class server fills in.
 

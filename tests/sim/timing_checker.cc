@@ -1,4 +1,5 @@
-// Updates the record in stages, and calls the rules after each.
+// Updates the operation_record in stages for each step, and calls the rule checkers after each
+// stage.
 
 #include "sim/timing_checker.h"
 
@@ -16,8 +17,10 @@ timing_checker::timing_checker(run_state& run, const machine& host, const core::
 
 void timing_checker::judge(operation_step step) {
   if (rules_.empty()) return;
-  // The operation may disregard a yes to a renewal that began during the node's guard (N9). It
-  // counts no round that began more than max_ttl before the end of its validity.
+  // The operation may disregard a node's yes if the renewal began during that node's guard (N9). A
+  // renewal that still matters began at most max_ttl before the end of the validity. So a guard
+  // that lasted beyond that point excuses the disregarded yes, and the rule checkers see the reply
+  // as `guarded`.
   core::reply discounted;
   if (step.input.is_discounted &&
       run_.exempts(

@@ -1,8 +1,9 @@
-// timing_checker: checks that one operation acts when it should. It shows each step to the checkers
-// in timing/, which have one rule each.
+// timing_checker: checks that one operation acts when it should. It passes each of the operation's
+// steps to the rule checkers in timing/, each of which checks one rule.
 //
-// They see the operation's inputs, commands and events, but not its state. The inputs include the
-// client's view of the nodes, so no safety rule rests on them. See safety_checker.h for those.
+// The rule checkers see the operation's inputs, commands and events, but not its state. They trust
+// the client's own view of the nodes, which is part of the inputs. That view could be wrong, so
+// safety_checker.h checks the safety rules without it.
 
 #ifndef REDLOCK_TESTS_SIM_TIMING_CHECKER_H
 #define REDLOCK_TESTS_SIM_TIMING_CHECKER_H
@@ -23,7 +24,8 @@ class timing_checker {
  private:
   run_state& run_;
   const machine& host_;
-  // On the heap, since the rules refer to it and the checker can move.
+  // The record is on the heap, so that the rule checkers' references to it stay valid when this
+  // object is moved.
   std::unique_ptr<operation_record> op_;
   rule_checkers rules_;
 };

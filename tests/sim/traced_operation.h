@@ -34,7 +34,8 @@ struct traced_operation {
   run_state& run;
   const core::lock_operation& op;
   machine& host;
-  const node_list& nodes;  // The node list. Its address also identifies the operation's manager.
+  // The manager's node list. The address of this list also identifies the manager.
+  const node_list& nodes;
   const std::size_t key;
   const lock_kind kind;
   const std::string base;  // The token's base, in hexadecimal.
@@ -49,22 +50,31 @@ struct traced_operation {
 
   // By node: the round of the last renewal that was written.
   std::array<core::round_id, nodes_max> renewal_written{};
-  // True if it has a conflicting holder, but the unnoticed loss of keys excuses that.
+  // True if this operation has held the lock together with a conflicting holder, and the check
+  // excused that conflict because nodes had lost keys unnoticed.
   bool is_excused = false;
-  // True if another operation has taken over its token. A paused client may not have told this
-  // operation of the detach yet.
+  // True if another operation has taken over this operation's token. This operation then counts as
+  // no holder, even if its client is paused and has not processed the detach yet.
   bool is_passed_on = false;
   std::uint64_t fence = 0;  // The fence that was last checked.
 
-  real joined = no_time;        // When it first joined a queue.
-  real queued_since = no_time;  // When it first joined on a node that can wake it.
-  real placed_since = no_time;  // Since when it has been in the lead's queue without a break.
-  real dozes_until = 0;  // The end of a pause that is longer than that between ordinary polls.
-  bool has_failed_join = false;  // True if that pause follows an error reply to a join.
-  std::size_t overtaken = 0;     // How often it has been overtaken in its present place.
+  real joined = no_time;  // When the operation first joined a queue.
+  // When the operation first joined the queue of a node on which its client was subscribed to
+  // wake-ups.
+  real queued_since = no_time;
+  // Since when the operation has been in the lead's queue without a break.
+  real placed_since = no_time;
+  // Until this time the waiter need not take a free lock, because it may pause for longer than
+  // usual between polls (W6).
+  real dozes_until = 0;
+  bool has_failed_join = false;  // True if that longer pause follows an error reply to a join.
+  // How often the waiter has been overtaken in its present place in the queue.
+  std::size_t overtaken = 0;
   real overtaken_at = 0;
-  real joined_readers = -1;   // When a node last admitted it beside another reader.
-  bool may_overtake = false;  // True if its owner has held the lock while it waited (E6).
+  real joined_readers = -1;  // When a node last admitted this reader beside another reader.
+  // True if the operation's owner has held the lock while the operation waited. The operation may
+  // then re-enter ahead of other waiters (E6).
+  bool may_overtake = false;
 
   [[nodiscard]] const core::lock_config& config() const noexcept { return op.config(); }
   [[nodiscard]] bool is_waiting() const noexcept { return op.where() < state::held; }

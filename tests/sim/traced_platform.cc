@@ -34,7 +34,8 @@ std::string describe_step(const traced_operation& c, const client::operation_inp
   return line;
 }
 
-// Adds a command to the history's hash. Some fields are added up, since no command uses both.
+// Adds a command to the history's hash. Some pairs of fields are hashed as their sum, since no
+// command uses both fields of a pair.
 void record(history& log, const core::command& c) {
   using core::queueing;
   const queueing queue = c.queue == queueing::join_if_waiters ? queueing::count_waiters : c.queue;
@@ -166,7 +167,8 @@ void traced_platform::note_unwritten_renewal(const traced_operation& c) {
     return;
   for (const core::node_id n : round.votes().pending()) {
     if (c.renewal_written.at(n) == round.id()) continue;
-    // During a failover, the client may still use any earlier master.
+    // During a failover, the client may still use any earlier master. So all paths count until the
+    // node's owner is settled.
     const bool is_settled = checkers_.nodes.is_settled(nodes_[n]);
     const core::node_id master = checkers_.nodes.master_of(c.key, nodes_[n]);
     for (const path& p : host_.paths) {
@@ -190,13 +192,14 @@ void traced_platform::note_holder(const traced_operation& c, const client::opera
 // Checks that a burst of calls causes no timeout or loss. The nodes of such a world answer at once,
 // so any failure comes from the client's own overload (A1).
 void traced_platform::check_burst(const core::lock_operation& c, core::event told) {
-  // A short wait may end before the first connection (G4).
+  // A short wait may end before the manager's first connection is ready. That failure is not caused
+  // by overload (G4).
   const bool was_connected =
       c.attempt() > 0 || c.scheduler().log().basis() == core::attempt_log::evidence::outage;
   const bool has_failed =
       (told == core::event::gave_up && c.error() == errc::no_quorum && was_connected) ||
       told == core::event::renew_failed || told == core::event::unconfirmed;
-  // Only a retry may be left unsent, when the wait ends. A first attempt must be sent.
+  // A first attempt must always be sent. Only a retry may stay unsent, if the wait ends first.
   const bool was_unsent = c.attempt() == 1 && c.scheduler().is_reopening();
   if (has_failed || was_unsent) run_.violated("A1", "the client times itself out");
   if (told == core::event::lost) run_.violated("A5", "a lease is lost in a burst");

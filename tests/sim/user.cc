@@ -68,7 +68,8 @@ ns user::draw_pause(ns longest) {
   return std::min(pause, std::max(run_.profile.chaos_ms * ms - run_.now(), afterwards));
 }
 
-// `is_stale` means that the token was released. If its adoption fails, a user tries it again later.
+// `is_stale` is true if the token was released. If the adoption of such a token fails, a user tries
+// the token again later.
 void user::adopt(const std::string& token, lock_options o, bool is_stale) {
   o.fenced = false;
   o.ttl = std::min<nanoseconds>(o.ttl, work_.max_ttl);
@@ -80,8 +81,8 @@ void user::take_over(const std::string& token, const lock_options& o) {
   if (run_.random.of_1000(600)) return adopt(token, o, false);
   call({.kind = call_kind::release_token}, work_.locks().release_async(lock_keys[0], token));
   note_release(token);
-  // Acts like the tool, which exits and so never resends the release to a node that was
-  // unreachable.
+  // Sometimes close the manager soon afterwards, as the `redlock` command does when it exits. The
+  // release is then never resent to a node that was unreachable.
   if (run_.random.of_1000(run_.profile.stale_tokens)) {
     host_.at(run_.now() + 10 * run_.profile.delay_max(), [this] {
       if (!run_.is_over) work_.restart();
@@ -103,7 +104,7 @@ void user::acquire(lock_options o) {
                  work_.locks().acquire_async({lock_keys[1], lock_keys[0]}, o));
   const std::string_view key = lock_keys.at(p.sets != 0 && random.of_1000(400) ? 1 : 0);
   if (random.of_1000(p.permit_claims)) {
-    // A few acquires ask for a different number of permits.
+    // A few acquires disagree with the others about the semaphore's total number of permits.
     const bool disagrees = random.of_1000(50) && p.permits < 64 && p.script_us == 0;
     const knob_value permits = std::max<knob_value>(p.permits, 1) + (disagrees ? 1 : 0);
     kind_ = {core::lock_mode::permit, static_cast<core::permit_id>(permits)};
@@ -125,7 +126,8 @@ void user::acquire(lock_options o) {
 void user::await(public_call asked, operation<lease> op, bool is_stale) {
   is_waiting_ = true;
   max_ttl_ = work_.max_ttl;
-  // A re-entry shares the expiry of an earlier lease.
+  // An acquire with an owner may re-enter an earlier lease, and then shares that lease's expiry. So
+  // only acquires without an owner must get a full TTL.
   if (!asked.has_owner)
     asked.lasts_until = host_.local_time() + work_.contract.validity_of(asked.options.ttl);
   public_call& begun = work_.contract.begin(std::move(asked));
@@ -140,8 +142,9 @@ void user::await(public_call asked, operation<lease> op, bool is_stale) {
     lease_ = std::move(*r);
     holders_.on_grant(host_, begun.manager, *lease_, kind_);
     if (lease_->resources().size() > 1) run_.seen.saw(sharing::sets);
-    // Asking for the stop token changes what the library does after a loss: it signals the token
-    // first, and only then releases the keys (N5).
+    // If the user has asked for the stop token, the library handles a loss differently: it signals
+    // the token first, and only then releases the keys (N5). So test leases with and without a stop
+    // token.
     if (run_.random.of_1000(700)) static_cast<void>(lease_->stop_token());
   });
 }
@@ -151,7 +154,8 @@ void user::act() {
   const fault_profile& p = run_.profile;
   if (run_.random.of_1000(20))
     call({.kind = call_kind::inspect}, work_.locks().inspect_async(lock_keys[0]));
-  // Some worlds can grant nothing, for example because a round trip outlasts the validity.
+  // Some worlds can grant nothing, for example because a round trip outlasts the validity. So a
+  // user finally cancels its acquire, to let the world end.
   const bool is_late = run_.now() > p.recovers_by() + 5'000 * ms;
   const knob_value cancels = p.wait_ms < 0 ? p.cancels / 3 : p.cancels;
   if (is_waiting_ && (is_late || (!is_last_ && run_.random.of_1000(cancels))))
@@ -178,7 +182,8 @@ void user::renew(std::optional<nanoseconds> ttl) {
   const lock_options& o = acquired_by_->options;
   const nanoseconds length = std::chrono::ceil<core::milliseconds>(ttl.value_or(o.ttl));
   asked.is_invalid = ttl && (asked.is_set || kind_.mode != core::lock_mode::exclusive);
-  // Other leases, and automatic renewals, start rounds that this user does not see.
+  // Predict the renewal's expiry only if this user starts all of the lease's renewals. Automatic
+  // renewals, sets and other leases of the same owner start rounds that this user does not see.
   if (o.renewal.is_manual() && !asked.has_owner && !asked.is_set) {
     const auto local_at = [this](real t) {
       return clock::time_point{nanoseconds{host_.clock.at(t)}};
@@ -211,7 +216,8 @@ void user::use_lease() {
   }
   if (random.of_1000(lease_->held() ? 300 : run_.profile.keeps_lost)) return;
   holders_.on_let_go(*lease_);
-  // After the faults of a covered world, keys that stay would delay each remaining user by a TTL.
+  // Once the faults of a covered world have stopped, users no longer leave their keys behind. Each
+  // such key would delay the remaining users by a TTL, and the world would not recover in time.
   const bool may_leave_keys = !run_.profile.is_covered() || !run_.is_calm;
   if (may_leave_keys && lease_->resource() == lock_keys[0] &&
       random.of_1000(run_.profile.hand_over)) {

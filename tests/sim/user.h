@@ -17,10 +17,10 @@
 
 namespace redlock::sim {
 
-// Tokens that no lease has. Any client may take one from here, to adopt or release it.
+// Tokens that belong to no lease. Any client may take a token from here, to adopt or release it.
 struct loose_tokens {
   std::vector<std::string> detached;
-  // Adopting one of these is a user's mistake, but must be safe (T3).
+  // Adopting a released token is a user's mistake, but must not create a second holder (T3).
   std::vector<std::string> released;
 };
 
@@ -32,8 +32,9 @@ struct workload {
   knob_value locks_left = 0;
   loose_tokens& tokens;
   contract_checker& contract;
-  bool is_short_lived = false;    // True if each acquire has a new lock_manager, as with the tool.
-  core::milliseconds max_ttl{0};  // That of the present lock_manager.
+  // True if each acquire has a new lock_manager, as with the `redlock` command.
+  bool is_short_lived = false;
+  core::milliseconds max_ttl{0};  // The max_ttl of the present lock_manager.
 };
 
 class user {
@@ -65,11 +66,12 @@ class user {
   invariant_checker& checker_;
   valid_until_checker& holders_;
   lock_kind kind_;
-  core::milliseconds max_ttl_{0};  // That of the lease's lock_manager.
+  core::milliseconds max_ttl_{0};  // The max_ttl of the lock_manager that granted the lease.
   std::stop_source cancel_;
   std::optional<lease> lease_;
   const public_call* acquired_by_ = nullptr;
-  // By TTL: the earliest start of a renewal round that a new call of renew() could still join.
+  // By TTL: the earliest time at which a renewal round can have started, if a new call of renew()
+  // can still join that round.
   std::map<nanoseconds, real> rounds_since_;
   bool is_waiting_ = false;
   bool is_last_ = false;  // True during a persistent user's last acquire, which must succeed.

@@ -1,6 +1,6 @@
 // valid_until_checker: checks that no rival gets a lock before the last valid_until that a holder
-// has seen, unless that holder has let go. It uses only the public API and the clocks, so it also
-// protects holders that have crashed or have lost their lease.
+// has seen, unless that holder has given up its lease. The checker uses only the public API and the
+// clocks, so it also covers holders that have crashed or have lost their lease.
 
 #ifndef REDLOCK_TESTS_SIM_VALID_UNTIL_CHECKER_H
 #define REDLOCK_TESTS_SIM_VALID_UNTIL_CHECKER_H
@@ -13,13 +13,14 @@
 
 namespace redlock::sim {
 
-// The checker identifies a lease by its address, so it must not move between on_grant() and
-// on_let_go().
+// The checker identifies a lease by its address, so the lease must not be moved between on_grant()
+// and on_let_go().
 class valid_until_checker {
  public:
   explicit valid_until_checker(run_state& run) noexcept : run_(run) {}
 
-  // Call when a user receives a lease. `manager` numbers its manager among the host's, from 0.
+  // Call when a user receives a lease. `manager` is the index of the lease's manager among the
+  // host's managers.
   void on_grant(const machine& host, std::size_t manager, const lease& l, const lock_kind& kind);
   // Call when the user reads expires_at().
   void on_look(const lease& l);

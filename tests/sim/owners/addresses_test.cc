@@ -192,7 +192,8 @@ TEST_F(cluster_addresses, are_given_up_when_only_an_old_poll_connection_reaches_
   ASSERT_EQ(locks_->metrics().voters, 3U);
   lead("n2", {2});
   lead("seed", {absent});
-  // Cut all connections but the first, on which the client polls the witness.
+  // Cut all connections to server 2 except the first, which the client uses to poll that server as
+  // a witness.
   for (const auto& link : host().paths[2].links) {
     if (link != host().paths[2].links.front()) link->sever();
   }

@@ -1,5 +1,5 @@
-// Tests when a cluster master that keeps running keeps its marker, and when it is guarded (V5, V11,
-// V12).
+// Tests a cluster master whose replication ID or epoch changes while it keeps running. In some
+// cases its marker keeps its age, and in the others the master is guarded (V5, V11, V12).
 
 #include "protocol/stored_format.h"
 #include "sim/owners/scripted_world.h"

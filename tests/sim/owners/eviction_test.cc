@@ -41,8 +41,8 @@ class eviction : public scripted_world, public ::testing::WithParamInterface<top
     settle();
   }
 
-  // Counts the node_up events that say that the node votes. A master of a Sentinel group or cluster
-  // starts guarded, so it has an earlier event that does not count.
+  // Counts the node_up events that report a voting node. A master of a Sentinel group or cluster
+  // starts guarded, so its first node_up event is not counted.
   std::size_t ups_of_voters() const {
     const auto votes = [](const std::string& text) { return text.find("and votes") != text.npos; };
     return static_cast<std::size_t>(std::ranges::count_if(node_ups_, votes));

@@ -10,14 +10,15 @@ class one_name : public scripted_world {
  protected:
   using resp_value = testing::resp_value;
   static constexpr const char* uri = "redis+sentinel://service.invalid:1?master=g";
-  // A client that has no confirmed owner moves on to the name's next address after 6 s.
+  // After 6 s without a confirmed owner, a client tries the next address of the name. Tests pass
+  // this shorter time to observe the client before it moves on.
   static constexpr ns before_next_address = 5'000 * ms;
 
   struct sentinel {
     std::string id;
     std::string announced;
     std::vector<std::size_t> peers = {};
-    std::string flags = "sentinel";  // As this Sentinel's peers report them.
+    std::string flags = "sentinel";  // The flags that the other Sentinels report for this one.
     std::string list_error = {};
     int lists_asked = 0;
   };

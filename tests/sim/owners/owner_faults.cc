@@ -9,9 +9,10 @@ server* owner_faults::fail_over(replicated_set& set, std::size_t shard) {
   if (heir == nullptr) return nullptr;
   run_.note([&] { return "server " + std::to_string(heir->id) + " is promoted"; });
   // If the new master has lost keys in this failover, close its connections. A client may still
-  // have one from the server's last time as a master, and would not notice the loss. The promise
-  // does not cover that. In a covered cluster the connections stay open, as real ones do: a server
-  // is a replica there for at least a second, which clients notice.
+  // have a connection from the server's last time as a master, and would not notice the loss. The
+  // promise does not cover that case. A cluster in a covered world keeps its connections, as a real
+  // one does. Its servers stay replicas for at least a second, which is long enough for clients to
+  // notice.
   if (heir->forgot == run_.now() && !(run_.profile.is_covered() && set.is_cluster())) {
     for (const machine& m : machines_) m.paths[heir->id].sever_all();
   }

@@ -15,11 +15,12 @@ class owner_faults {
   owner_faults(run_state& run, server_list& servers, std::deque<machine>& machines) noexcept
       : run_(run), servers_(servers), machines_(machines) {}
 
-  // Both return the new master, or null if a failover now would break a condition of the promise.
+  // Both functions return the new master, or null if a failover now would break a condition of the
+  // promise.
   server* fail_over(replicated_set& set, std::size_t shard);
   server* split(replicated_set& set, std::size_t shard, real until);
-  // Breaks the connections to `s`, and resolves its name to `other` until `until`, as if that
-  // server had taken over the address. Connections that are made meanwhile stay with `other`.
+  // Breaks the connections to `s`, and resolves the name of `s` to `other` until `until`, as if
+  // `other` had taken over the address. Connections that are made meanwhile stay with `other`.
   void mislead(const server& s, const server& other, real until);
 
  private:

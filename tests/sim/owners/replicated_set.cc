@@ -146,8 +146,9 @@ std::vector<std::size_t> replicated_set::masters_with_slots(const configuration&
   return list;
 }
 
-// True if, with `next`, the servers know at most two different lists of masters, which the promise
-// assumes of a cluster. Consecutive configurations differ by at most one master.
+// True if the cluster may change to the configuration `next`. The promise assumes that a cluster's
+// servers know at most two different lists of masters at a time. Counting the lists is enough,
+// since consecutive configurations differ by at most one master.
 bool replicated_set::keeps_lists_close(const configuration& next) const {
   if (!is_cluster()) return true;
   std::set lists{masters_with_slots(next)};
@@ -225,8 +226,8 @@ std::optional<replicated_set::configuration> replicated_set::draw_move(std::size
   }
   if (next.masters[to].epoch < highest_epoch()) next.masters[to].epoch = highest_epoch() + 1;
   if (from == to || run_.is_calm || !keeps_lists_close(next)) return {};
-  // The promise does not cover a master that gets a slot back before clients can know that it lost
-  // it.
+  // The promise does not cover a master that gets a slot back before clients can know of its loss.
+  // So a master that has just given slots away receives none.
   if (members_[index_of(to, next)].imports_from > run_.now()) return {};
   return next;
 }

@@ -1,6 +1,6 @@
 // replicated_set: a simulated Sentinel group or cluster. Its configurations form one sequence,
 // which each server learns in order and at its own pace. A master that lags keeps serving its old
-// slots. The Sentinels do not follow that sequence: sentinel_group has their states.
+// slots. The Sentinels do not follow that sequence; class sentinel_group simulates them.
 
 #ifndef REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H
 #define REDLOCK_TESTS_SIM_OWNERS_REPLICATED_SET_H
@@ -26,12 +26,13 @@ class replicated_set {
   replicated_set& operator=(const replicated_set&) = delete;
 
   [[nodiscard]] endpoint as_endpoint() const;
-  // Gives the client a name for the Sentinels, which resolves to one of them or to all (V10).
+  // Returns an endpoint with one host name for all Sentinels (V10). On `client`, that name then
+  // resolves to one Sentinel or to all.
   [[nodiscard]] endpoint behind_one_name(machine& client) const;
   [[nodiscard]] bool is_cluster() const noexcept { return votes_ != 0; }
   [[nodiscard]] std::size_t shard_of(std::size_t key, core::node_id vote) const;
-  // Returns the shard of a master. For any other server, draws a shard that votes on the first
-  // resource.
+  // Returns the shard that a fault on `s` should hit. If `s` is a master with slots, that is its
+  // own shard. Otherwise it is a random shard among those that vote on the first resource.
   [[nodiscard]] std::size_t shard_near(const server& s);
   [[nodiscard]] server& draw_member() {
     return members_[static_cast<std::size_t>(run_.random.upto(std::ssize(members_) - 1))].host;
@@ -39,11 +40,11 @@ class replicated_set {
   [[nodiscard]] server& master_of(std::size_t shard) const;
   [[nodiscard]] bool is_replica(const server& s) const { return members_[index_of(s)].is_replica; }
   [[nodiscard]] bool is_sentinel(const server& s) const { return sentinels_ && index_of(s) >= 2; }
-  // True if a failover or migration would not overlap the last one: every witness has seen its
-  // result, and its old master has rejoined.
+  // True if a new failover or migration would not overlap the previous change. That requires that
+  // every witness has seen that change, and that the old master has rejoined.
   [[nodiscard]] bool is_ready_for_change() const;
-  // True if `s` is a master with slots, whose replica is running and has been a replica for a
-  // second.
+  // True if `s` is a master with slots whose replica can be promoted. The replica must be running,
+  // and must have been a replica for at least a second.
   [[nodiscard]] bool has_heir(const server& s) const;
   // True if all servers have known the latest configuration for a witness window.
   [[nodiscard]] bool is_settled() const;
@@ -79,9 +80,10 @@ class replicated_set {
   };
   struct member {
     server& host;
-    std::size_t view = 0;  // The index in `history_` of the latest configuration that it knows.
+    // The index in `history_` of the latest configuration that this server knows.
+    std::size_t view = 0;
     real frozen_until = 0;
-    real imports_from = 0;  // It receives no slot before this time.
+    real imports_from = 0;  // This server receives no slot before this time.
     bool is_replica = false;
     real promotable_from = 0;
   };

@@ -1,4 +1,5 @@
-// The replies of a replicated_set's servers. Each answers from the configuration that it knows.
+// The replies of a replicated_set's servers. Each server answers from the latest configuration that
+// it knows.
 
 #include <algorithm>
 

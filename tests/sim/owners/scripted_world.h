@@ -27,7 +27,7 @@ class scripted_world : public ::testing::Test {
     };
   }
 
-  // No event may outlive the parts that it refers to.
+  // Runs all remaining events, so that none outlives the objects that it refers to.
   void TearDown() override {
     locks_.reset();
     while (run_.timeline.next() != nanoseconds::max()) run_.step();

@@ -1,4 +1,5 @@
-// Each step follows a function of Redis's sentinel.c, which its comment names.
+// The steps of a failover follow Redis's sentinel.c. Their comments name the functions that they
+// follow.
 
 #include "sim/owners/sentinel_group.h"
 
@@ -11,7 +12,8 @@ namespace {
 
 using testing::resp_value;
 
-// How many of 1000 steps of each kind are slow: they take up to failover_ms instead of gossip_ms.
+// Per mille of promotions, replica syncs and hello messages that are slow. A slow one takes up to
+// failover_ms instead of gossip_ms.
 constexpr knob_value slow_promotions = 150;
 constexpr knob_value slow_syncs = 700;
 constexpr knob_value slow_hellos = 200;
@@ -45,7 +47,7 @@ void sentinel_group::after(ns delay, sentinel& s, std::function<void()> step) {
   });
 }
 
-// Draws how long a step takes. A slow step ends no later than the other faults.
+// Draws how long a step of a failover takes. A slow step ends by the time that the faults stop.
 ns sentinel_group::draw_delay(knob_value slow_of_1000) {
   const fault_profile& p = run_.profile;
   const ns usual = 1 + run_.random.upto(p.gossip_ms * ms);
@@ -64,7 +66,7 @@ void sentinel_group::fail_over(std::size_t master) {
   std::iter_swap(able.begin(), able.begin() + run_.random.upto(std::ssize(able) - 1));
   for (sentinel* const s : able) {
     const bool is_first = s == able.front();
-    // The promise excludes failovers that overlap.
+    // The promise excludes failovers that overlap, so a covered world has only one leader.
     if (!is_first && run_.profile.is_covered()) break;
     if (!is_first && (run_.profile.failover_ms == 0 || !run_.random.of_1000(150))) continue;
     // A second leader takes a later epoch only if it has heard of the first leader's epoch.
@@ -106,9 +108,9 @@ void sentinel_group::send_hellos(const sentinel& from) {
   }
 }
 
-// Follows Redis's sentinelProcessHelloMessage. Sentinel `s` may be leading a failover. If the hello
-// names its old master, it only takes over the newer epoch. Its failover goes on, and its own
-// hellos then name the replica that it promotes.
+// Follows sentinelProcessHelloMessage. Sentinel `s` may be leading a failover when the hello
+// arrives. If the hello names the master that `s` is replacing, `s` only takes over the newer
+// epoch. The failover goes on, and the hellos of `s` then name the replica that `s` promotes.
 void sentinel_group::on_hello(sentinel& s, term heard) {
   if (heard.epoch <= s.shown.epoch) return;
   s.shown.epoch = heard.epoch;
@@ -133,8 +135,8 @@ void sentinel_group::ask_master(sentinel& s, ns delay) {
   });
 }
 
-// Real Sentinels can disagree under one epoch until the next failover. Here a new epoch follows at
-// once, so that every world can come to rest.
+// Real Sentinels can name different masters under one epoch until the next failover. Here a new
+// epoch ends such a disagreement at once, so that every world can finish.
 void sentinel_group::on_idle() {
   idle_since_ = run_.now();
   const term agreed{latest_.master, sentinels_.front().shown.epoch};

@@ -49,16 +49,16 @@ class sentinel_group {
   struct sentinel {
     const server* host = nullptr;
     term shown;
-    std::uint64_t run_id = 0;  // The master's, from its last reply to INFO.
+    std::uint64_t run_id = 0;  // The master's run ID, from the master's last reply to INFO.
     real info_at = 0;
     bool is_blank = false;  // True if a reset or a switch has erased the run ID since that reply.
     failover_state state = failover_state::none;
-    term result = {};   // The outcome of the failover that it leads.
+    term result = {};   // The outcome of the failover that this Sentinel leads.
     int failovers = 0;  // How many failovers it has begun.
     real frozen_until = 0;
 
-    // Returns the term in its hello messages. A leader announces the promoted replica there before
-    // its replies to clients show it.
+    // Returns the term that this Sentinel puts in its hello messages. A leader names the promoted
+    // replica in its hellos earlier than in its replies to clients.
     [[nodiscard]] term announced() const noexcept {
       return {state == failover_state::reconf_slaves ? result.master : shown.master, shown.epoch};
     }

@@ -24,7 +24,8 @@ struct stale_command_checker final : rule_checker {
   }
 };
 
-// D3, T3: a guarded node gets no acquire. It gets an adoption only if it is merely unverified.
+// A guarded node gets no acquire (D3). It gets no adoption either, unless the only reason for its
+// guard is that the node is unverified (T3).
 struct guarded_node_checker final : rule_checker {
   explicit guarded_node_checker(const context& c) : rule_checker(c, check::guarded_node, "D3") {}
 
@@ -58,8 +59,8 @@ struct backlog_checker final : rule_checker {
   std::array<int, nodes_max> releases{};  // By node: the unanswered releases.
 };
 
-// D5: a renewal goes to all connected nodes, and to each hung node that has confirmed the key. A
-// node that is not connected gets no other command.
+// D5: a renewal goes to all connected nodes, and to each hung node that has confirmed the key.
+// Apart from such renewals, a node that is not up gets no command.
 struct hung_node_checker final : rule_checker {
   explicit hung_node_checker(const context& c) : rule_checker(c, check::hung_node, "D5") {}
 
@@ -87,19 +88,21 @@ struct hung_node_checker final : rule_checker {
     for (const core::command& other : op_.step.commands) skipped.erase(other.node);
     for (const core::node_id n : skipped) {
       if (exempts(exemption::hung_without_key, (nodes.hung - confirmed).contains(n))) continue;
-      // A node that was down when a hidden round began has no part in that round.
+      // A renewal may have begun earlier without sending a command. A node that was down at that
+      // time has no part in the round, and so may be left out.
       if (!exempts(exemption::hidden_round, op_.may_hide_round))
         expect(false, "a renewal leaves a node out");
     }
   }
   void on_done() override { confirmed = confirmed | op_.success.yes; }
 
-  // The nodes that have ever set the key, and those that have confirmed it in or after a success.
+  // `said_yes` has the nodes that have ever set the key. `confirmed` has the nodes that have
+  // confirmed the key in a successful round, or after one.
   core::node_set said_yes, confirmed;
 };
 
-// R1: a failed attempt is released at once, wherever it may have set the key. A release that must
-// wait for a new connection is left to the check `leftover`.
+// R1: a failed attempt is released at once on each node where it may have set the key. If a release
+// must wait for a new connection, check::leftover judges it instead.
 struct rollback_checker final : rule_checker {
   explicit rollback_checker(const context& c) : rule_checker(c, check::rollback, "R1") {}
 

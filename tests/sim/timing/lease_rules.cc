@@ -7,7 +7,8 @@
 namespace redlock::sim {
 namespace {
 
-// N1: a renewal succeeds only with a round for the TTL that was asked for, and shortens no lease.
+// N1: a renewal succeeds only with the votes of a round that sent the requested TTL. A renewal
+// never shortens the validity.
 struct renewal_result_checker final : rule_checker {
   explicit renewal_result_checker(const context& c)
       : rule_checker(c, check::renewal_result, "N1") {}
@@ -19,7 +20,8 @@ struct renewal_result_checker final : rule_checker {
   }
 };
 
-// N6: a renewal begins when the holder asks or its interval has passed, unless one is in flight.
+// N6: a renewal begins when the holder asks for one, or when the renewal interval has passed. No
+// renewal begins while another is in flight.
 struct renewal_start_checker final : rule_checker {
   explicit renewal_start_checker(const context& c) : rule_checker(c, check::renewal_start, "N6") {}
 
@@ -31,7 +33,8 @@ struct renewal_start_checker final : rule_checker {
     expect(!is_in_flight, "two renewals are in flight");
   }
   void on_done() override {
-    // max_hold shortens the TTL of the last automatic renewal (N7).
+    // max_hold shortens the TTL of the last automatic renewal (N7). So no further renewal is due
+    // after a success with a shortened TTL.
     const bool renews = op_.config.renew_every.count() > 0 && op_.success.ttl == op_.renewal_ttl;
     const bool is_idle = op_.may_renew() && op_.round.id == op_.success.id && !op_.round.has_failed;
     due = is_idle && renews ? std::max(op_.now, op_.success.start + op_.config.renew_every.count())
@@ -47,8 +50,8 @@ struct renewal_start_checker final : rule_checker {
   ns due = no_time;  // When the next automatic renewal must begin.
 };
 
-// N3: a lease is lost once too many nodes lack its key, and not for other faults. A renewal waits
-// for the replies that could still win it, or show such a loss.
+// N3: a lease is lost once too many nodes lack its key, and not for other faults. A renewal does
+// not fail while outstanding replies could still give it a quorum, or show that the lease is lost.
 struct loss_checker final : rule_checker {
   explicit loss_checker(const context& c) : rule_checker(c, check::loss, "N3") {}
 
@@ -76,8 +79,9 @@ struct loss_checker final : rule_checker {
     const bool has_cause = op_.now >= op_.valid_until ||
                            op_.input_is(input_kind::holder_saw_expiry) ||
                            op_.blocks_quorum(without_key);
-    // If the last renewal did not extend the lease, its validity still rests on the votes of an
-    // earlier round, which are not recorded.
+    // A clock step may end the lease if it leaves too few votes. If the last renewal did not extend
+    // the lease, the validity rests on an earlier round. That round's votes are not recorded, so
+    // any clock step then excuses the loss.
     const bool may_lack_votes = op_.success.yes.size() < op_.config.quorum || !has_extended;
     const bool is_voided = op_.input_is(input_kind::on_clock_step) && may_lack_votes;
     if (!has_cause && exempts(exemption::clock_step, is_voided)) return;
@@ -96,9 +100,10 @@ struct loss_checker final : rule_checker {
     expect(is_certain, "a renewal fails before its outcome is certain");
   }
 
-  core::node_set without_key;  // The nodes that have said so, and have not been refilled since.
-  ns due = no_time;            // When the loss must be reported.
-  bool has_extended = false;   // True if the latest success has moved the end of the validity.
+  // The nodes that have reported the key as absent or foreign, and have not been refilled since.
+  core::node_set without_key;
+  ns due = no_time;           // When the loss must be reported.
+  bool has_extended = false;  // True if the latest success has moved the end of the validity.
 };
 
 // N5: the stop signal fires at the stop margin, and the lease is lost when its validity ends.
@@ -117,12 +122,13 @@ struct stop_signal_checker final : rule_checker {
     due = !op_.is_held ? no_time : has_fired ? op_.valid_until : op_.signal_at();
   }
 
-  ns due = no_time;  // When the holder must next be told.
+  // When the holder must get the stop signal or, after that, learn of the expiry.
+  ns due = no_time;
   bool has_fired = false;
 };
 
-// N2, N8: between rounds, each node that lacks the key gets a refill, which lasts as long as the
-// lease. A refill that fails is repeated, with pauses that double from 50 ms.
+// N2, N8: between rounds, each node that lacks the key gets a refill, whose TTL covers the rest of
+// the lease. A refill that fails is repeated, with pauses that double from 50 ms.
 struct refill_checker final : rule_checker {
   explicit refill_checker(const context& c) : rule_checker(c, check::refill, "N2") {}
 
@@ -154,14 +160,16 @@ struct refill_checker final : rule_checker {
     has_had_key = has_had_key | said_yes;
     if (!op_.may_renew() || op_.round.id != op_.success.id || op_.round.has_failed) return;
     const core::node_set lacking = op_.step.nodes.up - said_yes - op_.owing;
-    // N8 limits the repeated refills of a guarded node, and of one that has confirmed the key.
+    // A failed refill must be repeated. That is not required for a guarded node, or for a node that
+    // has had the key, because rule N8 limits the refills of such nodes.
     if (!((lacking & failed) - op_.step.nodes.guarded - has_had_key).empty())
       due = std::max(op_.now, pause_ends);
     if (!(lacking - refilled).empty()) due = op_.now;
     if (due != no_time && exempts(exemption::hidden_round, op_.may_hide_round)) due = no_time;
   }
 
-  // Since the latest success: the nodes that got a refill, failed one, or confirmed the key.
+  // These sets start anew at each grant or successful renewal. They have the nodes that were sent a
+  // refill, the nodes whose refill failed, and the nodes that confirmed the key.
   core::node_set refilled, failed, said_yes;
   core::node_set has_had_key;  // The nodes that have confirmed the key since the grant.
   ns succeeded_at = 0, pause_ends = 0;

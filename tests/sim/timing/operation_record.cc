@@ -13,7 +13,8 @@ void operation_record::on_input(const operation_step& next, ns at) noexcept {
   const std::uint64_t number = step.input.number;
   if (input_is(input_kind::renew_for)) {
     const ns ttl = length(core::milliseconds{number});
-    if (std::exchange(renewal_ttl, ttl) != ttl) round.is_open = false;  // N1
+    // The votes for one TTL do not count for another, so a new TTL closes the round (N1).
+    if (std::exchange(renewal_ttl, ttl) != ttl) round.is_open = false;
   } else if (input_is(input_kind::renew) && number > fence) {
     round.is_open = false;  // A set raises its fence with a new renewal (S3).
   } else if (input_is(input_kind::detach) || input_is(input_kind::release_after)) {
@@ -25,12 +26,15 @@ void operation_record::on_input(const operation_step& next, ns at) noexcept {
   } else if (input_is(input_kind::on_timer) && number != 0) {
     round.has_timed_out = true;
   } else if (input_is(input_kind::on_clock_step) && (is_held || valid_until == 0)) {
-    round.yes.erase(static_cast<core::node_id>(number));  // D4
+    // A clock step may have expired the key, so the node's votes are void (D4).
+    round.yes.erase(static_cast<core::node_id>(number));
     success.yes.erase(static_cast<core::node_id>(number));
   }
-  success.yes = success.yes - step.nodes.duplicate;  // D1
+  // A node that duplicates another node's server has no vote (D1).
+  success.yes = success.yes - step.nodes.duplicate;
   round.saw_reconnect = round.saw_reconnect || !step.nodes.reconnecting.empty();
-  if (is_open(core::verb::acquire)) {  // A guard voids a vote for the whole attempt (D3).
+  // A node that becomes guarded loses its vote for the rest of the attempt (D3).
+  if (is_open(core::verb::acquire)) {
     round.yes = round.yes - step.nodes.guarded;
     round.answered = round.answered | (round.asked & step.nodes.guarded);
   }
@@ -52,7 +56,8 @@ void operation_record::on_reply(const core::reply& r) noexcept {
     return;
   }
   if (r.to.round != round.id || round.what == core::verb::release) return;
-  if (r.to.what == core::verb::raise && r.answer != answer::yes) round.yes.erase(n);  // F2
+  // A node that fails to raise its fence counter loses its vote (F2).
+  if (r.to.what == core::verb::raise && r.answer != answer::yes) round.yes.erase(n);
   if (round.answered.contains(n)) return;
   round.answered.insert(n);
   if (r.answer == answer::yes) round.yes.insert(n);

@@ -34,21 +34,25 @@ struct round_record {
   core::node_set resent = {};  // The nodes that have confirmed a release only when it was resent.
   bool is_open = false;        // False once the round has certainly ended.
   bool has_timed_out = false;  // True once the client has reported its timeout.
-  bool has_failed = false;     // True once the holder has been told so. It can still succeed (N3).
+  // True once the holder has been told that this renewal failed. The round can still succeed later
+  // (N3).
+  bool has_failed = false;
   bool saw_reconnect = false;  // True if a node has been reconnecting during the round (A7).
 
   [[nodiscard]] core::node_set pending() const noexcept { return asked - answered; }
 };
 
 struct operation_record {
-  // Call these in this order for each step, and on_command() for each of its commands.
+  // For each step, call these functions in this order. Call on_command() once for each of the
+  // step's commands.
   void on_input(const operation_step& next, ns at) noexcept;
   void on_event() noexcept;
   void on_command(const core::command& cmd) noexcept;
   void on_done() noexcept { note_hidden_round(); }
 
   [[nodiscard]] bool input_is(input_kind what) const noexcept { return step.input.what == what; }
-  // Returns the present input if it is a reply to such a command, and otherwise null.
+  // Returns the present input if it is a reply to a command with the verb `what`, and otherwise
+  // null.
   [[nodiscard]] const core::reply* reply_to(core::verb what) const noexcept;
   [[nodiscard]] bool opens_round(const core::command& cmd) const noexcept;
   [[nodiscard]] bool is_open(core::verb what) const noexcept {
@@ -66,7 +70,8 @@ struct operation_record {
   [[nodiscard]] bool may_renew() const noexcept { return is_held && now < signal_at(); }
 
   core::lock_config config;
-  operation_step step = {};  // The latest step. Its reply and commands are valid only during it.
+  // The latest step. Its reply and commands are valid only while that step is being judged.
+  operation_step step = {};
   ns now = 0;
   core::attempt_id attempt = 0;  // The attempt whose token is in use.
   round_record round = {};       // The latest round.
@@ -76,7 +81,8 @@ struct operation_record {
   ns valid_until = 0;
   std::uint64_t fence = 0;
   bool is_held = false;  // True from the grant until a loss, a release or a detach.
-  // True if a renewal may have begun without a command, because no node was free for one (R4, A7).
+  // True if a renewal may have begun without sending a command, because every node owed a reply or
+  // was not connected (R4, A7).
   bool may_hide_round = false;
 
  private:

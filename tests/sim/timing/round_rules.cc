@@ -19,7 +19,8 @@ struct decision_checker final : rule_checker {
     } else if (!op_.attempt_fails()) {
       if (has_quorum && exempts(exemption::fence_raises, may_raise())) return;
       expect(!has_quorum, "an attempt goes on after a quorum has said yes");
-    } else if (!op_.round.has_timed_out && !has_quorum) {  // G3 and G8 can reject a quorum.
+      // An attempt may fail despite a quorum, if that quorum came too late (G3, G8).
+    } else if (!op_.round.has_timed_out && !has_quorum) {
       expect((op_.round.yes | op_.round.pending()).size() < op_.config.quorum,
              "an attempt fails while a quorum is possible");
     }
@@ -39,7 +40,8 @@ struct early_timeout_checker final : rule_checker {
   explicit early_timeout_checker(const context& c) : rule_checker(c, check::early_timeout, "A6") {}
 
   void on_input() override {
-    // The number of a timer is the time up to which the client claims to have read all replies.
+    // For a timer input, `number` is the time up to which the client claims to have read all
+    // replies. A time in the future means that the round is timed out early.
     if (!op_.input_is(input_kind::on_timer) || std::cmp_less_equal(op_.step.input.number, op_.now))
       return;
     expect((op_.round.yes | op_.round.no).size() >= op_.config.quorum,
@@ -47,7 +49,8 @@ struct early_timeout_checker final : rule_checker {
   }
 };
 
-// G7: an acquire without a wait retries a split vote, and no other refusal, up to four times.
+// G7: an acquire without a wait retries after a split vote, up to four times. It does not retry
+// after any other refusal.
 struct split_vote_checker final : rule_checker {
   static constexpr std::size_t tries_max = 5;
 
@@ -87,11 +90,13 @@ struct split_vote_checker final : rule_checker {
     });
   }
 
-  // The tie-break lasts four node timeouts, and its last retry may need one of them.
+  // A split vote must be retried until this time, three node timeouts after the acquire began. The
+  // tie-break lasts four node timeouts, but the last retry may need one of them.
   ns retries_until = 0;
   std::vector<core::holder_id> rivals;  // The token that each refusal of this attempt has named.
   std::size_t refusals = 0;             // The number of attempts that refusals have ended.
-  bool was_refused = false, was_split = false;  // How the latest attempt has ended.
+  // Whether refusals ended the latest attempt, and whether that was a split vote.
+  bool was_refused = false, was_split = false;
   bool has_won_vote = false;
 };
 
@@ -104,7 +109,8 @@ struct release_result_checker final : rule_checker {
   void on_input() override {
     const bool is_released = op_.step.told == core::event::released;
     if (!is_released && op_.step.told != core::event::unconfirmed) return;
-    // The reply to a resent release may come after its node has been counted as a fault.
+    // A node may confirm a resent release after the operation has counted that node as a fault. So
+    // such confirmations do not contradict a result of `unconfirmed`.
     const core::node_set yes = is_released ? op_.round.yes : op_.round.yes - op_.round.resent;
     expect(is_released == (op_.round.is_open && yes.size() >= op_.config.quorum),
            "the result of a release contradicts its replies");

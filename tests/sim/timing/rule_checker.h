@@ -24,28 +24,30 @@ class rule_checker {
       : op_(c.op), run_(c.run), host_(c.host), name_(name), rule_(rule) {}
   virtual ~rule_checker() = default;
 
-  // In on_input(), the record has the step's input but none of its outputs. In on_command(), it
-  // also has the event and the earlier commands. In on_done(), it has the whole step.
+  // These three hooks run in this order for each step. In on_input(), `op_` reflects the step's
+  // input but none of its outputs. In on_command(), `op_` also reflects the event and the earlier
+  // commands. In on_done(), it reflects the whole step.
   virtual void on_input() {}
   virtual void on_command(const core::command& /*cmd*/) {}
   virtual void on_done() {}
-  // The client writes a command, which may be long after the operation has issued it.
+  // Called when the client writes a command, which may be long after the operation has issued it.
   virtual void on_write(const core::command& /*cmd*/) {}
 
   [[nodiscard]] check name() const noexcept { return name_; }
 
  protected:
-  // Returns `applies`. If that is true, counts one case as exempt.
+  // Returns `applies`. If `applies` is true, also counts one case as exempt.
   bool exempts(exemption why, bool applies) { return run_.exempts(name_, why, applies); }
 
-  // Counts one case as judged, and reports the violation unless `holds`.
+  // Counts one case as judged, and reports the violation if `holds` is false.
   void expect(bool holds, const char* violation) {
     run_.seen.saw_judged(name_);
     if (!holds) run_.violated(rule_, violation);
   }
 
-  // Call at an input, for an action that is still outstanding; `due` is no_time if there is none.
-  // The operation acts only on an input, so it has missed any deadline before this one.
+  // Reports the violation if an outstanding action was due before now. `due` is no_time if no
+  // action is outstanding. Call this at each input: the operation acts only on inputs, so it has
+  // missed any deadline before the present input.
   void expect_not_overdue(ns due, const char* violation) {
     if (due == no_time) return;
     const real at = host_.clock.when(due);
@@ -66,7 +68,8 @@ class rule_checker {
 
 using rule_checkers = std::vector<std::unique_ptr<rule_checker>>;
 
-// Each function appends the checkers of the source file with its name.
+// Each function appends the checkers of one source file. For example, add_round_rules() appends
+// those of round_rules.cc.
 void add_command_rules(rule_checkers& all, const rule_checker::context& c);
 void add_round_rules(rule_checkers& all, const rule_checker::context& c);
 void add_lease_rules(rule_checkers& all, const rule_checker::context& c);

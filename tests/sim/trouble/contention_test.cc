@@ -1,6 +1,8 @@
-// Measures contention in the situations for which W8, W10, W11 and W14 exist. Each test prints the
-// figure that docs/internals/waiting.md quotes, and fails without its rule. The worlds have three
-// standalone masters, with round trips of 2 to 3 ms.
+// Measures the effect of four waiting rules under contention: passing a turn (W8), queues on
+// different leads (W10), leaving the lock free once a second (W11), and spacing attempts (W14).
+// Each test prints the figure that docs/internals/waiting.md quotes, and fails if its rule is
+// removed from the library. The worlds have three standalone masters, with round trips of 2 to
+// 3 ms.
 
 #include <iostream>
 
@@ -47,18 +49,19 @@ class a_busy_lock : public ::testing::Test {
     return contenders_.emplace_back(contender{world_.add_client(false, o), hold});
   }
 
-  // Lets all contenders compete for that long. A test can call this once.
+  // Lets all contenders compete for `time`. A test may call this only once.
   void compete_for(ns time) {
     end_ = world_.run.now() + time;
     for (contender& c : contenders_) take_turn(c);
     world_.pass(time);
   }
 
-  // The world runs its last events when it is destroyed, so it is declared after what they use.
+  // `world_` runs its remaining events when it is destroyed, and those events use these members. So
+  // these members are declared before `world_`, to outlive it.
   std::deque<contender> contenders_;
   real end_ = 0;
   int grants_ = 0;
-  int grants_out_of_turn_ = 0;  // Those while another contender had waited longer.
+  int grants_out_of_turn_ = 0;  // The grants made while another contender had waited longer.
   default_world world_{deployment_kind::standalone};
 
  private:
@@ -120,7 +123,8 @@ TEST_F(a_busy_lock, is_granted_to_a_client_that_does_not_queue) {  // W11
   EXPECT_GE(figure("grants to the client that does not queue", outsider.grants), 8);
 }
 
-// Each hold is a whole streak, so the release of every woken waiter leaves the lock free.
+// A streak of hand-overs ends after a second, and each hold here is longer than that. So every
+// release by a woken waiter leaves the lock free, with no reservation.
 TEST_F(a_busy_lock, with_long_holds_is_mostly_granted_in_turn) {  // W11
   for (int i = 0; i < 2; ++i) add_contender(1'500 * ms);
   compete_for(150'000 * ms);
@@ -135,8 +139,8 @@ struct early_wakeup_figures {
 
 constexpr int early_wakeup_worlds = 5;
 
-// Three writers queue behind readers. The lead then loses the readers' entries, so it finds the
-// lock free at each of their releases, and wakes a writer too early.
+// Three writers queue behind readers. The lead then loses the readers' hash entries. So at each
+// reader's release, the lead finds the lock free, and wakes a writer too early.
 void wake_writers_early(std::uint64_t seed, int readers, ns interval, early_wakeup_figures& sum) {
   std::vector<const lock_manager*> granted;
   default_world world(deployment_kind::standalone, seed);

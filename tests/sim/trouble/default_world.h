@@ -1,5 +1,6 @@
 // default_world: healthy servers of any topology, and clients with the default options and the real
-// limits. A test adds ordinary trouble, and judges only by the public API and by the servers.
+// limits. A test adds ordinary faults, such as slow servers or cut connections. It then judges only
+// by the public API and by the state of the servers.
 
 #ifndef REDLOCK_TESTS_SIM_TROUBLE_DEFAULT_WORLD_H
 #define REDLOCK_TESTS_SIM_TROUBLE_DEFAULT_WORLD_H
@@ -33,7 +34,7 @@ class default_world {
   }
   default_world(const default_world&) = delete;
   default_world& operator=(const default_world&) = delete;
-  // No event may outlive the parts that it refers to.
+  // Runs all remaining events, so that none outlives the objects that it refers to.
   ~default_world() {
     heal();
     managers_.clear();

@@ -1,5 +1,5 @@
-// Tests that waiters get their turn on every topology, and for every kind of lock however busy it
-// is (W13).
+// Tests that waiters get their turn on every topology, and for every kind of lock, however busy the
+// lock is (W13).
 
 #include <memory>
 #include <ostream>
@@ -46,10 +46,11 @@ struct rivalry {
   std::string name;
   lock_request busy = {};
   lock_request waiter = {};
-  std::size_t users = 1;    // Of the busy manager. Each acquires again as soon as it has released.
+  // The number of the busy manager's users. Each acquires again as soon as it has released.
+  std::size_t users = 1;
   std::size_t backlog = 0;  // Further acquires that wait in the busy manager's local queue.
   bool overlaps = false;    // True if a user releases only after its next grant, or after 300 ms.
-  ns round_trip = 5 * ms;   // Of the waiter.
+  ns round_trip = 5 * ms;   // The waiter's round trip to the servers.
 
   [[nodiscard]] std::size_t holders() const { return overlaps ? 2 * users : users; }
   friend std::ostream& operator<<(std::ostream& out, const rivalry& r) { return out << r.name; }
@@ -59,7 +60,8 @@ class a_distant_waiter : public ::testing::TestWithParam<rivalry> {
  protected:
   void SetUp() override {
     for (path& p : world_.machines[1].paths) p.latency = GetParam().round_trip / 2;
-    // A manager subscribes to wake-ups on its first wait.
+    // A manager subscribes to wake-ups on its first wait. So let the distant manager wait once
+    // before the test.
     const result<lease> other = busy_.acquire(lock_keys[1]);
     ASSERT_NE(outcome_of(distant_.acquire(lock_keys[1], {.wait = 1s})), "ok");
     for (std::size_t i = 0; i < GetParam().users + GetParam().backlog; ++i) keep_busy(nullptr);
@@ -76,7 +78,8 @@ class a_distant_waiter : public ::testing::TestWithParam<rivalry> {
       after(20 * ms, [this, held] {
         if (!GetParam().overlaps) *held = {};
         keep_busy(held);
-        after(300 * ms, [held] { *held = {}; });  // longer than the interval of the waiter's polls
+        // The 300 ms are longer than the interval between the waiter's polls.
+        after(300 * ms, [held] { *held = {}; });
       });
     });
   }
@@ -88,12 +91,14 @@ class a_distant_waiter : public ::testing::TestWithParam<rivalry> {
     });
   }
 
-  // Counts the busy manager's grants from the waiter's join to its grant, up to 30.
+  // Returns how many grants the busy manager gets between the waiter's join and the waiter's grant.
+  // Stops counting at 30.
   std::size_t times_passed() {
     const auto outcome = std::make_shared<std::string>();
     GetParam().waiter.wait_in(distant_).then(
         [outcome](const result<lease>& r) { *outcome = outcome_of(r); });
-    world_.pass(GetParam().round_trip * 3 / 2);  // its first attempt, and its join's way there
+    // This is the time for the waiter's first attempt, and for its join to reach the lead.
+    world_.pass(GetParam().round_trip * 3 / 2);
     const std::size_t before = busy_grants_;
     const real deadline = world_.run.now() + 5'000 * ms;
     while (outcome->empty() && busy_grants_ < before + 30 && world_.run.now() < deadline) {

@@ -31,7 +31,7 @@ TEST_P(a_hung_connection, keeps_a_lease_through_a_stall_while_no_other_can_be_ma
 
 TEST_P(a_hung_connection, is_reported_after_hung_timeout_and_fails_acquires_at_once) {
   for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 10'000 * ms;
-  // The next health check is sent within 800 ms, and hung_timeout counts from then.
+  // The next health check is sent within 800 ms, and hung_timeout (1 s) counts from that check.
   world_.pass(1'810 * ms);
   EXPECT_EQ(nodes_up(), 0U);
   for (const node_status& n : locks_.nodes())
@@ -89,7 +89,8 @@ TEST(a_replacement, that_is_dropped_starts_no_guard_on_an_unverified_node) {
   EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0])), "ok");
 }
 
-// Acquires `count` leases over 3 s, and returns how many are lost after 20 s of slow replies.
+// Acquires `count` leases over 3 s, and returns how many of them are lost after 20 s of slow
+// replies.
 std::ptrdiff_t lost_of(int count, bool uses_tls, ns server::*slowness, ns reply) {
   default_world world(deployment_kind::standalone);
   lock_manager& locks = world.add_client(uses_tls);
@@ -105,7 +106,8 @@ std::ptrdiff_t lost_of(int count, bool uses_tls, ns server::*slowness, ns reply)
   return count - std::ranges::count_if(leases, &lease::held);
 }
 
-// The send window must not make a slow server lose leases that it has the capacity to renew.
+// If a slow server has the capacity to renew all leases, the client's send window must not cause
+// the loss of any.
 TEST(many_leases, survive_slow_servers) {
   const int count = REDLOCK_IS_SANITIZED ? 100 : 1'000;
   for (const ns reply : {200 * ms, 450 * ms, 1'200 * ms, 3'000 * ms}) {

@@ -1,12 +1,12 @@
-// Tests that a waiter polls less often while the holder stays the same, but takes over no later
-// (W6).
+// Tests that a waiter polls less often while the holder stays the same (W6). The longer pauses must
+// not delay the waiter's grant once the lock is free.
 
 #include "sim/trouble/default_world.h"
 
 namespace redlock::sim {
 namespace {
 
-// The most scripts that may run in ten seconds. The waiter wakes six times. Each time it may send
+// The most scripts that may run in ten seconds. The waiter polls six times. Each time it may send
 // three joins, an attempt to three nodes, and one rollback. The holder renews four times.
 constexpr std::size_t waiter_calls_max = std::size_t{6} * (3 + 3 + 1);
 constexpr std::size_t holder_calls_max = std::size_t{4} * 3;
@@ -24,7 +24,7 @@ class an_idle_waiter : public on_each_topology {
     // The waiter's pause between polls reaches its maximum after 16 s.
     world_.pass(20'000 * ms + world_.run.random.upto(2'000 * ms));
   }
-  // Returns how long after `from` the standby gets the lock.
+  // Returns the time from `from` until the waiter, `standby_`, gets the lock.
   ns takeover_after(real from) {
     world_.pass(from + 5'000 * ms - world_.run.now());
     return granted_at_ - from;
@@ -34,7 +34,8 @@ class an_idle_waiter : public on_each_topology {
     world_.pass(10'000 * ms);
     return world_.script_calls - before;
   }
-  // Returns how long after the holder's last key has expired the standby gets the lock.
+  // Imitates a crash of the holder. Returns the time from the expiry of its last key until the
+  // waiter gets the lock.
   ns takeover_after_a_crash() {
     static_cast<void>(held_->detach());
     world_.pass(10 * ms);
@@ -93,7 +94,8 @@ TEST_P(an_idle_waiter, polls_fast_again_when_it_loses_its_subscription) {
   EXPECT_LT(takeover_after(world_.run.now()), 150 * ms);
 }
 
-// The stall makes the holder suspect the lead. It must not then wake waiters on another node.
+// The stall makes the holder suspect the lead. The holder's release must still send the wake-up
+// through the lead, where the waiter is queued.
 TEST_P(an_idle_waiter, is_woken_at_once_soon_after_a_stall) {
   start({.ttl = 60s});
   for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 900 * ms;

@@ -1,6 +1,6 @@
-// Draws slow servers, cut or refused connections and failing lookups from a seed. Within the limits
-// that docs/guarantees.md states, no lease may be lost, and an acquire whose wait outlasts the
-// trouble must succeed.
+// Tests random faults: slow servers, cut or refused connections, and failing lookups. While the
+// faults stay within the limits in docs/guarantees.md, no lease may be lost. An acquire whose wait
+// outlasts the faults must succeed.
 
 #include <cstdlib>
 #include <string>
@@ -17,7 +17,8 @@ struct slowest_replies {
   ns sentinel = 1'300 * ms;
 };
 constexpr ns outage_max = 3'000 * ms;
-// Covers the back-off, hung_timeout and a new connection's handshake, with a second to spare.
+// The time in which a client must reconnect after an outage. It covers the back-off, hung_timeout
+// and a new connection's handshake, with a second to spare.
 constexpr ns reconnected_within = 4'000 * ms;
 
 constexpr real for_ever = 3'600'000 * ms;
@@ -45,7 +46,8 @@ struct troubled_world : default_world {
                                                                     : limits.master;
       const ns most = limit - network;
       const ns reply = random.of_1000(500) ? most : random.upto(most);
-      // A command waits for the server to read it, or for its reply, or for both.
+      // Split the delay: it comes before the server reads the command, or before the reply arrives,
+      // or half and half.
       s.cycle = reply * random.upto(2) / 2;
       s.lag = reply - s.cycle;
       if (random.of_1000(500)) s.refuses = for_ever;

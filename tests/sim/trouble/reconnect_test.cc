@@ -118,7 +118,8 @@ TEST_P(a_reconnect, of_an_idle_client_starts_its_back_off_afresh) {
 
 INSTANTIATE_TEST_SUITE_P(on, a_reconnect, ::testing::ValuesIn(all_deployments));
 
-// The keys have expired by the end of the reconnect, so the release is never resent.
+// The keys have expired by the end of the reconnect, so the release is never resent. The call must
+// end anyway.
 TEST(a_release_during_a_reconnect, ends_although_it_is_not_resent) {
   default_world world(deployment_kind::standalone);
   result<lease> held = world.add_client().acquire(lock_keys[0], {.ttl = 100ms});
@@ -133,7 +134,7 @@ TEST(a_release_during_a_reconnect, ends_although_it_is_not_resent) {
 TEST(a_server_that_closes_each_connection, delays_no_call_and_gets_few_connections) {
   default_world world(deployment_kind::standalone);
   lock_manager& locks = world.add_client();
-  // Each connection lasts for about as long as its handshake.
+  // Cut the connections every 4 ms, so that each lasts for about as long as its handshake.
   for (real at = world.run.now(); at < world.run.now() + 20'000 * ms; at += 4 * ms) {
     world.run.at(at, [&] { world.cut(); });
   }

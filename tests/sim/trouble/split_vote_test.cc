@@ -13,7 +13,8 @@ namespace {
 
 class a_split_vote : public ::testing::Test {
  protected:
-  // Starts the acquire of one client. Resources must begin with `prefix`, and end with a lock_key.
+  // A function that starts the acquire of one client. The names of its resources must begin with
+  // `prefix`, and end with an element of `lock_keys`.
   using request = std::function<operation<lease>(std::size_t client, const std::string& prefix)>;
 
   // Each client is close to one node, and a round trip of 2 to 4 ms away from the others.
@@ -24,7 +25,7 @@ class a_split_vote : public ::testing::Test {
         p.latency = p.to.id == c ? 0 : ms + static_cast<ns>((c + p.to.id) % 3) * ms / 2;
       }
     }
-    world_.pass(10'000 * ms);  // for the clients to measure their new round trips
+    world_.pass(10'000 * ms);  // Lets the clients measure their new round trips.
   }
 
   void expect_one_winner(const char* kind, const request& start) {
