@@ -110,6 +110,7 @@ TEST(distant_masters_that_refuse_a_burst, have_no_votes_until_they_work) {
                                               words{"ACL", "SETUSER", "default", "+set"}}}) {
     for (redis_server& node : nodes) node.require(cause);
     std::vector<std::future<result<lease>>> burst;
+    burst.reserve(2'000);
     for (int i = 0; i < 2'000; ++i)
       burst.push_back(locks.acquire_async(std::to_string(i)).future());
     for (auto& one : burst) ASSERT_FALSE(one.get().has_value());
