@@ -31,14 +31,19 @@ void wait_coordinator::before_early_attempt(core::early_attempt how,
   if (how == core::early_attempt::woken_reader && lead_) c.op.others().expect_others({*lead_});
 }
 
-// Prepares the hand-over by telling the operation about other waiters that its manager knows of. A
-// release reserves the lock only if the operation knows of waiters, so unknown waiters could be
-// overtaken again (W13). The manager may have learned of them after this acquire began, from a slow
-// reply to its previous release.
+// Prepares the hand-over by telling the operation about other waiters that its manager knows of.
+// The manager may have learned of them after this acquire began, from a reply to its previous
+// release. Waiters on another node would otherwise never be woken (W10). And a release reserves the
+// lock only if the operation knows of waiters, so unknown waiters could be overtaken again (W13).
 void wait_coordinator::before_release(const context& c) noexcept {
   find_lead(c);
-  core::node_set& reserved = c.op.others().reserved;
-  if (!knew_of_others(c)) reserved = reserved | c.keys.others_at(*c.key_state.key);
+  core::known_waiters& seen = c.op.others();
+  const core::node_set others_now = c.keys.others_at(*c.key_state.key);
+  if (knew_of_others(c)) {
+    seen.waiters_at = seen.waiters_at | (others_now - others_at_);
+  } else {
+    seen.reserved = seen.reserved | others_now;
+  }
 }
 
 // A reply may name owners that hold the lock. Local waiters with one of those owners then leave the

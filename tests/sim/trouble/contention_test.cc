@@ -38,7 +38,8 @@ class a_busy_lock : public ::testing::Test {
   struct contender {
     lock_manager& locks;
     ns hold = 0;
-    ns rest = 0;  // The pause between a release and the next acquire.
+    ns rest = 0;                 // The pause between a release and the next acquire.
+    bool awaits_release = true;  // If false, the next acquire starts right after the release.
     lock_options how = {.wait = wait_forever};
     result<lease> held = errc::not_held;
     real waits_since = no_time;
@@ -47,6 +48,16 @@ class a_busy_lock : public ::testing::Test {
 
   contender& add_contender(ns hold, const options& o = {}) {
     return contenders_.emplace_back(contender{world_.add_client(false, o), hold});
+  }
+
+  // Adds a contender that cannot reach `lead`, and waits until it has noticed that.
+  contender& add_cut_off_contender(ns hold, const server& lead) {
+    contender& c = add_contender(hold);
+    path& to_lead = world_.machines.back().paths[lead.id];
+    to_lead.blocked_out = world_.run.now() + 10'000 * ms;
+    to_lead.sever_all();
+    world_.pass(2'000 * ms);
+    return c;
   }
 
   // Lets all contenders compete for `time`. A test may call this only once.
@@ -89,6 +100,10 @@ class a_busy_lock : public ::testing::Test {
 
   void end_turn(contender& c) {
     if (is_over()) return;
+    if (!c.awaits_release) {
+      c.held->release_async().then([](const result<void>&) {});
+      return take_turn(c);
+    }
     c.held->release_async().then([this, &c](const result<void>&) {
       if (is_over()) return;
       world_.run.at(world_.run.now() + c.rest, [this, &c] { take_turn(c); });
@@ -99,16 +114,31 @@ class a_busy_lock : public ::testing::Test {
 TEST_F(a_busy_lock, is_shared_evenly_with_a_client_that_cannot_reach_the_lead) {  // W10
   const server& lead = find_lead(world_);
   for (int i = 0; i < 4; ++i) add_contender(5 * ms);
-  const contender& cut_off = add_contender(5 * ms);
-  path& to_lead = world_.machines.back().paths[lead.id];
-  to_lead.blocked_out = world_.run.now() + 10'000 * ms;
-  to_lead.sever_all();
-  world_.pass(2'000 * ms);
-
+  const contender& cut_off = add_cut_off_contender(5 * ms, lead);
   compete_for(5'000 * ms);
   figure("grants", grants_);
   figure("grants to the client that is cut off", cut_off.grants);
   for (const contender& c : contenders_) EXPECT_GT(c.grants, grants_ / 6);
+}
+
+// In the next two tests, a manager's next acquire starts before its release is answered.
+TEST_F(a_busy_lock, is_shared_evenly_although_no_client_awaits_its_release) {  // W10
+  const server& lead = find_lead(world_);
+  for (int i = 0; i < 4; ++i) add_contender(20 * ms).awaits_release = false;
+  add_cut_off_contender(20 * ms, lead);
+  compete_for(5'000 * ms);
+  for (const contender& c : contenders_) EXPECT_GT(c.grants, grants_ / 6);
+}
+
+TEST_F(a_busy_lock, is_shared_evenly_among_managers_with_several_threads) {  // W10
+  const server& lead = find_lead(world_);
+  for (int i = 0; i < 4; ++i) {
+    lock_manager& locks = add_contender(20 * ms).locks;
+    for (int thread = 1; thread < 3; ++thread) contenders_.push_back({locks, 20 * ms});
+  }
+  const contender& cut_off = add_cut_off_contender(20 * ms, lead);
+  compete_for(5'000 * ms);
+  EXPECT_GT(cut_off.grants, grants_ / 6);
 }
 
 TEST_F(a_busy_lock, is_granted_to_a_client_that_does_not_queue) {  // W11
