@@ -253,8 +253,8 @@ class an_unreachable_node : public an_exemption, public ::testing::WithParamInte
     pass((options_.hung_timeout + 2 * options_.connect_timeout).count());
   }
 
-  void report_it() {
-    public_call& call = contract_.begin({.kind = call_kind::release});
+  void report_it(call_kind kind = call_kind::release) {
+    public_call& call = contract_.begin({.kind = kind});
     const votes counted{.nodes = 3, .quorum = 2, .yes = 0, .refused = 0, .faults = 2};
     contract_.end(
         call,
@@ -285,38 +285,70 @@ TEST_P(an_unreachable_node, must_not_be_reported_afterwards) {
   EXPECT_EQ(verdict(), "release wrongly shows a node as unreachable");
 }
 
+TEST_P(an_unreachable_node, must_not_be_reported_long_after_a_pause) {
+  fail(true);
+  host_.pause_until(run_.now() + ms);
+  pass(60'000 * ms);
+  report_it(call_kind::acquire);
+  EXPECT_EQ(verdict(), "acquire wrongly shows a node as unreachable");
+}
+
+TEST_P(an_unreachable_node, may_be_reported_by_a_client_that_has_been_paused_since) {
+  host_.pause_until(run_.now() + 60'000 * ms);
+  fail(true);
+  pass_until(host_.resumes_at());
+  report_it(call_kind::acquire);
+  EXPECT_EQ(verdict(), "");
+}
+
 INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_node, ::testing::Bool());
 
 // ---- The promotion record (D7) ----
 
-// Returns the verdict on a new client that ignores the promotion record, and so waits for a whole
-// guard. `faults` has the world's knobs.
-std::string verdict_on_a_whole_guard(const std::string& faults) {
-  struct world : quiet_world {
-    explicit world(const std::string& knobs) : quiet_world(knobs) {}
-    void TestBody() override {}
-    std::string run() {
-      operation_list none;
-      servers_[0].recorded = 0;
-      node_status seen;
-      seen.no_vote = no_vote_reason::promoted;
-      seen.no_vote_for = run_.profile.longest_ttl();
-      invariant_checker(run_, servers_, none)
-          .check_first_guard(servers_[0], seen, 50 * ms, 50 * ms);
-      return verdict();
-    }
-  };
-  return world(faults).run();
+// The record is 50 ms old when a client starts, and the client reports its guard 30 ms later. The
+// world's knobs allow many faults, but none has occurred.
+class a_first_guard : public quiet_world {
+ protected:
+  static constexpr const char* too_long = "a new client does not count its guard from the record";
+  static constexpr real started = 50 * ms;
+  static constexpr ns slack = 7 * ms;  // What the checker allows for drift and rounding.
+
+  a_first_guard() : quiet_world("deny_queues=1 errors=1 clock_back=1 pause=1 slow=1") {
+    servers_[0].recorded = 0;
+  }
+
+  // `age` is the age that the client assumes for the record.
+  void report(ns age) {
+    node_status seen;
+    seen.no_vote = no_vote_reason::promoted;
+    seen.no_vote_for = run_.profile.longest_ttl() - nanoseconds{age};
+    operation_list none;
+    invariant_checker(run_, servers_, none)
+        .check_first_guard(host_.paths[0], seen, started + 30 * ms, started);
+  }
+};
+
+TEST_F(a_first_guard, may_count_from_a_reply_that_was_delayed_since_the_start) {
+  report(started - slack);
+  EXPECT_EQ(verdict(), "");
+  EXPECT_EQ(seen_.of(exemption::delayed_message), 1U);
 }
 
-TEST(a_guard_that_ignores_the_record, is_excused_by_faults_that_hide_or_distort_the_record) {
-  for (const char* const fault : {"deny_queues=1", "clock_back=1", "pause=1", "slow=1"})
-    EXPECT_EQ(verdict_on_a_whole_guard(fault), "") << fault;
+TEST_F(a_first_guard, must_not_be_longer_because_of_faults_that_have_not_occurred) {
+  report(started - slack - 1);
+  EXPECT_EQ(verdict(), too_long);
 }
 
-TEST(a_guard_that_ignores_the_record, is_not_excused_by_faults_that_only_prevent_connections) {
-  EXPECT_EQ(verdict_on_a_whole_guard("refuse=1 fail_lookup=1 lose_flows=1"),
-            "a new client does not count its guard from the record");
+TEST_F(a_first_guard, may_ignore_the_record_after_an_error_reply) {
+  host_.paths[0].last_error = started;
+  report(0);
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_F(a_first_guard, must_not_ignore_it_after_the_error_reply_of_another_server) {
+  host_.paths[1].last_error = started;
+  report(0);
+  EXPECT_EQ(verdict(), too_long);
 }
 
 // ---- liveness_checker ----
@@ -457,7 +489,7 @@ class an_operation : public quiet_world {
   core::lock_config config_ = lock_terms();
   core::node_availability view_{.up = {0, 1, 2}};
   timing_checker checker_{run_, host_, config_};
-  leftover_excuses excuses_{run_, host_, config_.ttl};
+  leftover_excuses excuses_{run_, host_, nodes_, config_};
   std::array<core::command, 3> last_{};  // By node: the command that reply() answers.
   core::attempt_id attempt_ = 0;
   core::round_id round_ = 0;
@@ -524,6 +556,27 @@ TEST_F(an_operation, must_not_time_out_early_without_a_quorum_of_replies) {  // 
   reply(0, answer::yes);
   step({input_kind::on_timer, static_cast<std::uint64_t>(local(host_.local_time()) + 1)},
        round(release));
+  EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
+}
+
+class a_round_without_replies : public an_operation {
+ protected:
+  void time_out_after(ns span) {
+    pass(span);
+    step({input_kind::on_timer, static_cast<std::uint64_t>(local(host_.local_time()))},
+         round(release));
+  }
+};
+
+TEST_F(a_round_without_replies, may_time_out_after_a_node_timeout) {  // A6
+  start();
+  time_out_after(config_.node_timeout.count());
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_F(a_round_without_replies, must_not_time_out_sooner) {  // A6
+  start();
+  time_out_after(config_.node_timeout.count() - 1);
   EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
 }
 
@@ -666,7 +719,8 @@ class a_leftover_key : public an_operation {
  protected:
   a_leftover_key() : an_operation("aimed=1") {}
 
-  // Node 0 confirms the release, node 1 is silent, and node 2 is down.
+  // Node 0 confirms the release, node 1 has not replied yet, and the client takes node 2 to be
+  // down.
   void release_in_part() {
     grant();
     view_.up.erase(2);
@@ -685,18 +739,30 @@ class a_leftover_key : public an_operation {
 TEST_F(a_leftover_key, is_excused_by_a_close_only_where_the_release_is_unconfirmed) {  // R2
   release_in_part();
   EXPECT_TRUE(excused_by(exemption::closed_unfinished).empty());
-  excuses_.on_manager_closed();
+  pass(config_.node_timeout.count());
+  excuses_.on_manager_closed(0);
   EXPECT_EQ(excused_by(exemption::closed_unfinished), (core::node_set{1, 2}));
+}
+
+TEST_F(a_leftover_key, is_excused_by_a_close_that_does_not_wait_only_on_a_node_in_trouble) {  // R2
+  release_in_part();
+  host_.paths[1].last_error = run_.now();
+  excuses_.on_manager_closed(run_.now());
+  EXPECT_EQ(excused_by(exemption::closed_unfinished), core::node_set{1});
 }
 
 TEST_F(a_leftover_key, is_not_excused_by_a_close_that_sends_no_release) {  // R2
   grant();
-  excuses_.on_manager_closed();
+  pass(config_.node_timeout.count());
+  excuses_.on_manager_closed(0);
   EXPECT_TRUE(excused_by(exemption::closed_unfinished).empty());
 }
 
 TEST_F(a_leftover_key, is_excused_beyond_max_locks_and_only_on_a_node_that_is_down) {  // R2
   release_in_part();
+  excuses_.on_releases_forgotten(3, 2);
+  EXPECT_TRUE(excused_by(exemption::forgotten_releases).empty()) << "nothing is wrong with node 2";
+  host_.paths[1].last_error = host_.paths[2].last_error = run_.now();
   excuses_.on_releases_forgotten(2, 2);
   EXPECT_TRUE(excused_by(exemption::forgotten_releases).empty());
   excuses_.on_releases_forgotten(3, 2);

@@ -68,13 +68,22 @@ enum class check : std::uint8_t {
   loss,
   stop_signal,
   refill,
-  // contract_checker, invariant_checker, liveness_checker and contention_checker
+  // contract_checker
   call_deadline,
   whole_wait,
   call_effect,
   node_answer,
+  // invariant_checker
   promotion_record,
+  // traced_platform
+  burst,
+  // liveness_checker
+  local_queue,
+  queue_order,
   free_lock,
+  // contention_checker
+  waiting_cost,
+  stall,
   overtaking,
 };
 
@@ -120,7 +129,8 @@ inline constexpr auto timing_check_words = std::to_array<std::string_view>(
     {"stale_command", "guarded_node",  "backlog",     "hung_node",        "rollback",
      "decision",      "early_timeout", "split_vote",  "release_result",   "renewal_result",
      "renewal_start", "loss",          "stop_signal", "refill",           "call_deadline",
-     "whole_wait",    "call_effect",   "node_answer", "promotion_record", "free_lock",
+     "whole_wait",    "call_effect",   "node_answer", "promotion_record", "burst",
+     "local_queue",   "queue_order",   "free_lock",   "waiting_cost",     "stall",
      "overtaking"});
 inline constexpr std::size_t check_count = safety_checks.size() + timing_check_words.size();
 static_assert(static_cast<std::size_t>(check::stale_command) == safety_checks.size());
@@ -141,6 +151,11 @@ enum class exemption : std::uint8_t {
   other_restarts,  // The client could mistake a restart for the failover.
   odd_options,     // The world has extreme options or an arbitrary scheduler.
   overload,        // Under overload, a call waits as long as the nodes reply (A1, A2).
+  rollout,         // The node list changes, so the checker does not know a lease's quorum.
+  no_queue,        // Clients do not queue, so a waiter may pause for as long as its options say.
+  slow_network,    // Ordinary delays are long enough to time an attempt out.
+  crowd,           // The check would take too long with hundreds of waiters.
+  any_fault,       // A fault or option of the world can make a node miss its timeout.
   // Each of these exemptions excuses one case of a safety check.
   several_servers,  // Several servers set the key, so the one that voted is unknown.
   // The round had more yes votes than a quorum, so it is unknown which of them the client counted.
@@ -184,23 +199,70 @@ enum class exemption : std::uint8_t {
   failed_join,      // After an error reply to its join, a waiter pauses longer (W6).
   delayed_message,  // A message that a fault delayed is still in transit.
   distant_lead,     // The lead is far away, so the client learns of the waiter late (W13).
+  // The end of a wait cuts a later attempt short, and the attempts of one try share a timeout (G4,
+  // E7).
+  shared_timeout,
+  first_connection,  // A new manager may still be connecting and loading scripts.
+  expired_lease,     // An expiry wakes nobody, so the first waiter that polls gets the lock (W6).
+  opening,           // A release has left the lock free for all (W11).
+  first_stall,       // A rare race can stall a hand-over, so each world may have one stall.
+  sick_client,       // The client can reach only the lead.
+  unusable_node,     // The client takes a node to be down or guarded, and so does not ask it.
 };
 inline constexpr auto exemption_words = std::to_array<std::string_view>({
-    "no_guard",           "wrong_clocks",        "lost_keys",
-    "late_commands",      "other_restarts",      "odd_options",
-    "overload",           "several_servers",     "surplus_votes",
-    "restarted_twin",     "unverified_adoption", "kept_key",
-    "inherited_key",      "last_extension",      "handed_token",
-    "forgotten_releases", "closed_unfinished",   "delayed_command",
-    "paused_client",      "hidden_round",        "hung_without_key",
-    "guarded_renewal",    "clock_step",          "unusable_record",
-    "reconnect",          "late_start",          "late_renewal_write",
-    "unwritten_renewal",  "refused_reentry",     "new_master",
-    "fence_raises",       "holding_owner",       "joining_readers",
-    "readers_on_a_node",  "room_for_both",       "idle_pause",
-    "failed_join",        "delayed_message",     "distant_lead",
+    "no_guard",
+    "wrong_clocks",
+    "lost_keys",
+    "late_commands",
+    "other_restarts",
+    "odd_options",
+    "overload",
+    "rollout",
+    "no_queue",
+    "slow_network",
+    "crowd",
+    "any_fault",
+    "several_servers",
+    "surplus_votes",
+    "restarted_twin",
+    "unverified_adoption",
+    "kept_key",
+    "inherited_key",
+    "last_extension",
+    "handed_token",
+    "forgotten_releases",
+    "closed_unfinished",
+    "delayed_command",
+    "paused_client",
+    "hidden_round",
+    "hung_without_key",
+    "guarded_renewal",
+    "clock_step",
+    "unusable_record",
+    "reconnect",
+    "late_start",
+    "late_renewal_write",
+    "unwritten_renewal",
+    "refused_reentry",
+    "new_master",
+    "fence_raises",
+    "holding_owner",
+    "joining_readers",
+    "readers_on_a_node",
+    "room_for_both",
+    "idle_pause",
+    "failed_join",
+    "delayed_message",
+    "distant_lead",
+    "shared_timeout",
+    "first_connection",
+    "expired_lease",
+    "opening",
+    "first_stall",
+    "sick_client",
+    "unusable_node",
 });
-static_assert(static_cast<std::size_t>(exemption::distant_lead) + 1 == exemption_words.size());
+static_assert(static_cast<std::size_t>(exemption::unusable_node) + 1 == exemption_words.size());
 
 // Returns the value of the knob `only_check` that selects this check.
 constexpr std::int64_t knob_for(check c) noexcept { return static_cast<std::int64_t>(c) + 1; }

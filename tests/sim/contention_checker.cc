@@ -21,21 +21,29 @@ constexpr ns poll_interval = 300 * ms;
 void contention_checker::on_script(const server& on, const script_run& script) {
   using enum protocol::script;
   const fault_profile& p = run_.profile;
-  if (p.script_us != 0 && ++scripts_ > p.nodes * scripts_in_crowd_max * p.clients * p.claims) {
-    run_.violated("W6", "the cost of a grant grows with the waiters");
+  if (p.script_us + p.contended == 0 ||
+      run_.skips(check::waiting_cost, exemption::odd_options, !p.checks_operations())) {
+    return;
+  }
+  if (p.script_us != 0) {
+    const knob_value limit = p.nodes * scripts_in_crowd_max * p.clients * p.claims;
+    run_.expect(check::waiting_cost, ++scripts_ <= limit, "W6",
+                "the cost of a grant grows with the waiters");
   }
   if (p.contended == 0 || script.what == renew || script.what == renew_fenced ||
       script.what == renew_entry)
     return;
   if (script.what == acquire_entry && script.has_set_key) note_reader(on, script);
   note_places(on, script);
-  if (++scripts_ > p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_)) {
-    run_.violated("W13", "too many commands for each grant");
-  }
+  const knob_value limit = p.nodes * (scripts_at_start_max + scripts_per_acquire_max * acquires_);
+  run_.expect(check::waiting_cost, ++scripts_ <= limit, "W13", "too many commands for each grant");
 }
 
 void contention_checker::on_input(const traced_operation& c, const core::outbox& out) {
-  if (run_.profile.contended == 0) return;
+  if (run_.profile.contended == 0 ||
+      run_.skips(check::overtaking, exemption::odd_options, !run_.profile.checks_operations())) {
+    return;
+  }
   if (c.was == traced_operation::state::idle) ++acquires_;
   for (const traced_operation& other : operations_) {
     if (other.kind.owner == c.kind.owner) note_holding_owner(other);
@@ -116,9 +124,12 @@ void contention_checker::check_order(const traced_operation& granted) {
     if (lacks_lead && &c.host != &granted.host && c.placed_since < run_.now()) {
       run_.seen.saw(corner::overtaken_without_lead);
     }
-    if (c.queued_since < opened_at_ + round_trip) continue;
     const real since = std::max(c.queued_since, c.placed_since);
-    if (since >= std::min(start, granted.joined)) continue;
+    if (since >= std::min(start, granted.joined)) {  // The grant is in order.
+      run_.seen.saw_judged(check::overtaking);
+      continue;
+    }
+    if (exempts(exemption::opening, c.queued_since < opened_at_ + round_trip)) continue;
     if (exempts(exemption::holding_owner, granted.may_overtake)) continue;
     // Any number of readers may join those that hold the lock, until a flag stops them (E3).
     const bool is_before_flag = start < since + poll_interval;
@@ -151,13 +162,13 @@ void contention_checker::check_order(const traced_operation& granted) {
 }
 
 // Checks that hand-overs do not stall. A hand-over takes 100 ms if it has to wait for a poll, or
-// for a reservation to expire. Rare races can cause such a stall in a correct client, so each world
-// may have one.
+// for a reservation to expire.
 void contention_checker::check_idle_time(const traced_operation& granted) {
   const real since = std::max(changed_at_.at(granted.key), granted.queued_since);
   if (since == no_time || has_other_holder(granted)) return;
   const bool is_stall = run_.now() - since > 70 * ms + 4 * run_.profile.delay_max();
-  if (is_stall && ++stalls_ > 1) run_.violated("W13", "hand-overs stall");
+  if (is_stall && run_.exempts(check::stall, exemption::first_stall, ++stalls_ == 1)) return;
+  run_.expect(check::stall, !is_stall, "W13", "hand-overs stall");
 }
 
 }  // namespace redlock::sim

@@ -71,9 +71,11 @@ void contract_checker::expect(bool holds, const public_call& call, const std::st
   constexpr std::array names{"acquire",          "adopt",   "renew", "release", "release_after",
                              "release by token", "inspect", "close"};
   const fault_profile& p = run_.profile;
+  // The knobs in this condition are never drawn. Tests set them to judge safety alone.
   if (holds || p.any_scheduler != 0 || !p.reports_all() || p.has_planted_bug()) return;
-  run_.note([&] { return host_.name + " called at " + std::to_string(call.start / ms) + " ms"; });
-  run_.violated("contract", names.at(static_cast<std::size_t>(call.kind)) + (' ' + what));
+  const std::string name = names.at(static_cast<std::size_t>(call.kind));
+  run_.note([&] { return host_.name + " called " + name + " at " + time_text(call.start); });
+  run_.violated("contract", name + ' ' + what);
 }
 
 // ---- Deadlines ----
@@ -81,22 +83,17 @@ void contract_checker::expect(bool holds, const public_call& call, const std::st
 void contract_checker::watch(public_call& call) {
   if (call.end != no_time || run_.is_over || !host_.is_alive()) return;
   real deadline = deadline_of(call);
-  if (deadline <= run_.now()) {
-    const ns reconnects = reconnect_time_of(call);
-    deadline += late_start_of(call) + reconnects;
-    if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
-    if (!std::exchange(call.was_extended, true)) {
-      const bool is_unwritten = !delay_of(call).unwritten_on.empty();
-      run_.seen.saw_exempt(check::call_deadline, reconnects != 0 ? exemption::reconnect
-                                                 : call.kind == call_kind::acquire
-                                                     ? exemption::late_start
-                                                 : is_unwritten ? exemption::unwritten_renewal
-                                                                : exemption::late_renewal_write);
-    }
+  if (deadline == no_time) return;
+  for (const auto& [why, time] : extensions_of(call)) {
+    if (deadline > run_.now() || time <= 0) continue;
+    deadline += time + time / 100;
+    if (call.exemptions.insert(why).second) run_.seen.saw_exempt(check::call_deadline, why);
   }
-  if (deadline != no_time) run_.at(deadline, [this, &call] { watch(call); });
+  if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
+  run_.at(deadline, [this, &call] { watch(call); });
 }
 
+// Returns the deadline without any exemption.
 real contract_checker::deadline_of(const public_call& call) const {
   const bool acquires = call.kind == call_kind::acquire;
   const ns wait = acquires ? call.options.wait.count() : 0;
@@ -114,18 +111,33 @@ real contract_checker::deadline_of(const public_call& call) const {
   if (acquires && wait < 4 * timeout) rounds = 4;
   // A re-entry or a set needs further rounds (E9, S2, S4).
   if (acquires && (call.has_owner || call.is_set)) rounds *= 2;
-  // The client repeats an attempt that its own pause has kept from the nodes (A4), which takes
-  // further rounds.
-  if (host_.resumes_at() + timeout > call.start) rounds += 2;
-  if (run_.profile.fragment + run_.profile.flush_scripts + run_.profile.fresh > 0) rounds += 3;
-  // A new manager may still be connecting and loading scripts, which can take one connect_timeout
-  // for each script. A call that starts in this period is delayed by at most two connect_timeouts.
-  const ns connecting = options_.connect_timeout.count();
-  const real ready = std::max(managers_[call.manager].start, host_.resumes_at()) + 16 * connecting;
-  const real end = std::max(call.start + wait, host_.resumes_at()) + rounds * timeout +
-                   (call.start < ready ? 2 * connecting : 0);
+  const ns time = wait + rounds * timeout;
   // The extra 1 % allows for a slow client clock.
-  return end + (end - call.start) / 100 + callback_delay_max;
+  return call.start + time + time / 100 + callback_delay_max;
+}
+
+// Returns each reason that can extend the call's deadline, and the time that it adds.
+std::array<std::pair<exemption, ns>, 4> contract_checker::extensions_of(
+    const public_call& call) const {
+  const bool acquires = call.kind == call_kind::acquire;
+  const ns timeout = options_.node_timeout.count();
+  // The rounds may begin after a pause. The client also repeats an attempt that its own pause has
+  // kept from the nodes (A4).
+  const real resumed = host_.resumes_at();
+  const real wait_ends = call.start + (acquires ? call.options.wait.count() : 0);
+  const ns paused =
+      std::max<ns>(resumed - wait_ends, 0) + (resumed + timeout > call.start ? 2 * timeout : 0);
+  // Connecting and loading scripts can take one connect_timeout for each script. A call that starts
+  // in this period is delayed by at most two connect_timeouts.
+  const ns connecting = options_.connect_timeout.count();
+  const real ready = std::max(managers_[call.manager].start, resumed) + 16 * connecting;
+  const exemption late = acquires                              ? exemption::late_start
+                         : delay_of(call).unwritten_on.empty() ? exemption::late_renewal_write
+                                                               : exemption::unwritten_renewal;
+  return {{{late, late_start_of(call)},
+           {exemption::paused_client, paused},
+           {exemption::reconnect, reconnect_time_of(call)},
+           {exemption::first_connection, call.start < ready ? 2 * connecting : 0}}};
 }
 
 // Returns the extra time for a call whose connection has just broken: it waits for the reconnect,
@@ -212,9 +224,10 @@ void contract_checker::end(public_call& call, const result<void>& r, const lease
   }
   expect(!call.is_invalid, call, "accepts an invalid argument");
   expect(!is_held || held->expires_at() >= call.lasts_until, call, "gives less than its TTL");
-  if (call.token.empty() || run_.profile.rollouts != 0) return;
+  if (call.token.empty()) return;
   if (call.kind != call_kind::release && call.kind != call_kind::release_after) return;
-  if (run_.skips(check::call_effect, exemption::lost_keys, !run_.profile.keys_stand()) ||
+  if (run_.skips(check::call_effect, exemption::rollout, run_.profile.rollouts != 0) ||
+      run_.skips(check::call_effect, exemption::lost_keys, !run_.profile.keys_stand()) ||
       run_.skips(check::call_effect, exemption::late_commands, !run_.profile.cleans_up())) {
     return;
   }
@@ -302,6 +315,7 @@ void contract_checker::check_answer(const public_call& call, std::size_t key,
   const bool holds = is_true(call, key, node, said);
   const bool is_taken = said == answer::refused || said == answer::foreign;
   const bool is_slow = said == answer::timed_out || said == answer::unsent;
+  const bool shares_timeout = call.options.wait.count() > 0 || call.options.permits > 1;
   // Each node may add a round trip to a fenced attempt, by replying with a higher fence (F2).
   const bool may_raise_too_long =
       call.options.fenced && 2 * (p.nodes + 1) * p.delay_max() > p.node_timeout_ms * ms;
@@ -309,6 +323,8 @@ void contract_checker::check_answer(const public_call& call, std::size_t key,
       (exempts(exemption::refused_reentry, refused_reentry) ||
        exempts(exemption::wrong_clocks, is_taken && p.clock_back != 0) ||
        exempts(exemption::new_master, said == answer::unreachable && p.changes_masters()) ||
+       exempts(exemption::any_fault, is_slow && !p.is_orderly()) ||
+       exempts(exemption::shared_timeout, is_slow && shares_timeout) ||
        exempts(exemption::fence_raises, is_slow && may_raise_too_long))) {
     return;
   }
@@ -320,13 +336,21 @@ const server& contract_checker::server_named(const std::string& node) const {
   return host_.paths.at(std::stoul(node.substr(node.find_first_of("0123456789")))).to;
 }
 
+// Returns the acquire or adoption of the lease on which `call` was made, or else `call` itself.
+const public_call& contract_checker::origin_of(const public_call& call) const {
+  const auto lease = leases_.find(call.token);
+  return call.kind != call_kind::adopt && lease != leases_.end() ? *lease->second : call;
+}
+
 // Returns the earliest time at which a node can have given an answer that this call reports. That
-// time can be before the call: an acquire in a local queue may report the answers to the acquire in
-// front (W15).
+// time can be before the call. A call on a lease may report the lease's earlier rounds, and an
+// acquire in a local queue may report the answers to the acquire in front (W15).
 real contract_checker::oldest_evidence(const public_call& call) const {
-  if (call.kind != call_kind::acquire || host_.resumes_at() > 0) return 0;
-  const nanoseconds pause = std::max(call.options.retry_max, call.options.spin_interval);
-  return std::max<real>(0, call.start - two_polls - 2 * (pause + options_.node_timeout).count());
+  const public_call& first = origin_of(call);
+  if (first.kind != call_kind::acquire) return first.start;
+  const nanoseconds pause = std::max(first.options.retry_max, first.options.spin_interval);
+  return host_.run_time_before(first.start,
+                               two_polls + 2 * (pause + options_.node_timeout).count());
 }
 
 bool contract_checker::is_true(const public_call& call, const failure& why) const {
@@ -371,14 +395,10 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
 }
 
 // True if the call's manager may have lacked a working connection on this path. That requires a
-// failed lookup, or a closed or hung connection, and no working connection since. A call on a lease
-// may report the lease's earlier rounds, so the period to examine then begins with the lease's
-// acquire or adoption.
+// failed lookup, or a closed or hung connection, and no working connection since.
 bool contract_checker::was_unreachable(const public_call& call, const path& over) const {
-  const auto lease = leases_.find(call.token);
-  const bool is_on_lease = call.kind != call_kind::adopt && lease != leases_.end();
-  const public_call& first = is_on_lease ? *lease->second : call;
-  const real since = first.kind == call_kind::acquire ? oldest_evidence(first) : first.start;
+  const public_call& first = origin_of(call);
+  const real since = oldest_evidence(call);
   // A connection is hung after this much silence (D5). The 1 % less allows for a fast client clock.
   const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
   real failed_at = -1;
@@ -393,15 +413,15 @@ bool contract_checker::was_unreachable(const public_call& call, const path& over
         std::max({failed_at, one->last_silent_for(hung), one->is_open() ? -1 : one->ended_at()});
   }
   if (failed_at < 0) return false;
-  // A paused client learns of a failure, and of its end, only when it resumes.
-  if (std::max(failed_at, host_.resumes_at()) >= since) return true;
+  // A paused client learns of a failure only when it resumes.
+  if (host_.first_runs_from(failed_at) >= since) return true;
   const bool needs_locks = std::ranges::any_of(over.links, &link::carries_locks);
   // A connection counts as working only once a connect_timeout has passed since its set-up. Until
   // then, the handshake may still be loading scripts.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
     return one->manager() == first.manager && one->is_open() &&
            one->carries_locks() == needs_locks &&
-           one->set_up_at() < since - options_.connect_timeout.count();
+           one->set_up_at() < host_.run_time_before(since, options_.connect_timeout.count());
   });
   // A standalone server that is listed twice has a connection for each entry.
   const node_list& listed = managers_[first.manager].nodes;
@@ -427,16 +447,16 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::replica:
       return p.replica != 0 || p.changes_masters();
     case answer::denied:
-      return over.user.denied_until > 0 || !over.user.may_use_queues;
+      // A refused login is reported until a connection works.
+      return over.user.denied_until > 0 &&
+             (over.last_error >= since || was_unreachable(call, over));
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
       return was_unreachable(call, over);
     case answer::timed_out:
     case answer::unsent:
-      // A node can time out even without faults: the end of a wait cuts an attempt short, and all
-      // attempts of one try for a permit share one node timeout (E7).
-      return !p.is_orderly() || call.options.wait.count() > 0 || call.options.permits > 1;
+      return false;  // Each such answer needs an exemption in check_answer().
     case answer::yes:
       return true;  // invariant_checker compares the votes with the keys.
   }

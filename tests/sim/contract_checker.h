@@ -5,9 +5,12 @@
 #ifndef REDLOCK_TESTS_SIM_CONTRACT_CHECKER_H
 #define REDLOCK_TESTS_SIM_CONTRACT_CHECKER_H
 
+#include <array>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "redlock/lock_manager.h"
@@ -42,7 +45,7 @@ struct public_call {
   std::size_t manager = 0;
   real end = no_time;
   std::vector<std::string> bases = {};  // The token bases of the lease's operations.
-  bool was_extended = false;            // True if an exemption has extended the deadline.
+  std::set<exemption> exemptions = {};  // Those that have extended the deadline.
 };
 
 class contract_checker {
@@ -71,6 +74,8 @@ class contract_checker {
 
   void watch(public_call& call);
   [[nodiscard]] real deadline_of(const public_call& call) const;
+  [[nodiscard]] std::array<std::pair<exemption, ns>, 4> extensions_of(
+      const public_call& call) const;
   [[nodiscard]] ns reconnect_time_of(const public_call& call) const;
   [[nodiscard]] ns late_start_of(const public_call& call) const;
   [[nodiscard]] renewal_delay delay_of(const public_call& call) const;
@@ -88,6 +93,7 @@ class contract_checker {
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const path& over,
                              answer said) const;
   [[nodiscard]] bool was_unreachable(const public_call& call, const path& over) const;
+  [[nodiscard]] const public_call& origin_of(const public_call& call) const;
   [[nodiscard]] real oldest_evidence(const public_call& call) const;
   [[nodiscard]] std::size_t keys_lasting(const public_call& call, real until) const;
   void expect(bool holds, const public_call& call, const std::string& what);

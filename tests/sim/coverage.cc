@@ -57,6 +57,11 @@ void add(A& sum, const A& more) noexcept {
   for (std::size_t i = 0; i < sum.size(); ++i) sum[i] += more[i];
 }
 
+std::string_view name_of_check(std::size_t c) {
+  return c < safety_checks.size() ? safety_checks.at(c).name
+                                  : timing_check_words.at(c - safety_checks.size());
+}
+
 void append(std::string& line, std::string_view word, coverage::count n) {
   line += ' ';
   line += word;
@@ -94,12 +99,9 @@ std::string coverage::check_summary() const {
   std::string text = "\nsafety checks, with the cases judged and those skipped or exempt:";
   for (std::size_t c = 0; c < check_count; ++c) {
     if (c == safety_checks.size()) text += "\ntiming checks:";
-    text += "\n  ";
-    if (c < safety_checks.size()) {
-      text.append(safety_checks[c].name).append(" (").append(safety_checks[c].rule).append("):");
-    } else {
-      text.append(timing_check_words[c - safety_checks.size()]).append(":");
-    }
+    text.append("\n  ").append(name_of_check(c));
+    if (c < safety_checks.size()) text.append(" (").append(safety_checks[c].rule).append(")");
+    text += ':';
     append(text, "judged", judged_[c]);
     for (std::size_t e = 0; e < exemption_words.size(); ++e) {
       if (exempt_[c][e] != 0) append(text, exemption_words[e], exempt_[c][e]);
@@ -180,8 +182,8 @@ std::vector<std::string> coverage::missing() const {
     if (moves_[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)] != 0) continue;
     none.push_back("move " + std::string(word(from)) + " -> " + std::string(word(to)));
   }
-  for (std::size_t i = 0; i < safety_checks.size(); ++i) {
-    if (judged_[i] == 0) none.push_back("check " + std::string(safety_checks[i].name));
+  for (std::size_t i = 0; i < check_count; ++i) {
+    if (judged_[i] == 0) none.push_back("check " + std::string(name_of_check(i)));
   }
   for (const auto& [v, a] : replies) {
     if (answers_[static_cast<std::size_t>(v)][static_cast<std::size_t>(a)] != 0) continue;

@@ -274,6 +274,7 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
       return s.put_foreign_key({testing::keyspace::list{"stuck"}});
     case fault::clock_back:
       s.clock.offset -= some_ttl;
+      s.has_stepped_back = true;
       return;
     case fault::clock_forward:
       return step_clock_forward(draw_stepping_server());

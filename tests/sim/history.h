@@ -14,6 +14,13 @@
 
 namespace redlock::sim {
 
+// Returns a time as the lines of a history show it.
+inline std::string time_text(real t) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.3f ms", static_cast<double>(t) / ms);
+  return text;
+}
+
 class history {
  public:
   using printer = std::function<void(const std::string& line)>;

@@ -190,28 +190,31 @@ void invariant_checker::check_guard_after_failover(const node_status& seen) {
 
 // Checks that a new client counts a promoted server's guard from the time in the promotion record,
 // and not from the client's own start (D7). `at` is when the client reported `seen`.
-void invariant_checker::check_first_guard(const server& of, const node_status& seen, real at,
+void invariant_checker::check_first_guard(const path& over, const node_status& seen, real at,
                                           real started) {
   const fault_profile& p = run_.profile;
+  const server& of = over.to;
   if (seen.no_vote != no_vote_reason::promoted || of.recorded >= started) return;
   const ns guard = nanoseconds{p.longest_ttl()}.count();
   const ns slack = 2 * p.delay_max() + guard / 50 + 5 * ms;
-  const bool holds = at + seen.no_vote_for.count() <= of.recorded + guard + slack;
-  const auto exempts = [this](exemption why, knob_value faults) {
-    return run_.exempts(check::promotion_record, why, faults != 0);
+  const ns excess = at + seen.no_vote_for.count() - (of.recorded + guard + slack);
+  const auto exempts = [this](exemption why, bool applies) {
+    return run_.exempts(check::promotion_record, why, applies);
   };
+  // With `twins` or `disagree`, the record may be for another identity of the server.
+  const bool is_unusable =
+      p.twins + p.disagree != 0 || !over.user.may_use_queues || over.last_error >= started;
   // The client learns the record's age from a reply, so a late reply makes the record look younger.
-  // Faults that delay replies therefore excuse a longer guard.
-  if (!holds &&
-      (exempts(exemption::unusable_record,
-               p.twins + p.disagree + p.deny_queues + p.deny + p.errors) ||
-       exempts(exemption::wrong_clocks, p.clock_back + p.clock_forward + p.wrong_walls) ||
-       exempts(exemption::paused_client, p.pause + p.suspend) ||
-       exempts(exemption::delayed_message, p.slow + p.slow_node + p.block + p.part + p.fragment))) {
+  // That reply cannot have taken longer than the client has run.
+  if (excess > 0 &&
+      (exempts(exemption::delayed_message, excess <= at - started) ||
+       exempts(exemption::unusable_record, is_unusable) ||
+       exempts(exemption::odd_options, p.extremes != 0) ||  // These may have a larger drift.
+       exempts(exemption::wrong_clocks, of.has_stepped_back || of.stepped != no_time))) {
     return;
   }
-  run_.seen.saw_judged(check::promotion_record);
-  if (!holds) run_.violated("D7", "a new client does not count its guard from the record");
+  run_.expect(check::promotion_record, excess <= 0, "D7",
+              "a new client does not count its guard from the record");
 }
 
 // Each resource of the lease needs a held operation with the lease's fence and owner. That

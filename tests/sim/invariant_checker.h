@@ -45,7 +45,7 @@ class invariant_checker {
   // guarded for the guard's full length.
   void check_guard_after_failover(const node_status& seen);
   // Call when a manager that started at `started` first connects to a guarded server.
-  void check_first_guard(const server& of, const node_status& seen, real at, real started);
+  void check_first_guard(const path& over, const node_status& seen, real at, real started);
 
  private:
   using excuses_by_vote = std::map<core::node_id, exemption>;

@@ -2,6 +2,7 @@
 
 #include "sim/leftover_excuses.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace redlock::sim {
@@ -44,7 +45,34 @@ void leftover_excuses::on_step(const operation_step& step) noexcept {
 }
 
 void leftover_excuses::on_releases_forgotten(std::size_t ended, std::size_t max_locks) noexcept {
-  if (ended > max_locks) forgotten_ = unconfirmed_ - up_;
+  if (ended > max_locks) forgotten_ = (unconfirmed_ - up_) & disturbed();
+}
+
+void leftover_excuses::on_manager_closed(real since) noexcept {
+  // The 1 % less allows for a fast client clock.
+  const bool has_waited = run_.now() - since >= timeout_ * 99 / 100;
+  closed_ = has_waited ? unconfirmed_ : unconfirmed_ & disturbed();
+}
+
+// Returns the nodes with which the simulator has seen trouble since the key was last written there:
+// an error reply, or a connection that has ended or was silent for long enough to be suspected
+// (A6). With Sentinel or Cluster, the trouble may be on any server of the deployment.
+core::node_set leftover_excuses::disturbed() const noexcept {
+  const ns suspicion = run_.profile.suspicion_ms * ms;
+  const ns silence = (suspicion != 0 ? std::min(suspicion, timeout_) : timeout_) * 99 / 100;
+  core::node_set all;
+  for (core::node_id n = 0; n < nodes_.size(); ++n) {
+    const real since = key_written_at_.at(n);
+    const auto has_failed = [&](const auto& one) {
+      return one->last_silent_for(silence) >= since ||
+             (!one->is_open() && one->ended_at() >= since);
+    };
+    for (const path& p : host_.paths) {
+      if (!p.to.may_serve(nodes_[n])) continue;
+      if (p.last_error >= since || std::ranges::any_of(p.links, has_failed)) all.insert(n);
+    }
+  }
+  return all;
 }
 
 std::optional<exemption> leftover_excuses::of(core::node_id n) const noexcept {

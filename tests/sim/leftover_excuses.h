@@ -16,30 +16,39 @@ namespace redlock::sim {
 
 class leftover_excuses {
  public:
-  // `run` and `host` must outlive this object.
-  leftover_excuses(const run_state& run, const machine& host, core::milliseconds ttl) noexcept
-      : run_(run), host_(host), ttl_(length(ttl)) {}
+  // `run`, `host` and `nodes` must outlive this object.
+  leftover_excuses(const run_state& run, const machine& host, const node_list& nodes,
+                   const core::lock_config& config) noexcept
+      : run_(run),
+        host_(host),
+        nodes_(nodes),
+        ttl_(length(config.ttl)),
+        timeout_(config.node_timeout.count()) {}
 
   void on_write(const core::command& cmd) noexcept;
   void on_step(const operation_step& step) noexcept;
   // Call after a step in which the operation stops resending its releases. `ended` is the number of
   // its manager's operations that neither wait for a lock nor hold one.
   void on_releases_forgotten(std::size_t ended, std::size_t max_locks) noexcept;
-  void on_manager_closed() noexcept { closed_ = unconfirmed_; }
+  // `since` is when the user closed the manager.
+  void on_manager_closed(real since) noexcept;
 
   // Returns why the key may stay on the node at position `n` of the node list, or nothing if the
   // key must be gone.
   [[nodiscard]] std::optional<exemption> of(core::node_id n) const noexcept;
 
  private:
+  [[nodiscard]] core::node_set disturbed() const noexcept;
+
   const run_state& run_;
   const machine& host_;
-  const ns ttl_;
+  const node_list& nodes_;
+  const ns ttl_, timeout_;
   // By node: when any command was last written, and when a command that sets the key was last
   // written.
   std::array<real, nodes_max> written_at_{}, key_written_at_{};
   core::node_set just_written_;  // The nodes with a write since the last step.
-  core::node_set up_;
+  core::node_set up_;            // As the client sees them. This can only narrow an excuse.
   // The nodes that were sent the key, and have confirmed no release since.
   core::node_set may_have_key_;
   // The nodes for which a command that sets the key was lost with its connection. That command may

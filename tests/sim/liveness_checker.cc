@@ -51,7 +51,11 @@ void liveness_checker::on_input(const traced_operation& c, core::event told) {
   if (told != core::event::acquired) return;
   free_since_.at(c.key) = no_time;
   granted_at_.at(c.key) = run_.now();
-  if (run_.profile.is_orderly() && run_.profile.contended == 0) check_order(c);
+  const fault_profile& p = run_.profile;
+  if (p.is_orderly() && p.contended == 0 &&
+      !run_.skips(check::queue_order, exemption::odd_options, !p.checks_operations())) {
+    check_order(c);
+  }
 }
 
 void liveness_checker::check_order(const traced_operation& granted) {
@@ -63,42 +67,57 @@ void liveness_checker::check_order(const traced_operation& granted) {
     is_reentry = is_reentry || (!c.kind.owner.empty() && c.kind.owner == granted.kind.owner);
   }
   if (!is_shared) sharing_since_ = run_.now();
-  // An expiry wakes nobody, so the first waiter that polls gets the lock. Such a grant, like a
-  // re-entry, need not follow the queue's order.
-  if (std::exchange(has_expired_, false) || is_reentry) return;
+  const auto exempts = [this](exemption why, bool applies) {
+    return run_.exempts(check::queue_order, why, applies);
+  };
+  const bool has_expired = std::exchange(has_expired_, false);
   for (traced_operation& c : operations_) {
-    if (!c.is_waiting() || c.queued_since >= granted.asked) continue;
-    // More readers or permits may be granted until a waiter polls and sets its flag (E3).
-    const bool is_unseen =
-        run_.now() - std::max(c.queued_since, sharing_since_) < poll_interval_max;
-    if (!core::is_writer(granted.kind.mode) && is_unseen) continue;
-    run_.seen.saw_overtaken(++c.overtaken);
-    if (c.overtaken > overtaken_max * std::max<std::size_t>(c.kind.permits, 1)) {
-      run_.violated("W", "a waiter is overtaken too often");
+    if (!c.is_waiting()) continue;
+    if (c.queued_since < granted.asked) {
+      // More readers or permits may be granted until a waiter polls and sets its flag (E3).
+      const bool is_unseen =
+          run_.now() - std::max(c.queued_since, sharing_since_) < poll_interval_max;
+      if (exempts(exemption::expired_lease, has_expired) ||
+          exempts(exemption::holding_owner, is_reentry) ||
+          exempts(exemption::joining_readers, !core::is_writer(granted.kind.mode) && is_unseen)) {
+        continue;
+      }
+      run_.seen.saw_overtaken(++c.overtaken);
     }
+    run_.expect(check::queue_order,
+                c.overtaken <= overtaken_max * std::max<std::size_t>(c.kind.permits, 1), "W13",
+                "a waiter is overtaken too often");
   }
 }
 
 void liveness_checker::check() {
   const fault_profile& p = run_.profile;
-  // The checks below are too slow for worlds with hundreds of waiters. contention_checker covers
-  // those worlds.
-  if (p.script_us != 0) return;
-  for (const traced_operation& c : operations_) check_local_queue(c);
-  if (!run_.is_calm || p.fair == 0 || !p.is_quick() || p.clock_back != 0) return;
+  const auto skips = [&](sim::check which) {
+    return run_.skips(which, exemption::odd_options, !p.checks_operations()) ||
+           run_.skips(which, exemption::crowd, p.script_us != 0);
+  };
+  if (!skips(check::local_queue)) {
+    for (const traced_operation& c : operations_) check_local_queue(c);
+  }
+  if (!run_.is_calm || skips(check::free_lock) ||
+      run_.skips(check::free_lock, exemption::no_queue, p.fair == 0) ||
+      run_.skips(check::free_lock, exemption::slow_network, !p.is_quick()) ||
+      run_.skips(check::free_lock, exemption::wrong_clocks, p.clock_back != 0)) {
+    return;
+  }
   for (std::size_t key = 0; key < lock_keys.size(); ++key) {
     real& since = free_since_.at(key);
     const bool is_wanted = std::ranges::any_of(operations_, [&](const traced_operation& c) {
       const exemption pause = c.has_failed_join ? exemption::failed_join : exemption::idle_pause;
       return c.key == key && could_have_it(c) &&
+             !run_.exempts(check::free_lock, exemption::sick_client, c.host.is_sick) &&
              !run_.exempts(check::free_lock, pause, run_.now() < c.dozes_until);
     });
     since = is_wanted ? std::min(since, run_.now()) : no_time;
     if (!is_wanted) continue;
-    run_.seen.saw_judged(check::free_lock);
     run_.seen.saw_free(run_.now() - since);
-    if (run_.now() - since > 1'000 * ms + 40 * p.zone_us * us)
-      run_.violated("W", "it is free, others wait, and nobody gets it");
+    run_.expect(check::free_lock, run_.now() - since <= 1'000 * ms + 40 * p.zone_us * us, "W6",
+                "it is free, others wait, and nobody gets it");
   }
 }
 
@@ -110,12 +129,11 @@ void liveness_checker::check_local_queue(const traced_operation& c) {
                other.op.where() > traced_operation::state::queued &&
                other.op.where() <= traced_operation::state::held;
       });
-  if (!is_behind_another) run_.violated("W12", "nobody's turn, and somebody waits");
+  run_.expect(check::local_queue, is_behind_another, "W12", "nobody's turn, and somebody waits");
 }
 
 bool liveness_checker::could_have_it(const traced_operation& c) const {
-  if (!c.is_waiting() || c.op.where() == traced_operation::state::queued || !c.host.is_running() ||
-      c.host.is_sick)
+  if (!c.is_waiting() || c.op.where() == traced_operation::state::queued || !c.host.is_running())
     return false;
   bool is_held = false;
   bool is_one_semaphore = true;
@@ -136,8 +154,12 @@ bool liveness_checker::could_have_it(const traced_operation& c) const {
 bool liveness_checker::is_free_for(const traced_operation& c, int slot) const {
   const core::node_view& known = c.op.scheduler().nodes();
   std::size_t free = 0;
-  for (const core::node_id n : known.up - known.guarded) {
-    if (!layout_.is_settled(c.nodes[n])) continue;
+  for (core::node_id n = 0; n < c.nodes.size(); ++n) {
+    const bool is_usable = (known.up - known.guarded).contains(n);
+    if (run_.exempts(check::free_lock, exemption::unusable_node, !is_usable) ||
+        run_.exempts(check::free_lock, exemption::new_master, !layout_.is_settled(c.nodes[n]))) {
+      continue;
+    }
     const std::size_t master = layout_.master_of(c.key, c.nodes[n]);
     const server& s = servers_[master];
     const auto blocks = [&](const stored_holder& h) {

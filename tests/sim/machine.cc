@@ -128,6 +128,17 @@ real machine::first_runs_from(real t) const noexcept {
   return t;
 }
 
+real machine::run_time_before(real t, ns span) const noexcept {
+  real from = t - span;
+  for (auto pause = pauses_.rbegin(); pause != pauses_.rend(); ++pause) {
+    const auto [start, end] = *pause;
+    if (start >= t || end <= from) continue;
+    from -= std::min(end, t) - start;
+    t = start;  // Pauses can overlap, and each moment counts once.
+  }
+  return std::max<real>(from, 0);
+}
+
 void machine::pause_until(real end) {
   const fault_profile& p = run_.profile;
   // The pause must end with the other faults, as fault_profile::recovers_by() assumes.

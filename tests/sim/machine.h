@@ -56,6 +56,9 @@ class machine {
   [[nodiscard]] real resumes_at() const noexcept { return paused_until_; }
   // Returns `t`, or the end of the pause in which `t` falls. Only pauses that have begun are known.
   [[nodiscard]] real first_runs_from(real t) const noexcept;
+  // Returns the time from which the machine has run for `span` until `t`, not counting its pauses.
+  [[nodiscard]] real run_time_before(real t, ns span) const noexcept;
+  [[nodiscard]] ns wall_error() const noexcept { return wall_error_; }
   [[nodiscard]] core::time_point local_time() const noexcept {
     return core::time_point{nanoseconds{clock.at(run_.now())}};
   }

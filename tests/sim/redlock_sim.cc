@@ -21,6 +21,7 @@
 #include <sstream>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "sim/covered_worlds.h"
 #include "sim/run_seeds.h"
@@ -47,7 +48,10 @@ struct arguments {
 void turn_knobs(fault_profile& c, const std::string& assignments) {
   std::istringstream words(assignments);
   for (std::string word; words >> word;) {
-    if (!set_knob(c, word)) throw CLI::ValidationError("no such knob: " + word);
+    if (!set_knob(c, word)) throw CLI::ValidationError("expected KNOB=INTEGER, not " + word);
+  }
+  if (c.nodes < 1 || std::cmp_greater(c.nodes, nodes_max)) {
+    throw CLI::ValidationError("nodes must be from 1 to " + std::to_string(nodes_max));
   }
 }
 
@@ -171,7 +175,10 @@ int run(int argc, char** argv) {
       ->excludes("--standalone");
   app.add_option("--jobs", a.jobs, "Threads")->check(CLI::Range(1U, 1024U));
   app.add_option("--with", a.with, "Knobs to turn: 'name=value …'");
-  app.add_option("--world", a.world, "A world with these knobs turned and no others");
+  app.add_option("--world", a.world, "A world with these knobs turned and no others")
+      ->excludes("--owners")
+      ->excludes("--standalone")
+      ->excludes("--covered");
   try {
     app.parse(argc, argv);
     fault_profile checked;

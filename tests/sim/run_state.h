@@ -83,6 +83,12 @@ struct run_state {
     violated(std::string(broken.rule), std::string(broken.violation));
   }
 
+  // Counts one case of a timing check, and reports that `rule` is broken if `holds` is false.
+  void expect(check c, bool holds, const char* rule, const char* violation) {
+    seen.saw_judged(c);
+    if (!holds) violated(rule, violation);
+  }
+
   // Returns `applies`. If `applies` is true, also counts one case of check `c` as exempt for the
   // reason `why`.
   [[nodiscard]] bool exempts(check c, exemption why, bool applies) {

@@ -63,6 +63,10 @@ class server {
   // `first`.
   void join_deployment(core::node_id first, key_names names);
   [[nodiscard]] core::node_id first_vote() const noexcept { return first_vote_; }
+  // True if the server is that node, or belongs to its Sentinel group or cluster.
+  [[nodiscard]] bool may_serve(core::node_id vote) const noexcept {
+    return vote >= first_vote_ && vote < first_vote_ + names_[0].size();
+  }
 
   [[nodiscard]] ns local_time() const noexcept { return clock.at(run_.now()); }
   // Returns the resource's stored holders, on all nodes that this server serves.
@@ -98,6 +102,7 @@ class server {
   // command. The simulated Sentinel groups and clusters use it.
   std::function<std::optional<testing::resp_value>(testing::command_words)> intercept;
   skewed_clock clock;
+  bool has_stepped_back = false;
   // When each of these faults ends.
   real down = 0, stopped = 0, slow = 0, refuses = 0, out_of_memory = 0, errors = 0, loads = 0;
   ns lag = 0;  // The extra delay of each reply.

@@ -115,8 +115,8 @@ void service::on_node_event(const event& e, real started) {
   if (!run_.profile.is_standalone()) return;
   if (e.kind == event_kind::node_replaced) checkers_.safety.check_guard_after_failover(node);
   if (e.kind != event_kind::node_guarded || node.connects != 1) return;
-  const real at = nanoseconds{e.at.time_since_epoch()}.count() - wall_clock;
-  checkers_.safety.check_first_guard(host_.paths.at(std::stoul(node.node)).to, node, at, started);
+  const real at = nanoseconds{e.at.time_since_epoch()}.count() - wall_clock - host_.wall_error();
+  checkers_.safety.check_first_guard(host_.paths.at(std::stoul(node.node)), node, at, started);
 }
 
 void service::restart(const node_list& nodes) {
@@ -168,7 +168,8 @@ void service::check_at_rest() const {
   if (!host_.is_alive()) return;
   for (const lock_manager& locks : managers_) {
     const metrics m = locks.metrics();
-    if (m.leases != 0 || m.acquiring != 0) run_.violated("H1", "the metrics count an ended lock");
+    if (m.leases != 0 || m.acquiring != 0)
+      run_.violated("contract", "the metrics count an ended lock");
   }
 }
 

@@ -44,7 +44,7 @@ struct traced_operation {
   const core::milliseconds guarded_ttl;
   safety_checker safety{run, host.clock, nodes, op.config()};
   timing_checker timing{run, host, op.config()};
-  leftover_excuses excuses{run, host, op.config().ttl};
+  leftover_excuses excuses{run, host, nodes, op.config()};
   corner_finder corners{run, host};
   state was = state::idle;
 

@@ -124,11 +124,9 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (out.emitted() == core::event::acquired && traced.kind.mode == core::lock_mode::exclusive)
     host_.last_exclusive_base.at(traced.key) = traced.base;
   note_unwritten_renewal(traced);
-  if (run_.profile.checks_operations()) {
-    checkers_.liveness.on_input(traced, out.emitted());
-    checkers_.contention.on_input(traced, out);
-  }
-  if (run_.profile.burst != 0 && run_.profile.pause == 0) check_burst(c, out.emitted());
+  checkers_.liveness.on_input(traced, out.emitted());
+  checkers_.contention.on_input(traced, out);
+  if (run_.profile.burst != 0) check_burst(c, out.emitted());
   run_.seen.saw(out.emitted());
   if (c.lock().exceeded_attempt_limit()) run_.seen.saw(watched::overdue);
   run_.seen.saw(std::exchange(traced.was, c.where()), c.where());
@@ -192,6 +190,7 @@ void traced_platform::note_holder(const traced_operation& c, const client::opera
 // Checks that a burst of calls causes no timeout or loss. The nodes of such a world answer at once,
 // so any failure comes from the client's own overload (A1).
 void traced_platform::check_burst(const core::lock_operation& c, core::event told) {
+  if (run_.skips(check::burst, exemption::paused_client, run_.profile.pause != 0)) return;
   // A short wait may end before the manager's first connection is ready. That failure is not caused
   // by overload (G4).
   const bool was_connected =
@@ -201,8 +200,8 @@ void traced_platform::check_burst(const core::lock_operation& c, core::event tol
       told == core::event::renew_failed || told == core::event::unconfirmed;
   // A first attempt must always be sent. Only a retry may stay unsent, if the wait ends first.
   const bool was_unsent = c.attempt() == 1 && c.scheduler().is_reopening();
-  if (has_failed || was_unsent) run_.violated("A1", "the client times itself out");
-  if (told == core::event::lost) run_.violated("A5", "a lease is lost in a burst");
+  run_.expect(check::burst, !has_failed && !was_unsent, "A1", "the client times itself out");
+  run_.expect(check::burst, told != core::event::lost, "A5", "a lease is lost in a burst");
 }
 
 void traced_platform::check_timing(traced_operation& c, const client::operation_input& input,
@@ -280,7 +279,7 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
 }
 
 void traced_platform::on_close(const core::lock_operation& c) noexcept {
-  if (is_closing_) find(c).excuses.on_manager_closed();
+  if (closing_since_ != no_time) find(c).excuses.on_manager_closed(closing_since_);
   checkers_.safety.on_finished(find(c));
   host_.renewal_delays[find(c).base].unwritten_on.clear();
   checkers_.operations.remove_if([&c](const traced_operation& one) { return &one.op == &c; });

@@ -44,7 +44,7 @@ class traced_platform final : public detail::virtual_platform, private client::o
   client::operation_tracer* tracer() noexcept override { return this; }
   [[nodiscard]] client::internal_limits limits() const noexcept override;
   // Call when the user closes the manager.
-  void on_closing() noexcept { is_closing_ = true; }
+  void on_closing() noexcept { closing_since_ = std::min(closing_since_, run_.now()); }
 
  private:
   void on_open(const core::lock_operation& c, std::string_view key, std::string_view owner,
@@ -74,7 +74,7 @@ class traced_platform final : public detail::virtual_platform, private client::o
   checkers& checkers_;
   core::node_set guarded_;  // The nodes that were guarded at the last input.
   std::size_t max_locks_ = 0;
-  bool is_closing_ = false;
+  real closing_since_ = no_time;
 };
 
 }  // namespace redlock::sim

@@ -49,9 +49,9 @@ class world {
   void run() {
     while (!run_.is_over) {
       run_.step();
-      if (run_.events > events_max) run_.violated("H1", "it spins");
+      if (run_.events > events_max) run_.violated("G4", "the world has too many events");
       if (run_.timeline.next() == run_.timeline.now()) continue;
-      if (run_.profile.checks_operations()) checkers_.liveness.check();
+      checkers_.liveness.check();
       for (service& s : services_) s.check();
       if (is_at_rest()) break;
       if (run_.timeline.next().count() > run_.profile.chaos_ms * ms + rest_max)
@@ -66,7 +66,7 @@ class world {
   void on_script(const server& on, const script_run& script) {
     checkers_.safety.on_script(on, script);
     checkers_.liveness.on_script(on, script);
-    if (run_.profile.checks_operations()) checkers_.contention.on_script(on, script);
+    checkers_.contention.on_script(on, script);
     faults_.on_script(on, script);
   }
 

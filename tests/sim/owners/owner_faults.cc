@@ -33,6 +33,7 @@ void owner_faults::mislead(const server& s, const server& other, real until) {
 // client reaches one side of the partition, or both.
 server* owner_faults::split(replicated_set& set, std::size_t shard, real until) {
   enum class side : std::uint8_t { old_master, new_master, both };
+  static constexpr std::array words{"old", "new", "both"};
   chance& random = run_.random;
   server& before = set.master_of(shard);
   server* const heir = fail_over(set, shard);
@@ -48,13 +49,13 @@ server* owner_faults::split(replicated_set& set, std::size_t shard, real until) 
   run_.note([&] {
     std::string line = "split until " + std::to_string(until / ms) + " ms: server " +
                        std::to_string(heir->id) + " replaces " + std::to_string(before.id) +
-                       ", sides ";
-    for (const side one : sides) line += "ONb"[static_cast<std::size_t>(one)];
+                       "; the servers' sides:";
+    for (const side one : sides) line.append(" ").append(words.at(static_cast<std::size_t>(one)));
     return line;
   });
   for (machine& m : machines_) {
     const auto own = static_cast<side>(random.of_1000(100) ? 2 : random.upto(1));
-    run_.note([&] { return m.name + " is on side " + "ONb"[static_cast<std::size_t>(own)]; });
+    run_.note([&] { return m.name + "'s side: " + words.at(static_cast<std::size_t>(own)); });
     for (path& p : m.paths) {
       if (own == side::both || sides[p.to.id] == side::both || sides[p.to.id] == own) continue;
       p.blocked_out = p.blocked_back = std::max(p.blocked_out, until);

@@ -19,10 +19,11 @@ void operation_record::on_input(const operation_step& next, ns at) noexcept {
     round.is_open = false;  // A set raises its fence with a new renewal (S3).
   } else if (input_is(input_kind::detach) || input_is(input_kind::release_after)) {
     is_held = round.is_open = false;
+    ended_at = std::min(ended_at, now);
   } else if (input_is(input_kind::release) || input_is(input_kind::release_by_token)) {
     is_held = false;
     attempt = std::max<core::attempt_id>(attempt, 1);
-    round = {.what = core::verb::release, .id = round.id, .is_open = true};
+    round = {.what = core::verb::release, .id = round.id, .start = now, .is_open = true};
   } else if (input_is(input_kind::on_timer) && number != 0) {
     round.has_timed_out = true;
   } else if (input_is(input_kind::on_clock_step) && (is_held || valid_until == 0)) {
@@ -83,12 +84,13 @@ void operation_record::on_event() noexcept {
 void operation_record::on_command(const core::command& cmd) noexcept {
   if (opens_round(cmd)) {
     attempt = cmd.attempt;
-    const bool saw_reconnect = std::exchange(may_hide_round, false) && round.saw_reconnect;
+    const bool saw_reconnect = may_hide_round && round.saw_reconnect;
     round = {.what = cmd.what,
              .id = cmd.round,
-             .start = now,
+             .start = std::min(now, ended_at),
              .ttl = length(cmd.ttl),
              .is_open = true,
+             .was_hidden = std::exchange(may_hide_round, false),
              .saw_reconnect = saw_reconnect || !step.nodes.reconnecting.empty()};
   }
   if (cmd.what < core::verb::release) owing.insert(cmd.node);

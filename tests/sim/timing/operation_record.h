@@ -37,6 +37,7 @@ struct round_record {
   // True once the holder has been told that this renewal failed. The round can still succeed later
   // (N3).
   bool has_failed = false;
+  bool was_hidden = false;     // True if the round may have begun before its first command.
   bool saw_reconnect = false;  // True if a node has been reconnecting during the round (A7).
 
   [[nodiscard]] core::node_set pending() const noexcept { return asked - answered; }
@@ -78,6 +79,7 @@ struct operation_record {
   round_record success = {};     // The latest grant or successful renewal.
   core::node_set owing = {};     // The nodes that owe a reply to a command that sets the key.
   ns renewal_ttl = length(config.ttl);  // The TTL that the holder has last asked for.
+  ns ended_at = no_time;  // When release_after() began its round, perhaps without any command.
   ns valid_until = 0;
   std::uint64_t fence = 0;
   bool is_held = false;  // True from the grant until a loss, a release or a detach.

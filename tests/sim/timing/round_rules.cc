@@ -35,17 +35,23 @@ struct decision_checker final : rule_checker {
   }
 };
 
-// A6: a round times out before its deadline only if a quorum has replied.
+// A6: a round times out before its node timeout has passed only if a quorum has replied.
 struct early_timeout_checker final : rule_checker {
   explicit early_timeout_checker(const context& c) : rule_checker(c, check::early_timeout, "A6") {}
 
   void on_input() override {
-    // For a timer input, `number` is the time up to which the client claims to have read all
-    // replies. A time in the future means that the round is timed out early.
-    if (!op_.input_is(input_kind::on_timer) || std::cmp_less_equal(op_.step.input.number, op_.now))
+    // A timer input whose `number` is not 0 times the round out.
+    if (!op_.input_is(input_kind::on_timer) || op_.step.input.number == 0) return;
+    const round_record& r = op_.round;
+    if (!r.is_open || r.has_failed) return;
+    const bool holds =
+        op_.now >= r.start + op_.timeout() || (r.yes | r.no).size() >= op_.config.quorum;
+    const bool is_retry = r.what == core::verb::acquire && op_.attempt > 1;
+    if (!holds && (exempts(exemption::shared_timeout, is_retry) ||
+                   exempts(exemption::hidden_round, r.was_hidden))) {
       return;
-    expect((op_.round.yes | op_.round.no).size() >= op_.config.quorum,
-           "a round times out early although no quorum has replied");
+    }
+    expect(holds, "a round times out early although no quorum has replied");
   }
 };
 

@@ -40,10 +40,7 @@ class rule_checker {
   bool exempts(exemption why, bool applies) { return run_.exempts(name_, why, applies); }
 
   // Counts one case as judged, and reports the violation if `holds` is false.
-  void expect(bool holds, const char* violation) {
-    run_.seen.saw_judged(name_);
-    if (!holds) run_.violated(rule_, violation);
-  }
+  void expect(bool holds, const char* violation) { run_.expect(name_, holds, rule_, violation); }
 
   // Reports the violation if an outstanding action was due before now. `due` is no_time if no
   // action is outstanding. Call this at each input: the operation acts only on inputs, so it has
@@ -54,6 +51,7 @@ class rule_checker {
     const bool is_late = run_.now() > at;
     if (is_late && exempts(exemption::paused_client, run_.now() <= host_.first_runs_from(at)))
       return;
+    if (is_late) run_.note([&] { return host_.name + " had to act at " + time_text(at); });
     expect(!is_late, violation);
   }
 
