@@ -88,7 +88,7 @@ TEST(a_split_vote, between_a_reader_and_a_writer_has_at_most_one_winner_with_a_d
   EXPECT_EQ(z.bad_rounds(read_or_write), 0);
 }
 
-TEST(a_split_vote, that_lasts_takes_five_attempts_or_max_attempts) {
+TEST(a_split_vote, that_lasts_takes_at_most_five_attempts_or_max_attempts) {
   masters nodes(3);
   paths to(nodes);
   to[0].delay(direction::replies, 20ms);
@@ -98,7 +98,6 @@ TEST(a_split_vote, that_lasts_takes_five_attempts_or_max_attempts) {
   EXPECT_TRUE(failed_with(errc::held_by_other, locks.acquire("r", {.max_attempts = 1})));
   EXPECT_EQ(locks.metrics().attempts, 1U);
   EXPECT_FALSE(mutex(locks, "r").try_lock());
-  EXPECT_GT(locks.metrics().attempts, 2U);
   EXPECT_LE(locks.metrics().attempts, 6U);
   EXPECT_TRUE(eventually([&] { return nodes.get(2, key_of("r")).empty(); }));
 }

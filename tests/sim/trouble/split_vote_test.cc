@@ -67,6 +67,17 @@ TEST_F(a_split_vote, has_one_winner_for_every_kind_of_lock) {
   });
 }
 
+// The only yes comes from the farthest node, after two refusals have decided the attempt.
+TEST_F(a_split_vote, that_lasts_takes_five_attempts) {
+  add_clients(1);
+  for (const std::size_t node : {0U, 1U}) {
+    server& s = world_.nodes.servers()[node];
+    s.put_foreign_key({"holder" + std::to_string(node), s.local_time() / ms + 9'000});
+  }
+  EXPECT_EQ(clients_[0]->acquire(lock_keys[0]).error().code(), errc::held_by_other);
+  EXPECT_EQ(clients_[0]->metrics().attempts, 5U);
+}
+
 TEST_F(a_split_vote, between_a_reader_and_a_writer_has_one_winner_with_a_dead_minority) {
   add_clients(2);
   world_.nodes.servers()[2].down = no_time;
