@@ -119,5 +119,13 @@ TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_cras
             "a rival gets the lock before a holder's last valid_until");
 }
 
+TEST(a_user_that_keeps_lost_leases, is_done_in_time_after_the_faults) {
+  const fault_profile p =
+      turned({}, "nodes=3 claims=5 persistent=1 keeps_lost=1000 hold_ms=500 chaos_ms=2000");
+  coverage seen;
+  EXPECT_FALSE(simulate(p, 1, seen).found);
+  EXPECT_GT(seen.of(core::event::lost), 0U);
+}
+
 }  // namespace
 }  // namespace redlock::sim

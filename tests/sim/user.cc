@@ -214,7 +214,10 @@ void user::use_lease() {
     if (random.of_1000(300)) renew({});
     return;
   }
-  if (random.of_1000(lease_->held() ? 300 : run_.profile.keeps_lost)) return;
+  // A persistent user must be done in time, so it keeps no lease for long after the faults.
+  const fault_profile& p = run_.profile;
+  const bool is_overdue = p.persistent != 0 && run_.now() > p.recovers_by() - 5'000 * ms;
+  if (random.of_1000(lease_->held() ? 300 : p.keeps_lost) && !is_overdue) return;
   holders_.on_let_go(*lease_);
   // Once the faults of a covered world have stopped, users no longer leave their keys behind. Each
   // such key would delay the remaining users by a TTL, and the world would not recover in time.
