@@ -580,6 +580,28 @@ TEST_F(a_round_without_replies, must_not_time_out_sooner) {  // A6
   EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
 }
 
+class a_second_attempt : public a_round_without_replies {
+ protected:
+  a_second_attempt() {
+    config_.wait = config_.node_timeout;
+    start();
+    reply(0, answer::refused);
+    reply(1, answer::refused, event::none, round(release, {2}));
+    wake(round(acquire, {0, 1}));
+  }
+};
+
+TEST_F(a_second_attempt, may_end_with_its_wait) {  // G4
+  time_out_after(ms);
+  expect_excused(exemption::shared_timeout);
+}
+
+TEST_F(a_second_attempt, must_not_give_up_on_a_silent_quorum) {  // A6
+  step({input_kind::on_timer, static_cast<std::uint64_t>(local(host_.local_time()) + 1)},
+       round(release));
+  EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
+}
+
 TEST_F(an_operation, must_retry_a_split_vote) {  // G7
   start();
   reply(0, answer::yes);

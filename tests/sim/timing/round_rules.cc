@@ -40,16 +40,19 @@ struct early_timeout_checker final : rule_checker {
   explicit early_timeout_checker(const context& c) : rule_checker(c, check::early_timeout, "A6") {}
 
   void on_input() override {
-    // A timer input whose `number` is not 0 times the round out.
+    // A timer input whose `number` is not 0 times the round out. A `number` in the future means
+    // that the client gives up on suspected nodes.
     if (!op_.input_is(input_kind::on_timer) || op_.step.input.number == 0) return;
     const round_record& r = op_.round;
-    if (!r.is_open || r.has_failed) return;
-    const bool holds =
-        op_.now >= r.start + op_.timeout() || (r.yes | r.no).size() >= op_.config.quorum;
-    const bool is_retry = r.what == core::verb::acquire && op_.attempt > 1;
-    if (!holds && (exempts(exemption::shared_timeout, is_retry) ||
-                   exempts(exemption::hidden_round, r.was_hidden))) {
-      return;
+    bool holds = (r.yes | r.no).size() >= op_.config.quorum;
+    if (!holds && std::cmp_less_equal(op_.step.input.number, op_.now)) {
+      if (!r.is_open || r.has_failed) return;
+      holds = op_.now >= r.start + op_.timeout();
+      const bool is_retry = r.what == core::verb::acquire && op_.attempt > 1;
+      if (exempts(exemption::shared_timeout, !holds && is_retry) ||
+          exempts(exemption::hidden_round, !holds && r.was_hidden)) {
+        return;
+      }
     }
     expect(holds, "a round times out early although no quorum has replied");
   }
