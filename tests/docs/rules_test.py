@@ -87,8 +87,8 @@ def faults_of(rule: str, text: str, references: set[str]) -> list[str]:
                    if name not in known]
         if known and not named.get(kind):
             faults.append(f"{rule} names no {kind}, but has {min(known)}")
-    if not named["Mutant"] and not named.get("Test"):
-        faults.append(f"{rule} has neither a mutant nor a test")
+    if not named.get("Test") and ("Test" in references or not named["Mutant"]):
+        faults.append(f"{rule} needs a test")
     return faults
 
 
@@ -142,7 +142,7 @@ class Rules(unittest.TestCase):
             ("`round_timeout.h`", "`round_timeout.cc`"),
             ("`a_reconnect.fails_no_call`", "`admission.fails_no_call`"),
             ("`stalled_queue_keeps_its_tries`", "`attempt_not_admitted`"),
-            ("*Mutant:* none.", ""),
+            ("*Mutant:* `iteration_takes_all_calls`.", ""),
         )
 
 
