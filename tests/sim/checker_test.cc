@@ -117,7 +117,7 @@ class an_exemption : public quiet_world {
  protected:
   static constexpr ns timeout = 100 * ms;
 
-  an_exemption() {
+  explicit an_exemption(const std::string& knobs = "") : quiet_world(knobs) {
     options_.node_timeout = nanoseconds{timeout};
     contract_.on_new_manager(nodes_, 0);
     // Gets past the time in which a new manager's calls have longer deadlines.
@@ -161,7 +161,7 @@ class an_exemption : public quiet_world {
   }
 
   options options_;
-  contract_checker contract_{run_, host_, options_};
+  contract_checker contract_{run_, host_, layout_, options_};
 };
 
 TEST_F(an_exemption, extends_the_deadline_of_a_renewal_that_was_written_late) {  // A2
@@ -232,6 +232,8 @@ TEST_F(a_wait, must_not_fail_sooner) {  // G4
 // failed name lookup.
 class an_unreachable_node : public an_exemption, public ::testing::WithParamInterface<bool> {
  protected:
+  using an_exemption::an_exemption;
+
   // Returns the client's end of a connection, which ignores what arrives.
   std::shared_ptr<testing::stream_port> deaf_port() {
     auto port = std::make_shared<testing::stream_port>(dynamic_cast<testing::memory_loop&>(*loop_),
@@ -240,15 +242,16 @@ class an_unreachable_node : public an_exemption, public ::testing::WithParamInte
     return port;
   }
 
-  // Makes node 0 fail. If `recovers` is true, the node has a working connection afterwards.
-  void fail(bool recovers) {
-    path& over = host_.paths.at(0);
+  // Makes the master of node 0 fail. If `recovers` is true, it has a working connection afterwards.
+  // A connection that begins with INFO is one for lock commands.
+  void fail(bool recovers, const std::string& command = "INFO") {
+    path& over = host_.paths.at(layout_.master_of(0, 0));
     const bool hangs = GetParam();
-    if (!hangs) host_.lookup_failed_at[endpoint_of(0, 0).host] = run_.now();
+    if (!hangs) host_.lookup_failed_at[endpoint_of(over.to.id, 0).host] = run_.now();
     if (hangs) over.blocked_out = run_.now() + options_.hung_timeout.count() * (recovers ? 1 : 9);
     if (hangs || recovers) {
       over.links.push_back(std::make_shared<link>(run_, over, deaf_port()));
-      over.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+      over.links.back()->send("*1\r\n$4\r\n" + command + "\r\n");
     }
     pass((options_.hung_timeout + 2 * options_.connect_timeout).count());
   }
@@ -302,6 +305,25 @@ TEST_P(an_unreachable_node, may_be_reported_by_a_client_that_has_been_paused_sin
 }
 
 INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_node, ::testing::Bool());
+
+class an_unreachable_cluster_master : public an_unreachable_node {
+ protected:
+  an_unreachable_cluster_master() : an_unreachable_node("deployments=3") {}
+};
+
+TEST_P(an_unreachable_cluster_master, may_be_reported_while_it_works_only_as_a_witness) {
+  fail(true, "PING");
+  report_it();
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_P(an_unreachable_cluster_master, must_not_be_reported_once_it_takes_lock_commands) {
+  fail(true);
+  report_it();
+  EXPECT_EQ(verdict(), "release wrongly shows a node as unreachable");
+}
+
+INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_cluster_master, ::testing::Values(false));
 
 // ---- The promotion record (D7) ----
 
@@ -365,6 +387,7 @@ class a_waiter_for_a_free_lock : public quiet_world {
   a_waiter_for_a_free_lock() : quiet_world("fair=1") {
     run_.is_calm = true;
     config_.node_timeout = nanoseconds{2'000 * ms};
+    config_.wait = 4 * config_.node_timeout;
     core::outbox out;
     op_.acquire(host_.local_time(), out);
     operations_.push_back({run_, op_, host_, nodes_, 0, {}, "a", 0, config_.ttl});
@@ -414,6 +437,11 @@ TEST_F(a_waiter_for_a_free_lock, may_never_pause_for_more_than_two_seconds) {  /
 TEST_F(a_waiter_for_a_free_lock, may_pause_for_a_node_timeout_after_a_failed_join) {  // W6
   checker_.on_join_reply(operations_.back(), {.to = {}, .answer = answer::error});
   expect_an_excuse_for(config_.node_timeout.count() - poll, exemption::failed_join);
+}
+
+TEST_F(a_waiter_for_a_free_lock, may_break_a_tie_for_four_node_timeouts_after_a_fault) {  // G7
+  config_.wait = nanoseconds{0};
+  expect_an_excuse_for(4 * config_.node_timeout.count() * 101 / 100, exemption::tie_break);
 }
 
 TEST_F(a_waiter_for_a_free_lock, is_excused_while_delayed_messages_leave_it_no_quorum) {

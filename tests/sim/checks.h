@@ -206,8 +206,9 @@ enum class exemption : std::uint8_t {
   expired_lease,     // An expiry wakes nobody, so the first waiter that polls gets the lock (W6).
   opening,           // A release has left the lock free for all (W11).
   first_stall,       // A rare race can stall a hand-over, so each world may have one stall.
-  sick_client,       // The client can reach only the lead.
-  unusable_node,     // The client takes a node to be down or guarded, and so does not ask it.
+  tie_break,      // After a slow attempt, the pause before the retry of a split vote is long (G7).
+  sick_client,    // The client can reach only the lead.
+  unusable_node,  // The client takes a node to be down or guarded, and so does not ask it.
 };
 inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "no_guard",
@@ -259,6 +260,7 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "expired_lease",
     "opening",
     "first_stall",
+    "tie_break",
     "sick_client",
     "unusable_node",
 });

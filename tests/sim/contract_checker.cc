@@ -396,7 +396,8 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
 
 // True if the call's manager may have lacked a working connection on this path. That requires a
 // failed lookup, or a closed or hung connection, and no working connection since.
-bool contract_checker::was_unreachable(const public_call& call, const path& over) const {
+bool contract_checker::was_unreachable(const public_call& call, std::size_t key,
+                                       const path& over) const {
   const public_call& first = origin_of(call);
   const real since = oldest_evidence(call);
   // A connection is hung after this much silence (D5). The 1 % less allows for a fast client clock.
@@ -415,7 +416,14 @@ bool contract_checker::was_unreachable(const public_call& call, const path& over
   if (failed_at < 0) return false;
   // A paused client learns of a failure only when it resumes.
   if (host_.first_runs_from(failed_at) >= since) return true;
-  const bool needs_locks = std::ranges::any_of(over.links, &link::carries_locks);
+  // A cluster's master is also a witness, and its connection for that job carries no locks.
+  const node_list& listed = managers_[first.manager].nodes;
+  const auto is_master = [&](core::node_id vote) {
+    return layout_.master_of(key, vote) == over.to.id;
+  };
+  const bool needs_locks =
+      std::ranges::any_of(over.links, &link::carries_locks) ||
+      (!run_.profile.is_standalone() && std::ranges::any_of(listed, is_master));
   // A connection counts as working only once a connect_timeout has passed since its set-up. Until
   // then, the handshake may still be loading scripts.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
@@ -424,7 +432,6 @@ bool contract_checker::was_unreachable(const public_call& call, const path& over
            one->set_up_at() < host_.run_time_before(since, options_.connect_timeout.count());
   });
   // A standalone server that is listed twice has a connection for each entry.
-  const node_list& listed = managers_[first.manager].nodes;
   return working < (run_.profile.is_standalone() ? std::ranges::count(listed, over.to.id) : 1);
 }
 
@@ -449,11 +456,11 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::denied:
       // A refused login is reported until a connection works.
       return over.user.denied_until > 0 &&
-             (over.last_error >= since || was_unreachable(call, over));
+             (over.last_error >= since || was_unreachable(call, key, over));
     case answer::error:
       return over.last_error >= since;
     case answer::unreachable:
-      return was_unreachable(call, over);
+      return was_unreachable(call, key, over);
     case answer::timed_out:
     case answer::unsent:
       return false;  // Each such answer needs an exemption in check_answer().

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "redlock/lock_manager.h"
+#include "sim/layout.h"
 #include "sim/traced_operation.h"
 
 namespace redlock::sim {
@@ -50,8 +51,9 @@ struct public_call {
 
 class contract_checker {
  public:
-  contract_checker(run_state& run, const machine& host, const options& of_managers) noexcept
-      : run_(run), host_(host), options_(of_managers) {}
+  contract_checker(run_state& run, const machine& host, const layout& nodes,
+                   const options& of_managers) noexcept
+      : run_(run), host_(host), layout_(nodes), options_(of_managers) {}
 
   // Call when the client starts a manager. That manager gets all later calls, and the earlier
   // managers count as closed.
@@ -92,7 +94,8 @@ class contract_checker {
                              answer said) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const path& over,
                              answer said) const;
-  [[nodiscard]] bool was_unreachable(const public_call& call, const path& over) const;
+  [[nodiscard]] bool was_unreachable(const public_call& call, std::size_t key,
+                                     const path& over) const;
   [[nodiscard]] const public_call& origin_of(const public_call& call) const;
   [[nodiscard]] real oldest_evidence(const public_call& call) const;
   [[nodiscard]] std::size_t keys_lasting(const public_call& call, real until) const;
@@ -100,6 +103,7 @@ class contract_checker {
 
   run_state& run_;
   const machine& host_;
+  const layout& layout_;
   const options& options_;
   std::deque<manager> managers_;
   std::deque<public_call> calls_;

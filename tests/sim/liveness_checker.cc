@@ -111,6 +111,7 @@ void liveness_checker::check() {
       const exemption pause = c.has_failed_join ? exemption::failed_join : exemption::idle_pause;
       return c.key == key && could_have_it(c) &&
              !run_.exempts(check::free_lock, exemption::sick_client, c.host.is_sick) &&
+             !run_.exempts(check::free_lock, exemption::tie_break, may_break_tie(c)) &&
              !run_.exempts(check::free_lock, pause, run_.now() < c.dozes_until);
     });
     since = is_wanted ? std::min(since, run_.now()) : no_time;
@@ -130,6 +131,17 @@ void liveness_checker::check_local_queue(const traced_operation& c) {
                other.op.where() <= traced_operation::state::held;
       });
   run_.expect(check::local_queue, is_behind_another, "W12", "nobody's turn, and somebody waits");
+}
+
+// True if the operation may be in a tie-break whose first attempt a fault has delayed. Its pauses
+// grow with that attempt's round trip, and end four node timeouts after its start (G7).
+bool liveness_checker::may_break_tie(const traced_operation& c) const {
+  const ns longest = 4 * c.config().node_timeout.count();
+  real faults_end = run_.profile.chaos_ms * ms;
+  for (const path& p : c.host.paths) faults_end = std::max(faults_end, p.delayed_until);
+  // The extra 1 % allows for a slow client clock.
+  return c.config().wait.count() < longest && c.asked < faults_end &&
+         run_.now() < c.asked + longest * 101 / 100;
 }
 
 bool liveness_checker::could_have_it(const traced_operation& c) const {

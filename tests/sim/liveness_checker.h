@@ -23,6 +23,7 @@ class liveness_checker {
  private:
   void check_order(const traced_operation& granted);
   void check_local_queue(const traced_operation& c);
+  [[nodiscard]] bool may_break_tie(const traced_operation& c) const;
   [[nodiscard]] bool could_have_it(const traced_operation& c) const;
   [[nodiscard]] bool is_free_for(const traced_operation& c, int slot) const;
 

@@ -47,7 +47,7 @@ class service {
   options options_;
   node_list nodes_;
   ttl_settings ttls_;
-  contract_checker contract_{run_, host_, options_};
+  contract_checker contract_{run_, host_, layout_, options_};
   workload work_;
   std::deque<user> users_;
   std::shared_ptr<traced_platform> platform_;  // The platform of the latest manager.
