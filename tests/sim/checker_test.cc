@@ -608,6 +608,21 @@ TEST_F(a_round_without_replies, must_not_time_out_sooner) {  // A6
   EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
 }
 
+TEST_F(a_round_without_replies, may_time_out_sooner_if_it_repeats_an_adoption) {  // G8
+  wake(round(renew, {0, 1}));
+  reply(0, answer::yes);
+  reply(1, answer::yes, event::none, round(renew, {0, 1}));
+  time_out_after(ms);
+  expect_excused(exemption::shared_timeout);
+}
+
+TEST_F(a_round_without_replies, must_not_time_out_sooner_if_it_is_a_renewal) {  // A6
+  grant();
+  step({input_kind::renew}, round(renew));
+  time_out_after(ms);
+  EXPECT_EQ(verdict(), "a round times out early although no quorum has replied");
+}
+
 class a_second_attempt : public a_round_without_replies {
  protected:
   a_second_attempt() {

@@ -199,8 +199,8 @@ enum class exemption : std::uint8_t {
   failed_join,      // After an error reply to its join, a waiter pauses longer (W6).
   delayed_message,  // A message that a fault delayed is still in transit.
   distant_lead,     // The lead is far away, so the client learns of the waiter late (W13).
-  // The end of a wait cuts a later attempt short, and the attempts of one try share a timeout (G4,
-  // E7).
+  // The end of a wait cuts a later attempt short (G4). The attempts of one try share a timeout, and
+  // so do the rounds of an adoption (E7, G8).
   shared_timeout,
   first_connection,  // A new manager may still be connecting and loading scripts.
   expired_lease,     // An expiry wakes nobody, so the first waiter that polls gets the lock (W6).

@@ -48,7 +48,7 @@ struct early_timeout_checker final : rule_checker {
     if (!holds && std::cmp_less_equal(op_.step.input.number, op_.now)) {
       if (!r.is_open || r.has_failed) return;
       holds = op_.now >= r.start + op_.timeout();
-      const bool is_retry = r.what == core::verb::acquire && op_.attempt > 1;
+      const bool is_retry = r.what != core::verb::release && op_.valid_until == 0 && r.id > 1;
       if (exempts(exemption::shared_timeout, !holds && is_retry) ||
           exempts(exemption::hidden_round, !holds && r.was_hidden)) {
         return;
