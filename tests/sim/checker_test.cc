@@ -556,6 +556,21 @@ TEST_F(an_operation, need_not_renew_on_a_hung_node_that_never_had_the_key) {  //
   expect_excused(exemption::hung_without_key);
 }
 
+TEST_F(an_operation, may_replace_an_unsent_command_of_a_hung_node_that_never_had_the_key) {  // D5
+  grant(answer::refused);
+  step({input_kind::renew}, round(renew));
+  hang(2);
+  reply(2, answer::unsent, event::none, {last_[2]});
+  expect_excused(exemption::replaced_renewal);
+}
+
+TEST_F(an_operation, must_not_send_that_node_any_other_renewal) {  // D5
+  grant(answer::refused);
+  hang(2);
+  step({input_kind::renew}, round(renew));
+  EXPECT_EQ(verdict(), "a command for a node that is not up");
+}
+
 TEST_F(an_operation, must_roll_back_a_refused_attempt_at_once) {  // R1
   start();
   reply(0, answer::refused);

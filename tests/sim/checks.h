@@ -177,7 +177,9 @@ enum class exemption : std::uint8_t {
   // Every node owed a reply or was not connected, so a renewal may have begun without sending a
   // command (R4, A7).
   hidden_round,
-  hung_without_key,    // A hung node that has not confirmed the key gets no renewal (D5).
+  hung_without_key,  // A hung node that has not confirmed the key gets no renewal (D5).
+  // A renewal replaces a command that was dropped unsent, so a hung node's backlog stays (D5).
+  replaced_renewal,
   guarded_renewal,     // A yes to a renewal does not count, since its node was guarded (N9).
   clock_step,          // A clock step has voided a vote that the lease may need (D4).
   unusable_record,     // The client may be unable to read the promotion record (D7).
@@ -237,6 +239,7 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "paused_client",
     "hidden_round",
     "hung_without_key",
+    "replaced_renewal",
     "guarded_renewal",
     "clock_step",
     "unusable_record",

@@ -82,6 +82,10 @@ struct hung_node_checker final : rule_checker {
     const core::node_availability& nodes = op_.step.nodes;
     const bool is_renewal = cmd.what == core::verb::renew && op_.is_held;
     const core::node_set hung = is_renewal ? nodes.hung & said_yes : core::node_set{};
+    const core::reply* const r = op_.step.input.reply;
+    const bool replaces_unsent = is_renewal && r != nullptr && r->answer == answer::unsent &&
+                                 r->to.node == cmd.node && (nodes.hung - hung).contains(cmd.node);
+    if (exempts(exemption::replaced_renewal, replaces_unsent)) return;
     expect((nodes.reachable() | hung).contains(cmd.node), "a command for a node that is not up");
     if (!is_renewal || !op_.opens_round(cmd)) return;
     core::node_set skipped = (nodes.reachable() | nodes.hung) - op_.owing;
