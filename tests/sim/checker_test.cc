@@ -228,6 +228,31 @@ TEST_F(a_wait, must_not_fail_sooner) {  // G4
   EXPECT_EQ(verdict(), "acquire gives up before the end of its wait");
 }
 
+// The client last saw a holder a minute before an acquire that fails without asking any node.
+class an_old_refusal : public an_exemption {
+ protected:
+  an_old_refusal() { host_.saw_holder_until[0] = run_.now() - 60'000 * ms; }
+
+  void report_a_holder() {
+    public_call& call = contract_.begin({});
+    pass(2 * ms);
+    contract_.end(call, result<lease>{failure{errc::held_by_other, votes{}, {}}});
+  }
+};
+
+TEST_F(an_old_refusal, may_be_reported_after_a_pause_during_the_call) {  // W15
+  host_.pause_until(run_.now() + ms);
+  report_a_holder();
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_F(an_old_refusal, must_not_be_reported_after_an_earlier_pause) {  // W15
+  host_.pause_until(run_.now() + ms);
+  pass(ms);
+  report_a_holder();
+  EXPECT_EQ(verdict(), "acquire wrongly reports held_by_other");
+}
+
 // Node 0 suffers a failure. The test parameter is true for a hung connection, and false for a
 // failed name lookup.
 class an_unreachable_node : public an_exemption, public ::testing::WithParamInterface<bool> {
@@ -317,7 +342,21 @@ TEST_P(an_unreachable_cluster_master, may_be_reported_while_it_works_only_as_a_w
   EXPECT_EQ(verdict(), "");
 }
 
+TEST_P(an_unreachable_cluster_master, may_be_reported_after_a_witness_failed_until_it_connects) {
+  path& witness = host_.paths.at(layout_.master_of(0, 0) == 0 ? 1 : 0);
+  host_.lookup_failed_at[endpoint_of(witness.to.id, 0).host] = run_.now();
+  witness.links.push_back(std::make_shared<link>(run_, witness, deaf_port()));
+  witness.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+  pass(2 * options_.connect_timeout.count());
+  report_it();
+  EXPECT_EQ(verdict(), "");
+}
+
 TEST_P(an_unreachable_cluster_master, must_not_be_reported_once_it_takes_lock_commands) {
+  for (path& over : host_.paths) {
+    over.links.push_back(std::make_shared<link>(run_, over, deaf_port()));
+    over.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+  }
   fail(true);
   report_it();
   EXPECT_EQ(verdict(), "release wrongly shows a node as unreachable");

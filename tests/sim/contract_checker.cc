@@ -360,7 +360,11 @@ bool contract_checker::is_true(const public_call& call, const failure& why) cons
   switch (why.code()) {
     case errc::held_by_other:
       if (v.nodes == 0) {
-        return host_.saw_holder_until.at(key_of_failure(call, why)) > oldest_evidence(call);
+        // A pause during the call keeps the acquire in front from renewing its evidence (W15).
+        const real seen = host_.saw_holder_until.at(key_of_failure(call, why));
+        return seen > oldest_evidence(call) ||
+               run_.exempts(check::node_answer, exemption::paused_client,
+                            seen > 0 && host_.resumes_at() > call.start);
       }
       return v.refused > spare || (v.refused > 0 && v.yes + v.refused >= v.quorum);
     case errc::no_quorum:
@@ -394,12 +398,9 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
   });
 }
 
-// True if the call's manager may have lacked a working connection on this path. That requires a
-// failed lookup, or a closed or hung connection, and no working connection since.
-bool contract_checker::was_unreachable(const public_call& call, std::size_t key,
-                                       const path& over) const {
-  const public_call& first = origin_of(call);
-  const real since = oldest_evidence(call);
+// Returns when the manager last had a failed lookup, or a closed or hung connection, on this path.
+// Returns -1 if it never had.
+real contract_checker::last_failure(std::size_t manager_index, const path& over) const {
   // A connection is hung after this much silence (D5). The 1 % less allows for a fast client clock.
   const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
   real failed_at = -1;
@@ -409,21 +410,35 @@ bool contract_checker::was_unreachable(const public_call& call, std::size_t key,
     if (found != host_.lookup_failed_at.end()) failed_at = std::max(failed_at, found->second);
   }
   for (const auto& one : over.links) {
-    if (one->manager() != first.manager) continue;
+    if (one->manager() != manager_index) continue;
     failed_at =
         std::max({failed_at, one->last_silent_for(hung), one->is_open() ? -1 : one->ended_at()});
+  }
+  return failed_at;
+}
+
+// True if the call's manager may have lacked a working connection on this path. That requires a
+// failure, and no working connection since.
+bool contract_checker::was_unreachable(const public_call& call, std::size_t key,
+                                       const path& over) const {
+  const public_call& first = origin_of(call);
+  const real since = oldest_evidence(call);
+  const node_list& listed = managers_[first.manager].nodes;
+  const bool is_owner =
+      !run_.profile.is_standalone() && std::ranges::any_of(listed, [&](core::node_id vote) {
+        return layout_.master_of(key, vote) == over.to.id;
+      });
+  // After a witness has failed, its master stays unreachable until it has a working connection.
+  real failed_at = last_failure(first.manager, over);
+  for (const path& other : host_.paths) {
+    if (is_owner && other.to.first_vote() == over.to.first_vote())
+      failed_at = std::max(failed_at, last_failure(first.manager, other));
   }
   if (failed_at < 0) return false;
   // A paused client learns of a failure only when it resumes.
   if (host_.first_runs_from(failed_at) >= since) return true;
   // A cluster's master is also a witness, and its connection for that job carries no locks.
-  const node_list& listed = managers_[first.manager].nodes;
-  const auto is_master = [&](core::node_id vote) {
-    return layout_.master_of(key, vote) == over.to.id;
-  };
-  const bool needs_locks =
-      std::ranges::any_of(over.links, &link::carries_locks) ||
-      (!run_.profile.is_standalone() && std::ranges::any_of(listed, is_master));
+  const bool needs_locks = is_owner || std::ranges::any_of(over.links, &link::carries_locks);
   // A connection counts as working only once a connect_timeout has passed since its set-up. Until
   // then, the handshake may still be loading scripts.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {

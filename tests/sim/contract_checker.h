@@ -94,6 +94,7 @@ class contract_checker {
                              answer said) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const path& over,
                              answer said) const;
+  [[nodiscard]] real last_failure(std::size_t manager_index, const path& over) const;
   [[nodiscard]] bool was_unreachable(const public_call& call, std::size_t key,
                                      const path& over) const;
   [[nodiscard]] const public_call& origin_of(const public_call& call) const;
