@@ -707,6 +707,17 @@ TEST_F(an_operation, must_retry_a_split_vote) {  // G7
   EXPECT_EQ(verdict(), "a split vote is not retried");
 }
 
+TEST_F(an_operation, need_not_retry_if_a_voided_refusal_shows_a_holder_on_a_quorum) {  // G7
+  start();
+  view_.guarded = {0};
+  for (const core::node_id n : core::node_set{0, 1}) {
+    const core::reply refusal{.to = last_.at(n), .answer = answer::refused, .holder = 7};
+    step({input_kind::on_reply, 0, &refusal});
+  }
+  reply(2, answer::yes, event::gave_up, round(release, {2}));
+  EXPECT_EQ(verdict(), "");
+}
+
 TEST_F(an_operation, must_not_retry_a_split_vote_a_fifth_time) {  // G7
   start();
   for (int retry = 1; retry <= 5; ++retry) {

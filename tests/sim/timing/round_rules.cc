@@ -70,8 +70,9 @@ struct split_vote_checker final : rule_checker {
     if (op_.input_is(input_kind::acquire)) retries_until = op_.now + 3 * op_.timeout();
     if (const core::reply* const r = op_.reply_to(core::verb::acquire)) {
       has_won_vote = has_won_vote || r->answer == answer::yes;
-      if (r->to.attempt == op_.attempt && op_.round.no.contains(r->to.node))
-        rivals.push_back(r->holder);
+      // A refusal names its holder even if a guard has voided it as a vote.
+      const bool is_refusal = r->answer == answer::refused || r->answer == answer::foreign;
+      if (r->to.attempt == op_.attempt && is_refusal) rivals.push_back(r->holder);
     }
     if (op_.attempt_fails() && op_.blocks_quorum(op_.round.no)) {
       ++refusals;
