@@ -26,7 +26,7 @@ std::optional<resp_value> replicated_set::answer(std::size_t i, testing::command
   }
   if (words[0] == "GET" && hides_markers_until_ > run_.now()) return resp_value::error("BUSY");
   if (!is_cluster()) return {};
-  if (words[0] == "INFO" && words[1] == "server") {
+  if (words[0] == "INFO" && words.size() > 1 && words[1] == "server") {
     return resp_value::bulk(
         "redis_version:7.0.0\nredis_mode:cluster\nuptime_in_seconds:1\nrun_id:" +
         std::to_string(host.run_id()));
