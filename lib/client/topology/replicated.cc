@@ -141,7 +141,8 @@ bool replicated::is_stuck(core::time_point now) const noexcept {
 void replicated::start_marker_action(core::voter_id id, core::time_point now) noexcept {
   using enum core::voter_guard::marker_action;
   voter& v = voters_[id];
-  if (!v.link->is_up() || !v.link->marker_denial().empty()) return;
+  if (!v.link->is_up()) return v.guard.on_disconnected();
+  if (!v.link->marker_denial().empty()) return;
   marker_watcher& watcher = v.link->watcher();
   const auto action =
       v.guard.next_action(server_of(v), has_slots() ? &watcher.of(id) : nullptr, now);

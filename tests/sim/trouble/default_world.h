@@ -43,6 +43,12 @@ class default_world {
 
   // Starts a client on a machine of its own, and lets it connect.
   lock_manager& add_client(bool uses_tls = false, options o = {}) {
+    lock_manager& added = start_client(uses_tls, std::move(o));
+    pass(3'000 * ms);
+    return added;
+  }
+  // Starts such a client, but lets no time pass.
+  lock_manager& start_client(bool uses_tls = false, options o = {}) {
     machine& host = machines.emplace_back(run, machines.size(), nodes.servers(),
                                           std::array<ns, zones>{latency_, latency_, latency_});
     o.key_prefix.clear();
@@ -50,9 +56,7 @@ class default_world {
     for (endpoint& e : o.nodes) e.tls = uses_tls;
     for (path& p : host.paths) p.has_records = uses_tls;
     o.platform = std::make_shared<machine_platform>(run.profile, host);
-    lock_manager& added = managers_.emplace_back(std::move(o));
-    pass(3'000 * ms);
-    return added;
+    return managers_.emplace_back(std::move(o));
   }
 
   void pass(ns time) {

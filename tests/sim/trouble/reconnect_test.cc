@@ -67,6 +67,20 @@ TEST_P(a_reconnect, fails_no_acquire_with_a_short_wait) {
   EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0], {.wait = 2ms})), "ok");
 }
 
+// With Sentinel or Cluster, some of these cuts lose the first read of a marker.
+TEST_P(a_reconnect, during_the_first_contact_delays_no_later_acquire) {
+  world_.add_client();
+  for (ns age = 0; age < 20 * ms; age += ms) {
+    lock_manager& locks = world_.start_client();
+    world_.pass(age);
+    world_.cut(world_.machines.size() - 1);
+    world_.pass(200 * ms);
+    const auto call = [&] { EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0])), "ok") << age; };
+    EXPECT_LT(world_.time_of(call), 20 * ms) << age;
+    world_.pass(20 * ms);
+  }
+}
+
 TEST_P(a_reconnect, after_a_thaw_fails_no_acquire) {
   lock_manager& locks = world_.add_client();
   for (const ns frozen : {1'000 * ms, 2'500 * ms, 4'000 * ms, 600'000 * ms}) {
