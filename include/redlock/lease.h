@@ -177,8 +177,8 @@ class [[nodiscard]] REDLOCK_API lease {
 
   /// Ends the lease at once, and sends the release to every node.
   ///
-  /// It returns once a quorum has replied, or after one node timeout. In a burst of thousands of
-  /// releases, that timeout counts from its write, and a reconnect can add
+  /// It returns once a quorum has replied, or after one node timeout. In a large burst, or after
+  /// `SCRIPT FLUSH`, that timeout counts from the release's last write, and a reconnect can add
   /// options::connect_timeout. The other nodes confirm in the background. A node that lacks the key
   /// confirms too, so success does not prove that the nodes kept the lock until now.
   ///

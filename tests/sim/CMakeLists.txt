@@ -66,7 +66,9 @@ else()
 endif()
 
 redlock_test(sim_test
-  SOURCES sim_test.cc checker_test.cc covered_worlds_test.cc must_fail_test.cc regression_test.cc
+  SOURCES sim_test.cc covered_worlds_test.cc must_fail_test.cc regression_test.cc
+    checker_tests/contract_test.cc checker_tests/safety_test.cc checker_tests/timing_test.cc
+    checker_tests/waiting_test.cc
   LINK sim_world LABEL sim)
 if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")

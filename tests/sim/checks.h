@@ -155,7 +155,6 @@ enum class exemption : std::uint8_t {
   no_queue,        // Clients do not queue, so a waiter may pause for as long as its options say.
   slow_network,    // Ordinary delays are long enough to time an attempt out.
   crowd,           // The check would take too long with hundreds of waiters.
-  any_fault,       // A fault or option of the world can make a node miss its timeout.
   // Each of these exemptions excuses one case of a safety check.
   several_servers,  // Several servers set the key, so the one that voted is unknown.
   // The round had more yes votes than a quorum, so it is unknown which of them the client counted.
@@ -186,9 +185,11 @@ enum class exemption : std::uint8_t {
   reconnect,           // A connection broke shortly before the call or round, or during it (A7).
   late_start,          // The client was paused when the call was made (A5).
   late_renewal_write,  // A renewal was written late, and its timeout counts from that write (A2).
+  lost_script,         // A node had lost its scripts, so a release was written again (A2).
   unwritten_renewal,   // A renewal is not written yet, so its timeout has not begun (A2).
   // A node refuses an attempt that only tries to re-enter, even if the lock is free (E6).
   refused_reentry,
+  slow_node,        // The node has been slower than it can be without a fault.
   new_master,       // The client may not have connected to a new master yet (V8).
   fence_raises,     // A raise of the fence is under way, or may add a round trip (F2).
   holding_owner,    // An owner that holds the lock re-enters ahead of the waiters (E6).
@@ -199,6 +200,7 @@ enum class exemption : std::uint8_t {
   room_for_both,
   idle_pause,       // A waiter polls less often once the holder has stayed the same for 2 s (W6).
   failed_join,      // After an error reply to its join, a waiter pauses longer (W6).
+  delayed_join,     // A waiter awaits the reply to a join that a fault has delayed (W5).
   delayed_message,  // A message that a fault delayed is still in transit.
   distant_lead,     // The lead is far away, so the client learns of the waiter late (W13).
   // The end of a wait cuts a later attempt short (G4). The attempts of one try share a timeout, and
@@ -224,7 +226,6 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "no_queue",
     "slow_network",
     "crowd",
-    "any_fault",
     "several_servers",
     "surplus_votes",
     "restarted_twin",
@@ -246,8 +247,10 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "reconnect",
     "late_start",
     "late_renewal_write",
+    "lost_script",
     "unwritten_renewal",
     "refused_reentry",
+    "slow_node",
     "new_master",
     "fence_raises",
     "holding_owner",
@@ -256,6 +259,7 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "room_for_both",
     "idle_pause",
     "failed_join",
+    "delayed_join",
     "delayed_message",
     "distant_lead",
     "shared_timeout",

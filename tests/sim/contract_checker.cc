@@ -117,7 +117,7 @@ real contract_checker::deadline_of(const public_call& call) const {
 }
 
 // Returns each reason that can extend the call's deadline, and the time that it adds.
-std::array<std::pair<exemption, ns>, 4> contract_checker::extensions_of(
+std::array<std::pair<exemption, ns>, 5> contract_checker::extensions_of(
     const public_call& call) const {
   const bool acquires = call.kind == call_kind::acquire;
   const ns timeout = options_.node_timeout.count();
@@ -128,16 +128,24 @@ std::array<std::pair<exemption, ns>, 4> contract_checker::extensions_of(
   const ns paused =
       std::max<ns>(resumed - wait_ends, 0) + (resumed + timeout > call.start ? 2 * timeout : 0);
   // Connecting and loading scripts can take one connect_timeout for each script. A call that starts
-  // in this period is delayed by at most two connect_timeouts.
+  // in this period is delayed by at most two connect_timeouts. With Sentinel or Cluster, a pause
+  // starts this period again, because calls then wait for the witnesses (A4).
   const ns connecting = options_.connect_timeout.count();
-  const real ready = std::max(managers_[call.manager].start, resumed) + 16 * connecting;
+  const real start =
+      std::max(managers_[call.manager].start, run_.profile.is_standalone() ? 0 : resumed);
+  const bool is_new = host_.run_time_before(call.start, 16 * connecting) <= start;
   const exemption late = acquires                              ? exemption::late_start
                          : delay_of(call).unwritten_on.empty() ? exemption::late_renewal_write
                                                                : exemption::unwritten_renewal;
+  const bool is_rewritten =
+      (call.kind == call_kind::release || call.kind == call_kind::release_token) &&
+      std::ranges::any_of(host_.paths,
+                          [&](const path& p) { return p.lacked_script_at >= call.start; });
   return {{{late, late_start_of(call)},
+           {exemption::lost_script, is_rewritten ? timeout : 0},
            {exemption::paused_client, paused},
            {exemption::reconnect, reconnect_time_of(call)},
-           {exemption::first_connection, call.start < ready ? 2 * connecting : 0}}};
+           {exemption::first_connection, is_new ? 2 * connecting : 0}}};
 }
 
 // Returns the extra time for a call whose connection has just broken: it waits for the reconnect,
@@ -312,24 +320,54 @@ void contract_checker::check_answer(const public_call& call, std::size_t key,
   const auto exempts = [this](exemption why, bool applies) {
     return run_.exempts(check::node_answer, why, applies);
   };
+  const bool is_slow = said == answer::timed_out || said == answer::unsent;
+  if (is_slow && excuses_timeout(call, key, server_named(node))) return;
   const bool holds = is_true(call, key, node, said);
   const bool is_taken = said == answer::refused || said == answer::foreign;
-  const bool is_slow = said == answer::timed_out || said == answer::unsent;
-  const bool shares_timeout = call.options.wait.count() > 0 || call.options.permits > 1;
-  // Each node may add a round trip to a fenced attempt, by replying with a higher fence (F2).
-  const bool may_raise_too_long =
-      call.options.fenced && 2 * (p.nodes + 1) * p.delay_max() > p.node_timeout_ms * ms;
   if (!holds &&
       (exempts(exemption::refused_reentry, refused_reentry) ||
        exempts(exemption::wrong_clocks, is_taken && p.clock_back != 0) ||
-       exempts(exemption::new_master, said == answer::unreachable && p.changes_masters()) ||
-       exempts(exemption::any_fault, is_slow && !p.is_orderly()) ||
-       exempts(exemption::shared_timeout, is_slow && shares_timeout) ||
-       exempts(exemption::fence_raises, is_slow && may_raise_too_long))) {
+       exempts(exemption::new_master, said == answer::unreachable && p.changes_masters()))) {
     return;
   }
   run_.seen.saw_judged(check::node_answer);
   expect(holds, call, "wrongly shows a node as " + std::string(to_string(said)));
+}
+
+// True if something explains why the call shows the node as timed out, or its command as unsent.
+// Counts the first such reason as an exemption.
+bool contract_checker::excuses_timeout(const public_call& call, std::size_t key,
+                                       const server& named) {
+  const fault_profile& p = run_.profile;
+  const auto exempts = [this](exemption why, bool applies) {
+    return run_.exempts(check::node_answer, why, applies);
+  };
+  const auto on_a_path = [&](const auto& applies) {
+    return std::ranges::any_of(host_.paths, [&](const path& over) {
+      return over.to.first_vote() == named.first_vote() && applies(over);
+    });
+  };
+  const real since = oldest_evidence(call);
+  const auto was_slow = [&](const path& over) {
+    return over.delayed_until >= since || std::ranges::any_of(over.links, [&](const auto& one) {
+             return one->last_silent_for(2 * p.delay_max() + 1) >= since;
+           });
+  };
+  const auto was_cut_off = [&](const path& over) { return was_unreachable(call, key, over); };
+  // Each node may add a round trip to a fenced attempt, by replying with a higher fence (F2). If
+  // such a reply is slow, even a fast node may have no time left for its raise.
+  const bool may_raise_too_long =
+      call.options.fenced && (2 * (p.nodes + 1) * p.delay_max() > p.node_timeout_ms * ms ||
+                              std::ranges::any_of(host_.paths, was_slow));
+  return exempts(exemption::slow_node, on_a_path(was_slow)) ||
+         exempts(exemption::reconnect, on_a_path(was_cut_off)) ||
+         exempts(exemption::paused_client, host_.resumes_at() > 0 && host_.resumes_at() >= since) ||
+         exempts(exemption::shared_timeout,
+                 call.options.wait.count() > 0 || call.options.permits > 1) ||
+         exempts(exemption::fence_raises, may_raise_too_long) ||
+         exempts(exemption::slow_network, !p.is_quick()) ||
+         exempts(exemption::overload, p.is_overloaded()) ||
+         exempts(exemption::odd_options, !p.checks_operations());
 }
 
 const server& contract_checker::server_named(const std::string& node) const {
@@ -469,8 +507,9 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::replica:
       return p.replica != 0 || p.changes_masters();
     case answer::denied:
-      // A refused login is reported until a connection works.
-      return over.user.denied_until > 0 &&
+      // A refused login is reported until a connection works. So is a Sentinel whose name has led
+      // to a server that is no Sentinel.
+      return (over.user.denied_until > 0 || host_.was_misled) &&
              (over.last_error >= since || was_unreachable(call, key, over));
     case answer::error:
       return over.last_error >= since;
@@ -478,7 +517,7 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
       return was_unreachable(call, key, over);
     case answer::timed_out:
     case answer::unsent:
-      return false;  // Each such answer needs an exemption in check_answer().
+      return false;  // Each such answer needs an exemption in excuses_timeout().
     case answer::yes:
       return true;  // invariant_checker compares the votes with the keys.
   }

@@ -76,7 +76,7 @@ class contract_checker {
 
   void watch(public_call& call);
   [[nodiscard]] real deadline_of(const public_call& call) const;
-  [[nodiscard]] std::array<std::pair<exemption, ns>, 4> extensions_of(
+  [[nodiscard]] std::array<std::pair<exemption, ns>, 5> extensions_of(
       const public_call& call) const;
   [[nodiscard]] ns reconnect_time_of(const public_call& call) const;
   [[nodiscard]] ns late_start_of(const public_call& call) const;
@@ -89,6 +89,7 @@ class contract_checker {
                     bool refused_reentry);
   [[nodiscard]] bool refused_reentry(const public_call& call, const failure& why,
                                      std::size_t position) const;
+  [[nodiscard]] bool excuses_timeout(const public_call& call, std::size_t key, const server& named);
   [[nodiscard]] const server& server_named(const std::string& node) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const std::string& node,
                              answer said) const;

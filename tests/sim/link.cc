@@ -192,7 +192,10 @@ void link::check_texts(const testing::resp_value& reply) {
   constexpr std::size_t small_text = 1000;
   const bool is_error = reply.is == testing::resp_value::type::error;
   const bool is_missing = is_error && reply.text.starts_with("NOSCRIPT");
-  if (is_missing) texts_.clear();
+  if (is_missing) {
+    texts_.clear();
+    path_.lacked_script_at = run_.now();
+  }
   if (words_[0] == "EVALSHA" && words_[2] == "0" && (is_missing || !is_error)) ++known_scripts_;
   if (is_error || known_scripts_ < protocol::script_cache::size) return;
   const std::string_view text = words_[0] == "EVAL"     ? words_[1]

@@ -28,12 +28,17 @@ void liveness_checker::on_script(const server& on, const script_run& script) {
   }
 }
 
+void liveness_checker::on_join(traced_operation& c, const core::command& join) const {
+  if (join.queue == core::queueing::join_if_waiters) return;
+  c.polled_at = run_.now();
+  c.poll = join;
+}
+
 // Records how long the waiter may pause before its next poll (W6). Once the holder has stayed the
 // same for 2 s, the pause may be an eighth of that holder's time, and at most 2 s. After a failed
-// join, the pause may be a node timeout. A join that only asks another node for its waiters (W10)
-// changes nothing.
+// join, the pause may be a node timeout. Only the reply to the last join on the lead counts.
 void liveness_checker::on_join_reply(traced_operation& c, const core::reply& r) const {
-  if (r.to.queue == core::queueing::join_if_waiters) return;
+  if (r.to.join_id != c.poll.join_id) return;
   const answer a = r.answer;
   constexpr ns idle = 2'000 * ms;
   const ns same_holder = run_.now() - std::max(c.asked, granted_at_.at(c.key));
@@ -112,6 +117,7 @@ void liveness_checker::check() {
       return c.key == key && could_have_it(c) &&
              !run_.exempts(check::free_lock, exemption::sick_client, c.host.is_sick) &&
              !run_.exempts(check::free_lock, exemption::tie_break, may_break_tie(c)) &&
+             !run_.exempts(check::free_lock, exemption::delayed_join, awaits_delayed_join(c)) &&
              !run_.exempts(check::free_lock, pause, run_.now() < c.dozes_until);
     });
     since = is_wanted ? std::min(since, run_.now()) : no_time;
@@ -133,15 +139,29 @@ void liveness_checker::check_local_queue(const traced_operation& c) {
   run_.expect(check::local_queue, is_behind_another, "W12", "nobody's turn, and somebody waits");
 }
 
+// True while a fault delays the waiter's last join or its reply. The waiter awaits that reply for
+// up to a node timeout (W5).
+bool liveness_checker::awaits_delayed_join(const traced_operation& c) const {
+  if (c.polled_at == no_time) return false;
+  const path& to_lead = c.host.paths[layout_.master_of(c.key, c.nodes[c.poll.node])];
+  return run_.now() <
+         std::min(to_lead.delayed_until, c.polled_at + c.config().node_timeout.count());
+}
+
 // True if the operation may be in a tie-break whose first attempt a fault has delayed. Its pauses
 // grow with that attempt's round trip, and end four node timeouts after its start (G7).
 bool liveness_checker::may_break_tie(const traced_operation& c) const {
+  // The extra 1 % allows for a slow client clock.
+  const auto has_passed = [&](ns span) { return run_.now() >= c.asked + span * 101 / 100; };
   const ns longest = 4 * c.config().node_timeout.count();
   real faults_end = run_.profile.chaos_ms * ms;
   for (const path& p : c.host.paths) faults_end = std::max(faults_end, p.delayed_until);
-  // The extra 1 % allows for a slow client clock.
-  return c.config().wait.count() < longest && c.asked < faults_end &&
-         run_.now() < c.asked + longest * 101 / 100;
+  if (c.config().wait.count() >= longest) return false;
+  if (c.asked < faults_end) return !has_passed(longest);
+  // A set retries with a new operation, which may start after the faults. That operation first
+  // pauses, for at most a third of the time that the set has left (S4).
+  const ns pause_max = (faults_end + longest - c.asked) / 3;
+  return !has_passed(std::min(c.config().first_pause.count(), pause_max));
 }
 
 bool liveness_checker::could_have_it(const traced_operation& c) const {

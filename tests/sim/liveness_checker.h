@@ -14,6 +14,7 @@ class liveness_checker {
       : run_(run), layout_(nodes), servers_(nodes.servers()), operations_(operations) {}
 
   void on_script(const server& on, const script_run& script);
+  void on_join(traced_operation& c, const core::command& join) const;
   void on_join_reply(traced_operation& c, const core::reply& r) const;
   // Call after each input of the operation, while `c.was` is still its state before that input.
   void on_input(const traced_operation& c, core::event told);
@@ -23,6 +24,7 @@ class liveness_checker {
  private:
   void check_order(const traced_operation& granted);
   void check_local_queue(const traced_operation& c);
+  [[nodiscard]] bool awaits_delayed_join(const traced_operation& c) const;
   [[nodiscard]] bool may_break_tie(const traced_operation& c) const;
   [[nodiscard]] bool could_have_it(const traced_operation& c) const;
   [[nodiscard]] bool is_free_for(const traced_operation& c, int slot) const;

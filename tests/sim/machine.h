@@ -67,6 +67,7 @@ class machine {
   const std::string name;
   const skewed_clock clock;
   std::map<std::string, std::vector<std::string>> names;  // The hosts to which each name resolves.
+  bool was_misled = false;  // True once a name has led to the wrong server.
   real lookups_fail_until = 0;
   std::map<std::string, real> lookup_failed_at;  // By name: its latest failed lookup.
 

@@ -68,6 +68,8 @@ struct traced_operation {
   // usual between polls (W6).
   real dozes_until = 0;
   bool has_failed_join = false;  // True if that longer pause follows an error reply to a join.
+  core::command poll = {};       // The waiter's last join on its lead.
+  real polled_at = no_time;      // When that join was sent.
   // How often the waiter has been overtaken in its present place in the queue.
   std::size_t overtaken = 0;
   real overtaken_at = 0;

@@ -124,6 +124,9 @@ void traced_platform::on_input(const core::lock_operation& c, const client::oper
   if (out.emitted() == core::event::acquired && traced.kind.mode == core::lock_mode::exclusive)
     host_.last_exclusive_base.at(traced.key) = traced.base;
   note_unwritten_renewal(traced);
+  for (const core::command& sent : out.commands()) {
+    if (sent.what == core::verb::join) checkers_.liveness.on_join(traced, sent);
+  }
   checkers_.liveness.on_input(traced, out.emitted());
   checkers_.contention.on_input(traced, out);
   if (run_.profile.burst != 0) check_burst(c, out.emitted());

@@ -46,17 +46,19 @@ struct backlog_checker final : rule_checker {
   explicit backlog_checker(const context& c) : rule_checker(c, check::backlog, "R4") {}
 
   void on_input() override {
-    if (const core::reply* const r = op_.reply_to(core::verb::release)) --releases.at(r->to.node);
+    const core::reply* const r = op_.reply_to(core::verb::release);
+    if (r != nullptr && r->to.attempt == unanswered.at(r->to.node)) unanswered.at(r->to.node) = 0;
   }
   void on_command(const core::command& cmd) override {
-    if (cmd.what == core::verb::release) ++releases.at(cmd.node);
+    if (cmd.what == core::verb::release) unanswered.at(cmd.node) = cmd.attempt;
     if (cmd.what >= core::verb::release) return;
-    const bool owes_release = cmd.what == core::verb::acquire && releases.at(cmd.node) > 0;
+    const bool owes_release = cmd.what == core::verb::acquire && unanswered.at(cmd.node) != 0;
     expect(!op_.owing.contains(cmd.node) && !owes_release,
            "a node is asked again before it has answered");
   }
 
-  std::array<int, nodes_max> releases{};  // By node: the unanswered releases.
+  // By node: the attempt of the last release, or 0 once the node has answered that release.
+  std::array<core::attempt_id, nodes_max> unanswered{};
 };
 
 // D5: a renewal goes to all connected nodes, and to each hung node that has confirmed the key.
