@@ -79,9 +79,9 @@ class voter_guard {
   // witnesses and each change of the server. `watch` is null outside a cluster.
   [[nodiscard]] marker_action next_action(const server_identity& server, const marker_watch* watch,
                                           time_point now) noexcept;
-  // The connection has ended, and a read of the marker may have been lost with it. So the next read
-  // does not wait for the poll interval (A7).
-  void on_disconnected() noexcept { next_read_ = {}; }
+  // The connection has ended or hangs, so a read or write of the marker may be lost. The next one
+  // then does not wait for the poll interval (A7).
+  void on_disconnected() noexcept { next_read_ = next_write_ = {}; }
   // Returns the marker as it was last read.
   [[nodiscard]] const std::optional<marker>& last_read() const noexcept { return marker_; }
   // Returns the deadline for marker_action::carry_over. That action updates the marker's epoch or

@@ -81,6 +81,19 @@ TEST_P(a_reconnect, during_the_first_contact_delays_no_later_acquire) {
   }
 }
 
+// On new servers, some of these cuts lose the first write of a marker.
+TEST_P(a_reconnect, during_the_first_contact_with_new_servers_fails_no_later_acquire) {
+  for (ns age = 0; age < 20 * ms; age += ms) {
+    default_world world(GetParam());
+    for (server& s : world.nodes.servers()) s.keys().clear();
+    lock_manager& locks = world.start_client(false, {.restart_guard = false});
+    world.pass(age);
+    world.cut();
+    world.pass(200 * ms);
+    EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0])), "ok") << age;
+  }
+}
+
 TEST_P(a_reconnect, after_a_thaw_fails_no_acquire) {
   lock_manager& locks = world_.add_client();
   for (const ns frozen : {1'000 * ms, 2'500 * ms, 4'000 * ms, 600'000 * ms}) {
