@@ -156,7 +156,7 @@ enum class exemption : std::uint8_t {
   slow_network,    // Ordinary delays are long enough to time an attempt out.
   crowd,           // The check would take too long with hundreds of waiters.
   // Each of these exemptions excuses one case of a safety check.
-  several_servers,  // Several servers set the key, so the one that voted is unknown.
+  several_servers,  // Several servers of one node set the key, so its voter is unknown.
   // The round had more yes votes than a quorum, so it is unknown which of them the client counted.
   // The round itself is still judged, but later rounds are not compared with its votes.
   surplus_votes,
@@ -185,11 +185,12 @@ enum class exemption : std::uint8_t {
   reconnect,           // A connection broke shortly before the call or round, or during it (A7).
   late_start,          // The client was paused when the call was made (A5).
   late_renewal_write,  // A renewal was written late, and its timeout counts from that write (A2).
-  lost_script,         // A node had lost its scripts, so a release was written again (A2).
+  rewritten_release,   // A release was written again, and its timeout counts from then (A2, B5).
   unwritten_renewal,   // A renewal is not written yet, so its timeout has not begun (A2).
   // A node refuses an attempt that only tries to re-enter, even if the lock is free (E6).
   refused_reentry,
   slow_node,        // The node has been slower than it can be without a fault.
+  stale_name,       // A Sentinel's name has led to a server that is no Sentinel.
   new_master,       // The client may not have connected to a new master yet (V8).
   fence_raises,     // A raise of the fence is under way, or may add a round trip (F2).
   holding_owner,    // An owner that holds the lock re-enters ahead of the waiters (E6).
@@ -200,16 +201,17 @@ enum class exemption : std::uint8_t {
   room_for_both,
   idle_pause,       // A waiter polls less often once the holder has stayed the same for 2 s (W6).
   failed_join,      // After an error reply to its join, a waiter pauses longer (W6).
-  delayed_join,     // A waiter awaits the reply to a join that a fault has delayed (W5).
+  delayed_join,     // A waiter awaits the reply to a join that a fault has delayed (W6).
   delayed_message,  // A message that a fault delayed is still in transit.
   distant_lead,     // The lead is far away, so the client learns of the waiter late (W13).
-  // The end of a wait cuts a later attempt short (G4). The attempts of one try share a timeout, and
-  // so do the rounds of an adoption (E7, G8).
+  // The end of a wait can cut an attempt short (G4). The attempts of one try share a timeout, and
+  // so
+  // do the rounds of an adoption (E7, G8).
   shared_timeout,
   first_connection,  // A new manager may still be connecting and loading scripts.
   expired_lease,     // An expiry wakes nobody, so the first waiter that polls gets the lock (W6).
   opening,           // A release has left the lock free for all (W11).
-  first_stall,       // A rare race can stall a hand-over, so each world may have one stall.
+  first_stall,       // Each world may have one stall, since hand-overs are best effort (W13).
   tie_break,      // After a slow attempt, the pause before the retry of a split vote is long (G7).
   sick_client,    // The client can reach only the lead.
   unusable_node,  // The client takes a node to be down or guarded, and so does not ask it.
@@ -247,10 +249,11 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "reconnect",
     "late_start",
     "late_renewal_write",
-    "lost_script",
+    "rewritten_release",
     "unwritten_renewal",
     "refused_reentry",
     "slow_node",
+    "stale_name",
     "new_master",
     "fence_raises",
     "holding_owner",

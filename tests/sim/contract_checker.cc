@@ -127,9 +127,9 @@ std::array<std::pair<exemption, ns>, 5> contract_checker::extensions_of(
   const real wait_ends = call.start + (acquires ? call.options.wait.count() : 0);
   const ns paused =
       std::max<ns>(resumed - wait_ends, 0) + (resumed + timeout > call.start ? 2 * timeout : 0);
-  // Connecting and loading scripts can take one connect_timeout for each script. A call that starts
-  // in this period is delayed by at most two connect_timeouts. With Sentinel or Cluster, a pause
-  // starts this period again, because calls then wait for the witnesses (A4).
+  // A new manager gets 16 connect_timeouts, since each script that it loads restarts that timeout.
+  // A call that starts in this period is delayed by at most two connect_timeouts. With Sentinel or
+  // Cluster, a pause starts this period again, because calls then wait for the witnesses (A4).
   const ns connecting = options_.connect_timeout.count();
   const real start =
       std::max(managers_[call.manager].start, run_.profile.is_standalone() ? 0 : resumed);
@@ -137,12 +137,8 @@ std::array<std::pair<exemption, ns>, 5> contract_checker::extensions_of(
   const exemption late = acquires                              ? exemption::late_start
                          : delay_of(call).unwritten_on.empty() ? exemption::late_renewal_write
                                                                : exemption::unwritten_renewal;
-  const bool is_rewritten =
-      (call.kind == call_kind::release || call.kind == call_kind::release_token) &&
-      std::ranges::any_of(host_.paths,
-                          [&](const path& p) { return p.lacked_script_at >= call.start; });
   return {{{late, late_start_of(call)},
-           {exemption::lost_script, is_rewritten ? timeout : 0},
+           {exemption::rewritten_release, rewrite_time_of(call)},
            {exemption::paused_client, paused},
            {exemption::reconnect, reconnect_time_of(call)},
            {exemption::first_connection, is_new ? 2 * connecting : 0}}};
@@ -158,6 +154,17 @@ ns contract_checker::reconnect_time_of(const public_call& call) const {
     return p.closed_at >= 0 && p.closed_at + 10 * ms + 2 * connecting >= call.start;
   });
   return was_cut_off ? connecting + options_.node_timeout.count() : 0;
+}
+
+// Returns the extra time for a release whose timeout counts from its second write (A2, B5).
+ns contract_checker::rewrite_time_of(const public_call& call) const {
+  if (call.kind != call_kind::release && call.kind != call_kind::release_token) return 0;
+  real written = call.start;
+  for (const std::string& base : call.bases) {
+    const auto own = host_.release_rewritten_at.find(base);
+    if (own != host_.release_rewritten_at.end()) written = std::max(written, own->second);
+  }
+  return written - call.start;
 }
 
 // Returns the extra time for a call whose wait or timeout began later than the call itself.
@@ -226,6 +233,7 @@ void contract_checker::end(public_call& call, const result<void>& r, const lease
   const bool is_held = held != nullptr && held->held();
   if (!r) {
     const errc code = r.error().code();
+    call.is_lost = code == errc::lost;
     expect(!is_held || (code != errc::lost && code != errc::not_held && code != errc::shut_down),
            call, "reports the end of a held lease");
     return check_failure(call, r.error());
@@ -327,6 +335,8 @@ void contract_checker::check_answer(const public_call& call, std::size_t key,
   if (!holds &&
       (exempts(exemption::refused_reentry, refused_reentry) ||
        exempts(exemption::wrong_clocks, is_taken && p.clock_back != 0) ||
+       exempts(exemption::stale_name,
+               said == answer::denied && has_stale_name(call, key, server_named(node))) ||
        exempts(exemption::new_master, said == answer::unreachable && p.changes_masters()))) {
     return;
   }
@@ -347,13 +357,20 @@ bool contract_checker::excuses_timeout(const public_call& call, std::size_t key,
       return over.to.first_vote() == named.first_vote() && applies(over);
     });
   };
-  const real since = oldest_evidence(call);
+  // A release reports only its own round, unless the lease was lost before.
+  const bool is_own_round = call.kind == call_kind::release && !call.is_lost;
+  const real since = is_own_round ? call.start : oldest_evidence(call);
   const auto was_slow = [&](const path& over) {
     return over.delayed_until >= since || std::ranges::any_of(over.links, [&](const auto& one) {
              return one->last_silent_for(2 * p.delay_max() + 1) >= since;
            });
   };
   const auto was_cut_off = [&](const path& over) { return was_unreachable(call, key, over); };
+  const auto was_connecting = [&](const path& over) {
+    return std::ranges::any_of(over.links, [&](const auto& one) {
+      return one->set_up_at() >= since && (one->is_open() || one->ended_at() >= since);
+    });
+  };
   // Each node may add a round trip to a fenced attempt, by replying with a higher fence (F2). If
   // such a reply is slow, even a fast node may have no time left for its raise.
   const bool may_raise_too_long =
@@ -361,6 +378,7 @@ bool contract_checker::excuses_timeout(const public_call& call, std::size_t key,
                               std::ranges::any_of(host_.paths, was_slow));
   return exempts(exemption::slow_node, on_a_path(was_slow)) ||
          exempts(exemption::reconnect, on_a_path(was_cut_off)) ||
+         exempts(exemption::first_connection, on_a_path(was_connecting)) ||
          exempts(exemption::paused_client, host_.resumes_at() > 0 && host_.resumes_at() >= since) ||
          exempts(exemption::shared_timeout,
                  call.options.wait.count() > 0 || call.options.permits > 1) ||
@@ -368,6 +386,16 @@ bool contract_checker::excuses_timeout(const public_call& call, std::size_t key,
          exempts(exemption::slow_network, !p.is_quick()) ||
          exempts(exemption::overload, p.is_overloaded()) ||
          exempts(exemption::odd_options, !p.checks_operations());
+}
+
+// True if the name of one of the node's servers has led elsewhere, and that server has had no
+// working connection since.
+bool contract_checker::has_stale_name(const public_call& call, std::size_t key,
+                                      const server& named) const {
+  return std::ranges::any_of(host_.paths, [&](const path& over) {
+    return over.to.first_vote() == named.first_vote() && over.misled_until >= 0 &&
+           was_unreachable(call, key, over);
+  });
 }
 
 const server& contract_checker::server_named(const std::string& node) const {
@@ -436,12 +464,12 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
   });
 }
 
-// Returns when the manager last had a failed lookup, or a closed or hung connection, on this path.
-// Returns -1 if it never had.
+// Returns when the manager last had a failed or wrong lookup, or a closed or hung connection, on
+// this path. Returns -1 if it never had.
 real contract_checker::last_failure(std::size_t manager_index, const path& over) const {
   // A connection is hung after this much silence (D5). The 1 % less allows for a fast client clock.
   const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
-  real failed_at = -1;
+  real failed_at = std::min(over.misled_until, run_.now());
   // A name with the prefix "service." stands for a whole Sentinel group.
   for (const char* const prefix : {"", "service."}) {
     const auto found = host_.lookup_failed_at.find(prefix + endpoint_of(over.to.id, 0).host);
@@ -507,9 +535,8 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const p
     case answer::replica:
       return p.replica != 0 || p.changes_masters();
     case answer::denied:
-      // A refused login is reported until a connection works. So is a Sentinel whose name has led
-      // to a server that is no Sentinel.
-      return (over.user.denied_until > 0 || host_.was_misled) &&
+      // A refused login is reported until a connection works.
+      return over.user.denied_until > 0 &&
              (over.last_error >= since || was_unreachable(call, key, over));
     case answer::error:
       return over.last_error >= since;

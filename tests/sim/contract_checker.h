@@ -45,6 +45,7 @@ struct public_call {
   real start = 0;
   std::size_t manager = 0;
   real end = no_time;
+  bool is_lost = false;                 // True if the call has reported the loss of its lease.
   std::vector<std::string> bases = {};  // The token bases of the lease's operations.
   std::set<exemption> exemptions = {};  // Those that have extended the deadline.
 };
@@ -79,6 +80,7 @@ class contract_checker {
   [[nodiscard]] std::array<std::pair<exemption, ns>, 5> extensions_of(
       const public_call& call) const;
   [[nodiscard]] ns reconnect_time_of(const public_call& call) const;
+  [[nodiscard]] ns rewrite_time_of(const public_call& call) const;
   [[nodiscard]] ns late_start_of(const public_call& call) const;
   [[nodiscard]] renewal_delay delay_of(const public_call& call) const;
   void check_whole_wait(const public_call& call, errc code);
@@ -90,6 +92,8 @@ class contract_checker {
   [[nodiscard]] bool refused_reentry(const public_call& call, const failure& why,
                                      std::size_t position) const;
   [[nodiscard]] bool excuses_timeout(const public_call& call, std::size_t key, const server& named);
+  [[nodiscard]] bool has_stale_name(const public_call& call, std::size_t key,
+                                    const server& named) const;
   [[nodiscard]] const server& server_named(const std::string& node) const;
   [[nodiscard]] bool is_true(const public_call& call, std::size_t key, const std::string& node,
                              answer said) const;

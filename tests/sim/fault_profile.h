@@ -195,7 +195,7 @@ struct fault_profile {
   knob_value twins = 0;  // Switch: one server is listed twice, as a node (D1) or as a witness (V3).
   // Per mille of the faults `amnesia` and `failover` that bring older keys back.
   knob_value snapshots = 0;
-  knob_value erase_promotion = 0;  // Per mille of recorded promotions that later vanish from INFO.
+  knob_value erase_promotion = 0;  // Per mille of promotions that INFO forgets once recorded.
 
   // The kinds of lock.
   knob_value fenced = 0;         // Switch: acquires ask for a fencing token.
@@ -352,7 +352,7 @@ struct fault_profile {
   // True if a lock can rightly have several holders.
   [[nodiscard]] bool is_shared() const noexcept { return readers + owners + permit_claims > 0; }
   // True if releases must leave no key behind. That requires that no fault delays a request by more
-  // than a node timeout. A later request could set its key after the last release, and that key
+  // than a node timeout. A slower request could set its key after the last release, and that key
   // would stay for a TTL (R2).
   [[nodiscard]] bool cleans_up() const noexcept;
 };

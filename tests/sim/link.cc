@@ -192,10 +192,7 @@ void link::check_texts(const testing::resp_value& reply) {
   constexpr std::size_t small_text = 1000;
   const bool is_error = reply.is == testing::resp_value::type::error;
   const bool is_missing = is_error && reply.text.starts_with("NOSCRIPT");
-  if (is_missing) {
-    texts_.clear();
-    path_.lacked_script_at = run_.now();
-  }
+  if (is_missing) texts_.clear();
   if (words_[0] == "EVALSHA" && words_[2] == "0" && (is_missing || !is_error)) ++known_scripts_;
   if (is_error || known_scripts_ < protocol::script_cache::size) return;
   const std::string_view text = words_[0] == "EVAL"     ? words_[1]
@@ -255,7 +252,7 @@ void link::deliver_late(const std::string& commands) {
   if (path_.to.down > run_.now()) return;
   // Only a proxy could deliver a command across a restart of the server. Rule N9 assumes that
   // unverified nodes have no such proxy, and the promise assumes that no node has one. So the
-  // command is dropped in both cases.
+  // command is dropped on an unverified node, and in a covered world.
   const bool has_no_proxy = !path_.user.may_use_info || run_.profile.is_covered();
   if (has_no_proxy && path_.to.restarted > opened_) return;
   run_.seen.saw(fault::executed_late);

@@ -31,8 +31,8 @@ struct path {
   // server::cycle.
   bool has_records = false;
   real closed_at = -1;   // When the client last closed a working connection for lock commands.
-  real last_error = -1;  // When the server last replied with an error.
-  real lacked_script_at = -1;                     // When the server last replied with NOSCRIPT.
+  real misled_until = -1;  // Until when the server's name has led to another server.
+  real last_error = -1;    // When the server last replied with an error.
   std::vector<std::shared_ptr<link>> links = {};  // All connections so far, including closed ones.
 
   void sever_all() const;

@@ -39,6 +39,7 @@ void liveness_checker::on_join(traced_operation& c, const core::command& join) c
 // join, the pause may be a node timeout. Only the reply to the last join on the lead counts.
 void liveness_checker::on_join_reply(traced_operation& c, const core::reply& r) const {
   if (r.to.join_id != c.poll.join_id) return;
+  c.polled_at = no_time;
   const answer a = r.answer;
   constexpr ns idle = 2'000 * ms;
   const ns same_holder = run_.now() - std::max(c.asked, granted_at_.at(c.key));
@@ -139,8 +140,8 @@ void liveness_checker::check_local_queue(const traced_operation& c) {
   run_.expect(check::local_queue, is_behind_another, "W12", "nobody's turn, and somebody waits");
 }
 
-// True while a fault delays the waiter's last join or its reply. The waiter awaits that reply for
-// up to a node timeout (W5).
+// True while a fault delays the waiter's last join or its reply. Without that reply, its next
+// attempt follows within a node timeout (W6).
 bool liveness_checker::awaits_delayed_join(const traced_operation& c) const {
   if (c.polled_at == no_time) return false;
   const path& to_lead = c.host.paths[layout_.master_of(c.key, c.nodes[c.poll.node])];

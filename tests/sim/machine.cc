@@ -149,8 +149,8 @@ void machine::pause_until(real end) {
   run_.note([&] { return name + " pauses until " + std::to_string(paused_until_ / ms) + " ms"; });
 }
 
-// Only some servers drop the client's subscriptions. A real server notices at once that a client's
-// process has ended, but not that its machine has failed.
+// A real server drops a client's subscriptions at once if its process ends, but not if its machine
+// fails. To cover both cases, only some servers drop them here.
 void machine::die() {
   run_.note([&] { return name + " dies"; });
   is_alive_ = false;

@@ -67,7 +67,6 @@ class machine {
   const std::string name;
   const skewed_clock clock;
   std::map<std::string, std::vector<std::string>> names;  // The hosts to which each name resolves.
-  bool was_misled = false;  // True once a name has led to the wrong server.
   real lookups_fail_until = 0;
   std::map<std::string, real> lookup_failed_at;  // By name: its latest failed lookup.
 
@@ -75,6 +74,8 @@ class machine {
   // True if the client reaches only the lead for a while after the faults have stopped.
   bool is_sick = false;
   std::map<std::string, renewal_delay, std::less<>> renewal_delays;  // By token base.
+  // By token base: when a release was last written a second time, as after NOSCRIPT (B5).
+  std::map<std::string, real> release_rewritten_at;
   // By resource: the token base of the last exclusive grant. The lease of a set shows only one of
   // its tokens, so the checkers find the others here.
   std::array<std::string, lock_keys.size()> last_exclusive_base;

@@ -48,7 +48,9 @@ struct arguments {
 void turn_knobs(fault_profile& c, const std::string& assignments) {
   std::istringstream words(assignments);
   for (std::string word; words >> word;) {
-    if (!set_knob(c, word)) throw CLI::ValidationError("expected KNOB=INTEGER, not " + word);
+    if (!set_knob(c, word))
+      throw CLI::ValidationError("expected KNOB=INTEGER with a knob of fault_profile.h, not " +
+                                 word);
   }
   if (c.nodes < 1 || std::cmp_greater(c.nodes, nodes_max)) {
     throw CLI::ValidationError("nodes must be from 1 to " + std::to_string(nodes_max));

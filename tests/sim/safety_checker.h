@@ -17,7 +17,7 @@
 
 namespace redlock::sim {
 
-// The claims and commands of an operation after one input. Times are on the client's clock.
+// What an operation reports and sends after one input. Times are on the client's clock.
 struct operation_output {
   core::event told = core::event::none;
   std::vector<core::command> commands = {};

@@ -50,6 +50,8 @@ struct traced_operation {
 
   // By node: the round of the last renewal that was written.
   std::array<core::round_id, nodes_max> renewal_written{};
+  // By node: the attempt of the last release that was written, apart from resent ones.
+  std::array<core::attempt_id, nodes_max> release_written{};
   // True if this operation has held the lock together with a conflicting holder, and the check
   // excused that conflict because nodes had lost keys unnoticed.
   bool is_excused = false;
@@ -69,7 +71,7 @@ struct traced_operation {
   real dozes_until = 0;
   bool has_failed_join = false;  // True if that longer pause follows an error reply to a join.
   core::command poll = {};       // The waiter's last join on its lead.
-  real polled_at = no_time;      // When that join was sent.
+  real polled_at = no_time;      // When that join was sent, or no_time once it is answered.
   // How often the waiter has been overtaken in its present place in the queue.
   std::size_t overtaken = 0;
   real overtaken_at = 0;

@@ -275,6 +275,10 @@ void traced_platform::on_write(const core::lock_operation& c, const core::comman
     traced.renewal_written.at(command.node) = command.round;
     note_unwritten_renewal(traced);
   }
+  if (command.what == core::verb::release && !command.is_resent &&
+      std::exchange(traced.release_written.at(command.node), command.attempt) == command.attempt) {
+    host_.release_rewritten_at[traced.base] = run_.now();
+  }
   traced.safety.judge_write(command);
   traced.corners.on_write(command);
   traced.timing.judge_write(command);

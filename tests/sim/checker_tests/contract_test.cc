@@ -108,29 +108,65 @@ TEST_F(an_exemption, covers_no_other_node_for_a_refused_reentry) {  // E6
   EXPECT_EQ(verdict(), "acquire wrongly shows a node as refused");
 }
 
-// A release takes one and a half node timeouts.
-class a_slow_release : public an_exemption {
+// The release of a lease with the token base "aaa…" is written again after half a node timeout.
+class a_rewritten_release : public an_exemption {
  protected:
-  void release() {
-    public_call& call = contract_.begin({.kind = call_kind::release});
-    pass(timeout * 3 / 2);
+  // The checker adds 1 % for the clock, and 25 ms for the callback.
+  static constexpr ns deadline = (timeout / 2 + timeout) * 101 / 100 + 25 * ms;
+
+  void release_for(ns span, char base = 'a') {
+    public_call& call =
+        contract_.begin({.kind = call_kind::release, .token = std::string(32, base) + ".1@x"});
+    pass(timeout / 2);
+    host_.release_rewritten_at[std::string(32, 'a')] = run_.now();
+    pass(span - timeout / 2);
     contract_.end(call, result<void>{});
   }
 };
 
-TEST_F(a_slow_release, is_excused_if_a_node_lacked_its_script) {  // A2
-  host_.paths[0].lacked_script_at = run_.now();
-  release();
+TEST_F(a_rewritten_release, has_a_node_timeout_from_that_write) {  // A2
+  release_for(deadline - 1);
   EXPECT_EQ(verdict(), "");
-  EXPECT_EQ(seen_.of(exemption::lost_script), 1U);
+  EXPECT_EQ(seen_.of(exemption::rewritten_release), 1U);
 }
 
-TEST_F(a_slow_release, is_not_excused_by_an_earlier_lack_or_an_earlier_pause) {  // A2
-  host_.paths[0].lacked_script_at = run_.now();
-  host_.pause_until(run_.now() + ms);
-  pass(ms + timeout);
-  release();
+TEST_F(a_rewritten_release, gets_no_more_time) {  // A2
+  release_for(deadline);
   EXPECT_EQ(verdict(), "release outlives its deadline");
+}
+
+TEST_F(a_rewritten_release, gives_the_release_of_another_lease_no_time) {  // A2
+  release_for(deadline - 1, 'b');
+  EXPECT_EQ(verdict(), "release outlives its deadline");
+}
+
+// An inspection begins long after the manager's start, and soon after a short pause of the client.
+class a_call_after_a_pause : public an_exemption {
+ protected:
+  using an_exemption::an_exemption;
+
+  void inspect_slowly() {
+    host_.pause_until(run_.now() + ms);
+    pass(ms + timeout);
+    static_cast<void>(contract_.begin({.kind = call_kind::inspect}));
+    pass(2 * timeout + options_.connect_timeout.count());
+  }
+};
+
+TEST_F(a_call_after_a_pause, gets_no_time_to_connect_to_standalone_masters) {
+  inspect_slowly();
+  EXPECT_EQ(verdict(), "inspect outlives its deadline");
+}
+
+class a_cluster_call_after_a_pause : public a_call_after_a_pause {
+ protected:
+  a_cluster_call_after_a_pause() : a_call_after_a_pause("deployments=3") {}
+};
+
+TEST_F(a_cluster_call_after_a_pause, may_wait_for_the_witnesses) {  // A4
+  inspect_slowly();
+  EXPECT_EQ(verdict(), "");
+  EXPECT_EQ(seen_.of(exemption::first_connection), 1U);
 }
 
 // The client is paused for one node timeout, and an acquire is made at the start of that pause.
@@ -332,16 +368,24 @@ TEST_P(an_unreachable_node, may_be_reported_by_a_client_that_has_been_paused_sin
   EXPECT_EQ(verdict(), "");
 }
 
-TEST_P(an_unreachable_node, may_be_reported_as_denied_if_a_name_has_led_to_the_wrong_server) {
-  host_.was_misled = true;
+TEST_P(an_unreachable_node, may_be_reported_as_denied_if_its_name_has_led_to_the_wrong_server) {
+  host_.paths[0].misled_until = run_.now();
   fail(false);
   report_it(call_kind::release, answer::denied);
   EXPECT_EQ(verdict(), "");
+  EXPECT_EQ(seen_.of(exemption::stale_name), 1U);
 }
 
 TEST_P(an_unreachable_node, must_not_be_reported_as_denied_once_it_works_again) {
-  host_.was_misled = true;
+  host_.paths[0].misled_until = run_.now();
   fail(true);
+  report_it(call_kind::release, answer::denied);
+  EXPECT_EQ(verdict(), "release wrongly shows a node as denied");
+}
+
+TEST_P(an_unreachable_node, must_not_be_reported_as_denied_for_the_name_of_another_node) {
+  host_.paths[1].misled_until = run_.now();
+  fail(false);
   report_it(call_kind::release, answer::denied);
   EXPECT_EQ(verdict(), "release wrongly shows a node as denied");
 }

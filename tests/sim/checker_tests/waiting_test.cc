@@ -92,13 +92,13 @@ TEST_F(a_waiter_for_a_free_lock, may_break_a_tie_for_four_node_timeouts_after_a_
   expect_an_excuse_for(4 * config_.node_timeout.count() * 101 / 100, exemption::tie_break);
 }
 
-TEST_F(a_waiter_for_a_free_lock, may_await_a_delayed_join_until_it_arrives) {  // W5
+TEST_F(a_waiter_for_a_free_lock, may_await_a_delayed_join_until_it_arrives) {  // W6
   host_.paths.at(2).delayed_until = 1'500 * ms;
   checker_.on_join(operations_.back(), {.node = 2});
   expect_an_excuse_for(1'500 * ms, exemption::delayed_join);
 }
 
-TEST_F(a_waiter_for_a_free_lock, may_await_a_delayed_join_for_a_node_timeout_at_most) {  // W5
+TEST_F(a_waiter_for_a_free_lock, may_await_a_delayed_join_for_a_node_timeout_at_most) {  // W6
   host_.paths.at(2).delayed_until = 9'000 * ms;
   checker_.on_join(operations_.back(), {.node = 2});
   expect_an_excuse_for(config_.node_timeout.count(), exemption::delayed_join);

@@ -24,7 +24,7 @@ void owner_faults::mislead(const server& s, const server& other, real until) {
   run_.note([&] { return name + " leads to server " + std::to_string(other.id); });
   for (machine& m : machines_) {
     m.names[name] = {endpoint_of(other.id, 0).host};
-    m.was_misled = true;
+    m.paths[s.id].misled_until = until;
     m.paths[s.id].sever_all();
     run_.at(until, [&m, name] { m.names.erase(name); });
   }

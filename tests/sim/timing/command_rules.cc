@@ -1,6 +1,7 @@
 // The rules for which commands a node may get, and which it must get.
 
 #include <algorithm>
+#include <map>
 
 #include "sim/timing/rule_checker.h"
 
@@ -47,18 +48,19 @@ struct backlog_checker final : rule_checker {
 
   void on_input() override {
     const core::reply* const r = op_.reply_to(core::verb::release);
-    if (r != nullptr && r->to.attempt == unanswered.at(r->to.node)) unanswered.at(r->to.node) = 0;
+    if (r != nullptr) --unanswered[{r->to.node, r->to.attempt}];
   }
   void on_command(const core::command& cmd) override {
-    if (cmd.what == core::verb::release) unanswered.at(cmd.node) = cmd.attempt;
+    if (cmd.what == core::verb::release) ++unanswered[{cmd.node, last[cmd.node] = cmd.attempt}];
     if (cmd.what >= core::verb::release) return;
-    const bool owes_release = cmd.what == core::verb::acquire && unanswered.at(cmd.node) != 0;
+    const bool owes_release =
+        cmd.what == core::verb::acquire && unanswered[{cmd.node, last[cmd.node]}] > 0;
     expect(!op_.owing.contains(cmd.node) && !owes_release,
            "a node is asked again before it has answered");
   }
 
-  // By node: the attempt of the last release, or 0 once the node has answered that release.
-  std::array<core::attempt_id, nodes_max> unanswered{};
+  std::map<core::node_id, core::attempt_id> last;  // The attempt of each node's last release.
+  std::map<std::pair<core::node_id, core::attempt_id>, int> unanswered;  // Counts releases.
 };
 
 // D5: a renewal goes to all connected nodes, and to each hung node that has confirmed the key.
@@ -102,9 +104,8 @@ struct hung_node_checker final : rule_checker {
   }
   void on_done() override { confirmed = confirmed | op_.success.yes; }
 
-  // `said_yes` has the nodes that have ever set the key. `confirmed` has the nodes that have
-  // confirmed the key in a successful round, or after one.
-  core::node_set said_yes, confirmed;
+  core::node_set said_yes;   // The nodes that may get a renewal while hung: each once set the key.
+  core::node_set confirmed;  // The nodes that must get one: their yes has counted for the lease.
 };
 
 // R1: a failed attempt is released at once on each node where it may have set the key. If a release
