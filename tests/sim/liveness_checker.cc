@@ -43,10 +43,10 @@ void liveness_checker::on_join_reply(traced_operation& c, const core::reply& r) 
   const answer a = r.answer;
   constexpr ns idle = 2'000 * ms;
   const ns same_holder = run_.now() - std::max(c.asked, granted_at_.at(c.key));
-  const ns pause = a == answer::error                            ? c.config().node_timeout.count()
+  c.has_failed_join = a == answer::error || a == answer::replica || a == answer::denied;
+  const ns pause = c.has_failed_join                             ? c.config().node_timeout.count()
                    : a == answer::refused && same_holder >= idle ? std::min(same_holder / 8, idle)
                                                                  : 0;
-  c.has_failed_join = a == answer::error;
   c.dozes_until = run_.now() + pause - poll_interval_max;
 }
 

@@ -299,6 +299,15 @@ TEST_F(an_operation, must_not_report_a_release_that_no_quorum_has_confirmed) {  
   EXPECT_EQ(verdict(), "the result of a release contradicts its replies");
 }
 
+TEST_F(an_operation, may_count_a_confirmed_release_by_token_after_a_clock_step) {  // R4
+  attempt_ = 1;
+  step({input_kind::release_by_token}, round(release));
+  reply(0, answer::yes);
+  step({input_kind::on_clock_step, 0});
+  reply(1, answer::yes, event::released);
+  EXPECT_EQ(verdict(), "");
+}
+
 TEST_F(an_operation, must_not_renew_with_the_votes_for_another_ttl) {  // N1
   grant();
   step({input_kind::renew}, round(renew));

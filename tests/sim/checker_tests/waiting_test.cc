@@ -87,6 +87,11 @@ TEST_F(a_waiter_for_a_free_lock, may_pause_for_a_node_timeout_after_a_failed_joi
   expect_an_excuse_for(config_.node_timeout.count() - poll, exemption::failed_join);
 }
 
+TEST_F(a_waiter_for_a_free_lock, may_pause_as_long_if_its_lead_has_become_a_replica) {  // W6
+  checker_.on_join_reply(operations_.back(), {.to = {}, .answer = answer::replica});
+  expect_an_excuse_for(config_.node_timeout.count() - poll, exemption::failed_join);
+}
+
 TEST_F(a_waiter_for_a_free_lock, may_break_a_tie_for_four_node_timeouts_after_a_fault) {  // G7
   config_.wait = nanoseconds{0};
   expect_an_excuse_for(4 * config_.node_timeout.count() * 101 / 100, exemption::tie_break);

@@ -26,7 +26,8 @@ void operation_record::on_input(const operation_step& next, ns at) noexcept {
     round = {.what = core::verb::release, .id = round.id, .start = now, .is_open = true};
   } else if (input_is(input_kind::on_timer) && number != 0) {
     round.has_timed_out = true;
-  } else if (input_is(input_kind::on_clock_step) && (is_held || valid_until == 0)) {
+  } else if (input_is(input_kind::on_clock_step) && round.what != core::verb::release &&
+             (is_held || valid_until == 0)) {
     // A clock step may have expired the key, so the node's votes are void (D4).
     round.yes.erase(static_cast<core::node_id>(number));
     success.yes.erase(static_cast<core::node_id>(number));
