@@ -30,7 +30,7 @@ struct path {
   // True with TLS, where each write is a record. A busy server then reads only one write in each
   // server::cycle.
   bool has_records = false;
-  real closed_at = -1;   // When the client last closed a working connection for lock commands.
+  real closed_at = -1;     // When the client last closed a working connection for lock commands.
   real misled_until = -1;  // Until when the server's name has led to another server.
   real last_error = -1;    // When the server last replied with an error.
   std::vector<std::shared_ptr<link>> links = {};  // All connections so far, including closed ones.
