@@ -58,7 +58,7 @@ void inspection::ask(core::time_point now) noexcept {
                                                     : reach.has_slow_setup   ? 2
                                                                              : 1);
   asked_at_ = now;
-  ends_at_ = now + contact + settings_.node_timeout;
+  ends_at_ = first_reads_end_at_ = now + contact + settings_.node_timeout;
   loop_.set_timeout(*this, ends_at_);
   if (pending_.empty()) end();
 }
@@ -99,13 +99,17 @@ void inspection::on_result(const core::command& c, const protocol::node_reply& r
       nodes_.view().up.contains(c.node)) {
     has_hash_.insert(c.node);
     pool_.send_inspect(lane_, *this, c.node, inspect_kind::hash, now);
-    // The second read gets a whole timeout of its own.
-    ends_at_ = std::max(ends_at_, now + settings_.node_timeout);
+    // The second read gets a whole timeout of its own. That does not apply if the first reply came
+    // only in the extra time of another node's second read, or each slow node could add a timeout.
+    const bool is_in_extra_time = first_reads_end_at_ < now && now <= ends_at_;
+    if (!is_in_extra_time) ends_at_ = std::max(ends_at_, now + settings_.node_timeout);
     pending_.insert(c.node);
   } else if (!ended_ && was_cut_off(c.node, r)) {
     asked_again_.insert(c.node);
     has_hash_.erase(c.node);
-    ends_at_ = std::max(ends_at_, asked_at_ + settings_.connect_timeout + settings_.node_timeout);
+    first_reads_end_at_ = std::max(first_reads_end_at_,
+                                   asked_at_ + settings_.connect_timeout + settings_.node_timeout);
+    ends_at_ = std::max(ends_at_, first_reads_end_at_);
     ask_node(c.node, now);
   } else if (!ended_) {
     read(c.node, r, now);

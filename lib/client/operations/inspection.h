@@ -132,6 +132,7 @@ class inspection final : public sender, public timer {
   std::size_t replies_ = 0;     // The number of nodes that have answered without a fault.
   core::time_point asked_at_{};
   core::time_point ends_at_{};
+  core::time_point first_reads_end_at_;  // Like ends_at_, but without the time for second reads.
   bool ended_ = false;
 };
 
