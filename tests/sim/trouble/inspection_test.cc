@@ -13,7 +13,7 @@ TEST(an_inspection, takes_two_node_timeouts_at_most) {
   const result<lease> held = locks.acquire_shared(lock_keys[0]);
   ASSERT_EQ(outcome_of(held), "ok");
   world.pass(10 * ms);
-  for (server& s : world.nodes.servers()) s.lag = (s.id + 1) * 450 * ms;
+  for (server& s : world.nodes.servers()) s.lag = 450 * ms * (s.id + 1);
 
   EXPECT_LE(world.time_of([&] { EXPECT_TRUE(locks.inspect(lock_keys[0])); }), 1'001 * ms);
   world.heal();
