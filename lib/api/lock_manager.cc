@@ -60,7 +60,7 @@ class token_release_observer final : public client::lock_observer {
   void on_renew_failed(failure) noexcept override {}
   void on_nodes_held(std::size_t) noexcept override {}
   void on_expiring() noexcept override {}
-  bool on_lost(failure) noexcept override { return true; }
+  void on_lost(failure) noexcept override {}
   bool on_closing() noexcept override { return true; }
   void on_destroyed() noexcept override { end(errc::shut_down); }
 

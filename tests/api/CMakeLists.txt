@@ -49,6 +49,11 @@ if(kind STREQUAL "STATIC_LIBRARY")
     LINK redlock::redlock LABEL unit)
   set_source_files_properties(validate_options_test.cc PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON)  # it reads like validate_lock_test.cc, with the same names
+  # This test changes the standard library's atomics, so it cannot share compiled headers.
+  redlock_test(stop_signal_race_test
+    SOURCES stop_signal_race_test.cc LINK redlock::redlock LABEL unit)
+  set_source_files_properties(stop_signal_race_test.cc PROPERTIES
+    SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
   if(NOT REDLOCK_SANITIZE)
     add_test(NAME api_toolchain_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/toolchain_test.sh
       ${CMAKE_CXX_COMPILER} $<TARGET_FILE:redlock>)

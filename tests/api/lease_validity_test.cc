@@ -80,14 +80,6 @@ TEST(lease_validity, a_deadline_before_the_epoch_is_not_taken_for_a_state) {
   EXPECT_EQ(v.current(), validity_state::expired);
 }
 
-TEST(lease_validity, a_dropped_lease_can_be_left_to_the_loop) {
-  lease_validity v;
-  v.grant(tick(10));
-  ASSERT_TRUE(v.end(validity_state::dropped));
-  v.mark_lost();
-  EXPECT_EQ(v.current(), validity_state::lost);
-}
-
 TEST(lease_validity, a_poll_does_not_overwrite_an_extension_that_came_first) {
   lease_validity v;
   v.grant(tick(10));

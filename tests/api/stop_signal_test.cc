@@ -20,9 +20,10 @@ class a_stop_signal : public ::testing::Test {
 };
 
 TEST_F(a_stop_signal, has_no_source_until_the_token_is_asked_for) {
-  EXPECT_FALSE(signal_.has_waiting_listeners());
+  EXPECT_FALSE(signal_.has_stopped());
   const auto source = signal_.end(state::released, errc::not_held);
   ASSERT_TRUE(source);
+  EXPECT_TRUE(signal_.has_stopped());
   EXPECT_FALSE(source->stop_possible());
   bool has_continued = false;
   stop_signal::fire(*source, [&] { has_continued = true; });
@@ -35,11 +36,11 @@ TEST_F(a_stop_signal, ends_the_lease_first_and_stops_the_token_only_when_fired) 
   ASSERT_TRUE(source);
   EXPECT_EQ(validity_.current(), state::lost);
   EXPECT_FALSE(token.stop_requested());
-  EXPECT_TRUE(signal_.has_waiting_listeners());
+  EXPECT_FALSE(signal_.has_stopped());
   bool was_stopped = false;
   stop_signal::fire(*source, [&] { was_stopped = token.stop_requested(); });
   EXPECT_TRUE(was_stopped);
-  EXPECT_FALSE(signal_.has_waiting_listeners());
+  EXPECT_TRUE(signal_.has_stopped());
 }
 
 TEST_F(a_stop_signal, gives_a_stopped_token_after_the_end) {  // N5
@@ -51,6 +52,7 @@ TEST_F(a_stop_signal, gives_a_stopped_token_after_a_warning_and_stays_held) {  /
   EXPECT_FALSE(signal_.warn(errc::too_slow).stop_possible());
   EXPECT_TRUE(signal_.token().stop_requested());
   EXPECT_EQ(validity_.current(), state::held);
+  EXPECT_FALSE(signal_.has_stopped());
 }
 
 TEST_F(a_stop_signal, a_warning_returns_the_source_of_the_token) {  // N5

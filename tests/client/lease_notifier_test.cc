@@ -12,7 +12,6 @@ struct recorder final : lock_observer {
   std::vector<std::size_t> counts;
   std::optional<errc> error;
   bool is_on_time = true;
-  bool has_listener = true;
 
   void on_acquired(const grant& /*g*/) noexcept override {}
   void on_gave_up(failure why) noexcept override { error = why.code(); }
@@ -23,7 +22,7 @@ struct recorder final : lock_observer {
   void on_renew_failed(failure /*why*/) noexcept override {}
   void on_nodes_held(std::size_t count) noexcept override { counts.push_back(count); }
   void on_expiring() noexcept override {}
-  bool on_lost(failure /*why*/) noexcept override { return !has_listener; }
+  void on_lost(failure why) noexcept override { error = why.code(); }
   void on_released(bool /*confirmed*/, const std::function<failure()>& /*f*/) noexcept override {}
   bool on_closing() noexcept override { return true; }
   void on_destroyed() noexcept override {}
@@ -52,10 +51,10 @@ TEST_F(a_lease_notifier, reports_each_count_of_nodes_once) {
 
 TEST_F(a_lease_notifier, passes_the_answers_of_the_observer_back) {
   EXPECT_EQ(notify(core::event::renewed), follow_up::none);
-  EXPECT_EQ(notify(core::event::lost), follow_up::none);
-  seen_->is_on_time = seen_->has_listener = false;
+  seen_->is_on_time = false;
   EXPECT_EQ(notify(core::event::renewed), follow_up::holder_saw_expiry);  // N4
   EXPECT_EQ(notify(core::event::lost), follow_up::stop_signalled);
+  EXPECT_EQ(seen_->error, errc::lost);
 }
 
 TEST_F(a_lease_notifier, reports_a_shutdown_instead_of_the_cancellation) {

@@ -108,7 +108,7 @@ void lease_state::request_renewal(renewal_call call) {
   const bool taken = runtime_->post(w, [self = shared_from_this(), w, ttl = call.ttl] {
     if (self->renewing_.size() >= renewals_max) {
       self->runtime_->deliver(w, failure(errc::limit_reached, "1,024 renewals wait"));
-    } else if (self->session_ != nullptr && self->session_->is_held()) {
+    } else if (self->is_held() && self->session_ != nullptr && self->session_->is_held()) {
       self->renewing_.push_back({w, ttl});
       if (ttl == self->renewing_.front().ttl) self->start_renewal(ttl);
     } else {
@@ -177,7 +177,7 @@ void lease_state::abandon() noexcept {
     try {
       runtime_->driver().loop().post([self = shared_from_this()] { self->release_unobserved(); });
     } catch (const std::bad_alloc&) {
-      validity_.mark_lost();  // the next renewal finds the lease lost, and releases
+      // The lease is no longer renewed, so it runs out, and the loop releases it then.
     }
   });
 }
@@ -367,8 +367,8 @@ void lease_state::on_gave_up(failure why) noexcept {
 bool lease_state::on_renewed(core::time_point valid_until, renewed how) noexcept {
   const auto before = validity_.extend(valid_until);
   if (!before) {
-    if (!validity_.was_ended_by_holder()) return false;
-    end_renewals(errc::not_held);  // the holder has just ended the lease, which is no loss
+    if (!validity_.has_ended()) return false;
+    end_renewals(errc::not_held);  // the holder or close() has ended the lease, which is no loss
     return true;
   }
   if (valid_until >= capped_from_) is_capped_ = true;
@@ -402,7 +402,7 @@ void lease_state::on_expiring() noexcept {
   if (is_held()) record_.expiring(why(), valid_until());
 }
 
-bool lease_state::on_lost(failure why) noexcept {
+void lease_state::on_lost(failure why) noexcept {
   using loss = lease_record::loss;
   loss how = runtime_->now() >= validity_.deadline() ? loss::ran_out : loss::disowned;
   if (how == loss::ran_out && is_capped_ && runtime_->now() >= capped_from_) {
@@ -411,40 +411,38 @@ bool lease_state::on_lost(failure why) noexcept {
   } else if (how == loss::ran_out && why.code() == errc::lost) {
     why = with_pause(std::move(why));
   }
-  const auto source = stop_.end(state::lost, why);
-  record_.ended(this->why(), how);
-  end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
-  return source ? signal_then_report(*source) : !validity_.was_ended_by_holder();
+  end_on_loop(std::move(why), how);
+  set_awaited_by_close(false);  // a lost lease is released without a confirmation
 }
 
 bool lease_state::on_closing() noexcept {
-  closing_ = true;
-  runtime_->expect_release();
-  const auto source = stop_.end(state::lost, errc::shut_down);
-  record_.ended(why());
-  end_renewals(errc::shut_down);
-  if (source) return signal_then_report(*source);
-  // A dropped handle has posted its release, but the user's loop may never run that job.
-  if (validity_.current() == state::dropped) return !stop_.has_waiting_listeners();
-  return !validity_.was_ended_by_holder();
+  set_awaited_by_close(true);
+  end_on_loop(errc::shut_down, lease_record::loss::ran_out);
+  return validity_.current() != state::released;
 }
 
-// Returns true if the stop signal has fired, or has no listener. Otherwise fires it, and then tells
-// the session, which releases nothing before that (N5).
-bool lease_state::signal_then_report(const std::stop_source& source) {
-  if (!source.stop_possible() || source.stop_requested()) return true;
-  runtime_->signal([self = shared_from_this(), source] {
-    stop_signal::fire(source, [self] {
+// If the lease has ended before, the thread that has ended it takes the other two steps.
+void lease_state::end_on_loop(failure why, lease_record::loss how) {
+  const auto source = stop_.end(state::lost, why);
+  record_.ended(this->why(), how);
+  end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
+  if (!source || !source->stop_possible() || source->stop_requested()) return;
+  runtime_->signal([self = shared_from_this(), source = *source] {
+    stop_signal::fire(source, [&self] {
       self->runtime_->driver().loop().post([self] {
         if (self->session_ != nullptr) self->session_->stop_signalled(self->runtime_->now());
       });
     });
   });
-  return false;
+}
+
+void lease_state::set_awaited_by_close(bool is_awaited) noexcept {
+  if (std::exchange(is_awaited_by_close_, is_awaited) == is_awaited) return;
+  runtime_->count_awaited_releases(is_awaited ? 1 : -1);
 }
 
 void lease_state::on_released(bool confirmed, const std::function<failure()>& votes) noexcept {
-  if (confirmed && closing_) runtime_->release_confirmed();
+  if (confirmed) set_awaited_by_close(false);
   if (!confirmed) record_.not_released();
   if (releasing_.target == nullptr) return;
   deliver(releasing_, confirmed ? result<void>{} : result<void>(votes()));
@@ -454,6 +452,7 @@ void lease_state::on_destroyed() noexcept {
   session_ = nullptr;
   stop_waiting();
   if (acquiring_.target != nullptr) on_gave_up(errc::shut_down);
+  if (is_detached()) set_awaited_by_close(false);
   end_renewals(is_detached() ? errc::not_held : errc::shut_down);
   deliver(releasing_, result<void>(errc::shut_down));
 }

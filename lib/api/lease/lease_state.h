@@ -1,5 +1,8 @@
 // lease_state: connects a lease handle, on any thread, with its session on the loop. It carries the
 // handle's calls to the session, and the session's events to the callers that wait for them.
+//
+// Every end of a lease has three steps: stop_signal::end() decides who ends it, fire() requests the
+// stop, and a job tells the session. The session releases no key before has_stopped() is true.
 
 #ifndef REDLOCK_LIB_API_LEASE_LEASE_STATE_H
 #define REDLOCK_LIB_API_LEASE_LEASE_STATE_H
@@ -94,12 +97,13 @@ class lease_state final : public client::lock_observer,
   void on_gave_up(failure why) noexcept override;
   void on_denied(const failure& why) noexcept override { record_.waiting(why); }
   bool is_held() const noexcept override { return validity_.current() == state::held; }
+  bool has_stopped() const noexcept override { return stop_.has_stopped(); }
   bool is_detached() const noexcept override { return validity_.current() == state::detached; }
   bool on_renewed(core::time_point valid_until, renewed how) noexcept override;
   void on_renew_failed(failure why) noexcept override;
   void on_nodes_held(std::size_t count) noexcept override;
   void on_expiring() noexcept override;
-  bool on_lost(failure why) noexcept override;
+  void on_lost(failure why) noexcept override;
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override;
   bool on_closing() noexcept override;
   bool is_abandoned() const noexcept override { return has_let_go_; }
@@ -113,7 +117,8 @@ class lease_state final : public client::lock_observer,
   void release_unobserved();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_on(std::stop_token stop);
   void stop_waiting() noexcept;
-  [[nodiscard]] bool signal_then_report(const std::stop_source& source);
+  void end_on_loop(failure why, lease_record::loss how);
+  void set_awaited_by_close(bool is_awaited) noexcept;
   void start_renewal(core::milliseconds ttl);
   void end_round(const result<void>& how);
   void end_renewals(const result<void>& how);
@@ -143,7 +148,7 @@ class lease_state final : public client::lock_observer,
 
   // Used only on the loop thread, except for the fence and the label in record_.
   [[no_unique_address]] lease_record record_{*runtime_, resources_};
-  bool closing_ = false;  // close() waits for the release
+  bool is_awaited_by_close_ = false;  // close() fails unless a quorum confirms the release
   // True once the session has been asked to renew for the first call in renewing_.
   bool is_renewing_ = false;
   client::session* session_ = nullptr;

@@ -55,9 +55,6 @@ class lease_validity {
   // Moves to the final state `how`. Returns false if the lease has already ended.
   [[nodiscard]] bool end(state how) noexcept;
 
-  // Leaves a dropped lease to the loop, if the request to release it cannot be posted.
-  void mark_lost() noexcept { word_ = to_word(state::lost); }
-
  private:
   static constexpr clock::rep to_word(state s) noexcept { return static_cast<clock::rep>(s); }
   static clock::rep to_word(clock::time_point deadline) noexcept {

@@ -34,10 +34,11 @@ class stop_signal {
     const std::lock_guard lock(mutex_);
     return reason_;
   }
-  // True if a token exists, and is not stopped yet.
-  [[nodiscard]] bool has_waiting_listeners() const {
+  // True if the lease has ended, and its token is stopped or will be from its creation on. Only
+  // then may its keys be released (N5, R4).
+  [[nodiscard]] bool has_stopped() const {
     const std::lock_guard lock(mutex_);
-    return source_.stop_possible() && !source_.stop_requested();
+    return validity_.has_ended() && (!source_.stop_possible() || source_.stop_requested());
   }
 
   // Returns the source, for a caller that must not act before the stop is requested.
@@ -62,14 +63,22 @@ class stop_signal {
     return source_;
   }
 
-  // Requests the stop on this thread, and calls `then` as soon as stop_requested() is true.
+  // Requests the stop on this thread, and calls `then` once, as soon as stop_requested() is true.
   // libstdc++ runs the newest callback first, so `then` does not wait for the user's slow ones. Any
-  // other order only delays it.
+  // other order only delays it. Several threads may fire one source at once, and `then` may run on
+  // any of them, but has returned when this call returns.
   template <class F>
   static void fire(std::stop_source source, F then) {
-    if (!source.stop_possible()) return then();
-    const std::stop_callback stopped(source.get_token(), std::move(then));
-    source.request_stop();
+    bool has_run = false;
+    if (source.stop_possible()) {
+      const std::stop_callback stopped(source.get_token(), [&] {
+        has_run = true;
+        then();
+      });
+      source.request_stop();
+    }
+    // If another thread has requested the stop, it may not have reached the callback above.
+    if (!has_run) then();
   }
 
  private:

@@ -1,5 +1,7 @@
 // lease::stopped_async(): ends an operation at a lease's stop signal.
 
+#include <thread>
+
 #include "api/lease/lease_state.h"
 
 namespace redlock::detail {
@@ -14,33 +16,45 @@ class stop_waiter final {
   static void start(const std::shared_ptr<stop_waiter>& self) {
     std::stop_token abandoned = abandonment_of(*self->recipient_.target);
     self->self_ = self;
-    self->on_stop_.emplace(self->lease_->stop_token(), hook{self.get(), false});
-    self->on_abandon_.emplace(std::move(abandoned), hook{self.get(), true});
+    self->on_stop_.emplace(self->lease_->stop_token(), hook{self.get(), cause::stop});
+    self->on_abandon_.emplace(std::move(abandoned), hook{self.get(), cause::cancellation});
+    // The first hook may have to wait behind a slow stop callback on the holder's thread. The
+    // manager's destructor does not wait for that thread, but must wait for this result.
+    self->on_shutdown_.emplace(self->lease_->rt()->shutdown_token(),
+                               hook{self.get(), cause::shutdown});
   }
 
  private:
+  enum class cause : std::uint8_t { stop, cancellation, shutdown };
   struct hook {
     stop_waiter* waiter;
-    bool is_cancellation;
-    void operator()() const noexcept { waiter->end(is_cancellation); }
+    cause of_end;
+    void operator()() const noexcept { waiter->end(of_end); }
   };
 
   // The loop delivers, since a thread that blocks for the result may be running it.
-  void end(bool is_cancellation) noexcept {
-    if (has_ended_.exchange(true)) return;
+  void end(cause c) noexcept {
+    if (has_ended_.exchange(true)) {
+      // Another thread is in the lines below, which block on nothing.
+      while (c == cause::shutdown && !is_posted_) std::this_thread::yield();
+      return;
+    }
+    const bool is_cancellation = c == cause::cancellation;
     const auto deliver = [self = std::move(self_),
                           why = is_cancellation ? failure(errc::cancelled)
                                                 : lease_->why().value_or(errc::not_held)] {
       self->lease_->rt()->deliver(self->recipient_, why);
     };
     if (!lease_->rt()->post(recipient<void>{}, deliver)) deliver();
+    is_posted_ = true;
   }
 
   const std::shared_ptr<lease_state> lease_;
   const recipient<void> recipient_;
   std::shared_ptr<stop_waiter> self_;
   std::atomic<bool> has_ended_ = false;
-  std::optional<std::stop_callback<hook>> on_stop_, on_abandon_;
+  std::atomic<bool> is_posted_ = false;  // the loop or the executor has the result
+  std::optional<std::stop_callback<hook>> on_stop_, on_abandon_, on_shutdown_;
 };
 
 }  // namespace

@@ -153,10 +153,12 @@ class runtime : public std::enable_shared_from_this<runtime> {
   // Starts to close. The recipient is told when everything has ended.
   virtual void close(recipient<void> w) = 0;
 
-  // On the loop thread only: count the leases that close() ended and whose release no quorum has
+  // On the loop thread only: counts the leases that close() ended and whose release no quorum has
   // confirmed yet.
-  void expect_release() noexcept { ++unconfirmed_; }
-  void release_confirmed() noexcept { --unconfirmed_; }
+  void count_awaited_releases(int change) noexcept { unconfirmed_ += change; }
+
+  // stop() requests this once all leases have ended, and before it waits for the last callbacks.
+  [[nodiscard]] std::stop_token shutdown_token() const noexcept { return shutdown_.get_token(); }
 
   // Closes, and ends the threads. Waits at most one node time-out for the releases, and for user
   // code that is running, unless that runs on this thread. On the user's loop it only begins to
@@ -168,6 +170,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
 
   [[nodiscard]] int calls() const noexcept { return calls_; }  // in progress
   [[nodiscard]] result<void> outcome_of_close() const;
+  void announce_shutdown() noexcept { shutdown_.request_stop(); }
   // Whether the user's executor still has a completion.
   [[nodiscard]] bool has_handed_over() const noexcept { return handed_over_.use_count() > 1; }
 
@@ -183,7 +186,8 @@ class runtime : public std::enable_shared_from_this<runtime> {
       options_.platform ? static_cast<platform::virtual_loop*>(event_loop_.get()) : nullptr;
   lock_inventory inventory_;
   client::driver driver_;
-  std::size_t unconfirmed_ = 0;  // only on the loop thread
+  std::ptrdiff_t unconfirmed_ = 0;  // only on the loop thread
+  std::stop_source shutdown_;
   std::atomic<int> calls_ = 0;
   // Its use count shows how many completions the user's executor still has.
   const std::shared_ptr<const void> handed_over_ = std::make_shared<char>();

@@ -42,6 +42,11 @@ class reporter {
   }
   void wake_up() noexcept { thread_.wake_up(); }
 
+  [[nodiscard]] bool is_this_thread() const noexcept { return thread_.is_this_thread(); }
+
+  // Calls `f` on the reporter's thread, once the queued events are delivered.
+  void after_events(std::function<void()> f) { thread_.post(std::move(f)); }
+
   // Delivers the queued events and ends the thread. Waits for that, unless called on it.
   void stop() noexcept { thread_.stop(); }
 
@@ -83,6 +88,7 @@ class uv_runtime final : public runtime {
   void run() noexcept;
   void wake_up() noexcept;
   void run_while_idle() noexcept;
+  void on_closed() noexcept;
   void on_gone() noexcept;
   void stop_on_users_loop() noexcept;
   void stop_threads() noexcept;
@@ -90,11 +96,12 @@ class uv_runtime final : public runtime {
 
   const platform::uv::code_pin pin_;
   platform::uv::loop& loop_ = static_cast<platform::uv::loop&>(driver().loop().event_loop());
-  std::optional<worker> executor_;        // none if the user provides an executor or a loop
-  std::optional<worker> signals_;         // none if stop callbacks run on the user's loop
-  std::optional<reporter> reporter_;      // none if nobody wants events
-  std::vector<recipient<void>> closers_;  // only on the loop thread
-  std::vector<platform::job> late_;       // only on the loop thread: jobs for on_gone()
+  std::optional<worker> executor_;              // none if the user provides an executor or a loop
+  std::optional<worker> signals_;               // none if stop callbacks run on the user's loop
+  std::optional<reporter> reporter_;            // none if nobody wants events
+  std::vector<recipient<void>> closers_;        // only on the loop thread
+  std::vector<recipient<void>> event_closers_;  // likewise: calls for which on_event may block
+  std::vector<platform::job> late_;             // only on the loop thread: jobs for on_gone()
   bool gone_ = false;              // only on the loop thread: nothing is left on the user's loop
   std::shared_ptr<runtime> self_;  // keeps it alive until on_gone()
   bool has_left_loop_ = false;     // only on the loop thread: on_gone() has returned
@@ -122,7 +129,7 @@ void uv_runtime::start() {
     return;
   }
   self_ = shared_from_this();
-  loop_.when_gone([this] { on_gone(); });
+  loop_.when_gone([this] { on_closed(); });
   driver().start();
 }
 
@@ -168,6 +175,15 @@ void uv_runtime::run() noexcept {
   wake_up();
 }
 
+// The client has left the user's loop, and only events may remain. The loop goes on meanwhile,
+// since on_event may be waiting for something that needs it.
+void uv_runtime::on_closed() noexcept {
+  if (!reporter_) return on_gone();
+  for (const recipient<void>& w : std::exchange(event_closers_, {})) deliver(w, outcome_of_close());
+  for (platform::job& what : std::exchange(late_, {})) what.run();
+  reporter_->after_events(loop_.expect_call([this] { on_gone(); }));
+}
+
 // Runs in its own iteration of the user's loop, so it may call completions directly.
 void uv_runtime::on_gone() noexcept {
   const std::shared_ptr<runtime> self = std::move(self_);
@@ -204,8 +220,11 @@ void uv_runtime::post_on_loop(platform::job what) {
 }
 
 void uv_runtime::close(recipient<void> w) {
-  const bool taken = driver().loop().post([this, w] {
-    closers_.push_back(w);
+  // On the user's loop, close() ends after the last event. An event cannot wait for that.
+  const bool may_block_events = options().loop != nullptr && reporter_ &&
+                                reporter_->is_this_thread() && w.how != delivery::executor;
+  const bool taken = driver().loop().post([this, w, may_block_events] {
+    (may_block_events ? event_closers_ : closers_).push_back(w);
     driver().close();
   });
   if (taken) return;
@@ -239,8 +258,10 @@ void uv_runtime::stop_on_users_loop() noexcept {
 void uv_runtime::stop_threads() noexcept {
   driver().loop().post([this] { driver().close(); });
   thread_.join();
-  if (executor_) executor_->stop();
+  // Stop signals end calls of stopped_async(), so the executor stops after them.
   signals_->stop();
+  announce_shutdown();
+  if (executor_) executor_->stop();
   if (reporter_) reporter_->stop();
 }
 

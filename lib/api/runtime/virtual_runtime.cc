@@ -100,6 +100,7 @@ class virtual_runtime final : public runtime {
   void stop() noexcept override {
     driver().loop().post([this] { driver().close(); });
     help([this] { return is_gone_.load(); });
+    announce_shutdown();
     // User code starts in order, so only what waits for the calling callback is left after this.
     loop_.defer(platform::job([this] { is_stopped_ = true; }));
     help([this] { return is_stopped_.load(); });

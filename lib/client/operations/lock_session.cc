@@ -268,7 +268,21 @@ void lock_session::set_config(const core::lock_config& config, core::time_point 
   step({input_kind::set_config}, now, [&](core::outbox&) { op_.set_config(*config_, now); });
 }
 
+// However a lease ends, its keys go through release(), release_after() or stop_signalled(). Each
+// asks the observer whether the lease has stopped, so no order of the threads can release a key
+// under running work (N5, R4). The exceptions are for a stop signal that the user's callbacks hold
+// up: release_unsignalled(), and the kernel's timer for a lost lease.
 void lock_session::release(core::time_point now) noexcept {
+  core::check(notifier_.observer().has_stopped());
+  send_release(now);
+}
+
+void lock_session::release_unsignalled(core::time_point now) noexcept {
+  notice_detached(now);
+  if (is_held() || is_lost()) send_release(now);
+}
+
+void lock_session::send_release(core::time_point now) noexcept {
   coordinator_.before_release(wait_context());
   step({input_kind::release}, now, [&](core::outbox& out) { op_.release(now, out); });
   // Record the other waiters now, since the next local waiter starts before this release is
@@ -277,16 +291,18 @@ void lock_session::release(core::time_point now) noexcept {
 }
 
 void lock_session::release_after(core::milliseconds ttl, core::time_point now) noexcept {
+  core::check(notifier_.observer().has_stopped());
   step({input_kind::release_after, static_cast<std::uint64_t>(ttl.count())}, now,
        [&](core::outbox& out) { op_.release_after(ttl, now, out); });
 }
 
 void lock_session::stop_signalled(core::time_point now) noexcept {
   notice_detached(now);
-  if (!is_held() && !is_lost()) return;
-  if (notifier_.is_closing() || (is_lost() && notifier_.observer().is_abandoned())) {
-    release(now);
-  } else if (is_lost()) {
+  const lock_observer& observer = notifier_.observer();
+  const bool is_closing = notifier_.is_closing();
+  if (is_lost() ? is_closing || observer.is_abandoned() : is_held() && is_closing) {
+    if (observer.has_stopped()) send_release(now);
+  } else if (is_lost() && !op_.lock().lease().is_signalled() && observer.has_stopped()) {
     step({input_kind::stop_signalled}, now,
          [&](core::outbox& out) { op_.stop_signalled(now, out); });
   }
@@ -321,13 +337,8 @@ void lock_session::close(core::time_point now) noexcept {
   if (notifier_.is_closing()) return;
   notice_detached(now);
   notifier_.on_closing();
-  if (is_held()) {
-    if (notifier_.observer().on_closing()) release(now);
-  } else if (is_lost()) {
-    if (op_.lock().lease().is_signalled()) release(now);
-  } else {
-    cancel(now);
-  }
+  if (!is_held() && !is_lost()) return cancel(now);
+  if (is_lost() || notifier_.observer().on_closing()) stop_signalled(now);
 }
 
 void lock_session::forget_releases() noexcept {

@@ -29,8 +29,7 @@ namespace redlock::client {
 // lease_notifier: turns the events of one operation into calls to its lock_observer.
 class lease_notifier {
  public:
-  // The result of notify(): the input that the session must give the operation next. It depends on
-  // what the observer's callback has returned.
+  // The result of notify(): the function of the session that must be called next.
   enum class follow_up : std::uint8_t { none, holder_saw_expiry, stop_signalled };
 
   explicit lease_notifier(std::shared_ptr<lock_observer> to) noexcept : observer_(std::move(to)) {}
@@ -63,8 +62,8 @@ class lease_notifier {
         observer_->on_expiring();
         break;
       case core::event::lost:
-        if (observer_->on_lost(explain(errc::lost))) return follow_up::stop_signalled;
-        break;
+        observer_->on_lost(explain(errc::lost));
+        return follow_up::stop_signalled;
       case core::event::released:
       case core::event::unconfirmed:
         observer_->on_released(e == core::event::released, [&] { return explain(op.error()); });
@@ -184,6 +183,8 @@ class lock_session final : public session, public sender, public core::local_que
   // Ends a wait with errc::shut_down. For a held lease, it calls the observer's on_closing(). A
   // lost lease is released as soon as its stop signal has fired.
   void close(core::time_point now) noexcept;
+  // Releases the lease although its stop signal has not fired. REQUIRES: close() was called.
+  void release_unsignalled(core::time_point now) noexcept;
 
   [[nodiscard]] const std::string& key() const noexcept { return *key_state_.key; }
   [[nodiscard]] core::lane_id lane() const noexcept { return key_state_.lane; }
@@ -246,6 +247,7 @@ class lock_session final : public session, public sender, public core::local_que
   void notify(core::event e, core::time_point now) noexcept;
   void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
   void watch_nodes() noexcept;
+  void send_release(core::time_point now) noexcept;
   void trace(const operation_input& input) const noexcept;
   void on_deadline(core::time_point now) noexcept;
   void on_round_timeout(core::time_point now) noexcept;

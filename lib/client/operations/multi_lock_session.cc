@@ -90,19 +90,20 @@ class multi_lock_session::member_observer final : public lock_observer {
     }
   }
 
-  bool on_lost(failure why) noexcept override {
-    if (!is_current()) return true;
+  void on_lost(failure why) noexcept override {
+    if (!is_current()) return;
     if (!is_complete()) {
       set_->drop_member(i_);
       set_->plan_.on_lost(i_, set_->loop_.now());
       set_->follow_plan();
-      return true;
-    }
-    if (!std::exchange(set_->is_lost_, true)) {
-      set_->is_signalled_ = set_->observer_->on_lost(set_->named(i_, why));
+    } else if (!std::exchange(set_->is_lost_, true)) {
+      set_->observer_->on_lost(set_->named(i_, why));
       set_->act_later();
     }
-    return set_->is_signalled_;
+  }
+
+  bool has_stopped() const noexcept override {
+    return !is_current() || !is_complete() || set_->observer_->has_stopped();
   }
 
   bool is_abandoned() const noexcept override { return !is_current(); }
@@ -120,10 +121,7 @@ class multi_lock_session::member_observer final : public lock_observer {
       set_->fail(errc::shut_down);
       return true;
     }
-    if (!set_->is_lost_ && !std::exchange(set_->is_closing_, true)) {
-      set_->is_signalled_ = set_->observer_->on_closing();
-    }
-    return set_->is_signalled_;
+    return set_->is_lost_ || set_->observer_->on_closing();
   }
 
   void on_destroyed() noexcept override {
@@ -177,7 +175,7 @@ void multi_lock_session::wind_down(core::time_point now) noexcept {
   for (const member& m : members_) {
     if (m.its_session != nullptr && m.its_session->is_held()) m.its_session->lose(now);
   }
-  if (!is_signalled_) return;
+  if (!observer_->has_stopped()) return;
   if (now >= valid_until()) return release(now);
   loop_.timers().set(*this, valid_until());
 }
@@ -298,7 +296,6 @@ void multi_lock_session::renew(core::time_point now) noexcept {
 }
 
 void multi_lock_session::release(core::time_point now) noexcept {
-  is_signalled_ = true;
   for (const member& m : members_) {
     lock_session* const part = m.its_session;
     if (part != nullptr && (part->is_held() || part->is_lost())) part->release(now);
@@ -306,7 +303,6 @@ void multi_lock_session::release(core::time_point now) noexcept {
 }
 
 void multi_lock_session::stop_signalled(core::time_point now) noexcept {
-  is_signalled_ = true;
   for (const member& m : members_) {
     if (m.its_session != nullptr) m.its_session->stop_signalled(now);
   }

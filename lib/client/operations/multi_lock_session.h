@@ -99,9 +99,6 @@ class multi_lock_session final : public session,
   bool has_reported_ = false;  // True once the observer knows whether the set was acquired.
   bool is_expiring_ = false;
   bool is_lost_ = false;
-  bool is_closing_ = false;
-  // True once the stop signal has fired after a loss or shutdown, or if nobody listens for it.
-  bool is_signalled_ = false;
   bool will_act_ = false;  // True while act() is running or posted.
 };
 

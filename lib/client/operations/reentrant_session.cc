@@ -225,18 +225,18 @@ void shared_acquire::on_expiring() noexcept {
   for (const auto& member : members_) member->observer_->on_expiring();
 }
 
-bool shared_acquire::on_lost(failure why) noexcept {
+void shared_acquire::on_lost(failure why) noexcept {
   for (const auto& member : members_) {
     lock_.lost_.push_back(member->observer_);
-    member->is_signalled_ = member->observer_->on_lost(why);
+    member->observer_->on_lost(why);
   }
   update_capacity();
-  return is_signalled();
 }
 
 bool shared_acquire::on_closing() noexcept {
-  for (const auto& member : members_) member->is_signalled_ = member->observer_->on_closing();
-  return is_signalled();
+  bool may_release = true;
+  for (const auto& member : members_) may_release = member->observer_->on_closing() && may_release;
+  return may_release;
 }
 
 void shared_acquire::on_destroyed() noexcept {
@@ -274,14 +274,12 @@ void reentrant_session::release(core::time_point now) noexcept {
     observer_->on_destroyed();
     // After a loss or shutdown, the session waits until every member's stop signal has fired. The
     // member that has just left may have been the last one without a signal.
-    if (from.is_signalled()) from.session_->stop_signalled(now);
+    from.session_->stop_signalled(now);
   }
 }
 
 void reentrant_session::stop_signalled(core::time_point now) noexcept {
-  is_signalled_ = true;
-  if (acquire_->session_ != nullptr && acquire_->is_signalled())
-    acquire_->session_->stop_signalled(now);
+  if (acquire_->session_ != nullptr) acquire_->session_->stop_signalled(now);
 }
 
 failure reentrant_session::why_waiting() const { return acquire_->session_->why_waiting(); }

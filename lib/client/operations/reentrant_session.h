@@ -60,7 +60,6 @@ class reentrant_session final : public session {
   // This session's position in acquire_->members_.
   std::list<std::unique_ptr<reentrant_session>>::iterator position_;
   std::shared_ptr<lock_observer> observer_;
-  bool is_signalled_ = false;  // True once its stop signal has fired, after a loss or a shutdown.
 };
 
 // shared_acquire: one lock_session, together with the reentrant_sessions that use it (its members).
@@ -122,11 +121,6 @@ class shared_acquire final : public lock_observer,
   void notify_granted(reentrant_session& member) const noexcept;
   void refuse(reentrant_session& member, failure why) noexcept;
 
-  // True if the stop signal has fired for all members.
-  [[nodiscard]] bool is_signalled() const noexcept {
-    return std::ranges::all_of(members_, [](const auto& member) { return member->is_signalled_; });
-  }
-
   // Posts a job that cancels or releases the lock_session. Call this when no member needs the lock
   // any more.
   void end_later();
@@ -153,7 +147,13 @@ class shared_acquire final : public lock_observer,
   void on_nodes_held(std::size_t count) noexcept override;
   void on_expiring() noexcept override;
 
-  bool on_lost(failure why) noexcept override;
+  // The stop signals fire in the order of the members, so the search starts with the last one.
+  bool has_stopped() const noexcept override {
+    return std::all_of(members_.rbegin(), members_.rend(),
+                       [](const auto& member) { return member->observer_->has_stopped(); });
+  }
+
+  void on_lost(failure why) noexcept override;
   bool on_closing() noexcept override;
   bool is_abandoned() const noexcept override { return members_.empty(); }
 

@@ -49,6 +49,10 @@ class lock_observer {
   // written, since it would keep the lock for a holder that has stopped (N1, R5).
   [[nodiscard]] virtual bool is_held() const noexcept = 0;
 
+  // True once the lease has ended and its stop has been requested, or if the user never got the
+  // lease. No key is released before that (N5, R4). It never becomes false again.
+  [[nodiscard]] virtual bool has_stopped() const noexcept { return true; }
+
   // True if the user has detached the lease, so that its keys must not be released (R5).
   [[nodiscard]] virtual bool is_detached() const noexcept { return false; }
 
@@ -64,17 +68,17 @@ class lock_observer {
   // The observer must fire the stop signal. The lease is still held.
   virtual void on_expiring() noexcept = 0;
 
-  // The lease has ended. Returns true if nobody listens for the stop signal. Otherwise the observer
-  // must fire the signal, and then call session::stop_signalled().
-  [[nodiscard]] virtual bool on_lost(failure why) noexcept = 0;
+  // The observer must end the lease. Unless it has_stopped() then, it must see to the stop signal,
+  // and afterwards call session::stop_signalled() or release the lease.
+  virtual void on_lost(failure why) noexcept = 0;
 
   // A requested release has ended. `confirmed` is true if a quorum has confirmed it. Calling
   // `votes` builds a failure that lists each node's answer.
   virtual void on_released(bool confirmed, const std::function<failure()>& votes) noexcept = 0;
 
-  // The manager is closing while the lease is held. The observer must fire the stop signal, and
-  // then call session::stop_signalled(). If nobody listens for the signal, the observer returns
-  // true instead.
+  // The manager is closing while the lease is held. The observer must act as for on_lost(). Returns
+  // false if the holder's own release is on its way, which may be a release_after(). A set calls
+  // this once for each resource.
   [[nodiscard]] virtual bool on_closing() noexcept = 0;
 
   // True if no work relies on a lost lease any more, so that it need not keep its keys (R5). That
@@ -91,10 +95,11 @@ class session {
   virtual void cancel(core::time_point now) noexcept = 0;
   // REQUIRES: is_held().
   virtual void renew(core::time_point now) noexcept = 0;
-  // Also deletes the keys that a lost lease has kept. REQUIRES: is_held() or is_lost().
+  // Also deletes the keys that a lost lease has kept. REQUIRES: is_held() or is_lost(), and the
+  // observer has_stopped().
   virtual void release(core::time_point now) noexcept = 0;
-  // The stop signal has fired, after on_lost() or on_closing(). A closing manager releases the
-  // lease now. Otherwise a lost lease keeps its keys until its validity has ended (R5).
+  // Does nothing unless the observer has_stopped(). A closing manager then releases the lease.
+  // Otherwise a lost lease keeps its keys until its validity has ended (R5).
   virtual void stop_signalled(core::time_point now) noexcept = 0;
   // Ends the session without a release if its observer is_detached().
   virtual void notice_detached(core::time_point now) noexcept = 0;
@@ -105,7 +110,7 @@ class session {
     core::check(false);
   }
   // Ends the lease, but extends its keys to `ttl` instead of deleting them. Only plain and fenced
-  // locks on one resource support this. REQUIRES: is_held().
+  // locks on one resource support this. REQUIRES: is_held(), and the observer has_stopped().
   virtual void release_after(core::milliseconds /*ttl*/, core::time_point /*now*/) noexcept {
     core::check(false);
   }

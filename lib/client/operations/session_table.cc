@@ -137,7 +137,7 @@ void session_table::close(core::time_point now) noexcept {
 }
 
 void session_table::release_unsignalled(core::time_point now) noexcept {
-  sessions_.for_each([now](lock_session& s) { s.stop_signalled(now); });
+  sessions_.for_each([now](lock_session& s) { s.release_unsignalled(now); });
 }
 
 bool session_table::can_close() const noexcept {

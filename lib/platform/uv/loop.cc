@@ -154,14 +154,27 @@ void loop::close() noexcept {
   } else {
     // This handle's callback stands for all our handles. libuv runs the close callbacks of one
     // iteration together, and that of the first closed handle last.
-    uv_close(reinterpret_cast<uv_handle_t*>(wake_.release()), [](uv_handle_t* handle) {
-      auto* self = static_cast<loop*>(handle->data);
-      delete reinterpret_cast<uv_async_t*>(handle);
-      if (self->when_gone_) std::exchange(self->when_gone_, {})();
-    });
+    close_last_handle(wake_.release());
   }
   alarm_.reset();
   iteration_end_.reset();
+}
+
+void loop::close_last_handle(uv_async_s* last) noexcept {
+  uv_close(reinterpret_cast<uv_handle_t*>(last), [](uv_handle_t* handle) {
+    auto* self = static_cast<loop*>(handle->data);
+    delete reinterpret_cast<uv_async_t*>(handle);
+    if (self->when_gone_) std::exchange(self->when_gone_, {})();
+  });
+}
+
+std::function<void()> loop::expect_call(std::function<void()> f) {
+  when_gone_ = std::move(f);
+  auto* const async = new uv_async_t;
+  async->data = this;
+  // This cannot fail, since all async handles of a loop share the descriptor of its first one.
+  util::check(uv_async_init(uv_, async, &close_last_handle) == 0);
+  return [async] { uv_async_send(async); };
 }
 
 }  // namespace redlock::platform::uv

@@ -77,6 +77,10 @@ class loop final : public event_loop {
   void resolve(route_request request, std::function<void(route)> then) override;
   [[nodiscard]] std::unique_ptr<stream> make_stream(stream::handler& handler) override;
 
+  // Keeps the user's loop alive until the returned function is called, once, from any thread. The
+  // loop then calls f as it calls that of when_gone(). REQUIRES: called by the f of when_gone().
+  [[nodiscard]] std::function<void()> expect_call(std::function<void()> f);
+
   // These two are for the loop's streams.
   void begin_event(time_point now) noexcept;  // call it first in every event
   [[nodiscard]] uv_loop_s* uv() noexcept { return uv_; }
@@ -94,6 +98,7 @@ class loop final : public event_loop {
   };
 
   void on_iteration_end() noexcept;
+  static void close_last_handle(uv_async_s* last) noexcept;  // and then calls when_gone_
 
   loop_handler* handler_ = nullptr;
   std::unique_ptr<uv_loop_s, loop_deleter> own_;  // Null if the loop is the user's.
