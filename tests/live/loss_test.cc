@@ -118,13 +118,34 @@ TEST_P(without_a_majority_that, answers_the_signal_comes_when_validity_ends) {
     return signal.count() > 0;
   }));
   EXPECT_GE(signal.at(), last_end);
-  EXPECT_LE(signal.at(), last_end + at_once);  // testing/lease_timing_test.cc has the exact time
+  EXPECT_LE(signal.at(), last_end + at_once);  // the next test has a tight bound
   expect_lost(held, signal);
   EXPECT_TRUE(nodes.reach_count(key_of("r"), 0));
   EXPECT_EQ(signal.count(), 1);
 }
 
 INSTANTIATE_TEST_SUITE_P(is_killed_or_stopped, without_a_majority_that, testing::Bool());
+
+// A busy machine can delay any one signal, but a timer that is set too late delays them all.
+TEST(the_real_timer, signals_the_stop_within_20_ms_in_one_of_several_rounds) {
+  masters nodes(1);
+  connected_manager locks(nodes.options());
+  for (const nanoseconds margin : {0ms, 150ms}) {
+    nanoseconds least_delay = nanoseconds::max();
+    for (int round = 0; round < 20 && least_delay > 20ms; ++round) {
+      lock_options o = expiring(400ms);
+      o.stop_margin = margin;
+      const lease held = must(locks.acquire("r", o));
+      const signal_log signal(held);
+      const clock::time_point due = held.expires_at() - margin;
+      if (clock::now() >= due) continue;
+      ASSERT_TRUE(eventually([&] { return signal.count() > 0; }));
+      EXPECT_GE(signal.at(), due);
+      least_delay = std::min(least_delay, signal.at() - due);
+    }
+    EXPECT_LE(least_delay, 20ms) << "with a stop margin of " << margin / 1ms << " ms";
+  }
+}
 
 TEST(a_client_cut_off_from_all_nodes, has_lost_its_lease_before_another_is_granted) {
   masters nodes(3);
