@@ -306,4 +306,18 @@ it_keeps_the_interface_of_f56e2e4() {
   expect_line "$scratch/exits.out" '"severity":"weak","finding":"long_ttl"'
 }
 
+# The ACLs that e9b1094 documents are those of f56e2e4, with optional additions.
+it_keeps_the_interface_of_e9b1094() {
+  expect_flags run label
+  expect_flags acquire label
+  expect_flags nodes after-restart
+  gives 0 run --wait 30s --label 'job 7' job -- printenv REDLOCK_TOKEN
+  expect_line "$scratch/exits.out" '@job 7$'
+  gives 0 acquire --wait 30s --ttl 1m --label 'job 8' labelled
+  gives 0 status --json labelled
+  expect_line "$scratch/exits.out" '"holder":"[^"]*job 8"'
+  gives 64 nodes --after-restart
+  gives 0 nodes --require all --wait 30s --after-restart
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
