@@ -111,5 +111,34 @@ TEST(a_last_extension, is_not_overtaken_by_the_destructor_on_the_users_loop) {
   EXPECT_GT(nodes.pttl(0, key_of("r")), 60s);
 }
 
+// The loop runs a few generations of jobs before it writes. At one depth, the lease thus ends after
+// the renewal has begun and before its write, and the loop learns of the release only afterwards.
+TEST(a_renewal_that_a_release_overtakes, does_not_blame_the_nodes) {
+  masters nodes(1);
+  user_loop loop;
+  options o = nodes.options();
+  o.loop = loop.get();
+  lock_manager locks(std::move(o));
+  const auto later = [&](std::function<void()> f) {
+    locks.acquire_async("").then([f](const result<lease>& /*invalid*/) { f(); });
+  };
+  for (int depth = 0; depth < 6; ++depth) {
+    lease held = must(loop.end_of(locks.acquire_async("r", {.ttl = 60s, .wait = patience})));
+    std::optional<pending<void>> renewed;
+    std::optional<pending<void>> released;
+    std::function<void()> race = [&] {
+      renewed.emplace(held.renew_async());
+      later([&] { released.emplace(held.release_async()); });
+    };
+    for (int i = 0; i < depth; ++i) race = [&, next = race] { later(next); };
+    race();
+    ASSERT_TRUE(loop.run_until([&] { return released && released->ended() && renewed->ended(); }));
+    const result<void> r = renewed->take();
+    EXPECT_TRUE(r || failed_with(errc::not_held, r)) << r.error().message();
+  }
+  EXPECT_EQ(locks.metrics().failed_renewals, 0U);
+  EXPECT_TRUE(succeeded(loop.end_of(locks.close())));
+}
+
 }  // namespace
 }  // namespace redlock::live

@@ -381,6 +381,8 @@ bool lease_state::on_renewed(core::time_point valid_until, renewed how) noexcept
 }
 
 void lease_state::on_renew_failed(failure why) noexcept {
+  // The renewal of a lease that has ended is not written, which is no fault of the nodes.
+  if (validity_.has_ended()) return end_renewals(errc::not_held);
   record_.not_renewed(why, valid_until());
   renewal_failure_ = std::make_unique<failure>(why);
   end_round(std::move(why));
