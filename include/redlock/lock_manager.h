@@ -98,8 +98,8 @@ class REDLOCK_API lock_manager {
   /// wait for that one. Leases may outlive the manager, but are no longer held.
   ///
   /// With options::loop, the destructor waits for nothing. Keep running the loop until the
-  /// manager's work has left it, which takes at most one node timeout. With options::executor,
-  /// completions may run after the destructor.
+  /// manager's work has left it, which takes at most one node timeout and the remaining events.
+  /// With options::executor, completions may run after the destructor.
   ~lock_manager();
 
   /// Acquires the exclusive lock on `resource`, a name of 1 to 4,096 arbitrary bytes.
@@ -282,7 +282,8 @@ class REDLOCK_API lock_manager {
   ///
   /// With options::loop, the operation ends when the manager has nothing left on that loop,
   /// although stop callbacks may still be running. Later operations that would have called back on
-  /// the loop do so on a separate thread.
+  /// the loop do so on a separate thread. If options::on_event starts the operation with get(),
+  /// future() or Asio, it ends before the remaining events, so that on_event may wait for it.
   ///
   /// Errors: `no_quorum` if a release was not confirmed.
   operation<void> close();

@@ -404,10 +404,10 @@ struct options {
 
   /// Receives an event for each change to a node, an acquire or a lease.
   ///
-  /// It runs on a separate thread, one event at a time. It may block, but must not throw. Only the
-  /// manager's destructor waits for it or, with `loop`, the manager's last iteration of that loop.
-  /// It is not called after that. While 10,000 events are queued, further ones are dropped and
-  /// counted in event::missed.
+  /// It runs on a separate thread, one event at a time. It may block, but must not throw. The
+  /// manager's destructor waits for it, and it is not called after that. With `loop`, the manager
+  /// instead stays on that loop until the last event, without blocking it. While 10,000 events are
+  /// queued, further ones are dropped and counted in event::missed.
   ///
   /// Default: none. lock_manager::metrics() does not depend on it.
   std::function<void(const event&)> on_event = {};
