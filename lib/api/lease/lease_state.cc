@@ -418,17 +418,17 @@ void lease_state::on_lost(failure why) noexcept {
 }
 
 bool lease_state::on_closing() noexcept {
-  set_awaited_by_close(true);
-  end_on_loop(errc::shut_down, lease_record::loss::ran_out);
+  // If the holder has ended the lease first, its release is no part of the result of close().
+  if (end_on_loop(errc::shut_down, lease_record::loss::ran_out)) set_awaited_by_close(true);
   return validity_.current() != state::released;
 }
 
-// If the lease has ended before, the thread that has ended it takes the other two steps.
-void lease_state::end_on_loop(failure why, lease_record::loss how) {
+// Returns false if the lease has ended before. The thread that has ended it takes the other steps.
+bool lease_state::end_on_loop(failure why, lease_record::loss how) {
   const auto source = stop_.end(state::lost, why);
   record_.ended(this->why(), how);
   end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
-  if (!source || !source->stop_possible() || source->stop_requested()) return;
+  if (!source || !source->stop_possible() || source->stop_requested()) return source.has_value();
   runtime_->signal([self = shared_from_this(), source = *source] {
     stop_signal::fire(source, [&self] {
       self->runtime_->driver().loop().post([self] {
@@ -436,6 +436,7 @@ void lease_state::end_on_loop(failure why, lease_record::loss how) {
       });
     });
   });
+  return true;
 }
 
 void lease_state::set_awaited_by_close(bool is_awaited) noexcept {
@@ -454,7 +455,6 @@ void lease_state::on_destroyed() noexcept {
   session_ = nullptr;
   stop_waiting();
   if (acquiring_.target != nullptr) on_gave_up(errc::shut_down);
-  if (is_detached()) set_awaited_by_close(false);
   end_renewals(is_detached() ? errc::not_held : errc::shut_down);
   deliver(releasing_, result<void>(errc::shut_down));
 }

@@ -117,7 +117,7 @@ class lease_state final : public client::lock_observer,
   void release_unobserved();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_on(std::stop_token stop);
   void stop_waiting() noexcept;
-  void end_on_loop(failure why, lease_record::loss how);
+  bool end_on_loop(failure why, lease_record::loss how);
   void set_awaited_by_close(bool is_awaited) noexcept;
   void start_renewal(core::milliseconds ttl);
   void end_round(const result<void>& how);
