@@ -1,11 +1,13 @@
 // What befalls a client.
 
+#include <cstdio>
+
 #include "faults.h"
 
 namespace redlock::fault {
 
 std::vector<fault_kind> client_faults(ground& where) {
-  return {
+  std::vector<fault_kind> all = {
       {"client stopped", target::client, 6, 3000,
        [&where](std::size_t i) {
          where.clients[i].stop();
@@ -24,6 +26,11 @@ std::vector<fault_kind> client_faults(ground& where) {
        },
        [&where](std::size_t i) { return !where.clients[i].written().must_fork; }},
   };
+  if (!can_fork) {
+    std::puts("Skipped: the fault \"client forked\", whose child ThreadSanitizer would abort.");
+    all.pop_back();
+  }
+  return all;
 }
 
 }  // namespace redlock::fault

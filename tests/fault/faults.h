@@ -45,6 +45,13 @@ struct fault_kind {
 [[nodiscard]] std::vector<fault_kind> path_faults(ground& where, random& chance);
 [[nodiscard]] std::vector<fault_kind> client_faults(ground& where);
 
+// ThreadSanitizer aborts a forked child whose new thread reuses the stack of one of its parent's.
+#ifdef __SANITIZE_THREAD__
+inline constexpr bool can_fork = false;
+#else
+inline constexpr bool can_fork = true;
+#endif
+
 }  // namespace redlock::fault
 
 #endif  // REDLOCK_FAULT_FAULTS_H

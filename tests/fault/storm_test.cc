@@ -57,7 +57,7 @@ void inject_each_listed_fault(topology kind) {
   storm over(plan, where, fault_set::listed);
   for (const listed_fault& one : listed_faults) {
     SCOPED_TRACE(one.name);
-    if (!one.is_on(kind)) {
+    if (!one.is_on(kind) || (one.name == "client forked" && !can_fork)) {
       EXPECT_FALSE(over.inject(one.name));
     } else if (one.event == listed_event::failover) {
       EXPECT_TRUE(changes_a_master(over, where, one.name));
@@ -66,7 +66,9 @@ void inject_each_listed_fault(topology kind) {
     }
   }
   EXPECT_FALSE(over.inject("scripts flushed"));
-  EXPECT_TRUE(eventually([&] { return where.clients[0].written().forks > 0; }, settling_limit));
+  if (can_fork) {
+    EXPECT_TRUE(eventually([&] { return where.clients[0].written().forks > 0; }, settling_limit));
+  }
   over.calm_down();
   EXPECT_TRUE(over.is_within_promise());
   EXPECT_EQ(over.violations(), 0U);
