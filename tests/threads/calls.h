@@ -52,7 +52,7 @@ template <class T>
   const auto state = std::make_shared<call_state>();
   auto callback = [&r, name, state](result<T> outcome) {
     if (++state->callbacks > 1) violated(std::string(name).append(" calls back twice"));
-    if (r.is_ending()) nap(2ms);
+    if (r.is_ending()) nap(10ms);
     if (state->precedes_destructor) r.expect_to_precede_the_destructor(name);
     if (one_in(4)) call_from_a_callback(r);
     state->promise.set_value(std::move(outcome));

@@ -51,10 +51,17 @@ class lease_user {
   void run() {
     if (!one_in(4)) watch_.listen();
     std::optional<std::stop_callback<std::function<void()>>> callback;
-    if (one_in(2)) callback.emplace(watch_.listen(), [this] { on_stop(); });
     std::future<result<void>> stopped;
-    if (one_in(3)) stopped = start(trial_, "stopped_async()", lease_.stopped_async());
-    {
+    // The newest stop callback runs first, so either of the two may have to wait for the other.
+    for (int turn = 0; turn < 2; ++turn) {
+      if (!callback && one_in(3)) callback.emplace(watch_.listen(), [this] { on_stop(); });
+      if (!stopped.valid() && one_in(4)) {
+        stopped = start(trial_, "stopped_async()", lease_.stopped_async());
+      }
+    }
+    if (moment_ == trial_.ends_at() && one_in(2)) {
+      outlast_the_manager();
+    } else {
       std::jthread second;
       if (one_in(2)) second = in_a_thread([this] { make_calls(); });
       one_in(4) ? sleep_until_about(moment_) : make_calls();
@@ -73,6 +80,14 @@ class lease_user {
   }
 
  private:
+  // The replies to a renewal may be on their way when the manager closes.
+  void outlast_the_manager() {
+    const open_call call("a lease that waits for the manager's end");
+    const bool renews = one_in(2);
+    while (!lease_.why()) renews ? renew() : nap(2ms);
+    nap(20ms);
+  }
+
   void on_stop() {
     if (++stop_callbacks_ > 1) violated("a stop callback runs twice");
     if (!lease_.why()) violated("why() is empty at the stop signal");
@@ -80,7 +95,7 @@ class lease_user {
       const open_call call("release() in a stop callback");
       count_end(lease_.release());
     } else if (one_in(2)) {
-      nap(4ms);
+      nap(trial_.is_ending() ? 20ms : 4ms);
     }
   }
 
