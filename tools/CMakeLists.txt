@@ -37,8 +37,10 @@ add_executable(redlock_tool
   redlock/diagnostics/replicas.cc
   redlock/diagnostics/running_clients.cc
   redlock/diagnostics/sharding.cc
+  redlock/diagnostics/shared_names.cc
   redlock/diagnostics/topology_poll.cc
   redlock/diagnostics/vote_map.cc
+  redlock/diagnostics/witness_memory.cc
   redlock/exit_code.cc
   redlock/main.cc
   redlock/output/error_text.cc

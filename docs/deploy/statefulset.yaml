@@ -4,7 +4,8 @@
 #   kubectl apply -f statefulset.yaml
 #
 # Clients in the same namespace mount the Secret, pass it as --password-file or
-# options::password_file, and list each pod. The name of the Service alone is not a node.
+# options::password_file, and list each pod. Never list the Service's own name: it leads each client
+# to another pod, so that two can hold one lock.
 #
 #   REDLOCK_NODES='redis://redlock-0.redlock:6379?durable=1,redis://redlock-1.redlock:6379?durable=1,redis://redlock-2.redlock:6379?durable=1'
 #

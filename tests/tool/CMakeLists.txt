@@ -19,7 +19,7 @@ redlock_test(message_queue_test SOURCES message_queue_test.cc ${tool}/output/mes
   LINK live_fixture LABEL unit)
 target_include_directories(message_queue_test PRIVATE ${tool})
 
-set(subjects change_gate doctor_servers durable once_per)
+set(subjects change_gate doctor_servers durable once_per witness_memory)
 if(REDLOCK_TLS)
   list(APPEND subjects deployment replicas tls)
 endif()
@@ -29,7 +29,8 @@ target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redloc
 add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)
 set_tests_properties(tool_harness PROPERTIES LABELS unit TIMEOUT 60)
 
-foreach(subject cluster completion doctor job list lost_lease nested nodes one_name run sentinel status sandbox token)
+foreach(subject cluster completion doctor job list lost_lease nested nodes one_name run sentinel
+    shared_name status sandbox token)
   add_test(NAME tool_${subject}
     COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.sh $<TARGET_FILE:redlock_tool>)
   set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600 SKIP_RETURN_CODE 77)

@@ -1,5 +1,6 @@
 // `nodes --require all` as the gate between two failovers, and what the tool says during one.
 
+#include "redlock/detail/deployment_format.h"
 #include "support/deployments.h"
 #include "tool/run_tool.h"
 
@@ -92,6 +93,31 @@ TEST(the_gate, waits_while_either_side_of_a_slot_migration_is_open) {
     EXPECT_TRUE(gate_waits_because(nodes.uri(), nodes[side].address() + " has an unfinished slot"));
     nodes[side]->require({"CLUSTER", "SETSLOT", "0", "STABLE"});
   }
+}
+
+// No node has an open migration here, so only the source's old view can hold the gate.
+TEST(the_gate, waits_until_the_source_of_a_migration_has_seen_its_result) {
+  cluster nodes({.shards = 5, .node_timeout = 10min, .is_proxied = true});
+  member& source = nodes[0];
+  const std::string uri = nodes.uri(3, {nodes[1].address()});
+  ASSERT_TRUE(gate(uri, "1m").is(0));
+  const std::string slot = std::to_string(detail::voting_slots(3).front().number);
+
+  std::set<loopback_host> others;
+  for (std::size_t other = 1; other < nodes.size(); ++other) {
+    nodes[other].block({source.host()});
+    others.insert(nodes[other].host());
+  }
+  source.block(others);
+  nodes[1]->require({"CLUSTER", "SETSLOT", slot, "IMPORTING", cluster_id(source)});
+  nodes[1]->require({"CLUSTER", "SETSLOT", slot, "NODE", cluster_id(nodes[1])});
+  EXPECT_TRUE(gate_waits_because(uri, source.address() + " does not show the latest"));
+
+  for (member& one : nodes) {
+    one.block({});
+    one.bus_path().cut();  // A new connection begins with a message.
+  }
+  EXPECT_TRUE(gate(uri, "1m").is(0));
 }
 
 TEST(a_replica_that_cannot_sync, is_named_before_it_holds_up_a_failover) {

@@ -50,3 +50,11 @@ check_doctor_is_silent() {
 }
 
 has_only_markers() { ! ask "$1" KEYS '*' | grep -qv 'owner$'; }
+
+# Runs $tool in a mount namespace in which $scratch/hosts is the only source of names.
+with_name() {
+  echo 'hosts: files' >"$scratch/nsswitch.conf"
+  # shellcheck disable=SC2016  # the inner shell expands these
+  unshare -rm sh -c 'mount --bind "$0/hosts" /etc/hosts &&
+    mount --bind "$0/nsswitch.conf" /etc/nsswitch.conf && exec "$@"' "$scratch" "$tool" "$@"
+}

@@ -95,5 +95,17 @@ TEST(a_deployment_diagnosis, suggests_no_move_between_two_masters) {
   }
 }
 
+TEST(a_late_pong, is_heeded_before_redis_7_2_8_and_valkey_8) {
+  for (const char* old : {"6.2.14", "7.0.15", "7.2.0", "7.2.7"}) {
+    EXPECT_TRUE(heeds_late_pong({{"redis_version", old}})) << old;
+  }
+  for (const char* fixed : {"7.2.8", "7.2.11", "7.4.0", "8.0.2", "10.0.0"}) {
+    EXPECT_FALSE(heeds_late_pong({{"redis_version", fixed}})) << fixed;
+  }
+  EXPECT_TRUE(heeds_late_pong({{"redis_version", "7.2.4"}, {"valkey_version", "7.2.11"}}));
+  EXPECT_FALSE(heeds_late_pong({{"redis_version", "7.2.4"}, {"valkey_version", "8.0.0"}}));
+  EXPECT_FALSE(heeds_late_pong({}));
+}
+
 }  // namespace
 }  // namespace redlock::tool

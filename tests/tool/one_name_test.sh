@@ -8,18 +8,10 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=deployment_common.sh
 . "$here/deployment_common.sh"
 
-# Runs the tool in a mount namespace in which a file of ours is the only source of names.
-with_name() {
-  # shellcheck disable=SC2016  # the inner shell expands these
-  unshare -rm sh -c 'mount --bind "$0/hosts" /etc/hosts &&
-    mount --bind "$0/nsswitch.conf" /etc/nsswitch.conf && exec "$@"' "$scratch" "$tool" "$@"
-}
-
 it_asks_the_whole_group_behind_one_name() {
   local n tool=$redlock all=$REDLOCK_NODES
   local redlock=with_name
   printf '127.0.0.%s sentinels.test\n' 1 2 >"$scratch/hosts"
-  echo 'hosts: files' >"$scratch/nsswitch.conf"
   exits 0 with_name --version || skip "no mount namespace: $(cat "$scratch/exits.err")"
   for n in 3 4 5; do
     order "$n" SENTINEL SET locks1 down-after-milliseconds 60000

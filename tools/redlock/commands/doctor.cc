@@ -15,6 +15,8 @@
 #include "diagnostics/long_locks.h"
 #include "diagnostics/node_reports.h"
 #include "diagnostics/replicas.h"
+#include "diagnostics/shared_names.h"
+#include "diagnostics/witness_memory.h"
 #include "exit_code.h"
 #include "output/error_text.h"
 #include "output/json.h"
@@ -103,6 +105,7 @@ bool any_allows_failover(const vote_map& map, const std::vector<node_report>& ma
 
 examination examine_nodes(const options& o) {
   auto trial = std::async(std::launch::async, try_as_new_client, o);
+  auto shared_names = std::async(std::launch::async, find_shared_names, o);
   const std::vector<topology_poll> polls_by_entry = poll_entries(o, poll_scope::replicas);
   const vote_map map = map_votes(o.nodes, polls_by_entry);
   const std::vector<node_report> all = ask_nodes(o, map);
@@ -111,12 +114,15 @@ examination examine_nodes(const options& o) {
     throw failed_on({}, *client.refusal);
   client.nodes = map.align(client.nodes);
   delete_from_sharded_nodes(o, map, all, client.resource);
-  std::vector<finding> found;
+  std::vector<finding> found = shared_names.get();
   std::vector<finding> of_replicas;
   std::string remark;
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
     std::ranges::move(diagnose_deployment(o.nodes[entry], polls_by_entry[entry]),
                       std::back_inserter(found));
+    memory_diagnosis memory = diagnose_witness_memory(o, entry, polls_by_entry[entry]);
+    std::ranges::move(memory.findings, std::back_inserter(found));
+    remark += memory.notes;
     replica_diagnosis replicas = diagnose_replicas(o, entry, polls_by_entry[entry]);
     std::ranges::move(replicas.findings, std::back_inserter(of_replicas));
     const bool may_fail_over =
@@ -148,6 +154,7 @@ examination examine_change(const doctor_request& r) {
   const listed_nodes changed = to.get();
   std::vector<finding> found = diagnose_limits(from, changed, r.nodes.max_ttl);
   std::ranges::move(diagnose_change(from, changed, r.nodes.quorum), std::back_inserter(found));
+  std::ranges::move(find_shared_names(next), std::back_inserter(found));
   const std::optional<finding> long_locks = find_long_locks(r.nodes, r.change_to);
   if (long_locks) found.push_back(*long_locks);
   const bool is_unsafe = has_unsafe(found);

@@ -4,6 +4,8 @@
 #ifndef REDLOCK_TOOLS_DEPLOYMENT_DIAGNOSIS_H
 #define REDLOCK_TOOLS_DEPLOYMENT_DIAGNOSIS_H
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "diagnostics/diagnosis.h"
@@ -13,6 +15,10 @@ namespace redlock::tool {
 
 // Finds nothing for a standalone node.
 [[nodiscard]] std::vector<finding> diagnose_deployment(const endpoint& e, const topology_poll& s);
+
+// True if this INFO shows a cluster node that takes a promoted replica for a replica again when an
+// earlier PONG of it arrives late. False if it shows no version.
+[[nodiscard]] bool heeds_late_pong(std::map<std::string, std::string> info);
 
 }  // namespace redlock::tool
 

@@ -81,7 +81,8 @@ constexpr std::array network_errors{
                 "give a certificate that its CA has signed, with --tls-cert and --tls-key"},
     known_error{"certificate has expired", "renew the server's certificate"},
     known_error{"mismatch, expected",
-                "name the server as its certificate does, or give --tls-name"},
+                "give --tls-name, or name the server as its certificate does, if that name leads "
+                "to no other server"},
     known_error{"certificate is refused", "give the CA of its certificate with --tls-ca"},
     known_error{"does not speak it", "write redis, not rediss, or name the server's tls-port"}};
 

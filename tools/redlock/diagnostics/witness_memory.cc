@@ -1,0 +1,117 @@
+// A Sentinel goes back if it restarts from an outdated file. An old cluster node goes back if a
+// PONG that a replica sent before its promotion arrives after it.
+
+#include "diagnostics/witness_memory.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <stdexcept>
+
+#include "diagnostics/deployment_diagnosis.h"
+#include "diagnostics/each_node.h"
+#include "output/text.h"
+
+namespace redlock::tool {
+namespace {
+
+struct save_attempt {
+  bool has_failed = false;
+  std::string doubt = {};  // why the attempt shows nothing
+};
+
+// HELLO needs no permission, unlike INFO.
+save_attempt try_to_save(const options& o, std::size_t entry, const server_address& at) {
+  try {
+    detail::node_connection to(o, entry, detail::server_role::witness, at);
+    const std::vector<reply> said = to.ask({words{"SENTINEL", "FLUSHCONFIG"}, words{"HELLO", "2"}});
+    if (said[0].is == reply::type::error) {
+      if (said[0].text.find("Failed to save") != std::string::npos) return {.has_failed = true};
+      return {.doubt = said[0].text.starts_with("NOPERM")
+                           ? "to check that, the user needs +sentinel|flushconfig"
+                           : said[0].text};
+    }
+    if (version_in(pairs_of(said[1])["version"]) >= std::pair{7, 0}) return {};
+    return {.doubt = "before Redis 7.0, only the log shows a failed write"};
+  } catch (const std::runtime_error& why) {
+    return {.doubt = why.what()};
+  }
+}
+
+memory_diagnosis check_sentinels(const options& o, std::size_t entry, const topology_poll& s) {
+  std::vector<server_address> all;
+  for (const auto* const some : {&s.witnesses, &s.discovered}) {
+    for (const witness_report& w : *some) {
+      if (w.error.empty()) all.push_back(w.at);
+    }
+  }
+  std::vector<save_attempt> attempts(all.size());
+  in_parallel(all.size(), [&](std::size_t i) { attempts[i] = try_to_save(o, entry, all[i]); });
+
+  memory_diagnosis result;
+  std::map<std::string, std::vector<std::string>> by_doubt;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (!attempts[i].doubt.empty()) by_doubt[attempts[i].doubt].push_back(all[i].name());
+    if (!attempts[i].has_failed) continue;
+    result.findings.push_back(
+        {severity::unsafe, "sentinel_file", all[i].name(),
+         "cannot save its configuration file: after a restart, it can name a replaced master",
+         "free its disk, and let it write to the file's directory; in a container, mount that "
+         "directory and not the file alone"});
+  }
+  for (const auto& [doubt, names] : by_doubt) {
+    result.notes += printable(fmt::format(
+        "Note: each Sentinel must be able to save its configuration file. That is unknown for {}: "
+        "{}.",
+        fmt::join(names, ", "), doubt));
+    result.notes += '\n';
+  }
+  return result;
+}
+
+bool may_heed_late_pong(const options& o, std::size_t entry, const server_address& at,
+                        const std::string& name) {
+  try {
+    detail::node_connection to(o, entry, detail::server_role::witness, at, name);
+    return heeds_late_pong(fields_of(to.ask({words{"INFO", "server"}}).front()));
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+// A replica is a witness after the next failover.
+memory_diagnosis check_cluster(const options& o, std::size_t entry, const topology_poll& s) {
+  std::vector<server_address> all;
+  for (const witness_report& w : s.witnesses) {
+    if (w.error.empty()) all.push_back(w.at);
+  }
+  for (const detail::announcement& r : s.table.replicas) {
+    if (std::ranges::count(all, r.addresses.front()) == 0) all.push_back(r.addresses.front());
+  }
+  std::vector<std::string> old(all.size());
+  in_parallel(all.size(), [&](std::size_t i) {
+    const detail::announcement* const known = announcement_at(s, all[i]);
+    const std::string name = known != nullptr ? known->name.host : "";
+    if (may_heed_late_pong(o, entry, all[i], name)) old[i] = all[i].name();
+  });
+  std::erase(old, "");
+  if (old.empty()) return {};
+  const std::string note = fmt::format(
+      "Note: on the old servers of {}, a late message can undo a failover, and give a lock two "
+      "holders. Upgrade {} to Redis 7.2.8, Valkey 8.0, or later.",
+      o.nodes[entry].name(), fmt::join(old, ", "));
+  return {{}, printable(note) + '\n'};
+}
+
+}  // namespace
+
+memory_diagnosis diagnose_witness_memory(const options& o, std::size_t entry,
+                                         const topology_poll& s) {
+  if (o.nodes[entry].topology == topology::standalone) return {};
+  const bool is_cluster = o.nodes[entry].topology == topology::cluster;
+  return is_cluster ? check_cluster(o, entry, s) : check_sentinels(o, entry, s);
+}
+
+}  // namespace redlock::tool
