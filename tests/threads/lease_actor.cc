@@ -52,14 +52,13 @@ class lease_user {
     if (!one_in(4)) watch_.listen();
     std::optional<std::stop_callback<std::function<void()>>> callback;
     std::future<result<void>> stopped;
-    // The newest stop callback runs first, so either of the two may have to wait for the other.
-    for (int turn = 0; turn < 2; ++turn) {
-      if (!callback && one_in(3)) callback.emplace(watch_.listen(), [this] { on_stop(); });
-      if (!stopped.valid() && one_in(4)) {
-        stopped = start(trial_, "stopped_async()", lease_.stopped_async());
-      }
-    }
-    if (moment_ == trial_.ends_at() && one_in(2)) {
+    const bool outlasts = moment_ == trial_.ends_at() && one_in(2);
+    // The newest stop callback runs first, so stopped_async() may have to wait for the other one.
+    if (one_in(4)) callback.emplace(watch_.listen(), [this] { on_stop(); });
+    if (one_in(outlasts ? 1 : 3))
+      stopped = start(trial_, "stopped_async()", lease_.stopped_async());
+    if (!callback && one_in(2)) callback.emplace(watch_.listen(), [this] { on_stop(); });
+    if (outlasts) {
       outlast_the_manager();
     } else {
       std::jthread second;
@@ -85,7 +84,7 @@ class lease_user {
     const open_call call("a lease that waits for the manager's end");
     const bool renews = one_in(2);
     while (!lease_.why()) renews ? renew() : nap(2ms);
-    nap(20ms);
+    nap(50ms);
   }
 
   void on_stop() {
@@ -95,7 +94,7 @@ class lease_user {
       const open_call call("release() in a stop callback");
       count_end(lease_.release());
     } else if (one_in(2)) {
-      nap(trial_.is_ending() ? 20ms : 4ms);
+      nap(trial_.is_ending() ? 120ms : 4ms);  // The manager's shutdown may overtake it.
     }
   }
 
