@@ -6,8 +6,8 @@
 
    Switches named assume_ stand for conditions of the promise, or for limits of the guards that
    work beyond it. Turning one off gives two holders. In
-   witnesses and sentinels it gives two owners of one vote, and in membership a client in the wrong
-   cluster.
+   witnesses and sentinels it gives two owners of one vote, in membership a client in the wrong
+   cluster, and in inheritance a falling fence.
    - assume_one_adopter: A token is adopted only after its lease has ended.
    - assume_no_release_in_flight: No release of a token is in flight when it is adopted.
    - assume_no_wake_up_in_flight: Nor is a wake-up that such a release sent.
@@ -21,6 +21,11 @@
      unnoticed on one connection (D2). roles.pml shows when that holds.
    - assume_long_demotion: A node that becomes a replica stays one for longer than a check of its
      role lasts, plus the limit of an attempt.
+   - assume_no_old_scripts: No client is older than 0.7.0. Those publish every fence that they draw.
+   - assume_no_write_between: A reader's fence need not exceed that of a writer whose owner has kept
+     a read lease, once the counter is lost.
+   - assume_no_forgotten_vote: No attempt wins with a vote that its node has forgotten, or else every
+     entry's TTL is at least 5 s shorter than the guard.
    - assume_client_clock: If one server can be a quorum, the client's wall clock has not stepped
      together with that server's.
    - assume_listed_addresses: No listed address leads to another cluster that accepts the login.
@@ -71,6 +76,7 @@ bool one_owner = true;   /* a replaced owner's votes stop counting within L of t
 bool one_cluster = true; /* a client accepts no reply from another cluster */
 bool true_age = true;    /* a valid marker is no older than the last loss of keys or other owner */
 bool no_early_rival = true; /* no rival is granted before a lost lease's last valid_until */
+bool steady_clock = true; /* a clock offset that has not changed starts no second guard */
 bool goal_unreached = true;
 
 /* These are macros because Spin garbles `(a -> b : c)` in an argument of a nested inline. */

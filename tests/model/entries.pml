@@ -2,7 +2,7 @@
 
    Each client makes one attempt. There is no clock: an entry may expire unless a live attempt or
    lease has counted it, and commands arrive late, as in lease.pml. Flags and reservations only
-   refuse requests, so they are left out.
+   refuse requests, so they are left out. Every fence is recent; see inheritance.pml.
 
    Bounds. Nodes: 3. Clients: 3; with fences, 2 at once or 3 in turn. Also: fences up to 3; one
    owner. */
@@ -120,6 +120,7 @@ proctype lease(byte c) {
 #define inheritable (is_plain || has(writers, c) && !(it.live & writers & others) && \
                      on(E4_writer_inherits_from_writer) -> 0 : it.shared)
 #define inherits (inheritable > 0 && (it.shared == it.counter || !on(E4_inherits_only_counter)))
+#define is_beside_writer (!has(writers, c) && (it.live & writers))
 #define least_published (it.counter + (has(owned & ~writers, c) && on(E4_owned_reader_refill)))
 
 inline add_entry() {
@@ -160,7 +161,7 @@ inline acquire() {
 inline refill() {
   if
   :: FENCED && !is_plain &&
-     (me.fence >= least_published || !on(E4_low_refill_publishes_nothing)) ->
+     (me.fence >= least_published && !is_beside_writer || !on(E4_low_refill_publishes_nothing)) ->
      it.shared = max(it.counter, me.fence)
   :: else -> it.shared = inheritable
   fi;
@@ -171,7 +172,7 @@ inline refill() {
 inline renew() {
   remove(it.expired, c);
   add(it.live, c);
-  it.shared = (it.shared > 0 && it.shared == it.counter -> max(it.counter, me.fence) : it.shared);
+  it.shared = (!is_plain && me.fence > it.counter -> me.fence : it.shared);
   it.counter = max(it.counter, me.fence);
   if
   :: me.state == held -> add(me.yes, n)
