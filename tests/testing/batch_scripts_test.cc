@@ -120,9 +120,11 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
 
   void compare_batches(bool with_entries) {
     on_both({"SUBSCRIBE", "redlock-wake:c"});
+    const std::chrono::nanoseconds start = now;
     for (int step = 0; step < (REDLOCK_IS_SANITIZED ? 200 : 1000); ++step) {
       now += pick({0ms, 1ms, 150ms});
-      hint += 5;
+      // Only recent fences are shared (E4), so the hints are in turn far behind and ahead.
+      hint = static_cast<std::uint64_t>(5 * step + (step / 50 % 2) * ((start + 1h) / 1us));
       for (int i = pick({1, 1, 6}); i > 0; --i) plant_something();
       const script verb = pick({script::acquire, script::renew, script::release});
       node.state().is_replica = twin.state().is_replica = step % 20 == 0;
@@ -165,6 +167,34 @@ TEST_P(a_batch, raises_a_counter_that_has_reached_the_hint) {  // F1
     batch.add(words);
   }
   EXPECT_EQ(run_batch(protocol::batch_kind::acquire), "*3\r\n:101\r\n:102\r\n:103\r\n");
+}
+
+TEST_P(a_batch, shares_only_a_recent_fence) {  // E4
+  const auto time = static_cast<std::uint64_t>(now / 1us);
+  for (const auto& [key, name, sent] : {std::tuple("0", 'a', std::uint64_t{1}),
+                                        {"1", 'a', time - 1},
+                                        {"0", 'b', time},
+                                        {"1", 'b', time}}) {
+    const script_client who = writer(name, "job");
+    const std::string token = who.token(), field = who.base() + who.owner;
+    const std::string counter = std::string(key) + "f";
+    protocol::call_words words;
+    words.write({.what = script::acquire_entry,
+                 .key = key,
+                 .token = token,
+                 .ttl = 1s,
+                 .counter = counter,
+                 .time = sent,
+                 .field = field,
+                 .mode = "w"});
+    batch.add(words);
+  }
+  const protocol::parsed reply(run_batch(protocol::batch_kind::acquire_entry));
+  protocol::batch_reader items(script::acquire_entry, 4, *reply);
+  ASSERT_TRUE(items.is_valid());
+  for (const std::uint64_t expected : {std::uint64_t{1}, time - 1, time, time - 1}) {
+    EXPECT_EQ(protocol::read_reply(script::acquire_entry, items.next()).value().fence, expected);
+  }
 }
 
 TEST_P(a_batch, gives_a_free_lock_to_only_the_first_of_two_owners) {

@@ -199,6 +199,7 @@ TEST_F(scripts, the_counter_is_kept_for_a_week) {  // F4
 }
 
 TEST_F(scripts, an_upgrade_and_the_readers_after_it_get_new_fences) {  // E4
+  now = 1s;  // so that small fences are recent
   EXPECT_EQ(fence(reader('a', "job")), 1U);
   EXPECT_EQ(fence(writer('b', "job")), 2U);
   release(writer('b', "job"));
@@ -207,7 +208,10 @@ TEST_F(scripts, an_upgrade_and_the_readers_after_it_get_new_fences) {  // E4
 }
 
 struct a_shared_fence : scripts, ::testing::WithParamInterface<const char*> {
-  a_shared_fence() { send({"SET", "counter", "10"}); }
+  a_shared_fence() {
+    now = 1s;  // so that small fences are recent
+    send({"SET", "counter", "10"});
+  }
   static script_client entry(char name) { return {name, GetParam(), "job"}; }
 };
 INSTANTIATE_TEST_SUITE_P(of_writers_and_readers, a_shared_fence, ::testing::Values("w", "r"));
@@ -229,6 +233,94 @@ TEST_P(a_shared_fence, follows_a_raise) {  // E4, F2
   EXPECT_EQ(fence(entry('a')), 11U);
   EXPECT_EQ(fence(entry('a'), 15, script::renew), 15U);
   EXPECT_EQ(fence(entry('b')), 15U);
+}
+
+// A node without a counter. The parameter is the kind of entry.
+struct an_inherited_fence : scripts, ::testing::WithParamInterface<script_client> {
+  static script_client entry(char name) { return {name, GetParam().mode, GetParam().owner}; }
+  [[nodiscard]] std::uint64_t ago(std::chrono::microseconds age) const {
+    return static_cast<std::uint64_t>((now - age) / 1us);
+  }
+  std::uint64_t draw(char name, std::uint64_t hint) {
+    return run(entry(name), {.ttl = 1h, .time = hint}).fence;
+  }
+  void raise(char name, std::uint64_t to) { ASSERT_EQ(fence(entry(name), to, script::renew), to); }
+};
+INSTANTIATE_TEST_SUITE_P(of_each_kind, an_inherited_fence,
+                         ::testing::Values(writer('a', "job"), reader('a'), reader('a', "job")),
+                         [](const auto& one) { return one.param.mode + one.param.owner; });
+
+TEST_P(an_inherited_fence, is_never_one_that_was_drawn_too_low) {  // E4, F1
+  EXPECT_EQ(draw('a', 1), 1U);
+  EXPECT_EQ(draw('b', 1), 2U);
+  EXPECT_EQ(draw('c', ago(7001ms)), ago(7001ms));
+  EXPECT_EQ(draw('d', ago(0s)), ago(0s));
+}
+
+TEST_P(an_inherited_fence, may_have_been_seven_seconds_old_when_it_was_drawn) {  // E4, F1
+  EXPECT_EQ(draw('a', ago(7s)), ago(7s));
+  EXPECT_EQ(draw('b', ago(0s)), ago(7s));
+}
+
+TEST_P(an_inherited_fence, may_come_from_a_recent_counter_and_a_low_hint) {  // E4
+  send({"SET", "counter", std::to_string(ago(1s))});
+  EXPECT_EQ(draw('a', 1), ago(1s) + 1);
+  EXPECT_EQ(draw('b', ago(0s)), ago(1s) + 1);
+}
+
+TEST_P(an_inherited_fence, may_be_of_any_age) {  // E4
+  const std::uint64_t first = draw('a', ago(0s));
+  now += 30min;
+  EXPECT_EQ(draw('b', ago(0s)), first);
+  EXPECT_EQ(run(entry('c'), {.time = ago(0s), .options = {.flags_for_next = true}}).fence, first);
+}
+
+TEST_P(an_inherited_fence, may_be_of_any_age_after_a_refill) {  // E4
+  EXPECT_EQ(fence(entry('a'), ago(30min)), ago(30min));
+  EXPECT_EQ(draw('b', ago(0s)), ago(30min));
+}
+
+TEST_P(an_inherited_fence, may_be_of_any_age_after_the_raise_of_a_set) {  // E4, S3
+  const std::uint64_t first = draw('a', ago(0s));
+  now += 30min;
+  raise('a', first + 5);
+  EXPECT_EQ(draw('b', ago(0s)), first + 5);
+}
+
+TEST_P(an_inherited_fence, may_have_been_corrected_by_a_raise) {  // E4, F1
+  EXPECT_EQ(draw('a', 1), 1U);
+  raise('a', ago(1s));
+  now += 30min;
+  EXPECT_EQ(draw('b', ago(0s)), ago(30min + 1s));
+}
+
+TEST_P(an_inherited_fence, may_have_been_corrected_by_a_refill) {  // E4, F2
+  EXPECT_EQ(draw('a', 1), 1U);
+  EXPECT_EQ(fence(entry('a'), ago(1s)), ago(1s));
+  EXPECT_EQ(draw('b', ago(0s)), ago(1s));
+}
+
+TEST_P(an_inherited_fence, may_have_been_corrected_in_a_hash_with_an_index) {  // E4, E8
+  script_client other = entry('c');
+  for (other.number = 1; other.number <= 12; ++other.number) ASSERT_NE(fence(other), 0U);
+  EXPECT_EQ(draw('a', 1), 13U);
+  raise('a', ago(1s));
+  EXPECT_TRUE(send({"HGET", "lock", "!"}).text.ends_with(std::to_string(ago(1s)) + "#"));
+  EXPECT_EQ(draw('b', ago(0s)), ago(1s));
+}
+
+// A paused client corrects its hint to the time when its attempt began.
+TEST_P(an_inherited_fence, is_never_one_that_was_corrected_too_late) {  // E4, F1
+  EXPECT_EQ(draw('a', 1), 1U);
+  raise('a', ago(7001ms));
+  EXPECT_EQ(draw('b', ago(0s)), ago(0s));
+}
+
+// Other owners' readers may have had the same fence, which a writer's must exceed.
+TEST_F(scripts, a_writer_does_not_inherit_the_fence_that_a_reader_refills) {  // E4
+  EXPECT_EQ(fence(writer('a', "job")), 1U);
+  EXPECT_EQ(fence(reader('b', "job"), 7), 7U);
+  EXPECT_EQ(fence(writer('c', "job")), 8U);
 }
 
 TEST_F(scripts, the_queue_probe_succeeds_and_leaves_no_key) {

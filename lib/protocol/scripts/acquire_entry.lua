@@ -6,6 +6,7 @@
 -- include modules/counter.lua
 -- include modules/field.lua
 -- include modules/index_format.lua
+-- include modules/recency.lua
 -- include modules/new_hash.lua
 local counter, bad_counter = read_counter(KEYS[2])
 if not counter then return bad_counter end
@@ -45,7 +46,7 @@ local function add_directly(key, token, ttl, field, mode, time)
   local value, fence = string.format('%.0f %s ', now + ttl, mode) .. token, time and counter
   if left == -2 then
     fence = time and raise_counter(KEYS[2], counter, time)
-    create_hash(key, field, value, mode, fence)
+    create_hash(key, field, value, mode, fence, now)
   elseif mode == 'w' or not join_holders(key, field, value, mode, fence, now) then
     return nil
   end
@@ -76,13 +77,22 @@ local function inheritable_fence(lock, request)
 end
 
 -- A refill below the counter must not publish it: it may be the fence of a later holder. A reader
--- with an owner may carry the fence of that owner's writer, which other readers must not inherit.
+-- with an owner may carry the fence of that owner's writer, which other readers must not inherit,
+-- or that of other readers, which the owner's writers must not inherit.
+local function may_publish_refill(lock, request, own)
+  if request.mode == 'w' or #request.field == 32 then return own >= counter end
+  return own > counter and not find_writer(lock)
+end
+
+-- `own` is the fence of a refill.
 local function assign_fence(lock, request, time, own)
-  local least = (request.mode == 'r' and #request.field > 32) and counter + 1 or counter
-  local publishes = not own or tonumber(own) >= least
-  if not own and tonumber(lock.fence) == counter then own = lock.fence end
-  local raised = raise_counter(KEYS[2], counter, time, own)
-  if publishes then lock.fence = string.format('%.0f', raised) end
+  local inherited = tonumber(lock.fence) == counter and lock.fence
+  local raised = raise_counter(KEYS[2], counter, time, own or inherited)
+  if own then
+    if may_publish_refill(lock, request, tonumber(own)) then lock.fence = own end
+  elseif not inherited then
+    lock.fence = is_recent(raised, lock.now) and string.format('%.0f', raised) or nil
+  end
   return raised
 end
 

@@ -6,6 +6,7 @@ end
 -- include modules/clock.lua
 -- include modules/counter.lua
 -- include modules/field.lua
+-- include modules/recency.lua
 -- include modules/new_hash.lua
 
 local call, pcall, keys, arguments, layout = redis.call, pcall, KEYS, ARGV, ARGV[#ARGV]
@@ -32,7 +33,7 @@ local function take_free(key, token, counter_key)
     if not stored then return nil end
     fence = raise_counter(counter_key, stored, time)
   end
-  create_hash(key, field_of(token, field), prefix .. token, mode, fence)
+  create_hash(key, field_of(token, field), prefix .. token, mode, fence, now)
   call('PEXPIRE', key, ttl)
   return fence or true
 end

@@ -4,12 +4,15 @@
 -- Returns 1 or the counter; 0 if the entry is missing; or another token in that field.
 -- include modules/clock.lua
 -- include modules/counter.lua
+-- include modules/recency.lua
 
--- The shared fence follows a raise, so that later entries can still inherit it (E4).
-local function move_shared_fence(key, from, to)
-  local kinds, fence, rest = string.match(redis.call('HGET', key, '!') or '', '^([+-])(%d+)(.*)')
-  if tonumber(fence) ~= from then return end
-  redis.call('HSET', key, '!', kinds .. string.format('%.0f', to) .. rest)
+-- Later entries inherit a raised fence if they could inherit the old one, or if the new one is
+-- recent, as after the correction of a low hint (E4).
+local function publish_raise(key, from, to, now)
+  local kinds, fence, rest = string.match(redis.call('HGET', key, '!') or '-', '^([+-])(%d*)(.*)')
+  if kinds and (tonumber(fence) == from or is_recent(to, now)) then
+    redis.call('HSET', key, '!', kinds .. string.format('%.0f', to) .. rest)
+  end
 end
 
 local counter, bad_counter = read_counter(KEYS[2])
@@ -25,5 +28,5 @@ deadline = math.max(now + ttl, deadline)
 redis.call('HSET', key, field, string.format('%.0f %s ', deadline, mode) .. token)
 if not KEYS[2] then return 1 end
 local raised = raise_counter(KEYS[2], counter, ARGV[4], ARGV[5])
-if raised > counter then move_shared_fence(key, counter, raised) end
+if raised > counter then publish_raise(key, counter, raised, now) end
 return raised

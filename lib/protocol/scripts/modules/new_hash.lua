@@ -1,7 +1,8 @@
--- The hash of a free lock, with its first entry (E1). The caller sets the key's TTL.
-local function create_hash(key, field, value, mode, fence)
+-- The hash of a free lock, with its first entry (E1). The caller sets the key's TTL. Needs
+-- recency.lua.
+local function create_hash(key, field, value, mode, fence, now)
   local summary = mode == 'w' and '+' or mode == 'r' and '-' or mode
-  if fence then summary = summary .. string.format('%.0f', fence) end
+  if fence and is_recent(fence, now) then summary = summary .. string.format('%.0f', fence) end
   if summary == '-' then return redis.call('HSET', key, field, value) end
   redis.call('HSET', key, field, value, '!', summary)
 end
