@@ -190,6 +190,101 @@ TEST_F(NodeTable, ComparesAClustersFirstMasterWithTheWallClockUntilItHasASecond)
   }
 }
 
+// One server, whose clock is 2 s ahead of the client's wall clock at the first contact.
+class LoneServer : public ::testing::Test {
+ protected:
+  LoneServer() { EXPECT_TRUE(steps_on_set_up(7)); }
+
+  // These two return true if the sample counts as a step. The gap is so long that only the
+  // comparison with the wall clock can find one.
+  bool steps_on_set_up(std::uint64_t process) {
+    now_ += gap;
+    servers_.on_introduced(0, process);
+    server_table::server info;
+    if (process != 0) info.uptime = 24h;
+    return !servers_.on_set_up(0, info, sample(0s, 0s), wall_, now_).stepped.empty();
+  }
+  bool steps_after(nanoseconds pause, nanoseconds request = 0s, nanoseconds reply = 0s) {
+    now_ += pause;
+    return !servers_.on_clock(0, sample(request, reply), wall_, now_).stepped.empty();
+  }
+  [[nodiscard]] clock_sample sample(nanoseconds request, nanoseconds reply) const {
+    const time_point read = now_ - reply;
+    return {.shown = read.time_since_epoch() + clock_, .sent = read - request, .received = now_};
+  }
+
+  static constexpr nanoseconds gap = 100s;
+  server_table servers_{{both}};
+  nanoseconds clock_ = 2s;
+  nanoseconds wall_ = 0s;
+  time_point now_ = start;
+};
+
+TEST_F(LoneServer, IsGuardedOnlyOnceForASteadyLead) {  // D4
+  const time_point until = servers_.guard_status(0).until;
+  EXPECT_GT(until, now_ + 60s);
+  EXPECT_FALSE(steps_after(1200ms)) << "during the guard";
+  EXPECT_FALSE(steps_after(gap));
+  EXPECT_FALSE(steps_on_set_up(7));
+  EXPECT_EQ(servers_.guard_status(0).until, until);
+}
+
+TEST_F(LoneServer, IsGuardedIfItsLeadGrowsInAGap) {  // D4
+  clock_ += 1s;
+  EXPECT_FALSE(steps_after(gap)) << "within max_clock_offset";
+  clock_ += 1001ms;
+  EXPECT_TRUE(steps_after(gap));
+  EXPECT_GT(servers_.guard_status(0).until, now_ + 60s);
+  EXPECT_FALSE(steps_after(gap));
+}
+
+TEST_F(LoneServer, KeepsALeadThatGrewWhileItWasWatched) {  // D4
+  wall_ -= 5s;
+  EXPECT_FALSE(steps_after(800ms));
+  EXPECT_FALSE(steps_after(gap));
+}
+
+TEST_F(LoneServer, LosesALeadThatShrank) {  // D4
+  wall_ += 2s;
+  EXPECT_FALSE(steps_after(800ms));
+  clock_ += 2s;
+  EXPECT_TRUE(steps_after(gap));
+}
+
+TEST_F(LoneServer, IsNotGuardedWhenAFastWallClockIsSetRight) {  // D4
+  wall_ = clock_ + 5s;
+  EXPECT_FALSE(steps_after(800ms));
+  wall_ = clock_;
+  EXPECT_FALSE(steps_after(gap));
+}
+
+TEST_F(LoneServer, StartsAnewWithAnotherOrAnUnknownProcess) {  // D4
+  EXPECT_TRUE(steps_on_set_up(8));
+  EXPECT_TRUE(steps_on_set_up(0));
+}
+
+TEST_F(LoneServer, KeepsItsLeadThroughSlowSamples) {  // D4
+  EXPECT_FALSE(steps_after(gap, 0s, 3s));
+  EXPECT_FALSE(steps_after(gap, 3s, 0s));
+  EXPECT_FALSE(steps_after(gap));
+}
+
+TEST_F(LoneServer, HidesNoStepBehindASlowSample) {  // D4
+  clock_ += 1800ms;
+  EXPECT_FALSE(steps_after(gap, 3s, 900ms));
+  EXPECT_TRUE(steps_after(gap));
+}
+
+TEST_F(LoneServer, IsGuardedOnlyOnceIfAllItsSamplesAreSlow) {  // D4
+  clock_ += 2s;
+  EXPECT_TRUE(steps_after(gap, 100ms, 100ms));
+  EXPECT_FALSE(steps_after(gap, 100ms, 100ms));
+  for (int i = 0; i < 80; ++i) ASSERT_FALSE(steps_after(800ms, 100ms, 100ms));
+  wall_ -= 5s;
+  EXPECT_FALSE(steps_after(800ms, 100ms, 100ms));
+  EXPECT_FALSE(steps_after(gap, 100ms, 100ms));
+}
+
 TEST_F(NodeTable, LeadsWithNobodyWhoCannotKeepAQueue) {  // W2, G3
   for (const node_id n : node_set::first(3)) set_up(n, 7U + n);
   const node_id first = *queues_.lead_of(key, table_);

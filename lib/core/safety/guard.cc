@@ -28,6 +28,7 @@ void guard::on_set_up(const handshake_info& server, time_point now) noexcept {
   durable_ = server.durable;
   has_markers_ = server.has_markers;
   const bool was_seen = std::exchange(was_seen_, true);
+  if (server.is_new_process || !server.is_identified) accepted_lead_ = {};
   if (!server.is_identified) {
     // Without a run ID, every new connection could be hiding a restart.
     unverified_at_ = now;
@@ -112,10 +113,20 @@ bool guard::compare(nanoseconds median, time_point now) noexcept {
 
 bool guard::compare_alone(nanoseconds wall, time_point now) noexcept {
   if (!is_unwatched(now) || ahead_of_client_ >= watched_since_) return false;
-  const nanoseconds ahead = *ahead_at_least_ - wall;
-  if (ahead <= config_.max_clock_offset) return false;
-  note_step(ahead_of_client_, ahead, now);
+  const nanoseconds growth = *ahead_at_least_ - wall - accepted_lead_;
+  if (growth <= config_.max_clock_offset) return false;
+  note_step(ahead_of_client_, growth, now);
   return true;
+}
+
+// The lead moves only as far as the sample's bounds force it to, so a delay changes nothing.
+void guard::accept_lead(nanoseconds wall, time_point now) noexcept {
+  if (!ahead_at_least_) return;
+  // An imprecise sample may show only a part of a step, and the rest would then be too small.
+  const bool may_hide_step =
+      is_imprecise() && is_unwatched(now) && ahead_of_client_ < watched_since_;
+  if (!may_hide_step) accepted_lead_ = std::max(accepted_lead_, *ahead_at_least_ - wall);
+  accepted_lead_ = std::clamp(*ahead_at_most_ - wall, nanoseconds{0}, accepted_lead_);
 }
 
 void guard::note_step(std::optional<time_point>& when, nanoseconds by, time_point now) noexcept {

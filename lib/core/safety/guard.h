@@ -120,9 +120,12 @@ class guard {
   // Whenever one server is sampled after a gap, call this for every server (D4).
   [[nodiscard]] bool compare(nanoseconds median, time_point now) noexcept;
 
-  // Like compare(), but compares with the client's wall clock. Use it while no other server has
-  // been sampled. The next compare() overrides the result.
+  // Like compare(), but compares with the client's wall clock, and counts only the growth of the
+  // server's lead over that clock. Use it while no other server has been sampled. The next
+  // compare() overrides the result.
   [[nodiscard]] bool compare_alone(nanoseconds wall, time_point now) noexcept;
+  // Notes the lead that the last sample shows. Call it for each sample, after any comparison.
+  void accept_lead(nanoseconds wall, time_point now) noexcept;
   // True while the server is guarded only on the evidence of compare_alone().
   [[nodiscard]] bool is_ahead_of_client() const noexcept { return ahead_of_client_.has_value(); }
 
@@ -185,6 +188,9 @@ class guard {
   std::optional<time_point> stepped_at_;   // When the latest forward step was noticed.
   // When compare_alone() found the clock too far ahead.
   std::optional<time_point> ahead_of_client_;
+  // How far this process's clock may be ahead of the client's wall clock without a new step. It is
+  // never negative, so a fast wall clock that is set right does not look like one.
+  nanoseconds accepted_lead_{0};
   nanoseconds step_{0};
 };
 

@@ -169,6 +169,7 @@ void server_table::on_sample(server_id s, const clock_sample& sample, nanosecond
   if (node.guard.on_sample(sample) == clock_change::forward) note_step(s, now, e);
   if (node.guard.was_unwatched()) is_compared_ = false;
   if (!is_compared_) compare_clocks(wall, now, e);
+  node.guard.accept_lead(wall, now);
 }
 
 // Compares each server's clock with the median of all clocks sampled so far (D4).
