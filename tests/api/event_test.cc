@@ -46,6 +46,13 @@ TEST(AnEvent, OfANodeSaysWhatIsWrong) {
             "node 10.0.0.1:6379 is another server process than before");
 }
 
+TEST(an_event, of_a_clock_step_suspects_a_slow_wall_clock_of_the_client) {
+  node_status n;
+  n.no_vote = no_vote_reason::clock_stepped;
+  const std::string message = event{.kind = event_kind::node_guarded, .node = n}.message();
+  EXPECT_NE(message.find("client's clock has stopped, or is behind"), std::string::npos) << message;
+}
+
 TEST(an_event, is_a_warning_unless_all_is_well) {
   for (int k = 0; k <= static_cast<int>(event_kind::released); ++k) {
     const auto kind = static_cast<event_kind>(k);

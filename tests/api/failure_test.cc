@@ -276,6 +276,19 @@ TEST(a_failure, suspects_the_clock_of_the_client_only_if_a_quorum_of_clocks_has_
   EXPECT_FALSE(suspects({"b:1", answer::unreachable}));
 }
 
+TEST(a_failure, suspects_a_slow_wall_clock_if_one_server_has_all_votes) {
+  const auto suspects = [](std::vector<node_answer> nodes) {
+    const auto count = static_cast<std::uint8_t>(nodes.size());
+    const failure why(errc::no_quorum, {.nodes = count, .quorum = count, .faults = count},
+                      std::move(nodes));
+    return why.message().find("or be behind the server's") != std::string::npos;
+  };
+  const node_answer a = guarded("a:1", no_vote_reason::clock_stepped, 60s);
+  EXPECT_TRUE(suspects({a}));
+  EXPECT_TRUE(suspects({a, a, a})) << "a cluster with one master";
+  EXPECT_FALSE(suspects({a, a, guarded("b:1", no_vote_reason::clock_stepped, 60s)}));
+}
+
 TEST(a_loss_by_a_clock_step, names_the_clock_of_the_client_too) {
   const failure why(errc::lost, votes{}, {guarded("a:1", no_vote_reason::clock_stepped, 5s)});
   EXPECT_NE(why.message().find("client's clock"), std::string::npos) << why.message();

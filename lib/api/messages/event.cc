@@ -12,9 +12,11 @@ using detail::in_best_unit;
 std::string about_node(event_kind what, const node_status& n) {
   std::string text = "node " + n.node;
   if (what == event_kind::node_guarded) {
-    const bool is_about_clocks = n.no_vote == no_vote_reason::clock_stepped;
-    return text + ": " + n.no_vote_text() +
-           (is_about_clocks ? "; if all nodes show this, the client's clock has stopped" : "");
+    text += ": " + n.no_vote_text();
+    if (n.no_vote != no_vote_reason::clock_stepped) return text;
+    return text +
+           "; if all nodes show this, the client's clock has stopped, or is behind a single "
+           "server's";
   }
   if (what == event_kind::node_replaced) return text + " is another server process than before";
   text += " is " + std::string(to_string(n.state));

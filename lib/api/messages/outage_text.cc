@@ -38,10 +38,12 @@ bool may_be_own_clock(const answer_group& g, const votes& all) noexcept {
   return has_stepped(g) && g.nodes.size() >= all.quorum;
 }
 
-// A single server's clock is compared with the client's wall clock (D4).
-std::string own_clock_text(const votes& all) {
+// A single server's clock is compared with the client's wall clock (D4). In a cluster, that server
+// can have several votes.
+std::string own_clock_text(const answer_group& g) {
   std::string text(own_clock_hint);
-  if (all.nodes == 1) text += ", or be behind the server's";
+  const auto is_first = [&g](std::string_view node) { return node == g.nodes.front(); };
+  if (std::ranges::all_of(g.nodes, is_first)) text += ", or be behind the server's";
   return text;
 }
 
@@ -79,7 +81,7 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   std::string text = share + " nodes " + (have_all_started ? "have just started and " : "") +
                      "may have forgotten locks";
   if (may_be_own_clock(groups.front(), all)) {
-    text = share + " nodes' clocks seem to have jumped, but " + own_clock_text(all);
+    text = share + " nodes' clocks seem to have jumped, but " + own_clock_text(groups.front());
   }
   text += ": no new locks for another " + in_seconds(ends[missing - 1]) + "; wait for them (" +
           lock_option("wait").text() + ")";
@@ -125,7 +127,7 @@ std::string take_remedies(errc code, const votes& all, std::vector<answer_group>
         .append(" ");
     text += g->names() + " (" + g->label();
     if (const std::string reason = g->reason(); !reason.empty()) text += ": " + reason;
-    if (code != errc::lost && may_be_own_clock(*g, all)) text += "; " + own_clock_text(all);
+    if (code != errc::lost && may_be_own_clock(*g, all)) text += "; " + own_clock_text(*g);
     text += ")";
     regained += g->nodes.size();
     g = groups.erase(g);
