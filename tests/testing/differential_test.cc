@@ -292,6 +292,25 @@ TEST_F(a_memory_node, replaces_a_promotion_record_of_another_type_like_a_server)
   EXPECT_EQ(both.send(record).number, 4999);
 }
 
+TEST_F(a_memory_node, shares_a_corrected_fence_but_no_low_one_like_a_server) {  // E4
+  for (const char* mode : {"r", "w"}) {
+    both.clear();
+    const resp_value clock = both.send({"EVAL", "return tonumber(redis.call('TIME')[1])", "0"});
+    const auto time = static_cast<std::uint64_t>(clock.number) * 1'000'000;
+    const auto fence = [&](char name, protocol::script_call call) {
+      call.ttl = 60s;
+      const script_client who{name, mode, "job"};
+      return static_cast<std::uint64_t>(both.send(who.complete(call)).number);
+    };
+    EXPECT_EQ(fence('a', {.time = 1}), 1U);
+    EXPECT_EQ(fence('b', {.time = 1}), 2U);
+    EXPECT_EQ(fence('a', {.what = script::renew, .time = time, .fence = time}), time);
+    both.advance(30s);
+    EXPECT_EQ(fence('c', {.time = time + 30'000'000}), time);
+    both.compare_key("lock");
+  }
+}
+
 TEST(a_release, succeeds_beside_the_sorted_set_queue_of_the_first_release) {
   const live::redis_server server;
   const script_client holder;

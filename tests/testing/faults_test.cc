@@ -167,6 +167,19 @@ TEST_F(cluster_faults, a_manager_that_is_cut_off_notices_the_loss_at_expiry) {
   EXPECT_EQ(nodes.now(), end);
 }
 
+TEST_F(cluster_faults, holders_share_an_old_fence_after_every_node_has_restarted) {  // E4
+  const lock_options reading{.wait = 2min, .fenced = true};
+  const lock_options writing{.wait = 2min, .fenced = true, .owner = "me"};
+  const lease reader = locks.acquire_shared("r", reading).value();
+  const lease writer = locks.acquire("w", writing).value();
+  for (const std::size_t node : {0U, 1U, 2U}) {
+    nodes.restart(node);
+    nodes.advance(2min);
+  }
+  EXPECT_EQ(rival.acquire_shared("r", reading).value().fence(), reader.fence());
+  EXPECT_EQ(rival.acquire("w", writing).value().fence(), writer.fence());
+}
+
 TEST_F(cluster_faults, a_renewal_in_flight_does_not_prevent_the_loss) {
   lease held = locks.acquire("r").value();
   for (const std::size_t node : {0U, 1U, 2U}) nodes.delay(node, 20ms);
