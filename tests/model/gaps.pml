@@ -13,7 +13,7 @@ mtype:rule = {
   D4_counts_growth,      /* off: after each gap, the whole lead counts as a step */
   D4_lead_per_run_id,    /* off: a new process inherits the accepted lead */
   D4_lead_falls,         /* off: the highest lead so far stays accepted */
-  D4_slow_sample_waits,  /* off: a slow sample raises the accepted lead, although it may hide a step */
+  D4_slow_sample_waits,  /* off: a slow sample that may hide a step raises the accepted lead */
   D4_lead_outlasts_delay /* off: a slow sample lowers the accepted lead to its lower bound */
 };
 mtype:goal = { guarded_at_first_contact, gap_without_guard, step_on_top_of_lead };
@@ -78,6 +78,7 @@ init {
   :: d_step { is_steady && !is_in_gap && lead < LEAD_MAX ->
        is_unwatched = false; lead++; precise_sample() }
   /* Another process takes over the address. D3 guards the keys of the old one. */
-  :: d_step { is_in_gap -> lead = 0; has_lost_key = false; is_new_process = true; is_steady = false }
+  :: d_step { is_in_gap ->
+       lead = 0; has_lost_key = false; is_new_process = true; is_steady = false }
   od
 }

@@ -176,7 +176,8 @@ proctype lease(byte c) {
        reach(granted_after_loss, lost > 0 && (counted & conflicts));
        add(counted, c); grant() }
   :: d_step { may_win && is_above_all(granted) -> grant() }
-  :: d_step { me.state == acquiring || me.state == held -> remove(holders, c); leave_attempt(ended) }
+  :: d_step { me.state == acquiring || me.state == held ->
+       remove(holders, c); leave_attempt(ended) }
   od
 }
 
