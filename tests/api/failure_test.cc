@@ -258,6 +258,25 @@ TEST(a_failure, gives_the_remedy_for_a_refused_write) {
   }
 }
 
+// The texts of a cluster's masters differ, since each names the announced address.
+TEST(a_failure, gives_a_remedy_once_for_all_nodes_that_need_it) {
+  const auto full = [](const std::string& node) {
+    return node_answer{node, answer::unreachable, "at " + node + ": ERR max number of clients"};
+  };
+  const failure why(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 5},
+                    {full("a:1"),
+                     {"b:1", answer::error, "OOM no"},
+                     full("c:1"),
+                     {"d:1", answer::error, "MISCONF no"},
+                     full("e:1")});
+  const std::string_view message = why.message();
+  const std::size_t remedy = message.find("raise maxclients on a:1 (");
+  ASSERT_NE(remedy, message.npos) << message;
+  EXPECT_EQ(message.rfind("raise maxclients"), remedy) << message;
+  EXPECT_LT(message.find("), e:1 (too many clients: "), message.find("b:1")) << message;
+  EXPECT_EQ(message.find("unreachable"), message.npos) << message;
+}
+
 TEST(a_failure, finds_the_cause_in_the_text_of_an_inspection) {
   const failure why(errc::no_quorum, votes{},
                     {{"a:1", answer::unreachable, "the server is not ready: BUSY Redis is busy"}});

@@ -1,6 +1,7 @@
 #include "api/messages/outage_text.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/messages/printable.h"
 #include "api/messages/remedies.h"
@@ -117,22 +118,28 @@ std::string take_remedies(errc code, const votes& all, std::vector<answer_group>
                         [](const answer_group& g) { return !ends_by_itself(g.kind, g.left); });
   std::string text;
   std::size_t regained = 0;
-  for (auto g = groups.begin(); g != groups.end();) {
-    if (!is_cause(*g)) {
-      ++g;
-      continue;
+  const auto remedy_of = [code](const answer_group& g) {
+    return remedy_for(code, g.kind, g.cause);
+  };
+  do {
+    const auto first = std::ranges::find_if(groups, is_cause);
+    if (first == groups.end()) break;
+    const std::string remedy = remedy_of(*first);
+    text.append(text.empty() ? "" : ", and ").append(remedy);
+    const char* separator = " ";
+    for (auto g = first; g != groups.end();) {
+      if (!is_cause(*g) || remedy_of(*g) != remedy) {
+        ++g;
+        continue;
+      }
+      text += std::exchange(separator, ", ") + g->names() + " (" + g->label();
+      if (const std::string reason = g->reason(); !reason.empty()) text += ": " + reason;
+      if (code != errc::lost && may_be_own_clock(*g, all)) text += "; " + own_clock_text(*g);
+      text += ")";
+      regained += g->nodes.size();
+      g = groups.erase(g);
     }
-    text.append(text.empty() ? "" : ", and ")
-        .append(remedy_for(code, g->kind, g->cause))
-        .append(" ");
-    text += g->names() + " (" + g->label();
-    if (const std::string reason = g->reason(); !reason.empty()) text += ": " + reason;
-    if (code != errc::lost && may_be_own_clock(*g, all)) text += "; " + own_clock_text(*g);
-    text += ")";
-    regained += g->nodes.size();
-    g = groups.erase(g);
-    if (regained >= missing_votes(all)) break;
-  }
+  } while (regained < missing_votes(all));
   return text;
 }
 
