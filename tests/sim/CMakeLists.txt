@@ -66,9 +66,9 @@ else()
 endif()
 
 redlock_test(sim_test
-  SOURCES sim_test.cc covered_worlds_test.cc must_fail_test.cc regression_test.cc
-    checker_tests/contract_test.cc checker_tests/safety_test.cc checker_tests/timing_test.cc
-    checker_tests/waiting_test.cc
+  SOURCES sim_test.cc covered_worlds_test.cc fresh_seeds_test.cc must_fail_test.cc
+    regression_test.cc checker_tests/contract_test.cc checker_tests/safety_test.cc
+    checker_tests/timing_test.cc checker_tests/waiting_test.cc
   LINK sim_world LABEL sim)
 if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")
@@ -97,7 +97,8 @@ if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many ne
 endif()
 
 # The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.
-# They follow those of short_sim. The long stages add new seeds for each commit.
+# They follow those of short_sim. The long stages add new seeds for each commit, which leave out the
+# exact checks.
 add_dependencies(sim redlock-sim)
 math(EXPR last_seed "200 + ${worlds}")
 add_test(NAME sim_fixed_seeds COMMAND redlock-sim --seeds 201..${last_seed} --jobs 2)

@@ -4,6 +4,7 @@
 #ifndef REDLOCK_TESTS_SIM_CHECKS_H
 #define REDLOCK_TESTS_SIM_CHECKS_H
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string_view>
@@ -66,6 +67,7 @@ enum class check : std::uint8_t {
   renewal_result,
   renewal_start,
   loss,
+  loss_cause,
   stop_signal,
   refill,
   // contract_checker
@@ -73,6 +75,7 @@ enum class check : std::uint8_t {
   whole_wait,
   call_effect,
   node_answer,
+  node_silence,
   // invariant_checker
   promotion_record,
   // traced_platform
@@ -125,16 +128,62 @@ inline constexpr auto safety_checks = std::to_array<safety_check>({
     {"fence_order", "F1", "a fence falls"},
     {"valid_until", "promise", "a rival gets the lock before a holder's last valid_until"},
 });
-inline constexpr auto timing_check_words = std::to_array<std::string_view>(
-    {"stale_command", "guarded_node",  "backlog",     "hung_node",        "rollback",
-     "decision",      "early_timeout", "split_vote",  "release_result",   "renewal_result",
-     "renewal_start", "loss",          "stop_signal", "refill",           "call_deadline",
-     "whole_wait",    "call_effect",   "node_answer", "promotion_record", "burst",
-     "local_queue",   "queue_order",   "free_lock",   "waiting_cost",     "stall",
-     "overtaking"});
-inline constexpr std::size_t check_count = safety_checks.size() + timing_check_words.size();
+
+// The seeds that judge a check. Fresh seeds, which differ for each commit, judge safety, the
+// contracts of results, and the generous bounds on recovery. That includes all safety checks, and
+// all violations that belong to no named check.
+//
+// An exact check predicts when the client acts, or how long it takes. Rare histories that the rules
+// allow can contradict such a prediction, so only fixed seeds judge these checks.
+enum class judged_by : std::uint8_t { all_seeds, fixed_seeds };
+
+struct timing_check {
+  check which;
+  std::string_view name;
+  judged_by seeds;
+};
+
+inline constexpr auto timing_checks = std::to_array<timing_check>({
+    {check::stale_command, "stale_command", judged_by::all_seeds},
+    {check::guarded_node, "guarded_node", judged_by::all_seeds},
+    {check::backlog, "backlog", judged_by::all_seeds},
+    {check::hung_node, "hung_node", judged_by::fixed_seeds},
+    {check::rollback, "rollback", judged_by::all_seeds},
+    {check::decision, "decision", judged_by::fixed_seeds},
+    {check::early_timeout, "early_timeout", judged_by::fixed_seeds},
+    {check::split_vote, "split_vote", judged_by::fixed_seeds},
+    {check::release_result, "release_result", judged_by::all_seeds},
+    {check::renewal_result, "renewal_result", judged_by::all_seeds},
+    {check::renewal_start, "renewal_start", judged_by::fixed_seeds},
+    {check::loss, "loss", judged_by::fixed_seeds},
+    {check::loss_cause, "loss_cause", judged_by::all_seeds},
+    {check::stop_signal, "stop_signal", judged_by::all_seeds},
+    {check::refill, "refill", judged_by::fixed_seeds},
+    {check::call_deadline, "call_deadline", judged_by::fixed_seeds},
+    {check::whole_wait, "whole_wait", judged_by::all_seeds},
+    {check::call_effect, "call_effect", judged_by::all_seeds},
+    {check::node_answer, "node_answer", judged_by::all_seeds},
+    {check::node_silence, "node_silence", judged_by::fixed_seeds},
+    {check::promotion_record, "promotion_record", judged_by::all_seeds},
+    {check::burst, "burst", judged_by::fixed_seeds},
+    {check::local_queue, "local_queue", judged_by::all_seeds},
+    {check::queue_order, "queue_order", judged_by::fixed_seeds},
+    {check::free_lock, "free_lock", judged_by::fixed_seeds},
+    {check::waiting_cost, "waiting_cost", judged_by::fixed_seeds},
+    {check::stall, "stall", judged_by::fixed_seeds},
+    {check::overtaking, "overtaking", judged_by::fixed_seeds},
+});
+inline constexpr std::size_t check_count = safety_checks.size() + timing_checks.size();
 static_assert(static_cast<std::size_t>(check::stale_command) == safety_checks.size());
 static_assert(static_cast<std::size_t>(check::overtaking) + 1 == check_count);
+static_assert(std::ranges::is_sorted(timing_checks, {}, &timing_check::which));
+
+// True if only fixed seeds judge this check.
+constexpr bool is_exact(check c) noexcept {
+  return std::ranges::any_of(timing_checks, [c](const timing_check& one) {
+    return one.which == c && one.seeds == judged_by::fixed_seeds;
+  });
+}
 
 // The checks that test the promise directly. In a covered world, any exemption from one of these
 // checks is a violation.
@@ -155,6 +204,8 @@ enum class exemption : std::uint8_t {
   no_queue,        // Clients do not queue, so a waiter may pause for as long as its options say.
   slow_network,    // Ordinary delays are long enough to time an attempt out.
   crowd,           // The check would take too long with hundreds of waiters.
+  // An exact check has failed in a run that does not judge such checks.
+  no_exact_checks,
   // Each of these exemptions excuses one case of a safety check.
   several_servers,  // Several servers of one node set the key, so its voter is unknown.
   // The round had more yes votes than a quorum, so it is unknown which of them the client counted.
@@ -228,6 +279,7 @@ inline constexpr auto exemption_words = std::to_array<std::string_view>({
     "no_queue",
     "slow_network",
     "crowd",
+    "no_exact_checks",
     "several_servers",
     "surplus_votes",
     "restarted_twin",

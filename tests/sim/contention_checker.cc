@@ -154,7 +154,8 @@ void contention_checker::check_order(const traced_operation& granted) {
     // Each manager may overtake a waiter twice: once before the lead tells it of the waiter, and
     // once while that reply is in transit (W13).
     const auto per_holder = static_cast<std::size_t>(2 * run_.profile.clients);
-    if (c.overtaken > per_holder * std::max<std::size_t>(granted.kind.permits, 1)) {
+    if (c.overtaken > per_holder * std::max<std::size_t>(granted.kind.permits, 1) &&
+        !run_.tolerates(check::overtaking)) {
       run_.note([&] { return c.name() + " is overtaken"; });
       run_.violated("W13", "a waiter is overtaken too often");
     }

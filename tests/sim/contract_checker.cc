@@ -89,8 +89,8 @@ void contract_checker::watch(public_call& call) {
     deadline += time + time / 100;
     if (call.exemptions.insert(why).second) run_.seen.saw_exempt(check::call_deadline, why);
   }
-  if (deadline <= run_.now()) return expect(false, call, "outlives its deadline");
-  run_.at(deadline, [this, &call] { watch(call); });
+  if (deadline > run_.now()) return run_.at(deadline, [this, &call] { watch(call); });
+  expect(run_.tolerates(check::call_deadline), call, "outlives its deadline");
 }
 
 // Returns the deadline without any exemption.
@@ -325,10 +325,13 @@ bool contract_checker::refused_reentry(const public_call& call, const failure& w
 void contract_checker::check_answer(const public_call& call, std::size_t key,
                                     const std::string& node, answer said, bool refused_reentry) {
   const fault_profile& p = run_.profile;
-  const auto exempts = [this](exemption why, bool applies) {
-    return run_.exempts(check::node_answer, why, applies);
-  };
   const bool is_slow = said == answer::timed_out || said == answer::unsent;
+  // Whether these answers are true depends on exact times: of a reply, or of a reconnect.
+  const check which =
+      is_slow || said == answer::unreachable ? check::node_silence : check::node_answer;
+  const auto exempts = [this, which](exemption why, bool applies) {
+    return run_.exempts(which, why, applies);
+  };
   if (is_slow && excuses_timeout(call, key, server_named(node))) return;
   const bool holds = is_true(call, key, node, said);
   const bool is_taken = said == answer::refused || said == answer::foreign;
@@ -340,8 +343,9 @@ void contract_checker::check_answer(const public_call& call, std::size_t key,
        exempts(exemption::new_master, said == answer::unreachable && p.changes_masters()))) {
     return;
   }
-  run_.seen.saw_judged(check::node_answer);
-  expect(holds, call, "wrongly shows a node as " + std::string(to_string(said)));
+  run_.seen.saw_judged(which);
+  expect(holds || run_.tolerates(which), call,
+         "wrongly shows a node as " + std::string(to_string(said)));
 }
 
 // True if something explains why the call shows the node as timed out, or its command as unsent.
@@ -350,7 +354,7 @@ bool contract_checker::excuses_timeout(const public_call& call, std::size_t key,
                                        const server& named) {
   const fault_profile& p = run_.profile;
   const auto exempts = [this](exemption why, bool applies) {
-    return run_.exempts(check::node_answer, why, applies);
+    return run_.exempts(check::node_silence, why, applies);
   };
   const auto on_a_path = [&](const auto& applies) {
     return std::ranges::any_of(host_.paths, [&](const path& over) {

@@ -59,7 +59,7 @@ void add(A& sum, const A& more) noexcept {
 
 std::string_view name_of_check(std::size_t c) {
   return c < safety_checks.size() ? safety_checks.at(c).name
-                                  : timing_check_words.at(c - safety_checks.size());
+                                  : timing_checks.at(c - safety_checks.size()).name;
 }
 
 void append(std::string& line, std::string_view word, coverage::count n) {

@@ -125,6 +125,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(fast_nodes_ppm),
     REDLOCK_SIM_KNOB(strict),
     REDLOCK_SIM_KNOB(any_scheduler),
+    REDLOCK_SIM_KNOB(no_exact_checks),
     REDLOCK_SIM_KNOB(holders_only),
     REDLOCK_SIM_KNOB(only_check),
     REDLOCK_SIM_KNOB(blind_release),

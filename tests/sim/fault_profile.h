@@ -228,6 +228,8 @@ struct fault_profile {
   // Switches that change which checks apply.
   knob_value strict = 0;         // The checks treat all faults as if the promise covered them.
   knob_value any_scheduler = 0;  // Checks that depend on the timing of attempts are off.
+  // The checks that only fixed seeds judge report no violation. See `timing_checks`.
+  knob_value no_exact_checks = 0;
   // The only violation is a second holder. The earlier mistakes that lead to it are not reported.
   knob_value holders_only = 0;
   // Set this to knob_for(c) to select the safety check `c`. Only that check then reports

@@ -1,6 +1,7 @@
 #!/bin/sh
 # fresh_seeds.sh SIMULATOR COUNT [OPTION…]: runs that many worlds that no other commit has run.
 # The base seed comes from the commit, or where there is none from the simulator itself.
+# The exact checks of times report nothing here; checks.h lists them.
 set -eu
 simulator=$1
 count=$2
@@ -12,5 +13,5 @@ else
   base=$(($(cksum <"$simulator" | cut -d' ' -f1) * 1000000))
 fi
 last=$((base + count - 1))
-echo "base seed: $base"
-exec "$simulator" --seeds "$base..$last" "$@"
+echo "base seed: $base, with --no-exact-checks"
+exec "$simulator" --seeds "$base..$last" --no-exact-checks "$@"

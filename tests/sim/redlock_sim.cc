@@ -8,6 +8,7 @@
 //   redlock-sim … --owners                 only worlds with Sentinel groups or a cluster
 //   redlock-sim … --standalone             only worlds with standalone masters
 //   redlock-sim … --covered                only worlds with the faults that the promise lists
+//   redlock-sim … --no-exact-checks        without the checks that only fixed seeds judge
 //   redlock-sim --world 'nodes=3 …' --seed 1     with these knobs and no others
 //
 // The last line is the number of violations. Exit: 0 if there are none, 1 if there are, 64 usage.
@@ -43,6 +44,7 @@ struct arguments {
   bool owners = false;
   bool standalone = false;
   bool covered = false;
+  bool no_exact_checks = false;
 };
 
 void turn_knobs(fault_profile& c, const std::string& assignments) {
@@ -65,6 +67,7 @@ fault_profile profile_of(const arguments& a, std::uint64_t seed) {
   if (!a.world.empty()) c = {};
   turn_knobs(c, a.world);
   turn_knobs(c, a.with);
+  if (a.no_exact_checks) c.no_exact_checks = 1;
   return c;
 }
 
@@ -175,6 +178,8 @@ int run(int argc, char** argv) {
   app.add_flag("--covered", a.covered, "Only worlds with the faults that the promise lists")
       ->excludes("--owners")
       ->excludes("--standalone");
+  app.add_flag("--no-exact-checks", a.no_exact_checks,
+               "Leave out the checks that only fixed seeds judge");
   app.add_option("--jobs", a.jobs, "Threads")->check(CLI::Range(1U, 1024U));
   app.add_option("--with", a.with, "Knobs to turn: 'name=value …'");
   app.add_option("--world", a.world, "A world with these knobs turned and no others")

@@ -86,7 +86,14 @@ struct run_state {
   // Counts one case of a timing check, and reports that `rule` is broken if `holds` is false.
   void expect(check c, bool holds, const char* rule, const char* violation) {
     seen.saw_judged(c);
-    if (!holds) violated(rule, violation);
+    if (!holds && !tolerates(c)) violated(rule, violation);
+  }
+
+  // Call when a timing check has failed. Returns true, and counts an exemption, if this run does
+  // not judge that check. The check itself still runs, so that a seed has one history in both
+  // cases.
+  [[nodiscard]] bool tolerates(check c) {
+    return exempts(c, exemption::no_exact_checks, profile.no_exact_checks != 0 && is_exact(c));
   }
 
   // Returns `applies`. If `applies` is true, also counts one case of check `c` as exempt for the

@@ -108,6 +108,42 @@ TEST_F(an_exemption, covers_no_other_node_for_a_refused_reentry) {  // E6
   EXPECT_EQ(verdict(), "acquire wrongly shows a node as refused");
 }
 
+// The parameter is true for the checks of a fresh seed, and false for those of a fixed seed.
+class a_call_of_any_seed : public an_exemption, public ::testing::WithParamInterface<bool> {
+ protected:
+  a_call_of_any_seed() : an_exemption(GetParam() ? "no_exact_checks=1" : "") {}
+
+  void fail_with(answer of_node_0) {
+    public_call& call = contract_.begin({.kind = call_kind::release});
+    const votes counted{.nodes = 3, .quorum = 2, .yes = 0, .refused = 0, .faults = 2};
+    contract_.end(call,
+                  result<void>{failure{
+                      errc::no_quorum, counted, {{.node = "0.invalid:1", .answer = of_node_0}}}});
+  }
+};
+
+TEST_P(a_call_of_any_seed, may_outlive_its_deadline_only_if_the_seed_is_fresh) {
+  renew_slowly();
+  EXPECT_EQ(verdict(), GetParam() ? "" : "renew outlives its deadline");
+}
+
+TEST_P(a_call_of_any_seed, may_show_an_unexplained_timeout_only_if_the_seed_is_fresh) {
+  fail_with(answer::timed_out);
+  EXPECT_EQ(verdict(), GetParam() ? "" : "release wrongly shows a node as timed_out");
+}
+
+TEST_P(a_call_of_any_seed, must_not_show_an_error_that_no_node_has_given) {
+  fail_with(answer::error);
+  EXPECT_EQ(verdict(), "release wrongly shows a node as error");
+}
+
+TEST_P(a_call_of_any_seed, must_not_give_up_before_the_end_of_its_wait) {  // G4
+  fail_after_waiting(timeout - 1);
+  EXPECT_EQ(verdict(), "acquire gives up before the end of its wait");
+}
+
+INSTANTIATE_TEST_SUITE_P(sim, a_call_of_any_seed, ::testing::Bool());
+
 // The release of a lease with the token base "aaa…" is written again after half a node timeout.
 class a_rewritten_release : public an_exemption {
  protected:

@@ -361,6 +361,37 @@ TEST_F(an_operation, must_not_lose_it_to_the_clock_step_of_a_node_without_a_vote
   EXPECT_EQ(verdict(), "a lease is lost although a quorum may have its key");
 }
 
+// The parameter is true for the checks of a fresh seed, and false for those of a fixed seed.
+class an_operation_of_any_seed : public an_operation, public ::testing::WithParamInterface<bool> {
+ protected:
+  an_operation_of_any_seed() : an_operation(GetParam() ? "no_exact_checks=1" : "") {}
+};
+
+TEST_P(an_operation_of_any_seed, may_renew_late_only_if_the_seed_is_fresh) {  // N6
+  config_.renew_every = nanoseconds{300 * ms};
+  grant();
+  pass(301 * ms);
+  wake(round(renew));
+  EXPECT_EQ(verdict(), GetParam() ? "" : "an automatic renewal is late");
+  EXPECT_EQ(seen_.of(exemption::no_exact_checks), GetParam() ? 1U : 0U);
+}
+
+TEST_P(an_operation_of_any_seed, must_not_signal_its_stop_late) {  // N5
+  config_.stop_margin = nanoseconds{200 * ms};
+  grant();
+  pass(900 * ms);
+  wake({}, event::expiring);
+  EXPECT_EQ(verdict(), "the stop signal is late");
+}
+
+TEST_P(an_operation_of_any_seed, must_not_report_a_loss_without_a_cause) {  // N3
+  grant();
+  wake({}, event::lost);
+  EXPECT_EQ(verdict(), "a lease is lost although a quorum may have its key");
+}
+
+INSTANTIATE_TEST_SUITE_P(sim, an_operation_of_any_seed, ::testing::Bool());
+
 // One node says yes to a renewal, and one fails. The operation disregards the third node's yes.
 class a_disregarded_yes : public an_operation {
  protected:

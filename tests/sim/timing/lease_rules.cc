@@ -75,6 +75,7 @@ struct loss_checker final : rule_checker {
     due = op_.may_renew() && op_.blocks_quorum(without_key) ? op_.now : no_time;
   }
 
+  // The cause belongs to the contract of the result `lost`, so it has a check of its own.
   void judge_loss() {
     const bool has_cause = op_.now >= op_.valid_until ||
                            op_.input_is(input_kind::holder_saw_expiry) ||
@@ -84,8 +85,8 @@ struct loss_checker final : rule_checker {
     // any clock step then excuses the loss.
     const bool may_lack_votes = op_.success.yes.size() < op_.config.quorum || !has_extended;
     const bool is_voided = op_.input_is(input_kind::on_clock_step) && may_lack_votes;
-    if (!has_cause && exempts(exemption::clock_step, is_voided)) return;
-    expect(has_cause, "a lease is lost although a quorum may have its key");
+    if (!has_cause && exempts(check::loss_cause, exemption::clock_step, is_voided)) return;
+    expect(check::loss_cause, has_cause, "a lease is lost although a quorum may have its key");
   }
   void judge_failure() {
     if (!op_.round.is_open && !op_.may_hide_round) {  // The failed round began in this step.

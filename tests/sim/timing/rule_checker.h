@@ -37,10 +37,16 @@ class rule_checker {
 
  protected:
   // Returns `applies`. If `applies` is true, also counts one case as exempt.
-  bool exempts(exemption why, bool applies) { return run_.exempts(name_, why, applies); }
+  bool exempts(exemption why, bool applies) { return exempts(name_, why, applies); }
+  bool exempts(check which, exemption why, bool applies) {
+    return run_.exempts(which, why, applies);
+  }
 
   // Counts one case as judged, and reports the violation if `holds` is false.
-  void expect(bool holds, const char* violation) { run_.expect(name_, holds, rule_, violation); }
+  void expect(bool holds, const char* violation) { expect(name_, holds, violation); }
+  void expect(check which, bool holds, const char* violation) {
+    run_.expect(which, holds, rule_, violation);
+  }
 
   // Reports the violation if an outstanding action was due before now. `due` is no_time if no
   // action is outstanding. Call this at each input: the operation acts only on inputs, so it has
