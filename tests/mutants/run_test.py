@@ -33,6 +33,16 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(RUN["all_findings"]([FAILS, PASSES]), "")
         self.assertEqual(RUN["all_findings"]([FAILS, FAILS]), "sh: suite.name; sh: suite.name")
 
+    def test_only_a_broken_promise_kills_a_covered_mutant(self) -> None:
+        def breaks(what: str) -> list[tuple[Path, tuple[str, ...]]]:
+            return [shell(f"echo 'seed 1 breaks {what}, after 1 ms'; exit 1")]
+
+        find = RUN["broken_promise"]
+        self.assertEqual(find(breaks("F1: a fence falls")), "sh: seed 1 breaks F1: a fence falls")
+        self.assertEqual(find([PASSES]), "")
+        for runs in (breaks("G4: an operation does not end"), [shell("kill -ABRT $$")]):
+            self.assertRaisesRegex(RUN["Unfit"], "BREAKS NO PROMISE", find, runs)
+
     def test_a_slow_mutant_is_not_killed(self) -> None:
         self.assertRaisesRegex(Stopped, "SIGXCPU", first_finding, [SPINS, PASSES])
 

@@ -122,7 +122,7 @@ void draw_covered_procedures(fault_profile& w, chance& c) {
   w.ttl_ms = c.between(12'000, 16'000);
 }
 
-// Each of the next three functions draws worlds that provoke one sequence of faults. These worlds
+// Each of the next functions draws worlds that provoke one sequence of faults. These worlds
 // leave out most other faults.
 
 // A lease that has only a bare quorum loses a key, while a rival could win the other nodes. The
@@ -179,6 +179,49 @@ void draw_first_attempts(fault_profile& w, chance& c) {
   w.amnesia = 1;
 }
 
+// A master is failed over while it is cut off together with a holder, which goes on renewing there.
+// A rival waits for the new master, whose guard must outlast that lease (V4 to V7).
+void draw_stranded_holders(fault_profile& w, chance& c) {
+  using enum deployment_kind;
+  constexpr std::array kinds{one_group, one_group, cluster_as_node, whole_cluster};
+  w.deployments =
+      static_cast<knob_value>(kinds.at(static_cast<std::size_t>(c.upto(kinds.size() - 1))));
+  w.shards = 3;
+  w.sentinels = c.of_1000(800) ? 3 : 5;
+  w.gossip_ms = 100;
+  w.failover_ms = c.of_1000(250) ? 5'000 : 0;
+  w.clients = 2;
+  w.users = w.renews = 1;
+  w.short_lived = w.sets = w.readers = w.owners = w.permit_claims = 0;
+  // A wrong wall clock can guard a single node from the start (D4), and leave the split no holder.
+  w.wrong_walls = 0;
+  w.ttl_ms = shortest_guard_ms;
+  w.wait_ms = -1;
+  w.hold_ms = 40'000;
+  w.keeps_lost = 900;
+  w.chaos_ms = 25'000;
+  w.fault_gap_ms = 1'500;
+  w.fault_ms = 20'000;  // Most splits end before the faults stop, when holders soon let go.
+  w.split = 1;
+  w.aimed_splits = 1'000;
+}
+
+// A Sentinel group fails over and back, and both leaders wait long for a slow replica (V15).
+void draw_early_failbacks(fault_profile& w, chance& c) {
+  w.deployments = static_cast<knob_value>(deployment_kind::one_group);
+  w.sentinels = 3;
+  w.one_name = c.of_1000(200) ? 1 : 0;
+  w.gossip_ms = 100;
+  w.clients = 3;
+  w.users = 1;
+  w.wait_ms = -1;
+  w.hold_ms = 8'000;
+  w.chaos_ms = 30'000;
+  w.fault_gap_ms = w.fault_ms = 1'000;
+  w.forced_failover = 1;
+  w.failbacks = w.in_turn = 1'000;
+}
+
 }  // namespace
 
 std::vector<listed_event> listed_events(deployment_kind topology) {
@@ -202,6 +245,10 @@ std::vector<listed_event> listed_events(deployment_kind topology) {
   }
   events.push_back(
       {"masters fail over", {failover, split_brain, forced_failover, paused_failover}});
+  if (topology != whole_cluster && topology != cluster_as_node) {
+    events.push_back(
+        {"a failover's leader waits for a replica", {several_leaders, early_failback}});
+  }
   if (topology != one_group && topology != three_groups) {
     events.push_back({"slots migrate", {migration, slots_moved, other_shards}});
   }
@@ -227,6 +274,10 @@ fault_profile draw_covered_world(std::uint64_t seed) {
     draw_paused_servers(w, c);
   } else if (kind < 33) {
     draw_first_attempts(w, c);
+  } else if (kind < 43) {
+    draw_stranded_holders(w, c);
+  } else if (kind < 47) {
+    draw_early_failbacks(w, c);
   } else {
     draw_covered_topology(w, c);
     draw_covered_network(w, c);

@@ -111,6 +111,12 @@ TEST(a_covered_world, fails_if_its_faults_would_excuse_a_fence) {
             "a covered world exempts a case of fence_order");
 }
 
+TEST(a_covered_world, reports_only_a_broken_promise_if_asked_to) {
+  const std::string repeated_fences = "fenced=1 stuck_counter=1 clients=2";
+  EXPECT_EQ(first_violation_in(repeated_fences), "a node repeats the fence of an earlier holder");
+  EXPECT_EQ(first_violation_in(repeated_fences + " promise_only=1"), "a fence falls");
+}
+
 // If rollouts do not wait for old locks to expire, a new node list soon allows a quorum that shares
 // no node with a crashed client's quorum. A rival then gets that client's lock too early.
 TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_crashed_clients) {

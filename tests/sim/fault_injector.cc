@@ -145,6 +145,13 @@ void fault_injector::disown(const script_run& renewal) {
   });
 }
 
+// Returns the holder at which a split is aimed, or null.
+const machine* fault_injector::draw_split_target() {
+  const auto holder = std::ranges::find_if(checkers_.operations, &traced_operation::is_held);
+  if (holder == checkers_.operations.end()) return nullptr;
+  return run_.strikes(fault::aimed, run_.profile.aimed_splits) ? &holder->host : nullptr;
+}
+
 real fault_injector::fault_end(ns longest) {
   return std::min(run_.now() + ms + run_.random.upto(longest), run_.profile.chaos_ms * ms);
 }
@@ -316,7 +323,8 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
       owners_.fail_over(set, shard);
       return;
     case fault::split_brain: {
-      server* const heir = owners_.split(set, shard, std::max(end, fault_end(p.fault_ms * ms)));
+      const real until = std::max(end, fault_end(p.fault_ms * ms));
+      server* const heir = owners_.split(set, shard, until, draw_split_target());
       if (heir == nullptr || p.clock_forward == 0 || stepping_ != nullptr) return;
       // Step the new master's clock, which makes its marker look older than it is (V7).
       stepping_ = heir;
@@ -324,6 +332,10 @@ void fault_injector::afflict_member(fault f, replicated_set& set, server& s, rea
                      [this] { step_clock_forward(*stepping_); });
     }
     case fault::forced_failover:
+      if (!set.is_cluster() && run_.strikes(fault::aimed, p.failbacks)) {
+        passed_at_ = owners_.fail_over_and_back(set);
+        return;
+      }
       set.freeze(set.master_of(shard), end);
       owners_.fail_over(set, shard);
       return;

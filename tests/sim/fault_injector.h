@@ -24,6 +24,7 @@ class fault_injector {
   void hit_voting_node(core::node_id id, std::size_t client);
   void thin_out_quorum(core::node_id id, std::size_t client);
   void disown(const script_run& renewal);
+  [[nodiscard]] const machine* draw_split_target();
   [[nodiscard]] real fault_end(ns longest);
   void strike(server& s, std::size_t client, ns longest);
   [[nodiscard]] bool is_allowed(fault f, const server& s, std::size_t client);

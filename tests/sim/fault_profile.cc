@@ -127,6 +127,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(any_scheduler),
     REDLOCK_SIM_KNOB(no_exact_checks),
     REDLOCK_SIM_KNOB(holders_only),
+    REDLOCK_SIM_KNOB(promise_only),
     REDLOCK_SIM_KNOB(only_check),
     REDLOCK_SIM_KNOB(blind_release),
     REDLOCK_SIM_KNOB(idle_release),
@@ -166,6 +167,8 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(down_ms),
     REDLOCK_SIM_KNOB(in_turn),
     REDLOCK_SIM_KNOB(disown),
+    REDLOCK_SIM_KNOB(aimed_splits),
+    REDLOCK_SIM_KNOB(failbacks),
 };
 
 #undef REDLOCK_SIM_KNOB

@@ -176,6 +176,12 @@ struct fault_profile {
   // When a renewal finds no key on one server, another server that has the key restarts empty with
   // this per mille chance.
   knob_value disown = 0;
+  // Per mille of `split` faults that put a holder on the old master's side, and all other clients
+  // on the new master's.
+  knob_value aimed_splits = 0;
+  // Per mille of forced failovers of a Sentinel group that are undone while their leader still
+  // waits for a slow replica.
+  knob_value failbacks = 0;
   // Per mille of server pauses, restarts and replacements that hit most other servers too.
   knob_value widespread = 0;
   knob_value slow_loads = 0;  // Per mille of restarts after which the server first replies LOADING.
@@ -232,6 +238,7 @@ struct fault_profile {
   knob_value no_exact_checks = 0;
   // The only violation is a second holder. The earlier mistakes that lead to it are not reported.
   knob_value holders_only = 0;
+  knob_value promise_only = 0;  // Of the named checks, only `promise_checks` report violations.
   // Set this to knob_for(c) to select the safety check `c`. Only that check then reports
   // violations, and it runs even in worlds that would skip it.
   knob_value only_check = 0;
@@ -340,10 +347,13 @@ struct fault_profile {
   [[nodiscard]] bool is_overloaded() const noexcept { return window < 256 || script_us != 0; }
   // True if the checks of single operations and of waiting apply. They assume usual options.
   [[nodiscard]] bool checks_operations() const noexcept { return any_scheduler + extremes == 0; }
-  [[nodiscard]] bool reports_all() const noexcept { return holders_only + only_check == 0; }
+  [[nodiscard]] bool reports_all() const noexcept {
+    return holders_only + promise_only + only_check == 0;
+  }
   [[nodiscard]] bool reports(check c) const noexcept {
     return reports_all() || only_check == knob_for(c) ||
-           (holders_only != 0 && (c == check::exclusion || c == check::lease));
+           (holders_only != 0 && (c == check::exclusion || c == check::lease)) ||
+           (promise_only != 0 && std::ranges::count(promise_checks, c) != 0);
   }
   [[nodiscard]] bool has_planted_bug() const noexcept {
     return strict + blind_release + idle_release + any_own_attempt + any_takeover + shortening +

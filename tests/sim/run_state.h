@@ -89,11 +89,11 @@ struct run_state {
     if (!holds && !tolerates(c)) violated(rule, violation);
   }
 
-  // Call when a timing check has failed. Returns true, and counts an exemption, if this run does
-  // not judge that check. The check itself still runs, so that a seed has one history in both
-  // cases.
+  // Call when a timing check has failed. Returns true if this run does not judge that check. The
+  // check itself still runs, so that a seed has the same history in every run.
   [[nodiscard]] bool tolerates(check c) {
-    return exempts(c, exemption::no_exact_checks, profile.no_exact_checks != 0 && is_exact(c));
+    return profile.promise_only != 0 ||
+           exempts(c, exemption::no_exact_checks, profile.no_exact_checks != 0 && is_exact(c));
   }
 
   // Returns `applies`. If `applies` is true, also counts one case of check `c` as exempt for the

@@ -18,7 +18,7 @@ constexpr std::uint64_t seeds_tried_last = 1'000;
 bool says_what_is_looked_for(const knob& k) {
   return k.field == &fault_profile::covered || k.field == &fault_profile::strict ||
          k.field == &fault_profile::holders_only || k.field == &fault_profile::only_check ||
-         k.field == &fault_profile::no_exact_checks;
+         k.field == &fault_profile::promise_only || k.field == &fault_profile::no_exact_checks;
 }
 
 // The shortest history among the first `most` seeds in which this profile breaks the same rule.

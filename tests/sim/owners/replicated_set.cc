@@ -111,7 +111,7 @@ bool replicated_set::is_settled() const {
 }
 
 bool replicated_set::is_ready_for_change() const {
-  if (migrating_ || (sentinels_ && sentinels_->agreed_since() > run_.now())) return false;
+  if (migrating_ || (sentinels_ && !sentinels_->may_begin_failover())) return false;
   return std::ranges::all_of(members_,
                              [this](const member& m) { return m.view + 1 == history_.size(); });
 }

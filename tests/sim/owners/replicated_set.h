@@ -40,6 +40,9 @@ class replicated_set {
   [[nodiscard]] server& master_of(std::size_t shard) const;
   [[nodiscard]] bool is_replica(const server& s) const { return members_[index_of(s)].is_replica; }
   [[nodiscard]] bool is_sentinel(const server& s) const { return sentinels_ && index_of(s) >= 2; }
+  [[nodiscard]] bool leads_failover(const server& s) const {
+    return sentinels_ && sentinels_->is_leader(s);
+  }
   // True if a new failover or migration would not overlap the previous change. That requires that
   // every witness has seen that change, and that the old master has rejoined.
   [[nodiscard]] bool is_ready_for_change() const;
@@ -66,6 +69,9 @@ class replicated_set {
   void on_restarted(const server& s);
   // Makes reads of a marker fail until `until`, while votes still succeed.
   void hide_markers(real until) { hides_markers_until_ = until; }
+  // Keeps the leader of the next failover from ending it before `until`. REQUIRES: a Sentinel
+  // group.
+  void stall_syncs(real until) { sentinels_->stall_syncs(until); }
   // Keeps the server from learning of new configurations until `until`.
   void freeze(const server& s, real until);
 

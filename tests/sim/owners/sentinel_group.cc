@@ -66,7 +66,7 @@ void sentinel_group::fail_over(std::size_t master) {
   std::iter_swap(able.begin(), able.begin() + run_.random.upto(std::ssize(able) - 1));
   for (sentinel* const s : able) {
     const bool is_first = s == able.front();
-    // The promise excludes failovers that overlap, so a covered world has only one leader.
+    // The promise excludes failovers that overlap, so in a covered world each has only one leader.
     if (!is_first && run_.profile.is_covered()) break;
     if (!is_first && (run_.profile.failover_ms == 0 || !run_.random.of_1000(150))) continue;
     // A second leader takes a later epoch only if it has heard of the first leader's epoch.
@@ -95,7 +95,8 @@ void sentinel_group::on_promoted(sentinel& s) {
   s.shown.epoch = s.result.epoch;
   s.state = failover_state::reconf_slaves;
   send_hellos(s);
-  after(draw_delay(slow_syncs), s, [this, &s, failover = s.failovers] {
+  const ns sync = std::max(draw_delay(slow_syncs), syncs_from_ - run_.now());
+  after(sync, s, [this, &s, failover = s.failovers] {
     if (s.failovers == failover && s.state != failover_state::none) switch_to(s, s.result.master);
   });
 }
@@ -136,13 +137,15 @@ void sentinel_group::ask_master(sentinel& s, ns delay) {
 }
 
 // Real Sentinels can name different masters under one epoch until the next failover. Here a new
-// epoch ends such a disagreement at once, so that every world can finish.
+// epoch ends such a disagreement, so that every world can finish. In a covered world, clients first
+// get a witness window to see it.
 void sentinel_group::on_idle() {
   idle_since_ = run_.now();
   const term agreed{latest_.master, sentinels_.front().shown.epoch};
-  if (std::ranges::count(sentinels_, agreed, &sentinel::shown) < std::ssize(sentinels_)) {
-    raise_epoch();
-  }
+  if (std::ranges::count(sentinels_, agreed, &sentinel::shown) == std::ssize(sentinels_)) return;
+  const fault_profile& p = run_.profile;
+  if (!p.is_covered() || run_.is_calm) return raise_epoch();
+  after(p.witness_window_ms * ms, sentinels_.front(), [this] { raise_epoch(); });
 }
 
 void sentinel_group::raise_epoch() {
@@ -173,6 +176,19 @@ void sentinel_group::freeze(const server& s, real until) {
 
 real sentinel_group::agreed_since() const noexcept {
   return pending_ == 0 ? idle_since_ : std::numeric_limits<real>::max();
+}
+
+bool sentinel_group::may_begin_failover() const {
+  const auto has_seen_result = [this](const sentinel& s) {
+    return s.announced() == latest_ && s.state != failover_state::wait_promotion;
+  };
+  return std::ranges::all_of(sentinels_, has_seen_result) &&
+         std::ranges::count(sentinels_, failover_state::none, &sentinel::state) > 0;
+}
+
+bool sentinel_group::is_leader(const server& s) const {
+  const auto found = std::ranges::find(sentinels_, &s, &sentinel::host);
+  return found != sentinels_.end() && found->state != failover_state::none;
 }
 
 resp_value sentinel_group::answer(const server& from, std::string_view command) const {

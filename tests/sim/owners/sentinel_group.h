@@ -24,6 +24,8 @@ class sentinel_group {
 
   // Makes one or more Sentinels lead a failover to the server with the index `master`.
   void fail_over(std::size_t master);
+  // Makes each leader that promotes a replica before `until` wait that long for another replica.
+  void stall_syncs(real until) noexcept { syncs_from_ = until; }
   // Announces the present master to all Sentinels under a new epoch.
   void raise_epoch();
   void reset();  // Runs SENTINEL RESET on each Sentinel.
@@ -34,6 +36,12 @@ class sentinel_group {
   // Returns since when all Sentinels have shown the present master and one epoch, or the far future
   // if they do not agree yet.
   [[nodiscard]] real agreed_since() const noexcept;
+
+  // True if every Sentinel has seen the result of the latest failover, and one is free to lead the
+  // next. A leader has seen its result at the promotion, although it may still wait for other
+  // replicas. The model `failovers` reads the promise's condition in the same way.
+  [[nodiscard]] bool may_begin_failover() const;
+  [[nodiscard]] bool is_leader(const server& s) const;  // True while `s` leads a failover.
 
   // Returns the reply of the Sentinel `from` to a subcommand of SENTINEL.
   [[nodiscard]] testing::resp_value answer(const server& from, std::string_view command) const;
@@ -83,6 +91,7 @@ class sentinel_group {
   std::vector<sentinel> sentinels_;
   term latest_;      // The server that was promoted last, and the highest epoch.
   int pending_ = 0;  // The number of steps that after() has scheduled and not yet run.
+  real syncs_from_ = 0;
   real idle_since_ = std::numeric_limits<real>::min();
 };
 
