@@ -179,6 +179,31 @@ void draw_first_attempts(fault_profile& w, chance& c) {
   w.amnesia = 1;
 }
 
+// The servers lose their counters. A new client then pauses while it connects, so that its attempt
+// has the lowest hint, and dies before it corrects the fence. Later readers, and later holders with
+// its owner, must not inherit that fence (F1, E4).
+void draw_uncorrected_fences(fault_profile& w, chance& c) {
+  w.nodes = c.between(2, 3);
+  w.clients = 3;
+  w.short_lived = w.users = w.fenced = 1;
+  w.sets = w.hand_over = 0;
+  w.readers = w.owners = 0;
+  if (c.of_1000(500)) {
+    w.readers = 700;
+  } else {
+    w.owners = 1'000;
+  }
+  w.wait_ms = 0;
+  w.hold_ms = 500;
+  w.paused_starts = 900;
+  w.pause_ms = 3'000;
+  w.chaos_ms = 25'000;
+  w.fault_gap_ms = 3'000;
+  w.down_ms = 500;
+  w.in_turn = w.widespread = w.uncorrected = 1'000;
+  w.amnesia = 1;
+}
+
 // A master is failed over while it is cut off together with a holder, which goes on renewing there.
 // A rival waits for the new master, whose guard must outlast that lease (V4 to V7).
 void draw_stranded_holders(fault_profile& w, chance& c) {
@@ -278,6 +303,8 @@ fault_profile draw_covered_world(std::uint64_t seed) {
     draw_stranded_holders(w, c);
   } else if (kind < 47) {
     draw_early_failbacks(w, c);
+  } else if (kind < 53) {
+    draw_uncorrected_fences(w, c);
   } else {
     draw_covered_topology(w, c);
     draw_covered_network(w, c);

@@ -9,6 +9,7 @@
 #include <array>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "sim/shrink.h"
 #include "sim/test_worlds.h"
@@ -123,6 +124,23 @@ TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_cras
   EXPECT_EQ(first_violation_in("hasty_rollouts=1 rollouts=4 clients=3 chaos_ms=20000 renews=1 "
                                "hold_ms=8000 fault_gap_ms=2000 crash_client=1"),
             "a rival gets the lock before a holder's last valid_until");
+}
+
+// The tests of these sequences are mutants, which few runs include. This shows that the worlds
+// still reach the sequences at all.
+TEST(covered_worlds, reach_the_sequences_that_they_aim_at) {
+  const std::array sequences{std::pair{&fault_profile::aimed_splits, fault::aimed},
+                             std::pair{&fault_profile::failbacks, fault::early_failback},
+                             std::pair{&fault_profile::uncorrected, fault::die}};
+  for (const auto& [aim, outcome] : sequences) {
+    coverage seen;
+    for (std::uint64_t seed = 1; seed <= seeds / 10 && seen.of(outcome) == 0; ++seed) {
+      const fault_profile world = draw_covered_world(seed);
+      if (world.*aim == 0) continue;
+      ASSERT_FALSE(simulate(world, seed, seen).found) << seed;
+    }
+    EXPECT_GT(seen.of(outcome), 0U) << fault_words.at(static_cast<std::size_t>(outcome));
+  }
 }
 
 TEST(a_user_that_keeps_lost_leases, is_done_in_time_after_the_faults) {

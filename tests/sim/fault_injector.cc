@@ -3,6 +3,7 @@
 #include "sim/fault_injector.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace redlock::sim {
 namespace {
@@ -89,6 +90,7 @@ void fault_injector::on_script(const server& on, const script_run& script) {
   const bool renews =
       script.what == renew || script.what == renew_fenced || script.what == renew_entry;
   if (renews && !script.has_set_key) disown(script);
+  if (script.what == acquire_entry && script.has_set_key) keep_fence_low(on, script);
   if (!script.has_set_key || run_.profile.aimed == 0) return;
   const auto voter = std::ranges::find_if(checkers_.operations, [&](const traced_operation& c) {
     return script.token.starts_with(c.base) && c.op.where() != traced_operation::state::ended;
@@ -145,6 +147,43 @@ void fault_injector::disown(const script_run& renewal) {
   });
 }
 
+// Lets the short-lived clients go first once a restart's guard has ended. Only a new client can
+// have the lowest hint, and any other client's attempt would restore the counters.
+void fault_injector::pause_long_lived_clients() {
+  const fault_profile& p = run_.profile;
+  const real end = passed_at_ + p.pause_ms * ms;
+  // The others must see the restart first, since they count their guards from then (D3).
+  run_.at(run_.now() + p.guard_length() / 2, [this, end] {
+    for (machine& m : machines_) {
+      const bool is_long_lived = std::cmp_greater_equal(m.index, run_.profile.short_lived);
+      if (is_long_lived && !run_.is_calm) m.pause_until(end);
+    }
+  });
+  passed_at_ = end + p.ttl_ms * ms;
+}
+
+// Called when a server has admitted an entry. If the entry has drawn a fence that is far behind the
+// server's clock, this may hold the reply back, and end the client once its other requests have
+// arrived. The entries then keep a fence that the client would have corrected (F1).
+void fault_injector::keep_fence_low(const server& on, const script_run& acquire) {
+  const fault_profile& p = run_.profile;
+  const bool is_low = acquire.number < (on.local_time() - p.guard_length()) / us;
+  if (p.uncorrected == 0 || !is_low || on.holders(acquire.key).size() > 1) return;
+  const auto asker = std::ranges::find_if(checkers_.operations, [&](const traced_operation& c) {
+    return acquire.token.starts_with(c.base) && c.is_waiting() && c.config().fenced;
+  });
+  if (asker == checkers_.operations.end() || !run_.strikes(fault::aimed, p.uncorrected)) return;
+  machine& host = asker->host;
+  run_.note([&] { return "FAULT aimed, at the low fence of " + host.name; });
+  const real end = std::min(run_.now() + 10 * p.delay_max(), p.chaos_ms * ms);
+  host.paths[on.id].blocked_back = std::max(host.paths[on.id].blocked_back, end + 1);
+  run_.at(end, [this, &host, &on] {
+    if (run_.is_calm || !is_allowed(fault::die, on, host.index)) return;
+    run_.seen.saw(fault::die);
+    host.die();
+  });
+}
+
 // Returns the holder at which a split is aimed, or null.
 const machine* fault_injector::draw_split_target() {
   const auto holder = std::ranges::find_if(checkers_.operations, &traced_operation::is_held);
@@ -175,6 +214,7 @@ void fault_injector::strike(server& s, std::size_t client, ns longest) {
            std::to_string(s.id) + ", " + machines_[client].name + ", until " +
            std::to_string(end / ms) + " ms";
   });
+  if (f == fault::amnesia && run_.strikes(fault::aimed, p.uncorrected)) pause_long_lived_clients();
   afflict_client(f, client, s, end);
   replicated_set* const set = layout_.set_of(s);
   set != nullptr ? afflict_member(f, *set, s, end) : afflict_server(f, s, end);

@@ -24,6 +24,8 @@ class fault_injector {
   void hit_voting_node(core::node_id id, std::size_t client);
   void thin_out_quorum(core::node_id id, std::size_t client);
   void disown(const script_run& renewal);
+  void pause_long_lived_clients();
+  void keep_fence_low(const server& on, const script_run& acquire);
   [[nodiscard]] const machine* draw_split_target();
   [[nodiscard]] real fault_end(ns longest);
   void strike(server& s, std::size_t client, ns longest);

@@ -169,6 +169,8 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(disown),
     REDLOCK_SIM_KNOB(aimed_splits),
     REDLOCK_SIM_KNOB(failbacks),
+    REDLOCK_SIM_KNOB(uncorrected),
+    REDLOCK_SIM_KNOB(paused_starts),
 };
 
 #undef REDLOCK_SIM_KNOB

@@ -182,6 +182,9 @@ struct fault_profile {
   // Per mille of forced failovers of a Sentinel group that are undone while their leader still
   // waits for a slow replica.
   knob_value failbacks = 0;
+  // Per mille of attempts with a low hint whose client dies before it can correct the fence (F1).
+  // Also per mille of `amnesia` faults that let a short-lived client make the next attempt.
+  knob_value uncorrected = 0;
   // Per mille of server pauses, restarts and replacements that hit most other servers too.
   knob_value widespread = 0;
   knob_value slow_loads = 0;  // Per mille of restarts after which the server first replies LOADING.
@@ -189,6 +192,8 @@ struct fault_profile {
   // Faults of a client's process.
   knob_value pause = 0;  // Per mille of loop iterations that pause the client for up to pause_ms.
   knob_value pause_ms = 0;
+  // Per mille of replaced managers whose successor pauses for up to pause_ms while it connects.
+  knob_value paused_starts = 0;
   knob_value die = 0;  // Per mille of loop iterations in which the client dies.
 
   // The guards, which keep locks exclusive through lost keys and clock steps. With the clock guard,

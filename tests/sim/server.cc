@@ -239,8 +239,8 @@ void server::report(protocol::script what, std::string_view name, testing::comma
   });
   const bool may_set = what != release && what != release_entry && what != leave;
   const bool is_look = what == join && arguments.size() > 1 && arguments[1] == "0";
-  on_script_(*this,
-             {what, key, vote, arguments[0], may_set && is_number && reply.number > 0, is_look});
+  on_script_(*this, {what, key, vote, arguments[0], may_set && is_number && reply.number > 0,
+                     is_look, reply.number});
 }
 
 bool server::is_free(std::size_t key) const { return taken_votes(key).empty(); }

@@ -46,6 +46,8 @@ struct script_run {
   std::string_view token;
   bool has_set_key = false;
   bool is_look = false;  // True for a join that only looks for waiters on another lead (W10).
+  std::int64_t number =
+      0;  // The reply, if it is a number. For a fenced acquire, that is the fence.
 };
 
 class server {

@@ -145,6 +145,12 @@ void service::replace_manager() {
     --closing_;
   });
   start_manager(nodes_);
+  const fault_profile& p = run_.profile;
+  if (!run_.strikes(fault::pause, p.paused_starts)) return;
+  run_.at(run_.now() + run_.random.upto(p.delay_max()), [this, &p] {
+    if (!run_.is_calm)
+      host_.pause_until(run_.now() + run_.random.between(p.pause_ms / 2, p.pause_ms) * ms);
+  });
 }
 
 bool service::has_recovered() const {
