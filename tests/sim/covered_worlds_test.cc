@@ -9,6 +9,7 @@
 #include <array>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "sim/shrink.h"
 #include "sim/test_worlds.h"
@@ -111,12 +112,35 @@ TEST(a_covered_world, fails_if_its_faults_would_excuse_a_fence) {
             "a covered world exempts a case of fence_order");
 }
 
+TEST(a_covered_world, reports_only_a_broken_promise_if_asked_to) {
+  const std::string repeated_fences = "fenced=1 stuck_counter=1 clients=2";
+  EXPECT_EQ(first_violation_in(repeated_fences), "a node repeats the fence of an earlier holder");
+  EXPECT_EQ(first_violation_in(repeated_fences + " promise_only=1"), "a fence falls");
+}
+
 // If rollouts do not wait for old locks to expire, a new node list soon allows a quorum that shares
 // no node with a crashed client's quorum. A rival then gets that client's lock too early.
 TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_crashed_clients) {
   EXPECT_EQ(first_violation_in("hasty_rollouts=1 rollouts=4 clients=3 chaos_ms=20000 renews=1 "
                                "hold_ms=8000 fault_gap_ms=2000 crash_client=1"),
             "a rival gets the lock before a holder's last valid_until");
+}
+
+// The tests of these sequences are mutants, which few runs include. This shows that the worlds
+// still reach the sequences at all.
+TEST(covered_worlds, reach_the_sequences_that_they_aim_at) {
+  const std::array sequences{std::pair{&fault_profile::aimed_splits, fault::aimed},
+                             std::pair{&fault_profile::failbacks, fault::early_failback},
+                             std::pair{&fault_profile::uncorrected, fault::die}};
+  for (const auto& [aim, outcome] : sequences) {
+    coverage seen;
+    for (std::uint64_t seed = 1; seed <= seeds / 10 && seen.of(outcome) == 0; ++seed) {
+      const fault_profile world = draw_covered_world(seed);
+      if (world.*aim == 0) continue;
+      ASSERT_FALSE(simulate(world, seed, seen).found) << seed;
+    }
+    EXPECT_GT(seen.of(outcome), 0U) << fault_words.at(static_cast<std::size_t>(outcome));
+  }
 }
 
 TEST(a_user_that_keeps_lost_leases, is_done_in_time_after_the_faults) {

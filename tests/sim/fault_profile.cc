@@ -125,7 +125,9 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(fast_nodes_ppm),
     REDLOCK_SIM_KNOB(strict),
     REDLOCK_SIM_KNOB(any_scheduler),
+    REDLOCK_SIM_KNOB(no_exact_checks),
     REDLOCK_SIM_KNOB(holders_only),
+    REDLOCK_SIM_KNOB(promise_only),
     REDLOCK_SIM_KNOB(only_check),
     REDLOCK_SIM_KNOB(blind_release),
     REDLOCK_SIM_KNOB(idle_release),
@@ -165,6 +167,10 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(down_ms),
     REDLOCK_SIM_KNOB(in_turn),
     REDLOCK_SIM_KNOB(disown),
+    REDLOCK_SIM_KNOB(aimed_splits),
+    REDLOCK_SIM_KNOB(failbacks),
+    REDLOCK_SIM_KNOB(uncorrected),
+    REDLOCK_SIM_KNOB(paused_starts),
 };
 
 #undef REDLOCK_SIM_KNOB

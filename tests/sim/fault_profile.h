@@ -176,6 +176,15 @@ struct fault_profile {
   // When a renewal finds no key on one server, another server that has the key restarts empty with
   // this per mille chance.
   knob_value disown = 0;
+  // Per mille of `split` faults that put a holder on the old master's side, and all other clients
+  // on the new master's.
+  knob_value aimed_splits = 0;
+  // Per mille of forced failovers of a Sentinel group that are undone while their leader still
+  // waits for a slow replica.
+  knob_value failbacks = 0;
+  // Per mille of attempts with a low hint whose client dies before it can correct the fence (F1).
+  // Also per mille of `amnesia` faults that let a short-lived client make the next attempt.
+  knob_value uncorrected = 0;
   // Per mille of server pauses, restarts and replacements that hit most other servers too.
   knob_value widespread = 0;
   knob_value slow_loads = 0;  // Per mille of restarts after which the server first replies LOADING.
@@ -183,6 +192,8 @@ struct fault_profile {
   // Faults of a client's process.
   knob_value pause = 0;  // Per mille of loop iterations that pause the client for up to pause_ms.
   knob_value pause_ms = 0;
+  // Per mille of replaced managers whose successor pauses for up to pause_ms while it connects.
+  knob_value paused_starts = 0;
   knob_value die = 0;  // Per mille of loop iterations in which the client dies.
 
   // The guards, which keep locks exclusive through lost keys and clock steps. With the clock guard,
@@ -228,8 +239,11 @@ struct fault_profile {
   // Switches that change which checks apply.
   knob_value strict = 0;         // The checks treat all faults as if the promise covered them.
   knob_value any_scheduler = 0;  // Checks that depend on the timing of attempts are off.
+  // The checks that only fixed seeds judge report no violation. See `timing_checks`.
+  knob_value no_exact_checks = 0;
   // The only violation is a second holder. The earlier mistakes that lead to it are not reported.
   knob_value holders_only = 0;
+  knob_value promise_only = 0;  // Of the named checks, only `promise_checks` report violations.
   // Set this to knob_for(c) to select the safety check `c`. Only that check then reports
   // violations, and it runs even in worlds that would skip it.
   knob_value only_check = 0;
@@ -338,10 +352,13 @@ struct fault_profile {
   [[nodiscard]] bool is_overloaded() const noexcept { return window < 256 || script_us != 0; }
   // True if the checks of single operations and of waiting apply. They assume usual options.
   [[nodiscard]] bool checks_operations() const noexcept { return any_scheduler + extremes == 0; }
-  [[nodiscard]] bool reports_all() const noexcept { return holders_only + only_check == 0; }
+  [[nodiscard]] bool reports_all() const noexcept {
+    return holders_only + promise_only + only_check == 0;
+  }
   [[nodiscard]] bool reports(check c) const noexcept {
     return reports_all() || only_check == knob_for(c) ||
-           (holders_only != 0 && (c == check::exclusion || c == check::lease));
+           (holders_only != 0 && (c == check::exclusion || c == check::lease)) ||
+           (promise_only != 0 && std::ranges::count(promise_checks, c) != 0);
   }
   [[nodiscard]] bool has_planted_bug() const noexcept {
     return strict + blind_release + idle_release + any_own_attempt + any_takeover + shortening +
