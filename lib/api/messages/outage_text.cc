@@ -138,6 +138,7 @@ std::string take_remedies(errc code, const votes& all, std::vector<answer_group>
       text += ")";
       regained += g->nodes.size();
       g = groups.erase(g);
+      if (regained >= missing_votes(all)) break;
     }
   } while (regained < missing_votes(all));
   return text;
