@@ -35,6 +35,13 @@ it_finds_two_masters_behind_one_name() {
   resolves_to 127.0.0.1 127.0.0.2 127.0.0.3 127.0.0.4
   says 1 "^unsafe +redis.test:$port +leads to 2 different masters" doctor
   says 1 '"finding":"shared_name"' doctor --json --node "$direct" --change-to "$REDLOCK_NODES"
+  says 1 '"finding":"shared_name"' doctor --json --change-to "$direct"
+
+  redis-cli -h 127.0.0.2 -p "$port" ACL SETUSER default -info >/dev/null
+  with_name doctor >"$scratch/findings" || true
+  expect_line "$scratch/findings" 'That is unknown for 127.0.0.2: NOPERM'
+  ! contains "$scratch/findings" 127.0.0.4 || fail "a note on an address without a server"
+  redis-cli -h 127.0.0.2 -p "$port" ACL SETUSER default +info >/dev/null
 
   redis-cli -h 127.0.0.2 -p "$port" REPLICAOF 127.0.0.1 "$port" >/dev/null
   has_no_shared_name

@@ -114,13 +114,12 @@ examination examine_nodes(const options& o) {
     throw failed_on({}, *client.refusal);
   client.nodes = map.align(client.nodes);
   delete_from_sharded_nodes(o, map, all, client.resource);
-  std::vector<finding> found = shared_names.get();
+  auto [found, remark] = shared_names.get();
   std::vector<finding> of_replicas;
-  std::string remark;
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
     std::ranges::move(diagnose_deployment(o.nodes[entry], polls_by_entry[entry]),
                       std::back_inserter(found));
-    memory_diagnosis memory = diagnose_witness_memory(o, entry, polls_by_entry[entry]);
+    findings_and_notes memory = diagnose_witness_memory(o, entry, polls_by_entry[entry]);
     std::ranges::move(memory.findings, std::back_inserter(found));
     remark += memory.notes;
     replica_diagnosis replicas = diagnose_replicas(o, entry, polls_by_entry[entry]);
@@ -149,19 +148,24 @@ examination examine_change(const doctor_request& r) {
   options next = r.nodes;
   next.nodes = r.change_to;
   next.quorum = 0;  // the current one may be no majority of these
+  // A client with a shared name may be on any of its masters, so no step from or to one is safe.
+  findings_and_notes names = find_shared_names(r.nodes);
+  if (names.findings.empty()) names = find_shared_names(next);
+  if (!names.findings.empty()) {
+    return {std::move(names.findings), "Clients with the two lists cannot run side by side."};
+  }
   auto to = std::async(std::launch::async, identify_nodes, next);
   const listed_nodes from = identify_nodes(r.nodes);
   const listed_nodes changed = to.get();
   std::vector<finding> found = diagnose_limits(from, changed, r.nodes.max_ttl);
   std::ranges::move(diagnose_change(from, changed, r.nodes.quorum), std::back_inserter(found));
-  std::ranges::move(find_shared_names(next), std::back_inserter(found));
   const std::optional<finding> long_locks = find_long_locks(r.nodes, r.change_to);
   if (long_locks) found.push_back(*long_locks);
   const bool is_unsafe = has_unsafe(found);
   std::string remark =
       fmt::format("Clients with the two lists {} run side by side{}.", is_unsafe ? "cannot" : "can",
                   long_locks && !is_unsafe ? " only if none uses a longer TTL than the limit" : "");
-  return {std::move(found), std::move(remark)};
+  return {std::move(found), names.notes + remark};
 }
 
 }  // namespace

@@ -67,6 +67,11 @@ struct finding {
   std::vector<std::string> steps = {};  // the node lists that `fix` refers to
 };
 
+struct findings_and_notes {
+  std::vector<finding> findings;
+  std::string notes;  // printable lines, each with its line end; they change no exit code
+};
+
 // How to reach `e.host` or `e.unix_path`: "redis-cli -h 10.0.0.1 -p 6379".
 [[nodiscard]] std::string redis_cli_for(const endpoint& e);
 

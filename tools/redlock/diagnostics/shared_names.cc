@@ -6,10 +6,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <optional>
+#include <iterator>
+#include <set>
 #include <stdexcept>
 
 #include "diagnostics/each_node.h"
+#include "output/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -17,51 +19,70 @@ namespace {
 // Each address needs a thread and a connection. Two masters among these prove the fault.
 constexpr std::size_t addresses_max = 64;
 
-// Empty if no master answers there. Such an address gives a client no vote.
-std::string master_at(const options& o, std::size_t entry, const std::string& address) {
+struct server_identity {
+  std::string master_id = {};  // empty for a replica, and where nothing listens
+  std::string doubt = {};      // why the server there is unknown
+};
+
+server_identity identify(const options& o, std::size_t entry, const std::string& address) {
+  detail::node_connection to(o, entry, detail::server_role::master, {address, o.nodes[entry].port});
   try {
-    detail::node_connection to(o, entry, detail::server_role::master,
-                               {address, o.nodes[entry].port});
-    auto fields = fields_of(to.ask({words{"INFO"}}).front());
-    return fields["role"] == "master" ? fields["run_id"] : "";
-  } catch (const std::runtime_error&) {
-    return {};
+    const reply info = to.ask({words{"INFO"}}).front();
+    if (info.is == reply::type::error) return {.doubt = info.text};
+    auto fields = fields_of(info);
+    return {fields["role"] == "master" ? fields["run_id"] : ""};
+  } catch (const std::runtime_error& why) {
+    // A server often listens on only one of a name's addresses, such as that for IPv4.
+    const bool has_connected =
+        !to.address().empty() || detail::cause_of(why) != detail::connect_cause::other;
+    return {.doubt = has_connected ? why.what() : ""};
   }
 }
 
-std::optional<finding> check_name(const options& o, std::size_t entry) {
+findings_and_notes check_name(const options& o, std::size_t entry) {
   std::vector<std::string> addresses = detail::node_connection(o, entry).look_up();
   if (addresses.size() < 2) return {};
   addresses.resize(std::min(addresses.size(), addresses_max));
-  std::vector<std::string> ids(addresses.size());
-  in_parallel(ids.size(), [&](std::size_t i) { ids[i] = master_at(o, entry, addresses[i]); });
+  std::vector<server_identity> all(addresses.size());
+  in_parallel(all.size(), [&](std::size_t i) { all[i] = identify(o, entry, addresses[i]); });
 
+  const std::string name = o.nodes[entry].name();
+  findings_and_notes result;
+  std::set<std::string> ids;
   std::vector<std::string> masters;  // the first address of each
-  for (std::size_t i = 0; i < ids.size(); ++i) {
-    const bool is_first = &*std::ranges::find(ids, ids[i]) == &ids[i];
-    if (is_first && !ids[i].empty()) masters.push_back(addresses[i]);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const std::string& id = all[i].master_id;
+    if (!id.empty() && ids.insert(id).second) masters.push_back(addresses[i]);
+    if (all[i].doubt.empty()) continue;
+    result.notes += printable(
+        fmt::format("Note: all addresses of {} must lead to one master. That is unknown for {}: {}",
+                    name, addresses[i], all[i].doubt));
+    result.notes += '\n';
   }
-  if (masters.size() < 2) return {};
-  return finding{severity::unsafe, "shared_name", o.nodes[entry].name(),
-                 fmt::format("leads to {} different masters, at {}: clients that reach different "
-                             "ones can both hold a lock",
-                             masters.size(), fmt::join(masters, ", ")),
-                 "stop all clients, let their leases end, and list each master by a name or an "
-                 "address of its own, such as that of its pod or container"};
+  if (masters.size() < 2) return result;
+  result.findings.push_back(
+      {severity::unsafe, "shared_name", name,
+       fmt::format("leads to {} different masters, at {}: clients that reach different ones can "
+                   "both hold a lock",
+                   masters.size(), fmt::join(masters, ", ")),
+       "stop all clients, let their leases end, and list each master by a name or an address of "
+       "its own, such as that of its pod or container"});
+  return result;
 }
 
 }  // namespace
 
-std::vector<finding> find_shared_names(const options& o) {
-  std::vector<std::optional<finding>> by_entry(o.nodes.size());
+findings_and_notes find_shared_names(const options& o) {
+  std::vector<findings_and_notes> by_entry(o.nodes.size());
   in_parallel(by_entry.size(), [&](std::size_t entry) {
     if (o.nodes[entry].topology == topology::standalone) by_entry[entry] = check_name(o, entry);
   });
-  std::vector<finding> found;
-  for (std::optional<finding>& one : by_entry) {
-    if (one) found.push_back(*std::move(one));
+  findings_and_notes all;
+  for (findings_and_notes& one : by_entry) {
+    std::ranges::move(one.findings, std::back_inserter(all.findings));
+    all.notes += one.notes;
   }
-  return found;
+  return all;
 }
 
 }  // namespace redlock::tool

@@ -4,8 +4,6 @@
 #ifndef REDLOCK_TOOLS_SHARED_NAMES_H
 #define REDLOCK_TOOLS_SHARED_NAMES_H
 
-#include <vector>
-
 #include "diagnostics/diagnosis.h"
 
 namespace redlock::tool {
@@ -13,7 +11,7 @@ namespace redlock::tool {
 // Asks each address of each standalone node's name, and writes nothing. The masters of a Sentinel
 // group or cluster need no such check, since clients compare their IDs with the witnesses'. Throws
 // lock_error(invalid_argument).
-[[nodiscard]] std::vector<finding> find_shared_names(const options& o);
+[[nodiscard]] findings_and_notes find_shared_names(const options& o);
 
 }  // namespace redlock::tool
 

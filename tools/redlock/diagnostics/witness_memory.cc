@@ -40,7 +40,7 @@ save_attempt try_to_save(const options& o, std::size_t entry, const server_addre
   }
 }
 
-memory_diagnosis check_sentinels(const options& o, std::size_t entry, const topology_poll& s) {
+findings_and_notes check_sentinels(const options& o, std::size_t entry, const topology_poll& s) {
   std::vector<server_address> all;
   for (const auto* const some : {&s.witnesses, &s.discovered}) {
     for (const witness_report& w : *some) {
@@ -50,7 +50,7 @@ memory_diagnosis check_sentinels(const options& o, std::size_t entry, const topo
   std::vector<save_attempt> attempts(all.size());
   in_parallel(all.size(), [&](std::size_t i) { attempts[i] = try_to_save(o, entry, all[i]); });
 
-  memory_diagnosis result;
+  findings_and_notes result;
   std::map<std::string, std::vector<std::string>> by_doubt;
   for (std::size_t i = 0; i < all.size(); ++i) {
     if (!attempts[i].doubt.empty()) by_doubt[attempts[i].doubt].push_back(all[i].name());
@@ -82,7 +82,7 @@ bool may_heed_late_pong(const options& o, std::size_t entry, const server_addres
 }
 
 // A replica is a witness after the next failover.
-memory_diagnosis check_cluster(const options& o, std::size_t entry, const topology_poll& s) {
+findings_and_notes check_cluster(const options& o, std::size_t entry, const topology_poll& s) {
   std::vector<server_address> all;
   for (const witness_report& w : s.witnesses) {
     if (w.error.empty()) all.push_back(w.at);
@@ -100,15 +100,15 @@ memory_diagnosis check_cluster(const options& o, std::size_t entry, const topolo
   if (old.empty()) return {};
   const std::string note = fmt::format(
       "Note: on the old servers of {}, a late message can undo a failover, and give a lock two "
-      "holders. Upgrade {} to Redis 7.2.8, Valkey 8.0, or later.",
+      "holders. Upgrade {} to at least Redis 7.2.8 or Valkey 8.0.",
       o.nodes[entry].name(), fmt::join(old, ", "));
   return {{}, printable(note) + '\n'};
 }
 
 }  // namespace
 
-memory_diagnosis diagnose_witness_memory(const options& o, std::size_t entry,
-                                         const topology_poll& s) {
+findings_and_notes diagnose_witness_memory(const options& o, std::size_t entry,
+                                           const topology_poll& s) {
   if (o.nodes[entry].topology == topology::standalone) return {};
   const bool is_cluster = o.nodes[entry].topology == topology::cluster;
   return is_cluster ? check_cluster(o, entry, s) : check_sentinels(o, entry, s);

@@ -3,23 +3,15 @@
 #ifndef REDLOCK_TOOLS_WITNESS_MEMORY_H
 #define REDLOCK_TOOLS_WITNESS_MEMORY_H
 
-#include <string>
-#include <vector>
-
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/topology_poll.h"
 
 namespace redlock::tool {
 
-struct memory_diagnosis {
-  std::vector<finding> findings;
-  std::string notes;  // printable lines, each with its line end
-};
-
 // Has each Sentinel of `o.nodes[entry]` rewrite its configuration file, or asks each node of a
 // cluster for its version. Other findings report a server that does not answer.
-[[nodiscard]] memory_diagnosis diagnose_witness_memory(const options& o, std::size_t entry,
-                                                       const topology_poll& s);
+[[nodiscard]] findings_and_notes diagnose_witness_memory(const options& o, std::size_t entry,
+                                                         const topology_poll& s);
 
 }  // namespace redlock::tool
 
