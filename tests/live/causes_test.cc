@@ -14,15 +14,27 @@
 namespace redlock::live {
 namespace {
 
-// Succeeds once an acquire fails with `remedy`. Its message may then suggest no other cause.
+// An acquire fails as soon as a quorum is impossible. Of a node that is still reconnecting, the
+// client then knows only that its old connection has ended.
+bool awaits_a_reconnect(const failure& why) {
+  return std::ranges::any_of(why.nodes(), [](const node_answer& n) {
+    const bool has_ended = n.text.ends_with("the server closed the connection") ||
+                           n.text.ends_with("reset by peer") || n.text.ends_with("Broken pipe");
+    return n.answer == answer::unreachable && has_ended;
+  });
+}
+
+// Succeeds once an acquire fails with `remedy`, and no node awaits a reconnect. Its message may
+// then suggest no other cause, and give the remedy only once.
 testing::AssertionResult advises(const std::string& remedy, lock_manager& locks) {
   std::string message;
   const bool is_found = eventually([&] {
     const result<lease> got = locks.acquire("cause");
     message = got ? "granted" : got.error().message();
-    return message.find("): " + remedy) != std::string::npos;
+    return message.find("): " + remedy) != std::string::npos && !awaits_a_reconnect(got.error());
   });
-  const bool misleads = has_text(message, "unreachable") || has_text(message, "user_script");
+  const bool misleads = has_text(message, "unreachable") || has_text(message, "user_script") ||
+                        message.find(remedy) != message.rfind(remedy);
   return (is_found && !misleads ? testing::AssertionSuccess() : testing::AssertionFailure())
          << message;
 }
