@@ -269,7 +269,7 @@ TEST(a_failure, gives_a_remedy_once_for_all_nodes_that_need_it) {
                      full("c:1"),
                      {"d:1", answer::error, "MISCONF no"},
                      full("e:1")});
-  const std::string_view message = why.message();
+  const std::string message = why.message();
   const std::size_t remedy = message.find("raise maxclients on a:1 (");
   ASSERT_NE(remedy, message.npos) << message;
   EXPECT_EQ(message.rfind("raise maxclients"), remedy) << message;

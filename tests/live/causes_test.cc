@@ -134,8 +134,10 @@ TEST_P(a_cause, that_denies_all_locks_takes_the_votes_until_it_ends) {
     ASSERT_TRUE(eventually([&] { return locks.acquire("works").has_value(); })) << rule;
     everywhere({"ACL", "SETUSER", "app", rule});
     EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("r"))) << rule;
-    EXPECT_TRUE(eventually([&] { return !has_quorum(); })) << rule;
-    EXPECT_TRUE(std::ranges::any_of(locks.nodes(), is_denied)) << rule;
+    // The count of voters is published just before the states of the nodes.
+    EXPECT_TRUE(eventually([&] {
+      return !has_quorum() && std::ranges::any_of(locks.nodes(), is_denied);
+    })) << rule;
     everywhere({"ACL", "SETUSER", "app", "+@all"});
     EXPECT_TRUE(eventually([&] { return has_quorum() && all_vote(locks.nodes()); })) << rule;
   }
