@@ -2,7 +2,8 @@
 """manual_test.py REDLOCK standalone|sentinel|cluster [TEST…]: executes the manual in a sandbox.
 
 The commands of access.md, runbook.md and cli.md run as the users that those pages name, and may
-cause no entry in any ACL LOG. The interpreter is the system's, because that one sees python3-yaml.
+cause no entry in any ACL LOG, except for doctor's optional SENTINEL FLUSHCONFIG. The interpreter is
+the system's, because that one sees python3-yaml.
 """
 
 import os
@@ -139,7 +140,8 @@ class TheManual(unittest.TestCase):
         status, release = RUNBOOK["A lock is stuck"]
         self.assertIn("WAITED", self.sh(status.splitlines()[0][2:], nodes_for("watcher")))
         self.sh(release.replace("--force", "--force --yes"), nodes_for("locker"))
-        self.assertEqual(self.denials(), [])
+        # The block runs doctor, which tries its one optional permission once on each Sentinel.
+        self.assertEqual(self.denials(), [("sentinel|flushconfig", 1)] * (len(ALL) - len(SERVERS)))
 
     def test_the_gates_pass(self) -> None:
         self.sh(RUNBOOK["Restart or fail over the masters"][1], nodes_for("locker"))
