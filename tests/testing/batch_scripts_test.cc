@@ -124,7 +124,8 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
     for (int step = 0; step < (REDLOCK_IS_SANITIZED ? 200 : 1000); ++step) {
       now += pick({0ms, 1ms, 150ms});
       // Only recent fences are shared (E4), so the hints are in turn far behind and ahead.
-      hint = static_cast<std::uint64_t>(5 * step + (step / 50 % 2) * ((start + 1h) / 1us));
+      hint = static_cast<std::uint64_t>(std::int64_t{5} * step +
+                                        (step / 50 % 2) * ((start + 1h) / 1us));
       for (int i = pick({1, 1, 6}); i > 0; --i) plant_something();
       const script verb = pick({script::acquire, script::renew, script::release});
       node.state().is_replica = twin.state().is_replica = step % 20 == 0;

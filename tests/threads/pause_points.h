@@ -30,7 +30,7 @@ class pause_around {
 #define REDLOCK_PAUSED(operation, object, ...) \
   (::redlock::threads::pause_around(object), operation(object, __VA_ARGS__))
 
-// NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming)
+// NOLINTBEGIN(*-reserved-*identifier, readability-identifier-naming)
 #define __atomic_load(...) REDLOCK_PAUSED(__atomic_load, __VA_ARGS__)
 #define __atomic_load_n(...) REDLOCK_PAUSED(__atomic_load_n, __VA_ARGS__)
 #define __atomic_store(...) REDLOCK_PAUSED(__atomic_store, __VA_ARGS__)
@@ -43,7 +43,7 @@ class pause_around {
 #define __atomic_fetch_sub(...) REDLOCK_PAUSED(__atomic_fetch_sub, __VA_ARGS__)
 #define __atomic_add_fetch(...) REDLOCK_PAUSED(__atomic_add_fetch, __VA_ARGS__)
 #define __atomic_sub_fetch(...) REDLOCK_PAUSED(__atomic_sub_fetch, __VA_ARGS__)
-// NOLINTEND(bugprone-reserved-identifier, readability-identifier-naming)
+// NOLINTEND(*-reserved-*identifier, readability-identifier-naming)
 #endif
 
 #endif  // REDLOCK_THREADS_PAUSE_POINTS_H

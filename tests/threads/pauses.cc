@@ -165,7 +165,7 @@ without_pauses::~without_pauses() { --paused_thread.suppressions; }
 
 // The linker's --wrap sends the program's calls of these functions here. CMakeLists.txt reads the
 // names from these lines.
-// NOLINTBEGIN(bugprone-reserved-identifier, bugprone-macro-parentheses)
+// NOLINTBEGIN(*-reserved-*identifier, bugprone-macro-parentheses)
 // NOLINTBEGIN(readability-identifier-naming)
 #define REDLOCK_WRAP(name, result, parameters, arguments, object) \
   extern "C" result __real_##name parameters;                     \
@@ -190,4 +190,4 @@ REDLOCK_WRAP(epoll_wait, int, (int e, epoll_event* v, int n, int ms), (e, v, n, 
 REDLOCK_WRAP(poll, int, (pollfd* fds, nfds_t n, int ms), (fds, n, ms), nullptr)
 // clang-format on
 // NOLINTEND(readability-identifier-naming)
-// NOLINTEND(bugprone-reserved-identifier, bugprone-macro-parentheses)
+// NOLINTEND(*-reserved-*identifier, bugprone-macro-parentheses)

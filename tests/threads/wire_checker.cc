@@ -117,10 +117,10 @@ std::uint64_t count_checked_releases() {
 }  // namespace redlock::threads
 
 // The linker's --wrap sends the library's calls of send() here.
-// NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming)
+// NOLINTBEGIN(*-reserved-*identifier, readability-identifier-naming)
 extern "C" ssize_t __real_send(int socket, const void* bytes, std::size_t size, int flags);
 extern "C" ssize_t __wrap_send(int socket, const void* bytes, std::size_t size, int flags) {
   redlock::threads::on_write(socket, {static_cast<const char*>(bytes), size});
   return __real_send(socket, bytes, size, flags);
 }
-// NOLINTEND(bugprone-reserved-identifier, readability-identifier-naming)
+// NOLINTEND(*-reserved-*identifier, readability-identifier-naming)
