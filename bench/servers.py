@@ -7,7 +7,11 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import NamedTuple
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
+from live import ask, free_port
 
 SLOTS = 16384
 
@@ -27,11 +31,6 @@ def running(command: list[str]) -> Iterator[subprocess.Popen[str]]:
             yield process
         finally:
             process.kill()
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
 
 
 def start_master(
@@ -56,13 +55,11 @@ def start_master(
     sys.exit("redis-server did not start")
 
 
-def ask(master: Master, command: str) -> str:
-    """Returns the raw reply, which must be short. No word of the command may contain a space."""
-    master.control.sendall(f"{command}\r\n".encode())
-    reply = master.control.recv(1 << 16).decode()
-    if reply.startswith("-"):
+def order(master: Master, command: str) -> None:
+    """Exits unless the reply is OK. No word of the command may contain a space."""
+    reply = ask(master.port, *command.split())
+    if reply != "OK":
         sys.exit(f"{command}: {reply}")
-    return reply
 
 
 def start_cluster(stack: contextlib.ExitStack) -> str:
@@ -70,13 +67,13 @@ def start_cluster(stack: contextlib.ExitStack) -> str:
     shards = [start_master(stack, in_cluster=True) for _ in range(3)]
     for i, shard in enumerate(shards):
         # Equal epochs would be raised at some later time, which looks like a change of owner.
-        ask(shard, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
-        ask(shard, f"CLUSTER ADDSLOTSRANGE {SLOTS * i // 3} {SLOTS * (i + 1) // 3 - 1}")
-        bus_port = ask(shard, "CONFIG GET cluster-port").split()[-1]
+        order(shard, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
+        order(shard, f"CLUSTER ADDSLOTSRANGE {SLOTS * i // 3} {SLOTS * (i + 1) // 3 - 1}")
+        bus_port = ask(shard.port, "CONFIG", "GET", "cluster-port").split()[-1]
         for earlier in shards[:i]:
-            ask(earlier, f"CLUSTER MEET 127.0.0.1 {shard.port} {bus_port}")
+            order(earlier, f"CLUSTER MEET 127.0.0.1 {shard.port} {bus_port}")
     deadline = time.monotonic() + 120
-    while not all("cluster_state:ok" in ask(shard, "CLUSTER INFO") for shard in shards):
+    while not all("cluster_state:ok" in ask(shard.port, "CLUSTER", "INFO") for shard in shards):
         if time.monotonic() > deadline:
             sys.exit("the cluster did not form")
         time.sleep(0.1)

@@ -13,13 +13,14 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
-from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
 import yaml
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import wait_until
 
 DEPLOY = Path(__file__).resolve().parents[2] / "docs/deploy"
 SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
@@ -78,14 +79,6 @@ def pod_containers() -> list[Container]:
         Container(f"{name}-{n}.{service}:{PORT}", command, environment, path, READINESS)
         for n in range(STATEFUL_SET["replicas"])
     ]
-
-
-def wait_until(condition: Callable[[], bool], what: str) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"timed out waiting until {what}")
-        time.sleep(0.05)
 
 
 def run(command: list[str], environment: dict[str, str]) -> subprocess.CompletedProcess[str]:
@@ -153,7 +146,7 @@ class Master:
         command = b"*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n"
         (self.directory / "appendonly.aof").write_bytes(command * 600_000)
         self.start("--key-load-delay", "100")
-        wait_until(self.is_loading, "the server is loading")
+        wait_until(self.is_loading, "the server is loading", PATIENCE)
 
     def is_loading(self) -> bool:
         return self.call("ping").startswith("LOADING")
@@ -183,7 +176,7 @@ class Deployment:
         for master in self.masters:
             master.start()
         for master in self.masters:
-            wait_until(master.is_healthy, "the new master is healthy")
+            wait_until(master.is_healthy, "the new master is healthy", PATIENCE)
 
     def command(self, subcommand: str, *arguments: str) -> list[str]:
         return [REDLOCK, subcommand, *self.options, *arguments]
@@ -213,13 +206,13 @@ class EitherFile:
             master.kill()
         for master in deployment.masters:
             master.start()
-            wait_until(master.is_healthy, "the restarted master is healthy")
+            wait_until(master.is_healthy, "the restarted master is healthy", PATIENCE)
         deployment.expect(HELD_BY_OTHER, "acquire", "job")
 
     def test_a_stopped_master_is_unhealthy(self) -> None:
         master = Master(self, self.containers[0])
         master.start()
-        wait_until(master.is_healthy, "the master is healthy")
+        wait_until(master.is_healthy, "the master is healthy", PATIENCE)
         master.stop()
         self.assertFalse(master.is_healthy())
 
@@ -283,14 +276,14 @@ class Kubernetes(EitherFile, unittest.TestCase):
     def test_a_young_master_is_alive_but_unready(self) -> None:
         master = Master(self, self.containers[0])
         master.start()
-        wait_until(master.is_healthy, "the master is ready without a threshold")
+        wait_until(master.is_healthy, "the master is ready without a threshold", PATIENCE)
         self.assertFalse(master.passes(READINESS))
         self.assertTrue(master.passes(LIVENESS))
 
     def test_a_wrong_password_is_unready(self) -> None:
         master = Master(self, self.containers[0])
         master.start()
-        wait_until(master.is_healthy, "the master is ready")
+        wait_until(master.is_healthy, "the master is ready", PATIENCE)
         self.assertFalse(master.is_healthy(REDISCLI_AUTH="wrong"))
 
     def test_a_loading_master_is_alive_and_a_dead_one_is_not(self) -> None:
@@ -316,12 +309,13 @@ class Kubernetes(EitherFile, unittest.TestCase):
             (status,) = json.loads(deployment.expect(0, "status", "--json", "job"))
             return [node["ttl_ms"] or 0 for node in status["nodes"]]
 
-        wait_until(lambda: all(ttls()), "all masters have the lock")
+        wait_until(lambda: all(ttls()), "all masters have the lock", PATIENCE)
         for master in reversed(deployment.masters):
             master.stop()
             deployment.expect(HELD_BY_OTHER, "acquire", "job")
             master.start()
-            wait_until(lambda pod=master: pod.is_healthy(ready_uptime), "the pod is ready")
+            wait_until(lambda pod=master: pod.is_healthy(ready_uptime),
+                       "the pod is ready", PATIENCE)
             self.assertGreaterEqual(master.uptime(), ready_uptime)
             self.assertTrue(all(ttls()), "a ready master lacks the lock")
             deployment.expect(0, "nodes", "--require", "all")
@@ -336,7 +330,7 @@ class Kubernetes(EitherFile, unittest.TestCase):
                 lowest[n] = min(lowest[n], ttl)
             return len(renewed) == len(lowest)
 
-        wait_until(is_renewed_everywhere, "the holder has renewed on all masters")
+        wait_until(is_renewed_everywhere, "the holder has renewed on all masters", PATIENCE)
         holder.stdin.close()
         self.assertEqual(holder.wait(PATIENCE), 0)
         deployment.expect(0, "acquire", "--wait", f"{PATIENCE // 2}s", "job")

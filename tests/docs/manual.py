@@ -1,11 +1,12 @@
 """Reads the manual's commands, and controls the servers of the sandbox that runs them."""
 
 import re
-import subprocess
+import sys
 import textwrap
-import time
-from collections.abc import Callable
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import ask
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PATIENCE = 100  # seconds that one step may take
@@ -32,11 +33,8 @@ class Server:
         self.port = re.search(r"^port (\d+)", text, re.M)[1]
         self.is_sentinel = "\nsentinel " in text
 
-    def ask(self, *command: str) -> str:
-        return subprocess.check_output(["redis-cli", "-p", self.port, *command], text=True).strip()
-
     def order(self, *command: str) -> None:
-        reply = self.ask(*command)
+        reply = ask(self.port, *command)
         assert reply == "OK", (command, reply)
 
     def set_user(self, name: str, rules: list[str]) -> None:
@@ -44,14 +42,7 @@ class Server:
 
     def take_denials(self) -> list[tuple[str, int]]:
         """The number of denials of each command, key or channel since the last call."""
-        log = self.ask("ACL", "LOG")
+        log = ask(self.port, "ACL", "LOG")
         self.order("ACL", "LOG", "RESET")
         entries = re.findall(r"count\n(\d+)\n.*?object\n(.*?)\n", log, re.S)
         return [(what, int(count)) for count, what in entries]
-
-
-def wait_until(condition: Callable[[], object], what: str) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        time.sleep(0.05)

@@ -18,7 +18,10 @@ import unittest
 from pathlib import Path
 
 import yaml
-from manual import PATIENCE, Server, blocks_of, page, wait_until
+from manual import PATIENCE, Server, blocks_of, page
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import ask, wait_until
 
 SANDBOXES = {"standalone": ["-n", "3"], "sentinel": ["--sentinel"], "cluster": ["--cluster"]}
 
@@ -237,7 +240,8 @@ class TheManual(unittest.TestCase):
         (block,) = RUNBOOK["Reshard a cluster"]
         target, source = SERVERS[:2]
         names = {
-            "FROM_ID": source.ask("CLUSTER", "MYID"), "TO_ID": target.ask("CLUSTER", "MYID"),
+            "FROM_ID": ask(source.port, "CLUSTER", "MYID"),
+            "TO_ID": ask(target.port, "CLUSTER", "MYID"),
             "FROM_HOST:PORT": f"127.0.0.1:{source.port}",
             "FROM": f"redis://127.0.0.1:{source.port}", "TO": f"redis://127.0.0.1:{target.port}",
         }
@@ -246,9 +250,9 @@ class TheManual(unittest.TestCase):
         # The master keeps its other votes only if the holder notices the move in time, which a busy
         # machine cannot promise. Ageing their markers has the same result.
         def shows_one_guard() -> bool:
-            moved = target.ask("CLUSTER", "GETKEYSINSLOT", "7979", "100").split()
-            for key in set(target.ask("KEYS", "*owner").split()) - set(moved):
-                value = target.ask("GET", key)
+            moved = ask(target.port, "CLUSTER", "GETKEYSINSLOT", "7979", "100").split()
+            for key in set(ask(target.port, "KEYS", "*owner").split()) - set(moved):
+                value = ask(target.port, "GET", key)
                 target.order("SET", key, value.rpartition(" ")[0] + " 0")
             said = self.sh("redlock nodes", nodes_for("watcher"), None)
             return "32 of 33 slots vote" in said and "No new locks" not in said

@@ -17,7 +17,10 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-from manual import Server, blocks_of, wait_until
+from manual import Server, blocks_of
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import ask, wait_until
 
 SANDBOXES = {"standalone": [], "sentinel": ["--sentinel"], "cluster": ["--cluster"]}
 if len(sys.argv) < 3 or sys.argv[2] not in SANDBOXES:
@@ -87,19 +90,18 @@ class TheProcedure(unittest.TestCase):
 
     def stop(self, server: Server) -> None:
         pid = server.configuration.with_name("pid")
-        server.ask("SHUTDOWN")
+        ask(server.port, "SHUTDOWN")
         wait_until(lambda: not pid.exists() and not self.says(server, "PING"), "it has stopped")
 
     def start(self, server: Server) -> None:
         self.spawn("redis-server", server.configuration, stdout=subprocess.DEVNULL)
 
     def says(self, server: Server, *command: str) -> str:
-        cli = ["redis-cli", "-p", server.port, *command]
-        return subprocess.run(cli, capture_output=True, text=True).stdout
+        return ask(server.port, *command, check=False)
 
     def slow_down_load(self, server: Server, seconds: int) -> None:
         """Each command in the AOF takes at least 0.2 ms to load."""
-        tag = re.search("{.*?}|$", server.ask("KEYS", "*owner"))[0]
+        tag = re.search("{.*?}|$", ask(server.port, "KEYS", "*owner"))[0]
         commands = f"SET {tag}data x\r\n" * (5000 * seconds)
         subprocess.run(["redis-cli", "-p", server.port, "--pipe"], input=commands, text=True,
                        check=True, capture_output=True)
@@ -145,9 +147,10 @@ class TheProcedure(unittest.TestCase):
                 replica.order("CLUSTER", "FAILOVER")
             else:
                 command = ("SENTINEL", "FAILOVER", f"locks{number}")
-                wait_until(lambda c=command: self.servers[-1].ask(*c) == "OK", "it fails over")
+                wait_until(lambda c=command: ask(self.servers[-1].port, *c) == "OK",
+                           "it fails over")
             self.sh(GATE)
-            self.assertIn("role:master", replica.ask("INFO", "replication"))
+            self.assertIn("role:master", ask(replica.port, "INFO", "replication"))
 
     @only_on("cluster")
     def test_replaces_a_failed_cluster_master(self) -> None:
@@ -156,7 +159,7 @@ class TheProcedure(unittest.TestCase):
             self.await_replica(replica)
             self.stop(master)
             replica.order("CLUSTER", "FAILOVER", "FORCE")
-            wait_until(lambda r=replica: "role:master" in r.ask("INFO"), "it is promoted")
+            wait_until(lambda r=replica: "role:master" in ask(r.port, "INFO"), "it is promoted")
             self.start(master)
             self.sh(GATE)
 
@@ -198,7 +201,8 @@ class TheProcedure(unittest.TestCase):
 
     def move_slot(self, source: Server, target: Server) -> None:
         names = {
-            "FROM_ID": source.ask("CLUSTER", "MYID"), "TO_ID": target.ask("CLUSTER", "MYID"),
+            "FROM_ID": ask(source.port, "CLUSTER", "MYID"),
+            "TO_ID": ask(target.port, "CLUSTER", "MYID"),
             "FROM_HOST:PORT": f"127.0.0.1:{source.port}",
             "FROM": f"redis://127.0.0.1:{source.port}", "TO": f"redis://127.0.0.1:{target.port}",
         }

@@ -11,26 +11,14 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
-from collections.abc import Callable
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import ask, free_port, wait_until
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
-def wait_until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < deadline, "waited in vain"
-        time.sleep(0.01)
 
 
 class Case(unittest.TestCase):
@@ -50,15 +38,15 @@ class Case(unittest.TestCase):
             self.server = subprocess.Popen(["redis-server", file, *flags], cwd=self.directory)
             self.addCleanup(self.server.wait)
             self.addCleanup(self.server.kill)
-            wait_until(lambda log=log: self.server.poll() is not None or until in log.read_text())
+            wait_until(lambda log=log: self.server.poll() is not None or until in log.read_text(),
+                       "the server has started or ended", PATIENCE)
             if self.server.poll() is None:
                 return
         self.fail(f"the server does not start: {log.read_text()}")
 
-    def ask(self, *command: str) -> str:
-        return subprocess.run(
-            ["redis-cli", "-p", str(self.port), *command], capture_output=True, text=True
-        ).stdout
+    def await_reply(self, text: str, *command: str) -> None:
+        wait_until(lambda: text in ask(self.port, *command, check=False),
+                   f"the server says {text}", PATIENCE)
 
     def occupy(self, command: bytes) -> socket.socket:
         connection = self.enterContext(socket.create_connection(("127.0.0.1", self.port)))
@@ -118,7 +106,7 @@ class ALogin(Case):
 
     def test_has_a_deleted_user(self) -> None:
         self.serve("user locker on >secret ~* &* +@all")
-        self.ask("ACL", "DELUSER", "locker")
+        ask(self.port, "ACL", "DELUSER", "locker")
         self.expect("WRONGPASS", "ACL GETUSER locker", "redis://locker:secret@{}")
 
     def test_lacks_a_permission(self) -> None:
@@ -139,7 +127,7 @@ class AServer(Case):
     def test_runs_a_long_script(self) -> None:
         self.serve("lua-time-limit 1")
         self.occupy(b'EVAL "local a = 0 while true do a = a + 1 end" 0')
-        wait_until(lambda: "BUSY" in self.ask("PING"))
+        self.await_reply("BUSY", "PING")
         self.expect("BUSY", "SCRIPT KILL")
 
     def test_is_loading(self) -> None:
@@ -147,7 +135,7 @@ class AServer(Case):
         (self.directory / "appendonly.aof").write_bytes(command * 2_000_000)
         self.serve("appendonly yes\nkey-load-delay 30\nuser locker on >secret ~* &* +@all",
                    until="Server initialized")
-        wait_until(lambda: "LOADING" in self.ask("PING"))
+        self.await_reply("LOADING", "PING")
         self.expect("LOADING", "^wait.*do not restart")
         self.expect("LOADING", "^wait.*do not restart", "redis://locker:secret@{}")
 
@@ -158,27 +146,27 @@ class AServer(Case):
     def test_cannot_save(self) -> None:
         self.serve("save 3600 1")
         (self.directory / "dump.rdb").mkdir()
-        self.ask("BGSAVE")
-        wait_until(lambda: "MISCONF" in self.ask("SET", "a", "b"))
+        ask(self.port, "BGSAVE")
+        self.await_reply("MISCONF", "SET", "a", "b")
         self.expect("MISCONF", "^repair its disk")
-        self.ask("ACL", "SETUSER", "locker", "on", ">secret", "~*", "&*", "+@all")
+        ask(self.port, "ACL", "SETUSER", "locker", "on", ">secret", "~*", "&*", "+@all")
         self.expect("MISCONF", "^repair its disk", "redis://locker:secret@{}")
 
     def test_lacks_replicas(self) -> None:
         self.serve("min-replicas-to-write 1")
-        if "NOREPLICAS" not in self.ask("EVAL", "return redis.call('SET', 'a', 'b')", "0"):
+        if "NOREPLICAS" not in ask(self.port, "EVAL", "return redis.call('SET', 'a', 'b')", "0"):
             self.skipTest("this server lets scripts write without replicas")
         self.expect("NOREPLICAS", "^restore its replicas")
 
     def test_has_paused_writes(self) -> None:
         self.serve()
-        self.ask("CLIENT", "PAUSE", "600000", "WRITE")
+        ask(self.port, "CLIENT", "PAUSE", "600000", "WRITE")
         self.expect("no write|in time", "CLIENT UNPAUSE", "redis://{}", "--connect-timeout=.2s")
 
     def test_is_a_replica(self) -> None:
         self.serve("replicaof 127.0.0.1 1")
         self.expect("is a replica", "^name an independent master")
-        self.ask("CONFIG", "SET", "replica-serve-stale-data", "no")
+        ask(self.port, "CONFIG", "SET", "replica-serve-stale-data", "no")
         self.expect("is a replica|MASTERDOWN", "independent master")
 
     def test_lacks_a_command(self) -> None:

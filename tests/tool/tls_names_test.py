@@ -6,7 +6,6 @@ Usage: tls_names_test.py REDLOCK [unittest arguments], with redis-server and ope
 """
 
 import os
-import socket
 import subprocess
 import sys
 import tempfile
@@ -14,6 +13,9 @@ import time
 import unittest
 from collections.abc import Sequence
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import free_port
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long
@@ -24,12 +26,6 @@ ODD_NAMES = (
     "*.example.com", "redis server", "a", "db-.example.com", "-db.example.com", "a..example.com",
     "db:6379", "db/0", "x" * 64 + ".example.com", "x." * 150 + "example.com",
 )
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 class Case(unittest.TestCase):

@@ -1,0 +1,33 @@
+"""Ports, waits and Redis commands for the Python scripts that run real servers on loopback."""
+
+import socket
+import subprocess
+import time
+from collections.abc import Callable
+
+
+def free_port() -> int:
+    """Returns a port that is free now. Another process may take it before the caller does."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+def wait_until(condition: Callable[[], object], what: str, seconds: float = 100) -> None:
+    """Polls `condition` until it is true. Raises AssertionError after `seconds`."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise AssertionError(f"timed out waiting until {what}")
+        time.sleep(0.05)
+
+
+def ask(port: int | str, *command: str, check: bool = True) -> str:
+    """Returns the reply as redis-cli prints it, also if it is an error.
+
+    An unreachable server raises CalledProcessError, or gives "" if `check` is false.
+    """
+    done = subprocess.run(
+        ["redis-cli", "-p", str(port), *command], check=check, text=True,
+        stdout=subprocess.PIPE, stderr=None if check else subprocess.DEVNULL,
+    )
+    return done.stdout.strip()
