@@ -53,7 +53,17 @@ struct tool_access;
 /// waits in the same way for the first reconnect after a working connection was closed.
 ///
 /// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
-/// Create a new manager in the child.
+/// Create a new manager in the child. On macOS, its name lookups can crash unless the child has
+/// called `exec()`.
+///
+/// CRIU cannot save a process that has an io_uring descriptor, and libuv opens one for each loop
+/// where the kernel allows it. Create the manager after the restore, or avoid the descriptor:
+/// - Up to libuv 1.44, nothing is needed.
+/// - With 1.45 to 1.49, set `UV_USE_IO_URING=0`.
+/// - From 1.50, that variable does not help. Make `io_uring_setup` fail, with a seccomp filter or,
+///   from Linux 6.6, the sysctl `kernel.io_uring_disabled=2`.
+///
+/// This follows from the sources of libuv and CRIU; no test runs CRIU.
 ///
 /// A plug-in can be closed with `dlclose()` once its leases, its managers and any Asio context that
 /// it passed to `redlock::async` are destroyed. Do not leave that to static destructors. If a
@@ -71,6 +81,15 @@ struct tool_access;
 /// `uv_replace_allocator()` before you create a manager, with thread-safe functions. If the library
 /// is the first to use OpenSSL, it turns off OpenSSL's cleanup at exit. Otherwise, destroy all
 /// managers that use TLS before exit(), or initialize OpenSSL with `OPENSSL_INIT_NO_ATEXIT`.
+///
+/// On macOS, lease::held() uses a clock that, according to Apple, counts a suspend. By design,
+/// these things differ from Linux:
+/// - A manager that has a deadline wakes every 100 ms. After a suspend, a stop signal or a renewal
+///   can be that late.
+/// - Timers have a resolution of 1 ms, and a slow callback delays its own calls by up to 2 ms.
+/// - Only the loop's own thread does I/O, so each blocking call costs two switches of threads.
+/// - A program that another thread starts can inherit a socket that is being opened at that moment.
+/// - The path of a Unix socket has at most 103 bytes, and a callback has 512 kB of stack.
 ///
 /// Thread safety: all members from any threads at once, except destruction.
 class REDLOCK_API lock_manager {
