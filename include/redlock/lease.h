@@ -135,7 +135,8 @@ class [[nodiscard]] REDLOCK_API lease {
   ///
   /// Readers that share a lock may have the same fence. One owner in two processes can hold two
   /// different fences. A read lease keeps its first fence after an upgrade, and a read that
-  /// re-enters it after the write lease has ended gets that fence too.
+  /// re-enters it after the write lease has ended gets that fence too. So can other readers. To get
+  /// a current one, release all of the owner's read leases and acquire again.
   [[nodiscard]] std::uint64_t fence() const noexcept;
 
   /// Returns the number of nodes whose key is confirmed to outlive the validity.

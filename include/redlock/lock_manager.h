@@ -43,14 +43,31 @@ struct tool_access;
 /// docs/threads.md has the details. While only one call is in flight, the thread that waits for it
 /// does the I/O itself. A blocking caller does so for at most 50 ms, and needs 32 kB of stack.
 ///
+/// The library's threads never block `SIGSEGV`, `SIGBUS`, `SIGFPE`, `SIGILL`, `SIGTRAP` or
+/// `SIGSYS`. They block `SIGABRT` only if your threads block it when they create or call the
+/// manager, and always block all other signals.
+///
 /// Each blocking call has an `_async` form, which copies its arguments and returns an operation
 /// with the same result and errors. On the thread of options::loop, every blocking call fails with
 /// `would_deadlock`.
 ///
 /// A new manager connects in the background. Until this *first contact* has succeeded or failed, a
 /// call can take up to options::connect_timeout longer, even if it has no wait. It can take twice
-/// that time while a node is loading the library's scripts. Every call but lease::release_after()
-/// waits in the same way for the first reconnect after a working connection was closed.
+/// that time while a node is loading the library's scripts.
+///
+/// Calls wait in the same way for the first reconnect after a working connection was closed, with
+/// four exceptions:
+/// - lease::release_after() does not wait.
+/// - A connection that is closed within its first second, before it has carried a lock, looks like
+///   a failed reconnect.
+/// - A connection that vanishes in silence, as behind a NAT, is replaced only after
+///   options::hung_timeout. An acquire needs a wait to outlast that.
+/// - A node that denies `INFO` is guarded after each new connection.
+///
+/// Leases survive slow servers up to a limit on each reply (docs/guarantees.md). Behind another
+/// client's long commands, a reply can take as long as two of them. Redis also reads only 16 kB of
+/// a connection between two such commands, which is about 150 renewals. A manager with the default
+/// TTL therefore keeps about 300 leases behind commands of 1.2 s, and loses 1,000.
 ///
 /// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
 /// Create a new manager in the child. On macOS, its name lookups can crash unless the child has

@@ -161,6 +161,11 @@ struct REDLOCK_API endpoint {
   /// `map=10.0.0.5:6379=localhost:7001` or `map=10.0.0.5=gateway`. At most 1,000.
   ///
   /// An entry with a port takes precedence. The server must still show the ID that was announced.
+  ///
+  /// A client tries every address that it knows for a master: the announced host name, the IP
+  /// address, and in a cluster a listed address at which that master answers. It keeps the one that
+  /// shows the right ID. After stale DNS or reused addresses, a running client recovers within
+  /// about ten seconds.
   std::vector<address_mapping> address_map;
 
   /// Whether to connect to the Sentinels with TLS. Default: as `tls`.
@@ -225,6 +230,9 @@ struct tls_options {
   ///
   /// In a Sentinel group or a cluster, the default is the server's announced host name, or any host
   /// name in the URI. An IP address counts if the URI has it, or begins with any IP address.
+  ///
+  /// Names ignore case and a trailing dot, and a wildcard covers one label. The common name counts
+  /// only in a certificate without alternative names.
   ///
   /// A unix socket has no host, so it needs this name unless `verify` is false.
   std::string server_name = {};
@@ -335,6 +343,10 @@ struct options {
   /// The queue is advisory: any client gets a lock that is free on a quorum. Clients that do not
   /// queue, such as other libraries or this one without `fairness`, find the lock briefly free
   /// about once a second. See docs/locks.md.
+  ///
+  /// If false, each waiter polls all nodes by its retry policy: by default 200 times a second at
+  /// first, falling to twice a second. If a thousand processes wait that way, raise
+  /// lock_options::retry_max.
   bool fairness = true;
 
   /// If true, a waiter is woken through Pub/Sub when its turn comes.
@@ -344,6 +356,11 @@ struct options {
   /// While the holder stays the same, that pause grows to 2 s. If the option is false, or a node
   /// refuses that connection, waiters poll every 10 to 20 ms, which is slower and loads the nodes
   /// more. It has no effect without `fairness`.
+  ///
+  /// An idle standby costs three masters about four script calls a second. A lost wake-up delays
+  /// its takeover by up to an eighth of the time waited, and at most 2 s. So does a release that
+  /// wakes nobody: one of a lost lease, by another library, by a client without `fairness`, or
+  /// during a reconnect.
   bool wakeups = true;
 
   /// The prefix of lock keys: a lock's key is `key_prefix + resource`.
@@ -630,6 +647,9 @@ struct lock_options {
   /// With it, a resource can refuse the writes of an earlier holder. The nodes do more work, and
   /// keep a second key, "redlock-fence:" + the lock's key, for a week after the last fenced grant
   /// or renewal. Only fenced grants are ordered, so every client of the resource should set it.
+  ///
+  /// That key is a counter. One that is set far ahead is safe for as long as it survives. One that
+  /// is not an integer makes its node refuse fenced acquires, and the failure names the key.
   bool fenced = false;
 
   /// If not empty, makes the lock re-entrant: acquires with the same owner share it, in any thread
