@@ -10,6 +10,9 @@ Everything above append() is a binding that you can copy. It needs Python 3.11.
 lock() blocks its thread, so do not call it on an asyncio loop. Warnings, such as that a node is
 down or may evict locks, go to the logger "redlock".
 
+A block still open at exit, as in a generator, releases its lock while Python shuts down. The lock
+of a daemon thread's block may be left to expire.
+
 A signal handler may raise at any moment, as that of Ctrl-C does. The exception ends a wait at once,
 and leaves no lock behind. CPython runs handlers when a Python function starts, when a call returns
 and when a loop repeats. So each cleanup here is the first call in a `finally`, and is a C function.
