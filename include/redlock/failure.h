@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <iosfwd>
 #include <memory>
 #include <span>
 #include <string>
@@ -150,6 +151,14 @@ namespace detail {
 // A copy that is marked as the normal state of a candidate: another one leads.
 [[nodiscard]] failure as_standby(const failure& why);
 [[nodiscard]] bool is_standby(const failure& why) noexcept;
+
+// An operator's parameter that costs a user-defined conversion, so that overload resolution prefers
+// an operator that the program has declared for T itself.
+template <class T>
+struct fallback_operand {
+  fallback_operand(const T& given) noexcept : value(given) {}  // NOLINT: implicit by design
+  const T& value;
+};
 }  // namespace detail
 
 /// An error code, with the votes and answers that led to it. It is cheap to copy.
@@ -197,6 +206,25 @@ class REDLOCK_API failure {
 
   /// Converts code() to a std::error_code.
   operator std::error_code() const noexcept { return make_error_code(code_); }  // NOLINT
+
+  /// Compares code() with an errc, in either order: `r.error() == errc::held_by_other`.
+  ///
+  /// A program's own operator takes precedence.
+  // As a template, it also loses to other operators that convert both operands.
+  template <class = void>
+  friend bool operator==(detail::fallback_operand<failure> why,
+                         detail::fallback_operand<errc> wanted) noexcept {
+    return why.value.code() == wanted.value;
+  }
+
+  /// Writes message(): `std::cout << r.error()`. See also format.h and fmt.h.
+  ///
+  /// A program's own operator for `failure` takes precedence. One for a type that a failure only
+  /// converts to, such as `result<void>`, is ambiguous with this one, so convert explicitly.
+  // A template would be ambiguous with the standard operator for std::error_code.
+  friend std::ostream& operator<<(std::ostream& out, detail::fallback_operand<failure> why) {
+    return out << why.value.message();
+  }
 
  private:
   friend std::string_view detail::explanation_of(const failure& why) noexcept;

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "redlock/detail/resource_views.h"
 #include "redlock/lease.h"
 #include "redlock/metrics.h"
 #include "redlock/options.h"
@@ -200,6 +201,11 @@ class REDLOCK_API lock_manager {
   /// Locks all of `resources` or none, like the overload for an initializer list.
   result<lease> acquire(std::span<const std::string> resources, const lock_options& o = {});
 
+  /// Locks all of `resources` or none, given as a vector, array or span of std::string_view.
+  result<lease> acquire(detail::resource_views resources, const lock_options& o = {}) {
+    return acquire(resources.strings(), o);
+  }
+
   /// The asynchronous form of acquire() for a set of resources.
   operation<lease> acquire_async(std::initializer_list<std::string_view> resources,
                                  const lock_options& o = {});
@@ -207,6 +213,11 @@ class REDLOCK_API lock_manager {
   /// The asynchronous form of acquire() for a set of resources.
   operation<lease> acquire_async(std::span<const std::string> resources,
                                  const lock_options& o = {});
+
+  /// The asynchronous form of acquire() for a vector, array or span of std::string_view.
+  operation<lease> acquire_async(detail::resource_views resources, const lock_options& o = {}) {
+    return acquire_async(resources.strings(), o);
+  }
 
   /// Calls `f` on this thread while holding the lock, and reports whether the lock lasted.
   ///
@@ -224,6 +235,41 @@ class REDLOCK_API lock_manager {
   template <class F>
   requires detail::guarded_function<F> detail::guarded_result<F> with(
       std::span<const std::string> resources, const lock_options& o, F&& f);
+
+  /// Calls `f` while holding the locks on a vector, array or span of std::string_view. See with.h.
+  template <class F>
+  requires detail::guarded_function<F> detail::guarded_result<F> with(
+      detail::resource_views resources, const lock_options& o, F&& f) {
+    return with(resources.strings(), o, std::forward<F>(f));
+  }
+
+  /// Same as `with(resource, {}, f)`, which does not wait for another holder.
+  template <class F>
+  requires detail::guarded_function<F> detail::guarded_result<F> with(std::string_view resource,
+                                                                      F&& f) {
+    return with(resource, lock_options{}, std::forward<F>(f));
+  }
+
+  /// Same as `with(resources, {}, f)`, which does not wait for another holder.
+  template <class F>
+  requires detail::guarded_function<F> detail::guarded_result<F> with(
+      std::initializer_list<std::string_view> resources, F&& f) {
+    return with(resources, lock_options{}, std::forward<F>(f));
+  }
+
+  /// Same as `with(resources, {}, f)`, which does not wait for another holder.
+  template <class F>
+  requires detail::guarded_function<F> detail::guarded_result<F> with(
+      std::span<const std::string> resources, F&& f) {
+    return with(resources, lock_options{}, std::forward<F>(f));
+  }
+
+  /// Same as `with(resources, {}, f)`, which does not wait for another holder.
+  template <class F>
+  requires detail::guarded_function<F> detail::guarded_result<F> with(
+      detail::resource_views resources, F&& f) {
+    return with(resources, lock_options{}, std::forward<F>(f));
+  }
 
   /// Takes over a lock by the token that lease::detach() returned, in this process or another.
   ///

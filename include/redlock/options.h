@@ -657,6 +657,11 @@ struct lock_options {
   ///
   /// It has at most 256 bytes, and is only for a single resource. The string must live until the
   /// call that takes these options, which copies it. See docs/locks.md.
+  ///
+  /// **This is a view, so `o.owner = "job " + id;` dangles.** Keep the string in a variable:
+  ///
+  ///     const std::string owner = "job " + id;
+  ///     o.owner = owner;
   std::string_view owner = {};
 
   /// If not 0, makes the resource a semaphore that this many leases can hold at once.
@@ -679,6 +684,11 @@ struct lock_options {
   ///
   /// It is at most 256 bytes of UTF-8 without control characters, so that the token stays one line
   /// of text. The string must live until the call that takes these options, which copies it.
+  ///
+  /// **This is a view, so `o.label = "job " + id;` dangles.** Keep the string in a variable:
+  ///
+  ///     const std::string label = "job " + id;
+  ///     o.label = label;
   std::string_view label = {};
 };
 

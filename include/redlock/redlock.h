@@ -1,5 +1,6 @@
 /// @file
-/// Includes the whole API, except for asio.h, boost_asio.h, prometheus.h and testing.h.
+/// Includes the whole API, except for asio.h, boost_asio.h, expected.h, fmt.h, format.h,
+/// prometheus.h and testing.h.
 
 #ifndef REDLOCK_REDLOCK_H
 #define REDLOCK_REDLOCK_H

@@ -42,7 +42,10 @@ auto& failure_of(State& state) noexcept {
 /// A `T`, or the failure that prevented it.
 ///
 /// Its members follow `std::expected<T, failure>`. It is not an alias of that type, because the ABI
-/// would then depend on the caller's language version.
+/// would then depend on the caller's language version. expected.h converts to it.
+///
+/// Unlike those of `std::expected`, and_then(), or_else() and transform() take only an rvalue, so a
+/// variable needs `std::move(r).and_then(f)`. The error type is always `failure`.
 ///
 /// Reading a value or error that it does not contain aborts the process with a message, in release
 /// builds too. Only value() throws instead.
@@ -149,6 +152,20 @@ class [[nodiscard]] result {
     }
   }
 
+  /// Replaces the failure with `f(failure&&)`, a failure or an errc, or passes the value on.
+  template <class F>
+  result transform_error(F&& f) && {
+    if (has_value()) return std::move(*this);
+    return failure(std::invoke(std::forward<F>(f), std::move(*this).error()));
+  }
+
+  /// Like the overload for an rvalue, but calls `f(const failure&)` or copies the value.
+  template <class F>
+  result transform_error(F&& f) const& {
+    if (has_value()) return *this;
+    return failure(std::invoke(std::forward<F>(f), error()));
+  }
+
  private:
   void check() const {
     if (!has_value()) detail::throw_lock_error(detail::failure_of(state_));
@@ -217,6 +234,20 @@ class [[nodiscard]] result<void> {
     } else {
       return std::invoke(std::forward<F>(f));
     }
+  }
+
+  /// Replaces the failure with `f(failure&&)`, a failure or an errc, or passes the success on.
+  template <class F>
+  result transform_error(F&& f) && {
+    if (has_value()) return {};
+    return failure(std::invoke(std::forward<F>(f), std::move(*this).error()));
+  }
+
+  /// Like the overload for an rvalue, but calls `f(const failure&)`.
+  template <class F>
+  result transform_error(F&& f) const& {
+    if (has_value()) return {};
+    return failure(std::invoke(std::forward<F>(f), error()));
   }
 
  private:

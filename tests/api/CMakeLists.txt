@@ -22,6 +22,15 @@ add_dependencies(unit plain_api_test)
 add_test(NAME plain_api_test COMMAND plain_api_test)
 set_tests_properties(plain_api_test PROPERTIES LABELS unit TIMEOUT 60)
 
+# std::expected needs C++23.
+add_executable(adapters_test adapters_test.cc)
+set_target_properties(adapters_test PROPERTIES CXX_STANDARD 23 CXX_STANDARD_REQUIRED OFF)
+target_compile_options(adapters_test PRIVATE -O0)
+target_link_libraries(adapters_test PRIVATE redlock::redlock redlock_flags)
+add_dependencies(unit adapters_test)
+add_test(NAME adapters_test COMMAND adapters_test)
+set_tests_properties(adapters_test PROPERTIES LABELS unit TIMEOUT 60)
+
 if(REDLOCK_SANITIZE MATCHES "undefined")
   add_executable(planted_overflow planted_overflow.cc)
   target_link_libraries(planted_overflow PRIVATE redlock_flags)

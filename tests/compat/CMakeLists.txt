@@ -34,6 +34,10 @@ foreach(release afa8315 3927951 a456dec f56e2e4 e9b1094)
   target_link_libraries(compat_${release} PRIVATE redlock::testing)
 endforeach()
 target_link_libraries(compat_e9b1094 PRIVATE $<$<BOOL:${BUILD_SHARED_LIBS}>:redlock::c>)
+add_executable(compat_own_operators own_operators.cc)
+target_compile_options(compat_own_operators PRIVATE -O0)
+target_link_libraries(compat_own_operators PRIVATE redlock::redlock redlock_flags)
+compat_test(own_operators released $<TARGET_FILE:compat_own_operators>)
 compat_test(afa8315_boost consumer ${redlock_launcher} ${CMAKE_CXX_COMPILER} -fsyntax-only
   -std=c++20 -Wall -Wextra -Werror -DREDLOCK_TEST_BOOST -I${PROJECT_SOURCE_DIR}/include
   ${here}/afa8315.cc)

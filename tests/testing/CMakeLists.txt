@@ -6,7 +6,7 @@ redlock_test(cluster_test
           time_test.cc ttl_limit_test.cc
           node_loss_test.cc admission_test.cc local_waiters_test.cc fair_order_test.cc
           release_after_test.cc renew_ttl_test.cc stopped_test.cc election_test.cc
-          extension_burst_test.cc default_timeout_test.cc
+          extension_burst_test.cc default_timeout_test.cc short_forms_test.cc
           label_test.cc local_locks_test.cc lost_lease_test.cc waiter_hints_test.cc
   LINK redlock::testing LABEL unit)
 redlock_compile_in_large_units(cluster_test)
