@@ -55,6 +55,7 @@ add_executable(redlock_tool
   redlock/output/waiter_text.cc
   redlock/process/ancestor_locks.cc
   redlock/process/descendants.cc
+  redlock/process/descriptor.cc
   redlock/process/group_job.cc
   redlock/process/key_reader.cc
   redlock/process/program.cc
@@ -63,6 +64,7 @@ add_executable(redlock_tool
   redlock/process/spawn.cc
   redlock/process/supervisor.cc
   redlock/process/terminal.cc
+  redlock/process/terminal_listener.cc
   redlock/process/tree_job.cc
   redlock/process/watchdog.cc
   redlock/process/watchdog_channel.cc

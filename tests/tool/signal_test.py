@@ -7,6 +7,8 @@ Usage: redlock sandbox -- signal_test.py [unittest arguments]
 import contextlib
 import os
 import pty
+import shlex
+import shutil
 import signal
 import socket
 import subprocess
@@ -35,6 +37,12 @@ RECORD = [sys.executable, "-ISc", RECORDER]
 NAMES = "HUP INT QUIT TERM USR1 USR2 WINCH ALRM CONT TSTP TTIN TTOU ABRT PWR URG RTMIN"
 STEERING = [signal.Signals[f"SIG{name}"] for name in NAMES.split()]
 IDLE = "echo $$ >ready; exec sleep 100"
+ASK = "head -n 1 /dev/tty >got"
+# With its output redirected, redlock lends the terminal only on demand.
+REDIRECTED = ["sh", "-c", 'exec "$@" >/dev/null', "sh"]
+# Like a user's shell, it gives the command a process group that can be stopped.
+JOB_CONTROL = ["sh", "-mc", 'trap : INT; "$@"; echo $? >status; exec sleep 100', "sh"]
+CTRL_C, CTRL_BACKSLASH, CTRL_Z = b"\x03", b"\x1c", b"\x1a"
 
 
 def await_true(condition: Callable[[], T]) -> T:
@@ -208,7 +216,7 @@ class Forwarding(Case):
 
 class Terminal(Case):
     def test_cmd_gets_the_signals_of_the_terminal_once_except_for_ctrl_z(self) -> None:
-        leader, terminal = self.spawn_on_terminal([*self.run_line(), *RECORD])
+        leader, terminal = self.spawn_on_terminal([*REDIRECTED, *self.run_line(), *RECORD])
         self.addCleanup(self.kill, os.pidfd_open(await_true(lambda: numbers_in("ready"))[0]))
         termios.tcsetwinsize(terminal, (30, 90))
         self.assertEqual(self.copies(signal.SIGWINCH, [leader]), 1)
@@ -224,6 +232,192 @@ class Terminal(Case):
         leader, _ = self.spawn_on_terminal(line)
         self.assertEqual(await_end(leader), (os.CLD_EXITED, 0))
         self.assertEqual(Path("got").read_text(), "a line\n")
+
+
+class Foreground(Case):
+    """redlock starts in the foreground, with the terminal as its input and output."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        os.mkfifo("gate")
+
+    def job(self, step: str, *options: str, name: str = "") -> str:
+        run = ["redlock", "run", "--wait=30s", *options, self.resource + name]
+        return shlex.join([*run, "--", "sh", "-c", step])
+
+    def start_script(self, script: str, shell: str = "sh") -> None:
+        for name in "ready", "status", "got":
+            Path(name).unlink(missing_ok=True)
+        line = [*JOB_CONTROL, shell, "-c", "ulimit -c 0; " + script]
+        leader, self.terminal = self.spawn_on_terminal(line)
+        self.addCleanup(self.kill_session, leader)
+
+    @staticmethod
+    def kill_session(leader: int) -> None:
+        for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+            with contextlib.suppress(ProcessLookupError):
+                if os.getsid(pid) == leader:
+                    os.kill(pid, signal.SIGKILL)
+
+    @staticmethod
+    def number(name: str) -> int:
+        return await_true(lambda: numbers_in(name))[0]
+
+    def open_gate(self) -> None:
+        gate = os.open("gate", os.O_RDWR)
+        self.addCleanup(os.close, gate)
+        os.write(gate, b"\n")
+
+    def press(self, key: bytes) -> None:
+        await_true(is_idle)
+        os.write(self.terminal, key)
+
+    def expect_answer(self) -> None:
+        self.assertEqual(self.number("status"), 0)
+        self.assertEqual(Path("got").read_text(), "a line\n")
+
+    def test_a_cmd_that_ignores_sigttin_can_read(self) -> None:
+        self.start_script(self.job(f"trap '' TTIN; {ASK}"))
+        self.expect_answer()
+
+    def test_a_nested_cmd_that_catches_sigttou_can_change_modes(self) -> None:
+        self.start_script(self.job(self.job(f"trap : TTOU; stty -echo; {ASK}", name="/inner")))
+        self.expect_answer()
+
+    def test_ctrl_c_ends_the_caller_although_cmd_handles_it(self) -> None:
+        step = f"trap 'exit 0' INT; sh -c '{IDLE}'"
+        Path("Makefile").write_text("all:\n\texec sh step\n\ttouch next\n")
+        Path("items").write_text("1 2")
+        for index, caller in enumerate(
+            ("while :; do sh step; done", "exec make", "exec xargs -a items -n 1 sh step")
+        ):
+            with self.subTest(caller):
+                if "make" in caller and not shutil.which("make"):
+                    self.skipTest("make is not installed")
+                Path("step").write_text("exec " + self.job(step, name=f"/{index}"))
+                self.start_script(caller)
+                self.press(CTRL_C)
+                self.assertEqual(self.number("status"), 130)
+
+    def test_keys_end_a_loop_around_nested_runs(self) -> None:
+        for shell, key, status in ("sh", CTRL_BACKSLASH, 131), ("bash", CTRL_C, 130):
+            nested = self.job("exec " + self.job(IDLE, name="/inner"))
+            self.start_script(f"while :; do {nested}; done", shell)
+            self.press(key)
+            self.assertEqual(self.number("status"), status)
+
+    def test_a_nested_cmd_gets_each_signal_of_the_terminal_once(self) -> None:
+        inner = self.job("exec " + shlex.join(RECORD), name="/inner")
+        self.start_script("exec " + self.job("exec " + inner))
+        pid = self.number("ready")
+        ours = [pid := int(status_field(pid, "PPid")) for _ in range(4)]
+        for key, number in (CTRL_C, signal.SIGINT), (CTRL_BACKSLASH, signal.SIGQUIT):
+            os.write(self.terminal, key)
+            self.assertEqual(self.copies(number, ours), 1)
+        termios.tcsetwinsize(self.terminal, (30, 90))
+        self.assertEqual(self.copies(signal.SIGWINCH, ours), 1)
+
+    def test_a_handled_ctrl_c_ends_the_rest_of_the_job(self) -> None:
+        step = f"trap 'exit 3' INT; setsid sh -c '{IDLE}' & wait"
+        self.start_script("exec " + self.job(step))
+        self.press(CTRL_C)
+        self.assertEqual(self.number("status"), 3)
+        self.assertTrue(is_gone(self.number("ready")))
+
+    def test_a_signal_to_cmd_spares_the_script(self) -> None:
+        for step, code in ("kill -INT $$", 130), ("kill -QUIT $$", 131), ("kill -KILL 0", 137):
+            self.start_script(f"{self.job(step)}; [ $? = {code} ] && {ASK}")
+            self.expect_answer()
+
+    def test_a_cmd_that_reads_ctrl_c_and_interrupts_its_group_ends_the_script(self) -> None:
+        self.start_script(self.job("read x; kill -INT 0") + "; true")
+        self.assertEqual(self.number("status"), 130)
+
+    def test_ctrl_z_leaves_no_process_suspended(self) -> None:
+        # Like pv(1), the worker stops itself some time after Ctrl-Z.
+        worker = f"trap 'trap - CONT; kill -STOP $$; {ASK}; exit 0' CONT; sh -c '{IDLE}' & wait"
+        self.start_script(self.job(f"trap : TSTP; sh -c {shlex.quote(worker)}") + "; exit $?")
+        self.press(CTRL_Z + b"a line\n")
+        self.expect_answer()
+
+    def test_a_script_keeps_the_terminal_from_its_background_run(self) -> None:
+        self.start_script(f"{self.job('echo >gate; ' + IDLE)} </dev/tty & read x <gate; {ASK}")
+        self.expect_answer()
+
+    def test_ctrl_c_spares_a_background_run_of_the_same_script(self) -> None:
+        background = self.job("echo >gate; read x <later", name="/background")
+        os.mkfifo("later")
+        steps = f"read x <gate; {self.job(IDLE)}; echo >later; wait $!"
+        self.start_script(f"trap : INT; {background} & {steps}")
+        self.press(CTRL_C)
+        self.assertEqual(self.number("status"), 0)
+
+    def test_a_background_job_gets_the_terminal_only_after_fg(self) -> None:
+        job = self.job(f"echo >gate; read x <later; {ASK}")
+        os.mkfifo("later")
+        self.start_script(f"set -m; {job} & read x <gate; read x; echo >later; fg || fg")
+        os.write(self.terminal, b"a line\n")
+        self.expect_answer()
+
+    def test_a_pager_keeps_the_terminal(self) -> None:
+        job = self.job("echo; read x <gate")
+        self.start_script(f"{job} | (read x; {ASK}; echo >gate)")
+        self.expect_answer()
+
+    def test_a_pager_for_standard_error_gets_the_terminal_back(self) -> None:
+        job = self.job("echo >&2; read x <gate")
+        self.start_script(f"exec {job} 2> >(read x; {ASK}; echo >gate)", "bash")
+        self.expect_answer()
+
+    def start_in_parallel(self, first: str, second: str) -> None:
+        Path("first").write_text("exec " + self.job("echo >gate; " + first))
+        Path("second").write_text("read x <gate; exec " + self.job(second, name="/second"))
+        Path("items").write_text("first second")
+        self.start_script("exec xargs -a items -n 1 -P 2 sh")
+
+    def test_a_parallel_run_gets_the_terminal_on_demand(self) -> None:
+        os.mkfifo("later")
+        self.start_in_parallel("read x <later", f"{ASK}; echo >later")
+        self.expect_answer()
+
+    def test_ctrl_c_ends_all_parallel_runs(self) -> None:
+        self.start_in_parallel("echo $$ >other; exec sleep 100", IDLE)
+        await_true(lambda: status_field(self.number("other"), "Name") == "sleep")
+        self.press(CTRL_C)
+        self.assertEqual(self.number("status"), 130)
+        await_true(lambda: is_gone(self.number("ready")) and is_gone(self.number("other")))
+
+    def test_the_terminal_returns_if_cmd_cannot_be_executed(self) -> None:
+        Path("broken").write_text("#!/no/such/interpreter\n")
+        Path("broken").chmod(0o755)
+        self.start_script(f"{shlex.join(self.run_line())} ./broken; [ $? = 127 ] && {ASK}")
+        self.expect_answer()
+
+    def test_a_loss_is_reported_with_tostop_ends_the_job_and_returns_the_terminal(self) -> None:
+        # The shell passes the terminal on to another group.
+        job = self.job(f"set -m; sh -c '{IDLE}'; true", "--ttl=6s")
+        self.start_script(f"stty tostop; {job}; [ $? = 74 ] && {ASK}")
+        await_true(is_idle)
+        release = ["redlock", "release", "--force", "--yes", self.resource]
+        await_true(lambda: not subprocess.run(release, capture_output=True, check=False).returncode)
+        self.expect_answer()
+        self.assertTrue(is_gone(self.number("ready")))
+        os.set_blocking(self.terminal, False)
+        self.assertIn(b"the lock on", os.read(self.terminal, 4096))
+
+    def test_the_terminal_returns_if_the_watchdog_is_killed(self) -> None:
+        self.start_script(f"{self.job('kill -KILL $PPID; ' + IDLE)}; [ $? = 71 ] && {ASK}")
+        self.expect_answer()
+
+    def test_the_terminal_returns_if_redlock_is_killed(self) -> None:
+        self.start_script(f"echo $$ >script; {self.job(IDLE)}; read x <gate; {ASK}")
+        await_true(is_idle)
+        watchdog = int(status_field(self.number("ready"), "PPid"))
+        os.kill(int(status_field(watchdog, "PPid")), signal.SIGKILL)
+        await_true(lambda: os.tcgetpgrp(self.terminal) == self.number("script"))
+        self.open_gate()
+        self.expect_answer()
+        await_true(lambda: is_gone(self.number("ready")))
 
 
 class Interrupting(Case):
@@ -251,11 +445,14 @@ class Interrupting(Case):
         self.assertFalse(Path("next").exists())
 
     def test_ctrl_c_ends_the_script(self) -> None:
-        self.expect_ctrl_c_to_end_script(self.run_line(), IDLE, is_lent=False)
+        self.expect_ctrl_c_to_end_script(self.run_line(), IDLE, is_lent=True)
+
+    def test_ctrl_c_ends_the_script_while_redlock_has_the_terminal(self) -> None:
+        self.expect_ctrl_c_to_end_script([*REDIRECTED, *self.run_line()], IDLE, is_lent=False)
 
     def test_ctrl_c_reaches_the_whole_group_with_signal_command_only(self) -> None:
         wrapper = [*self.run_line("--signal-command-only"), "bash", "-c", '"$@"; : >next', "bash"]
-        self.expect_ctrl_c_to_end_script(wrapper, IDLE, is_lent=False)
+        self.expect_ctrl_c_to_end_script([*REDIRECTED, *wrapper], IDLE, is_lent=False)
 
     def test_a_reload_does_not_end_the_children_that_it_waits_for(self) -> None:
         worker = "while kill -0 $$ 2>&-; do sleep 0.01; done; : >finished"
@@ -267,7 +464,7 @@ class Interrupting(Case):
         self.assertTrue(Path("finished").exists())
 
     def test_ctrl_c_ends_the_script_while_cmd_has_the_terminal(self) -> None:
-        wrapper = self.run_line("--ttl=1m")
+        wrapper = [*REDIRECTED, *self.run_line("--ttl=1m")]
         self.expect_ctrl_c_to_end_script(wrapper, "read x; " + IDLE, is_lent=True)
         self.assert_released()
 

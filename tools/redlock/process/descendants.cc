@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -51,6 +52,7 @@ std::optional<process> read_stat(int directory, const std::string& path) {
     text.remove_prefix(space + 1);
   }
   p.is_zombie = field[3] == "Z";
+  p.is_stopped = field[3] == "T";
   p.parent = static_cast<pid_t>(number_in(field[4]));
   p.group = static_cast<pid_t>(number_in(field[5]));
   p.started = static_cast<std::uint64_t>(number_in(field[22]));
@@ -74,6 +76,14 @@ std::vector<pid_t> group_ids(const std::string& id) {
 std::size_t namespace_depth() {
   static const std::size_t levels = group_ids("self").size();
   return levels == 0 ? 0 : levels - 1;
+}
+
+// Translates the group from the numbering of /proc to that of our namespace.
+pid_t local_group(const process& p) {
+  const auto depth = namespace_depth();
+  if (depth == 0) return p.group;
+  const auto ids = group_ids(std::to_string(p.id));
+  return depth < ids.size() ? ids[depth] : 0;
 }
 
 std::multimap<pid_t, process> processes_by_parent() {
@@ -100,10 +110,7 @@ std::vector<process> descendants(const std::function<bool(const process&)>& skip
       // Its parent's id was reused during the scan.
       if (p.started < found[i].started) continue;
       p.is_child = i == 0;
-      if (const auto depth = namespace_depth(); depth != 0) {
-        const auto ids = group_ids(std::to_string(p.id));
-        p.group = depth < ids.size() ? ids[depth] : 0;
-      }
+      p.group = local_group(p);
       if (!skip(p)) found.push_back(std::move(p));
     }
   }
@@ -120,6 +127,23 @@ std::vector<process> ancestors() {
     if (p) found.push_back(*p);
   }
   return found;
+}
+
+bool own_group_has_stopped_member() {
+  const auto self = read_stat(AT_FDCWD, "/proc/self/stat");
+  return self && std::ranges::any_of(processes_by_parent(), [&](const auto& entry) {
+           return entry.second.is_stopped && entry.second.group == self->group;
+         });
+}
+
+pid_t group_of_parent(std::string_view name, pid_t group) {
+  for (const auto& [parent_id, p] : processes_by_parent()) {
+    if (p.name != name || local_group(p) != group) continue;
+    const auto parent = read_stat(AT_FDCWD, fmt::format("/proc/{}/stat", parent_id));
+    // A fresh fork is still in its parent's group.
+    if (parent && parent->group != p.group) return local_group(*parent);
+  }
+  return 0;
 }
 
 bool send_signal(const process& to, int signal) {

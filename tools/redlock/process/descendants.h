@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redlock::tool {
@@ -23,6 +24,7 @@ struct process {
   std::string name;
   bool is_child = false;
   bool is_zombie = false;
+  bool is_stopped = false;
 
   [[nodiscard]] bool is(const process& p) const { return id == p.id && started == p.started; }
   [[nodiscard]] bool ignores(int signal) const { return ((ignored >> (signal - 1)) & 1U) != 0; }
@@ -34,6 +36,13 @@ struct process {
 
 // The parent first. Empty without /proc. Their `group` is numbered as in /proc.
 [[nodiscard]] std::vector<process> ancestors();
+
+// Whether a signal has stopped a process of our group. False without /proc.
+[[nodiscard]] bool own_group_has_stopped_member();
+
+// The group of the parent of the process in `group` that has this name, or 0. Both groups are
+// numbered as in our own namespace.
+[[nodiscard]] pid_t group_of_parent(std::string_view name, pid_t group);
 
 // False if the process is gone or we lack the permission. Checks that its id was not reused.
 bool send_signal(const process& to, int signal);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <initializer_list>
 #include <utility>
 
 #include "exit_code.h"
@@ -35,6 +36,9 @@ class descriptor {
  private:
   int fd_ = -1;
 };
+
+// For a forked process, in which an inherited pipe would hold up its other end. -1 may be listed.
+void close_all_but(std::initializer_list<int> kept);
 
 // Set once by any thread, waited for by one.
 class event {

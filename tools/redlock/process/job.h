@@ -22,6 +22,8 @@ struct job_state {
   std::optional<int> stopped_by;  // the signal that stopped CMD since the last update
   bool left_children = false;     // CMD has just exited, and the job goes on without it
   std::vector<int> signals = {};  // those that the job got since the last update, but not from us
+  pid_t lent_to = 0;              // CMD's group, if it has just taken the terminal at its start
+  std::vector<received_signal> overheard = {};            // new reports of the terminal_listener
   std::optional<std::chrono::nanoseconds> update_within;  // empty: no timer is running
 };
 
@@ -51,6 +53,9 @@ class job {
 
   // Reaps children and runs timers. Never waits for the job.
   [[nodiscard]] virtual job_state update() = 0;
+
+  // Returns the rest of job_state::overheard. REQUIRES: the job is over.
+  [[nodiscard]] virtual std::vector<received_signal> stop_listening() { return {}; }
 };
 
 }  // namespace redlock::tool

@@ -2,6 +2,7 @@
 
 #include "process/signals.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/signalfd.h>
 
@@ -17,6 +18,27 @@ namespace {
 bool is_fatal_by_default(int signal) noexcept {
   return !is_suspending(signal) && signal != SIGCONT && signal != SIGWINCH && signal != SIGURG &&
          signal != SIGCHLD;
+}
+
+// Sends `signal` to our group as a pipe's notification of input. Its code, POLL_IN, tells it apart
+// from kill(). sigqueue() could mark a signal too, but cannot address a group.
+bool notify_own_group(int signal) noexcept {
+  int ends[2] = {-1, -1};
+  if (::pipe2(ends, O_CLOEXEC) != 0) return false;
+  const descriptor write_end(ends[1]);  // closed last, or the reader would be notified again
+  const descriptor read_end(ends[0]);
+  return ::fcntl(read_end.fd(), F_SETOWN, -::getpgrp()) == 0 &&
+         ::fcntl(read_end.fd(), F_SETSIG, signal) == 0 &&
+         ::fcntl(read_end.fd(), F_SETFL, O_ASYNC) == 0 && ::write(write_end.fd(), "", 1) == 1;
+}
+
+// Returns whether `signal` was pending.
+bool discard_pending(int signal) noexcept {
+  sigset_t only;
+  sigemptyset(&only);
+  sigaddset(&only, signal);
+  const timespec at_once{};
+  return ::sigtimedwait(&only, nullptr, &at_once) == signal;
 }
 
 }  // namespace
@@ -56,6 +78,12 @@ bool is_suspending(int signal) noexcept {
   return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
 }
 
+void relay_to_own_group(int signal) noexcept {
+  if (notify_own_group(signal) && discard_pending(signal)) return;
+  ::kill(0, signal);
+  discard_pending(signal);
+}
+
 void die_of_interrupt() noexcept {
   std::signal(SIGINT, SIG_DFL);
   sigset_t interrupt;
@@ -79,17 +107,26 @@ signal_queue::signal_queue() {
   if (!fd_) throw system_failure("signalfd");
 }
 
-std::optional<received_signal> signal_queue::next() {
+std::optional<received_signal> signal_queue::next_unfiltered() {
   signalfd_siginfo info{};
-  while (::read(fd_.fd(), &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
-    const int signal = static_cast<int>(info.ssi_signo);
+  if (::read(fd_.fd(), &info, sizeof info) != static_cast<ssize_t>(sizeof info))
+    return std::nullopt;
+  const int signal = static_cast<int>(info.ssi_signo);
+  const bool is_relayed = info.ssi_code == POLL_IN && signal != SIGCHLD && signal != SIGIO;
+  if (info.ssi_code == SI_KERNEL || is_relayed)
+    return received_signal{signal, received_signal::terminal};
+  return received_signal{signal, static_cast<pid_t>(info.ssi_pid)};
+}
+
+std::optional<received_signal> signal_queue::next() {
+  while (const auto received = next_unfiltered()) {
+    const int signal = received->number;
     if (signal == SIGCHLD && on_child_) on_child_();
     if (signal == SIGCHLD || signal == SIGPIPE) continue;
-    const bool from_terminal = info.ssi_code == SI_KERNEL;
+    if (received->sender != received_signal::terminal) return received;
+    if (signal == SIGTTIN || signal == SIGTTOU) has_terminal_demand_ = true;
     const bool is_for_foreground = (signal == SIGINT || signal == SIGQUIT) && is_ignored(signal);
-    if (from_terminal && (is_for_foreground || is_suspending(signal))) continue;
-    return received_signal{
-        signal, from_terminal ? received_signal::terminal : static_cast<pid_t>(info.ssi_pid)};
+    if (!is_for_foreground && !is_suspending(signal)) return received;
   }
   return std::nullopt;
 }

@@ -55,6 +55,13 @@ class signal_queue {
   // The next signal that arrived, other than SIGCHLD. Never blocks.
   [[nodiscard]] std::optional<received_signal> next();
 
+  // Like next(), but drops no signal and calls no callback.
+  [[nodiscard]] std::optional<received_signal> next_unfiltered();
+
+  // True if next() has dropped a SIGTTIN or SIGTTOU since the last call, which means that a process
+  // of our group has used the terminal from the background.
+  [[nodiscard]] bool take_terminal_demand() { return std::exchange(has_terminal_demand_, false); }
+
   // Like next(), but discards the signals for which is_terminating() is false.
   [[nodiscard]] std::optional<int> next_terminating();
 
@@ -70,6 +77,7 @@ class signal_queue {
  private:
   descriptor fd_;
   std::function<void()> on_child_;
+  bool has_terminal_demand_ = false;
 };
 
 // Whether the disposition of `signal` is to ignore it.
@@ -88,6 +96,10 @@ class signal_queue {
 
 // Whether `signal` is SIGTSTP, SIGTTIN or SIGTTOU.
 [[nodiscard]] bool is_suspending(int signal) noexcept;
+
+// Sends `signal` to the other processes of our group, as the terminal would. Another redlock among
+// them takes it for the terminal's. REQUIRES: a signal_queue exists.
+void relay_to_own_group(int signal) noexcept;
 
 // Ends the process by SIGINT, which tells a shell to abandon its script. Returns only in PID 1.
 void die_of_interrupt() noexcept;

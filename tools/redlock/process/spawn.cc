@@ -1,5 +1,5 @@
 // Between fork() and exec() other threads' locks may be held for good, malloc's among them: all
-// that happens there is in child_main(), which makes system calls only.
+// that happens there is in child_main(), which makes system calls only, apart from `before_exec`.
 
 #include "process/spawn.h"
 
@@ -31,6 +31,7 @@ struct image {
   const char* output;  // null: leave the standard descriptors as they are
   belonging own;
   int death_signal;
+  const std::function<void()>* before_exec;
   pid_t parent;
   int report;  // where errno goes if all fails
 };
@@ -72,6 +73,7 @@ bool redirect(const char* output) noexcept {
     if (::getppid() != i.parent) ::_exit(exit_code::system);
   }
   if (ready) {
+    if (*i.before_exec) (*i.before_exec)();
     reset_signals();
     ::execve(i.path, i.arguments, i.environment);
     if (errno == ENOEXEC) ::execve("/bin/sh", i.as_script, i.environment);
@@ -113,6 +115,7 @@ pid_t spawn(const program& what, const spawn_options& o) {
                 .output = o.output.empty() ? nullptr : o.output.c_str(),
                 .own = o.own,
                 .death_signal = o.death_signal,
+                .before_exec = &o.before_exec,
                 .parent = ::getpid(),
                 .report = write_end.fd()};
 

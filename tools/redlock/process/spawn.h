@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <string>
 
 #include "process/program.h"
@@ -19,6 +20,9 @@ struct spawn_options {
   belonging own = belonging::group;  // the child leads a new one of these
   int death_signal = 0;              // the child gets it when we die, however we die
   std::string output = {};           // a file for its output, with no input; empty: ours
+  // Runs in the child, in its new group and with our signal mask. Only for a caller with one
+  // thread.
+  std::function<void()> before_exec = {};
 };
 
 // Starts the program with no signal blocked, and all at their defaults unless stays_ignored().

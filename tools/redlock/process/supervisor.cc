@@ -3,6 +3,7 @@
 #include "process/supervisor.h"
 
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
@@ -22,7 +23,13 @@ int supervisor::wait() {
     take_signals();
     const job_state state = job_.update();
     for (const int signal : state.signals) note(signal);
-    if (state.status) return finish(*state.status);
+    if (state.lent_to != 0) {
+      terminal_.note_lent(state.lent_to);
+      has_listener_ = true;
+    }
+    if (state.status) return finish(*state.status, state.overheard);
+    relay(state.overheard);
+    if (has_listener_ && signals_.take_terminal_demand()) yield_terminal();
     // Background processes of a script ignore Ctrl-C, so it must come to us again.
     if (state.left_children) terminal_.take_back();
     if (state.stopped_by) {
@@ -61,6 +68,22 @@ void supervisor::note(int signal) {
   if (is_suspending(signal)) suspending_.insert(signal);
 }
 
+// A calling script would have got the terminal's signals if we had not lent it.
+void supervisor::relay(const std::vector<received_signal>& overheard) {
+  for (const auto& signal : overheard) {
+    group_got_sigint_ = group_got_sigint_ || signal.number == SIGINT;
+    if (signal.sender != received_signal::terminal) continue;
+    note(signal.number);
+    relay_to_own_group(signal.number);
+  }
+}
+
+// Another process of our group was stopped for using the terminal, which CMD may not even need. If
+// our parent has stopped with it, the user's shell takes the terminal, and we must not compete.
+void supervisor::yield_terminal() {
+  if (::getpgid(::getppid()) != ::getpgrp() && terminal_.take_back()) relay_to_own_group(SIGCONT);
+}
+
 // A suspended CMD under a lock that goes on being renewed would look hung, so it is continued. If a
 // signal from the terminal is mistaken for one that we passed on, CMD retries and is stopped again.
 void supervisor::on_stop(int signal) {
@@ -80,14 +103,17 @@ void supervisor::on_stop(int signal) {
   job_.resume();
 }
 
-int supervisor::finish(int status) {
+int supervisor::finish(int status, const std::vector<received_signal>& overheard) {
+  // The terminal returns before the listener ends, so that no Ctrl-C is missed.
   const bool had_terminal = terminal_.take_back();
+  relay(overheard);
+  relay(job_.stop_listening());
   if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGINT) return exit_code_of_child(status);
   if (was_interrupted_) return exit_code::interrupted;
-  if (!had_terminal) return exit_code_of_child(status);
-  // The terminal sent Ctrl-C to CMD's group instead of ours, and a shell abandons its script only
-  // if it gets the signal too.
-  ::kill(0, SIGINT);
+  if (!had_terminal || (has_listener_ && !group_got_sigint_)) return exit_code_of_child(status);
+  // The terminal, or a CMD that reads keys itself, sent Ctrl-C to CMD's group instead of ours, and
+  // a shell abandons its script only if it gets the signal too.
+  relay_to_own_group(SIGINT);
   return exit_code::interrupted;
 }
 

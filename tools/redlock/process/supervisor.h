@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "process/job.h"
 #include "process/signals.h"
@@ -45,8 +46,10 @@ class supervisor {
   void ask();
   void take_signals();
   void note(int signal);
+  void relay(const std::vector<received_signal>& overheard);
+  void yield_terminal();
   void on_stop(int signal);
-  int finish(int status);
+  int finish(int status, const std::vector<received_signal>& overheard);
   void begin_to_end(int signal);
 
   job& job_;
@@ -54,6 +57,8 @@ class supervisor {
   const supervision how_;
   terminal terminal_;
   std::set<int> suspending_;  // the suspending signals that were passed on and have not stopped CMD
+  bool has_listener_ = false;      // CMD got the terminal at its start
+  bool group_got_sigint_ = false;  // as the listener has reported, from any sender
   bool was_interrupted_ = false;
   bool was_terminated_ = false;
   bool had_to_end_ = false;

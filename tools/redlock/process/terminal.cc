@@ -3,12 +3,16 @@
 #include "process/terminal.h"
 
 #include <fcntl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
+#include <utility>
 
+#include "process/descendants.h"
 #include "process/signals.h"
+#include "process/terminal_listener.h"
 
 namespace redlock::tool {
 namespace {
@@ -30,14 +34,49 @@ bool comes_to_foreground(int tty) noexcept {
   return does;
 }
 
+// Whether a run in our group, or a chain of nested ones, has lent the terminal to `group` from the
+// start. Our group is then still the shell's foreground job, and must not stop to wait for `fg`.
+bool has_borrowed_from_us(pid_t group) {
+  constexpr int nesting_max = 16;
+  for (int i = 0; i < nesting_max && group > 0; ++i) {
+    group = group_of_parent(listener_name, group);
+    if (group != 0 && group == ::getpgrp()) return true;
+  }
+  return false;
+}
+
+bool is_out_of_reach(pid_t id) noexcept {
+  return id > 0 && ::getpgid(id) == ::getpgrp() && ::kill(id, 0) != 0;
+}
+
 }  // namespace
 
+bool may_lend_from_start() {
+  // A script's background job is in the foreground group, and differs only in ignoring these.
+  if (is_ignored(SIGINT) || is_ignored(SIGQUIT)) return false;
+  const pid_t session = ::getsid(0);
+  if (::tcgetsid(STDIN_FILENO) != session || ::tcgetsid(STDOUT_FILENO) != session) return false;
+  // We could neither return the terminal to a group outside our PID namespace, nor relay Ctrl-C to
+  // another user's script.
+  return ::getpgrp() != 0 && !is_out_of_reach(::getpgrp()) && !is_out_of_reach(::getppid());
+}
+
+bool pass_terminal(int tty, pid_t from, pid_t to) noexcept {
+  return ::tcgetpgrp(tty) == from && ::tcsetpgrp(tty, to) == 0;
+}
+
+void terminal::note_lent(pid_t group) {
+  if (open()) lent_to_ = group;
+}
+
 bool terminal::take_back() noexcept {
-  // Only from whom we lent it to: somebody else may have taken it meanwhile.
-  const bool taken =
-      is_lent() && ::tcgetpgrp(tty_.fd()) == lent_to_ && ::tcsetpgrp(tty_.fd(), ::getpgrp()) == 0;
-  lent_to_ = 0;
-  return taken;
+  if (!is_lent()) return false;
+  const pid_t borrower = std::exchange(lent_to_, 0);
+  // Our shell may have taken the terminal meanwhile, and keeps it. But a shell in the job that was
+  // killed leaves it with an empty group.
+  const pid_t holder = ::tcgetpgrp(tty_.fd());
+  const bool is_abandoned = holder > 1 && ::kill(-holder, 0) != 0 && errno == ESRCH;
+  return pass_terminal(tty_.fd(), is_abandoned ? holder : borrower, ::getpgrp());
 }
 
 bool terminal::open() {
@@ -49,8 +88,11 @@ bool terminal::is_absent() { return !open() && errno == ENXIO; }
 
 bool terminal::lend(pid_t group) {
   if (!open()) return false;
-  if (::tcgetpgrp(tty_.fd()) == group) return true;
-  if (!comes_to_foreground(tty_.fd()) || ::tcsetpgrp(tty_.fd(), group) != 0) return false;
+  const pid_t holder = ::tcgetpgrp(tty_.fd());
+  if (holder == group) return true;
+  const bool is_ours = holder != ::getpgrp() && has_borrowed_from_us(holder);
+  if ((!is_ours && !comes_to_foreground(tty_.fd())) || ::tcsetpgrp(tty_.fd(), group) != 0)
+    return false;
   lent_to_ = group;
   return true;
 }

@@ -1,9 +1,9 @@
 // terminal: lends the controlling terminal to CMD, which runs in a process group of its own.
 //
-// The terminal stays ours, and its Ctrl-C comes to us and is passed on, until CMD wants to read
-// from it or to change its modes: then the kernel stops CMD, and we lend it. So CMD gets each
-// signal once, a pager behind us in a pipe keeps its terminal, and CMD may be an editor all the
-// same.
+// An interactive CMD takes the terminal at its start (terminal_listener.h). Otherwise the terminal
+// stays ours, and its Ctrl-C comes to us and is passed on, until CMD wants to read from it or to
+// change its modes: then the kernel stops CMD, and we lend it. So CMD gets each signal once, a
+// pager behind us in a pipe keeps its terminal, and CMD may be an editor all the same.
 
 #ifndef REDLOCK_TOOLS_TERMINAL_H
 #define REDLOCK_TOOLS_TERMINAL_H
@@ -13,6 +13,12 @@
 #include "process/descriptor.h"
 
 namespace redlock::tool {
+
+// Whether CMD should get the terminal at its start, provided that we are in the foreground by then.
+[[nodiscard]] bool may_lend_from_start();
+
+// Makes `to` the foreground group if `from` is that now. REQUIRES: SIGTTOU is blocked.
+bool pass_terminal(int tty, pid_t from, pid_t to) noexcept;
 
 // REQUIRES: SIGTTIN and SIGTTOU are blocked in every thread (signal_queue).
 class terminal {
@@ -27,7 +33,10 @@ class terminal {
   // False if nobody can, or there is no terminal.
   bool lend(pid_t group);
 
-  // True if the group that we lent the terminal to still had it.
+  // Records that `group` has taken the terminal from us.
+  void note_lent(pid_t group);
+
+  // True if the group that we lent the terminal to still had it, or a group that has since ended.
   bool take_back() noexcept;
 
   // True if this process has no controlling terminal.

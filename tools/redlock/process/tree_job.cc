@@ -36,8 +36,14 @@ tree_job::tree_job(pid_t command, const job_options& options, std::vector<proces
 
 void tree_job::forward(received_signal signal) {
   if (is_terminating(signal.number)) forwarded_.insert(signal.number);
-  if (status_) return forward_to_rest(signal.number);
+  if (status_) return forward_to_rest(signal.number, 0);
   forward_to_command(signal.number, signal.sender == received_signal::terminal);
+}
+
+void tree_job::on_terminal_signal(int signal) {
+  if (is_terminating(signal)) forwarded_.insert(signal);
+  if (status_) return forward_to_rest(signal, signal);
+  if (note_stop_request(signal, true)) signal_group(SIGCONT);
 }
 
 void tree_job::resume() { signal_command(SIGCONT, true); }
@@ -47,18 +53,23 @@ void tree_job::forward_to_command(int signal, bool is_from_terminal) {
   const bool with_group =
       (is_from_terminal || !options_.signal_command_only) && !is_suspending(signal);
   signal_command(signal, with_group);
-  if (!is_terminating(signal) || !is_stop_request(signal)) return;
-  stop_request_ = signal;
-  group_has_stop_request_ = with_group;
-  signal_command(SIGCONT, with_group);
+  if (note_stop_request(signal, with_group)) signal_command(SIGCONT, with_group);
 }
 
-void tree_job::forward_to_rest(int signal) {
+// Returns whether the signal asks CMD to end.
+bool tree_job::note_stop_request(int signal, bool with_group) {
+  if (!is_terminating(signal) || !is_stop_request(signal)) return false;
+  stop_request_ = signal;
+  group_has_stop_request_ = with_group;
+  return true;
+}
+
+void tree_job::forward_to_rest(int signal, int group_got) {
   if (is_suspending(signal)) return;
   if (!kill_at_ && (signal == SIGTERM || signal == SIGINT)) {
     // CMD's status would claim success for work that is cut short.
     status_ = status_of_signal(signal);
-    return begin_to_end(SIGTERM, 0);
+    return begin_to_end(SIGTERM, group_got);
   }
   if (signal == SIGTERM) {
     // A signal to every process may have ended CMD before it came through redlock.
@@ -66,10 +77,10 @@ void tree_job::forward_to_rest(int signal) {
     if (sent && clock::now() - *sent <= signal_copy_window) return;
   }
   if (is_terminating(signal) && is_stop_request(signal)) rest_stop_request_ = signal;
-  if (!options_.signal_command_only) return signal_all(signal, 0);
+  if (!options_.signal_command_only) return signal_all(signal, group_got);
   // The orphans, such as a server that has made itself a daemon, stand in for CMD.
   for (const auto& p : members()) {
-    if (p.is_child) send_signal(p, signal);
+    if (p.is_child && (group_got == 0 || p.group != command_)) send_signal(p, signal);
   }
 }
 
@@ -159,6 +170,7 @@ void tree_job::reap(job_state& state) {
 }
 
 void tree_job::on_command_exit(int status) {
+  if (!kill_at_) catch_up_();
   status_ = status;
   if (kill_at_ || !was_interrupted(status)) return;
   if (stop_request_ != 0) {

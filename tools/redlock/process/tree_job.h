@@ -3,7 +3,9 @@
 #ifndef REDLOCK_TOOLS_TREE_JOB_H
 #define REDLOCK_TOOLS_TREE_JOB_H
 
+#include <functional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "process/descendants.h"
@@ -33,6 +35,12 @@ class tree_job final : public job {
   void end(int signal) override;
   [[nodiscard]] job_state update() override;
 
+  // Like forward(), for a signal that the terminal has already sent to CMD's group.
+  void on_terminal_signal(int signal);
+
+  // update() calls `catch_up` before it decides whether CMD's exit ends the rest of the job.
+  void before_judging_exit(std::function<void()> catch_up) { catch_up_ = std::move(catch_up); }
+
   // Cuts the grace period short. REQUIRES: end() was called.
   void kill_by(clock::time_point latest);
 
@@ -48,7 +56,8 @@ class tree_job final : public job {
   void reap(job_state& state);
   void on_command_exit(int status);
   void forward_to_command(int signal, bool is_from_terminal);
-  void forward_to_rest(int signal);
+  bool note_stop_request(int signal, bool with_group);
+  void forward_to_rest(int signal, int group_got);
   void signal_command(int signal, bool with_group) const;
   bool signal_group(int signal) const;
   void signal_all(int signal, int group_got) const;
@@ -58,6 +67,7 @@ class tree_job final : public job {
   const pid_t command_;
   const job_options options_;
   const std::vector<process> strangers_;
+  std::function<void()> catch_up_ = [] {};
   std::optional<int> status_;                 // once CMD is reaped
   std::optional<clock::time_point> kill_at_;  // once the job is ending
   // When CMD ended before we had a signal to forward, so that we sent SIGTERM of our own accord.

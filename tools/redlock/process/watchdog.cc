@@ -1,22 +1,21 @@
 // The watchdog has one thread, talks to no server and prints nothing, so nothing can block it.
+// Its waits for the terminal listener end before the job would have to.
 
 #include "process/watchdog.h"
 
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <exception>
-#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "exit_code.h"
-#include "output/text.h"
+#include "process/descriptor.h"
 #include "process/signal_copies.h"
 #include "process/spawn.h"
 #include "process/tree_job.h"
@@ -53,31 +52,6 @@ std::optional<clock::time_point> await_start(program& what, watchdog_channel& ch
   return std::nullopt;
 }
 
-// close_range(), which musl does not declare. Linux before 5.9 and some sandboxes refuse the call.
-void close_from(int first) {
-#ifdef SYS_close_range
-  if (::syscall(SYS_close_range, first, ~0U, 0) == 0) return;
-#endif
-  std::vector<int> open;  // the listing has a descriptor too, so nothing is closed during it
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
-       !error && entry != end; entry.increment(error)) {
-    open.push_back(static_cast<int>(number_in(entry->path().filename().native())));
-  }
-  for (const int fd : open) {
-    if (fd >= first) ::close(fd);
-  }
-}
-
-// The inherited descriptors were only for CMD. A pipe kept open here would hold up its other end.
-void close_all_but(int a, int b) {
-  const int last = std::max(a, b);
-  for (int fd = 0; fd < last; ++fd) {
-    if (fd != a && fd != b) ::close(fd);
-  }
-  close_from(last + 1);
-}
-
 // The route of a signal that redlock has received.
 signal_route route_through_redlock(pid_t sender) {
   std::string name;
@@ -86,9 +60,18 @@ signal_route route_through_redlock(pid_t sender) {
 }
 
 void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
-               clock::duration stop_margin, watchdog_channel& channel, signal_queue& signals) {
+               clock::duration stop_margin, watchdog_channel& channel, terminal_listener& listener,
+               signal_queue& signals) {
   bool expired = false;
   signal_copies copies;
+  const auto report = [&](const std::vector<received_signal>& overheard) {
+    for (const auto& signal : overheard) {
+      if (signal.sender == received_signal::terminal) tree.on_terminal_signal(signal.number);
+      channel.send(message_kind::overheard, signal.number, std::to_string(signal.sender));
+    }
+  };
+  // CMD may exit on Ctrl-C before the listener has reported it.
+  tree.before_judging_exit([&] { report(listener.flush(deadline - stop_margin)); });
   for (;;) {
     std::vector<received_signal> to_forward;
     bool must_resume = false;
@@ -104,8 +87,7 @@ void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
     while (const auto m = channel.receive()) {
       if (m->kind == message_kind::deadline) deadline = deadline_in(*m);
       if (m->kind == message_kind::forward) {
-        const received_signal signal{static_cast<int>(m->value),
-                                     static_cast<pid_t>(number_in(m->text))};
+        const received_signal signal = signal_in(*m);
         if (copies.is_new(signal, route_through_redlock(signal.sender), now)) {
           to_forward.push_back(signal);
         }
@@ -119,6 +101,7 @@ void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
     if (now >= deadline) tree.give_up_on_survivors();
     // These come last, so that a stopped job that must end is told so before it continues.
     for (const auto& signal : to_forward) tree.forward(signal);
+    report(listener.receive());
     if (must_resume) tree.resume();
 
     const auto state = tree.update();
@@ -129,14 +112,14 @@ void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
     if (state.stopped_by) channel.send(message_kind::stopped, *state.stopped_by);
     auto sleep = state.update_within.value_or(longest_sleep);
     if (!expired) sleep = std::min(sleep, deadline - stop_margin - clock::now());
-    signals.wait(channel.fd(), sleep);
+    signals.wait(channel.fd(), listener.fd(), sleep);
   }
 }
 
 }  // namespace
 
 void watchdog_main(pid_t parent, program what, job_options options, watchdog_channel channel,
-                   signal_queue& signals) noexcept {
+                   terminal_listener& listener, signal_queue& signals) noexcept {
   pid_t command = 0;
   try {
     // Its own group protects it from signals to redlock's. It stays in the session, so that CMD can
@@ -145,11 +128,17 @@ void watchdog_main(pid_t parent, program what, job_options options, watchdog_cha
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     ::prctl(PR_SET_NAME, watchdog_name);
     if (const auto deadline = await_start(what, channel, signals)) {
-      command = spawn(what, {.own = belonging::group, .death_signal = SIGTERM});
+      const auto take_terminal = [&] {
+        if (listener.take_terminal(*deadline - options.stop_margin)) {
+          channel.send(message_kind::lent, ::getpgrp());
+        }
+      };
+      command = spawn(
+          what, {.own = belonging::group, .death_signal = SIGTERM, .before_exec = take_terminal});
       channel.send(message_kind::started, command);
-      close_all_but(channel.fd(), signals.fd());
+      close_all_but({channel.fd(), listener.fd(), signals.fd()});
       tree_job tree(command, options);
-      watch_job(parent, tree, *deadline, options.stop_margin, channel, signals);
+      watch_job(parent, tree, *deadline, options.stop_margin, channel, listener, signals);
     }
     ::_exit(exit_code::ok);
   } catch (const failed& e) {

@@ -7,13 +7,15 @@
 #include "process/job_options.h"
 #include "process/program.h"
 #include "process/signals.h"
+#include "process/terminal_listener.h"
 #include "process/watchdog_channel.h"
 
 namespace redlock::tool {
 
 // The watchdog's main function. REQUIRES: a fresh fork of `parent`, which had only one thread.
 [[noreturn]] void watchdog_main(pid_t parent, program what, job_options options,
-                                watchdog_channel channel, signal_queue& signals) noexcept;
+                                watchdog_channel channel, terminal_listener& listener,
+                                signal_queue& signals) noexcept;
 
 }  // namespace redlock::tool
 

@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "output/text.h"
+
 namespace redlock::tool {
 namespace {
 
@@ -15,6 +17,10 @@ constexpr std::size_t packet_header_size = 1 + sizeof(std::int64_t);
 constexpr std::size_t packet_text_max = 16384;
 
 }  // namespace
+
+received_signal signal_in(const watchdog_message& m) {
+  return {static_cast<int>(m.value), static_cast<pid_t>(number_in(m.text))};
+}
 
 std::pair<watchdog_channel, watchdog_channel> watchdog_channel::make_pair() {
   int ends[2] = {-1, -1};
@@ -31,7 +37,7 @@ void watchdog_channel::send(message_kind kind, std::int64_t value, std::string_v
   std::memcpy(&packet[1], &value, sizeof value);
   packet += text.substr(0, packet_text_max);
   const bool may_drop = kind == message_kind::stopped || kind == message_kind::signalled ||
-                        kind == message_kind::left_children;
+                        kind == message_kind::left_children || kind == message_kind::overheard;
   const int flags = MSG_NOSIGNAL | (may_drop ? MSG_DONTWAIT : 0);
   while (::send(fd(), packet.data(), packet.size(), flags) < 0 && errno == EINTR) {
   }

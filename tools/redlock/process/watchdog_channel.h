@@ -1,4 +1,4 @@
-// The messages between redlock and its watchdog, and the socket that carries them.
+// The messages between redlock, its watchdog and its terminal listener, and their socket.
 
 #ifndef REDLOCK_TOOLS_WATCHDOG_CHANNEL_H
 #define REDLOCK_TOOLS_WATCHDOG_CHANNEL_H
@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "process/descriptor.h"
+#include "process/signals.h"
 
 namespace redlock::tool {
 
@@ -23,6 +24,8 @@ enum class message_kind : std::uint8_t {
   end,  // value: a signal
 
   // From the watchdog.
+  lent,           // value: CMD's process group, which has taken the terminal
+  overheard,      // like `forward`, for a signal that the listener got in CMD's group
   started,        // value: CMD's process id
   stopped,        // value: the signal that stopped CMD
   signalled,      // value: a signal that was sent to the watchdog, which has passed it on
@@ -30,6 +33,13 @@ enum class message_kind : std::uint8_t {
   over,           // value: CMD's status, as from waitpid()
   expired,        // like `over`, for a job that was still running at the deadline
   error,          // CMD could not be started; value: an exit code; text: the reason
+
+  // To the listener, which also takes `end`.
+  join,  // value: a process group
+  flush,
+
+  // From the listener, which also sends `overheard`.
+  done,  // the reply to `join` and `flush`
 };
 
 struct watchdog_message {
@@ -37,6 +47,9 @@ struct watchdog_message {
   std::int64_t value;
   std::string text;
 };
+
+// The signal of a `forward` or `overheard` message.
+[[nodiscard]] received_signal signal_in(const watchdog_message& m);
 
 // One end of the connection. Main thread only.
 class watchdog_channel {

@@ -18,7 +18,10 @@
 namespace redlock::tool {
 
 watched_job::watched_job(const program& what, job_options options, signal_queue& signals)
-    : options_(options), signals_(signals), may_have_strangers_(has_child() || ::getpid() == 1) {
+    : options_(options),
+      signals_(signals),
+      may_have_strangers_(has_child() || ::getpid() == 1),
+      listener_(signals) {
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   auto ends = watchdog_channel::make_pair();
   const pid_t self = ::getpid();
@@ -26,7 +29,7 @@ watched_job::watched_job(const program& what, job_options options, signal_queue&
   if (watchdog_ < 0) throw system_failure("fork");
   if (watchdog_ == 0) {
     ends.first.close();
-    watchdog_main(self, what, options, std::move(ends.second), signals);
+    watchdog_main(self, what, options, std::move(ends.second), listener_, signals);
   }
   channel_ = std::move(ends.first);
   signals_.on_child([this] { reap(); });
@@ -50,6 +53,7 @@ void watched_job::start(std::function<clock::time_point()> deadline) {
 }
 
 void watched_job::close() noexcept {
+  listener_.close();
   channel_.close();
   if (watchdog_ == 0) return;
   ::kill(watchdog_, SIGCONT);
@@ -86,11 +90,17 @@ job_state watched_job::update() {
   return state;
 }
 
+std::vector<received_signal> watched_job::stop_listening() {
+  listener_.close();
+  return listener_.receive();
+}
+
 void watched_job::reap() {
   while (!adopted_) {
     int status = 0;
     const pid_t child = ::waitpid(-1, &status, WNOHANG | WUNTRACED);
     if (child <= 0) return;
+    listener_.on_child(child, status);
     if (child != watchdog_) continue;
     if (WIFSTOPPED(status)) {
       ::kill(watchdog_, SIGCONT);  // it could not end the job otherwise
@@ -111,6 +121,8 @@ job_state watched_job::read_reports() {
   while (const auto m = channel_.receive()) {
     const int value = static_cast<int>(m->value);
     if (m->kind == message_kind::error) throw failed(value, m->text);
+    if (m->kind == message_kind::lent) state.lent_to = value;
+    if (m->kind == message_kind::overheard) state.overheard.push_back(signal_in(*m));
     if (m->kind == message_kind::started) command_ = value;
     if (m->kind == message_kind::stopped) state.stopped_by = value;
     if (m->kind == message_kind::signalled) state.signals.push_back(value);
@@ -123,6 +135,7 @@ job_state watched_job::read_reports() {
 
 job_state watched_job::update_adopted() {
   if (!adopted_) {
+    listener_.close();  // it would count as part of the job
     adopted_.emplace(command_, options_, strangers_);
     adopted_->end(SIGTERM);
     warn("the watchdog process has died: ending the job");

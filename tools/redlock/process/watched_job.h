@@ -1,7 +1,8 @@
 // watched_job: redlock's handle on a job that runs under a watchdog.
 //
 //   redlock ---- watchdog ---- CMD ---- workers
-//                        \---- orphans of the job
+//        \               \---- orphans of the job
+//         \---- terminal listener, if any
 //
 // Both redlock and the watchdog are subreapers, and each ends the job if the other dies. Children
 // that redlock inherited through exec are outside the watchdog's tree, and are only reaped.
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "process/job.h"
+#include "process/terminal_listener.h"
 #include "process/tree_job.h"
 #include "process/watchdog.h"
 
@@ -45,6 +47,7 @@ class watched_job final : public job {
   void resume() override;
   void end(int signal) override;
   [[nodiscard]] job_state update() override;
+  [[nodiscard]] std::vector<received_signal> stop_listening() override;
 
  private:
   void reap();
@@ -56,7 +59,8 @@ class watched_job final : public job {
   signal_queue& signals_;
   watchdog_channel channel_;
   bool may_have_strangers_;
-  pid_t watchdog_ = 0;  // 0 once it is reaped
+  terminal_listener listener_;  // forked after the check for strangers
+  pid_t watchdog_ = 0;          // 0 once it is reaped
   pid_t command_ = 0;
   std::function<clock::time_point()> deadline_;
   clock::time_point deadline_sent_;
