@@ -107,8 +107,8 @@ struct node_status {
   /// is neither a duplicate nor a replica.
   bool verified = false;
 
-  /// The latest problem, or empty if there was none: an error, a warning from the handshake, or
-  /// the reason why the node has no vote.
+  /// The latest problem: an error, a warning from the handshake, or the reason why the node has no
+  /// vote. It is empty once the node works again. A warning lasts as long as its connection.
   std::string last_error;
 
   /// The server's name and version, such as "Redis 7.0.15", or empty if unknown.
@@ -139,6 +139,9 @@ struct node_status {
 
   /// The node's warnings, at most one for each code. The list is empty unless the node is up.
   std::vector<node_warning> warnings = {};
+
+  /// Internal: the facts behind `last_error`.
+  detail::answer_cause cause = {};
 
   /// Describes the guard, as in "no vote for another 12.4 s: restarted". Empty without a guard.
   [[nodiscard]] REDLOCK_API std::string no_vote_text() const;
@@ -215,6 +218,9 @@ struct node_lock_status {
 
   /// The time until the whole key expires. It is empty without a key, or without an expiry.
   std::optional<std::chrono::milliseconds> key_ttl = {};
+
+  /// Internal: the facts behind `text`.
+  detail::answer_cause cause = {};
 };
 
 /// All nodes' views of a resource, as lock_manager::inspect() returns them.

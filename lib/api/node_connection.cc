@@ -16,10 +16,12 @@
 
 namespace redlock::detail {
 
-connect_cause cause_of(const std::runtime_error& error) noexcept {
+node_trouble cause_of(const std::runtime_error& error) noexcept {
   const auto* const refused = dynamic_cast<const connect_failure*>(&error);
-  return refused != nullptr ? refused->cause : connect_cause::other;
+  return refused != nullptr ? refused->cause : node_trouble::unknown;
 }
+
+node_trouble trouble_of(std::string_view error) noexcept { return protocol::trouble_of(error); }
 
 std::string plain_error(std::string_view error) {
   return std::string(protocol::plain_error(error));
@@ -40,16 +42,14 @@ struct node_connection::parts {
     if (selects) protocol::append_command(out, {"SELECT", std::to_string(request.to.database)});
     const std::vector<reply> said = exchange(out, selects ? 2 : 1);
     if (said[0].is == reply::type::error && !who.password.empty()) {
+      const node_trouble kind = trouble_of(said[0].text);
       throw connect_failure(
-          connect_cause::login,
+          kind == node_trouble::unknown ? node_trouble::login : kind,
           "authentication: " +
               protocol::explain_auth(said[0].text, protocol::password_hint(who.password)));
     }
     for (const reply& r : said) {
-      if (r.is != reply::type::error) continue;
-      throw connect_failure(
-          protocol::rejects_credentials(r.text) ? connect_cause::login : connect_cause::other,
-          r.text);
+      if (r.is == reply::type::error) throw connect_failure(trouble_of(r.text), r.text);
     }
   }
 

@@ -21,7 +21,7 @@ result<lock_status> decided(result<lock_status> seen) noexcept {
     for (const node_lock_status& n : seen->nodes) {
       const bool has_replied =
           n.answer == answer::yes || n.answer == answer::absent || n.answer == answer::foreign;
-      if (!has_replied) silent.push_back({n.node, n.answer, n.text});
+      if (!has_replied) silent.push_back({n.node, n.answer, n.text, {}, n.cause});
     }
     return failure(errc::no_quorum, votes{}, std::move(silent),
                    "cannot tell whether the lock is held");

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "redlock/clock.h"
+#include "redlock/detail/answer_cause.h"
 #include "redlock/options.h"
 
 namespace redlock::platform {
@@ -20,6 +21,13 @@ namespace redlock::platform {
 using time_point = clock::time_point;
 
 enum class lookup_step : std::uint8_t { credentials, certificates, name };
+
+// Returns the trouble of a lookup that has failed, or is stuck, at this step.
+[[nodiscard]] inline detail::node_trouble trouble_in(lookup_step step) noexcept {
+  using enum detail::node_trouble;
+  if (step == lookup_step::credentials) return no_credentials;
+  return step == lookup_step::name ? host_name : certificate;
+}
 
 struct route_request {
   endpoint to;
@@ -39,13 +47,17 @@ struct route {
   std::string error = {};               // not empty: the lookup failed
   bool is_misconfigured = false;        // the error lasts until an operator acts
   std::vector<std::string> hosts = {};  // `addresses` as numeric text, if a name was looked up
-  bool is_about_certificate = false;    // the error concerns the TLS files
 };
 
 struct stream_error {
   std::string message;
   bool is_misconfigured = false;
   bool is_about_certificate = false;
+
+  [[nodiscard]] detail::node_trouble trouble() const noexcept {
+    using enum detail::node_trouble;
+    return is_about_certificate ? certificate : is_misconfigured ? tls : unknown;
+  }
 };
 
 // An ordered connection that can be closed and opened again. Thread safety: the loop thread.

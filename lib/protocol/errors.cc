@@ -9,6 +9,7 @@
 #include <initializer_list>
 
 #include "protocol/reader.h"
+#include "util/text.h"
 #include "util/user_input.h"
 
 namespace redlock::protocol {
@@ -63,13 +64,18 @@ node_trouble denial_in(std::string_view error) noexcept {
   return found != denials.end() ? found->kind : node_trouble::unknown;
 }
 
+constexpr std::string_view script_location = "@user_script:";
+
 // Redis 6.2: "ERR Error running script (call to f_…): @user_script:4: @user_script: 4: -OOM …"
-std::string_view after_location(std::string_view error) noexcept {
-  constexpr std::string_view location = "user_script:";
-  const std::size_t at = error.rfind(location);
-  if (at == std::string_view::npos) return error;
-  const std::size_t inner = error.find_first_not_of("0123456789: -", at + location.size());
-  return error.substr(std::min(inner, error.size()));
+bool is_wrapped(std::string_view error) noexcept {
+  return (error.starts_with("ERR Error running script") && contains(error, script_location)) ||
+         error.starts_with(script_location);
+}
+
+std::string_view unwrapped(std::string_view error) noexcept {
+  if (!is_wrapped(error)) return error;
+  const std::size_t line = error.rfind(script_location) + script_location.size();
+  return error.substr(std::min(error.find_first_not_of("0123456789: -", line), error.size()));
 }
 
 }  // namespace
@@ -90,6 +96,7 @@ node_trouble trouble_of(std::string_view error) noexcept {
   if (contains(error, "during rehashing of slot")) return node_trouble::slot_moves;
   if (contains(error, "while the cluster is down")) return node_trouble::cluster_down;
   if (contains(error, "max number of clients")) return node_trouble::max_clients;
+  if (contains(error, "number of arguments for 'auth'")) return node_trouble::too_old;
   return denial_in(error);
 }
 
@@ -103,12 +110,36 @@ bool refuses_writes(std::string_view error) noexcept {
 }
 
 std::string_view plain_error(std::string_view error) noexcept {
-  // Redis 7: "OOM … script: DIGEST, on @user_script:4."
-  if (contains(error, ", on @user_script:")) error = error.substr(0, error.rfind(" script: "));
-  error = after_location(error);
+  if (trouble_of(error) == node_trouble::unknown && !contains(error, "READONLY")) return error;
+  error = unwrapped(error.substr(0, error.find_last_not_of("\r\n ") + 1));
+  // Redis 7: "OOM … script: DIGEST, on @user_script:4." Valkey 9.1 has no digest.
+  if (contains(error, " on @user_script:")) error = error.substr(0, error.rfind(" script: "));
   error = error.substr(0, error.find(", with args beginning with"));
   const std::string_view code = leading_code(error);
   return code == "MISCONF" || code == "DENIED" ? error.substr(0, error.find(". ")) : error;
+}
+
+std::string name_command(std::string_view error, std::string_view script) {
+  std::string named(error);
+  const bool lacks_name =
+      contains(error, "this command or subcommand") || contains(error, "command called from");
+  if (!lacks_name || !contains(error, script_location)) return named;
+  const std::string_view place = error.substr(error.find(script_location) + script_location.size());
+  int line = util::number_in<int>(place.substr(0, place.find_first_of(":."))).value_or(0);
+  for (; line > 1 && contains(script, "\n"); --line) script.remove_prefix(script.find('\n') + 1);
+  script = script.substr(0, script.find('\n'));
+  constexpr std::string_view call = "redis.call('";
+  const std::size_t at = script.find(call);
+  if (line != 1 || at == script.npos || at != script.rfind(call)) return named;
+  script.remove_prefix(at + call.size());
+  const std::string_view plain = plain_error(error);
+  return named.insert(error.find(plain) + plain.size(),
+                      ": " + std::string(script.substr(0, script.find('\''))));
+}
+
+bool denies_key(std::string_view error) noexcept {
+  return denial_in(error) == node_trouble::permission && contains(error, " access ") &&
+         contains(error, " key");
 }
 
 bool rejects_credentials(std::string_view error) noexcept {
@@ -117,11 +148,8 @@ bool rejects_credentials(std::string_view error) noexcept {
 }
 
 std::string_view code_of_error(std::string_view error) noexcept {
-  const bool is_wrapped =
-      error.starts_with("ERR Error running script") || error.starts_with("@user_script:");
-  if (!is_wrapped) return leading_code(error);
-  const std::string_view code = leading_code(after_location(error));
-  return code.empty() ? "ERR" : code;
+  const std::string_view code = leading_code(unwrapped(error));
+  return code.empty() && is_wrapped(error) ? "ERR" : code;
 }
 
 bool is_wrong_type(std::string_view error) noexcept { return contains(error, "WRONGTYPE"); }

@@ -13,6 +13,14 @@ struct redisReply;
 namespace redlock::protocol {
 
 using detail::node_trouble;
+using detail::trouble_scope;
+
+// What is wrong with a node.
+struct trouble {
+  trouble_scope scope = trouble_scope::none;
+  node_trouble kind = node_trouble::unknown;
+  std::string evidence = {};  // An error of the server, or what the client has seen.
+};
 
 // What an error of the server means. Known errors are found anywhere in the text, since servers
 // wrap the errors of commands inside a script.
@@ -21,12 +29,28 @@ using detail::node_trouble;
 // The kind of an error of the server, for the choice of a remedy.
 [[nodiscard]] node_trouble trouble_of(std::string_view error) noexcept;
 
+// True if a node's trouble says more than a timeout of that node does.
+[[nodiscard]] inline bool explains_timeout(trouble_scope s, node_trouble t) noexcept {
+  return s == trouble_scope::connection && t != node_trouble::silent && t != node_trouble::unknown;
+}
+
+// True if the user lacks a permission, or the server a command.
+[[nodiscard]] inline bool is_lack(node_trouble t) noexcept {
+  return t == node_trouble::permission || t == node_trouble::missing_command;
+}
+
 // True for an error with which the server refuses every lock for now, whatever its key.
 [[nodiscard]] bool refuses_writes(std::string_view error) noexcept;
 
 // The part of an error that helps an operator: without a script's digest and line, and without
-// the paragraphs that some errors have.
+// the paragraphs that some errors have. An unknown error is returned whole.
 [[nodiscard]] std::string_view plain_error(std::string_view error) noexcept;
+
+// Adds the name of a denied or missing command to an error that gives only its line in `script`.
+[[nodiscard]] std::string name_command(std::string_view error, std::string_view script);
+
+// True if the user may not access one of a command's keys. Servers do not say which.
+[[nodiscard]] bool denies_key(std::string_view error) noexcept;
 
 // Whether the error says that the password or token is wrong, expired or missing.
 [[nodiscard]] bool rejects_credentials(std::string_view error) noexcept;

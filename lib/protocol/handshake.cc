@@ -63,8 +63,6 @@ std::optional<connect_error> read_auth(const redisReply& reply, bool has_passwor
   connect_error why = error_from_reply(what, reply);
   if (has_password) why.message = what + ": " + explain_auth(text_of(reply), hint);
   if (reply.type != REDIS_REPLY_ERROR) why.trouble = node_trouble::wrong_uri;
-  if (text_of(reply).starts_with("ERR wrong number of arguments"))
-    why.trouble = node_trouble::too_old;
   return why;
 }
 
@@ -296,7 +294,8 @@ void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   if (classify_error(text_of(reply)) == answer::replica) return;
   if (to_.topology == topology::cluster && is_redirection(reply)) return;
   server_.allows_queues = false;
-  server_.warning = "the fair queue: " + std::string(plain_error(text_of(reply)));
+  server_.warning = "the fair queue: ";
+  server_.warning += plain_error(name_command(text_of(reply), text_of(script::probe)));
   if (to_.topology == topology::cluster) server_.warning += "; a cluster also needs +spublish";
 }
 
@@ -360,8 +359,8 @@ void handshake::on_record(const redisReply& reply, core::time_point /*now*/) {
   server_.must_rewrite_record = is_transient(reply);
   if (reply.type == REDIS_REPLY_INTEGER) {
     server_.record_age = std::clamp(core::milliseconds{reply.integer}, {}, record_age_max);
-  } else if (server_.warning.empty()) {
-    server_.warning = "the promotion record: " + std::string(plain_error(text_of(reply)));
+  } else if (!server_.must_rewrite_record) {
+    server_.record_error = plain_error(text_of(reply));
   }
 }
 

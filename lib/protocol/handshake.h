@@ -67,7 +67,8 @@ struct server_info {
   std::optional<core::nanoseconds> record_age;
   // True if writing the record has failed with a transient error.
   bool must_rewrite_record = false;
-  std::string write_error;  // An error that has shown that it refuses writes; empty if none.
+  std::string record_error;  // Why the record could not be written; empty if it could.
+  std::string write_error;   // An error that has shown that it refuses writes; empty if none.
   std::string warning;  // A warning that does not keep the server from being a node; empty if none.
 };
 

@@ -167,12 +167,14 @@ std::string_view shown_refusal(const identity& who) noexcept {
 }
 
 // A server before Redis 6.2 may still be a node, since plain locks work there.
-std::optional<std::string> blame_version(const identity& who, std::string_view error) {
+trouble trouble_in(trouble_scope scope, const identity& who, std::string_view error) {
   const std::pair version(who.major_version, who.minor_version);
   const node_trouble t = trouble_of(error);
   const bool is_unexplained = t == node_trouble::unknown || t == node_trouble::missing_command;
-  if (who.major_version == 0 || version >= std::pair(6, 2) || !is_unexplained) return {};
-  return "it is " + who.server + ", and 6.2 is needed: " + std::string(plain_error(error));
+  if (who.major_version == 0 || version >= std::pair(6, 2) || !is_unexplained || error.empty())
+    return {scope, t, std::string(error)};
+  return {scope, node_trouble::too_old,
+          "it is " + who.server + ", and 6.2 is needed: " + std::string(error)};
 }
 
 bool can_evict(const identity& who) noexcept {

@@ -84,8 +84,8 @@ struct identity {
 // error that they would get. Otherwise the result is empty.
 [[nodiscard]] std::string_view shown_refusal(const identity& who) noexcept;
 
-// If the server's age is the likely cause of its error, returns the error with that explanation.
-[[nodiscard]] std::optional<std::string> blame_version(const identity& who, std::string_view error);
+// Returns the trouble that a plain_error() of this server shows. That may be the server's age.
+[[nodiscard]] trouble trouble_in(trouble_scope scope, const identity& who, std::string_view error);
 
 // True if the server is known to evict keys. False if it hides its policy.
 [[nodiscard]] bool can_evict(const identity& who) noexcept;

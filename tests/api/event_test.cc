@@ -98,5 +98,14 @@ TEST(AHistogram, CountsEachDurationUnderTheNextBound) {
   EXPECT_EQ(h.sum(), 200'000'200'002ns);
 }
 
+TEST(an_event, of_a_node_that_is_down_gives_the_remedy_for_its_trouble) {
+  event e{.kind = event_kind::node_down};
+  e.node.node = "a:1";
+  e.node.state = node_state::down;
+  e.node.last_error = "OOM";
+  e.node.cause = {detail::node_trouble::memory, detail::trouble_scope::grants};
+  EXPECT_EQ(e.message(), "node a:1 is down: OOM; free memory on a:1");
+}
+
 }  // namespace
 }  // namespace redlock

@@ -153,7 +153,8 @@ TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
                      {"f:1", answer::foreign, "7b.2@web"}})
                 .message(),
             "the lease was lost: check the load and the network of a:1, b:1 "
-            "(timed out: measured round trip 61 to 104 ms, node_timeout 50 ms); "
+            "(timed out: measured round trip 61 to 104 ms, node_timeout 50 ms); the cause is not "
+            "known: run `redlock doctor`; "
             "foreign key (held by web): e:1, f:1; no vote for up to 8.0 s (promoted): c:1, d:1");
 }
 
@@ -161,7 +162,9 @@ TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
 TEST(Failure, SaysHowManyAreLeftWhereTheRestWasNotAsked) {
   const failure why(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 3},
                     {{"a:1", answer::unreachable}});
-  EXPECT_EQ(why.message(), "no quorum (2 of 5 nodes left, 3 needed): restore a:1 (unreachable)");
+  EXPECT_EQ(
+      why.message(),
+      "no quorum (3 of 5 nodes gave no vote, 2 not awaited, 3 needed): restore a:1 (unreachable)");
   const failure early(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 2}, {});
   EXPECT_NE(early.message().find("0 of 5 nodes said yes, 3 needed"), std::string::npos)
       << "they were, and have not answered yet";
@@ -234,7 +237,8 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
                      {"c:1", answer::timed_out}})
                 .message(),
             "no quorum (0 of 3 nodes said yes, 2 needed): check the load and the network of b:1, "
-            "c:1 (timed out); no vote for up to 8.0 s (promoted): a:1");
+            "c:1 (timed out); the cause is not known: run `redlock doctor`; no vote for up to 8.0 "
+            "s (promoted): a:1");
 }
 
 TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
@@ -242,26 +246,29 @@ TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
                     {guarded("127.0.0.1:1", no_vote_reason::restarted, 61s),
                      {"127.0.0.1:2", answer::unreachable, "refused"}})
                 .message(),
-            "no quorum (1 of 3 nodes left, 2 needed): restore 127.0.0.1:2 (unreachable: refused); "
+            "no quorum (2 of 3 nodes gave no vote, 1 not awaited, 2 needed): restore 127.0.0.1:2 "
+            "(unreachable: refused); "
             "no vote for up to 61 s (restarted): 127.0.0.1:1");
 }
 
-TEST(a_failure, gives_the_remedy_for_a_refused_write) {
-  for (const auto& [error, remedy] :
-       {std::pair{"OOM command not allowed", "free memory on a:1"},
-        {"ERR Error running script (call to f_1): @user_script:4: @user_script: 4: -OOM no",
-         "free memory on a:1"},
-        {"MISCONF Errors writing to the AOF file", "repair the persistence of a:1"}}) {
-    const failure why(errc::no_quorum, {.nodes = 1, .quorum = 1, .faults = 1},
-                      {{"a:1", answer::error, error}});
-    EXPECT_NE(why.message().find(remedy), std::string::npos) << why.message();
+TEST(a_failure, promises_no_time_that_each_new_process_would_start_again) {
+  for (const no_vote_reason guard : {no_vote_reason::unverified, no_vote_reason::clock_stepped}) {
+    const std::string message = failure(errc::no_quorum, {.nodes = 1, .quorum = 1, .faults = 1},
+                                        {guarded("a:1", guard, 61s)})
+                                    .message();
+    EXPECT_EQ(message.find("for another"), message.npos) << message;
+    EXPECT_NE(message.find("each new process"), message.npos) << message;
   }
 }
 
 // The texts of a cluster's masters differ, since each names the announced address.
 TEST(a_failure, gives_a_remedy_once_for_all_nodes_that_need_it) {
   const auto full = [](const std::string& node) {
-    return node_answer{node, answer::unreachable, "at " + node + ": ERR max number of clients"};
+    return node_answer{node,
+                       answer::unreachable,
+                       "at " + node + ": ERR max number of clients",
+                       {},
+                       {detail::node_trouble::max_clients}};
   };
   const failure why(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 5},
                     {full("a:1"),
@@ -277,11 +284,12 @@ TEST(a_failure, gives_a_remedy_once_for_all_nodes_that_need_it) {
   EXPECT_EQ(message.find("unreachable"), message.npos) << message;
 }
 
-TEST(a_failure, finds_the_cause_in_the_text_of_an_inspection) {
+TEST(a_failure, starts_with_a_known_cause_before_a_node_that_is_reconnecting) {
   const failure why(errc::no_quorum, votes{},
-                    {{"a:1", answer::unreachable, "the server is not ready: BUSY Redis is busy"}});
-  EXPECT_TRUE(why.message().starts_with("no quorum: end the script on a:1 (busy: "))
-      << why.message();
+                    {{"a:1", answer::unreachable, "closed", {}, {detail::node_trouble::closed}},
+                     {"b:1", answer::error, "BUSY", {}, {detail::node_trouble::busy_script}}});
+  EXPECT_EQ(why.message(),
+            "no quorum: end the script on b:1 (busy: BUSY); connection lost (closed): a:1");
 }
 
 TEST(a_failure, suspects_the_clock_of_the_client_only_if_a_quorum_of_clocks_has_jumped) {
@@ -361,7 +369,8 @@ TEST(Failure, NeverLetsAServerWriteToTheTerminal) {
   const std::string text = why.message();
   EXPECT_EQ(text,
             "no quorum (1 of 5 nodes said yes, 3 needed): check c:1 (server error: "
-            "\\x7f\\x80\\xff\\x09caf\\xc3\\xa9); first\\x0asecond; "
+            "\\x7f\\x80\\xff\\x09caf\\xc3\\xa9); the cause is not known: run `redlock doctor`; "
+            "first\\x0asecond; "
             "refused (held by x\\x00y\\x1b[31m): a\\x0d\\x0ab:1");
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));

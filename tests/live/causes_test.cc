@@ -1,48 +1,14 @@
-// The message of a refusal or a loss gives the remedy for its real cause.
+// Causes that need more than one row of the table in tests/causes.
 
-#include <deque>
-#include <functional>
 #include <future>
 #include <string>
-#include <thread>
 #include <vector>
 
-#include "support/bare_connection.h"
 #include "support/deployments.h"
 #include "user_loop.h"
 
 namespace redlock::live {
 namespace {
-
-// An acquire fails as soon as a quorum is impossible. Of a node that is still reconnecting, the
-// client then knows only that its old connection has ended.
-bool awaits_a_reconnect(const failure& why) {
-  return std::ranges::any_of(why.nodes(), [](const node_answer& n) {
-    const bool has_ended = n.text.ends_with("the server closed the connection") ||
-                           n.text.ends_with("reset by peer") || n.text.ends_with("Broken pipe");
-    return n.answer == answer::unreachable && has_ended;
-  });
-}
-
-// Succeeds once an acquire fails with `remedy`, and no node awaits a reconnect. Its message may
-// then suggest no other cause, and give the remedy only once.
-testing::AssertionResult advises(const std::string& remedy, lock_manager& locks) {
-  std::string message;
-  const bool is_found = eventually([&] {
-    const result<lease> got = locks.acquire("cause");
-    message = got ? "granted" : got.error().message();
-    return message.find("): " + remedy) != std::string::npos && !awaits_a_reconnect(got.error());
-  });
-  const bool misleads = has_text(message, "unreachable") || has_text(message, "user_script") ||
-                        message.find(remedy) != message.rfind(remedy);
-  return (is_found && !misleads ? testing::AssertionSuccess() : testing::AssertionFailure())
-         << message;
-}
-
-testing::AssertionResult advises(const std::string& remedy, const options& o) {
-  lock_manager locks(o);
-  return advises(remedy, locks);
-}
 
 // Servers of a test's own, which it may break for good.
 struct a_cause : testing::TestWithParam<topology> {
@@ -73,52 +39,6 @@ struct a_cause : testing::TestWithParam<topology> {
   std::vector<redis_server*> servers;
   options settings;
 };
-
-// One test has all causes, since a cluster takes seconds to start.
-TEST_P(a_cause, is_named_to_running_and_to_new_clients) {
-  lock_manager running(settings);
-  const auto expect_remedy = [&](const std::string& remedy, const std::function<void()>& cause,
-                                 const std::function<void()>& cure) {
-    ASSERT_TRUE(eventually([&] { return running.acquire("works").has_value(); })) << remedy;
-    cause();
-    EXPECT_TRUE(advises(remedy, running));
-    EXPECT_TRUE(advises(remedy, settings));
-    cure();
-  };
-  const auto run = [this](const std::vector<std::string>& words) {
-    return [this, words] { everywhere(words); };
-  };
-  const auto add_user = run({"ACL", "SETUSER", "app", "on", ">pw", "~*", "&*", "+@all"});
-  expect_remedy("correct the user name or password for", run({"ACL", "DELUSER", "app"}), add_user);
-  expect_remedy("complete the user's ACL on", run({"ACL", "SETUSER", "app", "-set"}), add_user);
-  expect_remedy("free memory on", run({"CONFIG", "SET", "maxmemory", "1"}),
-                run({"CONFIG", "SET", "maxmemory", "0"}));
-
-  std::vector<std::jthread> scripts;
-  everywhere({"CONFIG", "SET", "lua-time-limit", "1"});
-  expect_remedy(
-      "end the script on",
-      [&] {
-        for (redis_server* s : servers) {
-          scripts.emplace_back([s] { s->command({"EVAL", "while true do end", "0"}); });
-          ASSERT_TRUE(eventually([s] { return s->command({"PING"}).text.starts_with("BUSY"); }));
-        }
-      },
-      run({"SCRIPT", "KILL"}));
-  scripts.clear();
-
-  std::deque<bare_connection> last_clients;
-  expect_remedy(
-      "close idle connections or raise maxclients on",
-      [&] {
-        for (const redis_server* s : servers) {
-          bare_connection& last = last_clients.emplace_back(s->port());
-          EXPECT_EQ(last.ask({"CONFIG", "SET", "maxclients", "1"}), "+OK");
-          last.ask({"CLIENT", "KILL", "USER", "app"});
-        }
-      },
-      [] {});
-}
 
 INSTANTIATE_TEST_SUITE_P(on, a_cause,
                          testing::Values(topology::standalone, topology::sentinel,
@@ -172,6 +92,30 @@ TEST(a_user_of_some_resources, has_no_votes_while_a_resource_that_worked_is_deni
   EXPECT_TRUE(all_up(locks));
 }
 
+TEST(a_user_of_some_resources, is_not_told_that_contention_is_a_fault_of_its_acl) {
+  masters nodes(1);
+  nodes[0].require({"ACL", "SETUSER", "default", "resetkeys", "~redlock:a*", "~redlock-queue:*"});
+  nodes[0].require({"SET", "redlock:a", "rival", "EX", "600"});
+  connected_manager locks(nodes.options());
+  EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("b")));
+  for (int i = 0; i < 3; ++i) {  // the denied rollback precedes the later ones
+    EXPECT_FALSE(has_text(must_fail(errc::held_by_other, locks.acquire("a")).message(), "ACL"));
+  }
+  EXPECT_TRUE(eventually([&] { return locks.nodes()[0].last_error.empty(); }));
+}
+
+TEST(an_unknown_error_of_one_lock, is_shown_whole_and_neither_lasts_nor_takes_the_vote) {
+  masters nodes(1);
+  nodes[0].require({"SET", "redlock-fence:redlock:user_script:1", "text"});
+  connected_manager locks(nodes.options());
+  const failure why = must_fail(errc::no_quorum, locks.acquire("user_script:1", {.fenced = true}));
+  EXPECT_TRUE(has_text(why.message(), "ERR redlock-fence:redlock:user_script:1 is no counter"));
+  EXPECT_TRUE(eventually([&] {
+    EXPECT_EQ(locks.metrics().voters, 1U);
+    return locks.nodes()[0].last_error.empty();
+  }));
+}
+
 TEST(a_denied_release, is_named_to_the_next_acquire_until_a_release_works) {
   masters nodes(1);
   connected_manager locks(nodes.options());
@@ -200,16 +144,21 @@ TEST(a_master_of_a_group, that_denies_its_marker_is_not_reported_as_up_in_betwee
   EXPECT_EQ(locks.nodes()[0].connects, connects);
 }
 
-TEST(a_server_with_paused_writes, is_named_to_running_and_to_new_clients) {
-  masters nodes(1);
+TEST(a_new_client, starts_with_a_known_cause_before_a_server_that_has_never_answered) {
+  masters nodes(2);
+  nodes[0].stop();
+  nodes[1].require({"CONFIG", "SET", "maxmemory", "1"});
+  const masters healthy(1);
   options o = nodes.options();
-  o.node_timeout = 100ms;
-  o.connect_timeout = 300ms;
-  lock_manager running(o);
-  EXPECT_TRUE(succeeded(running.acquire("r", {.wait = patience})));
-  nodes[0].require({"CLIENT", "PAUSE", "600000", "WRITE"});
-  EXPECT_TRUE(advises("wait for the failover of, or run CLIENT UNPAUSE on,", o));
-  EXPECT_TRUE(advises("wait for the failover of, or run CLIENT UNPAUSE on,", running));
+  o.nodes.push_back(healthy.options().nodes[0]);
+  o.connect_timeout = 3s;
+  lock_manager locks(o);
+  ASSERT_TRUE(
+      eventually([&] { return locks.nodes()[1].connects + locks.nodes()[2].connects == 2; }));
+  const std::string message = must_fail(errc::no_quorum, locks.acquire("r")).message();
+  nodes[0].cont();
+  EXPECT_TRUE(has_text(message, "needed): free memory on"));
+  EXPECT_TRUE(has_text(message, "no reply ("));
 }
 
 TEST(a_dead_master_of_a_group, may_be_failed_over) {
@@ -221,15 +170,6 @@ TEST(a_dead_master_of_a_group, may_be_failed_over) {
   EXPECT_TRUE(eventually([&] {
     return has_text(must_fail(errc::no_quorum, locks.acquire("r")).message(), "failover");
   }));
-}
-
-TEST(a_restarted_server, is_said_to_load_its_data) {
-  masters nodes(1, {.keeps_data = true});
-  nodes[0].fill();
-  nodes[0].kill();
-  nodes[0].start_loading();
-  lock_manager locks(nodes.options());
-  EXPECT_TRUE(advises("wait for " + nodes[0].name() + " (loading its data", locks));
 }
 
 TEST(a_manager_that_has_worked, is_offered_no_way_around_the_guard) {
@@ -252,19 +192,6 @@ TEST(a_manager_that_has_worked, is_offered_no_way_around_the_guard) {
   EXPECT_FALSE(has_text(guard_message(running), "restart_guard"));
   lock_manager fresh(o);
   EXPECT_TRUE(has_text(guard_message(fresh), "restart_guard=0"));
-}
-
-TEST(a_refused_login_on_the_sentinels, is_not_blamed_on_the_master) {
-  sentinel_group group({.replicas = 0});
-  group.skip_guard();
-  lock_manager locks(options_for({group.uri()}));
-  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
-  for (member& sentinel : group.sentinels()) {
-    bare_connection admin(sentinel.port());
-    EXPECT_EQ(admin.ask({"ACL", "SETUSER", "default", ">new"}), "+OK");
-    admin.ask({"CLIENT", "KILL", "TYPE", "normal"});
-  }
-  EXPECT_TRUE(advises("correct the user name or password for the witnesses of", locks));
 }
 
 TEST(a_campaign, does_not_call_a_server_unreachable_that_refuses_its_login) {

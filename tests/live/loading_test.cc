@@ -77,9 +77,10 @@ TEST(a_server_that_loads, is_set_up_only_when_it_has_loaded_even_if_it_has_a_pas
   o.nodes[0].durable = true;
   lock_manager locks(o);
   ASSERT_TRUE(eventually([&] { return !locks.nodes()[0].last_error.empty(); }));
+  EXPECT_TRUE(has_text(locks.nodes()[0].last_error, "LOADING"));
   nodes[0].command({"CONFIG", "SET", "key-load-delay", "0"});
   ASSERT_TRUE(all_up(locks));
-  EXPECT_TRUE(has_text(locks.nodes()[0].last_error, "LOADING"));
+  EXPECT_EQ(locks.nodes()[0].last_error, "");
 }
 
 }  // namespace

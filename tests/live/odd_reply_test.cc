@@ -84,9 +84,7 @@ TEST_F(an_odd, error_is_no_vote_for_an_acquire_and_ends_no_connection) {
     odd_.answer_with("-" + std::string(error) + "\r\n");
     const result<lease> refused = locks_.acquire("r", {.ttl = 5s});
     expect_no_vote(refused, answer::error);
-    const std::string_view text = error;  // without the location in a script
-    const bool is_wrapped = text.starts_with("ERR Error running script");
-    EXPECT_TRUE(has_text(refused.error().message(), is_wrapped ? "(server error: oops)" : text));
+    EXPECT_TRUE(has_text(refused.error().message(), error));
     ASSERT_TRUE(nodes_.become_empty());
   }
   EXPECT_EQ(locks_.nodes()[1].connects, 1U);

@@ -206,6 +206,30 @@ TEST(AnError, IsShownWithoutItsScriptAndItsParagraphs) {
   EXPECT_EQ(plain_error("ERR unknown command 'EVALSHA', with args beginning with: '4f1e'"),
             "ERR unknown command 'EVALSHA'");
   EXPECT_EQ(plain_error("BUSY A script: it runs. Wait."), "BUSY A script: it runs. Wait.");
+  EXPECT_EQ(plain_error("OOM no room. script: on @user_script:2."), "OOM no room.") << "Valkey 9.1";
+  EXPECT_EQ(plain_error("@user_script: 4: -OOM no room.\r\n"), "OOM no room.") << "Redis 6.2";
+}
+
+TEST(an_error, is_shown_whole_if_it_or_its_wrapper_is_unknown) {
+  for (const char* error : {"ERR new words script: on @user_script:2.", "QUOTA over. Pay more.",
+                            "OOM no room (at user_script:2)", "@user_script:", ""}) {
+    EXPECT_EQ(plain_error(error), error);
+  }
+}
+
+TEST(an_error, gets_the_name_of_the_only_command_on_its_line) {
+  const std::string denied = "The user executing the script can't run this command or subcommand";
+  const auto shown = [](const std::string& error) {
+    return std::string(plain_error(name_command(
+        error, "local a\nredis.call('DEL', a)\nredis.call('SET', redis.call('GET', a))")));
+  };
+  EXPECT_EQ(shown(denied + " script: 4f1e, on @user_script:2."), denied + ": DEL");
+  EXPECT_EQ(shown("ERR Error running script (call to f_4f1e): @user_script:2: @user_script: 2: " +
+                  denied),
+            denied + ": DEL");
+  for (const char* line : {"0", "1", "3", "4", "-2", "99999999999", ""}) {
+    EXPECT_EQ(shown(denied + " script: on @user_script:" + line), denied) << line;
+  }
 }
 
 TEST(AnError, RefusesWritesOnlyIfItConcernsEveryKey) {

@@ -54,8 +54,8 @@ TEST(Identity, IsTooOldOnlyBelowRedis62) {
   const auto is_old = [](const std::string& version) {
     identity who;
     who.read("redis_version:" + version);
-    EXPECT_FALSE(blame_version(who, "OOM no room"));
-    return blame_version(who, "ERR unknown command").has_value();
+    EXPECT_EQ(trouble_in({}, who, "OOM no room").kind, node_trouble::memory);
+    return trouble_in({}, who, "ERR unknown command").kind == node_trouble::too_old;
   };
   for (const char* version : {"5.0.14", "6.0.20"}) EXPECT_TRUE(is_old(version)) << version;
   for (const char* version : {"6.2.0", "7.0.15", "10.0.0", "other"}) {

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The first finding of `redlock doctor` about a broken server names the cause and its remedy.
 
+These are the forms of URIs and logins that the table in tests/causes does not have.
+
 Usage: doctor_causes_test.py REDLOCK [unittest arguments], with redis-server, redis-cli and openssl
 in PATH.
 """
@@ -78,10 +80,6 @@ class AConnection(Case):
         self.address = f"{self.directory}/missing"
         self.expect("No such file", "unixsocket", "unix://{}")
 
-    def test_has_an_unknown_host(self) -> None:
-        self.address = "x" * 64 + ".invalid"  # too long for DNS, so that no query is sent
-        self.expect("cannot resolve", "host name")
-
     def test_times_out(self) -> None:
         self.serve()
         self.server.send_signal(signal.SIGSTOP)
@@ -104,32 +102,13 @@ class ALogin(Case):
         self.serve()
         self.expect("has none", "requirepass.*remove the password", "redis://:secret@{}")
 
-    def test_has_a_deleted_user(self) -> None:
-        self.serve("user locker on >secret ~* &* +@all")
-        ask(self.port, "ACL", "DELUSER", "locker")
-        self.expect("WRONGPASS", "ACL GETUSER locker", "redis://locker:secret@{}")
-
     def test_lacks_a_permission(self) -> None:
         self.serve("user locker on >secret ~* &* +@all -eval\nuser default on nopass +@all -ping")
         self.expect("does not let", r"ACL SETUSER locker \+eval", "redis://locker:secret@{}")
         self.expect("NOPERM", r"ACL SETUSER default \+ping")
 
-    def test_names_a_missing_database(self) -> None:
-        self.serve("databases 2")
-        self.expect("DB index", "database", "redis://{}/5")
-
-    def test_is_refused_by_a_sentinel(self) -> None:
-        self.serve("requirepass secret", "--sentinel", until="Sentinel ID")
-        self.expect("NOAUTH", "sentinel_password", "redis+sentinel://{}?master=g")
-
 
 class AServer(Case):
-    def test_runs_a_long_script(self) -> None:
-        self.serve("lua-time-limit 1")
-        self.occupy(b'EVAL "local a = 0 while true do a = a + 1 end" 0')
-        self.await_reply("BUSY", "PING")
-        self.expect("BUSY", "SCRIPT KILL")
-
     def test_is_loading(self) -> None:
         command = b"*2\r\n$3\r\nDEL\r\n$1\r\na\r\n"
         (self.directory / "appendonly.aof").write_bytes(command * 2_000_000)
@@ -139,10 +118,6 @@ class AServer(Case):
         self.expect("LOADING", "^wait.*do not restart")
         self.expect("LOADING", "^wait.*do not restart", "redis://locker:secret@{}")
 
-    def test_is_full(self) -> None:
-        self.serve("maxmemory 1")
-        self.expect("OOM", "^free memory")
-
     def test_cannot_save(self) -> None:
         self.serve("save 3600 1")
         (self.directory / "dump.rdb").mkdir()
@@ -151,17 +126,6 @@ class AServer(Case):
         self.expect("MISCONF", "^repair its disk")
         ask(self.port, "ACL", "SETUSER", "locker", "on", ">secret", "~*", "&*", "+@all")
         self.expect("MISCONF", "^repair its disk", "redis://locker:secret@{}")
-
-    def test_lacks_replicas(self) -> None:
-        self.serve("min-replicas-to-write 1")
-        if "NOREPLICAS" not in ask(self.port, "EVAL", "return redis.call('SET', 'a', 'b')", "0"):
-            self.skipTest("this server lets scripts write without replicas")
-        self.expect("NOREPLICAS", "^restore its replicas")
-
-    def test_has_paused_writes(self) -> None:
-        self.serve()
-        ask(self.port, "CLIENT", "PAUSE", "600000", "WRITE")
-        self.expect("no write|in time", "CLIENT UNPAUSE", "redis://{}", "--connect-timeout=.2s")
 
     def test_is_a_replica(self) -> None:
         self.serve("replicaof 127.0.0.1 1")
@@ -194,10 +158,6 @@ class Tls(Case):
         self.serve("port 0\ntls-port PORT\ntls-cert-file crt\ntls-key-file key\n"
                    f"tls-ca-cert-file crt\ntls-auth-clients {checks_clients}")
         self.trust = ("--connect-timeout=20s", f"--tls-ca={self.directory}/crt")
-
-    def test_is_only_on_the_server(self) -> None:
-        self.serve_tls()
-        self.expect("closed|reset", "write rediss")
 
     def test_is_only_in_the_uri(self) -> None:
         self.serve()

@@ -20,12 +20,12 @@ class gate_on {
       : clients_({.nodes = {node}, .max_ttl = max_ttl}, is_after_restart) {}
 
   void sees(clock::duration at, node_state state, no_vote_reason guard = no_vote_reason::none,
-            const std::string& error = "") {
+            bool is_durable = false) {
     node_votes n;
     n.node = "a";
     n.state = state;
     n.no_vote = guard;
-    n.last_error = error;
+    n.is_durable = is_durable;
     n.by_lane = {state == node_state::up && guard == no_vote_reason::none};
     clients_.note({n}, gate_start + at);
   }
@@ -74,14 +74,14 @@ TEST(a_gate_after_a_restart, waits_only_for_the_reconnect_where_all_clients_agre
                                endpoint("redis://a?restart_guard=0")}) {
     gate_on gate(node, true);
     gate.sees(0s, node_state::up, no_vote_reason::promoted);
-    gate.sees(60s, node_state::up);
+    gate.sees(60s, node_state::up, no_vote_reason::none, node.durable);
     EXPECT_TRUE(gate.opens_at(60s + reconnect_time)) << node.name();
   }
 }
 
 TEST(a_gate_after_a_restart, guards_a_node_that_is_not_as_durable_as_declared) {
   gate_on gate("redis://a?durable=1", true);
-  gate.sees(0s, node_state::up, no_vote_reason::none, "it is not durable, as declared");
+  gate.sees(0s, node_state::up);
   EXPECT_TRUE(gate.opens_at(reconnect_time + 61200ms));
 }
 

@@ -10,7 +10,7 @@ here=$(dirname "$(realpath "$0")")
 . "$here/deployment_common.sh"
 
 blames_witnesses() {
-  exits 69 "$redlock" acquire r --node "$1" && contains "$scratch/exits.err" 'restore the witnesses of'
+  exits 69 "$redlock" acquire r --node "$1" && contains "$scratch/exits.err" 'URI of the witnesses of'
 }
 
 check_witnesses() {

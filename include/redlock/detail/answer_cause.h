@@ -1,4 +1,4 @@
-// answer_cause: the facts from which the library wrote a node_answer's text. Messages choose their
+// answer_cause: the facts from which the library wrote a text about a node. Messages choose their
 // wording by these, and never by that text. It is not a part of the library's interface.
 
 #ifndef REDLOCK_DETAIL_ANSWER_CAUSE_H
@@ -28,8 +28,10 @@ struct reply_limit {
 enum class node_trouble : std::uint8_t {
   unknown,
   silent,          // It accepts connections, but does not reply.
+  closed,          // Its connection has ended, and no new one has succeeded or failed yet.
   host_name,       // Its name cannot be resolved.
-  tls,             // The two sides disagree about TLS, or a certificate is unusable.
+  tls,             // The two sides disagree about TLS.
+  certificate,     // A certificate is unusable, or has been refused.
   no_credentials,  // The client's password file or callback has failed.
   login,
   permission,
@@ -48,10 +50,26 @@ enum class node_trouble : std::uint8_t {
   slot_moves,
   paused,       // It answers reads, but holds scripts back, as after CLIENT PAUSE WRITE.
   lost_master,  // It is the master of a Sentinel group or a shard, and cannot be reached.
+  failover,     // Its witnesses reply, but do not yet agree on its master.
+};
+
+// What a trouble affects. Of a node's troubles, reports show the one that comes first here.
+enum class trouble_scope : std::uint8_t {
+  connection,
+  grants,    // The node is connected, but refuses every lock.
+  acquires,  // Some acquires have failed, perhaps only those of some resources.
+  fences,
+  renewals,
+  releases,
+  setup,      // The connection lacks an optional ability, such as queues, for as long as it lasts.
+  marker,     // The marker or promotion record from which a guard counts.
+  witnesses,  // The trouble is that of the node's witnesses.
+  none,
 };
 
 struct answer_cause {
   node_trouble trouble{};
+  trouble_scope scope = trouble_scope::none;
 
   // For `guarded`: the guard that the text names. At most one of the two is set.
   no_vote_reason no_vote{};

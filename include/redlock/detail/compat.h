@@ -37,6 +37,7 @@ struct lock_status;
 struct metrics;
 struct node_answer;
 struct node_lock_status;
+struct node_lock_status;
 struct node_status;
 struct tls_options;
 struct votes;
@@ -104,6 +105,11 @@ constexpr auto bound_members(qualified<node_status> auto& n) noexcept {
                   n.server, n.eviction, n.no_vote, n.no_vote_for);
 }
 
+constexpr auto bound_members(qualified<node_lock_status> auto& n) noexcept {
+  return std::tie(n.node, n.answer, n.token, n.ttl, n.holders, n.text, n.taken, n.foreign,
+                  n.key_ttl);
+}
+
 constexpr auto bound_members(qualified<tls_options> auto& t) noexcept {
   return std::tie(t.ca_file, t.certificate_file, t.key_file, t.server_name, t.verify);
 }
@@ -132,7 +138,7 @@ template <std::size_t I, class T>
 requires detail::qualified<T, votes> || detail::qualified<T, node_status> ||
     detail::qualified<T, tls_options> || detail::qualified<T, metrics> ||
     detail::qualified<T, node_answer> || detail::qualified<T, lock_options> ||
-    detail::qualified<T, local_lock>
+    detail::qualified<T, local_lock> || detail::qualified<T, node_lock_status>
 constexpr auto& get(T&& value) noexcept { return std::get<I>(detail::bound_members(value)); }
 
 }  // namespace redlock
@@ -154,6 +160,13 @@ struct std::tuple_size<redlock::node_status> : std::integral_constant<std::size_
 template <std::size_t I>
 struct std::tuple_element<I, redlock::node_status>
     : std::remove_reference<decltype(redlock::get<I>(std::declval<redlock::node_status&>()))> {};
+
+template <>
+struct std::tuple_size<redlock::node_lock_status> : std::integral_constant<std::size_t, 9> {};
+template <std::size_t I>
+struct std::tuple_element<I, redlock::node_lock_status>
+    : std::remove_reference<decltype(redlock::get<I>(std::declval<redlock::node_lock_status&>()))> {
+};
 
 template <>
 struct std::tuple_size<redlock::tls_options> : std::integral_constant<std::size_t, 5> {};

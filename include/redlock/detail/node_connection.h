@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "redlock/detail/answer_cause.h"
 #include "redlock/detail/export.h"
 #include "redlock/options.h"
 
@@ -28,18 +29,18 @@ using words = std::vector<std::string>;  // of a command
 
 enum class server_role : std::uint8_t { master, witness };
 
-// What kept a connection from being set up.
-enum class connect_cause : std::uint8_t { other, login, certificate };
-
-// The std::runtime_error that node_connection throws if the login or a certificate is refused.
+// The std::runtime_error that node_connection throws if it knows the cause.
 struct REDLOCK_API connect_failure : std::runtime_error {
-  connect_failure(connect_cause its_cause, const std::string& text)
+  connect_failure(node_trouble its_cause, const std::string& text)
       : std::runtime_error(text), cause(its_cause) {}
-  connect_cause cause;
+  node_trouble cause;
 };
 
 // Not inline, so that this header compiles with -fno-rtti.
-[[nodiscard]] REDLOCK_API connect_cause cause_of(const std::runtime_error& error) noexcept;
+[[nodiscard]] REDLOCK_API node_trouble cause_of(const std::runtime_error& error) noexcept;
+
+// Returns the kind of a server's error.
+[[nodiscard]] REDLOCK_API node_trouble trouble_of(std::string_view error) noexcept;
 
 // Returns a server's error as the library's messages show it, without a script's digest and line.
 [[nodiscard]] REDLOCK_API std::string plain_error(std::string_view error);

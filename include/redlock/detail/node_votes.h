@@ -23,17 +23,35 @@ struct node_votes : node_status {
   std::size_t possible = 0;
   // True if the user may not read the markers, so that the server's votes are unknown.
   bool is_unchecked = false;
-  // True if it is not `up` only because it refuses writes. It is still connected.
-  bool refuses_writes = false;
-  // True if the tool has seen it answer reads, but no write in time.
-  bool delays_writes = false;
-  // For `ownership == unmarked`: the server's reply, if it has refused to read or write the marker.
-  std::string marker_error = {};
+  // True if it is declared durable, and its settings do not contradict that.
+  bool is_durable = false;
+
+  // Sets `cause` and `last_error`.
+  void show(trouble_scope scope, node_trouble kind, const std::string& evidence) {
+    cause = {kind, scope};
+    last_error = (scope == trouble_scope::grants     ? "grants no lock: "
+                  : scope == trouble_scope::fences   ? "a fenced lock failed: "
+                  : scope == trouble_scope::renewals ? "renews no lock: "
+                  : scope == trouble_scope::releases ? "releases no lock: "
+                                                     : "") +
+                 evidence;
+  }
 
   [[nodiscard]] std::size_t usable() const noexcept {
     return std::accumulate(by_lane.begin(), by_lane.end(), std::size_t{0});
   }
 };
+
+// What to do about a node's trouble or guard, in the words of a failure's message.
+struct node_remedy {
+  std::string action = {};  // Such as "free memory on". It is empty if there is nothing to do.
+  std::string doubt = {};   // The words that follow if the client cannot know the whole cause.
+
+  [[nodiscard]] std::string about(const std::string& nodes) const {
+    return action.empty() ? "" : action + ' ' + nodes;
+  }
+};
+[[nodiscard]] REDLOCK_API node_remedy remedy_for(const node_status& n);
 
 }  // namespace redlock::detail
 

@@ -13,17 +13,11 @@ namespace {
 // takeover is undecided although a quorum answers.
 constexpr int undecided_max = 3;
 
-// `source` is the inspection that found `status`. It is null if it ended at once, before any node
-// could time out.
-std::vector<node_answer> failed_nodes(const lock_status& status, const client::inspection* source) {
+std::vector<node_answer> failed_nodes(const lock_status& status) {
   std::vector<node_answer> failed;
-  for (core::node_id id = 0; id < status.nodes.size(); ++id) {
-    const node_lock_status& n = status.nodes[id];
-    if (core::vote_of(n.answer) != core::vote::fault) continue;
-    failed.push_back({n.node, n.answer, n.text});
-    if (n.answer == answer::timed_out && source != nullptr) {
-      failed.back().cause = source->cause_of_timeout(id);
-    }
+  for (const node_lock_status& n : status.nodes) {
+    if (core::vote_of(n.answer) == core::vote::fault)
+      failed.push_back({n.node, n.answer, n.text, {}, n.cause});
   }
   return failed;
 }
@@ -76,7 +70,7 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
   }
 
   void on_status(const result<lock_status>& status) {
-    const client::inspection* const source = std::exchange(inspection_, nullptr);
+    inspection_ = nullptr;
     if (recipient_.target == nullptr) return;
     if (!status) return end(status.error());
     if (status->known) {
@@ -87,7 +81,7 @@ class leader_query final : public std::enable_shared_from_this<leader_query> {
       if (runtime_->now() >= ends_at_) return end(failure(errc::would_deadlock, wait_limit_text));
       return ask(question_.poll_interval);
     }
-    std::vector<node_answer> failed = failed_nodes(*status, source);
+    std::vector<node_answer> failed = failed_nodes(*status);
     if (asked_ < undecided_max && status->nodes.size() - failed.size() >= status->quorum) {
       return ask({});
     }

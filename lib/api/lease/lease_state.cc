@@ -4,6 +4,7 @@
 #include "api/config/settings.h"
 #include "api/messages/printable.h"
 #include "client/operations/multi_lock_session.h"
+#include "protocol/errors.h"
 #include "protocol/stored_format.h"
 #include "redlock/detail/option_name.h"
 
@@ -39,6 +40,13 @@ constexpr const char* max_hold_reached = "the lock has been held for as long as 
 
 // The code is too_slow, but the message does not say so, since nothing was slow.
 failure max_hold_warning() { return failure_saying(errc::too_slow, max_hold_reached); }
+
+// Returns a failure with the same answers of the nodes.
+failure restated(const failure& why, errc code, std::string explanation) {
+  return failure(code, why.votes(), {why.nodes().begin(), why.nodes().end()},
+                 std::move(explanation))
+      .about(why.resource());
+}
 
 }  // namespace
 
@@ -212,9 +220,27 @@ std::optional<failure> lease_state::why() const {
   return stop_.reason();
 }
 
+// A renewal reports its timeout only once. A new connection may have found the cause since.
+std::optional<failure> lease_state::why_not_renewed() const {
+  const std::optional<failure> last = stop_.renewal_failure();
+  if (!last) return {};
+  std::vector<node_answer> answers(last->nodes().begin(), last->nodes().end());
+  for (const node_status& n : runtime_->driver().status().nodes()) {
+    if (!protocol::explains_timeout(n.cause.scope, n.cause.trouble)) continue;
+    for (node_answer& a : answers) {
+      if (a.node == n.node && a.answer == answer::timed_out)
+        a = {a.node, a.answer, n.last_error, {}, n.cause};
+    }
+  }
+  return failure(last->code(), last->votes(), std::move(answers),
+                 std::string(explanation_of(*last)))
+      .about(last->resource());
+}
+
 failure lease_state::why_ran_out() const {
   if (is_capped_) return {errc::lost, max_hold_reached};
-  return with_pause({errc::lost, client::ran_out});
+  const failure last = why_not_renewed().value_or(errc::lost);
+  return with_pause(restated(last, errc::lost, client::ran_out));
 }
 
 // A renewal has most of the TTL to succeed, so a pause matters only if it is a good part of that.
@@ -223,13 +249,12 @@ failure lease_state::with_pause(failure why) const {
   const nanoseconds margin = nanoseconds{ttl_} / 5;
   const nanoseconds pause = runtime_->driver().loop().pauses().longest_since(now - margin, now);
   if (pause < margin) return why;
-  return failure(why.code(), why.votes(), {why.nodes().begin(), why.nodes().end()},
-                 "this process, or its event loop, stood still for at least " +
-                     in_best_unit(pause) +
-                     ": look for a stop signal, swapping, a CPU limit or a suspended "
-                     "machine, or raise " +
-                     lock_option("ttl").text())
-      .about(why.resource());
+  return restated(why, why.code(),
+                  "this process, or its event loop, stood still for at least " +
+                      in_best_unit(pause) +
+                      ": look for a stop signal, swapping, a CPU limit or a suspended "
+                      "machine, or raise " +
+                      lock_option("ttl").text());
 }
 
 // ---- The session's side: the loop thread ----
@@ -356,9 +381,7 @@ void lease_state::on_gave_up(failure why) noexcept {
   record_.gave_up(why.code());
   if (why.code() == errc::too_slow) why = with_pause(std::move(why));
   if (wait_cut_at_ != platform::never && runtime_->now() >= wait_cut_at_) {
-    why =
-        failure(why.code(), why.votes(), {why.nodes().begin(), why.nodes().end()}, wait_limit_text)
-            .about(why.resource());
+    why = restated(why, why.code(), wait_limit_text);
   }
   runtime_->on_acquire_failed();
   deliver(acquiring_, result<lease>(std::move(why)));
@@ -374,7 +397,7 @@ bool lease_state::on_renewed(core::time_point valid_until, renewed how) noexcept
   if (valid_until >= capped_from_) is_capped_ = true;
   if (how == renewed::as_a_whole) {
     record_.renewed(*before);
-    renewal_failure_.reset();
+    stop_.set_renewal_failure(nullptr);
     end_round({});
   }
   return true;
@@ -384,7 +407,7 @@ void lease_state::on_renew_failed(failure why) noexcept {
   // The renewal of a lease that has ended is not written, which is no fault of the nodes.
   if (validity_.has_ended()) return end_renewals(errc::not_held);
   record_.not_renewed(why, valid_until());
-  renewal_failure_ = std::make_unique<failure>(why);
+  stop_.set_renewal_failure(std::make_unique<failure>(why));
   end_round(std::move(why));
 }
 
@@ -396,10 +419,9 @@ void lease_state::on_expiring() noexcept {
   end_renewals(is_capped_
                    ? max_hold_warning()
                    : failure(errc::too_slow, "the stop signal came before a quorum confirmed"));
-  std::stop_source source =
-      stop_.warn(is_capped_         ? max_hold_warning()
-                 : renewal_failure_ ? std::move(*renewal_failure_)
-                                    : with_pause({errc::too_slow, "it was not renewed"}));
+  std::stop_source source = stop_.warn(
+      is_capped_ ? max_hold_warning()
+                 : why_not_renewed().value_or(with_pause({errc::too_slow, "it was not renewed"})));
   if (source.stop_possible()) runtime_->signal([source]() mutable { source.request_stop(); });
   if (is_held()) record_.expiring(why(), valid_until());
 }
@@ -411,7 +433,10 @@ void lease_state::on_lost(failure why) noexcept {
     how = loss::max_hold;
     why = why_ran_out();
   } else if (how == loss::ran_out && why.code() == errc::lost) {
-    why = with_pause(std::move(why));
+    // A round that the expiry has cut short says less than the one before it.
+    const votes last = why.votes();
+    const bool has_failed = last.refused + last.faults > last.nodes - last.quorum;
+    why = !has_failed && stop_.renewal_failure() ? why_ran_out() : with_pause(std::move(why));
   }
   end_on_loop(std::move(why), how);
   set_awaited_by_close(false);  // a lost lease is released without a confirmation

@@ -82,6 +82,7 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] nanoseconds limit_wait(nanoseconds wait);
   void request_renewal(renewal_call call);
   [[nodiscard]] bool is_plain() const noexcept { return resources_.size() == 1 && !is_shared_; }
+  [[nodiscard]] std::optional<failure> why_not_renewed() const;
   [[nodiscard]] failure why_ran_out() const;
   // Returns `why`, with a recent pause of this process as its cause if one was long enough.
   [[nodiscard]] failure with_pause(failure why) const;
@@ -152,8 +153,6 @@ class lease_state final : public client::lock_observer,
   // True once the session has been asked to renew for the first call in renewing_.
   bool is_renewing_ = false;
   client::session* session_ = nullptr;
-  // The failure of the last renewal; null if it succeeded.
-  std::unique_ptr<failure> renewal_failure_;
   recipient<lease> acquiring_;
   // The pending renew() calls. Those with the same TTL as the first share one round.
   std::vector<renewal_call> renewing_;

@@ -3,6 +3,7 @@
 #ifndef REDLOCK_LIB_API_LEASE_STOP_SIGNAL_H
 #define REDLOCK_LIB_API_LEASE_STOP_SIGNAL_H
 
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <stop_token>
@@ -39,6 +40,17 @@ class stop_signal {
   [[nodiscard]] bool has_stopped() const {
     const std::lock_guard lock(mutex_);
     return validity_.has_ended() && (!source_.stop_possible() || source_.stop_requested());
+  }
+
+  // Keeps the failure of the last renewal, or null after a success. Only one thread may call this.
+  void set_renewal_failure(std::unique_ptr<failure> why) {
+    if (why == nullptr && renewal_failure_ == nullptr) return;
+    const std::lock_guard lock(mutex_);
+    renewal_failure_ = std::move(why);
+  }
+  [[nodiscard]] std::optional<failure> renewal_failure() const {
+    const std::lock_guard lock(mutex_);
+    return renewal_failure_ ? std::optional(*renewal_failure_) : std::nullopt;
   }
 
   // Returns the source, for a caller that must not act before the stop is requested.
@@ -85,6 +97,7 @@ class stop_signal {
   lease_validity& validity_;
   mutable std::mutex mutex_;  // guards the members below
   std::optional<failure> reason_;
+  std::unique_ptr<failure> renewal_failure_;
   std::stop_source source_{std::nostopstate};
 };
 

@@ -19,14 +19,6 @@ bool shows_token(const node_answer& n) noexcept {
          (n.answer == answer::foreign && n.text.find('@') != std::string::npos);
 }
 
-// Looks for a server's error, as in "PING: LOADING …". The answers of an inspection have only text.
-node_trouble trouble_in(std::string_view text) noexcept {
-  for (;; text.remove_prefix(text.find(": ") + 2)) {
-    const node_trouble found = protocol::trouble_of(text);
-    if (found != node_trouble::unknown || text.find(": ") == text.npos) return found;
-  }
-}
-
 answer_group group_of(const node_answer& n) {
   answer_group group{.kind = n.answer,
                      .nodes = {n.node},
@@ -38,10 +30,10 @@ answer_group group_of(const node_answer& n) {
   } else if (!n.cause.limit) {
     group.text = n.text;
   }
-  const bool is_fault =
-      n.answer == answer::error || n.answer == answer::denied || n.answer == answer::unreachable;
-  if (is_fault && n.cause.trouble == node_trouble::unknown)
-    group.cause.trouble = trouble_in(n.text);
+  // An answer that a program has made itself has only the server's error.
+  if ((n.answer == answer::error || n.answer == answer::denied) &&
+      n.cause.trouble == node_trouble::unknown)
+    group.cause.trouble = protocol::trouble_of(n.text);
   return group;
 }
 
@@ -75,9 +67,11 @@ std::string answer_group::label() const {
 }
 
 std::string answer_group::reason() const {
-  if (cause.limit) return client::timeout_text(*cause.limit, cause.round_trip, slowest);
+  if (cause.limit) return client::timeout_text(cause, slowest);
   std::string out;
   append_printable(out, text);
+  if (kind == answer::guarded && cause.ownership == owner_guard::new_owner)
+    out += " after a failover, migration, restart or flush";
   return out;
 }
 

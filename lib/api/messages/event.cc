@@ -3,6 +3,7 @@
 #include "redlock/event.h"
 
 #include "api/messages/printable.h"
+#include "redlock/detail/node_votes.h"
 
 namespace redlock {
 namespace {
@@ -24,6 +25,8 @@ std::string about_node(event_kind what, const node_status& n) {
   if (what == event_kind::node_down && !n.last_error.empty()) {
     text += ": ";
     detail::append_printable(text, n.last_error);
+    const detail::node_remedy remedy = detail::remedy_for(n);
+    if (!remedy.action.empty()) text += "; " + remedy.about(n.node) + remedy.doubt;
   }
   for (const node_warning& w : n.warnings) {
     text += "; warning: ";

@@ -53,12 +53,15 @@ std::string vote_count(errc code, const votes& all) {
     return {};
   }
   if (yes_of(all) + all.refused + all.faults == 0) return {};  // no node was asked
-  // When too many nodes are down, the others are not asked, and "0 said yes" would blame them.
-  const bool unasked = yes_of(all) + all.refused == 0 && all.faults < all.nodes &&
-                       all.faults > all.nodes - all.quorum;
-  return std::to_string(unasked ? all.nodes - all.faults : yes_of(all)) + " of " +
-         std::to_string(all.nodes) + (unasked ? " nodes left, " : " nodes said yes, ") +
-         std::to_string(all.quorum) + " needed";
+  const std::string total = " of " + std::to_string(all.nodes) + " nodes ";
+  const std::string needed = std::to_string(all.quorum) + " needed";
+  // Once too many nodes have failed, the others are not awaited. They may work or not.
+  if (yes_of(all) + all.refused == 0 && all.faults < all.nodes &&
+      all.faults > all.nodes - all.quorum) {
+    return std::to_string(all.faults) + total + "gave no vote, " +
+           std::to_string(all.nodes - all.faults) + " not awaited, " + needed;
+  }
+  return std::to_string(yes_of(all)) + total + "said yes, " + needed;
 }
 
 std::string joined(std::string lead, std::span<const answer_group> groups) {

@@ -21,6 +21,12 @@ bool ends_by_itself(answer a, std::chrono::nanoseconds left) noexcept {
   return a == answer::guarded && left > std::chrono::nanoseconds{0};
 }
 
+// True for a guard that each new client starts again, until an operator removes its cause.
+bool recurs(const answer_cause& cause) noexcept {
+  return cause.no_vote == no_vote_reason::unverified ||
+         cause.no_vote == no_vote_reason::clock_stepped || cause.scope == trouble_scope::marker;
+}
+
 // `node` is an endpoint::name().
 bool is_local_node(std::string_view node) {
   const std::string host = util::lower_case(node.substr(0, node.rfind(':')));
@@ -69,7 +75,7 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   bool have_all_started = true;
   bool may_be_throw_away = true;
   for (const node_answer& n : nodes) {
-    if (!ends_by_itself(n.answer, n.left)) continue;
+    if (!ends_by_itself(n.answer, n.left) || recurs(n.cause)) continue;
     ends.push_back(n.left);
     have_all_started = have_all_started && n.cause.no_vote == no_vote_reason::restarted;
     may_be_throw_away = may_be_throw_away && is_local_node(n.node) && !n.cause.had_quorum;
@@ -81,20 +87,12 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   const std::string share = std::to_string(ends.size()) + " of " + std::to_string(all.nodes);
   std::string text = share + " nodes " + (have_all_started ? "have just started and " : "") +
                      "may have forgotten locks";
-  if (may_be_own_clock(groups.front(), all)) {
-    text = share + " nodes' clocks seem to have jumped, but " + own_clock_text(groups.front());
-  }
   text += ": no new locks for another " + in_seconds(ends[missing - 1]) + "; wait for them (" +
           lock_option("wait").text() + ")";
   const bool covers_all_nodes = have_all_started && ends.size() >= all.nodes;
   for (const answer_group& g : groups) {
     const bool is_news = g.cause.has_remark || !covers_all_nodes;
-    if (g.kind != answer::guarded || !is_news) continue;
-    text += "; " + g.reason() + ": ";
-    if (has_stepped(g) || g.cause.no_vote == no_vote_reason::unverified) {
-      text += remedy_for(errc::no_quorum, g.kind, g.cause) + " ";
-    }
-    text += g.names();
+    if (g.kind == answer::guarded && is_news) text += "; " + g.reason() + ": " + g.names();
   }
   // With remote servers, or a manager that has worked, this may be a real outage, in which the
   // advice would admit a second holder. Only standalone nodes are guarded as "restarted".
@@ -113,13 +111,19 @@ std::string clock_note(std::span<const answer_group> groups) {
 std::string take_remedies(errc code, const votes& all, std::vector<answer_group>& groups) {
   const auto is_cause = [code](const answer_group& g) { return is_cause_of(code, g.kind); };
   if (std::ranges::none_of(groups, is_cause)) return {};
-  // Nothing shortens a guard, so the faults that an operator can mend come first.
-  std::stable_partition(groups.begin(), groups.end(),
-                        [](const answer_group& g) { return !ends_by_itself(g.kind, g.left); });
+  // Known faults come first, since an operator can mend them at once. Nothing shortens a guard.
+  std::ranges::stable_sort(groups, {}, [code](const answer_group& g) {
+    const bool is_unexplained = g.cause.trouble == node_trouble::closed ||
+                                g.cause.trouble == node_trouble::silent ||
+                                (g.cause.limit && code != errc::lost);
+    return ends_by_itself(g.kind, g.left) ? 2 : is_unexplained ? 1 : 0;
+  });
   std::string text;
+  std::string_view doubt;
   std::size_t regained = 0;
-  const auto remedy_of = [code](const answer_group& g) {
-    return remedy_for(code, g.kind, g.cause);
+  const auto remedy_of = [&](const answer_group& g) {
+    return (may_be_own_clock(g, all) ? "check the client's clock, or " : "") +
+           remedy_for(code, g.kind, g.cause);
   };
   do {
     const auto first = std::ranges::find_if(groups, is_cause);
@@ -135,13 +139,16 @@ std::string take_remedies(errc code, const votes& all, std::vector<answer_group>
       text += std::exchange(separator, ", ") + g->names() + " (" + g->label();
       if (const std::string reason = g->reason(); !reason.empty()) text += ": " + reason;
       if (code != errc::lost && may_be_own_clock(*g, all)) text += "; " + own_clock_text(*g);
+      if (code != errc::lost && ends_by_itself(g->kind, g->left) && recurs(g->cause))
+        text += "; without a repair, each new process may wait that long again";
       text += ")";
+      if (doubt.empty()) doubt = doubt_about(g->kind, g->cause);
       regained += g->nodes.size();
       g = groups.erase(g);
       if (regained >= missing_votes(all)) break;
     }
   } while (regained < missing_votes(all));
-  return text;
+  return text.append(doubt);
 }
 
 }  // namespace redlock::detail

@@ -1,6 +1,7 @@
 #include "api/messages/remedies.h"
 
-#include "redlock/status.h"
+#include "protocol/errors.h"
+#include "redlock/detail/node_votes.h"
 
 namespace redlock::detail {
 namespace {
@@ -20,12 +21,16 @@ advice advice_for(node_trouble t, answer a) noexcept {
       break;
     case silent:
       return {"no reply", check_load};
+    case closed:
+      return {"connection lost", "wait for the reconnect to"};
     case host_name:
       return {"unknown host", "check the host name and the DNS record of"};
     case tls:
       // A server or proxy in trouble can look like one that expects the other protocol.
       if (a == answer::unreachable)
         return {"unreachable", "check whether TLS is expected, and then the server, at"};
+      [[fallthrough]];
+    case certificate:
       return {"denied", "correct the TLS settings for"};
     case no_credentials:
       return {"cannot log in", "repair this client's password file or callback for"};
@@ -63,13 +68,20 @@ advice advice_for(node_trouble t, answer a) noexcept {
       return {"writes paused", "wait for the failover of, or run CLIENT UNPAUSE on,"};
     case lost_master:
       return {"unreachable", "restore, or wait for the failover of,"};
+    case failover:
+      return {"changing its master", "wait for the failover or restart of"};
   }
   return {};
 }
 
+bool is_about_witnesses(const answer_cause& cause) noexcept {
+  return (cause.ownership == owner_guard::unconfirmed || cause.scope == trouble_scope::witnesses) &&
+         cause.trouble != node_trouble::failover;
+}
+
 std::string_view remedy_for_guard(const answer_cause& cause) noexcept {
-  if (cause.ownership == owner_guard::unconfirmed) return "restore";
-  if (cause.ownership == owner_guard::unmarked) return "check";
+  if (is_about_witnesses(cause)) return "restore";
+  if (cause.scope == trouble_scope::marker) return "check";
   if (cause.no_vote == no_vote_reason::unverified) return "allow INFO on";
   if (cause.no_vote == no_vote_reason::clock_stepped) return "synchronise the clock of";
   return "wait for";
@@ -92,6 +104,8 @@ advice advice_for(errc code, answer a, const answer_cause& cause) noexcept {
     case answer::duplicate:
       return {to_string(a), "list another server instead of"};
     case answer::absent:
+      if (cause.ownership == owner_guard::new_owner)
+        return {"no key", "look for a failover, a restart or a flush on"};
       return {"no key", find_deletion};
     case answer::foreign:
       return {"foreign key",
@@ -112,13 +126,43 @@ std::string_view label_of(answer a, const answer_cause& cause) noexcept {
   return (is_exact ? advice_for(cause.trouble, a) : advice_for(errc::no_quorum, a, cause)).label;
 }
 
-// The trouble of an unconfirmed master is that of its witnesses.
 std::string remedy_for(errc code, answer a, const answer_cause& cause) {
-  if (cause.ownership == owner_guard::unconfirmed && cause.trouble == node_trouble::lost_master)
+  if (is_about_witnesses(cause) && cause.trouble == node_trouble::lost_master)
     return "wait for the failover of, or restore the witnesses of,";
   const bool is_exact = cause.trouble != node_trouble::unknown;
   std::string text((is_exact ? advice_for(cause.trouble, a) : advice_for(code, a, cause)).remedy);
-  return cause.ownership == owner_guard::unconfirmed ? text + " the witnesses of" : text;
+  return is_about_witnesses(cause) ? text + " the witnesses of" : text;
+}
+
+std::string_view doubt_about(answer a, const answer_cause& cause) noexcept {
+  using enum node_trouble;
+  if (protocol::is_lack(cause.trouble)) return "; `redlock doctor` names all that is missing";
+  if (cause.trouble == failover || cause.trouble == slot_moves)
+    return "; if this lasts, run `redlock doctor`";
+  const bool is_unknown =
+      cause.trouble == silent || cause.trouble == closed ||
+      (cause.trouble == unknown && (a == answer::timed_out || a == answer::error));
+  return is_unknown ? "; the cause is not known: run `redlock doctor`" : "";
+}
+
+node_remedy remedy_for(const node_status& n) {
+  answer_cause cause = n.cause;
+  const bool is_connected =
+      cause.scope != trouble_scope::connection && cause.scope != trouble_scope::witnesses;
+  answer a = n.state == node_state::replica     ? answer::replica
+             : n.state == node_state::duplicate ? answer::duplicate
+             : n.state == node_state::denied    ? answer::denied
+             : !is_connected                    ? answer::unreachable
+                                                : answer::error;
+  if (n.no_vote != no_vote_reason::none) {
+    a = answer::guarded;
+    if (cause.scope < trouble_scope::marker) cause = {};
+    if (n.ownership == owner_guard::none) cause.no_vote = n.no_vote;
+  } else if (is_connected && cause.scope >= trouble_scope::setup &&
+             cause.trouble == node_trouble::unknown) {
+    return {};
+  }
+  return {remedy_for(errc::no_quorum, a, cause), std::string(doubt_about(a, cause))};
 }
 
 }  // namespace redlock::detail

@@ -17,6 +17,9 @@ namespace redlock::detail {
 // of the failure.
 [[nodiscard]] std::string remedy_for(errc code, answer a, const answer_cause& cause);
 
+// Returns the words that follow a remedy if the client cannot know the whole cause; else nothing.
+[[nodiscard]] std::string_view doubt_about(answer a, const answer_cause& cause) noexcept;
+
 }  // namespace redlock::detail
 
 #endif  // REDLOCK_LIB_API_MESSAGES_REMEDIES_H

@@ -39,8 +39,7 @@ std::optional<failure> candidacy::take_new_denial(const lane_nodes& nodes) {
   if (!std::exchange(has_new_denial_, false)) return {};
   std::vector<node_answer> refusing;
   for (const core::node_id n : denied_login_ | denied_attempt_) {
-    refusing.push_back({nodes[n].name(), answer::denied, nodes[n].last_error()});
-    if (!nodes[n].is_up()) refusing.back().cause.trouble = nodes[n].trouble();
+    refusing.push_back(nodes[n].explain(answer::denied));
   }
   return failure(errc::bad_configuration, votes{}, std::move(refusing),
                  "the campaign goes on for up to 60 s");

@@ -51,7 +51,6 @@ void inspection::ask(core::time_point now) noexcept {
       ask_node(n, now);
     } else {
       found_.nodes[n].answer = nodes_.table().down_reason(n);
-      found_.nodes[n].text = nodes_[n].last_error();
     }
   }
   const auto contact = settings_.connect_timeout * (reach.expected().empty() ? 0
@@ -158,9 +157,6 @@ void inspection::read(core::node_id n, const protocol::node_reply& r, core::time
     if (h.foreign) h.text = "an empty value";
   } else {
     h.text = r.text;
-    if (r.answer == answer::denied) {
-      h.text = protocol::blame_version(nodes_[n].server(), r.text).value_or(h.text);
-    }
     h.foreign = r.answer == answer::foreign;
   }
   h.taken = !h.holders.empty() || h.foreign || is_reserved;
@@ -204,9 +200,12 @@ void inspection::end() noexcept {
   if (ended_) return;
   ended_ = true;
   for (core::node_id n = 0; n < found_.nodes.size(); ++n) {
-    found_.nodes[n].node = nodes_[n].name();
-    if (found_.nodes[n].answer != answer::timed_out) continue;
-    found_.nodes[n].text = timeout_text(cause_of_timeout(n));
+    node_lock_status& h = found_.nodes[n];
+    h.node = nodes_[n].name();
+    if (core::vote_of(h.answer) != core::vote::fault) continue;
+    const node_answer why = nodes_[n].explain(h.answer, h.text, settings_.node_timeout);
+    h.cause = why.cause;
+    h.text = h.cause.limit ? timeout_text(h.cause, h.cause.round_trip) : why.text;
   }
   count();
   queues_.stop();

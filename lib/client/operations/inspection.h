@@ -88,10 +88,6 @@ class inspection final : public sender, public timer {
   // Called when the queue_inspection has received all the replies of one node.
   void on_queue_read() noexcept;
 
-  // Returns the time limit and round trip that the error text shows if node n has timed out.
-  [[nodiscard]] detail::answer_cause cause_of_timeout(core::node_id n) const noexcept {
-    return nodes_[n].cause_of_timeout(settings_.node_timeout);
-  }
   [[nodiscard]] bool has_ended() const noexcept { return ended_; }
   [[nodiscard]] bool is_finished() const noexcept { return ended_ && awaited().empty(); }
 

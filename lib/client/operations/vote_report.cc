@@ -47,7 +47,9 @@ core::ballot faults_without_attempt(const core::lock_config& config, const lane_
 
 // Sets the text and the cause of a guarded node's answer. A node can have two reasons for its
 // guard. The reason that concerns a voter's owner (`ownership`) is more exact, so it is preferred.
-void name_guard(node_answer& one, const core::guard::status& guard, const std::string& remark) {
+void name_guard(node_answer& one, const core::guard::status& guard,
+                const protocol::trouble& behind) {
+  one.cause = {behind.kind, behind.scope};
   if (guard.ownership != owner_guard::none) {
     one.cause.ownership = guard.ownership;
     one.text = to_string(guard.ownership);
@@ -55,31 +57,26 @@ void name_guard(node_answer& one, const core::guard::status& guard, const std::s
     one.cause.no_vote = guard.reason;
     one.text = to_string(guard.reason);
   }
-  one.cause.has_remark = !remark.empty();
-  if (one.cause.has_remark) one.text += "; " + remark;
+  one.cause.has_remark = !behind.evidence.empty();
+  if (one.cause.has_remark) one.text += "; " + behind.evidence;
 }
 
-// Sets the trouble behind an error or a missing connection.
-void name_trouble(node_answer& one, const master_link& link) {
-  if (one.answer != answer::error && (one.answer != answer::denied || !link.is_up())) {
-    if (link.is_up()) return;
-    const bool may_fail_over = one.answer == answer::unreachable && !link.address().host.empty();
-    const bool is_named = link.trouble() != protocol::node_trouble::unknown;
-    one.cause.trouble =
-        may_fail_over && !is_named ? protocol::node_trouble::lost_master : link.trouble();
-  } else if (auto text = protocol::blame_version(link.server(), one.text)) {
-    one.text = *std::move(text);
-    one.cause.trouble = protocol::node_trouble::too_old;
-  } else {
-    one.cause.trouble = protocol::trouble_of(one.text);
+// Returns what is known against the nodes whose answers the outcome did not wait for.
+std::string troubles_of_rest(const core::ballot& b, const lane_nodes& lane) {
+  std::string text;
+  for (const core::node_id n : b.pending()) {
+    const protocol::trouble t = lane[n].troubles().worst();
+    if (t.scope > trouble_scope::grants) continue;
+    text += (text.empty() ? "also failing: " : ", ") + lane[n].name() + " (" + t.evidence + ")";
   }
+  return text;
 }
 
 }  // namespace
 
-std::string timeout_text(const detail::reply_limit& limit, core::nanoseconds fastest,
-                         core::nanoseconds slowest) {
-  const auto least = std::chrono::ceil<core::milliseconds>(fastest);
+std::string timeout_text(const detail::answer_cause& fastest, core::nanoseconds slowest) {
+  const detail::reply_limit limit = fastest.limit.value_or(detail::reply_limit{});
+  const auto least = std::chrono::ceil<core::milliseconds>(fastest.round_trip);
   std::string text = "measured round trip ";
   if (least < slowest) text += std::to_string(least.count()) + " to ";
   text += util::in_ms(slowest) + ", node_timeout " + util::in_ms(limit.node_timeout);
@@ -88,11 +85,6 @@ std::string timeout_text(const detail::reply_limit& limit, core::nanoseconds fas
   }
   if (limit.ends_early) text += ", or less once a quorum has replied";
   return text;
-}
-
-std::string timeout_text(const detail::answer_cause& cause) {
-  if (!cause.limit) return "not connected yet";
-  return timeout_text(*cause.limit, cause.round_trip, cause.round_trip);
 }
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
@@ -131,25 +123,30 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
   const bool was_held = op.valid_until() != core::time_point{};
   const bool adopts = op.lock().purpose() == core::lock_purpose::adopt;
-  std::string detail;
+  std::string detail = code == errc::no_quorum ? troubles_of_rest(b, lane) : "";
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
     const answer a = b.said(n);
     nodes.push_back({.node = lane[n].name(), .answer = a});
     node_answer& one = nodes.back();
-    const bool absent = a == answer::unreachable || a == answer::unsent || a == answer::denied ||
-                        a == answer::duplicate || a == answer::replica;
+    // A stored reply with another answer belongs to a later command. But a campaign counts a denial
+    // as an error (D8).
+    if (a != answer::yes && n < said.size() &&
+        (said[n].answer == a || (a == answer::error && said[n].answer == answer::denied))) {
+      one.text = said[n].text;
+      one.left = said[n].key_left;
+    }
     if (a == answer::guarded && lane.view().connecting.contains(n)) {
       // After a pause of the client, a master counts as guarded until its witnesses have replied.
       one.text = "not checked yet";
     } else if (a == answer::guarded) {
       const core::guard::status guard = lane.table().guard_status(n);
       name_guard(one, guard, lane.explain_guard(n));
-      one.cause.trouble = lane.guard_trouble(n);
       one.cause.had_quorum = lane.had_quorum();
-      const core::time_point until = was_held ? guard.renewals.until
-                                     : adopts ? guard.adoptions_until
-                                              : guard.until;
+      const core::time_point until = code == errc::lost && was_held ? guard.until
+                                     : was_held                     ? guard.renewals.until
+                                     : adopts                       ? guard.adoptions_until
+                                                                    : guard.until;
       if (until != core::never) one.left = std::max(core::nanoseconds{0}, until - now);
       const bool renews = op.where() == core::lock_operation::state::held;
       if (code == errc::no_quorum && until != core::never && (renews || (adopts && !was_held))) {
@@ -158,31 +155,25 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
                  : renews ? "a guarded node has no vote on renewals for its first 5 s"
                           : "a guarded node cannot confirm a token that was handed over";
       }
-    } else if (a == answer::timed_out) {
-      one.cause = lane[n].cause_of_timeout(op.config().effective_timeout());
+    } else if (a == answer::absent && lane.view().guarded.contains(n)) {
+      if (lane.table().guard_status(n).ownership != owner_guard::none)
+        one.cause.ownership = owner_guard::new_owner;
+    } else if (core::vote_of(a) == core::vote::fault) {
+      one = lane[n].explain(a, one.text, op.config().effective_timeout());
+      if (op.config().fenced && protocol::denies_key(one.text))
+        detail = "fenced locks and elections also need the keys " + protocol::fence_key("*");
       if (one.cause.limit) {
         // A suspected node times out early (A6).
         one.cause.limit->ends_early =
             lane[n].is_up() && b.has_quorum_of_replies() &&
             lane[n].commands().suspicion_time() < op.config().effective_timeout();
+        one.text = timeout_text(one.cause, one.cause.round_trip);
       }
-      one.text = timeout_text(one.cause);
-    } else if (a == answer::unsent && lane[n].is_up()) {
-      one.text = "its replies to earlier commands took too long, or the client was paused";
-    } else if (absent) {
-      one.text = lane[n].last_error();
-    } else if (a == answer::error && n < said.size() && said[n].answer == answer::denied) {
-      one.text = said[n].text;  // a campaign counts a denial as an error (D8)
-    } else if (a != answer::yes && n < said.size() && said[n].answer == a) {
-      // Use the node's stored reply only if its answer matches the vote. A reply with another
-      // answer belongs to a later command.
-      one.text = said[n].text;
-      one.left = said[n].key_left;
     }
-    if (absent || a == answer::error) name_trouble(one, lane[n]);
   }
   for (const core::node_id n : b.no()) {
-    if (code == errc::held_by_other && lane[n].denies_releases())
+    if (code == errc::held_by_other &&
+        lane[n].troubles().kind_of(trouble_scope::releases) == node_trouble::permission)
       detail =
           "this client's releases are denied, so its locks last their whole TTL: complete the "
           "user's ACL";

@@ -92,18 +92,9 @@ class deployment {
                                      std::uint64_t /*server*/) const noexcept {
     return true;
   }
-  // Returns extra text on why this voter has no vote; may be empty.
-  [[nodiscard]] virtual std::string explain(core::voter_id v,
-                                            const core::guard::status& status) const = 0;
-  // Returns the kind of the first error that explain() names.
-  [[nodiscard]] virtual protocol::node_trouble trouble(core::voter_id /*v*/,
-                                                       owner_guard /*why*/) const {
-    return protocol::node_trouble::unknown;
-  }
-  // Returns the server's error if it has refused to read or write this voter's marker; else empty.
-  [[nodiscard]] virtual std::string_view marker_error(core::voter_id /*v*/) const noexcept {
-    return {};
-  }
+  // Returns the trouble behind this voter's guard. Most guards have none.
+  [[nodiscard]] virtual protocol::trouble explain(core::voter_id v,
+                                                  const core::guard::status& status) const = 0;
   // Returns a warning that applies to all masters of this deployment, if there is one.
   [[nodiscard]] virtual std::optional<node_warning> warning() const { return {}; }
 

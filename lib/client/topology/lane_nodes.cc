@@ -68,16 +68,8 @@ core::node_set lane_nodes::answering(core::time_point since) const noexcept {
   return found;
 }
 
-std::string lane_nodes::explain_guard(core::node_id n) const {
+protocol::trouble lane_nodes::explain_guard(core::node_id n) const {
   return routes_[n].entry->explain(routes_[n].voter, table_.guard_status(n));
-}
-
-protocol::node_trouble lane_nodes::guard_trouble(core::node_id n) const {
-  return routes_[n].entry->trouble(routes_[n].voter, table_.guard_status(n).ownership);
-}
-
-std::string_view lane_nodes::marker_error(core::node_id n) const noexcept {
-  return routes_[n].entry->marker_error(routes_[n].voter);
 }
 
 }  // namespace redlock::client

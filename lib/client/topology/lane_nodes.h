@@ -47,12 +47,8 @@ class lane_nodes {
   [[nodiscard]] core::nanoseconds slowest_round_trip() const noexcept;
   // Returns the nodes that are up, except those that have been silent since `since` or earlier.
   [[nodiscard]] core::node_set answering(core::time_point since) const noexcept;
-  // Returns extra text on why node n cannot vote; may be empty.
-  [[nodiscard]] std::string explain_guard(core::node_id n) const;
-  // Returns the kind of the first error in that text.
-  [[nodiscard]] protocol::node_trouble guard_trouble(core::node_id n) const;
-  // Returns the server's error if it has refused to read or write node n's marker; else empty.
-  [[nodiscard]] std::string_view marker_error(core::node_id n) const noexcept;
+  // Returns the trouble behind node n's guard. Most guards have none.
+  [[nodiscard]] protocol::trouble explain_guard(core::node_id n) const;
 
  private:
   friend class node_pool;

@@ -58,7 +58,9 @@ void master_link::serve(const location& at, std::vector<core::voter_id> voters,
   const bool is_renamed = announced_host_ != at.host_name;
   if (is_renamed) announced_host_ = at.host_name;
   if (at.address != address_) {
-    move_to(at.address, {is_connecting() ? "" : "connecting to the master at " + at.address.name()},
+    move_to(at.address,
+            {is_connecting() ? "" : "connecting to the master at " + at.address.name(),
+             answer::unreachable, node_trouble::failover},
             is_connecting() ? std::nullopt : std::optional(answer::unreachable), now);
     return connector_.start(settings_.route_to_master(entry_, at.address, at.host_name), now);
   }
@@ -81,21 +83,21 @@ void master_link::serve(const location& at, std::vector<core::voter_id> voters,
 void master_link::stay_down(const protocol::connect_error& why, std::vector<core::voter_id> voters,
                             core::time_point now) noexcept {
   const bool is_same = std::exchange(voters_, std::move(voters)) == voters_ && !is_connecting() &&
-                       address_.host.empty() && last_error_ == why.message &&
+                       address_.host.empty() && troubles_.worst().evidence == why.message &&
                        servers_.down_reason(id_) == why.down_reason;
   if (is_same) return;
   is_denial_transient_ = is_transient(why);
   move_to({}, why, why.down_reason, now);
 }
 
-void master_link::move_to(const server_address& at, protocol::connect_error why,
+void master_link::move_to(const server_address& at, const protocol::connect_error& why,
                           std::optional<answer> down_reason, core::time_point now) noexcept {
   connector_.stop();
   address_ = at;
   if (at.host.empty()) name_ = listed().name();
   awaits_first_handshake_ = !at.host.empty();
   was_replica_ = false;
-  disconnect(std::move(why), take_down(down_reason), now);
+  disconnect(why, take_down(down_reason), now);
   servers_.on_moved(id_);
 }
 
@@ -169,7 +171,7 @@ bool master_link::register_server(core::time_point now) noexcept {
     // A later entry of the node list has reached the same server, so an open round may already have
     // asked the server under that entry. Withdraw the queued commands, so that the server cannot
     // vote twice.
-    while (pipeline_.has_queued()) pipeline_.fail_queued(last_error_, now);
+    while (pipeline_.has_queued()) pipeline_.fail_queued(troubles_.worst().evidence, now);
   }
   const core::server_table::registration a =
       pool_.register_server(id_, connector_.backoff().failures(), now);
@@ -198,7 +200,8 @@ void master_link::finish_setup(core::time_point now) noexcept {
   unexpected_since_ = core::never;
   ++connects_;
   was_replica_ = false;
-  if (!server_.warning.empty()) last_error_ = server_.warning;
+  troubles_ = {};
+  troubles_.set({trouble_scope::setup, protocol::trouble_of(server_.warning), server_.warning});
   connector_.use_new_connection(now);
   health_.on_set_up();
   writes_.on_set_up();
@@ -220,9 +223,9 @@ void master_link::finish_setup(core::time_point now) noexcept {
 }
 
 void master_link::on_setup_failed(protocol::connect_error why, core::time_point now) noexcept {
-  if (why.trouble == protocol::node_trouble::silent && handshake_.awaits_first_script()) {
+  if (why.trouble == node_trouble::silent && handshake_.awaits_first_script()) {
     why.message = "it answers reads, but no script in time";
-    why.trouble = protocol::node_trouble::paused;
+    why.trouble = node_trouble::paused;
   }
   if (!address_.host.empty()) {
     if (why.down_reason == answer::replica) servers_.on_seen_as_replica(id_);
@@ -242,8 +245,8 @@ void master_link::on_setup_failed(protocol::connect_error why, core::time_point 
   // and a replica's votes must not count (D2).
   if (!is_hung() || why.down_reason == answer::replica) return fail(std::move(why), now);
   connector_.retry_later(now);
-  last_error_ = has_hung + ("; a new connection failed: " + why.message);
-  trouble_ = why.trouble;
+  why.message = has_hung + ("; a new connection failed: " + why.message);
+  record(why);
   pool_.publish(*this);
 }
 
@@ -253,8 +256,7 @@ void master_link::on_setup_failed(protocol::connect_error why, core::time_point 
 // A server that is merely slow would be too slow for a handshake too, and the name lookup may fail.
 void master_link::on_hung(core::time_point now) noexcept {
   is_up_ = false;
-  last_error_ = has_hung;
-  trouble_ = protocol::node_trouble::silent;
+  record({.message = has_hung, .trouble = node_trouble::silent});
   queues_.is_silent = true;
   pool_.apply(servers_.on_hung(id_), now);
   if (is_hung()) connector_.replace(now);
@@ -263,6 +265,7 @@ void master_link::on_hung(core::time_point now) noexcept {
 void master_link::resume(core::time_point now) noexcept {
   connector_.stop_replacing();
   is_up_ = true;
+  troubles_.set({trouble_scope::connection});
   pipeline_.resume(now);
   start_subscriber(now);
   pool_.apply(servers_.on_answering(id_), now);
@@ -286,18 +289,17 @@ void master_link::fail(protocol::connect_error why, core::time_point now) noexce
   // Proxies and idle timeouts close healthy connections all the time, and credentials expire. The
   // next connection usually works, so calls wait for it (A7).
   const bool may_pass = why.down_reason == answer::unreachable || is_denial_transient_;
-  const answer down_reason = why.down_reason;
   if (!is_up_ || !may_pass || !connector_.is_healthy(now))
-    return back_off(std::move(why), down_reason, now);
+    return back_off(why, why.down_reason, now);
   connector_.back_off(now);
-  disconnect(std::move(why), servers_.on_reconnecting(id_), now);
+  disconnect(why, servers_.on_reconnecting(id_), now);
 }
 
-void master_link::back_off(protocol::connect_error why, std::optional<answer> down_reason,
+void master_link::back_off(const protocol::connect_error& why, std::optional<answer> down_reason,
                            core::time_point now) noexcept {
   connector_.back_off(now);
   awaits_first_handshake_ = awaits_first_handshake_ && !down_reason;
-  disconnect(std::move(why), take_down(down_reason), now);
+  disconnect(why, take_down(down_reason), now);
 }
 
 void master_link::stop(core::time_point now) noexcept {
@@ -312,8 +314,8 @@ core::server_table::effects master_link::take_down(std::optional<answer> reason)
 }
 
 // `e` is the result of reporting the end of the connection to the server table.
-void master_link::disconnect(protocol::connect_error why, const core::server_table::effects& e,
-                             core::time_point now) noexcept {
+void master_link::disconnect(const protocol::connect_error& why,
+                             const core::server_table::effects& e, core::time_point now) noexcept {
   is_up_ = false;
   pipeline_.close();
   subscriber_.stop();
@@ -321,14 +323,14 @@ void master_link::disconnect(protocol::connect_error why, const core::server_tab
   watcher_.on_disconnected();
   limit_check_.on_disconnected();
   inspector_.on_disconnected();
-  last_error_ = std::move(why.message);
-  trouble_ = why.trouble;
+  troubles_ = {};
+  record(why);
   queues_ = {.is_forbidden = queues_.is_forbidden};
   // Update the tables first. An operation must know that the node is down when it learns that its
   // command was lost.
   pool_.apply(e, now);
-  checker_.on_disconnected(last_error_, now);
-  pipeline_.fail_all(last_error_, now);
+  checker_.on_disconnected(why.message, now);
+  pipeline_.fail_all(why.message, now);
 }
 
 // ---- Commands and replies ----
@@ -378,7 +380,8 @@ bool master_link::on_script_error(request& r, const redisReply& error,
     // The credentials have expired on an open connection, so reconnect with new ones.
     fail(std::move(why), now);
   } else if (c.what == core::verb::join && protocol::is_denied(error)) {
-    last_error_ = "the fair queue: " + std::string(protocol::plain_error(text));
+    troubles_.set({trouble_scope::setup, why.trouble,
+                   "the fair queue: " + std::string(protocol::plain_error(text))});
     server_.allows_queues = false;
     set_queue_state(queues_.is_forbidden, true, now);
   }
@@ -392,17 +395,10 @@ bool master_link::on_script_error(request& r, const redisReply& error,
 
 void master_link::on_script_reply(const request& to, const protocol::node_reply& r,
                                   core::time_point sent, core::time_point now) noexcept {
-  if (r.answer != answer::yes && core::vote_of(r.answer) == core::vote::fault) {
-    last_error_ = r.text;
-    writes_.on_error(r.text);  // on_reply() does not see the errors inside a batch
-    if (r.answer == answer::denied && to.command.what == core::verb::acquire) writes_.on_denied();
-    if (r.answer == answer::denied && to.command.what == core::verb::release)
-      denies_releases_ = true;
-  } else if (r.answer == answer::yes && to.command.what == core::verb::release) {
-    denies_releases_ = false;
-  } else if (r.answer == answer::yes && to.command.what == core::verb::acquire &&
-             writes_.awaits_grant()) {
-    writes_.on_granted(to.from->changed_key());
+  if (r.answer == answer::yes) {
+    if (writes_.awaits_yes(to.command)) writes_.on_yes(to.command, to.from->changed_key());
+  } else if (core::vote_of(r.answer) == core::vote::fault) {
+    writes_.on_failed(to.command, r.text);
   }
   has_voted_ = has_voted_ || r.answer == answer::yes || r.answer == answer::refused;
   // Reset the back-off here and not after the handshake, since a server can accept a handshake and
@@ -499,10 +495,37 @@ void master_link::on_subscription(core::time_point now) noexcept {
 
 // ---- Reports ----
 
-detail::answer_cause master_link::cause_of_timeout(core::nanoseconds limit) const noexcept {
-  if (connects_ == 0) return {};
-  return {.limit = detail::reply_limit{.node_timeout = settings_.node_timeout, .effective = limit},
-          .round_trip = round_trip()};
+void master_link::record(const protocol::connect_error& why) {
+  node_trouble kind = why.trouble;
+  if (kind == node_trouble::unknown && !address_.host.empty()) {  // witnesses can replace it
+    if (why.down_reason == answer::unreachable) kind = node_trouble::lost_master;
+    if (why.down_reason == answer::replica) kind = node_trouble::failover;
+  }
+  const bool is_of_sentinels = deployment_.has_markers() && !deployment_.has_slots() &&
+                               address_.host.empty() && kind != node_trouble::wrong_uri;
+  troubles_.set(
+      {is_of_sentinels ? trouble_scope::witnesses : trouble_scope::connection, kind, why.message});
+}
+
+node_answer master_link::explain(answer a, std::string_view reply, core::nanoseconds limit) const {
+  protocol::trouble t = troubles_.worst();
+  const bool is_error = a == answer::error || (a == answer::denied && is_up_);
+  if (connects_ == 0 && troubles_.empty()) {
+    t = {.kind = node_trouble::silent, .evidence = "not connected yet"};
+  } else if (a == answer::timed_out) {
+    if (connects_ > 0 && !protocol::explains_timeout(t.scope, t.kind)) {
+      const detail::reply_limit waited{.node_timeout = settings_.node_timeout, .effective = limit};
+      return {.node = name_, .answer = a, .cause = {.limit = waited, .round_trip = round_trip()}};
+    }
+  } else if (is_error && !reply.empty()) {
+    t = protocol::trouble_in(trouble_scope::none, server_.who, reply);
+  } else if (a == answer::unsent && is_up_) {
+    t = {.evidence = "its replies to earlier commands took too long, or the client was paused"};
+  } else if (is_up_ && (!is_error || troubles_.empty())) {
+    t = {.kind = node_trouble::closed,
+         .evidence = std::string(reply.empty() ? "it works again by now" : reply)};
+  }
+  return {.node = name_, .answer = a, .text = std::move(t.evidence), .cause = {t.kind, t.scope}};
 }
 
 std::vector<node_warning> master_link::warnings() const {
@@ -524,7 +547,8 @@ node_snapshot master_link::status() const {
   s.node = name_;
   const answer down_reason = servers_.down_reason(id_);
   const bool is_trying = connector_.is_trying() || (is_connecting() && deployment_.has_markers());
-  const node_state refusing = writes_.lacks_rights() ? node_state::denied : node_state::down;
+  const protocol::trouble worst = troubles_.worst();
+  const node_state refusing = protocol::is_lack(worst.kind) ? node_state::denied : node_state::down;
   s.state = refuses_writes()                   ? refusing
             : is_up()                          ? node_state::up
             : down_reason == answer::denied    ? node_state::denied
@@ -536,9 +560,9 @@ node_snapshot master_link::status() const {
   s.verified = server_.who.is_verified();
   s.server = server_.who.server;
   s.eviction = server_.who.eviction;
-  s.last_error = last_error_.empty() ? subscriber_.last_error() : last_error_;
-  if (refuses_writes()) s.last_error = "grants no lock: " + writes_.refusal();
-  n.status.refuses_writes = refuses_writes();
+  n.status.show(worst.scope, worst.kind,
+                troubles_.empty() ? subscriber_.last_error() : worst.evidence);
+  n.status.is_durable = server_.durable;
   s.entry = entry_;
   s.warnings = warnings();
   if (!address_.host.empty()) s.address = address_.name();

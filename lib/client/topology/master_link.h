@@ -102,10 +102,8 @@ class master_link final : private connector::listener,
   [[nodiscard]] bool is_up() const noexcept { return is_up_; }
   // True if the link is up, but its server is known to refuse writes. Only reports may use this.
   [[nodiscard]] bool refuses_writes() const noexcept {
-    return is_up_ && !writes_.refusal().empty();
+    return is_up_ && troubles_.has(trouble_scope::grants);
   }
-  // True if the server has denied a release, and confirmed none since. Only reports may use this.
-  [[nodiscard]] bool denies_releases() const noexcept { return denies_releases_; }
   // True until the link's very first handshake has succeeded or failed.
   [[nodiscard]] bool is_connecting() const noexcept {
     return servers_.state(id_) == core::server_state::connecting;
@@ -128,19 +126,17 @@ class master_link final : private connector::listener,
   // For a link that is denied: true if the server may accept the next credentials (D8).
   [[nodiscard]] bool is_denial_transient() const noexcept { return is_denial_transient_; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
-  [[nodiscard]] const std::string& last_error() const noexcept { return last_error_; }
-  // Returns the kind of last_error() while the link is not up.
-  [[nodiscard]] protocol::node_trouble trouble() const noexcept { return trouble_; }
+  [[nodiscard]] const trouble_record& troubles() const noexcept { return troubles_; }
   [[nodiscard]] const protocol::identity& server() const noexcept { return server_.who; }
   [[nodiscard]] const queue_support& queue_state() const noexcept { return queues_; }
   [[nodiscard]] core::nanoseconds round_trip() const noexcept {
     return pipeline_.current_load().latency;
   }
-  // Returns the time limit and round trip to show in the error text for a request that has timed
-  // out after `limit`.
-  [[nodiscard]] detail::answer_cause cause_of_timeout(core::nanoseconds limit) const noexcept;
-  // Returns why `durable=1` is ignored for this server; empty if the setting is not ignored.
-  [[nodiscard]] const std::string& why_not_durable() const noexcept { return server_.not_durable; }
+  // Explains why a request got the fault `a`. `reply` is the text of its own result, if it had one,
+  // and `limit` how long it waited.
+  [[nodiscard]] node_answer explain(answer a, std::string_view reply = {},
+                                    core::nanoseconds limit = {}) const;
+  [[nodiscard]] const protocol::server_info& setup() const noexcept { return server_; }
   // Returns the server's error if this connection may not read markers; otherwise empty.
   [[nodiscard]] const std::string& marker_denial() const noexcept { return server_.marker_denial; }
   [[nodiscard]] const inspect_reader& inspector() const noexcept { return inspector_; }
@@ -157,7 +153,7 @@ class master_link final : private connector::listener,
   [[nodiscard]] std::string_view own_tag() const noexcept {
     return voters_.empty() ? "" : deployment_.names()[voters_.front()].tag;
   }
-  void move_to(const server_address& at, protocol::connect_error why,
+  void move_to(const server_address& at, const protocol::connect_error& why,
                std::optional<answer> down_reason, core::time_point now) noexcept;
   [[nodiscard]] bool is_expected(const protocol::server_info& server) const noexcept {
     return deployment_.expects(*this, deployment_.id_of(server.who));
@@ -170,11 +166,12 @@ class master_link final : private connector::listener,
   void finish_setup(core::time_point now) noexcept;
   void start_subscriber(core::time_point now) noexcept;
   [[nodiscard]] bool is_transient(const protocol::connect_error& why) const noexcept;
-  void back_off(protocol::connect_error why, std::optional<answer> down_reason,
+  void back_off(const protocol::connect_error& why, std::optional<answer> down_reason,
                 core::time_point now) noexcept;
-  void disconnect(protocol::connect_error why, const core::server_table::effects& e,
+  void disconnect(const protocol::connect_error& why, const core::server_table::effects& e,
                   core::time_point now) noexcept;
   [[nodiscard]] core::server_table::effects take_down(std::optional<answer> reason) noexcept;
+  void record(const protocol::connect_error& why);
   void resume(core::time_point now) noexcept;
   [[nodiscard]] std::vector<node_warning> warnings() const;
   void set_queue_state(bool& flag, bool is_set, core::time_point now) noexcept;
@@ -187,6 +184,7 @@ class master_link final : private connector::listener,
   void on_reply(const redisReply& reply, core::time_point now) noexcept override;
   void on_event_end() noexcept override { pipeline_.on_event_end(); }
   void on_broken(protocol::connect_error why, core::time_point now) noexcept override {
+    if (why.trouble == node_trouble::unknown) why.trouble = node_trouble::closed;
     fail(std::move(why), now);
   }
 
@@ -247,9 +245,7 @@ class master_link final : private connector::listener,
   // The voters that this link serves; empty for a standalone node.
   std::vector<core::voter_id> voters_;
   std::string name_ = listed().name();
-  std::string last_error_;
-  bool denies_releases_ = false;
-  protocol::node_trouble trouble_ = protocol::node_trouble::unknown;
+  trouble_record troubles_;
   queue_support queues_;
   bool is_up_ = false;
   bool awaits_first_handshake_ = true;
@@ -275,7 +271,7 @@ class master_link final : private connector::listener,
   vote_checker checker_{pipeline_, *this, server_.who, settings_.guards[entry_].clocks,
                         deployment_.names()};
   health_check health_{pipeline_, *this, server_, settings_.require_noeviction};
-  write_check writes_{loop_, pipeline_, *this, server_, settings_};
+  write_check writes_{loop_, pipeline_, *this, server_, settings_, troubles_};
   marker_watcher watcher_{pipeline_, deployment_.names()};
   limit_mismatch_check limit_check_{pipeline_, *this, settings_, entry_};
   inspect_reader inspector_{pipeline_};

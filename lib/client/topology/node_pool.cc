@@ -171,7 +171,7 @@ void node_pool::update(const core::server_table::effects& e, core::time_point no
   const std::vector<deferred_command> unsent = send_deferred();
   listener_->on_nodes_changed(by_lane, now);
   for (const deferred_command& p : unsent) {
-    const std::string why = lanes_[p.lane][p.command.node].last_error();
+    const std::string why = lanes_[p.lane][p.command.node].troubles().worst().evidence;
     p.from->on_result(p.command, {.answer = answer::unsent, .text = why}, now);
   }
 }
@@ -213,10 +213,10 @@ void node_pool::publish(const master_link& s) {
   if (worst_lane != nullptr && n.status.state == node_state::up) {
     n.status.no_vote = worst_lane->table().guard_status(worst).reason;
     n.status.ownership = worst_lane->table().guard_status(worst).ownership;
-    if (n.guarded_until == core::never) {
-      n.status.last_error = worst_lane->explain_guard(worst);
-      n.status.marker_error = worst_lane->marker_error(worst);
-    }
+    const protocol::trouble behind = worst_lane->explain_guard(worst);
+    if (n.guarded_until == core::never ||
+        (behind.scope != trouble_scope::none && worst_lane->view().guarded.contains(worst)))
+      n.status.show(behind.scope, behind.kind, behind.evidence);
   }
   status_.publish(s.id(), std::move(n));
 }

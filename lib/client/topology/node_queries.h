@@ -35,7 +35,7 @@ class query_listener {
   virtual void on_promotion_record(core::milliseconds recorded, core::time_point now) noexcept = 0;
   // The warning about eviction or about a ttl_limit may have changed.
   virtual void on_warnings_changed() noexcept = 0;
-  // The server has begun or ceased to refuse writes, or does so for another reason.
+  // The write_check has changed the server's trouble_record.
   virtual void on_writes_changed() noexcept = 0;
   virtual void on_probe_error(std::string_view text) noexcept = 0;
   // Must end the connection.

@@ -210,47 +210,58 @@ void replicated::on_marker_error(core::voter_id id, std::string_view text,
 protocol::connect_error replicated::why_no_address(core::voter_id v) const {
   protocol::connect_error why = witnesses_.failures();
   if (!why.message.empty()) return why;
-  return {witnesses_.owner(v).of.server != 0 ? no_address : why_no_master(v)};
+  if (witnesses_.owner(v).of.server != 0)
+    return {.message = no_address, .trouble = node_trouble::failover};
+  return {.message = why_no_master(v),
+          .trouble = has_slots() ? node_trouble::cluster_down : node_trouble::failover};
 }
 
-std::string_view replicated::marker_error(core::voter_id id) const noexcept {
-  const voter& v = voters_[id];
-  return !v.link->marker_denial().empty() ? v.link->marker_denial() : v.marker_error;
-}
-
-protocol::node_trouble replicated::trouble(core::voter_id id, owner_guard why) const {
-  if (why == owner_guard::unmarked) return protocol::trouble_of(marker_error(id));
-  if (why != owner_guard::unconfirmed) return protocol::node_trouble::unknown;
-  return voters_[id].guard.owner().is_disputed ? protocol::node_trouble::lost_master
-                                               : witnesses_.failures().trouble;
-}
-
-std::string replicated::explain(core::voter_id id, const core::guard::status& status) const {
+protocol::trouble replicated::explain(core::voter_id id, const core::guard::status& status) const {
   const owner_guard why = status.ownership;
+  if (why != owner_guard::unconfirmed && why != owner_guard::unmarked) return {};
   const voter& v = voters_[id];
   const core::ownership& owner = v.guard.owner();
-  const std::string failures = witnesses_.failures().message;
-  const std::string because = failures.empty() ? "" : ": " + failures;
+  const protocol::connect_error failures = witnesses_.failures();
+  const std::string because = failures.message.empty() ? "" : ": " + failures.message;
+  // Witnesses that reply need no repair. While a master changes, those that fail may not matter.
+  const auto of_witnesses = [&](std::string evidence, bool is_changing) -> protocol::trouble {
+    node_trouble kind = because.empty() ? node_trouble::failover : failures.trouble;
+    // Some witness knows this master, so the URI is not what the others lack.
+    if (kind == node_trouble::wrong_uri) kind = node_trouble::unknown;
+    if (is_changing && kind != node_trouble::failover) kind = node_trouble::lost_master;
+    return {trouble_scope::witnesses, kind, std::move(evidence)};
+  };
   if (why == owner_guard::unconfirmed) {
     if (owner.is_disputed) {
-      return "the witnesses name different masters: do the listed addresses lead to two clusters?";
+      return of_witnesses(
+          "the witnesses name different masters: do the listed addresses lead to two clusters?",
+          true);
     }
     if (const server_address next = witnesses_.addresses().address_of(0); !next.host.empty()) {
-      return "a Sentinel names " + next.name() +
-             " without its run ID, which it learns within 10 s of reaching it" + because;
+      return of_witnesses(
+          "a Sentinel names " + next.name() +
+              " as the master, but has not identified that server yet, which takes up to 10 s" +
+              because,
+          true);
     }
     if (owner.of.server != 0 && owner.of.server != server_of(v).id) {
-      return "the server at the announced address " + v.link->address().name() +
-             " is not the one that the witnesses name";
+      return of_witnesses("the server at the announced address " + v.link->address().name() +
+                              " is not the one that the witnesses name",
+                          true);
     }
-    return why_no_majority(failures);
+    if (because.empty() && !has_slots() && witnesses_.lists_one_twice())
+      return {trouble_scope::witnesses, node_trouble::wrong_uri,
+              why_no_majority("one is listed twice")};
+    return of_witnesses(why_no_majority(failures.message), false);
   }
-  if (why != owner_guard::unmarked) return {};
-  if (!marker_error(id).empty()) return std::string("its marker: ").append(marker_error(id));
+  const std::string& error =
+      v.link->marker_denial().empty() ? v.marker_error : v.link->marker_denial();
+  if (!error.empty())
+    return {trouble_scope::marker, protocol::trouble_of(error), "its marker: " + error};
   if (!guard_config_.writes_markers)
-    return "no client has written its marker yet, and this one only reads";
-  if (owner.named_by_others_since) return "its marker is being written";
-  return "too few other witnesses name it for a new marker" + because;
+    return {.evidence = "no client has written its marker yet, and this one only reads"};
+  if (owner.named_by_others_since) return {.evidence = "its marker is being written"};
+  return of_witnesses("too few other witnesses name it for a new marker" + because, false);
 }
 
 }  // namespace redlock::client

@@ -72,9 +72,7 @@ class replicated : public deployment, private timer, private witness_group::list
   void set_first_link(master_link& s) override;
   void start(core::time_point now) noexcept override;
   void stop() noexcept override;
-  std::string explain(core::voter_id v, const core::guard::status& status) const override;
-  protocol::node_trouble trouble(core::voter_id v, owner_guard why) const override;
-  std::string_view marker_error(core::voter_id v) const noexcept override;
+  protocol::trouble explain(core::voter_id v, const core::guard::status& status) const override;
   bool expects(const master_link& s, std::uint64_t server) const noexcept override;
   void on_servers_changed(core::time_point now) noexcept override { update_soon(now); }
   bool on_marker(const master_link& from, core::voter_id v, const std::optional<core::marker>& read,

@@ -12,10 +12,17 @@ class standalone final : public deployment {
     return {link_};
   }
   std::uint64_t id_of(const protocol::identity& /*server*/) const noexcept override { return 0; }
-  std::string explain(core::voter_id /*v*/, const core::guard::status& status) const override {
-    const std::string& lack = link_->why_not_durable();
-    if (status.reason != no_vote_reason::restarted || lack.empty()) return {};
-    return "durable=1 is disregarded because " + lack;
+  protocol::trouble explain(core::voter_id /*v*/,
+                            const core::guard::status& status) const override {
+    const protocol::server_info& server = link_->setup();
+    if (status.reason == no_vote_reason::promoted && !server.record_error.empty()) {
+      return {trouble_scope::marker, protocol::trouble_of(server.record_error),
+              "the promotion record: " + server.record_error};
+    }
+    if (status.reason == no_vote_reason::promoted && !server.who.has_ids())
+      return {.scope = trouble_scope::marker, .evidence = "its INFO lacks master_replid"};
+    if (status.reason != no_vote_reason::restarted || server.not_durable.empty()) return {};
+    return {.evidence = "durable=1 is disregarded because " + server.not_durable};
   }
 
   master_link* link_ = nullptr;

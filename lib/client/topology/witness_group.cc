@@ -1,6 +1,7 @@
 #include "client/topology/witness_group.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 namespace redlock::client {
@@ -188,6 +189,14 @@ bool witness_group::awaits_first_replies() const noexcept {
          std::ranges::any_of(links_, [](const auto& s) { return s->awaits_first_reply(); });
 }
 
+bool witness_group::lists_one_twice() const {
+  std::set<std::uint64_t> seen;
+  return std::ranges::any_of(links_, [&](const auto& s) {
+    return s->server() != 0 && protocol::is_listed(s->address(), settings_.nodes[entry_]) &&
+           !seen.insert(s->server()).second;
+  });
+}
+
 protocol::connect_error witness_group::failures() const {
   std::size_t polled = 0;
   std::vector<const witness_link*> failed;
@@ -207,8 +216,8 @@ protocol::connect_error witness_group::failures() const {
   for (const auto& s : links_) {
     if (!s->leads_failover()) continue;
     reasons.push_back(s->name() + " leads a failover, and names no master until that is over");
-    if (result.trouble == protocol::node_trouble::unknown)
-      result.trouble = protocol::node_trouble::lost_master;
+    using enum protocol::node_trouble;
+    if (result.trouble == unknown) result.trouble = failed.empty() ? failover : lost_master;
   }
   while (!failed.empty()) reasons.push_back(take_same_failures(failed));
   result.message.clear();

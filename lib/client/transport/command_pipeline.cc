@@ -261,16 +261,22 @@ void command_pipeline::on_reply(const redisReply& reply, core::time_point now) n
     return asked.req.plain->on_reply(asked.req, reply, asked.at, now);
   }
   const std::size_t items = items_of_oldest_call();
-  const bool is_error = reply.type == REDIS_REPLY_ERROR;
-  if (is_error && (fail_if_redirected(items, reply, now) || reject_call(items, reply))) return;
+  if (reply.type == REDIS_REPLY_ERROR) return on_call_error(items, reply, now);
   // A call that succeeds after a NOSCRIPT shows that the server has its script again (B5).
-  if (!is_error && !rejected_.empty()) server_.scripts.on_ran(script_of_oldest_call(items));
+  if (!rejected_.empty()) server_.scripts.on_ran(script_of_oldest_call(items));
   if (items == 1) return on_item_reply(reply, now);
-  if (is_error) {
-    on_batch_error(items, reply, now);
-  } else {
-    on_batch_reply(items, reply, now);
-  }
+  on_batch_reply(items, reply, now);
+}
+
+void command_pipeline::on_call_error(std::size_t items, redisReply error,
+                                     core::time_point now) noexcept {
+  if (fail_if_redirected(items, error, now) || reject_call(items, error)) return;
+  std::string text = protocol::name_command(
+      protocol::text_of(error), protocol::script_cache::text_at(script_of_oldest_call(items)));
+  error.str = text.data();
+  error.len = text.size();
+  if (items == 1) return on_item_reply(error, now);
+  on_batch_error(items, error, now);
 }
 
 std::size_t command_pipeline::items_of_oldest_call() noexcept {

@@ -245,6 +245,7 @@ class command_pipeline final : private timer, private query {
   void measure(core::nanoseconds took) noexcept;
   [[nodiscard]] std::size_t items_of_oldest_call() noexcept;
   [[nodiscard]] std::size_t script_of_oldest_call(std::size_t items) noexcept;
+  void on_call_error(std::size_t items, redisReply error, core::time_point now) noexcept;
   void on_item_reply(const redisReply& reply, core::time_point now) noexcept;
   void on_batch_reply(std::size_t items, const redisReply& reply, core::time_point now) noexcept;
   void on_batch_error(std::size_t items, const redisReply& error, core::time_point now) noexcept;

@@ -71,8 +71,7 @@ void connection::on_broken(platform::stream_error error, core::time_point now) n
   close();
   protocol::connect_error why{std::move(error.message)};
   if (error.is_misconfigured) why.down_reason = answer::denied;
-  if (error.is_misconfigured || error.is_about_certificate)
-    why.trouble = protocol::node_trouble::tls;
+  why.trouble = error.trouble();
   listener_.on_broken(std::move(why), now);
 }
 

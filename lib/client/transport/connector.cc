@@ -14,12 +14,6 @@ const char* why_slow(platform::lookup_step step) noexcept {
                                              : "the TLS certificates were not read in time";
 }
 
-protocol::node_trouble trouble_in(platform::lookup_step step) noexcept {
-  using enum protocol::node_trouble;
-  if (step == platform::lookup_step::credentials) return no_credentials;
-  return step == platform::lookup_step::name ? host_name : tls;
-}
-
 }  // namespace
 
 void connector::start(platform::route_request to, core::time_point now) noexcept {

@@ -15,18 +15,15 @@
 #include "redlock/detail/node_connection.h"
 
 namespace redlock::platform::uv {
-namespace {
 
-[[noreturn]] void fail_to_connect(const std::string& text, bool is_about_certificate) {
-  using enum detail::connect_cause;
-  throw detail::connect_failure(is_about_certificate ? certificate : other, text);
-}
+using detail::connect_failure;
+using detail::node_trouble;
 
-}  // namespace
-
-credentials blocking_stream::connect(const route_request& request) {
+credentials blocking_stream::connect(route_request request) {
+  request.progress = std::make_shared<std::atomic<lookup_step>>(
+      request.credentials ? lookup_step::credentials : lookup_step::name);
   const route found = look_up(request);
-  if (!found.error.empty()) fail_to_connect(found.error, found.is_about_certificate);
+  if (!found.error.empty()) throw connect_failure(trouble_in(*request.progress), found.error);
   connect_to_one_of(found.addresses);
   if (const auto* const secured = std::any_cast<security>(&found.tls)) shake_hands(*secured);
   return found.who;
@@ -40,7 +37,7 @@ std::string blocking_stream::transfer(std::string_view& out) {
     }
     // Reads before it polls, since TLS may have buffered bytes.
     const std::ptrdiff_t got = tls_ ? tls_->receive(buffer) : socket_.receive(buffer);
-    if (got == 0) throw std::runtime_error("the server closed the connection");
+    if (got == 0) throw connect_failure(node_trouble::closed, "the server closed the connection");
     if (got != -EAGAIN) return {buffer.data(), checked("read failed", got)};
     wait(out.empty() ? POLLIN : POLLIN | POLLOUT);
   }
@@ -48,7 +45,6 @@ std::string blocking_stream::transfer(std::string_view& out) {
 
 void blocking_stream::connect_to_one_of(const std::vector<std::any>& all) {
   tls_.reset();
-  std::string why = "no address to connect to";
   for (const std::any& one : all) {
     try {
       int error = socket_.connect(std::any_cast<const socket_address&>(one));
@@ -58,11 +54,11 @@ void blocking_stream::connect_to_one_of(const std::vector<std::any>& all) {
       }
       static_cast<void>(checked("cannot connect", -error));
       return;
-    } catch (const std::runtime_error& b) {
-      why = b.what();
+    } catch (const std::runtime_error&) {
+      if (&one == &all.back()) throw;
     }
   }
-  throw std::runtime_error(why);
+  throw std::runtime_error("no address to connect to");
 }
 
 void blocking_stream::shake_hands(const security& s) {
@@ -79,7 +75,7 @@ void blocking_stream::shake_hands(const security& s) {
         wait(POLLOUT);
         break;
       case tls_session::handshake::failed:
-        fail_to_connect(tls_->error().message, tls_->error().is_about_certificate);
+        throw connect_failure(tls_->error().trouble(), tls_->error().message);
     }
   }
 }
@@ -92,7 +88,7 @@ void blocking_stream::wait(short events) {
   do {
     seen = ::poll(&socket, 1, static_cast<int>(most.count()));
   } while (seen < 0 && errno == EINTR);
-  if (seen <= 0) throw std::runtime_error("the server did not answer in time");
+  if (seen <= 0) throw connect_failure(node_trouble::silent, "the server did not answer in time");
 }
 
 // Returns the number of bytes transferred, or 0 if the socket is not ready. Throws on an error.
@@ -100,8 +96,10 @@ std::size_t blocking_stream::checked(const char* what, std::ptrdiff_t result) co
   if (result >= 0) return static_cast<std::size_t>(result);
   if (result == -EAGAIN) return 0;
   if (tls_ && result == -EPROTO)
-    fail_to_connect(tls_->error().message, tls_->error().is_about_certificate);
-  throw std::runtime_error(std::string(what) + ": " + std::strerror(static_cast<int>(-result)));
+    throw connect_failure(tls_->error().trouble(), tls_->error().message);
+  const bool is_closed = result == -ECONNRESET || result == -EPIPE;
+  throw connect_failure(is_closed ? node_trouble::closed : node_trouble::unknown,
+                        std::string(what) + ": " + std::strerror(static_cast<int>(-result)));
 }
 
 std::string blocking_stream::peer() const {

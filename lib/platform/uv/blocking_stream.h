@@ -21,7 +21,7 @@ class blocking_stream {
   void set_deadline(time_point end) noexcept { end_ = end; }
 
   // Replaces any earlier connection. Returns the credentials to use on it.
-  [[nodiscard]] credentials connect(const route_request& request);
+  [[nodiscard]] credentials connect(route_request request);
 
   // Sends from the front of `out` until bytes arrive, and returns those.
   [[nodiscard]] std::string transfer(std::string_view& out);

@@ -95,10 +95,7 @@ route look_up(const route_request& what) {
   };
   if (what.credentials && !succeeds("no credentials", result, get_credentials)) return result;
   if (what.to.tls) begin(lookup_step::certificates);
-  if (what.to.tls && !succeeds("TLS", result, get_certificates)) {
-    result.is_about_certificate = true;
-    return result;
-  }
+  if (what.to.tls && !succeeds("TLS", result, get_certificates)) return result;
   if (!needs_name_server(what, result)) return result;
   begin(lookup_step::name);
   resolve(what.to.host, what.to.port, result);

@@ -71,7 +71,7 @@ TEST_F(sentinels, that_are_reset_still_confirm_the_master_for_a_running_client_o
   reset();
   EXPECT_EQ(later_try(), "granted");
   start(three_);
-  EXPECT_TRUE(mentions(later_try(), "without its run ID"));
+  EXPECT_TRUE(mentions(later_try(), "has not identified that server"));
 }
 
 TEST_F(sentinels, that_are_reset_right_after_a_regular_info_still_confirm_it) {
@@ -122,7 +122,7 @@ TEST_F(sentinels, name_nobody_in_any_state_of_a_failover_to_running_and_new_clie
       ASSERT_EQ(later_try(), "granted");
       all_[2].failover_state = state;
       EXPECT_TRUE(mentions(later_try(), "Sentinel 2.invalid:1 leads a failover")) << state;
-      EXPECT_TRUE(mentions(later_try(), "wait for the failover of")) << state;
+      EXPECT_TRUE(mentions(later_try(), "wait for the failover or restart of")) << state;
       start(uri);
       EXPECT_TRUE(mentions(try_lock(), "Sentinel 2.invalid:1 leads a failover")) << state;
     }

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <future>
+#include <map>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "arguments/request.h"
@@ -66,7 +68,7 @@ double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(
 bool has_all_votes(const node_votes& n) { return n.usable() > 0 && n.usable() == n.possible; }
 
 std::string vote_text(const node_votes& n) {
-  if (has_all_votes(n)) return n.delays_writes ? "unknown" : "yes";
+  if (has_all_votes(n)) return n.cause.trouble == detail::node_trouble::paused ? "unknown" : "yes";
   if (n.is_unchecked) return "unknown";
   return n.no_vote == no_vote_reason::none ? "no" : guard_text(n);
 }
@@ -83,9 +85,24 @@ std::string quorum_note(const node_look& seen, const options& o) {
                      std::ranges::min(able), node_count(o), quorum_of(o));
 }
 
+// One line for each remedy, with all nodes that need it.
+std::string remedy_lines(const std::vector<node_votes>& nodes) {
+  std::map<std::pair<std::string, std::string>, std::string> names;
+  for (const node_votes& n : nodes) {
+    const auto [action, doubt] = detail::remedy_for(n);
+    if (action.empty() || n.is_unchecked) continue;
+    std::string& list = names[{action, doubt}];
+    list += (list.empty() ? "" : ", ") + printable(n.node);
+  }
+  std::string lines;
+  for (const auto& [remedy, list] : names)
+    lines += fmt::format("Remedy: {} {}{}\n", remedy.first, list, remedy.second);
+  return lines;
+}
+
 std::string as_table(const node_look& seen, const options& o) {
   std::vector<std::vector<std::string>> rows{{"NODE", "STATE", "VOTE", "SERVER", "LATENCY"}};
-  std::string notes;
+  std::string notes = remedy_lines(seen.nodes);
   for (const node_votes& n : seen.nodes) {
     rows.push_back(
         {printable(n.node), std::string(to_string(n.state)), vote_text(n),
@@ -167,8 +184,14 @@ int nodes(const nodes_request& r) {
   print(r.json ? as_json(seen) : as_table(seen, r.nodes));
   const std::size_t able = voters(seen.nodes);
   for (const std::string& warning : seen.change.warnings) warn(warning);
-  if (std::ranges::any_of(seen.nodes, denies_upkeep)) {
-    warn("warning: a node denies renewals or releases; `redlock doctor` names what the user lacks");
+  const auto denies_some = [](const node_status& n) {
+    return n.cause.scope >= detail::trouble_scope::fences &&
+           n.cause.scope <= detail::trouble_scope::releases;
+  };
+  if (std::ranges::any_of(seen.nodes, denies_some)) {
+    warn(
+        "warning: a node denies fenced locks, renewals or releases; `redlock doctor` names what "
+        "the user lacks");
   }
   if (!seen.change.unfinished.empty()) {
     throw failed(exit_code::unavailable, "all nodes vote, but " + seen.change.unfinished);

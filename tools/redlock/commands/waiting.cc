@@ -59,8 +59,8 @@ std::string ancestor_text(std::span<const std::string> resources, std::uint32_t 
   const std::string_view resource = why.resource().empty() ? resources.front() : why.resource();
   for (const node_answer& n : why.nodes()) {
     if (n.answer != answer::refused || n.text.empty()) continue;
-    // A full semaphore, or a writer that waits behind readers, names no holder.
-    const std::string_view holder = n.text.starts_with("others, ") ? "" : holder_in(n.text);
+    // A full semaphore, or a writer that waits behind readers, gives words instead of a token.
+    const std::string_view holder = n.text.find(' ') < n.text.find('@') ? "" : holder_in(n.text);
     if (const auto ancestor = ancestor_holding(resource, holder, permits)) {
       return fmt::format(
           "{}: held by {}, this command's own ancestor (process {}), so waiting cannot help while "

@@ -8,15 +8,19 @@
 #include <chrono>
 #include <functional>
 #include <random>
-#include <string_view>
+#include <stdexcept>
 #include <thread>
 
 #include "diagnostics/each_node.h"
+#include "redlock/detail/deployment_format.h"
 #include "redlock/detail/tool_access.h"
 #include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {
+
+using detail::node_trouble;
+using detail::trouble_scope;
 
 bool has_settled(const node_status& n) {
   return n.state == node_state::up || !n.last_error.empty();
@@ -88,13 +92,23 @@ std::string scratch_resource_on(const voting_server& server) {
   return {};
 }
 
-constexpr std::string_view denied_renewal = "renews no lock: ";
-constexpr std::string_view denied_release = "releases no lock: ";
-
-void note_denial(const result<void>& outcome, std::string_view what, node_votes& n) {
+void note_denial(const result<void>& outcome, trouble_scope what, node_votes& n) {
   if (outcome || outcome.error().nodes().empty()) return;
   const node_answer& said = outcome.error().nodes()[0];
-  if (said.answer == answer::denied) n.last_error = std::string(what) + said.text;
+  if (said.answer == answer::denied) n.show(what, said.cause.trouble, said.text);
+}
+
+// This only names a fence counter, since a fenced lock would leave one behind for a week.
+void try_fence_keys(const options& o, const voting_server& server, const std::string& resource,
+                    node_votes& n) try {
+  const std::string key = o.key_prefix + (server.tags.empty() ? "" : server.tags[0]) + resource;
+  const reply said =
+      connection_to(o, server).ask({{"EVAL", "return 1", "1", detail::fence_key(key)}})[0];
+  if (detail::trouble_of(said.text) != node_trouble::permission) return;
+  n.show(trouble_scope::fences, node_trouble::permission,
+         detail::fence_key("*") + ": " + said.text);
+} catch (const std::runtime_error& why) {
+  n.show(trouble_scope::fences, detail::cause_of(why), why.what());
 }
 
 // Marks the servers of this entry that should vote, but refuse a lock.
@@ -112,14 +126,17 @@ void try_entry(const options& all, const vote_map& map, std::size_t entry,
     if (!locks) static_cast<void>(settled_nodes(locks.emplace(o), setup_limit(o)));
     result<lease> taken = take_scratch_lock(*locks, o, resource);
     if (taken) {
-      note_denial(taken->renew(), denied_renewal, n);
-      note_denial(taken->release(), denied_release, n);
+      note_denial(taken->renew(), trouble_scope::renewals, n);
+      note_denial(taken->release(), trouble_scope::releases, n);
+      if (n.cause.scope >= trouble_scope::setup) try_fence_keys(all, *server, resource, n);
       continue;
     }
     const failure& why = taken.error();
     n.state = why.code() == errc::bad_configuration ? node_state::denied : node_state::down;
     std::ranges::fill(n.by_lane, 0);
-    n.last_error = "grants no lock: " + (why.nodes().empty() ? why.message() : why.nodes()[0].text);
+    const node_answer said =
+        why.nodes().empty() ? node_answer{n.node, answer::error, why.message()} : why.nodes()[0];
+    n.show(trouble_scope::grants, said.cause.trouble, said.text);
   }
 }
 
@@ -136,10 +153,6 @@ std::vector<node_votes> with_trials(std::vector<node_votes> all, const options& 
 // assumed to be one for monitoring.
 bool may_lack_rights(const options& o) {
   return std::ranges::any_of(o.nodes, [](const endpoint& e) { return !e.username.empty(); });
-}
-
-bool denies_upkeep(const node_status& n) {
-  return n.last_error.starts_with(denied_renewal) || n.last_error.starts_with(denied_release);
 }
 
 std::unique_ptr<lock_manager> start_reader(const options& o) {
@@ -182,16 +195,17 @@ std::vector<node_votes> look_at_nodes(const options& o) {
   for (node_votes& n : all) {
     const auto same = std::ranges::find_if(
         written, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
-    if (same != written.end() && (same->state == node_state::up || same->refuses_writes)) {
+    if (same != written.end() &&
+        (same->state == node_state::up || same->cause.scope == trouble_scope::grants)) {
       std::vector<node_warning> warnings = n.state == node_state::up ? n.warnings : same->warnings;
       n = *same;
       n.warnings = std::move(warnings);
     } else if (same != written.end() && same->state == node_state::denied &&
                n.state == node_state::up) {
-      n.last_error = same->last_error;
+      n.show(same->cause.scope, same->cause.trouble, same->last_error);
     } else if (n.state == node_state::up && (same != written.end() || n.address.empty())) {
-      n.last_error = "it answers reads, but no write in time (CLIENT PAUSE WRITE?)";
-      n.delays_writes = true;
+      n.show(trouble_scope::acquires, node_trouble::paused,
+             "it answers reads, but no write in time (CLIENT PAUSE WRITE?)");
     }
   }
   return all;

@@ -14,9 +14,6 @@
 
 namespace redlock::tool {
 
-// True if try_each_node() got a lock from this node, but was denied its renewal or release.
-[[nodiscard]] bool denies_upkeep(const node_status& n);
-
 // True if the URIs name a user, for which look_at_nodes() only reads.
 [[nodiscard]] bool may_lack_rights(const options& o);
 

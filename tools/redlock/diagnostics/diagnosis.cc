@@ -345,15 +345,18 @@ class diagnosis {
   void check_failures(const node_report& n) {
     if (is_replica(n) || is_stray_cluster_node(n)) return;
     std::set<std::string> told;
+    const auto fix_of = [&](const std::string& error) {
+      const node_trouble kind = detail::trouble_of(error);
+      return fix_for(kind == node_trouble::unknown ? n.cause : kind, error, contact_of(n));
+    };
     for (const std::string& one : n.failures) {
       const std::string error = detail::plain_error(one);
       if (!told.insert(error).second) continue;
-      add(severity::unsafe, "failure", n, "fails at what locks need: " + error,
-          remedy_for_reply(error, contact_of(n)));
+      add(severity::unsafe, "failure", n, "fails at what locks need: " + error, fix_of(error));
     }
     for (const auto& [purpose, error] : n.limits) {
       add(severity::weak, "failure", n, fmt::format("does not let clients {}: {}", purpose, error),
-          n.failures.empty() ? remedy_for_reply(error, contact_of(n)) : "");
+          n.failures.empty() ? fix_of(error) : "");
     }
   }
 
@@ -397,8 +400,8 @@ class diagnosis {
       case no_vote_reason::none:
         if (seen.state == node_state::up || is_barred(n)) return;
         return add(severity::unsafe, "failure", n,
-                   "gives a new client no connection: " + detail::plain_error(seen.last_error),
-                   remedy_for_reply(seen.last_error, contact_of(n)));
+                   "gives a new client no connection: " + seen.last_error,
+                   detail::remedy_for(seen).about(n.node));
       case no_vote_reason::restarted:
         return add(severity::weak, "fresh", n, "has just started, and " + left, "wait");
       case no_vote_reason::promoted:
@@ -427,17 +430,15 @@ class diagnosis {
                    "is not confirmed as the master, and has no vote" + why,
                    map_.is_disputed
                        ? "compare CLUSTER NODES at the listed addresses, and list only one cluster"
-                       : "restore a majority of the witnesses, or wait for the end of a failover");
+                       : detail::remedy_for(seen).about(n.node));
       case owner_guard::unmarked:
         return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
-                   seen.marker_error.starts_with("ASK ")
-                       ? "finish the migration of that slot, or run redis-cli --cluster fix"
-                   : seen.marker_error.starts_with("CLUSTERDOWN")
-                       ? "give every slot a running master"
-                       : "allow ~redlock-queue:*, and restore the witnesses that do not answer");
+                   seen.cause.scope == detail::trouble_scope::marker
+                       ? fix_for(seen.cause.trouble, seen.last_error, contact_of(n))
+                       : detail::remedy_for(seen).about(n.node));
       case owner_guard::new_owner:
         return add(severity::weak, "new_owner", n,
-                   "is the new owner of some votes, or has restarted or been flushed, and " + left,
+                   "has just become a master, gained slots, restarted or been flushed, and " + left,
                    "wait");
     }
   }
@@ -544,14 +545,15 @@ std::string acl_fix(const std::string& client, const std::string& user, const st
                      is_sentinel ? "SENTINEL FLUSHCONFIG" : "ACL SAVE or CONFIG REWRITE");
 }
 
-finding connection_finding(const std::string& error, detail::connect_cause cause, const contact& to,
+finding connection_finding(const std::string& error, node_trouble cause, const contact& to,
                            const detail::announcement* announced) {
   finding f{severity::unsafe, "unreachable", "", detail::plain_error(error),
-            remedy_for_connection(error, cause, to)};
+            fix_for(cause, error, to)};
   if (announced == nullptr || announced->announcer.host.empty()) return f;
   const std::string at = announced->addresses.front().name();
   f.what = fmt::format("is announced as {} by {}: {}", at, announced->announcer.name(), f.what);
-  if (cause == detail::connect_cause::other && remedy_for_reply(error, to).empty()) {
+  using enum node_trouble;
+  if (cause == unknown || cause == silent || cause == closed || cause == host_name) {
     f.fix += fmt::format("; behind NAT or published ports, add map={}=HOST:PORT to the URI", at);
   }
   return f;

@@ -36,13 +36,13 @@ inline constexpr const char* no_failover_setting = "cluster-replica-no-failover"
 struct node_report {
   std::string node;  // voting_server::name
   redlock::topology topology = redlock::topology::standalone;
-  std::string client;  // how to reach it: "redis-cli -h 10.0.0.1 -p 6379"; empty without a master
-  std::string host;    // its IP address
-  std::string error;   // why it could not be asked
-  detail::connect_cause cause = detail::connect_cause::other;  // of that error
-  std::map<std::string, std::string> info;                     // INFO
-  std::map<std::string, std::string> config;                   // CONFIG GET
-  std::optional<std::chrono::nanoseconds> clock_ahead;         // of this machine's
+  std::string client;    // how to reach it: "redis-cli -h 10.0.0.1 -p 6379"; empty without a master
+  std::string host;      // its IP address
+  std::string error;     // why it could not be asked
+  node_trouble cause{};  // of that error, or of a write without a reply
+  std::map<std::string, std::string> info;              // INFO
+  std::map<std::string, std::string> config;            // CONFIG GET
+  std::optional<std::chrono::nanoseconds> clock_ahead;  // of this machine's
   std::string user = "default";
   std::vector<denial> denials;
   std::vector<std::string> failures;          // errors that no healthy node replies
@@ -82,7 +82,7 @@ struct findings_and_notes {
                                   const std::string& rules, bool is_sentinel = false);
 
 // The finding for a server that cannot be asked. `announced`: how a witness has named it, or null.
-[[nodiscard]] finding connection_finding(const std::string& error, detail::connect_cause cause,
+[[nodiscard]] finding connection_finding(const std::string& error, node_trouble cause,
                                          const contact& to, const detail::announcement* announced);
 
 // Those about one node first, in the order of the nodes. A node's findings begin with the reason

@@ -15,16 +15,17 @@ void in_parallel(std::size_t count, const std::function<void(std::size_t)>& f) {
   for (std::future<void>& one : all) one.get();
 }
 
+detail::node_connection connection_to(const options& o, const voting_server& s) {
+  if (s.topology == topology::standalone) return {o, s.entry};
+  return {o, s.entry, detail::server_role::master, s.address,
+          s.announced ? s.announced->name.host : ""};
+}
+
 void for_each_server(const options& o, const vote_map& map,
                      const std::function<void(std::size_t, detail::node_connection&)>& f) {
   in_parallel(map.servers.size(), [&](std::size_t i) {
-    const voting_server& s = map.servers[i];
-    if (!s.error.empty()) return;
-    detail::node_connection to =
-        s.topology == topology::standalone
-            ? detail::node_connection(o, s.entry)
-            : detail::node_connection(o, s.entry, detail::server_role::master, s.address,
-                                      s.announced ? s.announced->name.host : "");
+    if (!map.servers[i].error.empty()) return;
+    detail::node_connection to = connection_to(o, map.servers[i]);
     f(i, to);
   });
 }

@@ -20,6 +20,9 @@ using detail::words;
 // ends the tool, after all have ended.
 void in_parallel(std::size_t count, const std::function<void(std::size_t)>& f);
 
+// REQUIRES: the server has no error.
+[[nodiscard]] detail::node_connection connection_to(const options& o, const voting_server& s);
+
 // Calls f(i, to) in parallel for each of `map.servers` that has no error. Throws
 // lock_error(invalid_argument).
 void for_each_server(const options& o, const vote_map& map,

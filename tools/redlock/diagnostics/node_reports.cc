@@ -38,7 +38,7 @@ local function try(purpose, names, ...)
   local is_denied = string.find(why, 'user executing') or string.find(why, 'permission')
   local of_names = string.find(why, 'of the keys') or string.find(why, 'access a key') or string.find(why, 'channel')
   local rule = of_names and names or '+' .. string.lower(select(1, ...))
-  failed[#failed + 1] = why
+  failed[#failed + 1] = string.find(why, 'called from') and why .. ': ' .. select(1, ...) or why
   failed[#failed + 1] = is_denied and rule or ''
   failed[#failed + 1] = purpose
   return of_names
@@ -228,8 +228,8 @@ void ask(node_report& n, detail::node_connection& to, const voting_server& serve
     }
     ask_all(n, to, {last_question(tag)});
   } catch (const std::runtime_error& why) {
-    n.failures.push_back(
-        fmt::format("it answers reads, but no write (CLIENT PAUSE WRITE?): {}", why.what()));
+    if (detail::cause_of(why) == node_trouble::silent) n.cause = node_trouble::paused;
+    n.failures.push_back(fmt::format("it answers reads, but no write: {}", why.what()));
   }
 }
 

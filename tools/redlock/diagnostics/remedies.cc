@@ -1,4 +1,5 @@
-// Most errors have no code of their own, so they are recognised by their text.
+// The library tells the kind of a trouble. Within a kind, a fix may depend on the words of the
+// server, of the operating system or of OpenSSL, but never on our own.
 
 #include "diagnostics/remedies.h"
 
@@ -6,139 +7,122 @@
 
 #include <algorithm>
 #include <array>
-#include <span>
 
 #include "output/text.h"
 
 namespace redlock::tool {
 namespace {
 
-// In `remedy`, {0} is the redis-cli command, and {1} the user. The first match of a table counts.
+constexpr std::string_view name_fix =
+    "give --tls-name, or name the server as its certificate does, if that name leads to no other "
+    "server";
+
+// In `fix`, {0} is the redis-cli command, and {1} the user. The first match counts.
 struct known_error {
+  node_trouble kind;
   std::string_view part;
-  std::string_view remedy;
+  std::string_view fix;
 };
 
-constexpr std::array server_errors{
-    known_error{"protected mode",
-                "give the server a password or a user, and put it into the URI; protected mode "
-                "admits only local clients"},
-    known_error{"max number of clients",
-                "raise maxclients and the limit of open files, or stop the program that holds the "
-                "connections"},
-    known_error{"LOADING ",
-                "wait until it has loaded its data, and do not restart it: {0} INFO persistence"},
-    known_error{"FUNCTION KILL",
-                "end the function with {0} FUNCTION KILL; if it has written, wait for its end"},
-    known_error{"BUSY ",
-                "end the script with {0} SCRIPT KILL; if it has written, wait for its end"},
-    known_error{"OOM ", "free memory or raise maxmemory, but keep noeviction"},
-    known_error{"MISCONF ", "repair its disk; its log has the failed write"},
-    known_error{"NOREPLICAS ", "restore its replicas, or lower min-replicas-to-write"},
-    known_error{"MASTERDOWN ",
-                "it is a replica that has lost its master: restore that, or in a plain URI name an "
-                "independent master"},
-    known_error{"CLUSTERDOWN ", "give every slot a running master: {0} CLUSTER NODES"},
-    known_error{"'ping' command", "{0} ACL SETUSER {1} +ping  # save it too"},
-    known_error{"'select' command", "{0} ACL SETUSER {1} +select  # save it too"},
-    known_error{"DB index is out of range",
-                "name a database that exists: {0} CONFIG GET databases"},
-    known_error{"not allowed in cluster mode",
-                "name the cluster as redis+cluster://HOST:PORT?votes=3, without a database"},
-    known_error{"cluster support disabled",
-                "write redis:// for a standalone server, or list a node of the cluster"},
-    known_error{"No such master", "check master= in the URI: {0} SENTINEL MASTERS"},
-    known_error{"unknown command 'SENTINEL'", "it is no Sentinel: list the Sentinels' ports"},
-    known_error{"unknown command `SENTINEL`", "it is no Sentinel: list the Sentinels' ports"},
-    known_error{"unknown command",
-                "remove its rename-command, or use Redis or Valkey without a proxy"},
-    known_error{"Unknown Redis command",
-                "remove its rename-command, or use Redis 6.2 or later without a proxy"},
-    known_error{"CLIENT PAUSE",
-                "wait for the failover or the tool that has paused it, or run {0} CLIENT UNPAUSE"}};
+constexpr auto known_errors = [] {
+  using enum node_trouble;
+  return std::to_array<known_error>({
+      {protected_mode, "",
+       "give the server a password or a user, and put it into the URI; protected mode admits only "
+       "local clients"},
+      {max_clients, "",
+       "raise maxclients and the limit of open files, or stop the program that holds the "
+       "connections"},
+      {loading, "",
+       "wait until it has loaded its data, and do not restart it: {0} INFO persistence"},
+      {busy_script, "FUNCTION KILL",
+       "end the function with {0} FUNCTION KILL; if it has written, wait for its end"},
+      {busy_script, "", "end the script with {0} SCRIPT KILL; if it has written, wait for its end"},
+      {memory, "", "free memory or raise maxmemory, but keep noeviction"},
+      {persistence, "", "repair its disk; its log has the failed write"},
+      {replicas, "", "restore its replicas, or lower min-replicas-to-write"},
+      {cluster_down, "", "give every slot a running master: {0} CLUSTER NODES"},
+      {slot_moves, "non local key",
+       "finish any open migration; without one, restart it if it is Valkey 9.1.0"},
+      {slot_moves, "", "finish the migration of that slot, or run redis-cli --cluster fix"},
+      {paused, "",
+       "wait for the failover or the tool that has paused it, or run {0} CLIENT UNPAUSE"},
+      {permission, "'ping' command", "{0} ACL SETUSER {1} +ping  # save it too"},
+      {permission, "'select' command", "{0} ACL SETUSER {1} +select  # save it too"},
+      {permission, "", "allow user {1} what this shows as denied: {0} ACL LOG"},
+      {wrong_uri, "DB index", "name a database that exists: {0} CONFIG GET databases"},
+      {wrong_uri, "not allowed in cluster mode",
+       "name the cluster as redis+cluster://HOST:PORT?votes=3, without a database"},
+      {missing_command, "SENTINEL", "it is no Sentinel: list the Sentinels' ports"},
+      {missing_command, "", "remove its rename-command, or use Redis 6.2 or later without a proxy"},
+      {too_old, "", "upgrade it to Redis 6.2, Valkey 7.2, or later"},
+      {login, "NOAUTH", "give the password, in the URI or with --password-file"},
+      {login, "WRONGPASS",
+       "correct the password, or create and enable the user if this shows it missing or off: {0} "
+       "ACL GETUSER {1}"},
+      {login, "",
+       "check the password; if the server has none, restore its requirepass, or remove the "
+       "password from the URI"},
+      {no_credentials, "", "make the password file readable, with the password in line 1"},
+      {host_name, "", "correct the host name, or repair its DNS record"},
+      {certificate, " alert ",
+       "give a certificate that its CA has signed, with --tls-cert and --tls-key"},
+      {certificate, "certificate has expired", "renew the server's certificate"},
+      {certificate, "name mismatch", name_fix},
+      {certificate, "address mismatch", name_fix},
+      {certificate, "",
+       "give the CA of its certificate with --tls-ca, and check the other --tls options"},
+      {tls, " alert ", "compare its tls-protocols and tls-ciphers with those of this machine"},
+      {tls, "", "write redis, not rediss, or name the server's tls-port"},
+      {unknown, "MASTERDOWN ",
+       "it is a replica that has lost its master: restore that, or in a plain URI name an "
+       "independent master"},
+      {unknown, "cluster support disabled",
+       "write redis:// for a standalone server, or list a node of the cluster"},
+      {unknown, "No such master",
+       "check master= in the URI, or restore its SENTINEL MONITOR: {0} SENTINEL MASTERS"},
+      {unknown, "Connection refused",
+       "start the server; if it runs, compare its port and bind address with the URI"},
+      {unknown, "No such file",
+       "start the server; if it runs, compare its unixsocket with the URI"},
+      {unknown, "Permission denied",
+       "give this account access to the socket (unixsocketperm), or open the firewall"},
+      {unknown, "No route to host", "start its machine, or repair the route and the firewall"},
+      {unknown, "Network is unreachable", "repair this machine's network or routes"},
+  });
+}();
 
-constexpr std::array login_errors{
-    known_error{"older than Redis 6", "upgrade it to Redis 6.2, Valkey 7.2, or later"},
-    known_error{"NOAUTH", "give the password, in the URI or with --password-file"},
-    known_error{"the server has none",
-                "restore the server's requirepass, or remove the password from the URI"},
-    known_error{"WRONGPASS",
-                "correct the password, or create and enable the user if this shows it missing or "
-                "off: {0} ACL GETUSER {1}"}};
+}  // namespace
 
-constexpr std::array network_errors{
-    known_error{"cannot resolve", "correct the host name, or repair its DNS record"},
-    known_error{"Connection refused",
-                "start the server; if it runs, compare its port and bind address with the URI"},
-    known_error{"cannot connect: No such file",
-                "start the server; if it runs, compare its unixsocket with the URI"},
-    known_error{"cannot connect: Permission denied",
-                "give this account access to the socket (unixsocketperm), or open the firewall"},
-    known_error{"No route to host", "start its machine, or repair the route and the firewall"},
-    known_error{"Network is unreachable", "repair this machine's network or routes"},
-    known_error{"no credentials", "make the password file readable, with the password in line 1"},
-    known_error{"wants another client certificate",
-                "give a certificate that its CA has signed, with --tls-cert and --tls-key"},
-    known_error{"certificate has expired", "renew the server's certificate"},
-    known_error{"mismatch, expected",
-                "give --tls-name, or name the server as its certificate does, if that name leads "
-                "to no other server"},
-    known_error{"certificate is refused", "give the CA of its certificate with --tls-ca"},
-    known_error{"does not speak it", "write redis, not rediss, or name the server's tls-port"}};
-
-bool mentions(std::string_view error, std::string_view part) {
-  return error.find(part) != error.npos;
+bool is_refusal(node_trouble kind) noexcept {
+  using enum node_trouble;
+  return kind == login || kind == certificate || kind == protected_mode || kind == too_old;
 }
 
-std::string look_up(std::span<const known_error> table, std::string_view error, const contact& to) {
-  const auto known =
-      std::ranges::find_if(table, [&](const known_error& k) { return mentions(error, k.part); });
-  if (known == table.end()) return {};
-  return fmt::format(fmt::runtime(known->remedy), to.client,
-                     to.user.empty() ? "default" : shell_word(to.user));
-}
-
-std::string remedy_for_login(std::string_view error, const contact& to) {
-  if (to.is_sentinel) {
+std::string fix_for(node_trouble kind, std::string_view error, const contact& to) {
+  if (kind == node_trouble::login && to.is_sentinel) {
     return "check sentinel_username and sentinel_password in the URI, or --sentinel-password-file";
   }
-  const std::string known = look_up(login_errors, error, to);
-  return known.empty() ? "check the user name and the password" : known;
-}
-
-// A port without TLS waits in silence for the rest of a command, and one with TLS just hangs up.
-std::string remedy_for_silence(std::string_view error, const contact& to) {
-  if (mentions(error, "in time")) {
+  // A port without TLS waits in silence for the rest of a command, and one with TLS just hangs up.
+  if (kind == node_trouble::silent) {
     return fmt::format(
-        "{}look for a stopped machine or process, a long command, or a firewall; for a distant "
+        "{}look for a stopped machine or process, a long command, CLIENT PAUSE ALL, or a firewall; "
+        "for a distant "
         "server, raise --connect-timeout",
         to.has_tls ? "if this is not its tls-port, write redis, not rediss; otherwise " : "");
   }
-  if (mentions(error, "closed the connection") || mentions(error, "reset by") ||
-      mentions(error, "Broken pipe")) {
+  if (kind == node_trouble::closed) {
     return fmt::format("{}; otherwise see its log, and any proxy",
                        to.has_tls ? "if it requires a client certificate, give --tls-cert"
                                   : "if this is its tls-port, write rediss, not redis");
   }
-  return "see whether it runs, and can be reached from here: " + to.client + " PING";
-}
-
-}  // namespace
-
-std::string remedy_for_reply(std::string_view error, const contact& to) {
-  return look_up(server_errors, error, to);
-}
-
-std::string remedy_for_connection(std::string_view error, detail::connect_cause cause,
-                                  const contact& to) {
-  // These come first, since they also answer a login.
-  if (std::string known = remedy_for_reply(error, to); !known.empty()) return known;
-  if (cause == detail::connect_cause::login) return remedy_for_login(error, to);
-  if (std::string known = look_up(network_errors, error, to); !known.empty()) return known;
-  if (cause == detail::connect_cause::certificate) {
-    return "check its certificate, and the --tls options";
-  }
-  return remedy_for_silence(error, to);
+  const auto* const known = std::ranges::find_if(known_errors, [&](const known_error& k) {
+    return k.kind == kind && error.find(k.part) != error.npos;
+  });
+  if (known == known_errors.end())
+    return "no fix is known: see its log, and try " + to.client + " PING";
+  return fmt::format(fmt::runtime(known->fix), to.client,
+                     to.user.empty() ? "default" : shell_word(to.user));
 }
 
 }  // namespace redlock::tool

@@ -10,6 +10,8 @@
 
 namespace redlock::tool {
 
+using detail::node_trouble;
+
 // How the tool has addressed a server.
 struct contact {
   std::string client;  // "redis-cli -h 10.0.0.1 -p 6379"
@@ -18,12 +20,11 @@ struct contact {
   bool is_sentinel = false;  // by the URI
 };
 
-// The remedy for an error reply, which may be wrapped in that of a script. Empty if none is known.
-[[nodiscard]] std::string remedy_for_reply(std::string_view error, const contact& to);
+// True if a login or a certificate was refused.
+[[nodiscard]] bool is_refusal(node_trouble kind) noexcept;
 
-// The remedy for whatever node_connection has thrown. Never empty.
-[[nodiscard]] std::string remedy_for_connection(std::string_view error, detail::connect_cause cause,
-                                                const contact& to);
+// Returns the steps that end a trouble, with their commands. `error` is its evidence.
+[[nodiscard]] std::string fix_for(node_trouble kind, std::string_view error, const contact& to);
 
 }  // namespace redlock::tool
 

@@ -71,14 +71,13 @@ replica_report ask_replica(const options& o, std::size_t entry, const server_add
 replica_report check_replica(const options& o, std::size_t entry,
                              const detail::announcement& replica) {
   std::string error;
-  constexpr auto unknown = detail::connect_cause::other;
-  auto cause = unknown;
+  node_trouble cause{};
   for (const server_address& at : replica.addresses) {
     try {
       return ask_replica(o, entry, at, replica.name.host);
     } catch (const std::runtime_error& why) {
       // A refused login or certificate says more than an address that does not answer.
-      if (!error.empty() && (cause != unknown || detail::cause_of(why) == unknown)) continue;
+      if (!error.empty() && (is_refusal(cause) || !is_refusal(detail::cause_of(why)))) continue;
       error = why.what();
       cause = detail::cause_of(why);
     }
@@ -86,7 +85,7 @@ replica_report check_replica(const options& o, std::size_t entry,
   const endpoint& e = o.nodes[entry];
   const contact to{cli_for_replica(e, replica.addresses.front()), e.username, e.tls};
   finding f = connection_finding(error, cause, to, &replica);
-  if (cause == unknown) f.severity = severity::weak;
+  if (!is_refusal(cause)) f.severity = severity::weak;
   return {std::move(f)};
 }
 

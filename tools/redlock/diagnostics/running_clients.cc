@@ -27,7 +27,7 @@ void running_clients::note(const std::vector<node_votes>& look, clock::time_poin
     h.name = n.node;
     track(h.up_since, n.state == node_state::up, now);
     h.was_guarded = h.was_guarded || n.no_vote == no_vote_reason::restarted;
-    h.is_durable = listed.durable && n.last_error.find("not durable") == std::string::npos;
+    h.is_durable = n.is_durable;
   }
 }
 

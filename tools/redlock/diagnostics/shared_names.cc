@@ -33,8 +33,7 @@ server_identity identify(const options& o, std::size_t entry, const std::string&
     return {fields["role"] == "master" ? fields["run_id"] : ""};
   } catch (const std::runtime_error& why) {
     // A server often listens on only one of a name's addresses, such as that for IPv4.
-    const bool has_connected =
-        !to.address().empty() || detail::cause_of(why) != detail::connect_cause::other;
+    const bool has_connected = !to.address().empty() || is_refusal(detail::cause_of(why));
     return {.doubt = has_connected ? why.what() : ""};
   }
 }

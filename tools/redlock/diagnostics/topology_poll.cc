@@ -18,7 +18,7 @@ constexpr int poll_rounds_max = 6;
 void note_refusal(witness_report& w, const reply& r, const char* rule) {
   if (r.is != reply::type::error) return;
   if (w.error.empty()) w.error = r.text;
-  if (r.text.starts_with("NOAUTH")) w.cause = detail::connect_cause::login;
+  w.cause = detail::trouble_of(w.error);
   if (r.text.starts_with("NOPERM")) w.denied.emplace_back(rule);
 }
 

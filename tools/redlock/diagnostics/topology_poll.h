@@ -16,8 +16,8 @@ namespace redlock::tool {
 // A Sentinel, or a seed or master of a cluster.
 struct witness_report {
   server_address at;
-  std::string error = {};                                      // why its reply does not count
-  detail::connect_cause cause = detail::connect_cause::other;  // of that error
+  std::string error = {};                // why its reply does not count
+  detail::node_trouble cause{};          // of that error
   std::vector<std::string> denied = {};  // what ACL SETUSER has to give: "+cluster|nodes"
   std::string sentinel_id = {};
   std::size_t sentinels_known = 0;  // by this Sentinel, including itself
