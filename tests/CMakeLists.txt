@@ -112,8 +112,8 @@ endfunction()
 
 add_subdirectory(short_guards)
 add_subdirectory(support)
-foreach(part core platform protocol client api fuzz live fault testing sim tool docs consumer compat
-    packages matrix threads)
+foreach(part core platform protocol client api fuzz live fault testing sim tool causes docs
+    consumer compat packages matrix threads)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()

@@ -1,0 +1,313 @@
+"""The rows of the table of causes: each fault, what the reports must say of it, and its repair."""
+
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from deployment import USER, Deployment, Skip
+
+Step = Callable[[Deployment], object]
+EVERYWHERE = "standalone sentinel cluster"
+ALL_LOCKS = "acquire fenced votes gate"
+DISCONNECT = "CLIENT KILL USER locker"
+RESTARTING = "Connection refused|LOADING|before any answer"
+OTHER_ADDRESS = "192.0.2.1"  # exists only in the network namespace of a row
+VERSION = tuple(map(int, re.search(
+    r"v=(\d+)\.(\d+)", subprocess.check_output(["redis-server", "--version"], text=True)).groups()))
+
+
+@dataclass
+class Row:
+    """The texts are patterns. `repair` does what the remedy says, wherever a test can."""
+
+    name: str  # begins with that of its node_trouble or guard
+    fault: Step
+    repair: Step
+    cause: str
+    remedy: str
+    doctor: str  # the first finding, as "what -> fix"
+    # The columns that fail. All others must keep working, except that a lease may be lost, and the
+    # leader unknown, for this row's cause.
+    fails: str = f"{ALL_LOCKS} lease leader"
+    on: str = "standalone"
+    quick_on: str = EVERYWHERE
+    masters: int = 3
+    prepare: Step = lambda d: None
+    meanwhile: str = "(?!)"  # other causes that are true while the fault sets in
+    is_in_uri: bool = False  # so that it cannot come after a client has connected
+    is_seen_by_new_nodes: bool = True  # False if it looks like an ACL for other resources
+    needs_namespace: bool = False
+
+
+def orders(*commands: str) -> Step:
+    return lambda d: d.order(*commands)
+
+
+def acl(rules: str) -> Step:
+    return orders(f"ACL SETUSER locker {rules}")
+
+
+def signals(number: int) -> Step:
+    return lambda d: [os.kill(master.pid, number) for master in d.masters]
+
+
+def uris(pattern: str = "^", replacement: str = "") -> Step:
+    return lambda d: d.rewrite_nodes(pattern, replacement)
+
+
+def restarts(settings: str) -> Step:
+    return lambda d: ([master.compact() for master in d.masters], d.restart(settings))
+
+
+def wait(_: Deployment) -> None:
+    """A guard ends by itself."""
+
+
+def fail_to_save(d: Deployment) -> None:
+    for master in d.masters:
+        (master.directory / "dump.rdb").mkdir()
+        master.order('CONFIG SET save "3600 1"')
+        master.order("BGSAVE")
+        master.await_reply("INFO persistence", "rdb_last_bgsave_status:err")
+
+
+def save_again(d: Deployment) -> None:
+    for master in d.masters:
+        (master.directory / "dump.rdb").rmdir()
+        master.order("SAVE")
+
+
+def lack_replicas(d: Deployment) -> None:
+    if VERSION < (7, 0):
+        raise Skip("this server lets scripts write without replicas")
+    d.order("CONFIG SET min-replicas-to-write 2")
+
+
+def run_endless_script(d: Deployment) -> None:
+    d.order("CONFIG SET lua-time-limit 1")
+    for master in d.masters:
+        master.connect().sendall(b'EVAL "local a = 0 while true do a = a + 1 end" 0\r\n')
+        master.await_reply("PING", "BUSY")
+
+
+def fill(d: Deployment) -> None:
+    d.order("""EVAL "for i = 1, 300000 do redis.call('INCR', 'a') end return 1" 0""")
+
+
+def write_password(d: Deployment) -> None:
+    (d.directory / "password").write_text("secret\n")
+    d.flags = [f"--password-file={d.directory}/password"]
+    d.rewrite_nodes(":secret@", ":@")
+
+
+def require_tls(d: Deployment) -> None:
+    subprocess.run(
+        ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt",
+         "ec_paramgen_curve:prime256v1", "-subj", "/CN=db", "-addext",
+         "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out", "crt"],
+        cwd=d.directory, check=True, capture_output=True)
+    if not d.masters[0].ask("CONFIG GET tls-port"):
+        raise Skip("this server has no TLS")
+    d.restart(f"port 0\ntls-port PORT\ntls-auth-clients no\ntls-cert-file {d.directory}/crt\n"
+              f"tls-key-file {d.directory}/key")
+
+
+def use_tls(d: Deployment) -> None:
+    d.rewrite_nodes("redis:", "rediss:")
+    d.flags = [f"--tls-ca={d.directory}/crt"]
+
+
+def come_from_afar(d: Deployment) -> None:
+    for master in d.masters:
+        master.configuration = master.configuration.replace("bind 127.0.0.1\n", "")
+    d.restart("protected-mode no")
+    d.rewrite_nodes("127.0.0.1", OTHER_ADDRESS)
+
+
+def start_old_cluster(d: Deployment) -> None:
+    if VERSION >= (7, 0):
+        raise Skip("this server is new enough")
+    if d.masters[0].port > 55535:
+        raise Skip("the port leaves no room for the cluster bus")
+    d.restart("cluster-enabled yes")
+    d.masters[0].ask("CLUSTER ADDSLOTS", *map(str, range(16384)))
+    d.masters[0].await_reply("CLUSTER INFO", "cluster_state:ok")
+    d.rewrite_nodes("redis(.*)durable=1", r"redis+cluster\1votes=3")
+
+
+def set_slots(state: str) -> Step:
+    """Applies to the slots of all votes. NEXT is another master."""
+    def step(d: Deployment) -> None:
+        for master, other in zip(d.masters, d.masters[1:] + d.masters, strict=False):
+            target = state.replace("NEXT", other.ask("CLUSTER MYID"))
+            for key in master.ask("KEYS *owner").split():
+                master.order(f"CLUSTER SETSLOT {master.ask('CLUSTER KEYSLOT', key)} {target}")
+    return step
+
+
+def on_sentinels(*commands: str) -> Step:
+    return lambda d: [s.order(command) for s in d.sentinels for command in commands]
+
+
+def promote(d: Deployment) -> None:
+    d.order("REPLICAOF 127.0.0.1 1", "REPLICAOF NO ONE")
+
+
+ADD_USER = orders(f"ACL SETUSER {USER}")
+DENY_QUEUES = acl("resetkeys ~redlock:* ~redlock-fence:*")
+ACL_REMEDY = "complete the user's ACL on"
+KEY_DENIED = "NOPERM .* key"
+
+ROWS = [
+    # ---- The connection ----
+    Row("closed and refused", lambda d: [m.kill() for m in d.masters],
+        lambda d: [m.start() for m in d.masters],
+        "Connection refused", "restore", "Connection refused -> start the server",
+        meanwhile=RESTARTING),
+    Row("silent", signals(signal.SIGSTOP), signals(signal.SIGCONT),
+        "stopped answering|not answer in time|timed out", "check the load and the network of",
+        "in time -> look for a stopped machine or process", quick_on=""),
+    # The name is too long for DNS, so that no query is sent.
+    Row("host_name", uris("127.0.0.1", "x" * 64 + ".invalid"), uris(),
+        "cannot resolve", "check the host name", "cannot resolve .* -> correct the host name",
+        is_in_uri=True),
+    Row("tls", require_tls, use_tls, "write rediss", "check whether TLS is expected",
+        "-> if this is its tls-port, write rediss", is_in_uri=True),
+    Row("certificate", lambda d: (require_tls(d), d.rewrite_nodes("redis:", "rediss:")), use_tls,
+        "certificate is refused", "correct the TLS settings for", "refused.* -> .*--tls-ca",
+        is_in_uri=True),
+    Row("no_credentials", lambda d: ((d.directory / "password").unlink(), d.order(DISCONNECT)),
+        write_password, "No such file", "repair this client's password file",
+        "No such file.* -> make the password file readable", prepare=write_password),
+    Row("login", orders("ACL DELUSER locker"), ADD_USER, "WRONGPASS",
+        "correct the user name or password for", "WRONGPASS.* -> .*ACL GETUSER locker",
+        on=EVERYWHERE),
+    Row("protected_mode", orders("CONFIG SET protected-mode yes", DISCONNECT),
+        orders("CONFIG SET requirepass other"), "protected mode", "set a password on",
+        "protected mode.* -> give the server a password", prepare=come_from_afar,
+        needs_namespace=True, quick_on=""),
+    Row("wrong_uri", uris(r"\?", "/99?"), uris(), "DB index", "correct the URI of",
+        "DB index.* -> name a database that exists", is_in_uri=True),
+    Row("too_old", start_old_cluster, lambda d: (d.restart(), d.rewrite_nodes()),
+        "too old", "upgrade", "too old.* -> upgrade", masters=1, is_in_uri=True, quick_on=""),
+    Row("max_clients", orders("CONFIG SET maxclients 1", DISCONNECT),
+        orders("CONFIG SET maxclients 100"), "max number of clients",
+        "close idle connections or raise maxclients on", "max number.* -> raise maxclients",
+        on=EVERYWHERE),
+    Row("duplicate", uris("(.*)127.0.0.1(.*)", r"\g<0>,\1localhost\2"), uris(),
+        "the same server as", "list another server instead of", "same server.* -> name a server",
+        masters=1, is_in_uri=True, fails=ALL_LOCKS),
+    Row("replica", orders("REPLICAOF 127.0.0.1 1"), Deployment.restart, "a replica of|READONLY",
+        "list a master instead of", "is a replica.* -> name an independent master", quick_on=""),
+    # The tool has no such option, and only warns.
+    Row("evicts", orders("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru"),
+        orders("CONFIG SET maxmemory-policy noeviction"), "allkeys-lru",
+        "set maxmemory-policy noeviction on", "allkeys-lru -> .*maxmemory-policy noeviction",
+        prepare=lambda d: d.flags.append("--require-noeviction"),
+        fails="acquire fenced votes lease leader"),
+
+    # ---- The server's state ----
+    Row("memory", orders("CONFIG SET maxmemory 1"), orders("CONFIG SET maxmemory 0"),
+        "OOM ", "free memory on", "OOM .* -> free memory", fails=ALL_LOCKS, on=EVERYWHERE),
+    Row("persistence", fail_to_save, save_again, "MISCONF ", "repair the persistence of",
+        "MISCONF .* -> repair its disk", fails=f"{ALL_LOCKS} lease"),
+    Row("replicas", lack_replicas, orders("CONFIG SET min-replicas-to-write 0"), "NOREPLICAS ",
+        "restore the replicas of", "NOREPLICAS .* -> restore its replicas",
+        fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
+    Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "end the script on",
+        "BUSY .* -> .*SCRIPT KILL", masters=1, on=EVERYWHERE, quick_on="standalone"),
+    Row("loading", lambda d: d.restart("key-load-delay 200"),
+        orders("CONFIG SET key-load-delay 0"), "LOADING ", "wait for",
+        "LOADING .* -> wait.*do not restart", masters=1, prepare=fill, meanwhile=RESTARTING),
+    Row("paused", orders("CLIENT PAUSE 600000 WRITE"), orders("CLIENT UNPAUSE"), "answers reads",
+        "wait for the failover of, or run CLIENT UNPAUSE on,", "no write.* -> .*CLIENT UNPAUSE",
+        fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
+    Row("missing_command", restarts('rename-command SET ""'), Deployment.restart,
+        "Unknown .*script: SET", "enable the missing command on",
+        "SET -> remove its rename-command", fails=ALL_LOCKS, meanwhile=RESTARTING),
+    Row("unknown error", restarts('rename-command SET ""\nrename-command TTL SET'),
+        Deployment.restart, "Wrong number of args calling", "check",
+        "Wrong number of args.* -> no fix is known", fails=ALL_LOCKS, meanwhile=RESTARTING),
+
+    # ---- The ACL ----
+    Row("permission SET", acl("-set"), ADD_USER, "SET|'set'", ACL_REMEDY, r"SETUSER locker \+set",
+        fails=ALL_LOCKS, on=EVERYWHERE),
+    Row("permission scripts", acl("-@scripting"), ADD_USER, "'eval", ACL_REMEDY,
+        r"SETUSER locker \+eval", fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
+    Row("permission DEL", acl("-del"), ADD_USER, "DEL|'del'", ACL_REMEDY, r"SETUSER locker \+del",
+        fails="acquire fenced warning", on=EVERYWHERE, quick_on="standalone"),
+    # Before Redis 7.2, an error inside a batch of renewals has neither the command nor its line.
+    Row("permission PEXPIRE", acl("-pexpire"), ADD_USER,
+        r"PEXPIRE|'pexpire'|subcommand\); `redlock doctor` names", ACL_REMEDY,
+        r"SETUSER locker \+pexpire", fails="lease warning", on=EVERYWHERE, quick_on="standalone"),
+    Row("permission INFO", acl("-@dangerous"), ADD_USER, "INFO", ACL_REMEDY,
+        r"SETUSER locker \+info", on="sentinel cluster", quick_on=""),
+    Row("permission lock keys", acl("resetkeys ~redlock-queue:* ~redlock-fence:*"), ADD_USER,
+        KEY_DENIED, ACL_REMEDY, r"SETUSER locker '~redlock:\*'", is_seen_by_new_nodes=False,
+        on=EVERYWHERE, quick_on="standalone"),
+    Row("permission fence keys", acl("resetkeys ~redlock:* ~redlock-queue:*"), ADD_USER,
+        r"redlock-fence:\*", ACL_REMEDY, r"SETUSER locker '~redlock-fence:\*'",
+        fails="fenced warning", on=EVERYWHERE, quick_on="standalone"),
+    Row("permission queue keys", DENY_QUEUES, ADD_USER,
+        f"the fair queue: {KEY_DENIED}", ACL_REMEDY, r"SETUSER locker '~redlock-queue:\*'",
+        fails="warning"),
+    Row("permission markers", DENY_QUEUES, ADD_USER,
+        KEY_DENIED, ACL_REMEDY, r"SETUSER locker '~redlock-queue:\*'", on="sentinel cluster",
+        quick_on=""),
+
+    # ---- Sentinel and Cluster ----
+    Row("cluster_down",
+        orders("CONFIG SET cluster-require-full-coverage yes", "CLUSTER DELSLOTS 0"),
+        lambda d: d.masters[0].order("CLUSTER ADDSLOTS 0"), "CLUSTERDOWN|cluster is down",
+        "give every slot a running master", "-> give every slot a running master", on="cluster",
+        quick_on=""),
+    Row("slot_moves", set_slots("MIGRATING NEXT"), set_slots("STABLE"), "ASK |TRYAGAIN ",
+        "wait for, or complete, the migration", "-> finish the migration",
+        fails="acquire fenced gate", on="cluster", quick_on=""),
+    Row("lost_master", lambda d: d.masters[0].kill(), lambda d: d.masters[0].start(),
+        "Connection refused", "restore, or wait for the failover of,",
+        "Connection refused -> start the server", on="sentinel", quick_on=""),
+    Row("unconfirmed, dead Sentinels", lambda d: [s.kill() for s in d.sentinels[1:]],
+        lambda d: [s.start() for s in d.sentinels[1:]], "Sentinel .*Connection refused",
+        "restore the witnesses of", "as a Sentinel.* -> start the server", on="sentinel",
+        fails=f"{ALL_LOCKS} lease", quick_on=""),
+    Row("unconfirmed, refused login",
+        on_sentinels("ACL SETUSER default >new", "CLIENT KILL TYPE normal"),
+        on_sentinels("ACL SETUSER default nopass"), "Sentinel .*NOAUTH",
+        "correct the user name or password for the witnesses of", "NOAUTH.* -> .*sentinel_password",
+        on="sentinel", fails=f"{ALL_LOCKS} lease"),
+    Row("unconfirmed, forgotten group",
+        lambda d: [s.order("SENTINEL REMOVE locks1") for s in d.sentinels[1:]],
+        lambda d: [s.order(f"SENTINEL MONITOR locks1 127.0.0.1 {d.masters[0].port} 2")
+                   for s in d.sentinels[1:]],
+        "monitors no group", "restore the witnesses of", "No such master.* -> .*SENTINEL MONITOR",
+        on="sentinel", fails=f"{ALL_LOCKS} lease", quick_on=""),
+    Row("unmarked", orders("ACL SETUSER locker -set", "FLUSHALL"), ADD_USER, "marker",
+        ACL_REMEDY, r"SETUSER locker \+set", on="sentinel cluster", fails=ALL_LOCKS, quick_on="",
+        meanwhile="a flush|SET|'set'|being written"),
+    # While the Sentinels disagree, the remedy must be to wait, too.
+    Row("failover and new_owner",
+        lambda d: d.sentinels[0].await_reply("SENTINEL FAILOVER locks1", "OK"), wait, "new owner",
+        "wait for", "just become a master.* -> wait", on="sentinel", fails=ALL_LOCKS, quick_on="",
+        meanwhile="(needed\\)|lost|confirmed|quorum)[:;] (wait for|look for a failover)"),
+
+    # ---- The guards of standalone masters ----
+    Row("restarted", lambda d: d.restart("appendfsync everysec"), wait, "restarted", "wait for",
+        "has just started.* -> wait", fails=ALL_LOCKS, meanwhile=RESTARTING, quick_on=""),
+    Row("promoted", promote, wait, "promoted", "wait for", "been a replica.* -> wait",
+        fails=ALL_LOCKS, meanwhile="a replica of|READONLY", quick_on=""),
+    Row("promoted without its record",
+        lambda d: (DENY_QUEUES(d), promote(d), d.order(DISCONNECT)),
+        ADD_USER, f"the promotion record: {KEY_DENIED}", ACL_REMEDY,
+        r"SETUSER locker '~redlock-queue:\*'", fails=ALL_LOCKS, meanwhile="a replica of|READONLY",
+        quick_on=""),
+    Row("unverified", acl("-@dangerous"), ADD_USER, "unverified", "allow INFO on",
+        r"SETUSER locker \+info", fails=ALL_LOCKS, meanwhile="INFO: NOPERM", quick_on=""),
+    Row("clock_stepped", lambda d: d.set_clocks_ahead(3), lambda d: d.set_clocks_ahead(0),
+        "clock stepped", "(check the client's clock, or )?synchronise the clock of",
+        "has a clock that is .* -> let NTP", prepare=lambda d: d.set_clocks_ahead(0), masters=1,
+        fails=ALL_LOCKS, quick_on=""),
+]

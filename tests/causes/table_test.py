@@ -1,0 +1,233 @@
+#!/usr/bin/env python3
+"""Every report of a fault names its true cause, and starts with a remedy that works.
+
+Each row of rows.py breaks the masters of a sandbox. The columns are an acquire, a fenced one, the
+leader of an election and nodes(), each for a running and a new client; the running client's leases;
+`redlock nodes --require all`; `redlock doctor`; and all of these after the repair. The server is
+the redis-server in PATH.
+"""
+
+import argparse
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+
+from deployment import Deployment, Skip
+from rows import OTHER_ADDRESS, ROWS, VERSION, Row
+
+ROOT = Path(__file__).resolve().parents[2]
+TTL = 6  # seconds; a stall of the machine must not end a lease
+# Before its remedy, a message may only say what has happened.
+LEAD = "[^:]*: (its time ran out[^;]*; |no new locks for another [^;]*; )?"
+# A client may say these until it knows more. A stalled machine can cause them at any time.
+UNCERTAIN = "the cause is not known: run `redlock doctor`|stood still|took too long|^too slow"
+
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("bin", type=Path, help="the directory of redlock and causes_client")
+parser.add_argument("shim", type=Path, help="libclock_shim.so")
+parser.add_argument("--quick", action="store_true", help="only the rows that take seconds")
+parser.add_argument("--rows", default="", help='a pattern for "ROW on TOPOLOGY"')
+parser.add_argument("--patience", type=float, default=100, help="seconds to wait for one cell")
+parser.add_argument("--verbose", action="store_true", help="print each cell")
+parser.add_argument("--in-namespace", action="store_true", help=argparse.SUPPRESS)
+ARGS = parser.parse_args()
+
+
+class Client:
+    def __init__(self, d: Deployment, cleanup: ExitStack) -> None:
+        self.process = cleanup.enter_context(subprocess.Popen(
+            [ARGS.bin / "causes_client", *d.flags], env=os.environ | {"REDLOCK_NODES": d.nodes},
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        cleanup.callback(self.process.kill)
+
+    def __call__(self, line: str) -> object:
+        print(line, file=self.process.stdin, flush=True)
+        return json.loads(self.process.stdout.readline())
+
+
+class Trial:
+    """One row on one topology."""
+
+    def __init__(self, row: Row, topology: str, cleanup: ExitStack) -> None:
+        if topology == "cluster" and VERSION < (7, 0):
+            raise Skip("a cluster needs Redis 7.0")
+        shape = ["-n", str(row.masters)] if topology == "standalone" else [f"--{topology}"]
+        self.row = row
+        self.fails = row.fails.split()
+        self.cleanup = cleanup
+        self.deployment = Deployment(ARGS.bin / "redlock", ARGS.shim.resolve(), shape, cleanup)
+        self.cells = []
+
+    def cell(self, column: str, look: Callable, is_right: Callable,
+             may_precede: Callable = lambda seen: True) -> None:
+        deadline = time.monotonic() + ARGS.patience
+        while not is_right(seen := look()):
+            assert may_precede(seen), f"{column} misleads: {seen}"
+            assert time.monotonic() < deadline, f"{column} stays wrong: {seen}"
+            time.sleep(0.2)
+        self.cells.append(f"  {column}: {seen}")
+
+    def tool(self, *words: str) -> tuple[int, str]:
+        flags = [flag for flag in self.deployment.flags if flag != "--require-noeviction"]
+        done = subprocess.run(
+            [ARGS.bin / "redlock", *words, *flags], capture_output=True, text=True, timeout=200,
+            env=os.environ | {"REDLOCK_NODES": self.deployment.nodes})
+        return done.returncode, done.stdout or done.stderr
+
+    def gate(self) -> tuple[int, str]:
+        return self.tool("nodes", "--require", "all")
+
+    def findings(self) -> str:
+        _, output = self.tool("doctor", "--json")
+        assert output.startswith("["), output
+        return "\n".join(f"{one['what']} -> {one['fix']}" for one in json.loads(output))
+
+    def is_true(self, message: str | None) -> bool:
+        row = self.row
+        if message is None or ("user_script" in message and row.name != "unknown error"):
+            return False
+        return bool(re.match(LEAD + row.remedy, message) and re.search(row.cause, message))
+
+    def is_harmless(self, message: str | None) -> bool:
+        return message is None or bool(re.search(f"{UNCERTAIN}|{self.row.meanwhile}", message))
+
+    def shows_outage(self, seen: dict) -> bool:
+        return seen["voters"] < seen["quorum"] and any(
+            re.search(self.row.cause, node["error"] + node["guard"])
+            and re.match(self.row.remedy, node["remedy"]) for node in seen["nodes"])
+
+    def check_client(self, age: str, client: Client) -> None:
+        for call in ("acquire", "fenced", "leader"):
+            def is_right(message: str | None, call: str = call) -> bool:
+                if message is None:
+                    return call not in self.fails
+                return call in (*self.fails, "leader") and self.is_true(message)
+            self.cell(f"{call}, {age}", lambda call=call: client(call), is_right, self.is_harmless)
+        is_out = "votes" in self.fails and (age == "running" or self.row.is_seen_by_new_nodes)
+        self.cell(f"nodes(), {age}", lambda: client("nodes"),
+                  self.shows_outage if is_out else lambda seen: seen["voters"] >= seen["quorum"])
+
+    def check_leases(self, client: Client) -> None:
+        """Each loss must name the cause: a lease gets no second try."""
+        def is_told(why: str | None) -> bool:
+            if re.search(r"no vote for up to \d\.\d s", why or ""):
+                return False  # the short guard on renewals says nothing about the next lock
+            return why is None or self.is_true(why) or re.search(self.row.meanwhile, why)
+        self.cell("leases", lambda: set(client("losses")),
+                  lambda seen: all(map(is_told, seen)) and (all(seen) or "lease" not in self.fails),
+                  lambda seen: all(map(is_told, seen)))
+
+    def check_tool(self) -> None:
+        def is_right(seen: tuple[int, str]) -> bool:
+            status, text = seen
+            tells = all(re.search(p, text) for p in (self.row.cause, f"Remedy: {self.row.remedy}"))
+            if "gate" in self.fails:
+                return status == 69 and tells
+            return status == 0 and (tells or "warning" not in self.fails)
+        self.cell("gate", self.gate, is_right)
+        self.cell("doctor", self.findings,
+                  lambda seen: re.search(self.row.doctor, seen.split("\n")[0]))
+
+    def check_repair(self, clients: dict[str, Client]) -> None:
+        def is_well(seen: dict) -> bool:
+            # The two warnings of a handshake stay true for as long as its connection lasts.
+            return seen["voters"] >= seen["quorum"] and all(
+                node["state"] == "up" and not node["guard"]
+                and re.match("$|the fair queue|it is not durable", node["error"])
+                for node in seen["nodes"])
+        for age, client in clients.items():
+            # This comes first, since an idle client must notice the repair too.
+            self.cell(f"repaired nodes(), {age}", lambda c=client: c("nodes"), is_well)
+            for call in ("acquire", "fenced", "leader", "renew"):
+                self.cell(f"repaired {call}, {age}", lambda c=client, call=call: c(call),
+                          lambda message: message is None)
+        self.cell("repaired gate", self.gate, lambda seen: seen[0] == 0 and "Remedy" not in seen[1])
+        self.cell("repaired doctor", self.findings,
+                  lambda seen: not re.search(self.row.doctor, seen))
+
+    def run(self) -> None:
+        row, deployment = self.row, self.deployment
+        row.prepare(deployment)
+        clients = {}
+        if not row.is_in_uri:
+            clients["running"] = running = Client(deployment, self.cleanup)
+            self.cell("start", lambda: running("nodes")["nodes"],
+                      lambda nodes: all(node["state"] == "up" for node in nodes))
+            self.cell("start", lambda: running(f"hold {TTL}"), bool)
+            self.cells.clear()
+        row.fault(deployment)
+        clients["new"] = Client(deployment, self.cleanup)
+        for age, client in clients.items():
+            self.check_client(age, client)
+        self.check_tool()
+        if not row.is_in_uri:
+            self.check_leases(running)
+        row.repair(deployment)
+        if row.is_in_uri:
+            clients["new"] = Client(deployment, self.cleanup)
+        self.check_repair(clients)
+
+
+def in_namespace(name: str) -> int:
+    """Runs one row in a network namespace of its own, and returns the number of its cells."""
+    script = f'ip link set lo up && ip address add {OTHER_ADDRESS}/32 dev lo && exec "$@"'
+    enter = ["unshare", "-rn", "sh", "-c", script, "sh"]
+    if subprocess.run([*enter, "true"], capture_output=True).returncode != 0:
+        raise Skip("this needs a network namespace, and iproute2")
+    done = subprocess.run([*enter, sys.executable, *sys.argv, "--in-namespace", "--rows", name],
+                          capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return int(re.search(r"(\d+) cells", done.stdout)[1])
+
+
+def run(row: Row, topology: str) -> int | None:
+    """Returns the number of cells: 0 after a skip, and None after a failure."""
+    name = f"{row.name} on {topology}"
+    try:
+        if row.needs_namespace and not ARGS.in_namespace:
+            count, shown = in_namespace(name), []
+        else:
+            with ExitStack() as cleanup:
+                trial = Trial(row, topology, cleanup)
+                trial.run()
+            count, shown = len(trial.cells), trial.cells * ARGS.verbose
+        report = "\n".join([f"ok      {name}", *shown])
+    except Skip as why:
+        count, report = 0, f"skipped {name}: {why}"
+    except (AssertionError, OSError, ValueError, subprocess.SubprocessError) as why:
+        count, report = None, f"FAILED  {name}: {why}"
+    print(report + "\n", end="", flush=True)
+    return count
+
+
+def causes_without_a_row() -> set[str]:
+    headers = "".join((ROOT / "include/redlock" / name).read_text()
+                      for name in ("detail/answer_cause.h", "status.h"))
+    enums = re.findall(r"enum class (?:node_trouble|no_vote_reason|owner_guard) [^;{]*{(.*?)};",
+                       headers, re.S)
+    assert len(enums) == 3
+    covered = {word for row in ROWS for word in re.findall(r"\w+", row.name)}
+    return set(re.findall(r"^  (\w+),", "".join(enums), re.M)) - covered - {"none"}
+
+
+def main() -> bool:
+    assert not causes_without_a_row(), f"no row for {causes_without_a_row()}"
+    trials = [(row, topology) for row in reversed(ROWS) for topology in row.on.split()
+              if re.search(ARGS.rows, f"{row.name} on {topology}")
+              and (topology in row.quick_on or not ARGS.quick)]
+    start = time.monotonic()
+    with ThreadPoolExecutor(4 if ARGS.quick else 10) as pool:  # the rows mostly wait
+        counts = list(pool.map(lambda trial: run(*trial), trials))
+    print(f"{len(counts)} rows, {sum(filter(None, counts))} cells, {counts.count(0)} skipped, "
+          f"{counts.count(None)} failed, in {time.monotonic() - start:.0f} s")
+    return any(counts) and None not in counts
+
+
+sys.exit(0 if main() else 1)
