@@ -144,7 +144,7 @@ TEST(a_master_of_a_group, that_denies_its_marker_is_not_reported_as_up_in_betwee
   EXPECT_EQ(locks.nodes()[0].connects, connects);
 }
 
-TEST(a_new_client, starts_with_a_known_cause_before_a_server_that_has_never_answered) {
+TEST(a_remedy, starts_with_a_known_cause_before_a_server_that_has_never_answered) {
   masters nodes(2);
   nodes[0].stop();
   nodes[1].require({"CONFIG", "SET", "maxmemory", "1"});
