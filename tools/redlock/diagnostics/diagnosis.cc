@@ -406,8 +406,10 @@ class diagnosis {
         return add(severity::weak, "fresh", n, "has just started, and " + left, "wait");
       case no_vote_reason::promoted:
         return add(severity::weak, "promoted", n, "may have been a replica, and " + left,
-                   "wait; if the time does not go down, allow ~redlock-queue:*, and see whether "
-                   "INFO shows master_replid");
+                   seen.cause.scope != detail::trouble_scope::marker ? "wait"
+                   : seen.cause.trouble == node_trouble::permission
+                       ? acl_fix(n.client, n.user, " '~redlock-queue:*'")
+                       : "repair this, or each new client waits again: " + seen.last_error);
       case no_vote_reason::unverified:
         return add(severity::weak, "unverified", n,
                    "does not show its run_id, role and uptime, and has no vote for " +
