@@ -144,7 +144,10 @@ class TheManual(unittest.TestCase):
         self.assertIn("WAITED", self.sh(status.splitlines()[0][2:], nodes_for("watcher")))
         self.sh(release.replace("--force", "--force --yes"), nodes_for("locker"))
         # The block runs doctor, which tries its one optional permission once on each Sentinel.
-        self.assertEqual(self.denials(), [("sentinel|flushconfig", 1)] * len(SENTINELS))
+        # Redis 6.2 logs no subcommand.
+        is_old = "v=6." in subprocess.check_output(["redis-server", "--version"], text=True)
+        denied = "sentinel" if is_old else "sentinel|flushconfig"
+        self.assertEqual(self.denials(), [(denied, 1)] * len(SENTINELS))
 
     def test_the_gates_pass(self) -> None:
         self.sh(RUNBOOK["Restart or fail over the masters"][1], nodes_for("locker"))
