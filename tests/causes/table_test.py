@@ -117,7 +117,7 @@ class Trial:
     def check_leases(self, client: Client) -> None:
         """Each loss must name the cause: a lease gets no second try."""
         def is_told(why: str | None) -> bool:
-            if re.search(r"no vote for up to \d\.\d s", why or ""):
+            if re.search(r"\(no vote for up to \d\.\d s(?!.*new locks can wait)", why or ""):
                 return False  # the short guard on renewals says nothing about the next lock
             return why is None or self.is_true(why) or re.search(self.row.meanwhile, why)
         self.cell("leases", lambda: set(client("losses")),

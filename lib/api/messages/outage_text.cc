@@ -141,6 +141,8 @@ std::string take_remedies(errc code, const votes& all, std::vector<answer_group>
       if (code != errc::lost && may_be_own_clock(*g, all)) text += "; " + own_clock_text(*g);
       if (code != errc::lost && ends_by_itself(g->kind, g->left) && recurs(g->cause))
         text += "; without a repair, each new process may wait that long again";
+      if (code == errc::lost && ends_by_itself(g->kind, g->left))
+        text += "; new locks can wait longer than renewals";
       text += ")";
       if (doubt.empty()) doubt = doubt_about(g->kind, g->cause);
       regained += g->nodes.size();

@@ -143,10 +143,9 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
       const core::guard::status guard = lane.table().guard_status(n);
       name_guard(one, guard, lane.explain_guard(n));
       one.cause.had_quorum = lane.had_quorum();
-      const core::time_point until = code == errc::lost && was_held ? guard.until
-                                     : was_held                     ? guard.renewals.until
-                                     : adopts                       ? guard.adoptions_until
-                                                                    : guard.until;
+      const core::time_point until = was_held ? guard.renewals.until
+                                     : adopts ? guard.adoptions_until
+                                              : guard.until;
       if (until != core::never) one.left = std::max(core::nanoseconds{0}, until - now);
       const bool renews = op.where() == core::lock_operation::state::held;
       if (code == errc::no_quorum && until != core::never && (renews || (adopts && !was_held))) {
