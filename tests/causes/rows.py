@@ -94,7 +94,15 @@ def run_endless_script(d: Deployment) -> None:
 
 
 def fill(d: Deployment) -> None:
-    d.order("""EVAL "for i = 1, 300000 do redis.call('INCR', 'a') end return 1" 0""")
+    """Adds data that takes over a minute to load with SLOW_LOAD."""
+    master = d.masters[0]
+    if VERSION >= (7, 0):
+        master.order("""EVAL "for i = 1, 20000 do redis.call('SETRANGE', i, 0, """
+                     """redis.sha1hex(i) .. redis.sha1hex(-i)) end return 1" 0""")
+        master.compact()
+    else:
+        with (master.directory / "appendonly.aof").open("ab") as log:
+            log.write(b"*2\r\n$3\r\nDEL\r\n$1\r\na\r\n" * 2_000_000)
 
 
 def write_password(d: Deployment) -> None:
@@ -130,12 +138,14 @@ def come_from_afar(d: Deployment) -> None:
 def start_old_cluster(d: Deployment) -> None:
     if VERSION >= (7, 0):
         raise Skip("this server is new enough")
-    if d.masters[0].port > 55535:
-        raise Skip("the port leaves no room for the cluster bus")
     d.restart("cluster-enabled yes")
-    d.masters[0].ask("CLUSTER ADDSLOTS", *map(str, range(16384)))
-    d.masters[0].await_reply("CLUSTER INFO", "cluster_state:ok")
-    d.rewrite_nodes("redis(.*)durable=1", r"redis+cluster\1votes=3")
+    for master, start, end in zip(d.masters, (0, 5461, 10923), (5461, 10923, 16384), strict=True):
+        master.await_reply("PING", "PONG")
+        master.ask("CLUSTER ADDSLOTS", *map(str, range(start, end)))
+        master.order(f"CLUSTER MEET 127.0.0.1 {d.masters[0].port}")
+    for master in d.masters:
+        master.await_reply("CLUSTER INFO", "cluster_state:ok")
+    d.rewrite_nodes("^redis(.*?)durable=1.*", r"redis+cluster\1votes=3")
 
 
 def set_slots(state: str) -> Step:
@@ -158,6 +168,9 @@ def promote(d: Deployment) -> None:
 
 ADD_USER = orders(f"ACL SETUSER {USER}")
 DENY_QUEUES = acl("resetkeys ~redlock:* ~redlock-fence:*")
+# The server must still reply promptly. Redis 6.2 does so only after each 1,000 commands of an AOF.
+SLOW_LOAD = ("key-load-delay 5000\nloading-process-events-interval-bytes 1024" if VERSION >= (7, 0)
+             else "key-load-delay 1")
 ACL_REMEDY = "complete the user's ACL on"
 KEY_DENIED = "NOPERM .* key"
 
@@ -192,7 +205,7 @@ ROWS = [
     Row("wrong_uri", uris(r"\?", "/99?"), uris(), "DB index", "correct the URI of",
         "DB index.* -> name a database that exists", is_in_uri=True),
     Row("too_old", start_old_cluster, lambda d: (d.restart(), d.rewrite_nodes()),
-        "too old", "upgrade", "too old.* -> upgrade", masters=1, is_in_uri=True, quick_on=""),
+        "too old", "upgrade", "too old.* -> upgrade", is_in_uri=True, quick_on=""),
     Row("max_clients", orders("CONFIG SET maxclients 1", DISCONNECT),
         orders("CONFIG SET maxclients 100"), "max number of clients",
         "close idle connections or raise maxclients on", "max number.* -> raise maxclients",
@@ -219,7 +232,7 @@ ROWS = [
         fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
     Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "end the script on",
         "BUSY .* -> .*SCRIPT KILL", masters=1, on=EVERYWHERE, quick_on="standalone"),
-    Row("loading", lambda d: d.restart("key-load-delay 200"),
+    Row("loading", lambda d: d.restart(SLOW_LOAD),
         orders("CONFIG SET key-load-delay 0"), "LOADING ", "wait for",
         "LOADING .* -> wait.*do not restart", masters=1, prepare=fill, meanwhile=RESTARTING),
     Row("paused", orders("CLIENT PAUSE 600000 WRITE"), orders("CLIENT UNPAUSE"), "answers reads",
