@@ -233,7 +233,7 @@ ROWS = [
     Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "end the script on",
         "BUSY .* -> .*SCRIPT KILL", masters=1, on=EVERYWHERE, quick_on="standalone"),
     Row("loading", lambda d: d.restart(SLOW_LOAD),
-        orders("CONFIG SET key-load-delay 0"), "LOADING ", "wait for",
+        Deployment.restart, "LOADING ", "wait for",
         "LOADING .* -> wait.*do not restart", masters=1, prepare=fill, meanwhile=RESTARTING),
     Row("paused", orders("CLIENT PAUSE 600000 WRITE"), orders("CLIENT UNPAUSE"), "answers reads",
         "wait for the failover of, or run CLIENT UNPAUSE on,", "no write.* -> .*CLIENT UNPAUSE",
