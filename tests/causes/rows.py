@@ -205,7 +205,8 @@ ROWS = [
     Row("wrong_uri", uris(r"\?", "/99?"), uris(), "DB index", "correct the URI of",
         "DB index.* -> name a database that exists", is_in_uri=True),
     Row("too_old", start_old_cluster, lambda d: (d.restart(), d.rewrite_nodes()),
-        "too old", "upgrade", "too old.* -> upgrade", is_in_uri=True, quick_on=""),
+        "too old", "upgrade", "too old.* -> upgrade", is_in_uri=True, quick_on="",
+        needs_namespace=True),  # other programs could have the ports of the cluster bus
     Row("max_clients", orders("CONFIG SET maxclients 1", DISCONNECT),
         orders("CONFIG SET maxclients 100"), "max number of clients",
         "close idle connections or raise maxclients on", "max number.* -> raise maxclients",

@@ -183,6 +183,8 @@ def in_namespace(name: str) -> int:
         raise Skip("this needs a network namespace, and iproute2")
     done = subprocess.run([*enter, sys.executable, *sys.argv, "--in-namespace", "--rows", name],
                           capture_output=True, text=True)
+    if skipped := re.match("skipped [^:]*: (.*)", done.stdout):
+        raise Skip(skipped[1])
     assert done.returncode == 0, done.stdout + done.stderr
     return int(re.search(r"(\d+) cells", done.stdout)[1])
 
