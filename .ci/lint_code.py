@@ -277,7 +277,7 @@ def check_lua(new: set[Path]) -> bool:
 
 
 def is_python(file: Path) -> bool:
-    return file.suffix == ".py" or re.match(rb"#!.*\bpython", file.read_bytes()) is not None
+    return file.suffix in (".py", ".pyi") or bool(re.match(rb"#!.*\bpython", file.read_bytes()))
 
 
 def check_python(new: set[Path]) -> bool:

@@ -29,6 +29,7 @@ jobs:
           - {stage: tsan, options: --privileged}
           - {stage: portable, options: --privileged}
           - {stage: packages, options: --privileged}
+          - {stage: pip, options: --privileged}
           - {stage: same, options: --privileged}
           - {stage: other, options: --privileged}
     container:

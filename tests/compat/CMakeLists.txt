@@ -14,6 +14,9 @@ if(REDLOCK_SANITIZE OR NOT TARGET redlock_tool)
 endif()
 
 compat_test(tool released bash ${here}/tool_test.sh $<TARGET_FILE:redlock_tool>)
+# Users have copied this ctypes binding from the manuals up to 0.6.0.
+compat_test(journal released ${CMAKE_COMMAND} -E env LD_LIBRARY_PATH=$<TARGET_FILE_DIR:redlock_c>
+  ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters ${here}/journal_test.py)
 find_program(REDLOCK_CLANG NAMES clang++ clang++-19 clang++-14)
 foreach(release bd41aff 20a68ef afa8315 3927951 a456dec f56e2e4 e9b1094)
   add_executable(compat_${release} ${release}.cc)

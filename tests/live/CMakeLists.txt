@@ -24,7 +24,6 @@ add_dependencies(live_tests live_actor live_candidate)
 
 enable_language(C)
 set(c_examples ${PROJECT_SOURCE_DIR}/docs/examples/c)
-set(c_library_dir $<TARGET_FILE_DIR:redlock_c>)
 foreach(name journal leader)
   add_executable(example_c_${name} ${c_examples}/${name}.c)
   target_link_libraries(example_c_${name} PRIVATE redlock::c)
@@ -41,12 +40,6 @@ target_link_libraries(live_tests PRIVATE $<$<BOOL:${BUILD_SHARED_LIBS}>:redlock:
 add_test(NAME live_c_leader COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters
   $<TARGET_FILE:example_c_leader>)
 set_tests_properties(live_c_leader PROPERTIES LABELS live TIMEOUT 600)
-if(NOT REDLOCK_SANITIZE)  # Python cannot load a sanitized library
-  add_test(NAME live_python COMMAND ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters
-    ${CMAKE_CURRENT_SOURCE_DIR}/python_test.py)
-  set_tests_properties(live_python PROPERTIES LABELS live TIMEOUT 600
-    ENVIRONMENT "LD_LIBRARY_PATH=${c_library_dir}")
-endif()
 
 redlock_compile_in_large_units(live_tests)
 

@@ -388,7 +388,7 @@ TEST(the_c_examples, take_turns_with_cpp_on_one_fenced_lock) {
   const lock_options fenced{.wait = 30s, .fenced = true};
   lease held = own.acquire("journal", fenced).value();
   process in_c({program_path("example_c_journal"), path}, how);
-  process in_python({source_path("docs/examples/c/journal.py"), path}, how);
+  process in_python({source_path("tests/compat/journal.py"), path}, how);
   ASSERT_TRUE(eventually([&] {
     std::int64_t waiting = 0;
     for (redis_server& node : kept)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The C API inside Python: signals in the manual's binding, and the end of the interpreter.
+"""The C API inside Python: signals in journal.py, and the end of the interpreter.
 
-Usage: tests/consumer/with_masters python_test.py [unittest arguments], with libredlock-c.so.1 on
+Usage: tests/consumer/with_masters journal_test.py [unittest arguments], with libredlock-c.so.1 on
 the library path.
 """
 
@@ -19,7 +19,7 @@ from inspect import CO_GENERATOR
 from pathlib import Path
 from types import FrameType
 
-EXAMPLES = Path(__file__).resolve().parents[2] / "docs/examples/c"
+EXAMPLES = Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(EXAMPLES))
 

@@ -1,0 +1,90 @@
+"""A held lock."""
+
+from datetime import timedelta
+
+from . import _native
+from ._errors import exception_for
+from ._waiting import finish, finish_async, wait, wait_async
+
+Seconds = float | timedelta
+
+
+class Lease:
+    """A granted lock, which renews itself until it is released. Any thread may use it.
+
+    Dropping the last reference releases it, with a warning. A forked child does not hold it.
+    """
+
+    def __init__(self, grant: _native.Grant) -> None:
+        self._grant = grant
+
+    def __bool__(self) -> bool:
+        return self.held
+
+    def __repr__(self) -> str:
+        return f"<Lease held={self.held} fence={self.fence}>"
+
+    @property
+    def held(self) -> bool:
+        """True while the lease is valid by this machine's clock. Check it before each effect."""
+        return self._grant.held()
+
+    @property
+    def remaining(self) -> float:
+        """The seconds until the lease expires unless it is renewed, or 0 if it is not held."""
+        return self._grant.remaining() / 1e9
+
+    @property
+    def fence(self) -> int:
+        """The fencing token or the election's term, or 0 without `fenced`. Send it with writes."""
+        return self._grant.fence()
+
+    @property
+    def token(self) -> str:
+        """The value that the nodes store. Anyone who knows it can release the lock."""
+        return self._grant.token()
+
+    @property
+    def why(self) -> Exception | None:
+        """The reason for the stop signal, or None before it. After a release, it is NotHeld."""
+        failure = self._grant.why()
+        return exception_for(*failure) if failure else None
+
+    def wait_stopped(self, timeout: Seconds | None = None) -> bool:
+        """Waits for the stop signal: a loss, `stop_margin` or a release. False after `timeout`."""
+        seconds = None if timeout is None else _native.timeout(timeout) / 1e9
+        return wait(self._grant.stopped(), seconds) or self.why is not None
+
+    async def wait_stopped_async(self) -> None:
+        """Like wait_stopped(). Use asyncio.timeout() to limit it."""
+        await wait_async(self._grant.stopped())
+
+    def renew(self, ttl: Seconds | None = None) -> None:
+        """Restarts the TTL now. A failure, such as NoQuorum, does not shorten the lease.
+
+        Another `ttl` needs `renew_every=0`, and an exclusive lock on one resource without `owner`.
+        """
+        finish(self._grant.renew(ttl))
+
+    async def renew_async(self, ttl: Seconds | None = None) -> None:
+        """Like renew()."""
+        await finish_async(self._grant.renew(ttl))
+
+    def release(self) -> None:
+        """Ends the lease at once, and waits for a quorum. Raises LockLost, NotHeld or NoQuorum."""
+        finish(self._grant.release())
+
+    async def release_async(self) -> None:
+        """Like release(). Cancelling it does not stop the release."""
+        await finish_async(self._grant.release())
+
+    def release_after(self, delay: Seconds) -> None:
+        """Ends the lease now, but keeps others out for `delay`, and at least the rest of the TTL.
+
+        It needs an exclusive lock on one resource, without `owner`.
+        """
+        finish(self._grant.release_after(delay))
+
+    async def release_after_async(self, delay: Seconds) -> None:
+        """Like release_after()."""
+        await finish_async(self._grant.release_after(delay))

@@ -1,0 +1,123 @@
+"""Waits for native calls in threads, asyncio tasks and greenlets."""
+
+import asyncio
+import contextvars
+import os
+import sys
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+from weakref import WeakValueDictionary
+
+from . import _events
+from ._errors import exception_for
+from ._native import Call, Mailbox
+
+
+class Dispatcher:
+    """Calls back on one event loop when calls are done. They all share one descriptor."""
+
+    def __init__(self, loop: object) -> None:
+        self.loop = loop  # keeps its id() from being reused
+        self.mailbox = Mailbox()
+        self.callbacks: dict[int, Callable[[], object]] = {}
+        self.watcher: Any = None  # only for gevent
+
+    def add(self, call: Call, callback: Callable[[], object]) -> int:
+        key = call.announce(self.mailbox)
+        self.callbacks[key] = callback
+        return key
+
+    def dispatch(self) -> None:
+        for key, _ in self.mailbox.take():
+            if callback := self.callbacks.pop(key, None):
+                callback()
+
+
+# Each loop owns its dispatcher, so closing the loop closes the descriptor.
+_dispatchers: WeakValueDictionary[int, Dispatcher] = WeakValueDictionary()
+
+
+def dispatcher_of(loop: asyncio.AbstractEventLoop) -> Dispatcher:
+    if (found := _dispatchers.get(id(loop))) is None:
+        found = Dispatcher(loop)
+        contextvars.Context().run(loop.add_reader, found.mailbox.fileno(), found.dispatch)
+        _dispatchers[id(loop)] = found
+    return found
+
+
+def _forget_dispatchers() -> None:
+    """Greenlets go on in a forked child, where their calls have failed."""
+    for inherited in _dispatchers.values():
+        if inherited.watcher is not None:
+            inherited.watcher.stop()
+            for callback in inherited.callbacks.values():
+                callback()
+    _dispatchers.clear()
+
+
+os.register_at_fork(after_in_child=_forget_dispatchers)
+
+
+def _wait_in_greenlet(hub: Any, call: Call, seconds: float | None) -> bool:  # noqa: ANN401
+    if (dispatcher := _dispatchers.get(id(hub))) is None:
+        dispatcher = Dispatcher(hub)
+        dispatcher.watcher = hub.loop.io(dispatcher.mailbox.fileno(), 1)  # 1 is "readable"
+        hub.redlock_dispatcher = _dispatchers[id(hub)] = dispatcher
+    done = sys.modules["gevent.event"].Event()
+    key = dispatcher.add(call, done.set)
+    try:
+        dispatcher.watcher.start(dispatcher.dispatch)
+        return bool(done.wait(seconds))
+    finally:
+        dispatcher.callbacks.pop(key, None)
+        if not dispatcher.callbacks:
+            dispatcher.watcher.stop()  # or the hub would never become idle
+
+
+def wait(call: Call, seconds: float | None = None) -> bool:
+    """Returns False if `seconds` pass before the call is done."""
+    # gevent may be imported at any time. Without a hub, this thread has no other greenlets.
+    if (hubs := sys.modules.get("gevent._hub_local")) and (hub := hubs.get_hub_if_exists()):
+        return _wait_in_greenlet(hub, call, seconds)
+    end = time.monotonic() + (float("inf") if seconds is None else seconds)
+    # A signal that reaches another thread does not wake the main one, which runs the handlers.
+    step = 0.05 if threading.get_ident() == threading.main_thread().ident else 60
+    while not call.wait(max(0, min(step, end - time.monotonic()))):
+        if time.monotonic() >= end:
+            return False
+    return True
+
+
+async def wait_async(call: Call) -> None:
+    loop = asyncio.get_running_loop()
+    dispatcher, done = dispatcher_of(loop), loop.create_future()
+    key = dispatcher.add(call, lambda: None if done.done() else done.set_result(None))
+    try:
+        await done
+    finally:
+        dispatcher.callbacks.pop(key, None)
+
+
+def finish(call: Call) -> Call:
+    """Waits for the call, and raises its failure. An exception cancels the call."""
+    try:
+        _events.start()
+        wait(call)
+    finally:
+        call.cancel()
+    if failure := call.error():
+        raise exception_for(*failure)
+    return call
+
+
+async def finish_async(call: Call) -> Call:
+    try:
+        _events.start()
+        await wait_async(call)
+    finally:
+        call.cancel()
+    if failure := call.error():
+        raise exception_for(*failure)
+    return call

@@ -1,0 +1,174 @@
+"""Signals and cancellations end a wait, and strand no lock."""
+
+import asyncio
+import dis
+import gc
+import itertools
+import os
+import random
+import signal
+import sys
+import threading
+from inspect import CO_COROUTINE
+
+import pytest
+import uvloop
+from live import wait_until
+from rig import PATIENCE, program, running
+
+
+class Interrupt(KeyboardInterrupt):
+    pass
+
+
+def interrupt(*_):
+    raise Interrupt
+
+
+@pytest.mark.parametrize("waits", [
+    "with locks.lock(NAME): pass",
+    "locks.election(NAME).acquire()",
+    "asyncio.run(locks.lock(NAME).acquire_async())",
+])
+def test_ctrl_c_ends_an_endless_wait(rival, name, servers, waits):
+    code = "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+    code += f"locks = r.LockManager()\n{waits}"
+    with rival.lock(name), running(program(code, name)) as child:
+        servers.await_waiter(name)
+        child.send_signal(signal.SIGINT)
+        assert child.wait(PATIENCE) == -signal.SIGINT
+    servers.await_release(name)
+
+
+def test_a_signal_to_another_thread_ends_the_main_threads_wait(locks, rival, name, servers):
+    def send():
+        servers.await_waiter(name)
+        signal.pthread_kill(threading.get_ident(), signal.SIGUSR1)
+
+    before = signal.signal(signal.SIGUSR1, interrupt)
+    with rival.lock(name), pytest.raises(Interrupt) as kept:
+        threading.Thread(target=send).start()
+        locks.lock(name).acquire()
+    signal.signal(signal.SIGUSR1, before)
+    with rival.lock(name, wait=PATIENCE):
+        assert kept.traceback  # it keeps the interrupted frames alive
+
+
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+@pytest.mark.parametrize("is_async", [False, True])
+def test_no_lock_is_left_wherever_a_handler_raises(locks, name, is_async):
+    """Python runs handlers when a function starts or resumes, and when a native call returns."""
+    lock = locks.lock(name, ttl=60)
+
+    def raise_at(point):
+        points = itertools.count()
+
+        def check(frame, is_point):
+            if is_point and "redlock_native" in frame.f_code.co_filename and next(points) == point:
+                raise Interrupt
+
+        def trace(frame, event, _):
+            frame.f_trace_opcodes = True
+            check(frame, event == "call" and not frame.f_code.co_flags & CO_COROUTINE)
+            if event == "opcode":  # A profiler does not see the calls of nanobind's functions.
+                was_call = last.pop(frame, "").startswith("CALL")
+                last[frame] = dis.opname[frame.f_code.co_code[frame.f_lasti]]
+                check(frame, was_call and returned.pop() is not frame if returned else was_call)
+            elif event == "return":
+                returned[:] = [frame.f_back]
+            return trace
+
+        last, returned = {}, []
+        sys.settrace(trace)
+
+    async def enter():
+        async with lock:
+            pass
+
+    kept = []  # tracebacks keep the garbage collector from cleaning up
+    for point in itertools.count():
+        try:
+            raise_at(point)
+            if is_async:
+                asyncio.run(enter())
+            else:
+                with lock:
+                    pass
+            break
+        except Interrupt as raised:
+            kept.append(raised)
+        finally:
+            sys.settrace(None)
+        locks.lock(name, wait=20).acquire().release()
+    assert len(kept) > 30
+
+
+@pytest.mark.timeout(method="thread")  # the other method needs SIGALRM
+def test_no_lock_is_left_by_real_signals(locks, name):
+    lock, kept, chance = locks.lock(name, ttl=60), [], random.Random(1)
+    before = signal.signal(signal.SIGALRM, interrupt)
+    try:
+        while len(kept) < 200:
+            try:
+                signal.setitimer(signal.ITIMER_REAL, chance.uniform(0.00001, 0.005))
+                while True:
+                    with lock:
+                        pass
+            except Interrupt as raised:
+                kept.append(raised)
+            locks.lock(name, wait=20).acquire().release()
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, before)
+
+
+@pytest.mark.parametrize("run", [asyncio.run, uvloop.run], ids=["asyncio", "uvloop"])
+def test_no_lock_is_left_whenever_a_task_is_cancelled(locks, name, run):
+    chance = random.Random(1)
+
+    async def work(lock):
+        while True:
+            async with lock:
+                await asyncio.sleep(0)
+
+    async def cancel_often(resource):
+        lock, kept = locks.lock(resource, ttl=60), []
+        for _ in range(20):
+            tasks = [asyncio.create_task(work(lock)) for _ in range(2)]
+            await asyncio.sleep(chance.uniform(0, 0.02))
+            while not all(task.done() for task in tasks):  # the cleanup is cancelled too
+                chance.choice(tasks).cancel()
+                await asyncio.sleep(0)
+            assert all(task.cancelled() for task in tasks)
+            kept += tasks
+        async with locks.lock(resource, wait=20):
+            pass
+
+    async def main():
+        await asyncio.gather(*(cancel_often(f"{name}/{i}") for i in range(20)))
+
+    run(main())
+
+
+def test_a_grant_is_released_if_its_task_is_cancelled_before_it_resumes(locks, name, servers):
+    async def main():
+        task = asyncio.create_task(locks.lock(name, ttl=60).acquire_async())
+        await asyncio.sleep(0)
+        wait_until(lambda: servers.keys(name) == 3, "it is granted")  # blocks the loop
+        task.cancel()
+        with pytest.raises(asyncio.CancelledError) as kept:
+            await task
+        servers.await_release(name)
+        assert kept.traceback
+
+    asyncio.run(main())
+
+
+def test_closed_loops_leave_no_descriptor(locks, name):
+    def count():
+        for run in (asyncio.run, uvloop.run) * 10:
+            run(locks.inspect_async(name))
+        gc.collect()
+        return len(os.listdir("/proc/self/fd"))
+
+    assert count() >= count()

@@ -1,0 +1,197 @@
+"""A loss is never silent, and events reach the log."""
+
+import asyncio
+import ctypes
+import logging
+import subprocess
+import threading
+
+import pytest
+import redlock_native as r
+from live import wait_until
+from rig import PATIENCE, program, running
+
+
+def lose(lease, name, servers):
+    servers.steal(name)
+    with pytest.raises(r.LockLost):
+        lease.renew()
+    assert lease.wait_stopped(PATIENCE) and not lease.held
+
+
+@pytest.mark.parametrize("error", [None, KeyError()], ids=repr)
+def test_a_block_that_is_left_after_a_loss_raises(locks, name, servers, error):
+    with pytest.raises(r.LockLost, match=f"^{name}: .*lost") as loss, locks.lock(name) as lease:
+        assert not lease.wait_stopped(0.01)
+        lose(lease, name, servers)
+        if error:
+            raise error
+    assert loss.value.__cause__ is error
+
+
+def test_a_release_does_not_hide_an_earlier_loss(locks, name, servers):
+    with pytest.raises(r.LockLost) as loss, locks.lock(name) as lease:
+        lose(lease, name, servers)
+        with pytest.raises(r.LockLost):
+            lease.release()
+    assert loss.value.__cause__ is None
+
+
+def test_closing_the_manager_is_a_loss_for_its_blocks(locks, name):
+    with pytest.raises(r.LockLost, match="closed"), locks.lock(name):
+        locks.close()
+
+
+@pytest.mark.parametrize("kind", [KeyboardInterrupt, SystemExit, asyncio.CancelledError])
+def test_an_interruption_passes_unchanged_after_a_loss(locks, name, servers, kind):
+    with pytest.raises(kind), locks.lock(name) as lease:
+        lose(lease, name, servers)
+        raise kind
+
+
+def test_a_lease_outlasts_a_c_call_that_holds_the_gil(locks, name):
+    with locks.lock(name, ttl=3) as lease:
+        ctypes.PyDLL(None).sleep(4)
+        assert lease.held
+
+
+class TestAsyncWith:
+    def test_a_loss_cancels_the_body(self, locks, name, servers):
+        async def main():
+            with pytest.raises(r.LockLost) as loss:
+                async with locks.lock(name, renew_every=0.05):
+                    servers.steal(name)
+                    await asyncio.sleep(PATIENCE)
+            assert isinstance(loss.value.__cause__, asyncio.CancelledError)
+            assert asyncio.current_task().cancelling() == 0
+
+        asyncio.run(main())
+
+    @pytest.mark.parametrize("swallows", [False, True])
+    def test_the_stop_margin_cancels_the_body_while_it_holds(self, locks, name, servers, swallows):
+        async def main():
+            async with locks.lock(name, ttl=60, stop_margin=58, renew_every=0) as lease:
+                try:
+                    await asyncio.sleep(PATIENCE)
+                except asyncio.CancelledError:
+                    assert lease.held
+                    if not swallows:
+                        raise
+
+        with pytest.raises(r.LockLost, match="not renewed") as loss:
+            asyncio.run(main())
+        assert not isinstance(loss.value.__cause__, AssertionError)
+        servers.await_release(name)
+
+    def test_a_loss_raises_even_if_the_body_never_awaits(self, locks, name, servers):
+        async def main():
+            with pytest.raises(r.LockLost):
+                async with locks.lock(name) as lease:
+                    lose(lease, name, servers)
+            await asyncio.sleep(0.05)  # no cancellation follows the block
+
+        asyncio.run(main())
+
+    def test_the_holders_own_release_cancels_nothing(self, locks, name):
+        async def main():
+            async with locks.lock(name) as lease:
+                await asyncio.to_thread(lease.release)
+                await lease.wait_stopped_async()
+                await asyncio.sleep(0.05)
+
+        asyncio.run(main())
+
+    def test_another_cancellation_passes_even_beside_a_loss(self, locks, name, servers):
+        async def main():
+            async with asyncio.timeout(None) as outer, locks.lock(name, renew_every=0.05):
+                servers.steal(name)
+                try:
+                    await asyncio.sleep(PATIENCE)
+                except asyncio.CancelledError:
+                    outer.reschedule(0)
+                    await asyncio.sleep(PATIENCE)
+
+        with pytest.raises(TimeoutError):
+            asyncio.run(main())
+
+    @pytest.mark.parametrize("lost", [["outer"], ["inner"], ["inner", "outer"]], ids=" ".join)
+    def test_nested_blocks_name_a_lost_lock(self, locks, name, servers, lost):
+        async def main():
+            async with locks.lock(name + "outer") as outer, locks.lock(name + "inner") as inner:
+                for which in lost:
+                    lose({"outer": outer, "inner": inner}[which], name + which, servers)
+                await asyncio.sleep(PATIENCE)
+
+        with pytest.raises(r.LockLost, match=f"^{name}{lost[-1]}: "):
+            asyncio.run(main())
+
+
+class TestEvents:
+    def test_each_has_its_level_and_is_logged_without_a_further_call(self, name, servers, caplog):
+        def is_logged(level, text):
+            return any(n == level and text in message for _, n, message in caplog.record_tuples)
+
+        caplog.set_level(logging.DEBUG, "redlock_native")
+        with r.LockManager() as locks:
+            lease = locks.lock(name + "%s\n", renew_every=0.05).acquire()
+            servers.steal(name + "%s\n")
+            wait_until(lambda: is_logged(logging.WARNING, f"{name}%s\\x0a: lost"), "it is logged")
+            assert is_logged(logging.INFO, "is up") and is_logged(logging.DEBUG, ": granted")
+            assert not lease.held
+        assert sum(t.name == "redlock_native" for t in threading.enumerate()) == 1
+
+    def test_a_dropped_lease_is_released_with_a_warning(self, locks, name, servers, caplog):
+        locks.lock(name, ttl=60).acquire()
+        wait_until(lambda: "dropped without release()" in caplog.text, "it is logged")
+        servers.await_release(name)
+
+    def test_an_unconfirmed_release_does_not_fail_the_block(self, name, servers, caplog):
+        with r.LockManager() as locks:
+            block = locks.lock(name)
+            block.__enter__()
+            with servers.stopped(2):
+                block.__exit__(None, None, None)
+        assert "release is unconfirmed" in caplog.text
+
+    def test_a_program_without_logging_sees_why_it_waits(self, name):
+        command = program("""
+            import subprocess, tempfile
+            with tempfile.TemporaryDirectory() as work:
+                command = ["redis-server", "--port", "0", "--unixsocket", f"{work}/socket"]
+                server = subprocess.Popen(command, cwd=work, stdout=subprocess.DEVNULL)
+                try:
+                    locks = r.LockManager(f"unix:{work}/socket", **PATIENT)
+                    threading.Thread(target=locks.lock(NAME).acquire, daemon=True).start()
+                    sys.stdin.read()
+                finally:
+                    server.kill()
+            """, name)
+        with running(command, stdin=subprocess.PIPE, stderr=subprocess.STDOUT) as child:
+            assert any("no vote for another" in line for line in child.stdout)
+            child.stdin.close()
+            assert child.wait(PATIENCE) == 0
+
+    def test_a_blocked_handler_delays_no_lock_and_its_losses_are_counted(self, locks, name, caplog):
+        async def pairs(i):
+            for _ in range(55):
+                async with locks.lock(f"{name}/{i}"):
+                    pass
+
+        async def main():
+            await asyncio.gather(*map(pairs, range(200)))
+
+        may_log = threading.Event()
+        caplog.set_level(logging.DEBUG, "redlock_native")
+        logger = logging.getLogger("redlock_native")
+        logger.addFilter(block := lambda _: may_log.wait())
+        try:
+            asyncio.run(main())
+        finally:
+            may_log.set()
+            logger.removeFilter(block)
+
+        def is_counted():
+            locks.lock(name).acquire().release()
+            return "earlier events were dropped" in caplog.text
+
+        wait_until(is_counted, "the dropped events are counted")

@@ -1,0 +1,120 @@
+"""Servers and child programs for the tests of the Python package. `redlock` must be in PATH."""
+
+import contextlib
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import textwrap
+import threading
+import time
+from pathlib import Path
+
+from live import ask, wait_until
+
+ROOT = Path(__file__).resolve().parents[2]
+PATIENCE = 60  # seconds; only a failing test waits so long
+PATIENT = {"node_timeout": 10, "connect_timeout": 10}  # for calls that try only once
+
+
+class Sandbox:
+    """The servers of one `redlock sandbox`. They can vote at once."""
+
+    def __init__(self, nodes, directory):
+        self.nodes = nodes
+        self.ports, self.pids = [], []
+        for server in sorted(Path(directory).glob("[0-9]*")):
+            settings = (server / "server.conf").read_text()
+            self.ports.append(re.search(r"^port (\d+)", settings, re.M)[1])
+            self.pids.append(int((server / "pid").read_text()))
+
+    def keys(self, resource):
+        return sum(int(ask(port, "EXISTS", f"redlock:{resource}")) for port in self.ports)
+
+    def await_release(self, resource):
+        wait_until(lambda: self.keys(resource) == 0, f"{resource} is released", 30)
+
+    def await_waiter(self, resource):
+        queue = f"redlock-queue:redlock:{resource}"
+        wait_until(lambda: any(ask(p, "EXISTS", queue) == "1" for p in self.ports), "one waits")
+
+    def steal(self, resource):
+        """Gives the lock to a stranger, so that the next renewal finds it lost."""
+        for port in self.ports:
+            ask(port, "SET", f"redlock:{resource}", "thief", "PX", "60000")
+
+    @contextlib.contextmanager
+    def stopped(self, count):
+        try:
+            for pid in self.pids[:count]:
+                os.kill(pid, signal.SIGSTOP)
+            yield
+        finally:
+            for pid in self.pids[:count]:
+                os.kill(pid, signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def sandbox(*shape):
+    command = ["redlock", "sandbox", *shape, "--"]
+    command += ["sh", "-c", "echo $REDLOCK_NODES $REDLOCK_SANDBOX; cat"]
+    pipe = subprocess.PIPE
+    with subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=pipe, text=True) as tool:
+        started = tool.stdout.readline()
+        assert started, tool.stderr.read()
+        yield Sandbox(*started.strip().split(maxsplit=1))
+
+
+@contextlib.contextmanager
+def delayed(port, seconds):
+    """Yields the port of a proxy that delays all data in each direction."""
+
+    def copy(source, target):
+        with contextlib.suppress(OSError), source:
+            while data := source.recv(65536):
+                time.sleep(seconds)
+                target.sendall(data)
+
+    def serve():
+        with contextlib.suppress(OSError):
+            while client := listener.accept()[0]:
+                server = socket.create_connection(("127.0.0.1", port))
+                for ends in ((client, server), (server, client)):
+                    threading.Thread(target=copy, args=ends, daemon=True).start()
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=serve, daemon=True).start()
+        yield listener.getsockname()[1]
+        listener.shutdown(socket.SHUT_RDWR)
+
+
+PRELUDE = f"""
+import asyncio, os, sys, threading, time
+import redlock_native as r
+NAME, PATIENT = sys.argv[1], {PATIENT}
+"""
+
+
+def program(code, name, before=""):
+    """Returns the command line of a new interpreter. Its leases outlast a test unless released."""
+    text = before + PRELUDE + textwrap.dedent(code)
+    return [sys.executable, "-u", "-X", "faulthandler", "-Wignore:This process", "-c", text, name]
+
+
+def run(code, name, before="", status=0):
+    done = subprocess.run(
+        program(code, name, before), capture_output=True, text=True, timeout=2 * PATIENCE)
+    assert done.returncode == status, done.stderr
+    assert "Exception ignored" not in done.stderr
+    return done
+
+
+@contextlib.contextmanager
+def running(command, **options):
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
