@@ -13,12 +13,12 @@ add() { step "Installing $*" apt-get install --yes --no-install-recommends "$@";
 fresh() { rm -rf env && python3 -m venv env; }
 
 # The sentence may be wrapped.
-expect_advice() {  # PACKAGE COMMAND…
+expect_advice() {  # PACKAGE-PATTERN COMMAND…
   local said
   if said=$("${@:2}" 2>&1); then fail "${*:2} works without $1"; fi
   tr -s ' \n' ' ' <<<"$said" | grep -qE "needs [^:]*: install the package $1[.,]" ||
     fail "no advice to install $1: $said"
-  echo "ok  it asks for $1"
+  echo "ok  $(tr -s ' \n' ' ' <<<"$said" | grep -oE "redlock.native needs [^:]*: [^,.]*")"
 }
 
 expect_lock() {  # HOW
@@ -36,7 +36,7 @@ build() {
   fresh
   for package in g++ python3-dev libhiredis-dev libuv1-dev libssl-dev; do
     expect_not_installed $package
-    expect_advice $package env/bin/pip install "$source"
+    expect_advice "${package//+/[+]}" env/bin/pip install "$source"
     add $package
   done
   # shellcheck disable=SC2086

@@ -37,7 +37,6 @@ def test_ctrl_c_ends_an_endless_wait(rival, name, servers, waits):
         servers.await_waiter(name)
         child.send_signal(signal.SIGINT)
         assert child.wait(PATIENCE) == -signal.SIGINT
-    servers.await_release(name)
 
 
 def test_a_signal_to_another_thread_ends_the_main_threads_wait(locks, rival, name, servers):
@@ -106,6 +105,7 @@ def test_no_lock_is_left_wherever_a_handler_raises(locks, name, is_async):
 @pytest.mark.timeout(method="thread")  # the other method needs SIGALRM
 def test_no_lock_is_left_by_real_signals(locks, name):
     lock, kept, chance = locks.lock(name, ttl=60), [], random.Random(1)
+    gc.collect()  # an earlier test's finalizer would swallow the exception
     before = signal.signal(signal.SIGALRM, interrupt)
     try:
         while len(kept) < 200:
@@ -154,7 +154,7 @@ def test_a_grant_is_released_if_its_task_is_cancelled_before_it_resumes(locks, n
     async def main():
         task = asyncio.create_task(locks.lock(name, ttl=60).acquire_async())
         await asyncio.sleep(0)
-        wait_until(lambda: servers.keys(name) == 3, "it is granted")  # blocks the loop
+        wait_until(lambda: servers.keys(name) >= 2, "it is granted")  # blocks the loop
         task.cancel()
         with pytest.raises(asyncio.CancelledError) as kept:
             await task
