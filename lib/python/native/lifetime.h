@@ -71,7 +71,7 @@ class grant : public call {
     if (session_->is_inherited()) return;
     process_state& p = this_process();
     p.grants.erase(this);
-    if (lease* const l = get<lease>(); l != nullptr && l->held() && !p.is_exiting) {
+    if (auto* const l = get<lease>(); l != nullptr && l->held() && !p.is_exiting) {
       const failure why(errc::not_held, "its Lease was dropped without release()");
       p.events->put({warning_level, why.about(l->resource()).message()}, events_max);
     }
@@ -87,7 +87,7 @@ class grant : public call {
   // Cancels the acquire, or releases its lease in the background.
   void abandon() {
     cancel();
-    lease* const l = get<lease>();
+    auto* const l = get<lease>();
     if (l == nullptr || session_->is_inherited() || has_let_go(*l)) return;
     ++this_process().releases;
     l->release_async().then([&p = this_process()](const result<void>&) noexcept { --p.releases; });
@@ -96,7 +96,7 @@ class grant : public call {
   // Abandons it, unless a daemon thread may be working under its lock. Those keys are left to
   // expire.
   void end() {
-    lease* const l = get<lease>();
+    auto* const l = get<lease>();
     const auto is_daemon = [](auto thread) { return this_process().daemons.contains(thread); };
     if (l == nullptr || has_let_go(*l) || std::ranges::none_of(users_, is_daemon)) return abandon();
     if (l->detach()) return;

@@ -147,6 +147,8 @@ nb::object leave(nb::handle lock, const char* finish, nb::handle error) {
   if (const nb::object blocks = open.get(frame, nb::none()); !blocks.is_none()) {
     block = blocks.attr("pop")();
     if (nb::len(blocks) == 0) nb::del(open[frame]);
+    // The holder's own release need not wake its loop.
+    if (const nb::object stop = block.attr("stop"); !stop.is_none()) stop.attr("cancel")();
     release = block.attr("grant").attr("release")();
   }
   const nb::tuple arguments = nb::make_tuple(nb::handle(frame), block, release, error);

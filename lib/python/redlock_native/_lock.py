@@ -35,8 +35,9 @@ class _Block:
         self.cancelled_for: str | None = None
         if not grant.held():  # the process or its loop has stood still since the grant
             raise LockLost(self.trouble())
-        if task:
-            self.cancellations, self.stop = task.cancelling(), grant.stopped()
+        self.stop = grant.stopped() if task else None
+        if task and self.stop:
+            self.cancellations = task.cancelling()
             self.dispatcher = dispatcher_of(task.get_loop())
             self.key = self.dispatcher.add(self.stop, functools.partial(self.cancel, task))
 

@@ -131,7 +131,7 @@ class LockManager:
         names: list[object] = [resource]
         if not isinstance(resource, (str, bytes)) and isinstance(resource, Iterable):
             names = list(resource)
-        return Lock(partial(self._native.acquire, _native.Request(names, dict(locals()))))
+        return Lock(partial(self._native.acquire, _native.Request(names, locals())))
 
     def election(
         self, name: Text, *, value: Text | None = None, ttl: Seconds = 10,
@@ -143,7 +143,7 @@ class LockManager:
         The other options are those of lock(), but `stop_margin` is by default a fifth of the TTL.
         """
         with python_terms():
-            return Election(_native.Candidate(self._native, dict(locals())))
+            return Election(_native.Candidate(self._native, locals()))
 
     def inspect(self, resource: Text) -> list[Holder]:
         """Returns the holders, as a hint. Raises NoQuorum if too few nodes reply to tell."""
