@@ -47,7 +47,9 @@ class Redlock(ConanFile):  # type: ignore[misc]
         self.requires("hiredis/[>=0.14.1 <2]")
         self.requires("libuv/[>=1.42 <2]")
         if self.options.tls:
-            self.requires("openssl/[>=1.1.1 <5]")
+            # OpenSSL 4 works too. But Conan takes the newest version in the first range that it sees,
+            # and ConanCenter's recipes exclude 4.
+            self.requires("openssl/[>=1.1.1 <4]")
         if self.options.testing:
             # The test library contains its Lua under private names, so a consumer may use another.
             self.requires("lua/[~5.1]", visible=False)
@@ -73,6 +75,13 @@ class Redlock(ConanFile):  # type: ignore[misc]
             REDLOCK_TLS=bool(self.options.tls),
             REDLOCK_TESTING=bool(self.options.testing),
         )
+        if "lua" in self.dependencies:
+            # The build searches for Lua's files, and would prefer a module in PKG_CONFIG_PATH.
+            lua = self.dependencies["lua"].cpp_info
+            toolchain.cache_variables.update(
+                REDLOCK_LUA_ARCHIVE=f"{lua.libdir}/lib{lua.libs[0]}.a",
+                REDLOCK_LUA_INCLUDE_DIR=lua.includedir,
+            )
         toolchain.generate()
         CMakeDeps(self).generate()
 
