@@ -26,6 +26,7 @@ elseif(redlock_header)
   target_include_directories(redlock_dependency::hiredis INTERFACE ${forwarding})
 endif()
 redlock_use(libuv 1.42 TRUE)
+set(libuv_header "${redlock_header}")  # for install.cmake
 if(REDLOCK_TLS STREQUAL "AUTO")
   redlock_use(openssl 1.1.1 FALSE)
 elseif(REDLOCK_TLS)

@@ -11,6 +11,14 @@ endif()
 list(JOIN modules " " REDLOCK_MODULES)
 list(JOIN modules ", " REDLOCK_PC_REQUIRES)
 string(REPLACE ">=" " >= " REDLOCK_PC_REQUIRES "${REDLOCK_PC_REQUIRES}")
+# A libuv that was built only as a static library, such as vcpkg's, has no module of the usual name.
+if(libuv_header MATCHES "^(.+)/include/+uv/version\\.h$")
+  file(GLOB libuv_modules "${CMAKE_MATCH_1}/lib*/pkgconfig/libuv*.pc"
+    "${CMAKE_MATCH_1}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/pkgconfig/libuv*.pc")
+  if(libuv_modules MATCHES "/libuv-static\\.pc" AND NOT libuv_modules MATCHES "/libuv\\.pc")
+    string(REPLACE libuv libuv-static REDLOCK_PC_REQUIRES "${REDLOCK_PC_REQUIRES}")
+  endif()
+endif()
 set(REDLOCK_VERSION ${PROJECT_VERSION})
 set(REDLOCK_POINTER_SIZE ${CMAKE_SIZEOF_VOID_P})
 

@@ -111,6 +111,40 @@ if command -v pkg-config >/dev/null; then
   PKG_CONFIG_PATH=$work/plain refuse 'needs libuv 1.42 or later, but found 1.41.0' "an old module"
 fi
 
+# A package manager's copy comes before PKG_CONFIG_PATH, which still supplies what the manager lacks.
+if command -v pkg-config >/dev/null; then
+  module 1.42.0
+  for name in hiredis prometheus-cpp-core; do
+    printf '%s\n' "Name: $name" 'Description: A decoy' 'Version: 0.0.1' "Libs: -ldecoy" >plain/$name.pc
+  done
+  prefix manager/prefix
+  rm -r manager/prefix/{include/uv,lib/libuv.a}
+  package hiredis hiredis::hiredis "$work/manager/prefix"
+  package prometheus-cpp prometheus-cpp::core "$work/manager/prefix"
+  echo 'cmake_language(DEFER CALL target_link_libraries app PRIVATE redlock::prometheus)' >prelude.cmake
+  managed() {  # TITLE OPTION…
+    PKG_CONFIG_PATH=$work/plain OPENSSL_ROOT_DIR=$work/packaged accept "$@" \
+      -DCMAKE_PREFIX_PATH="$work/manager/prefix"
+    uses "$work"/manager/prefix/{hiredis__hiredis,prometheus-cpp__core,lib/libssl}.a \
+      "$work/plain/lib/libuv.a"
+  }
+  managed "vcpkg's packages" -DVCPKG_INSTALLED_DIR="$work/manager"
+  touch manager/prefix/conan_toolchain.cmake
+  managed "Conan's packages"
+  rm prelude.cmake
+fi
+
+requires() {  # MODULE
+  accept "redlock.pc with $1" -DCMAKE_PREFIX_PATH="$work/plain" -DREDLOCK_INSTALL=ON
+  grep -q "^Requires: .* $1 >= " build/redlock/lib/redlock.pc || fail "it is not required"
+}
+mkdir plain/lib/pkgconfig
+requires libuv
+touch plain/lib/pkgconfig/libuv-static.pc
+requires libuv-static
+touch plain/lib/pkgconfig/libuv.pc
+requires libuv
+
 prefix old lib 13
 refuse 'needs hiredis 0.14.1 or later, but found 0.13.1' "old files" -DCMAKE_PREFIX_PATH="$work/old"
 prefix old lib 14 42 1.1.0l

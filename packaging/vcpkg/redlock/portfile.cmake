@@ -9,7 +9,7 @@ vcpkg_cmake_install()
 # This moves the package to share/redlock, and repairs only the files that CMake has generated.
 vcpkg_cmake_config_fixup(CONFIG_PATH lib/cmake/redlock)
 vcpkg_replace_string("${CURRENT_PACKAGES_DIR}/share/redlock/redlockC.cmake" "/../../" "/../../lib/")
-vcpkg_fixup_pkgconfig(SKIP_CHECK)  # a static libuv may call its module libuv-static
+vcpkg_fixup_pkgconfig()
 
 file(REMOVE_RECURSE "${CURRENT_PACKAGES_DIR}/debug/include" "${CURRENT_PACKAGES_DIR}/debug/share")
 vcpkg_install_copyright(FILE_LIST "${SOURCE_PATH}/LICENSE")
