@@ -1,6 +1,7 @@
 #include "cluster.h"
 
 #include <algorithm>
+#include <sstream>
 #include <stdexcept>
 #include <string_view>
 #include <thread>
@@ -17,6 +18,21 @@ constexpr std::size_t cluster_votes = 96;  // three slots in each of 32 lanes
 std::size_t occurrences(std::string_view text, std::string_view word) {
   std::size_t count = 0;
   for (std::size_t at = text.find(word); at != text.npos; at = text.find(word, at + 1)) ++count;
+  return count;
+}
+
+// Counts the replicas in a reply of CLUSTER NODES whose master the node knows. A handshake tells a
+// node only that its peer is a replica. Until a later ping names the master, the node denies that
+// replica its vote, and the replica holds no other election for four node timeouts.
+std::size_t attached_replicas(const std::string& view) {
+  std::size_t count = 0;
+  std::istringstream lines(view);
+  for (std::string line; std::getline(lines, line);) {
+    std::string skipped;
+    std::string master;
+    std::istringstream(line) >> skipped >> skipped >> skipped >> master;
+    if (master != "-") ++count;
+  }
   return count;
 }
 
@@ -74,7 +90,7 @@ void cluster::await_agreement(std::size_t replicas) const {
       view = node->require({"CLUSTER", "NODES"}).text;
       const std::string state = node->require({"CLUSTER", "INFO"}).text;
       return occurrences(view, " connected") == size() && occurrences(view, "handshake") == 0 &&
-             occurrences(view, "slave") == replicas && occurrences(state, "state:ok") == 1 &&
+             attached_replicas(view) == replicas && occurrences(state, "state:ok") == 1 &&
              occurrences(state, "slots_ok:" + std::to_string(slots)) == 1;
     };
     if (!eventually(agrees, 2 * patience)) {

@@ -22,8 +22,8 @@ struct cluster_options {
 };
 
 // The shards have equal, contiguous ranges and distinct epochs. From construction on, which takes
-// at least 2 s, all nodes know each other and accept commands. All members throw
-// std::runtime_error if the servers do not reach the state in time.
+// at least 2 s, all nodes know each other and each replica's master, and accept commands. All
+// members throw std::runtime_error if the servers do not reach the state in time.
 //
 // Thread safety: as of redis_server.
 class cluster {
