@@ -2,8 +2,11 @@
 
 # Preloaded into servers, so without any sanitizer.
 add_library(clock_shim SHARED clock_shim.cc)
-target_compile_features(clock_shim PRIVATE cxx_std_20)
-target_compile_options(clock_shim PRIVATE -Wall -Wextra -Wconversion -Wshadow -Werror)
+add_library(tls_server_shim SHARED accept_shim.cc clock_shim.cc)
+foreach(shim clock_shim tls_server_shim)
+  target_compile_features(${shim} PRIVATE cxx_std_20)
+  target_compile_options(${shim} PRIVATE -Wall -Wextra -Wconversion -Wshadow -Werror)
+endforeach()
 
 add_library(fault_fixture STATIC
   client.cc
@@ -35,6 +38,9 @@ add_library(storm_parts STATIC
   vigil.cc
   vitals.cc)
 target_link_libraries(storm_parts PUBLIC fault_fixture)
+target_compile_definitions(storm_parts
+  PRIVATE REDLOCK_FAULT_TLS_SERVER_SHIM="$<TARGET_FILE:tls_server_shim>")
+add_dependencies(storm_parts tls_server_shim)
 redlock_test_code(storm_parts)
 
 find_package(CLI11 REQUIRED)

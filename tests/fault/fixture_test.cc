@@ -4,7 +4,9 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
+#include "ground.h"
 #include "stepped.h"
 #include "support/bare_connection.h"
 #include "support/eventually.h"
@@ -63,6 +65,20 @@ TEST(a_server_that_keeps_data, can_be_seen_loading_it) {
   server.start_loading();
   EXPECT_TRUE(server.command({"GET", "k"}).text.starts_with("LOADING"));
   EXPECT_TRUE(eventually([&] { return server.command({"GET", "k"}).text == "v"; }));
+}
+
+TEST(a_tls_server_of_a_storm, serves_others_before_it_has_accepted_all_tls_connections) {
+  constexpr long long queued = 100;
+  ground where({}, 0);
+  redis_server& server = where.node(secure[0]);
+  const long long last_id = server.require({"CLIENT", "ID"}).number;
+  server.stop();
+  std::vector<live::descriptor> waiting(queued);
+  for (live::descriptor& one : waiting) one = live::connect_to(server.tls_port());
+  live::bare_connection other(server.name());
+  server.cont();
+  // The server numbers its connections in the order in which it accepts them.
+  EXPECT_LT(std::stoll(other.ask({"CLIENT", "ID"}).substr(1)), last_id + queued);
 }
 
 TEST(a_proxy, trickles) {

@@ -24,6 +24,7 @@ std::vector<live::server_options> servers(const live::authority& signs) {
   for (const std::size_t i : secure) {
     all[i].certificate = signs.issue("node", "IP:127.0.0.1");
     all[i].authority = signs.file();
+    all[i].clock_shim = REDLOCK_FAULT_TLS_SERVER_SHIM;  // adds accept_shim.cc
   }
   return all;
 }
