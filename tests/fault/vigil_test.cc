@@ -3,6 +3,7 @@
 #include "vigil.h"
 
 #include <gtest/gtest.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -33,8 +34,8 @@ class a_vigil : public testing::Test {
       return watching.violations() > 0;
     });
   }
-  [[nodiscard]] bool sees_nothing() {
-    vigil watching(ground_, std::chrono::milliseconds(max_ttl_ms));
+  [[nodiscard]] bool sees_nothing(tolerance most = {}) {
+    vigil watching(ground_, std::chrono::milliseconds(max_ttl_ms), most);
     return live::throughout(1s, [&] {
       watching.look([](std::size_t) { return false; }, [](std::size_t) { return false; });
       return watching.violations() == 0;
@@ -56,6 +57,8 @@ TEST_F(a_vigil, sees_a_client_that_hangs_in_a_call) {
   client& one = ground_.clients[0];
   ASSERT_TRUE(eventually([&] {
     ::kill(one.pid(), SIGSTOP);
+    siginfo_t stopped{};  // until it has stopped, the client can still leave its call
+    ::waitid(P_PID, static_cast<id_t>(one.pid()), &stopped, WSTOPPED | WEXITED | WNOWAIT);
     if (one.written().under_way != static_cast<std::uint32_t>(call::none)) return true;
     ::kill(one.pid(), SIGCONT);
     return false;
@@ -75,6 +78,16 @@ TEST_F(a_vigil, sees_what_a_client_uses) {
   EXPECT_TRUE(sees_something({.descriptors = 1, .warm_after = 100ms}));
   EXPECT_TRUE(sees_something({.threads = 1, .warm_after = 100ms}));
   EXPECT_TRUE(!judges_memory || sees_something({.memory_kb = -1, .warm_after = 100ms}));
+}
+
+TEST_F(a_vigil, counts_only_the_cpu_time_since_its_first_look) {
+  const tolerance idle{.busy = 0, .busy_free = 20ms, .warm_after = 100ms};
+  const pid_t first = ground_.clients[0].pid();
+  ASSERT_TRUE(eventually([&] { return vitals_of(first).value().cpu > idle.busy_free; }));
+  for (client& each : ground_.clients) each.stop();
+  EXPECT_TRUE(sees_nothing(idle));
+  for (client& each : ground_.clients) each.cont();
+  EXPECT_TRUE(sees_something(idle));
 }
 
 TEST_F(a_vigil, sees_a_key_without_a_time_to_live_and_one_with_too_much) {
