@@ -1,10 +1,16 @@
 // fault_client: a client of the library in a process of its own. `fault_client WORD…`, as
 // client_plan::words() gives them. Exits with 0 when the ledger says that it is over.
 
+#include <unistd.h>
+
+#include <array>
+#include <charconv>
 #include <chrono>
+#include <csignal>
 #include <exception>
 #include <iostream>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -73,7 +79,31 @@ void keep(const client_plan& plan, book& shared) {
   }
 }
 
+void write_error(std::string_view text) noexcept {
+  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
+}
+
+// No fault sends SIGHUP, and the exit status does not tell where it came from.
+void die_naming_the_sender(int signal, siginfo_t* info, void* /*context*/) {
+  std::array<char, 16> digits{};
+  const char* const end = std::to_chars(digits.begin(), digits.end(), info->si_pid).ptr;
+  write_error("fault_client: SIGHUP from process ");
+  write_error({digits.data(), end});
+  write_error(info->si_code == SI_KERNEL ? " (the kernel)\n" : "\n");
+  static_cast<void>(std::raise(signal));
+}
+
+void report_hangups() {
+  struct sigaction action {};
+  ::sigaction(SIGHUP, nullptr, &action);
+  if (action.sa_handler == SIG_IGN) return;  // as under nohup
+  action.sa_sigaction = die_naming_the_sender;
+  action.sa_flags = static_cast<int>(SA_SIGINFO | SA_RESETHAND);
+  ::sigaction(SIGHUP, &action, nullptr);
+}
+
 int run(const std::vector<std::string>& words) {
+  report_hangups();
   try {
     const client_plan plan = client_plan::of(words);
     const ledger shared(plan.ledger);
