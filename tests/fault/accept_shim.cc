@@ -13,7 +13,6 @@
 
 // Only the server's main thread accepts. Its polling is level-triggered, so the next turn finds the
 // connections that are left.
-// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's names are reserved
 extern "C" [[gnu::visibility("default")]] int accept4(int listener, sockaddr* peer, socklen_t* size,
                                                       int flags) {
   static int last_served = -1;
