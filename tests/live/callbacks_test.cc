@@ -220,15 +220,16 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
 // Each starts the next from its callback, never inside the call that started it (rule H1).
 TEST(a_completion, may_start_the_next_operation_thousands_of_times) {
   masters nodes(1);
-  connected_manager locks(nodes.options());
   constexpr int rounds = 2000;
   std::atomic<int> done = 0;
   std::atomic<int> depth = 0;
   std::atomic<bool> nested = false;
-  std::function<void()> next = [&] {
+  std::function<void()> next;
+  connected_manager locks(nodes.options());  // ends first, since its callbacks use the above
+  next = [&] {
     locks.acquire_async("r", {.wait = 10s}).then([&](result<lease> r) {
       if (++depth > 1) nested = true;
-      EXPECT_TRUE(succeeded(r));
+      ASSERT_TRUE(succeeded(r));
       r->release_async().then([&](result<void> released) {
         if (++depth > 1) nested = true;
         EXPECT_TRUE(succeeded(released));
