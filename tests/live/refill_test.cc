@@ -18,7 +18,8 @@ TEST(a_lease_won_three_to_two, spreads_once_the_rival_has_gone_and_survives_a_mi
     result<lease> held = locks.acquire("r", o);
     ASSERT_TRUE(succeeded(held));
     for (const std::size_t n : {3U, 4U}) {
-      ASSERT_TRUE(eventually([&] { return nodes[n].calls("evalsha") >= 2; }));  // the first refill
+      const auto script_calls = [&] { return nodes[n].calls("evalsha") + nodes[n].calls("eval"); };
+      ASSERT_TRUE(eventually([&] { return script_calls() >= 2; }));  // the first refill
       nodes.del(n, key_of("r"));
     }
     ASSERT_TRUE(eventually([&] { return held->nodes_held() == 5; }));

@@ -52,11 +52,14 @@ class an_open_connection : public testing::Test {
     return connected_manager(direct).nodes()[0].no_vote;
   }
 
+  // After a slow handshake, the client takes the node for distant and sends its first call as EVAL.
+  std::size_t script_calls() { return nodes_[0].calls("evalsha") + nodes_[0].calls("eval"); }
+
   // Lets the replies through once the node has executed the operation's script.
   result<lease> answer_late(operation<lease> call) {
-    const std::size_t before = nodes_[0].calls("evalsha");
+    const std::size_t before = script_calls();
     pending<lease> started(std::move(call));
-    EXPECT_TRUE(eventually([&] { return nodes_[0].calls("evalsha") > before; }));
+    EXPECT_TRUE(eventually([&] { return script_calls() > before; }));
     path_.pass(direction::replies);
     return started.take();
   }
@@ -70,10 +73,13 @@ class an_open_connection : public testing::Test {
 };
 
 TEST_F(an_open_connection, that_was_silent_votes_if_nothing_has_changed) {
-  connected_manager locks(options_);
-  hold_a_health_check();
-  outlast_the_check();
-  EXPECT_TRUE(succeeded(answer_late(locks.acquire_async("r"))));
+  for (const auto distance : {60ms, 0ms}) {
+    path_.delay(direction::replies, distance);
+    connected_manager locks(options_);
+    hold_a_health_check();
+    outlast_the_check();
+    EXPECT_TRUE(succeeded(answer_late(locks.acquire_async("r"))));
+  }
 }
 
 TEST_F(an_open_connection, that_was_silent_during_a_promotion_gives_no_vote) {
