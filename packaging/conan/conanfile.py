@@ -47,8 +47,8 @@ class Redlock(ConanFile):  # type: ignore[misc]
         self.requires("hiredis/[>=0.14.1 <2]")
         self.requires("libuv/[>=1.42 <2]")
         if self.options.tls:
-            # OpenSSL 4 works too. But Conan takes the newest version in the first range that it sees,
-            # and ConanCenter's recipes exclude 4.
+            # OpenSSL 4 works too. But Conan takes the newest version in the first range that it
+            # sees, and ConanCenter's recipes exclude 4.
             self.requires("openssl/[>=1.1.1 <4]")
         if self.options.testing:
             # The test library contains its Lua under private names, so a consumer may use another.
