@@ -1,6 +1,7 @@
 """Signals and cancellations end a wait, and strand no lock."""
 
 import asyncio
+import contextlib
 import dis
 import gc
 import itertools
@@ -23,6 +24,32 @@ class Interrupt(KeyboardInterrupt):
 
 def interrupt(*_):
     raise Interrupt
+
+
+def raise_at(point):
+    """Raises Interrupt at the package's `point`-th chance to run a signal handler.
+
+    Python runs handlers when a function starts or resumes, and when a native call returns.
+    """
+    points = itertools.count()
+
+    def check(frame, is_point):
+        if is_point and "redlock_native" in frame.f_code.co_filename and next(points) == point:
+            raise Interrupt
+
+    def trace(frame, event, _):
+        frame.f_trace_opcodes = True
+        check(frame, event == "call" and not frame.f_code.co_flags & CO_COROUTINE)
+        if event == "opcode":  # A profiler does not see the calls of nanobind's functions.
+            was_call = last.pop(frame, "").startswith("CALL")
+            last[frame] = dis.opname[frame.f_code.co_code[frame.f_lasti]]
+            check(frame, was_call and returned.pop() is not frame if returned else was_call)
+        elif event == "return":
+            returned[:] = [frame.f_back]
+        return trace
+
+    last, returned = {}, []
+    sys.settrace(trace)
 
 
 @pytest.mark.parametrize("waits", [
@@ -56,29 +83,7 @@ def test_a_signal_to_another_thread_ends_the_main_threads_wait(locks, rival, nam
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 @pytest.mark.parametrize("is_async", [False, True])
 def test_no_lock_is_left_wherever_a_handler_raises(locks, name, is_async):
-    """Python runs handlers when a function starts or resumes, and when a native call returns."""
     lock = locks.lock(name, ttl=60)
-
-    def raise_at(point):
-        points = itertools.count()
-
-        def check(frame, is_point):
-            if is_point and "redlock_native" in frame.f_code.co_filename and next(points) == point:
-                raise Interrupt
-
-        def trace(frame, event, _):
-            frame.f_trace_opcodes = True
-            check(frame, event == "call" and not frame.f_code.co_flags & CO_COROUTINE)
-            if event == "opcode":  # A profiler does not see the calls of nanobind's functions.
-                was_call = last.pop(frame, "").startswith("CALL")
-                last[frame] = dis.opname[frame.f_code.co_code[frame.f_lasti]]
-                check(frame, was_call and returned.pop() is not frame if returned else was_call)
-            elif event == "return":
-                returned[:] = [frame.f_back]
-            return trace
-
-        last, returned = {}, []
-        sys.settrace(trace)
 
     async def enter():
         async with lock:
@@ -100,6 +105,32 @@ def test_no_lock_is_left_wherever_a_handler_raises(locks, name, is_async):
             sys.settrace(None)
         locks.lock(name, wait=20).acquire().release()
     assert len(kept) > 30
+
+
+def test_a_handler_that_raises_in_the_loop_loses_no_wake_up(locks, name, servers):
+    def is_interrupted(point):
+        names = [f"{name}/{point}/{i}" for i in range(3)]
+        tasks = [loop.create_task(locks.lock(each, ttl=60).acquire_async()) for each in names]
+        loop.stop()
+        loop.run_forever()  # one turn, in which the calls start
+        for each in names:
+            wait_until(lambda each=each: servers.keys(each) >= 2, "it is granted")
+        locks.inspect(name)  # its result follows theirs
+        try:
+            raise_at(point)
+            loop.stop()
+            loop.run_forever()  # one turn, which schedules the tasks
+            return False
+        except Interrupt:
+            return True
+        finally:
+            sys.settrace(None)
+            granted = asyncio.wait_for(asyncio.gather(*tasks), PATIENCE)
+            for lease in loop.run_until_complete(granted):
+                lease.release()
+
+    with contextlib.closing(asyncio.new_event_loop()) as loop:
+        assert len(list(itertools.takewhile(is_interrupted, itertools.count()))) > 3
 
 
 @pytest.mark.timeout(method="thread")  # the other method needs SIGALRM

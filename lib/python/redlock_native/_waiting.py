@@ -21,17 +21,27 @@ class Dispatcher:
     def __init__(self, loop: object) -> None:
         self.loop = loop  # keeps its id() from being reused
         self.mailbox = Mailbox()
-        self.callbacks: dict[int, Callable[[], object]] = {}
+        self.callbacks: dict[int, tuple[Call, Callable[[], object]]] = {}
         self.watcher: Any = None  # only for gevent
 
     def add(self, call: Call, callback: Callable[[], object]) -> int:
+        """Returns the key that the caller must remove. The callback may run twice."""
         key = call.announce(self.mailbox)
-        self.callbacks[key] = callback
+        self.callbacks[key] = call, callback
         return key
 
     def dispatch(self) -> None:
-        for key, _ in self.mailbox.take():
-            if callback := self.callbacks.pop(key, None):
+        try:
+            for key, _ in self.mailbox.take():
+                if found := self.callbacks.get(key):
+                    found[1]()
+        except BaseException:  # A signal handler has raised, and the remaining keys are lost.
+            self.wake_finished()
+            raise
+
+    def wake_finished(self) -> None:
+        for call, callback in list(self.callbacks.values()):
+            if call.wait(0):
                 callback()
 
 
@@ -52,8 +62,7 @@ def _forget_dispatchers() -> None:
     for inherited in _dispatchers.values():
         if inherited.watcher is not None:
             inherited.watcher.stop()
-            for callback in inherited.callbacks.values():
-                callback()
+            inherited.wake_finished()
     _dispatchers.clear()
 
 
