@@ -15,7 +15,8 @@ from inspect import CO_COROUTINE
 import pytest
 import uvloop
 from live import wait_until
-from rig import PATIENCE, program, running
+from redlock_native import LockLost, LockManager
+from rig import PATIENCE, PATIENT, program, running
 
 
 class Interrupt(KeyboardInterrupt):
@@ -50,6 +51,19 @@ def raise_at(point):
 
     last, returned = {}, []
     sys.settrace(trace)
+
+
+def interrupt_one_turn(loop, point):
+    """Returns False if the turn ends before that point."""
+    try:
+        raise_at(point)
+        loop.stop()
+        loop.run_forever()
+    except Interrupt:
+        return True
+    finally:
+        sys.settrace(None)
+    return False
 
 
 @pytest.mark.parametrize("waits", [
@@ -116,18 +130,33 @@ def test_a_handler_that_raises_in_the_loop_loses_no_wake_up(locks, name, servers
         for each in names:
             wait_until(lambda each=each: servers.keys(each) >= 2, "it is granted")
         locks.inspect(name)  # its result follows theirs
-        try:
-            raise_at(point)
-            loop.stop()
-            loop.run_forever()  # one turn, which schedules the tasks
-            return False
-        except Interrupt:
-            return True
-        finally:
-            sys.settrace(None)
-            granted = asyncio.wait_for(asyncio.gather(*tasks), PATIENCE)
-            for lease in loop.run_until_complete(granted):
-                lease.release()
+        was_interrupted = interrupt_one_turn(loop, point)
+        for lease in loop.run_until_complete(asyncio.wait_for(asyncio.gather(*tasks), PATIENCE)):
+            lease.release()
+        return was_interrupted
+
+    with contextlib.closing(asyncio.new_event_loop()) as loop:
+        assert len(list(itertools.takewhile(is_interrupted, itertools.count()))) > 3
+
+
+def test_a_handler_that_raises_in_the_loop_cancels_each_stopped_block_once(name):
+    async def work(lock, entered):
+        with pytest.raises(LockLost):
+            async with lock:
+                await entered.wait()
+                await asyncio.Event().wait()
+        return asyncio.current_task().cancelling()
+
+    def is_interrupted(point):
+        entered = asyncio.Barrier(4)
+        with LockManager(**PATIENT) as locks:  # closing it fires the stop signals
+            tasks = [loop.create_task(work(locks.lock(f"{name}/{point}/{i}", ttl=60), entered))
+                     for i in range(3)]
+            loop.run_until_complete(entered.wait())
+        was_interrupted = interrupt_one_turn(loop, point)
+        ended = asyncio.wait_for(asyncio.gather(*tasks, return_exceptions=True), PATIENCE)
+        assert loop.run_until_complete(ended) == [0, 0, 0]
+        return was_interrupted
 
     with contextlib.closing(asyncio.new_event_loop()) as loop:
         assert len(list(itertools.takewhile(is_interrupted, itertools.count()))) > 3

@@ -46,8 +46,8 @@ class _Block:
         return why[1] if why and why[0] != "not_held" else None
 
     def cancel(self, task: Task) -> None:
-        self.cancelled_for = self.trouble()
-        if self.cancelled_for:
+        if not self.cancelled_for and (trouble := self.trouble()):  # end() undoes only one
+            self.cancelled_for = trouble
             task.cancel()
 
     def end(self, error: BaseException | None) -> str | None:
