@@ -14,7 +14,7 @@ client::client(client_plan plan, page& where) : plan_(std::move(plan)), page_(wh
 void client::start() {
   std::vector<std::string> words = plan_.words();
   words.insert(words.begin(), REDLOCK_FAULT_CLIENT);
-  since_ = ticks();
+  started_ = since_ = ticks();
   process_.emplace(words, live::process_options{.output = STDERR_FILENO});
 }
 
@@ -35,6 +35,8 @@ void client::restart() {
   ++plan_.seed;
   start();
 }
+
+nanoseconds client::lifetime() const { return nanoseconds(ticks() - started_); }
 
 nanoseconds client::overdue() const {
   if (stopped() || page_.under_way == static_cast<std::uint32_t>(call::none)) return nanoseconds{0};

@@ -32,6 +32,8 @@ class client {
   [[nodiscard]] std::size_t number() const noexcept { return plan_.page; }
   [[nodiscard]] std::int64_t running_since() const noexcept { return since_; }
 
+  [[nodiscard]] nanoseconds lifetime() const;  // of its current process, including stops
+
   // How far the call that it is in is past the time by which it must have ended, had the process
   // run all the time: at most since it was continued last. 0 if it is stopped, in none, or in time.
   [[nodiscard]] nanoseconds overdue() const;
@@ -41,6 +43,7 @@ class client {
 
   client_plan plan_;
   page& page_;
+  std::int64_t started_ = 0;
   std::int64_t since_ = 0;  // started or continued last
   std::optional<live::process> process_;
 };

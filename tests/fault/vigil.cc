@@ -46,13 +46,12 @@ void vigil::look_at(client& one) {
 void vigil::judge(client& one, const vitals& now) {
   const std::string name = "client " + std::to_string(one.number());
   life& mine = lives_[one.number()];
-  if (mine.pid != one.pid()) mine = {one.pid(), clock::now(), now.cpu, 0};
+  if (mine.pid != one.pid()) mine = {one.pid(), clock::now(), 0};
   const auto age = std::chrono::duration_cast<milliseconds>(clock::now() - mine.begin);
   if (age < most_.warm_after) return;
   if (mine.memory_kb == 0) mine.memory_kb = now.memory_kb;
   const std::int64_t growth = now.memory_kb - mine.memory_kb;
-  const milliseconds cpu = now.cpu - mine.cpu_before;
-  const auto percent = static_cast<int>(cpu * 100 / age);
+  const auto percent = static_cast<int>(now.cpu * 100 / one.lifetime());
   worst_.memory_kb = std::max(worst_.memory_kb, growth);
   worst_.descriptors = std::max(worst_.descriptors, now.descriptors);
   worst_.threads = std::max(worst_.threads, now.threads);
@@ -60,7 +59,7 @@ void vigil::judge(client& one, const vitals& now) {
   if (judges_memory && growth > most_.memory_kb) tell(name + " leaks memory");
   if (now.descriptors > most_.descriptors) tell(name + " leaks descriptors");
   if (now.threads > most_.threads) tell(name + " leaks threads");
-  if (cpu > age * most_.busy / 100 + most_.busy_free) tell(name + " spins");
+  if (now.cpu > one.lifetime() * most_.busy / 100 + most_.busy_free) tell(name + " spins");
 }
 
 void vigil::look_at_keys(std::size_t node) {

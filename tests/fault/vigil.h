@@ -35,7 +35,7 @@ struct tolerance {
   std::int64_t memory_kb = 16'384;         // more than when it had warmed up
   std::int64_t descriptors = 64;           // five connections, and what a loop needs
   std::int64_t threads = 16;
-  int busy = 25;                               // per cent of a processor, since the first look
+  int busy = 25;                               // per cent of a processor, over its lifetime
   std::chrono::milliseconds busy_free{1'000};  // CPU time on top of that, for the start
   std::chrono::milliseconds warm_after{3'000};
 };
@@ -59,9 +59,8 @@ class vigil {
  private:
   struct life {  // of the process that a client is now
     pid_t pid = -1;
-    clock::time_point begin;                  // of the first look
-    std::chrono::milliseconds cpu_before{0};  // used until then
-    std::int64_t memory_kb = 0;               // once it had warmed up; 0 before
+    clock::time_point begin;     // of the first look
+    std::int64_t memory_kb = 0;  // once it had warmed up; 0 before
   };
 
   void look_at(client& one);

@@ -80,14 +80,16 @@ TEST_F(a_vigil, sees_what_a_client_uses) {
   EXPECT_TRUE(!judges_memory || sees_something({.memory_kb = -1, .warm_after = 100ms}));
 }
 
-TEST_F(a_vigil, counts_only_the_cpu_time_since_its_first_look) {
-  const tolerance idle{.busy = 0, .busy_free = 20ms, .warm_after = 100ms};
-  const pid_t first = ground_.clients[0].pid();
-  ASSERT_TRUE(eventually([&] { return vitals_of(first).value().cpu > idle.busy_free; }));
-  for (client& each : ground_.clients) each.stop();
-  EXPECT_TRUE(sees_nothing(idle));
-  for (client& each : ground_.clients) each.cont();
-  EXPECT_TRUE(sees_something(idle));
+TEST_F(a_vigil, compares_all_cpu_time_of_a_client_with_its_lifetime) {
+  const auto cpu_of = [](const client& one) { return vitals_of(one.pid()).value().cpu; };
+  ASSERT_TRUE(eventually([&] { return cpu_of(ground_.clients[0]) > 40ms; }));
+  for (client& each : ground_.clients) each.stop();  // all their CPU time precedes the first look
+  EXPECT_TRUE(sees_something({.busy = 0, .busy_free = 40ms, .warm_after = 100ms}));
+
+  for (const client& each : ground_.clients) {
+    ASSERT_TRUE(eventually([&] { return 5 * cpu_of(each) < each.lifetime(); }));
+  }
+  EXPECT_TRUE(sees_nothing({.busy = 25, .busy_free = 0ms, .warm_after = 100ms}));
 }
 
 TEST_F(a_vigil, sees_a_key_without_a_time_to_live_and_one_with_too_much) {
