@@ -320,4 +320,20 @@ it_keeps_the_interface_of_e9b1094() {
   gives 0 nodes --require all --wait 30s --after-restart
 }
 
+# A missing directory keeps even root from rewriting the file.
+show_an_unwritable_sentinel() {
+  local directory
+  directory=$(redis-cli -p "$(ports_of sentinel | sed -n 1p)" INFO server |
+    sed -n 's,^config_file:\(.*\)/.*,\1,p')
+  mv "$directory" "$directory.hidden"
+  "$redlock" doctor --node-timeout 10s --json >"$scratch/findings" || true
+  mv "$directory.hidden" "$directory"
+  expect_line "$scratch/findings" '"severity":"unsafe","finding":"sentinel_file"'
+}
+
+# 82aeec5 added no flag, and only an optional permission to the documented ACLs.
+it_keeps_the_interface_of_82aeec5() {
+  "$redlock" sandbox --sentinel -- bash "$0" "$redlock" show_an_unwritable_sentinel
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
