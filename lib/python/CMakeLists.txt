@@ -34,7 +34,8 @@ else()
 endif()
 
 find_package(nanobind CONFIG REQUIRED)
-nanobind_add_module(_native NB_SUPPRESS_WARNINGS native/module.cc)
+# Without a domain, other nanobind modules would share its exception translator and settings.
+nanobind_add_module(_native NB_DOMAIN redlock_native NB_SUPPRESS_WARNINGS native/module.cc)
 target_compile_features(_native PRIVATE cxx_std_20)
 target_include_directories(_native PRIVATE ${root}/include ${root}/lib)
 list(TRANSFORM dependencies PREPEND redlock_dependency::)

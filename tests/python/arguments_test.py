@@ -1,9 +1,8 @@
-"""Wrong arguments, the names of the options, and the package's types and documentation."""
+"""Wrong arguments, the names of the options, and the package's docstrings."""
 
 import inspect
 import re
 import subprocess
-import sys
 from datetime import timedelta
 from fractions import Fraction
 
@@ -18,7 +17,8 @@ def keywords(function):
 
 def options_of(kind):
     """Yields the name of the function and of the keyword, for each annotation with that text."""
-    for function in (r.LockManager.__init__, r.LockManager.lock, r.LockManager.election):
+    for function in (r.LockManager.__init__, r.LockManager.lock, r.LockManager.election,
+                     r.LockManager.mutex):
         for keyword in keywords(function):
             if kind in str(keyword.annotation):
                 yield function.__name__, keyword.name
@@ -27,6 +27,8 @@ def options_of(kind):
 def use(locks, function, **options):
     if function == "__init__":
         r.LockManager(**options)
+    elif function == "mutex":
+        locks.mutex("unused", **options)
     else:
         getattr(locks, function)("unused", **options).acquire().release()
 
@@ -121,21 +123,3 @@ def test_everything_public_has_a_docstring():
 
 def test_the_version_is_that_of_the_tool():
     assert r.__version__ in subprocess.check_output(["redlock", "--version"], text=True).split()
-
-
-def test_mypy_accepts_a_users_program_and_finds_its_mistakes(tmp_path):
-    page = (ROOT / "docs/python.md").read_text()
-    program = "\n".join(re.findall(r"```python\n(.*?)```", page, re.S))
-    (tmp_path / "app.py").write_text(program + '''
-@locks.lock("a")
-async def double(x: int) -> int:
-    async with locks.lock("b"):
-        return 2 * x
-
-async def mistakes() -> None:  # --strict fails on an unused "ignore"
-    await double("1")  # type: ignore[arg-type]
-    locks.lock("a", ttl="1")  # type: ignore[arg-type]
-    locks.lock("a", ttl_ms=1)  # type: ignore[call-arg]
-    locks.lock("a").acquire().held()  # type: ignore[operator]
-''')
-    subprocess.run([sys.executable, "-m", "mypy", "--strict", "app.py"], cwd=tmp_path, check=True)

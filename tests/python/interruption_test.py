@@ -95,9 +95,9 @@ def test_a_signal_to_another_thread_ends_the_main_threads_wait(locks, rival, nam
 
 
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
-@pytest.mark.parametrize("is_async", [False, True])
-def test_no_lock_is_left_wherever_a_handler_raises(locks, name, is_async):
-    lock = locks.lock(name, ttl=60)
+@pytest.mark.parametrize("form", ["with", "async with", "mutex"])
+def test_no_lock_is_left_wherever_a_handler_raises(locks, name, form):
+    lock = locks.mutex(name, ttl=60) if form == "mutex" else locks.lock(name, ttl=60)
 
     async def enter():
         async with lock:
@@ -107,7 +107,7 @@ def test_no_lock_is_left_wherever_a_handler_raises(locks, name, is_async):
     for point in itertools.count():
         try:
             raise_at(point)
-            if is_async:
+            if form == "async with":
                 asyncio.run(enter())
             else:
                 with lock:
@@ -163,8 +163,9 @@ def test_a_handler_that_raises_in_the_loop_cancels_each_stopped_block_once(name)
 
 
 @pytest.mark.timeout(method="thread")  # the other method needs SIGALRM
-def test_no_lock_is_left_by_real_signals(locks, name):
-    lock, kept, chance = locks.lock(name, ttl=60), [], random.Random(1)
+@pytest.mark.parametrize("kind", ["lock", "mutex"])
+def test_no_lock_is_left_by_real_signals(locks, name, kind):
+    lock, kept, chance = getattr(locks, kind)(name, ttl=60), [], random.Random(1)
     gc.collect()  # an earlier test's finalizer would swallow the exception
     before = signal.signal(signal.SIGALRM, interrupt)
     try:

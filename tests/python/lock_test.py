@@ -1,25 +1,16 @@
-"""The lock types, leases, decorators and elections, beside Python's and other clients."""
+"""The lock types, leases and elections, beside Python's and other clients."""
 
 import asyncio
 import contextlib
 import pickle
 import subprocess
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
 import pytest
 import redlock_native as r
 from live import ask, wait_until
-from rig import PATIENCE, delayed, running, sandbox
-
-
-def is_refused(lock):
-    try:
-        lock.acquire().release()
-    except r.HeldByOther:
-        return True
-    return False
+from rig import PATIENCE, delayed, is_refused, running, sandbox
 
 
 def test_a_block_holds_the_lock_until_it_ends(locks, rival, name):
@@ -81,32 +72,6 @@ def test_a_manual_lease_is_renewed_and_left_behind(locks, name):
     assert asyncio.run(renew_and_leave())[0].remaining > 500
 
 
-def test_a_decorator_holds_the_lock_during_each_call(locks, rival, name):
-    @locks.lock(name)
-    def plain(x, *, y):
-        """The text."""
-        return x + y, is_refused(rival.lock(name, wait=0))
-
-    @locks.lock(name)
-    async def awaited(x):
-        await asyncio.sleep(0)
-        return x, is_refused(rival.lock(name, wait=0))
-
-    assert plain(1, y=2) == (3, True) and (plain.__name__, plain.__doc__) == ("plain", "The text.")
-    assert asyncio.run(awaited(4)) == (4, True)
-    assert locks.inspect(name) == []
-
-
-def test_a_decorator_refuses_work_that_would_run_after_the_release(locks, name):
-    def generator():
-        yield
-
-    with pytest.raises(TypeError, match="generator"):
-        locks.lock(name)(generator)
-    with pytest.raises(TypeError, match="coroutine"):
-        locks.lock(name)(lambda: asyncio.sleep(0))()
-
-
 def test_a_closed_manager_ends_its_waits_and_leases(rival, name, servers):
     with ThreadPoolExecutor() as pool, rival.lock(name):
         with r.LockManager() as locks:
@@ -141,77 +106,6 @@ def test_other_failures_have_their_own_exceptions(name, servers):
     with r.LockManager(servers.nodes.replace("://", "://nobody:wrong@")) as locks:
         with pytest.raises(r.BadConfiguration):
             locks.lock(name).acquire()
-
-
-class TestOneLockObject:
-    """A semaphore lets the blocks overlap, so that a wrong release is visible."""
-
-    def test_threads_leave_in_another_order_than_they_entered(self, locks, name):
-        lock, inside, may_leave = locks.lock(name, permits=8), [], threading.Semaphore(0)
-
-        def work(enter):
-            with contextlib.ExitStack() if enter else lock as lease:
-                lease = lease.enter_context(lock) if enter else lease
-                inside.append(lease)
-                assert may_leave.acquire(timeout=PATIENCE) and lease.held
-            assert not lease.held
-
-        with ThreadPoolExecutor(8) as pool:
-            workers = [pool.submit(work, i % 2) for i in range(8)]
-            wait_until(lambda: len(inside) == 8, "all are inside")
-            for left in reversed(range(8)):
-                may_leave.release()
-                wait_until(lambda n=left: sum(map(bool, inside)) == n, "one more has left")
-        assert [worker.exception() for worker in workers] == [None] * 8
-
-    def test_tasks_leave_in_another_order_than_they_entered(self, locks, name):
-        lock = locks.lock(name, permits=8)
-
-        async def work(i, barrier):
-            async with contextlib.AsyncExitStack() if i % 2 else lock as lease:
-                lease = await lease.enter_async_context(lock) if i % 2 else lease
-                await barrier.wait()
-                await asyncio.sleep(0.02 * (i * 3 % 8))
-                assert lease.held
-            assert not lease.held
-
-        async def main():
-            barrier = asyncio.Barrier(8)
-            await asyncio.gather(*(work(i, barrier) for i in range(8)))
-
-        asyncio.run(main())
-
-    def test_nested_blocks_and_generators_release_their_own(self, locks, name):
-        lock = locks.lock(name, permits=8)
-
-        def holder():
-            with lock as lease:
-                yield lease
-
-        first, second = holder(), holder()
-        one, two = next(first), next(second)
-        with lock as outer:
-            with lock as inner:
-                first.close()
-                assert [one.held, two.held, outer.held, inner.held] == [False, True, True, True]
-            with ThreadPoolExecutor() as pool:
-                pool.submit(second.close).result()
-            assert [two.held, outer.held, inner.held] == [False, True, False]
-
-    def test_an_exit_stack_may_move_to_another_thread(self, locks, name):
-        lock, theirs = locks.lock(name, permits=8), contextlib.ExitStack()
-        with ThreadPoolExecutor() as pool:
-            moved = pool.submit(theirs.enter_context, lock).result()
-        with contextlib.ExitStack() as ours, lock as direct:
-            own = ours.enter_context(lock)
-            theirs.close()
-            assert [moved.held, own.held, direct.held] == [False, True, True]
-
-    def test_an_exit_without_an_entry_releases_nothing(self, locks, name):
-        lock = locks.lock(name)
-        with lock as lease, ThreadPoolExecutor() as pool:
-            stray = pool.submit(lock.__exit__, None, None, None)
-            assert isinstance(stray.exception(), RuntimeError) and lease.held
 
 
 def test_an_election_has_one_leader_and_tells_observers(locks, rival, name, servers):

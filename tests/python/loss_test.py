@@ -19,14 +19,10 @@ def lose(lease, name, servers):
     assert lease.wait_stopped(PATIENCE) and not lease.held
 
 
-@pytest.mark.parametrize("error", [None, KeyError()], ids=repr)
-def test_a_block_that_is_left_after_a_loss_raises(locks, name, servers, error):
-    with pytest.raises(r.LockLost, match=f"^{name}: .*lost") as loss, locks.lock(name) as lease:
+def test_a_loss_names_its_lock(locks, name, servers):
+    with pytest.raises(r.LockLost, match=f"^{name}: .*lost"), locks.lock(name) as lease:
         assert not lease.wait_stopped(0.01)
         lose(lease, name, servers)
-        if error:
-            raise error
-    assert loss.value.__cause__ is error
 
 
 def test_a_release_does_not_hide_an_earlier_loss(locks, name, servers):
@@ -40,13 +36,6 @@ def test_a_release_does_not_hide_an_earlier_loss(locks, name, servers):
 def test_closing_the_manager_is_a_loss_for_its_blocks(locks, name):
     with pytest.raises(r.LockLost, match="closed"), locks.lock(name):
         locks.close()
-
-
-@pytest.mark.parametrize("kind", [KeyboardInterrupt, SystemExit, asyncio.CancelledError])
-def test_an_interruption_passes_unchanged_after_a_loss(locks, name, servers, kind):
-    with pytest.raises(kind), locks.lock(name) as lease:
-        lose(lease, name, servers)
-        raise kind
 
 
 def test_a_lease_outlasts_a_c_call_that_holds_the_gil(locks, name):
@@ -66,22 +55,6 @@ class TestAsyncWith:
             assert asyncio.current_task().cancelling() == 0
 
         asyncio.run(main())
-
-    @pytest.mark.parametrize("swallows", [False, True])
-    def test_the_stop_margin_cancels_the_body_while_it_holds(self, locks, name, servers, swallows):
-        async def main():
-            async with locks.lock(name, ttl=60, stop_margin=58, renew_every=0) as lease:
-                try:
-                    await asyncio.sleep(PATIENCE)
-                except asyncio.CancelledError:
-                    assert lease.held
-                    if not swallows:
-                        raise
-
-        with pytest.raises(r.LockLost, match="not renewed") as loss:
-            asyncio.run(main())
-        assert not isinstance(loss.value.__cause__, AssertionError)
-        servers.await_release(name)
 
     def test_a_loss_raises_even_if_the_body_never_awaits(self, locks, name, servers):
         async def main():
@@ -139,11 +112,6 @@ class TestEvents:
             assert is_logged(logging.INFO, "is up") and is_logged(logging.DEBUG, ": granted")
             assert not lease.held
         assert sum(t.name == "redlock_native" for t in threading.enumerate()) == 1
-
-    def test_a_dropped_lease_is_released_with_a_warning(self, locks, name, servers, caplog):
-        locks.lock(name, ttl=60).acquire()
-        wait_until(lambda: "dropped without release()" in caplog.text, "it is logged")
-        servers.await_release(name)
 
     def test_an_unconfirmed_release_does_not_fail_the_block(self, name, servers, caplog):
         with r.LockManager() as locks:

@@ -1,6 +1,5 @@
 """fork(), the interpreter's exit, and other libraries in the same process."""
 
-import re
 import signal
 import subprocess
 import sys
@@ -8,10 +7,8 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from live import ask, free_port, wait_until
-from rig import PATIENCE, ROOT, program, run, running
-
-PATCH = "from gevent import monkey; monkey.patch_all()\n"
+from live import free_port, wait_until
+from rig import PATCH, PATIENCE, program, run, running
 
 
 class TestFork:
@@ -197,6 +194,43 @@ class TestExit:
         servers.await_release(name + "own")
         assert all(servers.keys(name + suffix) >= 2 for suffix in ("block", "passed", "polled"))
 
+    def test_keeps_a_daemon_threads_lock_whatever_its_scan_finds(self, name, servers):
+        run("""
+            locks, ready = r.LockManager(), threading.Barrier(4)
+            def rest(*_):
+                ready.wait()
+                time.sleep(600)
+            class Unlisted(dict):
+                values = None
+            lease = locks.lock(NAME, ttl=60).acquire()
+            for target, given in [(rest, [lease]), (rest, [r.Lease.__new__(r.Lease)]),
+                                  (exec, ["rest()", globals(), Unlisted()])]:
+                threading.Thread(target=target, args=given, daemon=True).start()
+            ready.wait()
+            """, name)
+        assert servers.keys(name) >= 2
+
+    def test_daemon_threads_that_convert_arguments_do_not_abort_it(self, name):
+        run("""
+            locks, ready = r.LockManager(), threading.Barrier(6)
+            def stall(*_):
+                ready.wait()
+                while True:
+                    time.sleep(0.001)
+            for option, methods in [
+                ("ttl", {"total_seconds": stall}), ("ttl", {"__float__": stall}),
+                ("ttl", {"__getattr__": stall}), ("permits", {"__index__": stall}),
+                ("ttl", {"__float__": lambda _: -1.0, "__str__": stall}),
+            ]:
+                given = {option: type("Slow", (), methods)()}
+                threading.Thread(target=locks.lock, args=[NAME], kwargs=given, daemon=True).start()
+            class Last:
+                def __del__(self, sleep=time.sleep):
+                    sleep(0.1)  # lets them try to take the GIL
+            sys.last = Last()
+            ready.wait()
+            """, name)
+
     def test_later_exit_handlers_and_finalizers_can_use_locks(self, name):
         done = run("""
             locks = r.LockManager()
@@ -317,17 +351,3 @@ def test_ten_thousand_tasks_wait_at_once(name):
             assert len(entered) == 10_000
         asyncio.run(main())
         """, name)
-
-
-def test_the_manuals_program_runs(tmp_path, servers):
-    page = (ROOT / "docs/python.md").read_text()
-    (tmp_path / "app.py").write_text("\n".join(re.findall(r"```python\n(.*?)```", page, re.S)))
-    with running([sys.executable, "-u", "app.py"], cwd=tmp_path) as app:
-        assert re.fullmatch(r"paying with fence \d{16}\n", app.stdout.readline())
-        first = app.stdout.readline()
-        assert re.fullmatch(r"leading in term \d{16}\n", first)
-        for port in servers.ports:
-            ask(port, "DEL", "redlock:scheduler")
-        assert next(line for line in app.stdout if line.startswith("leading") and line > first)
-    for port in servers.ports:
-        ask(port, "DEL", "redlock:scheduler")

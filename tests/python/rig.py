@@ -12,11 +12,13 @@ import threading
 import time
 from pathlib import Path
 
+import redlock_native
 from live import ask, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds; only a failing test waits so long
 PATIENT = {"node_timeout": 10, "connect_timeout": 10}  # for calls that try only once
+PATCH = "from gevent import monkey; monkey.patch_all()\n"
 
 
 class Sandbox:
@@ -44,6 +46,11 @@ class Sandbox:
         """Gives the lock to a stranger, so that the next renewal finds it lost."""
         for port in self.ports:
             ask(port, "SET", f"redlock:{resource}", "thief", "PX", "60000")
+
+    def flush(self, resource):
+        wait_until(lambda: self.keys(resource) == len(self.ports), "all nodes have the key")
+        for port in self.ports:
+            ask(port, "DEL", f"redlock:{resource}")
 
     @contextlib.contextmanager
     def stopped(self, count):
@@ -88,6 +95,19 @@ def delayed(port, seconds):
         threading.Thread(target=serve, daemon=True).start()
         yield listener.getsockname()[1]
         listener.shutdown(socket.SHUT_RDWR)
+
+
+def is_refused(lock):
+    try:
+        lock.acquire().release()
+    except redlock_native.HeldByOther:
+        return True
+    return False
+
+
+def is_free(locks, resource, **options):
+    """True if the lock is free, or being released. The holder needs a TTL of 60 s."""
+    return not is_refused(locks.lock(resource, wait=20, **options))
 
 
 PRELUDE = f"""

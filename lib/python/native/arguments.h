@@ -1,18 +1,16 @@
 // Converts Python's arguments to the library's options. The library checks their exact ranges.
+// An argument can run Python code in any conversion, so each goes through call_python().
 
 #ifndef REDLOCK_LIB_PYTHON_NATIVE_ARGUMENTS_H
 #define REDLOCK_LIB_PYTHON_NATIVE_ARGUMENTS_H
 
-#include <nanobind/nanobind.h>
-
 #include <algorithm>
 #include <cmath>
 
+#include "python/native/process.h"
 #include "redlock/election.h"
 
 namespace redlock::python {
-
-namespace nb = nanobind;
 
 // The message gives only the type, since the value may be a password.
 [[noreturn]] inline void wrong_type(const std::string& name, const char* allowed, nb::handle v) {
@@ -21,7 +19,12 @@ namespace nb = nanobind;
 }
 
 [[noreturn]] inline void wrong_value(const std::string& name, const char* allowed, nb::handle v) {
-  throw nb::value_error((name + " must be " + allowed + ", but is " + nb::str(v).c_str()).c_str());
+  const auto given = nb::borrow<nb::str>(from_python(PyObject_Str, v.ptr()));
+  throw nb::value_error((name + " must be " + allowed + ", but is " + given.c_str()).c_str());
+}
+
+inline bool has_attribute(nb::handle v, const char* name) {
+  return call_python([&] { return PyObject_HasAttrString(v.ptr(), name); }) != 0;
 }
 
 inline void convert(const char* name, nb::handle v, bool& to) {
@@ -32,17 +35,26 @@ template <std::unsigned_integral T>
 void convert(const char* name, nb::handle v, T& to) {
   if (PyBool_Check(v.ptr()) || PyIndex_Check(v.ptr()) == 0) wrong_type(name, "an int", v);
   std::uint32_t count = 0;
-  if (!nb::try_cast(v, count)) wrong_value(name, "at least 0 and below 2**32", v);
+  if (!nb::try_cast(from_python(PyNumber_Index, v.ptr()), count)) {
+    wrong_value(name, "at least 0 and below 2**32", v);
+  }
   to = count;
 }
 
 inline void convert(const char* name, nb::handle v, nanoseconds& to) {
-  const nb::object number = nb::hasattr(v, "total_seconds") ? v.attr("total_seconds")() : borrow(v);
-  if (PyBool_Check(v.ptr()) || !nb::hasattr(number, "__float__")) {
-    wrong_type(name, "a number of seconds or a timedelta", v);
+  nb::object number = borrow(v);
+  if (!PyLong_CheckExact(v.ptr()) && !PyFloat_CheckExact(v.ptr())) {
+    if (has_attribute(v, "total_seconds")) {
+      const nb::object method = from_python(PyObject_GetAttrString, v.ptr(), "total_seconds");
+      number = from_python(PyObject_CallNoArgs, method.ptr());
+    }
+    if (PyBool_Check(v.ptr()) || !has_attribute(number, "__float__")) {
+      wrong_type(name, "a number of seconds or a timedelta", v);
+    }
   }
-  double seconds = -1;
-  if (!nb::try_cast(number, seconds) || !(seconds >= 0 && seconds <= 365 * 86'400)) {
+  const double seconds = call_python([&] { return PyFloat_AsDouble(number.ptr()); });
+  if (!(seconds >= 0 && seconds <= 365 * 86'400)) {
+    PyErr_Clear();  // a failed conversion gives -1
     wrong_value(name, "between 0 and 31536000 seconds (365 days)", number);
   }
   // A tiny time must not become 0, which has a meaning of its own.
@@ -56,7 +68,7 @@ inline void convert(const char* name, nb::handle v, std::string& to) {
           : borrow(v);
   if (!raw.is_valid()) throw nb::python_error();
   if (!nb::isinstance<nb::bytes>(raw)) wrong_type(name, "a str or bytes", v);
-  to.assign(PyBytes_AsString(raw.ptr()), nb::len(raw));
+  to.assign(PyBytes_AsString(raw.ptr()), static_cast<std::size_t>(PyBytes_Size(raw.ptr())));
 }
 
 template <class T>

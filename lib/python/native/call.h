@@ -13,6 +13,8 @@
 
 namespace redlock::python {
 
+using key_mailbox = mailbox<std::uint64_t>;  // receives the keys of calls that are done
+
 // Destroying a call cancels it. Thread safety: only with the GIL.
 class call {
  public:
@@ -54,11 +56,11 @@ class call {
   }
 
   // Returns a new key, which is put into the mailbox once the call is done.
-  std::uint64_t announce(mailbox& to) {
+  std::uint64_t announce(key_mailbox& to) {
     static std::uint64_t last_key = 0;
     const std::lock_guard lock(state_->mutex);
     state_->key = ++last_key;
-    if (state_->is_done) to.put({last_key, {}});
+    if (state_->is_done) to.put(last_key);
     state_->listener = to.shared_from_this();  // A pointer from nanobind would need the GIL.
     return last_key;
   }
@@ -92,18 +94,20 @@ class call {
       std::unique_lock lock(mutex);
       if (is_cancelled) return;
       ended = std::move(how);
+      ended_at = std::chrono::system_clock::now();
       is_done = true;
       const auto to = std::move(listener);
       lock.unlock();
-      if (to) to->put({key, {}});
+      if (to) to->put(key);
       ::sem_post(&done);
     }
 
-    std::mutex mutex;  // guards the next four, until `is_done`
+    std::mutex mutex;  // guards the next five, until `is_done`
     bool is_cancelled = false;
-    std::shared_ptr<mailbox> listener;
+    std::shared_ptr<key_mailbox> listener;
     std::uint64_t key = 0;
     outcome ended;
+    std::chrono::system_clock::time_point ended_at;  // comparable with event::at
     std::atomic<bool> is_done = false;
     sem_t done{};  // A signal ends a wait for a semaphore, but not for a condition variable.
     std::stop_source stop{std::nostopstate};

@@ -5,8 +5,11 @@
 #include <nanobind/stl/string_view.h>
 #include <nanobind/stl/unique_ptr.h>
 
+#include <array>
+
 #include "python/native/arguments.h"
-#include "python/native/lifetime.h"
+#include "python/native/exit.h"
+#include "python/native/scope.h"
 #include "redlock/detail/option_name.h"
 #include "redlock/version.h"
 
@@ -20,10 +23,9 @@ nb::object decoded(std::string_view raw, const char* errors = "surrogateescape")
 
 nb::object printable(std::string_view message) { return decoded(message, "backslashreplace"); }
 
-nb::object described(const std::optional<failure>& why, std::string_view resource = {}) {
+nb::object described(const std::optional<failure>& why) {
   if (!why) return nb::none();
-  const failure named = why->resource().empty() ? why->about(resource) : *why;
-  return nb::make_tuple(to_string(why->code()), printable(named.message()));
+  return nb::make_tuple(to_string(why->code()), printable(why->message()));
 }
 
 // A forked child gets a new lock_manager at its first call.
@@ -38,10 +40,11 @@ struct manager {
     return *current->locks;
   }
 
-  std::unique_ptr<grant> acquire(const request& r) {
+  std::unique_ptr<grant> acquire(const request& r, nb::handle wait) {
     lock_manager& l = locks();
-    auto started = std::make_unique<grant>(current);
+    auto started = std::make_unique<grant>(current, !r.owner.empty());
     lock_options o = r.lock;
+    if (!wait.is_none()) convert("timeout", wait, o.wait);
     o.stop = started->cancellation();
     started->start(r.is_shared ? l.acquire_shared_async(r.resources[0], o)
                                : l.acquire_async(r.resources, o));
@@ -81,7 +84,7 @@ struct candidate {
 
   std::unique_ptr<grant> acquire() {
     election& e = here();
-    auto started = std::make_unique<grant>(of.current);
+    auto started = std::make_unique<grant>(of.current, false);
     started->start(e.campaign_async(started->cancellation()));
     return started;
   }
@@ -120,11 +123,32 @@ nb::tuple leader(const call& c) {
   return nb::make_tuple(decoded(seen.value), seen.term.value_or(0), decoded(seen.token));
 }
 
-nb::list take(mailbox& from) {
+nb::list take_keys(key_mailbox& from) {
   nb::list all;
-  for (const auto& [number, text] : from.take())
-    all.append(nb::make_tuple(number, printable(text)));
+  for (const std::uint64_t key : from.take()) all.append(key);
   return all;
+}
+
+nb::list take_events() {
+  nb::list all;
+  for (const log_line& l : take_log_lines()) all.append(nb::make_tuple(l.level, printable(l.text)));
+  return all;
+}
+
+void await_events(int milliseconds) {
+  without_gil([&, home = this_interpreter()] { home->events.wait(milliseconds); });
+}
+
+double seconds_of(nanoseconds time) { return std::chrono::duration<double>(time).count(); }
+
+// Returns the message of a loss or a stop signal, unless the holder has released the lease.
+nb::object trouble(grant& g) {
+  const std::optional<failure> why = g.use().why();
+  return !why || *why == errc::not_held ? nb::none() : printable(g.why()->message());
+}
+
+void orphan(grant& g, nb::handle file, int line) {
+  g.orphan(converted<std::string>("file", file).c_str(), line);
 }
 
 std::unique_ptr<call> renew(grant& g, nb::handle ttl) {
@@ -134,29 +158,6 @@ std::unique_ptr<call> renew(grant& g, nb::handle ttl) {
 
 std::unique_ptr<call> release_after(grant& g, nb::handle delay) {
   return start_call(g.use().release_after_async(converted<nanoseconds>("delay", delay)));
-}
-
-// A signal handler may raise at the start of any Python function, which would strand the lock. So
-// __exit__ is native. It pops the calling frame's block and starts its release, before `finish`.
-struct scope {};
-nb::object leave(nb::handle lock, const char* finish, nb::handle error) {
-  const nb::dict open = lock.attr("_blocks");
-  auto* const caller = reinterpret_cast<PyObject*>(PyEval_GetFrame());
-  PyObject* const frame = caller != nullptr ? caller : Py_None;
-  nb::object block = nb::none(), release = nb::none();
-  if (const nb::object blocks = open.get(frame, nb::none()); !blocks.is_none()) {
-    block = blocks.attr("pop")();
-    if (nb::len(blocks) == 0) nb::del(open[frame]);
-    // The holder's own release need not wake its loop.
-    if (const nb::object stop = block.attr("stop"); !stop.is_none()) stop.attr("cancel")();
-    release = block.attr("grant").attr("release")();
-  }
-  const nb::tuple arguments = nb::make_tuple(nb::handle(frame), block, release, error);
-  const nb::object method = lock.attr(finish);
-  auto* const returned =
-      call_python([&] { return PyObject_CallObject(method.ptr(), arguments.ptr()); });
-  if (returned == nullptr) throw nb::python_error();
-  return nb::steal(returned);
 }
 
 void translate(const std::exception_ptr& thrown, void* /*payload*/) {
@@ -171,11 +172,12 @@ void translate(const std::exception_ptr& thrown, void* /*payload*/) {
 
 void define(nb::module_& m) {
   m.attr("version") = REDLOCK_VERSION;
-  nb::class_<mailbox>(m, "Mailbox")
-      .def(nb::new_([] { return make_local<mailbox>(); }))
-      .def("fileno", &mailbox::descriptor)
-      .def("take", take);
+  nb::class_<key_mailbox>(m, "Mailbox")
+      .def(nb::new_([] { return make_local<key_mailbox>(); }))
+      .def("fileno", &key_mailbox::descriptor)
+      .def("take", take_keys);
   nb::class_<call>(m, "Call")
+      .def(nb::init())
       .def("wait", &call::wait)
       .def("announce", &call::announce)
       .def("cancel", &call::cancel)
@@ -184,20 +186,29 @@ void define(nb::module_& m) {
       .def("leader", leader);
   nb::class_<grant, call>(m, "Grant")
       .def("abandon", &grant::abandon)
-      .def("used_by", [](grant& g, unsigned long thread) { g.use(thread); })
+      .def("orphan", orphan)
+      .def("warn_if_dropped", &grant::warn_if_dropped)
+      .def("report_waiter", &grant::report_waiter)
+      .def("used_by", &grant::used_by)
+      .def("is_held", &grant::is_held)
+      .def("has_owner", &grant::has_owner)
       .def("held", [](grant& g) { return g.use().held(); })
       .def("remaining", [](grant& g) { return g.use().remaining().count(); })
-      .def("fence", [](grant& g) { return g.use().fence(); })
-      .def("token", [](grant& g) { return decoded(g.use().token()); })
-      .def("why", [](grant& g) { return described(g.use().why(), g.use().resource()); })
-      .def("stopped", [](grant& g) { return start_call(g.use().stop_token()); })
+      .def("fence", [](grant& g) { return g.granted().fence(); })
+      .def("token", [](grant& g) { return decoded(g.granted().token()); })
+      .def("why", [](grant& g) { return described(g.why()); })
+      .def("trouble", trouble)
+      .def("stopped", [](grant& g) { return start_call(g.granted().stop_token()); })
+      .def("watch", [](grant& g) { return start_call(g.get<lease>()->stop_token()); })
       .def("renew", renew, nb::arg().none())
-      .def("release", [](grant& g) { return start_call(g.use().release_async()); })
+      .def("release", &grant::release)
+      .def("leave_keys", &grant::leave_keys)
       .def("release_after", release_after, nb::arg().none());
   nb::class_<request>(m, "Request").def(nb::init<nb::list, nb::dict>());
   nb::class_<manager>(m, "Manager")
       .def(nb::init<nb::dict>())
-      .def("acquire", &manager::acquire)
+      .def("acquire", &manager::acquire, nb::arg(), nb::arg().none())
+      .def("long_wait", [](const manager& of) { return seconds_of(of.chosen.long_wait); })
       .def("inspect", &manager::inspect, nb::arg().none())
       .def("close", &manager::close);
   nb::class_<candidate>(m, "Candidate")
@@ -205,25 +216,79 @@ void define(nb::module_& m) {
       .def("acquire", &candidate::acquire)
       .def("leader", [](candidate& c) { return start_call(c.here().current_leader_async()); })
       .def("next_leader", &candidate::next_leader);
-  nb::class_<scope>(m, "Scope")
-      .def("__exit__", [](nb::handle l, nb::args a) { return leave(l, "_finish", a[1]); })
-      .def("__aexit__", [](nb::handle l, nb::args a) { return leave(l, "_finish_async", a[1]); });
-  m.def("timeout", [](nb::handle time) { return converted<nanoseconds>("timeout", time).count(); });
-  m.def("events", [] { return this_process().events; });
-  m.def("log_debug", [](bool is_wanted) { this_process().logs_debug = is_wanted; });
+  nb::class_<special_method>(m, "SpecialMethod")
+      .def(nb::init())
+      .def("__get__", look_up, nb::arg().none(), nb::arg().none() = nb::none());
+  nb::class_<mutex_scope>(m, "MutexScope").def("__exit__", leave_mutex);
+  m.def("leave", [](nb::handle s, nb::args a) { return leave_statement(s, "leave", a); });
+  m.def("leave_async",
+        [](nb::handle s, nb::args a) { return leave_statement(s, "leave_async", a); });
+  m.def("is_at_with", is_at_with);
+  m.def(
+      "timeout", [](nb::handle t) { return seconds_of(converted<nanoseconds>("timeout", t)); },
+      nb::arg().none());
+  m.def("now", [] { return seconds_of(clock::now().time_since_epoch()); });
+  m.def("fork_depth", [] { return fork_depth.load(); });
+  m.def("log_debug", [](bool is_wanted) { this_interpreter()->logs_debug = is_wanted; });
+  m.def("take_events", take_events);
+  m.def("await_events", await_events);
+  m.def("end_await_events", [] { this_interpreter()->events.wake(); });
+  m.def("is_subinterpreter", is_subinterpreter);
   m.def("begin_exit", begin_exit);
-  m.def("end_all", [] { end_all(false); });
+  m.def("end_all", [] { end_all(*this_interpreter(), false); });
+}
+
+// nanobind can serve only one set of types, so all interpreters share those of this module. No
+// interpreter lists it, so none clears it.
+PyObject* shared_module = nullptr;
+
+// Returns false with a Python exception.
+bool make_shared_module() {
+  auto made = nb::steal<nb::module_>(PyModule_New("redlock_native._native"));
+  if (!made.is_valid() || !nb::register_module(made)) return false;
+  nb::set_leak_warnings(false);  // daemon threads keep their objects at exit
+  nb::register_exception_translator(translate);
+  detail::spell_options_with(keyword_for);
+  ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; });
+  const auto at_exit = [] {
+    end_process();
+    shared_module = nullptr;  // The program may start Python again.
+  };
+  if (Py_AtExit(at_exit) != 0) throw std::runtime_error("too many exit functions");
+  define(made);
+  // The caches of two interpreters could confuse a mutable type with one of their own.
+  for (const nb::handle member : nb::borrow<nb::dict>(PyModule_GetDict(made.ptr())).values()) {
+    if (!member.is_type()) continue;
+    auto* const type = reinterpret_cast<PyTypeObject*>(member.ptr());
+    type->tp_flags |= Py_TPFLAGS_IMMUTABLETYPE;
+    PyType_Modified(type);
+  }
+  shared_module = made.release().ptr();
+  return true;
+}
+
+int fill_module(PyObject* module) noexcept {
+  try {
+    if (shared_module == nullptr && !make_shared_module()) return -1;
+    if (is_subinterpreter()) end_with_subinterpreter();
+    return PyDict_Merge(PyModule_GetDict(module), PyModule_GetDict(shared_module), 0);
+  } catch (nb::python_error& e) {
+    e.restore();
+  } catch (const std::exception& e) {
+    PyErr_SetString(PyExc_ImportError, e.what());
+  }
+  return -1;
 }
 
 }  // namespace
 }  // namespace redlock::python
 
-NB_MODULE(_native, m) {
-  using namespace redlock::python;
-  nb::set_leak_warnings(false);  // daemon threads keep their objects at exit
-  nb::register_exception_translator(translate);
-  redlock::detail::spell_options_with(keyword_for);
-  ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; });
-  if (Py_AtExit([] { end_all(true); }) != 0) throw nb::import_error("too many exit functions");
-  define(m);
+// By default, Python refuses the import in a subinterpreter that has a GIL of its own.
+PyMODINIT_FUNC PyInit__native() {  // NOLINT: Python chooses the name
+  static std::array slots{
+      PyModuleDef_Slot{Py_mod_exec, reinterpret_cast<void*>(redlock::python::fill_module)},
+      PyModuleDef_Slot{}};
+  static PyModuleDef definition{
+      .m_base = PyModuleDef_HEAD_INIT, .m_name = "_native", .m_slots = slots.data()};
+  return PyModuleDef_Init(&definition);
 }

@@ -3,7 +3,7 @@
 #ifndef REDLOCK_LIB_PYTHON_NATIVE_PROCESS_H
 #define REDLOCK_LIB_PYTHON_NATIVE_PROCESS_H
 
-#include <Python.h>
+#include <nanobind/nanobind.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -11,6 +11,8 @@
 #include <utility>
 
 namespace redlock::python {
+
+namespace nb = nanobind;
 
 inline std::atomic<unsigned> fork_depth = 0;  // greater in a child than in its parent
 
@@ -37,6 +39,21 @@ auto call_python(F function) noexcept {
   } catch (...) {
     for (;;) ::pause();
   }
+}
+
+// Likewise, for a function that returns a new reference, or null with an exception.
+template <class... Parameters, class... Arguments>
+nb::object from_python(PyObject* (*function)(Parameters...), Arguments... arguments) {
+  PyObject* const returned = call_python([&] { return function(arguments...); });
+  if (returned == nullptr) throw nb::python_error();
+  return nb::steal(returned);
+}
+
+// Calls a method of one of the package's own classes.
+template <class... Arguments>
+nb::object call_method(nb::handle self, const char* name, Arguments... arguments) {
+  const nb::object method = self.attr(name);
+  return from_python(PyObject_CallObject, method.ptr(), nb::make_tuple(arguments...).ptr());
 }
 
 template <class F>

@@ -35,9 +35,10 @@ from ._errors import (
 from ._lease import Lease
 from ._lock import Lock
 from ._manager import Election, Holder, Leader, LockManager
+from ._mutex import Mutex
 
 __all__ = [
     "BadConfiguration", "Election", "HeldByOther", "Holder", "Leader", "Lease", "LimitReached",
-    "Lock", "LockError", "LockLost", "LockManager", "NoQuorum", "NotHeld", "ShutDown", "TooSlow",
-    "WouldDeadlock", "__version__",
+    "Lock", "LockError", "LockLost", "LockManager", "Mutex", "NoQuorum", "NotHeld", "ShutDown",
+    "TooSlow", "WouldDeadlock", "__version__",
 ]

@@ -25,7 +25,7 @@ class LockLost(LockError):
 
 
 class NotHeld(LockError):
-    """The lease was already released."""
+    """The lease was already released, or the caller does not have the mutex."""
 
 
 class ShutDown(LockError):

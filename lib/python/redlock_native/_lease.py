@@ -12,7 +12,7 @@ Seconds = float | timedelta
 class Lease:
     """A granted lock, which renews itself until it is released. Any thread may use it.
 
-    Dropping the last reference releases it, with a warning. A forked child does not hold it.
+    Dropping the last reference releases it, with a RuntimeWarning. A forked child does not hold it.
     """
 
     def __init__(self, grant: _native.Grant) -> None:
@@ -52,7 +52,7 @@ class Lease:
 
     def wait_stopped(self, timeout: Seconds | None = None) -> bool:
         """Waits for the stop signal: a loss, `stop_margin` or a release. False after `timeout`."""
-        seconds = None if timeout is None else _native.timeout(timeout) / 1e9
+        seconds = None if timeout is None else _native.timeout(timeout)
         return wait(self._grant.stopped(), seconds) or self.why is not None
 
     async def wait_stopped_async(self) -> None:

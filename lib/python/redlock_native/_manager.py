@@ -1,4 +1,4 @@
-"""The manager, and what it makes: locks, elections and inspections."""
+"""The manager, and what it makes: locks, mutexes, elections and inspections."""
 
 import os
 from collections.abc import Iterable
@@ -6,10 +6,12 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple, Self
 
-from . import _events, _native
+from . import _background, _native
 from ._errors import exception_for, python_terms
+from ._habits import explaining_keywords, items_of
 from ._lease import Seconds
 from ._lock import Lock
+from ._mutex import Mutex
 from ._waiting import finish, finish_async, wait, wait_async
 
 Text = str | bytes
@@ -98,14 +100,15 @@ class LockManager:
         restart_guard: bool = True, clock_guard: bool = True, require_noeviction: bool = False,
         fairness: bool = True, wakeups: bool = True, batching: bool = True,
     ) -> None:
-        if isinstance(nodes, Iterable) and not isinstance(nodes, (str, bytes)):
-            nodes = list(nodes)
         given = dict(locals())
+        if (uris := items_of(nodes)) is not None:
+            given["nodes"] = uris
         given |= {name: os.fspath(v) for name, v in given.items() if isinstance(v, os.PathLike)}
         with python_terms():
             self._native = _native.Manager(given)
-        _events.start()
+        _background.note_level()
 
+    @explaining_keywords
     def lock(
         self, resource: Text | Iterable[Text], *, ttl: Seconds = 10, wait: Seconds | None = None,
         fenced: bool = False, shared: bool = False, permits: int | None = None,
@@ -120,7 +123,8 @@ class LockManager:
         ttl: the time after which the nodes drop the lock of a dead holder; at most `max_ttl`.
         wait: the longest wait. None has no limit, and 0 tries once.
         fenced: gives the lease a `fence`, which grows with each grant.
-        shared, permits, owner: a read lock, a semaphore of 1 to 64, or a re-entrant lock.
+        shared, permits: a read lock, or a semaphore of 1 to 64.
+        owner: a re-entrant lock. It admits every thread, task and process with that name at once.
         label: the holder's name for others, in place of the manager's `client_name`.
         renew_every: by default a third of the TTL. With 0, only Lease.renew() renews.
         max_hold: the longest time that renewals keep the lock.
@@ -128,10 +132,24 @@ class LockManager:
         min_validity: the validity that a grant must have left.
         max_attempts, retry_delay, retry_max: the number of attempts, and the pauses between them.
         """
-        names: list[object] = [resource]
-        if not isinstance(resource, (str, bytes)) and isinstance(resource, Iterable):
-            names = list(resource)
-        return Lock(partial(self._native.acquire, _native.Request(names, locals())))
+        names = items_of(resource)
+        request = _native.Request([resource] if names is None else names, locals())
+        return Lock(partial(self._native.acquire, request, None))
+
+    @explaining_keywords
+    def mutex(
+        self, name: Text, *, ttl: Seconds = 10, fenced: bool = False, permits: int | None = None,
+        owner: Text | None = None, label: str | None = None,
+        renew_every: Seconds | None = None, max_hold: Seconds | None = None,
+        stop_margin: Seconds | None = None, min_validity: Seconds | None = None,
+        retry_delay: Seconds | None = None, retry_max: Seconds | None = None,
+    ) -> Mutex:
+        """Returns a Mutex, for code that was written for threading.Lock or redis-py's lock.
+
+        The options are those of lock(), but each acquire() says how long it waits.
+        """
+        options = locals() | {"wait": None, "max_attempts": None, "shared": False}
+        return Mutex(self._native, _native.Request([name], options))
 
     def election(
         self, name: Text, *, value: Text | None = None, ttl: Seconds = 10,

@@ -5,14 +5,17 @@ import contextvars
 import os
 import sys
 import threading
-import time
 from collections.abc import Callable
 from typing import Any
 from weakref import WeakValueDictionary
 
-from . import _events
+from . import _background, _native
+from ._callers import current_greenlet, gevent_hub
 from ._errors import exception_for
 from ._native import Call, Mailbox
+
+# A signal that reaches another thread does not wake the main one, which runs the handlers.
+_SIGNAL_DELAY = 0.05
 
 
 class Dispatcher:
@@ -20,7 +23,7 @@ class Dispatcher:
 
     def __init__(self, loop: object) -> None:
         self.loop = loop  # keeps its id() from being reused
-        self.mailbox = Mailbox()
+        self.mailbox, self.depth = Mailbox(), _native.fork_depth()
         self.callbacks: dict[int, tuple[Call, Callable[[], object]]] = {}
         self.watcher: Any = None  # only for gevent
 
@@ -32,7 +35,7 @@ class Dispatcher:
 
     def dispatch(self) -> None:
         try:
-            for key, _ in self.mailbox.take():
+            for key in self.mailbox.take():
                 if found := self.callbacks.get(key):
                     found[1]()
         except BaseException:  # A signal handler has raised, and the remaining keys are lost.
@@ -70,7 +73,10 @@ os.register_at_fork(after_in_child=_forget_dispatchers)
 
 
 def _wait_in_greenlet(hub: Any, call: Call, seconds: float | None) -> bool:  # noqa: ANN401
-    if (dispatcher := _dispatchers.get(id(hub))) is None:
+    if (dispatcher := _dispatchers.get(id(hub))) and dispatcher.depth != _native.fork_depth():
+        _forget_dispatchers()  # C code has forked without Python's hooks
+        dispatcher = None
+    if dispatcher is None:
         dispatcher = Dispatcher(hub)
         dispatcher.watcher = hub.loop.io(dispatcher.mailbox.fileno(), 1)  # 1 is "readable"
         hub.redlock_dispatcher = _dispatchers[id(hub)] = dispatcher
@@ -87,14 +93,15 @@ def _wait_in_greenlet(hub: Any, call: Call, seconds: float | None) -> bool:  # n
 
 def wait(call: Call, seconds: float | None = None) -> bool:
     """Returns False if `seconds` pass before the call is done."""
-    # gevent may be imported at any time. Without a hub, this thread has no other greenlets.
-    if (hubs := sys.modules.get("gevent._hub_local")) and (hub := hubs.get_hub_if_exists()):
+    # The hub runs signal handlers and callbacks, and cannot switch to itself.
+    if (hub := gevent_hub()) is not None and hub is not current_greenlet():
         return _wait_in_greenlet(hub, call, seconds)
-    end = time.monotonic() + (float("inf") if seconds is None else seconds)
-    # A signal that reaches another thread does not wake the main one, which runs the handlers.
-    step = 0.05 if threading.get_ident() == threading.main_thread().ident else 60
-    while not call.wait(max(0, min(step, end - time.monotonic()))):
-        if time.monotonic() >= end:
+    if seconds is None and call.wait(_SIGNAL_DELAY):  # the usual case, which needs no clock
+        return True
+    end = _native.now() + (float("inf") if seconds is None else seconds)  # tests may freeze `time`
+    step = _SIGNAL_DELAY if threading.get_ident() == threading.main_thread().ident else 60
+    while not call.wait(max(0, min(step, end - _native.now()))):
+        if _native.now() >= end:
             return False
     return True
 
@@ -112,7 +119,7 @@ async def wait_async(call: Call) -> None:
 def finish(call: Call) -> Call:
     """Waits for the call, and raises its failure. An exception cancels the call."""
     try:
-        _events.start()
+        _background.start()
         wait(call)
     finally:
         call.cancel()
@@ -123,7 +130,7 @@ def finish(call: Call) -> Call:
 
 async def finish_async(call: Call) -> Call:
     try:
-        _events.start()
+        _background.start()
         await wait_async(call)
     finally:
         call.cancel()

@@ -1,0 +1,183 @@
+// grant: an acquire, and then its lease, which ends with its last reference at the latest.
+// Thread safety: only with the GIL, or after the interpreter has ended.
+
+#ifndef REDLOCK_LIB_PYTHON_NATIVE_GRANT_H
+#define REDLOCK_LIB_PYTHON_NATIVE_GRANT_H
+
+#include <algorithm>
+
+#include "python/native/call.h"
+#include "python/native/session.h"
+
+namespace redlock::python {
+
+inline constexpr const char* dropped_warning =
+    "a Lease was discarded, so its lock has been released: write `with lock:`, keep the lease that "
+    "acquire() returns, or use locks.mutex()";
+inline constexpr const char* orphaned_warning =
+    "a thread or greenlet ended while it held a mutex, so the lock has been released: write "
+    "`with mutex:`, or call release() in `finally`";
+inline constexpr const char* own_holder_remark =
+    "; a holder is in this process, and a nested block waits for itself";
+
+class grant : public call {
+ public:
+  grant(std::shared_ptr<session> of, bool has_owner)
+      : session_(std::move(of)), has_owner_(has_owner) {
+    session_->home->grants.insert(this);
+  }
+  ~grant() {
+    if (session_->is_inherited()) return;
+    session_->home->grants.erase(this);
+    const bool was_held = drop("its Lease was dropped without release()");
+    // No frame runs while sys.exit() frees its traceback.
+    if (was_held && warns_if_dropped_ && PyEval_GetFrame() != nullptr) {
+      warn([] { return PyErr_WarnEx(PyExc_RuntimeWarning, dropped_warning, 1); });
+    }
+  }
+
+  void warn_if_dropped() noexcept { warns_if_dropped_ = true; }
+  void used_by(unsigned long thread) { users_.insert(thread); }
+  [[nodiscard]] bool has_owner() const noexcept { return has_owner_; }
+  [[nodiscard]] bool is_held() const noexcept {
+    return !has_left_keys_ && get<lease>() != nullptr && get<lease>()->held();
+  }
+
+  // Returns the lease, or an empty one after leave_keys(). REQUIRES: the acquire has succeeded.
+  lease& use() {
+    used_by(PyThread_get_thread_ident());
+    return has_left_keys_ ? empty_ : *get<lease>();
+  }
+
+  // Likewise, but also after leave_keys().
+  const lease& granted() {
+    use();
+    return *get<lease>();
+  }
+
+  // Returns lease::why(), with the name of the resource.
+  [[nodiscard]] std::optional<failure> why() {
+    const std::optional<failure> ended = use().why();
+    return ended && ended->resource().empty() ? ended->about(granted().resource()) : ended;
+  }
+
+  // Ends the lease for its holder. Its keys stay until they expire, or until release(), abandon()
+  // or the manager's end. REQUIRES: the stop signal has fired, so that nothing renews them.
+  std::unique_ptr<call> leave_keys() {
+    has_left_keys_ = true;
+    return start_call(get<lease>()->stop_token());
+  }
+
+  std::unique_ptr<call> release() {
+    if (has_left_keys_) {
+      if (get<lease>()->held()) return start_call(get<lease>()->release_async());
+      abandon();  // Its expiry is no loss for the holder.
+    }
+    return start_call(use().release_async());
+  }
+
+  // Cancels the acquire, or releases its lease in the background.
+  void abandon() {
+    cancel();
+    auto* const l = get<lease>();
+    if (l == nullptr || session_->is_inherited() || has_let_go(*l)) return;
+    ++session_->home->releases;
+    l->release_async().then(
+        [home = session_->home](const result<void>&) noexcept { --home->releases; });
+  }
+
+  // Abandons it, unless a daemon thread may be working under its lock. Those keys are left to
+  // expire.
+  void end() {
+    auto* const l = get<lease>();
+    const auto is_daemon = [this](auto thread) { return session_->home->daemons.contains(thread); };
+    if (l == nullptr || has_let_go(*l) || std::ranges::none_of(users_, is_daemon)) return abandon();
+    if (l->detach()) return;
+    session_->must_stay_open = true;
+    // Destroying the lease or its manager would release it.
+    static_cast<void>(new std::pair(state_, session_));
+  }
+
+  // Ends the lease of a mutex whose holder has ended. The warning names the place of the acquire.
+  void orphan(const char* file, int line) {
+    if (session_->is_inherited() || !drop("the thread or greenlet that held its mutex has ended")) {
+      return;
+    }
+    warn([&] {
+      return PyErr_WarnExplicit(PyExc_RuntimeWarning, orphaned_warning, file, line, nullptr,
+                                nullptr);
+    });
+  }
+
+  // Logs a wait for this lease that the library does not see.
+  void report_waiter(double seconds) {
+    const auto waited = duration_cast<nanoseconds>(std::chrono::duration<double>(seconds));
+    const event waiting{.kind = event_kind::waiting,
+                        .resources = {std::string(get<lease>()->resource())},
+                        .lasted = waited};
+    session_->home->events.put({.text = waiting.message() + own_holder_remark}, events_max);
+  }
+
+  // Adds session::key_of() of each resource that it holds, with the time of the earliest grant.
+  void add_keys(std::map<std::string, std::chrono::system_clock::time_point>& to) const {
+    if (!is_held()) return;
+    for (const std::string& resource : get<lease>()->resources()) {
+      auto& since = to.try_emplace(session_->key_of(resource), state_->ended_at).first->second;
+      since = std::min(since, state_->ended_at);
+    }
+  }
+
+ private:
+  static bool has_let_go(const lease& l) {
+    const auto why = l.why();
+    return why == errc::not_held || why == errc::shut_down;
+  }
+
+  // A filter may turn the warning into an exception, which has no caller to go to.
+  template <class F>
+  static void warn(F issue) noexcept {
+    const nb::error_scope unwinding;
+    call_python([&] {
+      if (issue() != 0) PyErr_WriteUnraisable(nullptr);
+    });
+  }
+
+  // Ends it. Returns true, and logs the `mistake`, if it was held and the exit has not begun.
+  bool drop(const char* mistake) {
+    const bool was_held = is_held() && !session_->home->is_exiting;
+    end();
+    if (was_held) {
+      const failure why = failure(errc::not_held, mistake).about(get<lease>()->resource());
+      session_->home->events.put({.text = why.message()}, events_max);
+    }
+    return was_held;
+  }
+
+  const std::shared_ptr<session> session_;
+  std::set<unsigned long> users_{PyThread_get_thread_ident()};
+  lease empty_;
+  const bool has_owner_;
+  bool has_left_keys_ = false;
+  bool warns_if_dropped_ = false;
+};
+
+// Returns the waiting log lines. A waiter's line says so if this interpreter had the lock then.
+inline std::vector<log_line> take_log_lines() {
+  interpreter_state& home = *this_interpreter();
+  std::vector<log_line> lines = home.events.take();
+  if (std::ranges::all_of(lines, [](const log_line& l) { return l.wanted.empty(); })) return lines;
+  std::map<std::string, std::chrono::system_clock::time_point> held;
+  for (const grant* g : home.grants) g->add_keys(held);
+  for (log_line& line : lines) {
+    const auto was_held = [&](const std::string& key) {
+      const auto found = held.find(key);
+      return found != held.end() && found->second < line.at;
+    };
+    if (std::ranges::any_of(line.wanted, was_held)) line.text += own_holder_remark;
+  }
+  return lines;
+}
+
+}  // namespace redlock::python
+
+#endif  // REDLOCK_LIB_PYTHON_NATIVE_GRANT_H
