@@ -23,7 +23,7 @@ jobs:
       matrix:
         stage: [tidy, model, mutants, sim, coverage, fault, storm, asan, repeat, quickstart, builds,
                 monitoring, libcxx, compat, fuzz, valkey, slow, bench, conan, macos, arm64,
-                maintenance, threads]
+                maintenance, threads, python_asan]
         # These create namespaces and mounts, or turn off address randomisation.
         include:
           - {stage: tsan, options: --privileged}
