@@ -132,7 +132,7 @@ class LockManager:
         min_validity: the validity that a grant must have left.
         max_attempts, retry_delay, retry_max: the number of attempts, and the pauses between them.
         """
-        names = items_of(resource)
+        names = None if type(resource) is str else items_of(resource)
         request = _native.Request([resource] if names is None else names, locals())
         return Lock(partial(self._native.acquire, request, None))
 
