@@ -141,6 +141,16 @@ class TestExitByHand:
         leave_second()
         assert not second.held
 
+    def test_repeating_an_ambiguous_one_never_ends_the_next_holder(self, locks, name):
+        lock = locks.lock(name, ttl=60)
+        first, leave_first = self.hold(lock)
+        first.release()
+        second, _ = self.hold(lock)
+        for _ in range(2):
+            with pytest.raises(RuntimeError, match="cannot tell"):
+                leave_first()
+        assert second.held
+
     def test_a_method_with_a_key_is_ambiguous_too(self, lock):
         class Registry(Service):
             def stop(self, key):

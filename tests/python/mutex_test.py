@@ -81,6 +81,18 @@ def test_it_can_be_acquired_again_after_its_lease_has_ended(locks, name):
     assert not lease.held
 
 
+def test_each_of_two_lost_holds_raises(locks, name, servers):
+    mutex = locks.mutex(name, ttl=60, renew_every=0)
+    for _ in range(2):
+        assert mutex.acquire(timeout=20)
+        servers.flush(name)
+        with pytest.raises(r.LockLost):
+            mutex.lease.renew()
+    for _ in range(2):
+        with pytest.raises(r.LockLost):
+            mutex.release()
+
+
 def test_an_outage_raises_unless_there_is_no_timeout(name, servers, other):
     with r.LockManager(node_timeout=0.1) as locks:
         mutex = locks.mutex(name)

@@ -80,10 +80,14 @@ inline void leave_mutex(nb::handle self, const nb::args& thrown) {
   try {
     call_method(self, "_release", exception_in(thrown));
   } catch (nb::python_error& first) {
+    // Destroying an error that was not restored would hang a subinterpreter.
+    const nb::object raised = nb::borrow(first.value());
     first.restore();
     {
       const nb::error_scope kept;
-      Py_XDECREF(call_python([&] { return PyObject_CallMethod(self.ptr(), "_abandon", nullptr); }));
+      const nb::str method("_abandon");
+      Py_XDECREF(call_python(
+          [&] { return PyObject_CallMethodOneArg(self.ptr(), method.ptr(), raised.ptr()); }));
     }
     throw nb::python_error();
   }

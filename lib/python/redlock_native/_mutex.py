@@ -9,7 +9,7 @@ from weakref import ref
 from . import _background, _native
 from ._block import Block
 from ._callers import current_worker
-from ._errors import HeldByOther, NotHeld
+from ._errors import HeldByOther, LockLost, NotHeld
 from ._lease import Lease, Seconds
 from ._native import Call, Grant
 from ._waiting import finish, wait
@@ -162,8 +162,8 @@ class Mutex(_native.MutexScope):
         hold.forget()
         hold.leave(release, error)
 
-    def _abandon(self) -> None:
+    def _abandon(self, raised: BaseException) -> None:
         """Called natively if _release() has raised, which a signal handler can make it do."""
-        if hold := self._own():
+        if not isinstance(raised, LockLost) and (hold := self._own()):
             hold.grant.abandon()
             hold.forget()
