@@ -19,7 +19,7 @@ namespace {
 void use_sets_of_views_and_default_options(lock_manager& locks) {
   const std::vector<std::string_view> views{"a", "b"};
   const std::vector<std::string> strings{"a", "b"};
-  const auto count = [](lease& held) { return held.resources().size(); };
+  const auto count = [](const lease& held) { return held.resources().size(); };
   CHECK(locks.acquire(views).value().release());
   CHECK(locks.acquire_async(views, {.ttl = 20s}).get().value().release());
   CHECK(locks.with(views, {.ttl = 20s}, count).value() == 2);
