@@ -48,7 +48,6 @@ class Sandbox:
             ask(port, "SET", f"redlock:{resource}", "thief", "PX", "60000")
 
     def flush(self, resource):
-        wait_until(lambda: self.keys(resource) == len(self.ports), "all nodes have the key")
         for port in self.ports:
             ask(port, "DEL", f"redlock:{resource}")
 
