@@ -134,6 +134,11 @@ class REDLOCK_API lock_manager {
   /// running or due, so that none runs after it. It may be called from a callback, and does not
   /// wait for that one. Leases may outlive the manager, but are no longer held.
   ///
+  /// Those callbacks and coroutines may start further calls, which fail at once. The destructor
+  /// waits for their callbacks too, and follows each such chain for 100 steps. Later steps, and the
+  /// callbacks of calls that other threads start meanwhile, run afterwards, one at a time on one
+  /// thread. They must not use the manager, so do not retry after `shut_down`.
+  ///
   /// With options::loop, the destructor waits for nothing. Keep running the loop until the
   /// manager's work has left it, which takes at most one node timeout and the remaining events.
   /// With options::executor, completions may run after the destructor.
@@ -364,8 +369,9 @@ class REDLOCK_API lock_manager {
   ///
   /// With options::loop, the operation ends when the manager has nothing left on that loop,
   /// although stop callbacks may still be running. Later operations that would have called back on
-  /// the loop do so on a separate thread. If options::on_event starts the operation with get(),
-  /// future() or Asio, it ends before the remaining events, so that on_event may wait for it.
+  /// the loop do so on a separate thread, one at a time. If options::on_event starts the operation
+  /// with get(), future() or Asio, it ends before the remaining events, so that on_event may wait
+  /// for it.
   ///
   /// Errors: `no_quorum` if a release was not confirmed.
   operation<void> close();

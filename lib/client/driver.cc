@@ -49,20 +49,16 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   timeout_clock& timeouts = loop_.timeouts();
   const std::size_t work_limit = settings_.limits.work_limit;
   sessions_.notify_watchers(now);
-  for (std::size_t i = 0; i < work_limit && timers.wake_one(timer_kind::wait, now, now); ++i) {
+  for (const timer_kind kind : {timer_kind::retry, timer_kind::wait}) {
+    for (std::size_t i = 0; i < work_limit && timers.wake_one(kind, now, now); ++i) {
+    }
   }
   // Write before checking timeouts. A late write shows that the client itself was paused, which
   // puts the timeouts off (A4).
   flush(now);
   timeouts.on_read(read_until);
   if (timers.next(timer_kind::timeout) <= timeouts.now()) {
-    now = loop_.now();
-    // Expired leases are handled before any timeout (C4).
-    on_event(now);
-    // Fire only the timers that are due by `now`. Any timer that a callback sets is due after
-    // `now`, so this loop ends even if the clock went back.
-    while (timers.wake_one(timer_kind::timeout, std::min(timeouts.now(), now), now)) {
-    }
+    now = fire_timeouts();
     flush(now);
   }
   const bool has_work = sessions_.end_iteration(now);
@@ -70,10 +66,26 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   if (is_closing() && !is_closed() && sessions_.can_close()) finish(now);
   const core::time_point next =
       has_work ? now
-               : std::min({timers.next(timer_kind::deadline), timers.next(timer_kind::wait),
+               : std::min({timers.next(timer_kind::deadline), timers.next(timer_kind::retry),
+                           timers.next(timer_kind::wait),
                            timeouts.reaches(timers.next(timer_kind::timeout))});
   loop_.pauses().on_iteration_end(now, next);
   return next;
+}
+
+// Fires only the timers that are due at the start, and returns the time. Any timer that a callback
+// sets is due later, so this ends even if the clock goes back.
+core::time_point driver::fire_timeouts() noexcept {
+  timer_queue& timers = loop_.timers();
+  core::time_point now = loop_.now();
+  const core::time_point due = std::min(loop_.timeouts().now(), now);
+  for (;; now = std::max(now, loop_.now())) {
+    // Expired leases go before any timeout, also those that expire meanwhile (C4).
+    on_event(now);
+    for (std::size_t i = 0; i < settings_.limits.work_limit; ++i) {
+      if (!timers.wake_one(timer_kind::timeout, due, now)) return now;
+    }
+  }
 }
 
 // Admits queued attempts, and then writes the commands. In this order, a release and the next local
@@ -111,10 +123,11 @@ void driver::on_time(core::time_point now) noexcept {
 void driver::finish(core::time_point now) noexcept {
   phase_ = phase::closed;
   // The disconnections that follow are intended, so they are not reported as events.
-  status_.report_to({});
+  status_.mute_nodes();
   nodes_.stop(now);
   sessions_.clear();
   inspections_.clear();
+  status_.report_to({});
   loop_.timers().clear(*this);
   loop_.event_loop().close();
 }

@@ -120,7 +120,7 @@ void status_cache::publish(std::size_t n, node_snapshot s) {
     const std::lock_guard lock(mutex_);
     e.last = std::move(s);
   }
-  if (!reports() || !e.last.is_listed) return;
+  if (!reports() || !reports_nodes_ || !e.last.is_listed) return;
   const node_status now = status_of(e, time_.now());
   for (const event_kind k : e.changes.on_status(now, e.last.process)) {
     report({.kind = k, .node = now});

@@ -71,6 +71,7 @@ class status_cache {
   //
   // Sets the function that receives each event on the loop thread. An empty one turns events off.
   void report_to(std::function<void(event)> f) { report_to_ = std::move(f); }
+  void mute_nodes() noexcept { reports_nodes_ = false; }  // Turns off only the events of nodes.
   void add_node();
   void publish(std::size_t n, node_snapshot s);
   void publish(std::size_t n, const load& l) noexcept;
@@ -99,6 +100,7 @@ class status_cache {
   std::vector<node_record> nodes_;
   redlock::metrics counts_;
   std::function<void(event)> report_to_;
+  bool reports_nodes_ = true;
 };
 
 }  // namespace redlock::client

@@ -18,6 +18,7 @@ enum class timer_kind : std::uint8_t {
   deadline,  // Runs before any other event, so that no I/O delays a lease's expiry (C4).
   timeout,   // Runs once all replies that arrived before it have been read (A4).
   wait,      // Runs at the end of an iteration. Only a limited number run per iteration (A5).
+  retry,     // Likewise, with a limit of its own. It repeats a renewal that has failed (N3).
 };
 
 // The base of an object that wants to be called at a certain time. It must not move while it is
@@ -84,7 +85,7 @@ class timer_queue {
   static void sink(heap& timers, std::size_t index) noexcept;
   static void swap(heap& timers, std::size_t a, std::size_t b) noexcept;
 
-  std::array<heap, 3> heaps_;
+  std::array<heap, 4> heaps_;
 };
 
 }  // namespace redlock::client

@@ -70,8 +70,15 @@ TEST(lease_validity, the_first_end_is_final) {  // R4, R5
     EXPECT_EQ(v.deadline(), not_held);
     EXPECT_EQ(v.current(), how);
     EXPECT_TRUE(v.has_ended());
-    EXPECT_EQ(v.was_ended_by_holder(), how != validity_state::lost);
   }
+}
+
+TEST(lease_validity, an_end_that_needs_a_held_lease_fails_once_a_thread_has_seen_the_expiry) {
+  lease_validity v;
+  v.grant(tick(10));
+  EXPECT_EQ(poll_at(v, 10), not_held);
+  EXPECT_FALSE(v.end(validity_state::released, /*only_if_held=*/true));
+  EXPECT_TRUE(v.end(validity_state::released));
 }
 
 TEST(lease_validity, a_deadline_before_the_epoch_is_not_taken_for_a_state) {

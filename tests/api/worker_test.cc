@@ -123,7 +123,7 @@ TEST(Worker, RunsNothingBesideAJobThatGoesOnWhileItStops) {
     gate.wait();
     *over = true;
   });
-  w->leave();
+  w->end();
   w->post([late, over, found_over] {
     *found_over = over->load();
     late.happen();
@@ -132,6 +132,23 @@ TEST(Worker, RunsNothingBesideAJobThatGoesOnWhileItStops) {
   gate.happen();
   late.wait();
   EXPECT_TRUE(*found_over);
+}
+
+TEST(Worker, DoesNotWaitForWhatOtherThreadsPostAfterItsEnd) {
+  const event gate;
+  const event stopped;
+  const event late;
+  worker w;
+  w.post([gate] { gate.wait(); });
+  w.end();
+  w.post([stopped, late] {
+    EXPECT_TRUE(stopped.happens_within(20s));
+    late.happen();
+  });
+  gate.happen();
+  w.stop();
+  stopped.happen();
+  late.wait();
 }
 
 TEST(Worker, MayBeStoppedByItsOwnJobAndStillRunsTheQueue) {

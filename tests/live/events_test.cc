@@ -135,11 +135,34 @@ TEST(events, do_not_hold_up_locks_when_nobody_takes_them) {
     }
     EXPECT_TRUE(eventually([&] { return told == 1; }));
     blocks = false;
-    EXPECT_TRUE(eventually([&] { return told == 10'000; }));
-    ASSERT_TRUE(succeeded(locks.acquire("r", {.wait = 10s})));
+    EXPECT_TRUE(eventually([&] { return told == 10'001; }));
   }
-  EXPECT_EQ(told, 10'002U);
-  EXPECT_EQ(missed, 201U);  // all were told, or counted: node_up, grants and releases
+  // No further event is needed to report the missed ones: node_up, grants and releases add up.
+  EXPECT_EQ(told, 10'001U);
+  EXPECT_EQ(missed, 200U);
+}
+
+TEST(events, add_up_when_a_shutdown_ends_more_leases_than_the_queue_holds) {
+  constexpr std::uint64_t many = 12'000;
+  masters nodes(1);
+  std::atomic<bool> blocks = true;
+  std::uint64_t counted = 0;
+  options o = nodes.options();
+  o.on_event = [&](const event& e) {
+    counted += 1 + e.missed;
+    while (blocks) std::this_thread::sleep_for(1ms);
+  };
+  auto locks = std::make_unique<lock_manager>(std::move(o));
+  std::vector<std::future<result<lease>>> leases;
+  for (std::uint64_t i = 0; i < many; ++i) {
+    leases.push_back(
+        locks->acquire_async(std::to_string(i), {.ttl = 60s, .wait = patience}).future());
+  }
+  ASSERT_TRUE(eventually([&] { return locks->metrics().leases == many; }));
+  static_cast<void>(locks->close().get());
+  blocks = false;
+  locks.reset();
+  EXPECT_EQ(counted, 2 * many + 1);  // with node_up
 }
 
 TEST(events, are_all_told_when_the_lock_manager_is_gone) {

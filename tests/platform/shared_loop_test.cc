@@ -149,5 +149,18 @@ TEST(ASharedLoop, LosesNoEventBetweenItsThreads) {
   loop.end();
 }
 
+// A later thread may get the ID of one that has ended.
+TEST(ASharedLoop, IsRunByNobodyOnceItHasEnded) {
+  uv_loop_t loop;
+  ASSERT_EQ(uv_loop_init(&loop), 0);
+  {
+    const bool is_unsettled = false;
+    shared_loop shared(&loop, is_unsettled);
+    shared.run();
+    EXPECT_FALSE(shared.is_run_here());
+  }
+  EXPECT_EQ(uv_loop_close(&loop), 0);
+}
+
 }  // namespace
 }  // namespace redlock::platform::uv

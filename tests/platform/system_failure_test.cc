@@ -90,7 +90,7 @@ TEST(a_stopping_worker, runs_a_late_job_itself_if_no_thread_can_be_started) {
   std::promise<void> posted;
   detail::worker w;
   w.post([until = posted.get_future()] { until.wait(); });
-  w.leave();
+  w.end();
   auto ran = ran_on_worker.get_future();
   failing_call = "pthread_create";
   successes_left = 0;

@@ -158,8 +158,11 @@ class TestEvents:
             may_log.set()
             logger.removeFilter(block)
 
-        def is_counted():
-            locks.lock(name).acquire().release()
-            return "earlier events were dropped" in caplog.text
+        def counted():
+            lines = [one.getMessage() for one in caplog.records]
+            dropped = [int(line.split()[0]) for line in lines if line.endswith("were dropped")]
+            return sum(dropped), sum(line.startswith(f"{name}/") for line in lines)
 
-        wait_until(is_counted, "the dropped events are counted")
+        # No further event is needed to report them.
+        wait_until(lambda: counted()[0] > 0 and sum(counted()) >= 200 * 55 * 2,
+                   "the dropped events are counted")

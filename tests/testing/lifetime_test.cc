@@ -80,6 +80,19 @@ TEST_F(cluster_lifetime, no_event_follows_a_destructor_that_an_event_called) {
   EXPECT_EQ(events, 1);
 }
 
+TEST_F(cluster_lifetime, the_destructor_follows_a_chain_of_callbacks_for_100_steps) {
+  int steps = 0;
+  std::function<void(const result<void>&)> step = [&](const result<void>&) {
+    if (++steps < 1000) held.release_async().then(step);
+  };
+  held.stopped_async().then(step);
+  locks.reset();
+  EXPECT_GT(steps, 100);
+  EXPECT_LT(steps, 1000);
+  nodes->advance(1s);
+  EXPECT_EQ(steps, 1000);
+}
+
 TEST_F(cluster_lifetime, the_last_lease_still_gets_its_callback) {
   locks.reset();
   nodes.reset();

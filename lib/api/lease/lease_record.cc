@@ -146,12 +146,10 @@ void lease_record::not_released() {
   status().count([](metrics& m) { ++m.unconfirmed_releases; });
 }
 
-void lease_record::ended(std::optional<failure> why, loss how) {
-  if (!is_held()) return;
+void lease_record::ended(failure why, loss how) {
   const core::time_point now = runtime_.now();
   const core::nanoseconds lasted = now - entry_.since;
-  if (why && why->code() == errc::not_held) why.reset();  // the holder ended it first
-  const bool is_lost = why && why->code() == errc::lost;
+  const bool is_lost = why.code() == errc::lost;
   runtime_.inventory().remove(entry_, now, [&] {
     if (!is_lost) return;
     status().count([&](metrics& m) {
@@ -160,7 +158,8 @@ void lease_record::ended(std::optional<failure> why, loss how) {
                                  : m.reached_max_hold);
     });
   });
-  report(is_lost ? event_kind::lost : event_kind::released, lasted, {}, std::move(why));
+  report(is_lost ? event_kind::lost : event_kind::released, lasted, {},
+         why.code() == errc::not_held ? std::nullopt : std::optional(std::move(why)));
 }
 
 void lease_record::report(event_kind what, core::nanoseconds lasted, core::time_point valid_until,

@@ -39,20 +39,20 @@ class lease_record {
   void expiring(std::optional<failure> why, core::time_point valid_until);
   void not_released();  // no quorum confirmed the release
 
-  // Only the first call after the grant counts. `why` is empty if the holder ended the lease. `how`
-  // matters only for errc::lost.
+  // `why` is errc::not_held if the holder ended the lease in time. `how` matters only for
+  // errc::lost. REQUIRES: is_held().
   enum class loss : std::uint8_t { ran_out, disowned, max_hold };
-  void ended(std::optional<failure> why = {}, loss how = loss::ran_out);
+  void ended(failure why, loss how);
 
+  [[nodiscard]] bool is_held() const noexcept {  // between granted() and ended()
+    return entry_.stage == lock_inventory::stage::held;
+  }
   [[nodiscard]] std::uint64_t fence() const noexcept { return entry_.fence; }
   [[nodiscard]] std::string_view label() const noexcept { return entry_.label.view(); }
 
  private:
   class wait_reporter;
 
-  [[nodiscard]] bool is_held() const noexcept {
-    return entry_.stage == lock_inventory::stage::held;
-  }
   // The age of the acquire or, after the grant, of the lease.
   [[nodiscard]] core::nanoseconds age() const noexcept { return runtime_.now() - entry_.since; }
   [[nodiscard]] client::status_cache& status() const noexcept { return runtime_.driver().status(); }

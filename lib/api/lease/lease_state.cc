@@ -134,26 +134,39 @@ void lease_state::release_after(nanoseconds delay, recipient<void> w) {
   end_by_release(std::chrono::ceil<core::milliseconds>(delay), w);
 }
 
-std::optional<std::stop_source> lease_state::let_go(state how, failure why) {
+lease_state::ending lease_state::end(state how, errc why) noexcept {
+  if (valid_until() != clock::time_point{}) {
+    if (auto source = stop_.end(how, why, /*only_if_held=*/true)) return {std::move(source), true};
+  }
+  if (validity_.has_ended()) return {};
+  failure loss = errc::lost;
+  try {
+    loss = why_ran_out();
+  } catch (const std::bad_alloc&) {
+    // A destructor cannot fail, and the code alone is true.
+  }
+  return {stop_.end(how, std::move(loss))};
+}
+
+lease_state::ending lease_state::let_go(state how) noexcept {
   const bool is_first = !has_let_go_.exchange(true);
-  if (auto source = stop_.end(how, std::move(why))) return source;
+  ending ended = end(how, errc::not_held);
   // A lost lease may still keep its keys, and its stop signal may not have fired yet (R5).
-  if (is_first && stop_.reason()->code() == errc::lost) return stop_.source();
-  return {};
+  if (!ended.source && is_first && stop_.reason()->code() == errc::lost)
+    ended.source = stop_.source();
+  return ended;
 }
 
 void lease_state::end_by_release(core::milliseconds delay, recipient<void> w) {
-  bool held = runtime_->now() < valid_until();
   // End the lease before any release is sent, since a rival may be granted at once (R4).
-  const auto source = let_go(state::released, held ? failure(errc::not_held) : why_ran_out());
+  const ending ended = let_go(state::released);
+  const std::optional<std::stop_source>& source = ended.source;
   if (!source) return runtime_->deliver(w, why().value_or(errc::not_held));
-  held = held && validity_.was_ended_by_holder();  // the loop may have just reported a loss
   // Stop callbacks may keep this thread busy, so the loop's own thread must send the release.
   if (source->stop_possible() && w.how == delivery::waiting) w.how = delivery::direct;
-  stop_signal::fire(*source, [this, w, held, delay] {
+  stop_signal::fire(*source, [this, w, held = ended.was_held, delay] {
     const bool taken = runtime_->post(w, [self = shared_from_this(), w, held, delay] {
       if (held) return self->start_release(delay, w);
-      self->record_.ended(self->why());
       self->release_unobserved();
       self->runtime_->deliver(w, *self->why());
     });
@@ -164,13 +177,13 @@ void lease_state::end_by_release(core::milliseconds delay, recipient<void> w) {
 // Once the lease is detached, the loop writes no more commands for it, even queued ones (N1, R5).
 result<std::string> lease_state::detach() {
   if (!is_plain()) return not_plain("detach()", resources_.size());
-  const bool held = runtime_->now() < valid_until();
-  const auto source =
-      held ? stop_.end(state::detached, {errc::not_held, "detached"}) : std::nullopt;
+  std::optional<std::stop_source> source;
+  if (valid_until() != clock::time_point{})
+    source = stop_.end(state::detached, {errc::not_held, "detached"}, /*only_if_held=*/true);
   if (!source) return why().value_or(errc::not_held);
   stop_signal::fire(*source, [this] {
     runtime_->driver().loop().post([self = shared_from_this()] {
-      self->record_.ended();
+      self->record_end();
       self->end_renewals(errc::not_held);
       if (self->session_ != nullptr) self->session_->notice_detached(self->runtime_->now());
     });
@@ -179,7 +192,7 @@ result<std::string> lease_state::detach() {
 }
 
 void lease_state::abandon() noexcept {
-  const auto source = let_go(state::dropped, errc::not_held);
+  const auto source = let_go(state::dropped).source;
   if (!source) return;
   stop_signal::fire(*source, [this] {
     try {
@@ -333,7 +346,7 @@ void lease_state::stop_waiting() noexcept {
 }
 
 void lease_state::start_release(core::milliseconds delay, recipient<void> w) {
-  record_.ended();
+  record_end();
   end_renewals(errc::not_held);
   if (session_ == nullptr || session_->is_ended()) {  // it ended after the release was posted
     const bool closed = runtime_->driver().is_closing();
@@ -354,7 +367,7 @@ void lease_state::start_release(core::milliseconds delay, recipient<void> w) {
 
 // Releases when no caller waits for the result.
 void lease_state::release_unobserved() {
-  record_.ended();
+  record_end();
   end_renewals(errc::not_held);
   if (session_ != nullptr && (session_->is_held() || session_->is_lost())) {
     session_->release(runtime_->now());
@@ -427,33 +440,45 @@ void lease_state::on_expiring() noexcept {
 }
 
 void lease_state::on_lost(failure why) noexcept {
-  using loss = lease_record::loss;
-  loss how = runtime_->now() >= validity_.deadline() ? loss::ran_out : loss::disowned;
-  if (how == loss::ran_out && is_capped_ && runtime_->now() >= capped_from_) {
-    how = loss::max_hold;
+  const bool has_run_out = runtime_->now() >= validity_.deadline();
+  if (has_run_out && is_capped_ && runtime_->now() >= capped_from_) {
     why = why_ran_out();
-  } else if (how == loss::ran_out && why.code() == errc::lost) {
+  } else if (has_run_out && why.code() == errc::lost) {
     // A round that the expiry has cut short says less than the one before it.
     const votes last = why.votes();
     const bool has_failed = last.refused + last.faults > last.nodes - last.quorum;
     why = !has_failed && stop_.renewal_failure() ? why_ran_out() : with_pause(std::move(why));
   }
-  end_on_loop(std::move(why), how);
+  const auto source = stop_.end(state::lost, why);
+  record_end(/*is_disowned=*/source && !has_run_out);
+  end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
+  signal_end(source);
   set_awaited_by_close(false);  // a lost lease is released without a confirmation
 }
 
 bool lease_state::on_closing() noexcept {
-  // If the holder has ended the lease first, its release is no part of the result of close().
-  if (end_on_loop(errc::shut_down, lease_record::loss::ran_out)) set_awaited_by_close(true);
+  const ending ended = end(state::lost, errc::shut_down);
+  record_end();
+  end_renewals(errc::shut_down);
+  signal_end(ended.source);
+  // If the lease has ended or run out before, its release is no part of the result of close().
+  if (ended.was_held) set_awaited_by_close(true);
   return validity_.current() != state::released;
 }
 
-// Returns false if the lease has ended before. The thread that has ended it takes the other steps.
-bool lease_state::end_on_loop(failure why, lease_record::loss how) {
-  const auto source = stop_.end(state::lost, why);
-  record_.ended(this->why(), how);
-  end_renewals(std::move(why));  // after the end: a caller told of the loss must not find it held
-  if (!source || !source->stop_possible() || source->stop_requested()) return source.has_value();
+// REQUIRES: the lease has ended.
+void lease_state::record_end(bool is_disowned) {
+  using loss = lease_record::loss;
+  if (!record_.is_held()) return;
+  const bool is_at_max_hold = is_capped_ && runtime_->now() >= capped_from_;
+  record_.ended(*stop_.reason(), is_disowned      ? loss::disowned
+                                 : is_at_max_hold ? loss::max_hold
+                                                  : loss::ran_out);
+}
+
+// Without a source, the thread that has ended the lease takes the other steps.
+void lease_state::signal_end(const std::optional<std::stop_source>& source) {
+  if (!source || !source->stop_possible() || source->stop_requested()) return;
   runtime_->signal([self = shared_from_this(), source = *source] {
     stop_signal::fire(source, [&self] {
       self->runtime_->driver().loop().post([self] {
@@ -461,7 +486,6 @@ bool lease_state::end_on_loop(failure why, lease_record::loss how) {
       });
     });
   });
-  return true;
 }
 
 void lease_state::set_awaited_by_close(bool is_awaited) noexcept {
@@ -478,6 +502,8 @@ void lease_state::on_released(bool confirmed, const std::function<failure()>& vo
 
 void lease_state::on_destroyed() noexcept {
   session_ = nullptr;
+  // The job that reports a detachment may come too late for a closing loop.
+  if (is_detached()) record_end();
   stop_waiting();
   if (acquiring_.target != nullptr) on_gave_up(errc::shut_down);
   end_renewals(is_detached() ? errc::not_held : errc::shut_down);

@@ -73,6 +73,10 @@ class lease_state final : public client::lock_observer,
     recipient<void> caller;
     core::milliseconds ttl;
   };
+  struct ending {
+    std::optional<std::stop_source> source;  // to fire; none if the lease had ended before
+    bool was_held = false;
+  };
   using stop_hook = std::stop_callback<std::function<void()>>;
 
   // These may be called from any thread.
@@ -86,9 +90,12 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] failure why_ran_out() const;
   // Returns `why`, with a recent pause of this process as its cause if one was long enough.
   [[nodiscard]] failure with_pause(failure why) const;
-  // Ends the lease for its holder. Returns the source to fire, after which the caller must have the
-  // loop release the lease. Returns nothing if the holder has let go before.
-  [[nodiscard]] std::optional<std::stop_source> let_go(state how, failure why);
+  // Ends the lease for the reason `why`, or as lost if its time has run out. Its event and its
+  // metrics follow from that reason alone, whichever thread notices the expiry first.
+  [[nodiscard]] ending end(state how, errc why) noexcept;
+  // Ends the lease for its holder. After firing the source, the caller must have the loop release
+  // the lease. There is no source if the holder has let go before.
+  [[nodiscard]] ending let_go(state how) noexcept;
   // A `delay` of 0 deletes the keys.
   void end_by_release(core::milliseconds delay, recipient<void> w);
 
@@ -118,7 +125,8 @@ class lease_state final : public client::lock_observer,
   void release_unobserved();
   [[nodiscard]] std::unique_ptr<stop_hook> cancel_on(std::stop_token stop);
   void stop_waiting() noexcept;
-  bool end_on_loop(failure why, lease_record::loss how);
+  void record_end(bool is_disowned = false);
+  void signal_end(const std::optional<std::stop_source>& source);
   void set_awaited_by_close(bool is_awaited) noexcept;
   void start_renewal(core::milliseconds ttl);
   void end_round(const result<void>& how);

@@ -16,8 +16,9 @@ std::optional<clock::time_point> lease_validity::extend(clock::time_point deadli
   return {};
 }
 
-bool lease_validity::end(state how) noexcept {
-  for (clock::rep word = word_.load(); word > to_word(state::lost);) {
+bool lease_validity::end(state how, bool only_if_held) noexcept {
+  const clock::rep too_late = to_word(only_if_held ? state::expired : state::lost);
+  for (clock::rep word = word_.load(); word > too_late;) {
     if (word_.compare_exchange_weak(word, to_word(how))) return true;
   }
   return false;

@@ -45,7 +45,6 @@ class lease_validity {
   [[nodiscard]] state current() const noexcept { return state{std::min<clock::rep>(word_, 1)}; }
   [[nodiscard]] clock::time_point deadline() const noexcept { return to_time(word_); }
   [[nodiscard]] bool has_ended() const noexcept { return current() <= state::lost; }
-  [[nodiscard]] bool was_ended_by_holder() const noexcept { return current() < state::lost; }
 
   void grant(clock::time_point deadline) noexcept;  // has no effect unless pending
 
@@ -53,7 +52,8 @@ class lease_validity {
   [[nodiscard]] std::optional<clock::time_point> extend(clock::time_point deadline) noexcept;
 
   // Moves to the final state `how`. Returns false if the lease has already ended.
-  [[nodiscard]] bool end(state how) noexcept;
+  // With `only_if_held`, it also does so if the lease is in any other state than `held`.
+  [[nodiscard]] bool end(state how, bool only_if_held = false) noexcept;
 
  private:
   static constexpr clock::rep to_word(state s) noexcept { return static_cast<clock::rep>(s); }

@@ -66,11 +66,12 @@ class stop_signal {
     return source_;
   }
 
-  // Ends the lease and records why. Returns nothing if it has already ended. The lease ends under
-  // the mutex, so a thread that sees it ended also finds the reason.
-  [[nodiscard]] std::optional<std::stop_source> end(lease_validity::state how, failure why) {
+  // Ends the lease and records why. Returns nothing if lease_validity::end() fails. The lease ends
+  // under the mutex, so a thread that sees it ended also finds the reason.
+  [[nodiscard]] std::optional<std::stop_source> end(lease_validity::state how, failure why,
+                                                    bool only_if_held = false) {
     const std::lock_guard lock(mutex_);
-    if (!validity_.end(how)) return {};
+    if (!validity_.end(how, only_if_held)) return {};
     reason_ = std::move(why);
     return source_;
   }

@@ -16,12 +16,13 @@ class stop_waiter final {
   static void start(const std::shared_ptr<stop_waiter>& self) {
     std::stop_token abandoned = abandonment_of(*self->recipient_.target);
     self->self_ = self;
-    self->on_stop_.emplace(self->lease_->stop_token(), hook{self.get(), cause::stop});
-    self->on_abandon_.emplace(std::move(abandoned), hook{self.get(), cause::cancellation});
-    // The first hook may have to wait behind a slow stop callback on the holder's thread. The
-    // manager's destructor does not wait for that thread, but must wait for this result.
+    // The stop's hook may have to wait behind a slow stop callback on the holder's thread. The
+    // manager's destructor does not wait for that thread, but must wait for this result. So the
+    // shutdown's hook comes first, and leaves that thread nothing to do once it is due.
     self->on_shutdown_.emplace(self->lease_->rt()->shutdown_token(),
                                hook{self.get(), cause::shutdown});
+    self->on_stop_.emplace(self->lease_->stop_token(), hook{self.get(), cause::stop});
+    self->on_abandon_.emplace(std::move(abandoned), hook{self.get(), cause::cancellation});
   }
 
  private:

@@ -16,9 +16,8 @@
 
 #include "api/runtime/fork_guard.h"
 #include "api/runtime/lock_inventory.h"
+#include "api/runtime/shutdown.h"
 #include "client/driver.h"
-#include "platform/uv/code_pin.h"
-#include "platform/uv/thread.h"
 #include "platform/virtual_loop.h"
 #include "redlock/detail/completion.h"
 #include "redlock/operation.h"
@@ -68,14 +67,14 @@ struct recipient {
   bool is_external = false;  // counted by virtual_loop::count_external_waits()
 };
 
-// Ends an operation that no runtime has started. A callback runs on a new thread.
+// Ends an operation that no runtime has started.
 template <class T>
 void deliver_without_runtime(completion<T>& target, delivery how, failure why) {
   if (how != delivery::executor) {
     complete<T>(target, std::move(why));
   } else {
     auto call = [&target, why = std::move(why)]() mutable { complete<T>(target, std::move(why)); };
-    platform::uv::code_pin().detach(platform::uv::quiet_thread(std::move(call)));
+    post_without_manager(platform::job(std::move(call)));
   }
 }
 

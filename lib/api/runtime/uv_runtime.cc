@@ -1,15 +1,15 @@
 // The runtime on libuv: the loop's thread, or the user's loop, and the threads that run user code.
 
-#include <atomic>
 #include <optional>
 #include <thread>
 #include <vector>
 
 #include "api/config/settings.h"
+#include "api/runtime/event_reporter.h"
 #include "api/runtime/runtime.h"
 #include "api/runtime/worker.h"
 #include "platform/uv/loop.h"
-#include "redlock/event.h"
+#include "platform/uv/thread.h"
 
 namespace redlock::detail {
 namespace {
@@ -17,51 +17,6 @@ namespace {
 // How long the calls of a callback wait for it to return. The promise is 1 ms, and the rest is for
 // waking the loop's thread.
 constexpr std::chrono::microseconds callback_delay_max{800};
-
-// Calls options::on_event on a thread of its own.
-// Thread safety: the loop thread, or any other while nothing runs the loop.
-class reporter {
- public:
-  // Throws std::system_error if the system gives no thread.
-  reporter(std::function<void(const event&)> f, platform::uv::code_pin pin)
-      : listener_(std::make_shared<listener>(std::move(f))), thread_({}, {}, pin) {}
-
-  // Queues the event until wake_up(). Drops and counts it if the user's function is far behind.
-  void report(event e) {
-    if (listener_->waiting >= waiting_max) {
-      ++missed_;
-      return;
-    }
-    e.missed = std::exchange(missed_, 0);
-    ++listener_->waiting;
-    auto call = [to = listener_, e = std::move(e)] {
-      to->f(e);
-      --to->waiting;
-    };
-    thread_.post(std::move(call), worker::wake::later);
-  }
-  void wake_up() noexcept { thread_.wake_up(); }
-
-  [[nodiscard]] bool is_this_thread() const noexcept { return thread_.is_this_thread(); }
-
-  // Calls `f` on the reporter's thread, once the queued events are delivered.
-  void after_events(std::function<void()> f) { thread_.post(std::move(f)); }
-
-  // Delivers the queued events and ends the thread. Waits for that, unless called on it.
-  void stop() noexcept { thread_.stop(); }
-
- private:
-  static constexpr std::size_t waiting_max = 10'000;
-
-  struct listener {
-    explicit listener(std::function<void(const event&)> its_f) : f(std::move(its_f)) {}
-    const std::function<void(const event&)> f;
-    std::atomic<std::size_t> waiting = 0;
-  };
-  const std::shared_ptr<listener> listener_;  // may outlive the reporter, as the thread may
-  std::uint64_t missed_ = 0;
-  worker thread_;
-};
 
 class uv_runtime final : public runtime {
  public:
@@ -98,10 +53,11 @@ class uv_runtime final : public runtime {
   platform::uv::loop& loop_ = static_cast<platform::uv::loop&>(driver().loop().event_loop());
   std::optional<worker> executor_;              // none if the user provides an executor or a loop
   std::optional<worker> signals_;               // none if stop callbacks run on the user's loop
-  std::optional<reporter> reporter_;            // none if nobody wants events
+  std::optional<event_reporter> reporter_;      // none if nobody wants events
   std::vector<recipient<void>> closers_;        // only on the loop thread
   std::vector<recipient<void>> event_closers_;  // likewise: calls for which on_event may block
-  std::vector<platform::job> late_;             // only on the loop thread: jobs for on_gone()
+  std::vector<platform::job> last_jobs_;        // only on the loop thread: jobs for on_gone()
+  std::shared_ptr<late_jobs> late_;             // none unless user code runs on the user's loop
   bool gone_ = false;              // only on the loop thread: nothing is left on the user's loop
   std::shared_ptr<runtime> self_;  // keeps it alive until on_gone()
   bool has_left_loop_ = false;     // only on the loop thread: on_gone() has returned
@@ -114,8 +70,13 @@ uv_runtime::uv_runtime(redlock::options o, client::settings s,
   const bool on_users_loop = options().loop != nullptr && !options().executor;
   if (options().loop == nullptr && !options().executor) {
     executor_.emplace([this] { run_while_idle(); }, [this] { driver().loop().post([] {}); }, pin_);
+    executor_->become_executor();
   }
-  if (!on_users_loop) signals_.emplace(nullptr, nullptr, pin_);
+  if (on_users_loop) {
+    late_ = std::make_shared<late_jobs>(pin_);
+  } else {
+    signals_.emplace(nullptr, nullptr, pin_);
+  }
   if (options().on_event) {
     reporter_.emplace(options().on_event, pin_);
     driver().status().report_to([this](event e) { reporter_->report(std::move(e)); });
@@ -180,16 +141,18 @@ void uv_runtime::run() noexcept {
 void uv_runtime::on_closed() noexcept {
   if (!reporter_) return on_gone();
   for (const recipient<void>& w : std::exchange(event_closers_, {})) deliver(w, outcome_of_close());
-  for (platform::job& what : std::exchange(late_, {})) what.run();
+  for (platform::job& what : std::exchange(last_jobs_, {})) what.run();
   reporter_->after_events(loop_.expect_call([this] { on_gone(); }));
 }
 
 // Runs in its own iteration of the user's loop, so it may call completions directly.
 void uv_runtime::on_gone() noexcept {
   const std::shared_ptr<runtime> self = std::move(self_);
-  gone_ = true;
   if (reporter_) reporter_->stop();
-  for (platform::job& what : std::exchange(late_, {})) what.run();
+  for (int step = 0; step <= shutdown_steps_max && !last_jobs_.empty(); ++step) {
+    for (platform::job& what : std::exchange(last_jobs_, {})) what.run();
+  }
+  gone_ = true;
   for (const recipient<void>& w : std::exchange(closers_, {})) {
     if (options().executor) {
       deliver(w, outcome_of_close());
@@ -197,6 +160,7 @@ void uv_runtime::on_gone() noexcept {
       complete(*w.target, outcome_of_close());
     }
   }
+  for (platform::job& what : std::exchange(last_jobs_, {})) late_->post(std::move(what));
   has_left_loop_ = true;
 }
 
@@ -209,13 +173,13 @@ void uv_runtime::signal(std::function<void()> request) {
 }
 
 // A closed loop takes no jobs. Jobs that the closing itself causes run in on_gone(). Later ones,
-// and those from other threads, each get a new thread.
+// and those from other threads, are late jobs.
 void uv_runtime::post_on_loop(platform::job what) {
   if (loop_.post(what)) return;
   if (is_loop_thread() && !gone_) {
-    late_.push_back(std::move(what));
+    last_jobs_.push_back(std::move(what));
   } else {
-    pin_.detach(platform::uv::quiet_thread([late = std::move(what)]() mutable { late.run(); }));
+    late_->post(std::move(what));
   }
 }
 
@@ -245,24 +209,29 @@ void uv_runtime::stop() noexcept {
 }
 
 void uv_runtime::stop_on_users_loop() noexcept {
-  if (is_loop_thread()) {
+  // The signal thread stays until the closing has posted its stop signals.
+  const auto close = [this] {
     driver().close();
+    if (signals_) signals_->end();
+  };
+  if (signals_) signals_->detach();
+  if (is_loop_thread()) {
+    close();
     driver().flush(now());  // the loop may not be run again
-  } else {
-    driver().loop().post([this] { driver().close(); });
+  } else if (!driver().loop().post(close) && signals_) {
+    signals_->end();
   }
-  if (signals_) signals_->leave();
   if (!is_loop_thread() || !has_left_loop_) pin_.keep_loaded();
 }
 
 void uv_runtime::stop_threads() noexcept {
   driver().loop().post([this] { driver().close(); });
   thread_.join();
-  // Stop signals end calls of stopped_async(), so the executor stops after them.
+  // Stop signals and events can start or end calls, so the executor stops after them.
   signals_->stop();
   announce_shutdown();
-  if (executor_) executor_->stop();
   if (reporter_) reporter_->stop();
+  if (executor_) executor_->stop();
 }
 
 // Runs the loop if this is the only call in progress and no other thread runs it. It does so only

@@ -101,8 +101,7 @@ class virtual_runtime final : public runtime {
     driver().loop().post([this] { driver().close(); });
     help([this] { return is_gone_.load(); });
     announce_shutdown();
-    // User code starts in order, so only what waits for the calling callback is left after this.
-    loop_.defer(platform::job([this] { is_stopped_ = true; }));
+    stop_after_callbacks(shutdown_steps_max);
     help([this] { return is_stopped_.load(); });
   }
 
@@ -110,6 +109,16 @@ class virtual_runtime final : public runtime {
   bool post_job(platform::job& j, delivery /*how*/) override { return loop_.post(j); }
   void call_back(platform::job completion) override {
     defer_to(completions_, std::move(completion));
+    has_new_callbacks_ = true;
+  }
+
+  // User code starts in order, so only what waits for the calling callback is left after this.
+  void stop_after_callbacks(int steps_left) {
+    has_new_callbacks_ = false;
+    loop_.defer(platform::job([this, steps_left] {
+      if (has_new_callbacks_ && steps_left > 0) return stop_after_callbacks(steps_left - 1);
+      is_stopped_ = true;
+    }));
   }
 
   void defer_to(serial_queue& queue, platform::job j) {
@@ -127,6 +136,7 @@ class virtual_runtime final : public runtime {
   std::vector<recipient<void>> closers_;  // only on the loop
   serial_queue completions_;              // only in deferred jobs
   serial_queue events_;                   // only in deferred jobs
+  std::atomic<bool> has_new_callbacks_ = false;
   std::atomic<bool> is_gone_ = false;
   std::atomic<bool> is_stopped_ = false;
 };

@@ -1,6 +1,6 @@
 #include "api/runtime/worker.h"
 
-#include <unistd.h>
+#include <utility>
 
 #include "platform/uv/thread.h"
 
@@ -10,11 +10,23 @@ thread_local worker::queue* worker::of_this_thread = nullptr;
 
 void park_callback_thread() noexcept {
   if (worker::queue* const q = worker::of_this_thread) {
+    q->late->pass_turn();
     const std::lock_guard lock(q->mutex);
-    q->ended = q->parked = true;
+    q->ended = q->lingers = true;
     q->emptied.notify_all();
+  } else if (late_jobs* const late = late_jobs::of_this_thread()) {
+    late->pass_turn();
   }
   for (;;) ::pause();
+}
+
+void post_without_manager(platform::job j) {
+  worker::queue* const q = worker::of_this_thread;
+  // A callback may have forked.
+  if (q == nullptr || q->executor_of != ::getpid())
+    return late_jobs::of_this_process().post(std::move(j));
+  const std::lock_guard lock(q->mutex);
+  q->jobs.push_back(std::move(j));
 }
 
 worker::worker(std::function<void()> while_idle, std::function<void()> interrupt,
@@ -29,7 +41,7 @@ worker::~worker() { stop(); }
 void worker::put(platform::job j, wake when) {
   {
     const std::lock_guard lock(queue_->mutex);
-    if (!queue_->stopped) {
+    if (!queue_->stopped || of_this_thread == queue_.get()) {
       queue_->jobs.push_back(std::move(j));
       if (when == wake::later) {
         has_to_wake_ = true;
@@ -41,22 +53,7 @@ void worker::put(platform::job j, wake when) {
       return;
     }
   }
-  // The worker has stopped, but its last jobs may still be running. The new job waits for them.
-  const auto late = std::make_shared<platform::job>(std::move(j));
-  try {
-    pin_.detach(platform::uv::quiet_thread([q = queue_, late] {
-      {
-        std::unique_lock lock(q->mutex);
-        q->emptied.wait(lock, [&] { return q->ended; });
-      }
-      platform::job(std::move(*late)).run();
-    }));
-  } catch (const std::system_error&) {
-    // Many late jobs can use up the threads. The worker's own thread then takes the rest.
-    const std::lock_guard lock(queue_->mutex);
-    if (queue_->ended) throw;
-    queue_->jobs.push_back(std::move(*late));
-  }
+  queue_->late->post(std::move(j));
 }
 
 void worker::wake_up() noexcept {
@@ -74,8 +71,7 @@ void worker::end() noexcept {
   queue_->filled.notify_one();
 }
 
-void worker::leave() noexcept {
-  end();
+void worker::detach() noexcept {
   if (thread_.joinable()) pin_.detach(std::move(thread_));
 }
 
@@ -87,7 +83,7 @@ void worker::stop() noexcept {
   if (can_join) {
     std::unique_lock lock(queue_->mutex);
     queue_->emptied.wait(lock, [&] { return queue_->ended; });
-    can_join = !queue_->parked;
+    can_join = !queue_->lingers;
   }
   if (can_join) {
     thread_.join();
@@ -100,9 +96,10 @@ void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {
   of_this_thread = &q;
   std::vector<platform::job> now;
   std::unique_lock lock(q.mutex);
-  for (;;) {
+  for (int step = 0; step <= shutdown_steps_max;) {
     q.filled.wait(lock, [&] { return !q.jobs.empty() || q.stopped; });
     if (q.jobs.empty()) break;
+    if (q.stopped) ++step;
     now.swap(q.jobs);
     q.jobs_taken = now.size();
     lock.unlock();
@@ -116,8 +113,14 @@ void worker::run(queue& q, const std::function<void()>& while_idle) noexcept {
     lock.lock();
     q.interruptible = false;
   }
+  of_this_thread = nullptr;
+  for (platform::job& j : std::exchange(q.jobs, {})) q.late->post(std::move(j));
+  const bool has_late_jobs = !q.late->end_turn_if_idle();
   q.ended = true;
+  q.lingers = has_late_jobs;
   q.emptied.notify_all();
+  lock.unlock();
+  if (has_late_jobs) q.late->run();
 }
 
 }  // namespace redlock::detail

@@ -77,17 +77,29 @@ void lock_session::dispatch(core::lock_operation::state before, core::time_point
     wait_coordinator::after_failed_attempt(wait_context());
   }
   const core::event event = out.emitted();
-  const bool has_lease = is_held() || is_lost();
-  services_.loop.timers().set(deadline_timer_, op_.next_deadline(),
-                              has_lease ? timer_kind::deadline : timer_kind::wait);
-  timeout_.on_input(op_.lock(), services_.nodes, now);
-  services_.loop.set_timeout(round_timer_, timeout_.due(op_.lock()));
+  set_timers(now);
   if (op_.lock().is_pending() || !admission.is_idle()) track_attempt(now);
   if (config_->mode == core::lock_mode::permit) coordinator_.publish_permit(wait_context());
   watch_nodes();
   if (event != core::event::none || is_held()) notify(event, now);
   if (has_moved) on_new_state(before, now);
   if (is_finished()) services_.table.remove_later(*this);
+}
+
+// The retries of many leases can take all of the loop's time, so they must not be deadlines. No
+// round is open meanwhile, which leaves its timer free for the retry (N3, C4).
+inline void lock_session::set_timers(core::time_point now) noexcept {
+  timer_queue& timers = services_.loop.timers();
+  timeout_.on_input(op_.lock(), services_.nodes, now);
+  if (awaits_retry()) [[unlikely]] {
+    timers.set(deadline_timer_, last_useful_time(op_.lock()));
+    timers.set(round_timer_, op_.next_deadline(), timer_kind::retry);
+    return;
+  }
+  const bool has_lease = is_held() || is_lost();
+  timers.set(deadline_timer_, op_.next_deadline(),
+             has_lease ? timer_kind::deadline : timer_kind::wait);
+  services_.loop.set_timeout(round_timer_, timeout_.due(op_.lock()));
 }
 
 // Queues the commands from the outbox, and counts attempts and rollbacks for the metrics. A
@@ -413,6 +425,7 @@ void lock_session::on_result(const core::command& c, const protocol::node_reply&
 }
 
 void lock_session::on_round_timeout(core::time_point now) noexcept {
+  if (awaits_retry()) return on_deadline(now);
   timeout_.on_timeout(op_.lock(), services_.nodes, lane(), now);
   const core::time_point due = timeout_.due(op_.lock());
   const core::time_point read_until = services_.loop.timeouts().now();

@@ -241,6 +241,8 @@ class lock_session final : public session, public sender, public core::local_que
   void step(operation_input traced, core::time_point now, Input input) noexcept;
   void prepare_input(core::time_point now) noexcept;
   void dispatch(core::lock_operation::state before, core::time_point now) noexcept;
+  void set_timers(core::time_point now) noexcept;
+  [[nodiscard]] bool awaits_retry() const noexcept { return op_.lock().lease().awaits_retry(); }
   void send_commands(core::lock_operation::state before, core::time_point now) noexcept;
   void set_waiting_since(core::time_point now) noexcept;
   void track_attempt(core::time_point now) noexcept;

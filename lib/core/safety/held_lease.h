@@ -80,6 +80,11 @@ class held_lease {
   // The stop signal of the lost lease has fired, so only valid_until() still delays its release.
   void on_stop_signalled() noexcept;
   [[nodiscard]] time_point next_timer() const noexcept;
+  // True if the last renewal has failed, and the lease can still start another.
+  [[nodiscard]] bool awaits_retry() const noexcept {
+    return context_.state == lock_state::held && !round_.is_open() &&
+           round_.id() != success_round() && !round_.is_key_lost();
+  }
   // True if this queued refill should still be written.
   [[nodiscard]] bool wants_refill(const command& c) const noexcept;
   // True if the lease has a renewal or a refill to make as soon as a node reconnects.

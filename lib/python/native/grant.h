@@ -165,6 +165,8 @@ class grant : public call {
 inline std::vector<log_line> take_log_lines() {
   interpreter_state& home = *this_interpreter();
   std::vector<log_line> lines = home.events.take();
+  if (const std::uint64_t dropped = home.dropped.exchange(0); dropped != 0)
+    lines.push_back({.text = std::to_string(dropped) + " earlier events were dropped"});
   if (std::ranges::all_of(lines, [](const log_line& l) { return l.wanted.empty(); })) return lines;
   std::map<std::string, std::chrono::system_clock::time_point> held;
   for (const grant* g : home.grants) g->add_keys(held);

@@ -27,7 +27,12 @@ class grant;
 struct session;
 
 struct interpreter_state : process_local {
+  void count_dropped(std::uint64_t count) noexcept {
+    if (count != 0 && dropped.fetch_add(count) == 0) events.wake();
+  }
+
   mailbox<log_line> events;
+  std::atomic<std::uint64_t> dropped = 0;  // the events that no log line has counted yet
   std::atomic<bool> logs_debug = false;
   std::atomic<int> releases = 0;  // in progress, with no caller that waits for them
   std::set<session*> sessions;
@@ -53,17 +58,16 @@ inline const std::shared_ptr<interpreter_state>& this_interpreter() {
 // A lock_manager of one process, whose events go to its interpreter's log.
 struct session : process_local, std::enable_shared_from_this<session> {
   explicit session(options o) : key_space(key_space_of(o)) {
-    o.on_event = [this, missed = std::uint64_t{0}](const event& e) mutable {
+    o.on_event = [this](const event& e) {
       const bool is_routine = e.kind == event_kind::granted || e.kind == event_kind::released;
-      missed += e.missed;
+      home->count_dropped(e.missed);
       if (is_routine && !home->logs_debug) return;
       const unsigned level = e.is_warning() ? warning_level : is_routine ? debug_level : info_level;
       log_line line{.level = level, .text = e.message(), .at = e.at};
-      if (missed != 0) line.text += " (" + std::to_string(missed) + " earlier events were dropped)";
       if (e.kind == event_kind::waiting && e.why && *e.why == errc::held_by_other) {
         for (const std::string& resource : e.resources) line.wanted.push_back(key_of(resource));
       }
-      missed = home->events.put(std::move(line), events_max) ? 0 : missed + 1;
+      if (!home->events.put(std::move(line), events_max)) home->count_dropped(1);
     };
     locks = std::make_unique<lock_manager>(std::move(o));
     home->sessions.insert(this);

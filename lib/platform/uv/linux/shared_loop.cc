@@ -63,6 +63,7 @@ void shared_loop::run() noexcept {
     if (is_alive && !stays) give_way();
   }
   is_open_ = false;
+  runner_ = std::thread::id();  // A later thread may get this one's ID.
   running_.unlock();
 }
 
