@@ -9,8 +9,8 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
 add_executable(redlock-threads EXCLUDE_FROM_ALL
-  asio_actor.cc c_actor.cc findings.cc lease_actor.cc pauses.cc redlock_threads.cc
-  scope_actors.cc trial.cc wire_checker.cc)
+  asio_actor.cc c_actor.cc crowd_actor.cc findings.cc lease_actor.cc ledger.cc pauses.cc
+  redlock_threads.cc scope_actors.cc trial.cc wire_checker.cc)
 target_include_directories(redlock-threads PRIVATE ${PROJECT_SOURCE_DIR}/lib)
 target_link_libraries(redlock-threads
   PRIVATE live_fixture redlock_test_flags asio_coroutines PkgConfig::libuv)

@@ -11,6 +11,7 @@
 namespace redlock::threads {
 
 void use_a_lease(trial& r, std::shared_ptr<lock_manager> locks);
+void use_a_crowd(trial& r, std::shared_ptr<lock_manager> locks);
 void use_an_election(trial& r, std::shared_ptr<lock_manager> locks);
 void use_asio(trial& r, std::shared_ptr<lock_manager> locks);
 void use_a_mutex(trial& r, lock_manager& locks);

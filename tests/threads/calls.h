@@ -7,6 +7,7 @@
 #include <exception>
 #include <future>
 #include <memory>
+#include <optional>
 
 #include "trial.h"
 
@@ -51,10 +52,12 @@ template <class T>
   };
   const auto state = std::make_shared<call_state>();
   auto callback = [&r, name, state](result<T> outcome) {
+    std::optional<trial::callback_scope> scope(std::in_place, r);
     if (++state->callbacks > 1) violated(std::string(name).append(" calls back twice"));
     if (r.is_ending()) nap(10ms);
     if (state->precedes_destructor) r.expect_to_precede_the_destructor(name);
     if (one_in(4)) call_from_a_callback(r);
+    scope.reset();  // The trial may end with the next line.
     state->promise.set_value(std::move(outcome));
   };
   std::future<result<T>> later = state->promise.get_future();

@@ -14,9 +14,11 @@ namespace redlock::threads {
 namespace {
 
 // Returns the token of each resource. Only the nodes know those of a set's later resources.
-std::vector<std::string> tokens_of(const lease& held, const live::masters& nodes) {
+std::vector<std::string> tokens_of(const lease& held, const trial& r) {
+  const live::masters& nodes = r.nodes();
   const without_pauses quiet;
   std::vector<std::string> tokens = {std::string(held.token())};
+  if (r.has_outage()) return tokens;
   for (const std::string& resource : held.resources().subspan(1)) {
     const std::string key = live::key_of(resource);
     std::string token = nodes.get(0, key);
@@ -26,10 +28,11 @@ std::vector<std::string> tokens_of(const lease& held, const live::masters& nodes
   return tokens;
 }
 
-// The library stops waiting for a lost lease's stop signal a TTL after its validity.
-clock::time_point signal_overdue_at(const lease& held, nanoseconds ttl) {
+// The library stops waiting for a lost lease's stop signal a TTL after its validity. A closing
+// manager does so after half of its node timeout, which is short in an outage.
+clock::time_point signal_overdue_at(const lease& held, nanoseconds ttl, const trial& r) {
   const clock::time_point end = held.expires_at();
-  return end == clock::time_point{} ? end : end + ttl;
+  return end == clock::time_point{} || r.has_outage() ? clock::time_point{} : end + ttl;
 }
 
 class lease_user {
@@ -40,7 +43,7 @@ class lease_user {
         resource_(lease_.resource()),
         is_short_(o.ttl < long_ttl),
         is_contended_(is_contended),
-        watch_(lease_, tokens_of(lease_, r.nodes()), signal_overdue_at(lease_, o.ttl)) {
+        watch_(lease_, tokens_of(lease_, r), signal_overdue_at(lease_, o.ttl, r)) {
     if (is_short_) {
       moment_ += lease_.remaining() - (one_in(2) ? o.stop_margin : 0ms);
     } else if (r.ends_at() - moment_ < 150ms && one_in(2)) {
@@ -68,6 +71,9 @@ class lease_user {
     {
       const open_call call("~lease");
       callback.reset();
+      if (is_short_ && one_in(4)) notice_the_expiry();
+      const std::optional<failure> why = lease_.held() ? std::nullopt : lease_.why();
+      if (why && why->code() == errc::lost) expect_event(event_kind::lost);
       watch_.before_destruction();
       lease_ = lease();
     }
@@ -85,6 +91,19 @@ class lease_user {
     const bool renews = one_in(2);
     while (!lease_.why()) renews ? renew() : nap(2ms);
     nap(50ms);
+  }
+
+  // The holder may see the expiry before the loop does.
+  void notice_the_expiry() const {
+    const clock::time_point end = lease_.expires_at();
+    if (end == clock::time_point{}) return;
+    std::this_thread::sleep_for(end - clock::now() - 300us);
+    while (clock::now() < end) {
+    }
+  }
+
+  void expect_event(event_kind kind) const {
+    if (!is_contended_) trial_.ledger().expect_end(resource_, kind);
   }
 
   void on_stop() {
@@ -159,7 +178,7 @@ class lease_user {
 
   // A quorum forgets the key, and a renewal finds that out.
   void lose_the_keys() {
-    if (is_contended_ || lease_.why()) return;
+    if (is_contended_ || trial_.has_outage() || lease_.why()) return;
     has_lost_keys_ = true;
     {
       const without_pauses quiet;
@@ -176,7 +195,9 @@ class lease_user {
 
   template <class T>
   void count_end(const result<T>& ended) {
-    if (ended && ++successful_ends_ > 1) violated("two calls end one lease with success");
+    if (!ended) return;
+    if (++successful_ends_ > 1) violated("two calls end one lease with success");
+    expect_event(event_kind::released);
   }
 
   // Only a short TTL makes a call time out. A missing key can also cost the quorum of a renewal.
@@ -194,7 +215,7 @@ class lease_user {
 
   // The manager's end would hide a release that is missing before it.
   void expect_the_keys_to_go() const {
-    if (is_short_ || is_contended_ || keeps_keys_) return;
+    if (is_short_ || is_contended_ || keeps_keys_ || trial_.has_outage()) return;
     const without_pauses quiet;
     if (!live::eventually([this] { return trial_.nodes().count(live::key_of(resource_)) == 0; })) {
       violated("the key of " + resource_ + " outlasts its lease");

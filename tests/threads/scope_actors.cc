@@ -48,7 +48,9 @@ void use_a_mutex(trial& r, lock_manager& locks) {
   const auto read = [&] {
     const std::shared_lock lock(mutex);
     // The manager's end releases a writer that is still at work.
-    if (writers > 0 && !r.is_ending()) violated("a reader has locked a mutex beside a writer");
+    // A restarted server has no guard here.
+    if (writers > 0 && !r.is_ending() && !r.has_outage())
+      violated("a reader has locked a mutex beside a writer");
   };
   const auto work = [&] {
     for (int i = 0; i < 2; ++i) {

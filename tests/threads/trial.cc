@@ -16,8 +16,11 @@ trial::trial(live::masters& nodes, std::uint64_t seed) : nodes_(nodes), seed_(se
   dice.seed(seed);
   has_short_leases_ = one_in(2);
   closes_in_an_event_ = one_in(4);
+  has_events_ = closes_in_an_event_ || one_in(2);
+  has_outage_ = one_in(5);
   name_the_trial("seed " + std::to_string(seed) + (has_users_loop_ ? ", user's loop" : "") +
-                 (has_users_executor_ ? ", user's executor" : ""));
+                 (has_users_executor_ ? ", user's executor" : "") +
+                 (has_outage_ ? ", outage" : ""));
 }
 
 void trial::run() {
@@ -52,7 +55,13 @@ void trial::run() {
   // A lone caller runs the loop itself, so some trials have few actors.
   std::vector<std::jthread> actors(static_cast<std::size_t>(one_in(4) ? 1 + below(2) : 12));
   for (std::jthread& actor : actors) actor = in_a_thread([this] { act(); });
-  std::this_thread::sleep_for(ends_at_ - clock::now());
+  if (one_in(2)) {
+    actors.push_back(in_a_thread([this] {
+      if (std::shared_ptr<lock_manager> locks = manager()) use_a_crowd(*this, std::move(locks));
+    }));
+  }
+  std::optional<outage> fault;
+  await_the_end(fault);
   is_ending_ = true;
   if (one_in(2)) close(*manager());
   std::shared_ptr<lock_manager> last;
@@ -61,6 +70,7 @@ void trial::run() {
     last.swap(manager_);
   }
   last.reset();
+  fault.reset();
 
   const open_call call("the end of the trial");
   actors.clear();
@@ -68,13 +78,29 @@ void trial::run() {
   const std::weak_ptr<const char> in_use = std::exchange(in_use_, nullptr);
   while (!in_use.expired() || open_call::count_open() > 1) std::this_thread::sleep_for(1ms);
   end_pauses();
+  if (has_events_) ledger_.check();
   expect_no_leftover_keys();
   forget_the_wire();
+}
+
+// Half of the outages last through the manager's end.
+void trial::await_the_end(std::optional<outage>& fault) {
+  const auto sleep_for_a_part = [this] {
+    std::this_thread::sleep_for((ends_at_ - clock::now()) * below(100) / 100);
+  };
+  if (has_outage_) {
+    sleep_for_a_part();
+    fault.emplace(nodes_);
+    sleep_for_a_part();
+    if (one_in(2)) fault.reset();
+  }
+  std::this_thread::sleep_for(ends_at_ - clock::now());
 }
 
 options trial::choose_options() {
   // After half of the node timeout, close() would stop waiting for a stop signal.
   options o = nodes_.options({.node_timeout = 14s, .hung_timeout = 30s});
+  if (has_outage_) o = nodes_.options({.node_timeout = 100ms, .hung_timeout = 200ms});
   o.client_name = watched_client;
   o.fairness = !one_in(4);
   if (has_users_executor_) {
@@ -84,9 +110,7 @@ options trial::choose_options() {
       }).detach();
     };
   }
-  if (closes_in_an_event_ || one_in(3)) {
-    o.on_event = [this, in_use = in_use_](const event& /*unused*/) { on_event(); };
-  }
+  if (has_events_) o.on_event = [this, in_use = in_use_](const event& e) { on_event(e); };
   return o;
 }
 
@@ -102,7 +126,8 @@ void trial::create_manager(options o) {
   manager_ = std::move(made);
 }
 
-void trial::on_event() {
+void trial::on_event(const event& e) {
+  ledger_.on_event(e);
   if (const auto locks = one_in(4) ? manager() : nullptr) {
     static_cast<void>(locks->locks());
     static_cast<void>(locks->metrics());
@@ -119,7 +144,10 @@ void trial::on_event() {
 
 void trial::close(lock_manager& locks) {
   const result<void> closed = finish(*this, "close()", locks.close());
-  if (!closed && (!has_short_leases_ || closed.error().code() != errc::no_quorum)) {
+  // A close() that overtakes this one may still be at work.
+  if (!closes_in_an_event_) ledger_.on_closed(locks.metrics());
+  if (!closed &&
+      (!(has_short_leases_ || has_outage_) || closed.error().code() != errc::no_quorum)) {
     violated(std::string("close() fails on healthy nodes: ").append(closed.error().message()));
   }
 }
@@ -142,7 +170,7 @@ void trial::act() {
         break;
       case 5:
         locks.reset();
-        use_the_c_api(*this);
+        if (!has_outage_) use_the_c_api(*this);
         break;
       default:
         use_a_lease(*this, std::move(locks));
@@ -171,6 +199,8 @@ void trial::expect_error(std::string_view call, const failure& why,
   if (why.code() == errc::shut_down ? is_ending() : std::ranges::count(errors, why.code()) > 0) {
     return;
   }
+  const auto of_outages = {errc::no_quorum, errc::too_slow, errc::lost, errc::held_by_other};
+  if (has_outage_ && std::ranges::count(of_outages, why.code()) > 0) return;
   violated(std::string(call)
                .append(" fails with ")
                .append(to_string(why.code()))
@@ -189,6 +219,11 @@ void trial::expect_to_precede_the_destructor(std::string_view call) const {
   violated(std::string("the callback of ").append(call).append(" runs after ~lock_manager"));
 }
 
+trial::callback_scope::callback_scope(trial& r) : trial_(r) {
+  if (++r.callbacks_running_ > 1 && !r.has_users_loop_ && !r.has_users_executor_)
+    violated("two callbacks run at once");
+}
+
 // A reservation for a waiter may remain for a moment.
 void trial::expect_no_leftover_keys() {
   for (const live::redis_server& node : nodes_) {
@@ -200,7 +235,10 @@ void trial::expect_no_leftover_keys() {
       }
       return true;
     };
-    if (!live::eventually(is_clean, 5s)) violated("the key " + leftover + " is left over");
+    // The last commands of the manager may still wait for a server that was frozen.
+    if (has_outage_) node.require({"CLIENT", "KILL", "TYPE", "normal"});
+    if (!has_outage_ && !live::eventually(is_clean, 5s))
+      violated("the key " + leftover + " is left over");
     node.require({"FLUSHALL"});
   }
 }

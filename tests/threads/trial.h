@@ -1,5 +1,5 @@
 // trial: the life of one lock_manager, from its construction until all its callbacks have run. The
-// seed chooses its loop, its executor and how it ends. Actors use it meanwhile.
+// seed chooses its loop, its executor, its faults and how it ends. Actors use it meanwhile.
 
 #ifndef REDLOCK_THREADS_TRIAL_H
 #define REDLOCK_THREADS_TRIAL_H
@@ -8,12 +8,15 @@
 #include <initializer_list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <thread>
 
 #include "dice.h"
 #include "findings.h"
+#include "ledger.h"
+#include "outage.h"
 #include "redlock/redlock.h"
 #include "support/masters.h"
 
@@ -37,6 +40,11 @@ class trial {
   [[nodiscard]] bool is_ending() const noexcept { return is_ending_; }
   // If false, all leases have long_ttl, so close() must succeed.
   [[nodiscard]] bool has_short_leases() const noexcept { return has_short_leases_; }
+  // If true, servers die or freeze. Any call may then fail, and no actor may look at the servers.
+  [[nodiscard]] bool has_outage() const noexcept { return has_outage_; }
+  [[nodiscard]] bool has_users_loop() const noexcept { return has_users_loop_; }
+  [[nodiscard]] bool has_users_executor() const noexcept { return has_users_executor_; }
+  [[nodiscard]] threads::ledger& ledger() noexcept { return ledger_; }
 
   // A name that nothing else uses. If `is_long`, the trial checks that its key is gone in the end.
   [[nodiscard]] std::string new_resource(bool is_long);
@@ -53,14 +61,27 @@ class trial {
   // Called at the end of such a callback.
   void expect_to_precede_the_destructor(std::string_view call) const;
 
+  // Checks that the manager's own executor runs one callback at a time.
+  class callback_scope {
+   public:
+    explicit callback_scope(trial& r);
+    callback_scope(const callback_scope&) = delete;
+    callback_scope& operator=(const callback_scope&) = delete;
+    ~callback_scope() { --trial_.callbacks_running_; }
+
+   private:
+    trial& trial_;
+  };
+
  private:
   void expect_error(std::string_view call, const failure& why,
                     std::initializer_list<errc> errors) const;
   [[nodiscard]] options choose_options();
   void create_manager(options o);
-  void on_event();
+  void on_event(const event& e);
   void close(lock_manager& locks);
   void act();
+  void await_the_end(std::optional<outage>& fault);
   void expect_no_leftover_keys();
   [[nodiscard]] bool is_after_the_destructor() const;
 
@@ -70,9 +91,13 @@ class trial {
   const bool has_users_executor_ = seed_ / 2 % 2 == 1;
   bool has_short_leases_ = false;
   bool closes_in_an_event_ = false;
+  bool has_events_ = false;
+  bool has_outage_ = false;
   clock::time_point ends_at_;
+  threads::ledger ledger_;
 
   std::atomic<std::uint64_t> resources_ = 0;
+  std::atomic<int> callbacks_running_ = 0;
   std::atomic<bool> is_ending_ = false;
   std::atomic<bool> is_being_destroyed_ = false;
   std::atomic<std::thread::id> destroyed_by_;  // set when the destructor has returned
