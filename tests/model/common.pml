@@ -24,8 +24,9 @@
    - assume_no_old_scripts: No client is older than 0.7.0. Those publish every fence that they draw.
    - assume_no_write_between: A reader's fence need not exceed that of a writer whose owner has kept
      a read lease, once the counter is lost.
-   - assume_no_forgotten_vote: No attempt wins with a vote that its node has forgotten, or else
-     every entry's TTL is at least 5 s shorter than the guard.
+   - assume_new_owner_name: A writer's fence is in order only if no other acquire has used its owner
+     name before its grant.
+   - assume_failed_acquires_count: That includes the acquires that were never granted.
    - assume_client_clock: If one server can be a quorum, the client's wall clock has not stepped
      together with that server's.
    - assume_listed_addresses: No listed address leads to another cluster that accepts the login.

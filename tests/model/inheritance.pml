@@ -7,8 +7,12 @@
    There is no clock. A guard outlasts F1's 7 s, so afterwards only a fence above every lost counter
    can be recent. An attempt may have a low hint, be paused for any time, or die at any step.
 
-   Bounds. Nodes: 1 of any number. Clients: 3 or 4, with one attempt each. Also: fences up to 3; one
-   owner; one loss. */
+   The promise covers only a writer whose owner name, if any, no other acquire has used. With
+   PROMISE_ONLY, only those are checked, and other leases may get any fence. Without it, all leases
+   are checked. That holds only for an empty restart without FORGOTTEN_VOTES.
+
+   Bounds. Nodes: 1 of any number. Clients: 3 or 4, with one attempt each. Also: fences up to 3; two
+   owners; one loss. */
 
 #include "common.pml"
 
@@ -20,16 +24,24 @@ mtype:rule = {
   F1_corrects_hint,
   assume_no_old_scripts,
   assume_no_write_between,
-  assume_no_forgotten_vote
+  assume_new_owner_name,
+  assume_failed_acquires_count
 };
-mtype:goal = { old_fence_shared, corrected_fence_shared, granted_after_loss };
+mtype:goal = { old_fence_shared, corrected_fence_shared, granted_after_loss,
+               outdated_fence_inherited };
 
-/* The kinds of client. The owner, if any, is the same for all. */
+/* The kinds of client. All OWNED ones have the same owner. */
 #define PLAIN 0
 #define READER 1
 #define OWNED_WRITER 2
 #define OWNED_READER 3
-#define ANY 4
+#define ANY 4        /* of those above */
+#define NEW_OWNER 5  /* a writer with an owner of its own */
+
+/* The kinds of loss. */
+#define EMPTY_RESTART 0
+#define SNAPSHOT 1 /* the node restarts with any earlier state */
+#define NEW_LIST 2 /* after two changes of the node list, an earlier quorum may share no node */
 
 #ifndef CLIENTS
 #define CLIENTS 3
@@ -49,6 +61,15 @@ mtype:goal = { old_fence_shared, corrected_fence_shared, granted_after_loss };
 #ifndef AT_ONCE
 #define AT_ONCE 0 /* 0: an attempt begins only when the one before is decided */
 #endif
+#ifndef LOSS
+#define LOSS EMPTY_RESTART
+#endif
+#ifndef FORGOTTEN_VOTES
+#define FORGOTTEN_VOTES 0 /* an attempt may win with a vote that the node has forgotten */
+#endif
+#ifndef PROMISE_ONLY
+#define PROMISE_ONLY 0
+#endif
 #ifndef FENCE_MAX
 #define FENCE_MAX 3 /* bounds the search: no counter is raised above it */
 #endif
@@ -62,7 +83,7 @@ typedef client_state {
 client_state client[CLIENTS];
 
 /* Sets of clients. */
-byte writers, owned, holders, granted;
+byte writers, plain, owned, holders, granted;
 byte counted;   /* their grants counted this node */
 byte voted;     /* the node has said yes to their attempts */
 byte accepted;  /* and has returned their current fence */
@@ -80,7 +101,7 @@ bool is_guarded;
 
 #define me client[c]
 #define others (only(CLIENTS) - 1 - only(c))
-#define is_plain (has(writers, c) && !has(owned, c))
+#define is_plain has(plain, c)
 #define strangers (has(owned, c) -> others & ~owned : others)
 #define conflicts (has(writers, c) -> strangers : strangers & writers)
 
@@ -149,9 +170,15 @@ inline renew(is_late) {
                           me.fence > client[d].fence || is_excused(d))
 #define is_above_all(set) (is_above(0, set) && is_above(1, set) && is_above(2, set) && \
                            is_above(3, set))
+#define has_begun(d) (d < CLIENTS && client[d].state != idle)
+#define begun (has_begun(0) + 2 * has_begun(1) + 4 * has_begun(2) + 8 * has_begun(3))
+#define namesakes (has(owned, c) * (owned & others & \
+                                    (on(assume_failed_acquires_count) -> begun : granted)))
+#define is_promised (has(writers, c) && (namesakes == 0 || !on(assume_new_owner_name)))
+#define is_in_order(set) (PROMISE_ONLY && !is_promised || is_above_all(set))
 #define may_win (me.state == acquiring && me.fence > 0 && (holders & conflicts) == 0)
 #define is_hint_checked (!has(low, c) || me.fence >= now || !on(F1_corrects_hint))
-#define is_in_time (!has(overdue, c) || is_guarded && !on(assume_no_forgotten_vote))
+#define is_in_time (!has(overdue, c) || is_guarded && FORGOTTEN_VOTES)
 #define joins_first (c > 0 && has(holders, 0) && me.fence == client[0].fence)
 
 inline leave_attempt(next) {
@@ -169,13 +196,14 @@ proctype lease(byte c) {
   /* Another node, the correction of the hint or a set gives a higher fence. */
   :: d_step { me.state == acquiring && me.fence < FENCE_MAX -> me.fence++; remove(accepted, c) }
   :: d_step { may_win && has(accepted, c) && is_hint_checked && is_in_time &&
-              is_above_all(granted & ~counted) ->
-       require(fence_order, is_above_all(counted));
+              is_in_order(granted & ~counted) ->
+       require(fence_order, is_in_order(counted));
+       reach(outdated_fence_inherited, !is_above_all(counted));
        reach(old_fence_shared, joins_first && me.fence <= lost);
        reach(corrected_fence_shared, joins_first && has(corrected, 0) && !has(corrected, c));
        reach(granted_after_loss, lost > 0 && (counted & conflicts));
        add(counted, c); grant() }
-  :: d_step { may_win && is_above_all(granted) -> grant() }
+  :: d_step { may_win && is_in_order(granted) -> grant() }
   :: d_step { me.state == acquiring || me.state == held ->
        remove(holders, c); leave_attempt(ended) }
   od
@@ -202,23 +230,43 @@ proctype link(byte c) provided (is_running) {
   od
 }
 
+#define is_busy(d) (d < CLIENTS && (client[d].state == acquiring || client[d].state == held))
+#define is_quiet (!is_busy(0) && !is_busy(1) && !is_busy(2) && !is_busy(3))
+
+/* A proxy may deliver a command to a later process, so PROMISE_ONLY cuts no client off. A change of
+   the list loses nothing on this node. But no other node may know the earlier grants, and the
+   runbook's wait takes the place of the guard. */
 proctype loss() {
-  byte c;
-  d_step { counter > 0 && counter < FENCE_MAX ->
-    for (c : 0 .. CLIENTS - 1) {
-      put(overdue, c, me.state == acquiring);
-      put(cut_off, c, me.state == ended)
-    }
-    c = 0;
-    lost = counter; counter = 0; shared = 0; live = 0; is_guarded = true }
+  byte c, old_counter, old_shared, old_live;
+  if
+  :: d_step { LOSS == SNAPSHOT && counter > 0 ->
+       old_counter = counter; old_shared = shared; old_live = live }
+  :: LOSS != SNAPSHOT
+  fi;
+  if
+  :: d_step { LOSS != NEW_LIST && counter > 0 && counter < FENCE_MAX ->
+       for (c : 0 .. CLIENTS - 1) {
+         put(overdue, c, me.state == acquiring);
+         put(cut_off, c, me.state == ended && !PROMISE_ONLY)
+       }
+       lost = counter; counter = old_counter; shared = old_shared; live = old_live;
+       c = 0; old_counter = 0; old_shared = 0; old_live = 0;
+       is_guarded = true }
+  :: d_step { LOSS == NEW_LIST && granted && is_quiet ->
+       for (c : 0 .. CLIENTS - 1) { lost = max(lost, has(granted, c) * me.fence) }
+       c = 0;
+       counted = granted;
+       is_guarded = true }
+  fi;
   is_guarded = false
 }
 
 inline choose_kind(wanted) {
   select(kind : PLAIN .. OWNED_READER);
   kind = (wanted == ANY -> kind : wanted);
-  put(writers, k, kind == PLAIN || kind == OWNED_WRITER);
-  put(owned, k, kind >= OWNED_WRITER);
+  put(writers, k, kind != READER && kind != OWNED_READER);
+  put(plain, k, kind == PLAIN);
+  put(owned, k, kind == OWNED_WRITER || kind == OWNED_READER);
   run lease(k); run link(k);
   kind = 0;
   k++

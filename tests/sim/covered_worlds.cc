@@ -204,6 +204,42 @@ void draw_uncorrected_fences(fault_profile& w, chance& c) {
   w.amnesia = 1;
 }
 
+// Readers and owners leave entries behind, which late refills, snapshots and changes of the node
+// list bring back beside forgotten votes. Writers with no owner or a new one must inherit no fence
+// from them, even if their TTL is as long as the guard (F1, E4).
+void draw_old_entries(fault_profile& w, chance& c) {
+  w.nodes = c.of_1000(800) ? 3 : 4;
+  w.clients = 3;
+  w.users = w.fenced = w.renews = 1;
+  w.sets = w.hand_over = 0;
+  w.owners = 700;
+  w.new_owners = 400;
+  w.readers = c.of_1000(500) ? 500 : 0;
+  w.wait_ms = -1;
+  w.hold_ms = 2'000;
+  w.cut = c.between(5, 30);
+  w.after_cut = 1'000;
+  w.late_ms = 30'000;
+  w.chaos_ms = 50'000;
+  w.fault_gap_ms = w.fault_ms = 4'000;
+  w.down_ms = 300;
+  w.aimed = 30;
+  w.amnesia = 2;
+  w.block = 1;
+  w.widespread = w.snapshots = 500;
+  w.rollouts = c.of_1000(400) ? 3 : 0;
+  if (c.of_1000(600)) return;
+  // An owner reads across its own write, and a snapshot of the only node brings its old fence back.
+  w.nodes = 1;
+  w.clients = w.users = 2;
+  w.readers = 700;
+  w.owners = w.snapshots = w.in_turn = 1'000;
+  w.new_owners = 150;
+  w.hold_ms = 20'000;
+  w.chaos_ms = 80'000;
+  w.cut = w.aimed = w.block = w.rollouts = 0;
+}
+
 // A master is failed over while it is cut off together with a holder, which goes on renewing there.
 // A rival waits for the new master, whose guard must outlast that lease (V4 to V7).
 void draw_stranded_holders(fault_profile& w, chance& c) {
@@ -305,11 +341,14 @@ fault_profile draw_covered_world(std::uint64_t seed) {
     draw_early_failbacks(w, c);
   } else if (kind < 53) {
     draw_uncorrected_fences(w, c);
+  } else if (kind < 58) {
+    draw_old_entries(w, c);
   } else {
     draw_covered_topology(w, c);
     draw_covered_network(w, c);
     draw_covered_faults(w, c);
     draw_covered_procedures(w, c);
+    if (w.owners != 0 && c.of_1000(500)) w.new_owners = 400;
   }
   if (w.fenced != 0) w.permit_claims = 0;  // A permit has no fence.
   if (w.no_info != 0) w.hand_over = 0;

@@ -118,6 +118,30 @@ TEST(a_covered_world, reports_only_a_broken_promise_if_asked_to) {
   EXPECT_EQ(first_violation_in(repeated_fences + " promise_only=1"), "a fence falls");
 }
 
+// A stuck counter repeats a granted fence, as an entry does that inherits it.
+TEST(a_covered_world, lets_only_readers_and_reused_owners_repeat_a_fence_and_only_after_faults) {
+  const std::string repeats = "fenced=1 stuck_counter=1 clients=2 promise_only=1 owners=1000 ";
+  const std::string restarts = "amnesia=1 fault_gap_ms=5000 ";
+  EXPECT_EQ(first_violation_in(repeats), "a fence falls");
+  EXPECT_EQ(first_violation_in(repeats + restarts + "new_owners=1000"), "a fence falls");
+  EXPECT_EQ(first_violation_in(repeats + restarts + "owners=0"), "a fence falls");
+}
+
+TEST(a_covered_world, reaches_the_outdated_fences_that_the_promise_leaves_out) {
+  for (std::uint64_t seed = 1; seed <= 20 * seeds; ++seed) {
+    fault_profile world = draw_covered_world(seed);
+    if (world.new_owners == 0 || world.nodes != 1 || world.snapshots != 1'000) continue;
+    world.strict = 1;
+    world.only_check = knob_for(check::fence_order);
+    const auto found = run_world(world, seed);
+    if (!found || found->broken.what != "a fence falls") continue;
+    world.strict = 0;
+    EXPECT_FALSE(run_world(world, seed)) << seed;
+    return;
+  }
+  FAIL() << "no world reaches one";
+}
+
 // If rollouts do not wait for old locks to expire, a new node list soon allows a quorum that shares
 // no node with a crashed client's quorum. A rival then gets that client's lock too early.
 TEST(a_covered_world, must_fail_if_a_rollout_does_not_wait_for_the_locks_of_crashed_clients) {

@@ -112,6 +112,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(swap_nodes),
     REDLOCK_SIM_KNOB(readers),
     REDLOCK_SIM_KNOB(owners),
+    REDLOCK_SIM_KNOB(new_owners),
     REDLOCK_SIM_KNOB(permits),
     REDLOCK_SIM_KNOB(permit_claims),
     REDLOCK_SIM_KNOB(wrong_walls),

@@ -213,6 +213,7 @@ struct fault_profile {
   knob_value sets = 0;           // Per mille of acquires that ask for both resources.
   knob_value readers = 0;        // Per mille of acquires that ask for a shared lock.
   knob_value owners = 0;         // Per mille of acquires that have an owner, and so may re-enter.
+  knob_value new_owners = 0;     // Per mille of those whose owner name is used only once.
   knob_value permits = 0;        // The number of a semaphore's permits.
   knob_value permit_claims = 0;  // Per mille of acquires that ask for a permit.
 

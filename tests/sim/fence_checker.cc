@@ -35,6 +35,20 @@ void fence_checker::check_vote(check which, const traced_operation& c, const cas
   run_.judge(which, !is_known);
 }
 
+// The promise orders only the fence of a writer whose owner name, if any, no other acquire has
+// used. The others are checked too, unless they inherit a granted fence in a world that can outdate
+// it.
+bool fence_checker::may_be_outdated(const traced_operation& c, std::uint64_t fence) const {
+  const bool is_promised =
+      core::is_writer(c.kind.mode) &&
+      (c.kind.owner.empty() || acquires_by_owner_.at({c.key, c.kind.owner}) == 1);
+  const fault_profile& p = run_.profile;
+  if (is_promised || p.strict != 0 || (p.keys_stand() && p.rollouts == 0)) return false;
+  return std::ranges::any_of(fences_, [&](const granted_fence& earlier) {
+    return earlier.key == c.key && earlier.number == fence;
+  });
+}
+
 // Checks that the fence is above all earlier ones. If the servers' clocks are right, the hint
 // ensures that even after counters are lost (F1).
 void fence_checker::check_order(const traced_operation& c, std::uint64_t fence) {
@@ -48,6 +62,7 @@ void fence_checker::check_order(const traced_operation& c, std::uint64_t fence) 
       run_.skips(check::fence_order, exemption::lost_keys, !p.within_promise())) {
     return;
   }
+  if (may_be_outdated(c, fence)) return;
   run_.judge(check::fence_order, std::ranges::none_of(fences_, [&](const granted_fence& earlier) {
                return earlier.forbids(c, fence);
              }));

@@ -4,6 +4,9 @@
 #ifndef REDLOCK_TESTS_SIM_FENCE_CHECKER_H
 #define REDLOCK_TESTS_SIM_FENCE_CHECKER_H
 
+#include <map>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/traced_operation.h"
@@ -14,6 +17,7 @@ class fence_checker {
  public:
   explicit fence_checker(run_state& run) noexcept : run_(run) {}
 
+  void on_open(const traced_operation& c) { ++acquires_by_owner_[{c.key, c.kind.owner}]; }
   // Call when a node has said yes to a fenced acquire.
   void on_vote(const traced_operation& c, const cast_vote& v);
   // Call at a grant, and at a renewal that has raised the fence.
@@ -35,8 +39,10 @@ class fence_checker {
 
   void check_vote(check which, const traced_operation& c, const cast_vote& v);
   void check_order(const traced_operation& c, std::uint64_t fence);
+  [[nodiscard]] bool may_be_outdated(const traced_operation& c, std::uint64_t fence) const;
 
   run_state& run_;
+  std::map<std::pair<std::size_t, std::string>, int> acquires_by_owner_;  // By key and owner name.
   std::vector<granted_fence> fences_;
 };
 

@@ -22,6 +22,7 @@ class invariant_checker {
   invariant_checker(run_state& run, const server_list& servers, operation_list& operations) noexcept
       : run_(run), servers_(servers), operations_(operations) {}
 
+  void on_open(const traced_operation& c) { fences_.on_open(c); }
   void on_script(const server& on, const script_run& script);
   void on_vote(const traced_operation& c, const core::reply& yes);
   void on_success(traced_operation& c, core::event what);  // `what` is acquired or renewed.

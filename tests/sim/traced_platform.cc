@@ -96,6 +96,7 @@ void traced_platform::on_open(const core::lock_operation& c, std::string_view ke
                                               : std::string(token.substr(0, protocol::base_digits)),
                                   .asked = run_.now(),
                                   .guarded_ttl = guarded_ttl_});
+  checkers_.safety.on_open(checkers_.operations.back());
   if (token.empty()) return;
   checkers_.safety.allow_leftovers(checkers_.operations.back(), exemption::handed_token);
   for (traced_operation& earlier : checkers_.operations) {

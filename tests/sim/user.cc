@@ -113,6 +113,8 @@ void user::acquire(lock_options o) {
     if (random.of_1000(p.owners))
       kind_ = {core::lock_mode::reentrant, 0, random.of_1000(500) ? "x" : "y"};
     if (!kind_.owner.empty() && p.contended != 0) kind_.owner += std::to_string(random.upto(30));
+    if (!kind_.owner.empty() && random.of_1000(p.new_owners))
+      kind_.owner += std::to_string(random.next());
     if (random.of_1000(p.readers)) kind_.mode = core::lock_mode::shared;
   }
   o.permits = kind_.permits;
