@@ -95,15 +95,15 @@ TEST(a_deployment_diagnosis, suggests_no_move_between_two_masters) {
   }
 }
 
-TEST(a_late_pong, is_heeded_before_redis_7_2_8_and_valkey_8) {
-  for (const char* old : {"6.2.14", "7.0.15", "7.2.0", "7.2.7"}) {
-    EXPECT_TRUE(heeds_late_pong({{"redis_version", old}})) << old;
+TEST(a_late_pong, is_heeded_by_every_redis_and_before_valkey_9_1) {
+  for (const char* redis : {"7.0.15", "7.2.8", "7.4.0", "8.8.0", "10.0.0"}) {
+    EXPECT_TRUE(heeds_late_pong({{"redis_version", redis}})) << redis;
   }
-  for (const char* fixed : {"7.2.8", "7.2.11", "7.4.0", "8.0.2", "10.0.0"}) {
-    EXPECT_FALSE(heeds_late_pong({{"redis_version", fixed}})) << fixed;
-  }
-  EXPECT_TRUE(heeds_late_pong({{"redis_version", "7.2.4"}, {"valkey_version", "7.2.11"}}));
-  EXPECT_FALSE(heeds_late_pong({{"redis_version", "7.2.4"}, {"valkey_version", "8.0.0"}}));
+  const auto on_valkey = [](const char* version) {
+    return heeds_late_pong({{"redis_version", "7.2.4"}, {"valkey_version", version}});
+  };
+  for (const char* old : {"7.2.11", "8.0.3", "8.1.1", "9.0.3"}) EXPECT_TRUE(on_valkey(old)) << old;
+  for (const char* fixed : {"9.1.0", "9.10.0", "10.0.0"}) EXPECT_FALSE(on_valkey(fixed)) << fixed;
   EXPECT_FALSE(heeds_late_pong({}));
 }
 

@@ -42,11 +42,9 @@ TEST(a_sentinel_that_cannot_save_its_file, is_unsafe_and_a_denied_check_is_only_
 TEST(an_old_cluster, is_noted_with_its_replicas_and_changes_no_exit_code) {
   cluster nodes({.replicas = 1});
   nodes.skip_guard();
-  const std::string version = nodes[0]->info("server", "redis_version");
-  const bool is_old = version.starts_with("7.0.");
-  if (version.starts_with("7.2.") && nodes[0]->info("server", "valkey_version") < "8") {
-    GTEST_SKIP() << "the patch level decides, which diagnosis_test covers";
-  }
+  const std::string valkey = nodes[0]->info("server", "valkey_version");
+  const bool is_old = valkey.empty() || valkey.starts_with("7.") || valkey.starts_with("8.") ||
+                      valkey.starts_with("9.0.");
   const outcome verdict = patient_doctor(nodes.uri(1));
   EXPECT_TRUE(verdict.is(0));
   const std::size_t note = verdict.text.find("a late message can undo a failover");

@@ -238,12 +238,8 @@ std::vector<finding> diagnose_deployment(const endpoint& e, const topology_poll&
 
 // Valkey gives 7.2.4 as its redis_version.
 bool heeds_late_pong(std::map<std::string, std::string> info) {
-  if (info.contains("valkey_version")) return version_in(info["valkey_version"]) < std::pair{8, 0};
-  const std::string& version = info["redis_version"];
-  if (version.empty()) return false;
-  constexpr std::pair fixed_in{7, 2};
-  if (version_in(version) != fixed_in) return version_in(version) < fixed_in;
-  return number_in(version.substr(version.rfind('.') + 1)) < 8;
+  if (!info.contains("valkey_version")) return info.contains("redis_version");
+  return version_in(info["valkey_version"]) < std::pair{9, 1};
 }
 
 }  // namespace redlock::tool

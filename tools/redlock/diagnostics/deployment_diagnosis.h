@@ -18,6 +18,10 @@ namespace redlock::tool {
 
 // True if this INFO shows a cluster node that takes a promoted replica for a replica again when an
 // earlier PONG of it arrives late. False if it shows no version.
+//
+// Redis from 7.2.8 logs that it ignores the message, but still saves the role. Valkey 8.1.1
+// and 9.0.3 drop it only once they have seen the old master rejoin. Valkey 9.1 always does (its PR
+// 2811).
 [[nodiscard]] bool heeds_late_pong(std::map<std::string, std::string> info);
 
 }  // namespace redlock::tool

@@ -1,4 +1,4 @@
-// A Sentinel goes back if it restarts from an outdated file. An old cluster node goes back if a
+// A Sentinel goes back if it restarts from an outdated file. Most cluster nodes go back if a
 // PONG that a replica sent before its promotion arrives after it.
 
 #include "diagnostics/witness_memory.h"
@@ -99,8 +99,8 @@ findings_and_notes check_cluster(const options& o, std::size_t entry, const topo
   std::erase(old, "");
   if (old.empty()) return {};
   const std::string note = fmt::format(
-      "Note: on the old servers of {}, a late message can undo a failover, and give a lock two "
-      "holders. Upgrade {} to at least Redis 7.2.8 or Valkey 8.0.",
+      "Note: in {}, a late message can undo a failover, and give a lock two holders. Only Valkey "
+      "9.1 or later is known to prevent that. Other versions run on {}.",
       o.nodes[entry].name(), fmt::join(old, ", "));
   return {{}, printable(note) + '\n'};
 }
