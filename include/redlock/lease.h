@@ -128,15 +128,18 @@ class [[nodiscard]] REDLOCK_API lease {
 
   /// Returns the fencing token, or 0 without lock_options::fenced.
   ///
-  /// It is below 2^53, and greater than that of every earlier fenced grant of any of the lease's
-  /// resources. It never changes, even after the lease has ended. Send it with every write, and let
-  /// the storage refuse numbers below the highest it has seen. A holder that was paused past its
-  /// TTL then does no harm (docs/fencing.md).
+  /// It is below 2^53, and never changes, even after the lease has ended. Send it with every write,
+  /// and let the storage refuse numbers below the highest it has seen. A holder that was paused
+  /// past its TTL then does no harm (docs/fencing.md).
   ///
-  /// Readers that share a lock may have the same fence. One owner in two processes can hold two
-  /// different fences. A read lease keeps its first fence after an upgrade, and a read that
-  /// re-enters it after the write lease has ended gets that fence too. So can other readers. To get
-  /// a current one, release all of the owner's read leases and acquire again.
+  /// An exclusive lease has a higher fence than every earlier lease of its resources, if it has no
+  /// lock_options::owner, or if no other acquire of the resource used that name before its grant.
+  /// Failed and shared acquires count.
+  ///
+  /// Any other lease with an owner, and any reader, may inherit a fence. After faults, that can be
+  /// outdated, or equal another owner's. A read lease also keeps its first fence after an upgrade,
+  /// and passes it on. Where fences matter, use no owner, or a new name for each outermost acquire,
+  /// retries included. One owner in two processes can hold two different fences.
   [[nodiscard]] std::uint64_t fence() const noexcept;
 
   /// Returns the number of nodes whose key is confirmed to outlive the validity.

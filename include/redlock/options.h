@@ -424,7 +424,8 @@ struct options {
   /// It runs on a separate thread, one event at a time. It may block, but must not throw. The
   /// manager's destructor waits for it, and it is not called after that. With `loop`, the manager
   /// instead stays on that loop until the last event, without blocking it. While 10,000 events are
-  /// queued, further ones are dropped and counted in event::missed.
+  /// queued, each further one replaces the newest, and counts it in event::missed. The last event
+  /// thus always arrives, and the delivered and the missed ones add up.
   ///
   /// Default: none. lock_manager::metrics() does not depend on it.
   std::function<void(const event&)> on_event = {};
@@ -657,6 +658,9 @@ struct lock_options {
   ///
   /// It has at most 256 bytes, and is only for a single resource. The string must live until the
   /// call that takes these options, which copies it. See docs/locks.md.
+  ///
+  /// A lease whose name was used before may get an outdated lease::fence(). Where fences matter,
+  /// use no owner, or a new name for each outermost acquire, retries included.
   ///
   /// **This is a view, so `o.owner = "job " + id;` dangles.** Keep the string in a variable:
   ///

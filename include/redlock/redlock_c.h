@@ -14,9 +14,9 @@
 ///
 /// **Threads.** Do not call any function from a signal handler, or in a thread that
 /// pthread_cancel() may end. Callbacks never run inside the call that started them. They run one at
-/// a time on a thread of the manager or, once that is freed, each on a new thread. They may call
-/// any function, and must return normally. One that blocks delays the others, so it must not wait
-/// for a lock that another callback is to receive or release.
+/// a time on a thread of the manager or, once that is freed, on a temporary one. They may call any
+/// function, and must return normally. One that blocks delays the others, so it must not wait for a
+/// lock that another callback is to receive or release.
 ///
 /// **Interpreters.** Free the manager before an interpreter that runs its callbacks shuts down. If
 /// a callback ends its thread with pthread_exit(), as Python does then, that thread runs no further
@@ -208,6 +208,9 @@ int redlock_lease_held(const redlock_lease* lease);
 int64_t redlock_lease_remaining_ms(const redlock_lease* lease);
 
 /// Returns the fencing token, or 0 without the option `fenced` or for NULL. Any thread.
+///
+/// A reader, or a lease whose `owner` name was used before, may get an outdated one. Where fences
+/// matter, use no owner, or a new name for each outermost acquire, retries included.
 uint64_t redlock_lease_fence(const redlock_lease* lease);
 
 /// Returns the lease's token, or NULL for NULL. Any thread.

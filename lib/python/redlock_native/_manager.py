@@ -122,9 +122,11 @@ class LockManager:
 
         ttl: the time after which the nodes drop the lock of a dead holder; at most `max_ttl`.
         wait: the longest wait. None has no limit, and 0 tries once.
-        fenced: gives the lease a `fence`, which grows with each grant.
+        fenced: gives the lease a `fence`, which grows with each exclusive grant.
         shared, permits: a read lock, or a semaphore of 1 to 64.
         owner: a re-entrant lock. It admits every thread, task and process with that name at once.
+            A reused name can give an outdated fence. Where fences matter, use no owner, or a new
+            name for each outermost acquire, retries included.
         label: the holder's name for others, in place of the manager's `client_name`.
         renew_every: by default a third of the TTL. With 0, only Lease.renew() renews.
         max_hold: the longest time that renewals keep the lock.

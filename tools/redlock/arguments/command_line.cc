@@ -161,7 +161,9 @@ class command_line {
     app.add_value(
         "--owner", "NAME", [r](const std::string& s) { r->owner = s; },
         "Take a re-entrant lock, shared by all clients with this owner name, on any host; make it "
-        "unique to one job");
+        "unique to one job; with --fence, use no owner, or a new name for each outermost run, "
+        "retries "
+        "included");
     add_duration(
         app, "--hold-at-least", r->hold_at_least,
         "Hold the lock this long even if CMD exits sooner; redlock keeps running for that time");
