@@ -40,7 +40,7 @@ enum class event_kind : std::uint8_t {
   renewal_failed,  ///< The first failure since the last confirmed renewal. Retries follow.
   expiring,        ///< The stop signal fired at the stop margin. The lease is still held.
   lost,            ///< The lease was lost, or ran out before it was released or destroyed.
-  released,        ///< The lease was released, by its holder or by closing the lock_manager.
+  released,        ///< Its holder released or detached the lease, or closed the lock_manager.
 };
 
 /// Returns the enumerator's name, such as "node_up".

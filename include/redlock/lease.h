@@ -44,6 +44,9 @@ inline constexpr bool gives_back_when_dropped<lease> = true;
 /// that it reported, so that work has time to stop. They can refuse this client too: release or
 /// destroy a lost lease before you acquire the lock again. Leases are move-only.
 ///
+/// An empty lease has no manager. If a callback on a manager's own executor starts one of its
+/// operations, the result is delivered there. All others share one thread of the process.
+///
 /// Thread safety: all members from any threads at once, except move and destruction. The queries
 /// never wait for a node. held() and expires_at() read the clock once, and remaining() twice.
 class [[nodiscard]] REDLOCK_API lease {

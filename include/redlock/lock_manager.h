@@ -131,17 +131,20 @@ class REDLOCK_API lock_manager {
   ///
   /// Each lease gets its stop signal and is then released. Operations fail with `shut_down`. The
   /// destructor waits at most one node timeout for the replies, and then for callbacks that are
-  /// running or due, so that none runs after it. It may be called from a callback, and does not
-  /// wait for that one. Leases may outlive the manager, but are no longer held.
+  /// running or due, so that none runs after it. Leases may outlive the manager, but are no longer
+  /// held.
   ///
   /// Those callbacks and coroutines may start further calls, which fail at once. The destructor
-  /// waits for their callbacks too, and follows each such chain for 100 steps. Later steps, and the
-  /// callbacks of calls that other threads start meanwhile, run afterwards, one at a time on one
-  /// thread. They must not use the manager, so do not retry after `shut_down`.
+  /// waits for their callbacks too, and follows each such chain for 100 steps.
   ///
-  /// With options::loop, the destructor waits for nothing. Keep running the loop until the
-  /// manager's work has left it, which takes at most one node timeout and the remaining events.
-  /// With options::executor, completions may run after the destructor.
+  /// The following run afterwards, and must not use the manager:
+  /// - Later steps, and the callbacks of calls that other threads start meanwhile. They share one
+  ///   thread. So do not retry after `shut_down`.
+  /// - If a callback calls the destructor, the rest of it and the other callbacks of its thread.
+  /// - With options::executor, any completion.
+  /// - With options::loop, everything, since the destructor waits for nothing. Keep running the
+  ///   loop until the manager's work has left it, which takes at most one node timeout and the
+  ///   remaining events. A chain leaves the loop after 100 steps.
   ~lock_manager();
 
   /// Acquires the exclusive lock on `resource`, a name of 1 to 4,096 arbitrary bytes.

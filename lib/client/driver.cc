@@ -47,18 +47,18 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
                                           core::time_point now) noexcept {
   timer_queue& timers = loop_.timers();
   timeout_clock& timeouts = loop_.timeouts();
-  const std::size_t work_limit = settings_.limits.work_limit;
   sessions_.notify_watchers(now);
-  for (const timer_kind kind : {timer_kind::retry, timer_kind::wait}) {
-    for (std::size_t i = 0; i < work_limit && timers.wake_one(kind, now, now); ++i) {
-    }
-  }
+  fire_some(timer_kind::retry, now, now);
+  fire_some(timer_kind::wait, now, now);
   // Write before checking timeouts. A late write shows that the client itself was paused, which
   // puts the timeouts off (A4).
   flush(now);
   timeouts.on_read(read_until);
   if (timers.next(timer_kind::timeout) <= timeouts.now()) {
-    now = fire_timeouts();
+    now = loop_.now();
+    // Expired leases are handled before any timeout (C4).
+    on_event(now);
+    fire_some(timer_kind::timeout, std::min(timeouts.now(), now), now);
     flush(now);
   }
   const bool has_work = sessions_.end_iteration(now);
@@ -73,18 +73,11 @@ core::time_point driver::on_iteration_end(core::time_point read_until,
   return next;
 }
 
-// Fires only the timers that are due at the start, and returns the time. Any timer that a callback
-// sets is due later, so this ends even if the clock goes back.
-core::time_point driver::fire_timeouts() noexcept {
-  timer_queue& timers = loop_.timers();
-  core::time_point now = loop_.now();
-  const core::time_point due = std::min(loop_.timeouts().now(), now);
-  for (;; now = std::max(now, loop_.now())) {
-    // Expired leases go before any timeout, also those that expire meanwhile (C4).
-    on_event(now);
-    for (std::size_t i = 0; i < settings_.limits.work_limit; ++i) {
-      if (!timers.wake_one(timer_kind::timeout, due, now)) return now;
-    }
+// Fires a limited number of timers, so that deadlines and stop signals can pass the others (A5,
+// C4).
+void driver::fire_some(timer_kind kind, core::time_point due, core::time_point now) noexcept {
+  for (std::size_t i = 0; i < settings_.limits.work_limit; ++i) {
+    if (!loop_.timers().wake_one(kind, due, now)) return;
   }
 }
 

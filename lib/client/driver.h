@@ -57,7 +57,7 @@ class driver final : private timer, private platform::loop_handler {
   core::time_point on_iteration_end(core::time_point read_until,
                                     core::time_point now) noexcept override;
   void on_time(core::time_point now) noexcept override;
-  core::time_point fire_timeouts() noexcept;
+  void fire_some(timer_kind kind, core::time_point due, core::time_point now) noexcept;
   void finish(core::time_point now) noexcept;
 
   const settings settings_;

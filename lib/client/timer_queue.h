@@ -13,12 +13,13 @@
 
 namespace redlock::client {
 
-// Decides at which point of a loop iteration a timer runs.
+// Decides at which point of a loop iteration a timer runs. Of each kind but the first, only a
+// limited number run per iteration (A5).
 enum class timer_kind : std::uint8_t {
   deadline,  // Runs before any other event, so that no I/O delays a lease's expiry (C4).
   timeout,   // Runs once all replies that arrived before it have been read (A4).
-  wait,      // Runs at the end of an iteration. Only a limited number run per iteration (A5).
-  retry,     // Likewise, with a limit of its own. It repeats a renewal that has failed (N3).
+  wait,      // Runs at the end of an iteration.
+  retry,     // Likewise. It repeats a renewal that has failed (N3).
 };
 
 // The base of an object that wants to be called at a certain time. It must not move while it is

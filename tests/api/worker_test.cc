@@ -8,6 +8,7 @@
 #include <atomic>
 #include <chrono>
 #include <csignal>
+#include <functional>
 #include <future>
 #include <memory>
 #include <thread>
@@ -132,6 +133,32 @@ TEST(Worker, RunsNothingBesideAJobThatGoesOnWhileItStops) {
   gate.happen();
   late.wait();
   EXPECT_TRUE(*found_over);
+}
+
+TEST(Worker, WaitsForAQueuedJobAndExactly100StepsOfItsChain) {
+  const event stopped;
+  const event last;
+  std::atomic<int> steps = 0;
+  worker w;
+  std::function<void()> step = [&, stopped, last] {
+    if (steps <= 100) {
+      ++steps;
+      return w.post(step);
+    }
+    EXPECT_TRUE(stopped.happens_within(20s));
+    last.happen();
+  };
+  const event ended;
+  w.post([&, ended] {
+    w.post(step);
+    w.end();
+    ended.happen();
+  });
+  ended.wait();
+  w.stop();
+  EXPECT_EQ(steps, 101);
+  stopped.happen();
+  last.wait();
 }
 
 TEST(Worker, DoesNotWaitForWhatOtherThreadsPostAfterItsEnd) {

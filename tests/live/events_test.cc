@@ -152,13 +152,14 @@ TEST(events, add_up_when_a_shutdown_ends_more_leases_than_the_queue_holds) {
     counted += 1 + e.missed;
     while (blocks) std::this_thread::sleep_for(1ms);
   };
+  o.long_wait = 1h;
   auto locks = std::make_unique<lock_manager>(std::move(o));
   std::vector<std::future<result<lease>>> leases;
   for (std::uint64_t i = 0; i < many; ++i) {
     leases.push_back(
         locks->acquire_async(std::to_string(i), {.ttl = 60s, .wait = patience}).future());
   }
-  ASSERT_TRUE(eventually([&] { return locks->metrics().leases == many; }));
+  EXPECT_TRUE(eventually([&] { return locks->metrics().leases == many; }));
   static_cast<void>(locks->close().get());
   blocks = false;
   locks.reset();

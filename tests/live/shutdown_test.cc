@@ -158,6 +158,18 @@ TEST_F(a_shutdown, leaves_later_calls_to_one_thread_at_a_time) {
   EXPECT_FALSE(log_->has_overlap());
 }
 
+TEST_F(a_shutdown, keeps_a_late_coroutine_that_awaits_an_empty_lease_on_its_thread) {
+  start(nodes.options());
+  const lease held = take(0);
+  locks_.reset();
+  held.stopped_async().then([log = log_](const result<void>& /*unused*/) {
+    log->note();
+    wind_down(lease(), 2, log);
+  });
+  EXPECT_TRUE(eventually([&] { return log_->steps() == 4; }));
+  expect_steps_on_one_thread(4);
+}
+
 TEST(calls_on_empty_leases, share_one_thread_at_a_time) {
   const auto log = std::make_shared<step_log>();
   for (int i = 0; i < 200; ++i) wind_down(lease(), 1, log);
@@ -202,6 +214,20 @@ TEST_F(a_shutdown_on_the_users_loop, leaves_callbacks_that_always_retry_to_one_o
   *may_end = true;
   EXPECT_TRUE(eventually([&] { return log_.use_count() == 1; }));
   EXPECT_EQ(log_->threads(), 2U);
+  EXPECT_FALSE(log_->has_overlap());
+}
+
+TEST_F(a_shutdown_on_the_users_loop, runs_no_late_call_beside_the_callbacks_of_close) {
+  start(on_the_loop());
+  const auto held = std::make_shared<lease>(take(0));
+  for (int i = 0; i < 50; ++i) {
+    locks_->close().then([held, log = log_](const result<void>& /*unused*/) {
+      log->note();
+      held->release_async().then([log](const result<void>& /*unused*/) { log->note(); });
+    });
+  }
+  ASSERT_TRUE(loop_.run_out());
+  EXPECT_TRUE(eventually([&] { return log_->steps() == 100; }));
   EXPECT_FALSE(log_->has_overlap());
 }
 

@@ -182,5 +182,27 @@ TEST(a_lost_lease, has_no_keys_left_after_the_test_clusters_lose) {
   for (const char* resource : {"a", "r", "z"}) EXPECT_TRUE(w.is_free(resource)) << resource;
 }
 
+using a_reentered_lease = on_cluster;
+
+TEST_F(a_reentered_lease, ends_at_the_max_hold_of_the_first_lease) {
+  const lease outer = locks.acquire("r", {.ttl = 1s, .max_hold = 3s, .owner = "me"}).value();
+  nodes.advance(1s);
+  const lease same = locks.acquire("r", {.ttl = 1s, .max_hold = 3s, .owner = "me"}).value();
+  const lease unlimited = locks.acquire("r", {.owner = "me"}).value();
+  nodes.advance(3s);
+  EXPECT_EQ(locks.metrics().reached_max_hold, 3U);
+  EXPECT_EQ(locks.metrics().ran_out, 0U);
+}
+
+TEST_F(a_reentered_lease, runs_out_although_it_has_a_max_hold_of_its_own) {
+  const lease outer = locks.acquire("r", {.ttl = 1s, .owner = "me"}).value();
+  const lease inner = locks.acquire("r", {.ttl = 1s, .max_hold = 1s, .owner = "me"}).value();
+  nodes.advance(3s);
+  stop_all();
+  nodes.advance(3s);
+  EXPECT_EQ(locks.metrics().reached_max_hold, 0U);
+  EXPECT_EQ(locks.metrics().ran_out, 2U);
+}
+
 }  // namespace
 }  // namespace redlock::testing

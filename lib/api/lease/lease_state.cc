@@ -23,13 +23,6 @@ failure not_plain(std::string call, std::size_t resources) {
   return {errc::invalid_argument, std::move(call)};
 }
 
-// How far renewals are certain to extend the validity of the grant before max_hold stops them (N7).
-nanoseconds room_to_renew(const core::lock_config& c) noexcept {
-  const auto limit = std::chrono::ceil<core::milliseconds>(c.max_hold);
-  const auto last_ttl = c.renew_every.count() == 0 ? std::min(limit, c.max_ttl) : c.ttl;
-  return c.max_hold - c.ttl + c.drift(c.ttl) - c.drift(last_ttl) - core::milliseconds{1};
-}
-
 lock_type type_of(core::lock_mode mode) noexcept {
   if (mode == core::lock_mode::exclusive) return lock_type::exclusive;
   if (mode == core::lock_mode::reentrant) return lock_type::reentrant;
@@ -85,7 +78,7 @@ void lease_state::acquire(const core::lock_config& config, origin&& from, std::s
   is_shared_ = config.mode != core::lock_mode::exclusive;
   is_manual_ = config.renew_every.count() == 0;
   ttl_ = config.ttl;
-  if (config.max_hold.count() != 0) capped_from_ = clock::time_point(room_to_renew(config));
+  if (config.max_hold.count() != 0) capped_from_ = clock::time_point(client::room_to_renew(config));
   std::stop_token abandoned = abandonment_of(*w.target);
   const bool taken = runtime_->post(w, [self = shared_from_this(), config, from = std::move(from),
                                         stop = std::move(stop), abandoned, w]() mutable {
@@ -381,6 +374,7 @@ void lease_state::on_acquired(const client::grant& g) noexcept {
   // A re-entry shares the token of an earlier acquire, and so its label.
   if (g.label != label()) record_.relabel(g.label);
   if (capped_from_ != platform::never) capped_from_ += g.valid_until.time_since_epoch();
+  if (g.capped_from != clock::time_point{}) capped_from_ = g.capped_from;
   is_capped_ = g.valid_until >= capped_from_;
   validity_.grant(g.valid_until);
   record_.granted(g.fence, g.valid_until);

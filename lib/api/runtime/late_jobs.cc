@@ -1,7 +1,5 @@
 #include "api/runtime/late_jobs.h"
 
-#include <unistd.h>
-
 #include <atomic>
 #include <utility>
 
@@ -14,16 +12,19 @@ thread_local late_jobs* late_jobs::running_here = nullptr;
 // A parent's jobs are leaked, since their thread and perhaps their mutex stay with the parent (H3).
 late_jobs& late_jobs::of_this_process() {
   struct owner {
-    pid_t process = ::getpid();
     std::shared_ptr<late_jobs> jobs = std::make_shared<late_jobs>(platform::uv::code_pin());
   };
   static std::atomic<owner*> current = nullptr;
   owner* found = current;
-  if (found == nullptr || found->process != ::getpid()) {
+  if (found == nullptr || found->jobs->process_ != ::getpid()) {
     auto made = std::make_unique<owner>();
     if (current.compare_exchange_strong(found, made.get())) found = made.release();
   }
   return *found->jobs;
+}
+
+late_jobs* late_jobs::of_this_thread() noexcept {
+  return running_here != nullptr && running_here->process_ == ::getpid() ? running_here : nullptr;
 }
 
 void late_jobs::post(platform::job j) {
@@ -43,7 +44,7 @@ bool late_jobs::end_turn_if_idle() noexcept {
 
 void late_jobs::run() noexcept {
   running_here = this;
-  while (!end_turn_if_idle()) {
+  while (of_this_thread() == this && !end_turn_if_idle()) {
     std::unique_lock lock(mutex_);
     platform::job next = std::move(jobs_.front());
     jobs_.pop_front();
@@ -55,7 +56,7 @@ void late_jobs::run() noexcept {
 
 void late_jobs::pass_turn() {
   if (end_turn_if_idle()) return;
-  // Once the thread runs, a job may destroy this object.
+  // The pin comes first, since a job may destroy this object as soon as the thread runs.
   pin_.keep_loaded();
   platform::uv::quiet_thread([self = shared_from_this()] { self->run(); }).detach();
 }

@@ -4,6 +4,8 @@
 #ifndef REDLOCK_LIB_API_RUNTIME_LATE_JOBS_H
 #define REDLOCK_LIB_API_RUNTIME_LATE_JOBS_H
 
+#include <unistd.h>
+
 #include <deque>
 #include <memory>
 #include <mutex>
@@ -18,13 +20,13 @@ class late_jobs : public std::enable_shared_from_this<late_jobs> {
  public:
   // The *turn* is the right to run the jobs. If it is `taken`, they wait for an existing thread.
   enum class turn : bool { free, taken };
-  explicit late_jobs(platform::uv::code_pin pin, turn first = turn::free) noexcept
+  explicit late_jobs(platform::uv::code_pin pin, turn first = turn::free)
       : pin_(pin), turn_(first) {}
 
   // The jobs that belong to no manager. A forked child has its own.
   [[nodiscard]] static late_jobs& of_this_process();
-  // The jobs that this thread is running, or null.
-  [[nodiscard]] static late_jobs* of_this_thread() noexcept { return running_here; }
+  // The jobs that this thread is running, or null. A job that forks leaves them to the parent.
+  [[nodiscard]] static late_jobs* of_this_thread() noexcept;
 
   // Throws std::system_error if it needs a thread, and the system gives none.
   void post(platform::job j);
@@ -42,6 +44,7 @@ class late_jobs : public std::enable_shared_from_this<late_jobs> {
   static thread_local late_jobs* running_here;
 
   const platform::uv::code_pin pin_;
+  const pid_t process_ = ::getpid();
   std::mutex mutex_;  // guards the members below
   std::deque<platform::job> jobs_;
   turn turn_;

@@ -11,8 +11,8 @@ namespace redlock::detail {
 // follows each such chain for this many steps, so that one that always retries cannot block it.
 inline constexpr int shutdown_steps_max = 100;
 
-// Runs the callback of a call that has no manager: on the executor that made the call, or else
-// among the late jobs of the process. Throws std::system_error if the system gives no thread.
+// Runs the callback of a call that has no manager: on the executor or among the late jobs that made
+// the call, or else among those of the process. Throws std::system_error if there is no thread.
 void post_without_manager(platform::job j);
 
 }  // namespace redlock::detail

@@ -160,7 +160,12 @@ void uv_runtime::on_gone() noexcept {
       complete(*w.target, outcome_of_close());
     }
   }
-  for (platform::job& what : std::exchange(last_jobs_, {})) late_->post(std::move(what));
+  // The rest leaves the loop only now, so that it does not run beside the callbacks above.
+  if (!last_jobs_.empty()) {
+    late_->post(platform::job([rest = std::exchange(last_jobs_, {})]() mutable {
+      for (platform::job& what : rest) what.run();
+    }));
+  }
   has_left_loop_ = true;
 }
 
@@ -172,11 +177,11 @@ void uv_runtime::signal(std::function<void()> request) {
   }
 }
 
-// A closed loop takes no jobs. Jobs that the closing itself causes run in on_gone(). Later ones,
-// and those from other threads, are late jobs.
+// A closed loop takes no jobs. Jobs that the closing itself causes are left to on_gone(). Later
+// ones, and those from other threads, are late jobs.
 void uv_runtime::post_on_loop(platform::job what) {
   if (loop_.post(what)) return;
-  if (is_loop_thread() && !gone_) {
+  if (is_loop_thread() && !has_left_loop_) {
     last_jobs_.push_back(std::move(what));
   } else {
     late_->post(std::move(what));

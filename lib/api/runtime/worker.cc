@@ -21,6 +21,7 @@ void park_callback_thread() noexcept {
 }
 
 void post_without_manager(platform::job j) {
+  if (late_jobs* const late = late_jobs::of_this_thread()) return late->post(std::move(j));
   worker::queue* const q = worker::of_this_thread;
   // A callback may have forked.
   if (q == nullptr || q->executor_of != ::getpid())

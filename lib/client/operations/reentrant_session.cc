@@ -165,6 +165,8 @@ void shared_acquire::end_later() {
 
 void shared_acquire::on_acquired(const grant& g) noexcept {
   grant_ = g;
+  grant_.capped_from =
+      config_.max_hold.count() == 0 ? core::never : g.valid_until + room_to_renew(config_);
   is_granted_ = true;
   // This acquire's only member has meanwhile joined another grant of the same owner, so the new
   // grant is not needed.

@@ -4,9 +4,11 @@
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_SESSION_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_SESSION_H
 
+#include <algorithm>
 #include <functional>
 #include <string_view>
 
+#include "core/safety/lease_config.h"
 #include "core/safety/messages.h"
 #include "redlock/failure.h"
 
@@ -16,6 +18,13 @@ namespace redlock::client {
 // the key as missing.
 inline constexpr const char* ran_out = "its time ran out before a renewal was confirmed";
 
+// How far renewals are certain to extend the validity of the grant before max_hold stops them (N7).
+[[nodiscard]] inline core::nanoseconds room_to_renew(const core::lease_config& c) noexcept {
+  const auto limit = std::chrono::ceil<core::milliseconds>(c.max_hold);
+  const auto last_ttl = c.renew_every.count() == 0 ? std::min(limit, c.max_ttl) : c.ttl;
+  return c.max_hold - c.ttl + c.drift(c.ttl) - c.drift(last_ttl) - core::milliseconds{1};
+}
+
 // The result of a successful acquire or adoption.
 struct grant {
   core::operation_id id{};  // The token's base.
@@ -24,6 +33,9 @@ struct grant {
   core::time_point valid_until{};
   // The lock_observer::label() of the acquire that made the token.
   std::string_view label = {};
+  // Only for an owner, whose leases all follow the first one's max_hold: a validity that reaches
+  // this time has been capped.
+  core::time_point capped_from{};
 };
 
 // lock_observer: receives the events of a session. Its functions must return at once, and may call

@@ -115,7 +115,7 @@ class grant : public call {
     const event waiting{.kind = event_kind::waiting,
                         .resources = {std::string(get<lease>()->resource())},
                         .lasted = waited};
-    session_->home->events.put({.text = waiting.message() + own_holder_remark}, events_max);
+    session_->home->log({.text = waiting.message() + own_holder_remark});
   }
 
   // Adds session::key_of() of each resource that it holds, with the time of the earliest grant.
@@ -148,7 +148,7 @@ class grant : public call {
     end();
     if (was_held) {
       const failure why = failure(errc::not_held, mistake).about(get<lease>()->resource());
-      session_->home->events.put({.text = why.message()}, events_max);
+      session_->home->log({.text = why.message()});
     }
     return was_held;
   }

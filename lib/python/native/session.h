@@ -27,6 +27,9 @@ class grant;
 struct session;
 
 struct interpreter_state : process_local {
+  void log(log_line line) {
+    if (!events.put(std::move(line), events_max)) count_dropped(1);
+  }
   void count_dropped(std::uint64_t count) noexcept {
     if (count != 0 && dropped.fetch_add(count) == 0) events.wake();
   }
@@ -67,7 +70,7 @@ struct session : process_local, std::enable_shared_from_this<session> {
       if (e.kind == event_kind::waiting && e.why && *e.why == errc::held_by_other) {
         for (const std::string& resource : e.resources) line.wanted.push_back(key_of(resource));
       }
-      if (!home->events.put(std::move(line), events_max)) home->count_dropped(1);
+      home->log(std::move(line));
     };
     locks = std::make_unique<lock_manager>(std::move(o));
     home->sessions.insert(this);
