@@ -153,7 +153,8 @@ class command_line {
     app.add_flag("--fence", r->lock.fenced,
                  "Pass a fencing token to CMD in REDLOCK_FENCE; it protects only storage that "
                  "rejects lower ones");
-    app.add_flag("--shared", r->shared, "Take a shared (read) lock");
+    app.add_flag("--shared", r->shared,
+                 "Take a shared (read) lock; its fencing token may be outdated");
     app.add_value(
         "--permits", "N",
         [r](const std::string& s) { r->lock.permits = parse_number(s, permits_max); },
@@ -161,9 +162,8 @@ class command_line {
     app.add_value(
         "--owner", "NAME", [r](const std::string& s) { r->owner = s; },
         "Take a re-entrant lock, shared by all clients with this owner name, on any host; make it "
-        "unique to one job; with --fence, use no owner, or a new name for each outermost run, "
-        "retries "
-        "included");
+        "unique to one job. A reused name can give an outdated fencing token, so with --fence use "
+        "no owner, or a new name for each outermost run, retries included");
     add_duration(
         app, "--hold-at-least", r->hold_at_least,
         "Hold the lock this long even if CMD exits sooner; redlock keeps running for that time");
