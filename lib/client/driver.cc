@@ -39,8 +39,11 @@ inspection* driver::inspect(std::string_view key, inspection::scope what, inspec
 }
 
 void driver::on_event(core::time_point now) noexcept {
-  while (loop_.timers().wake_one(timer_kind::deadline, now, now)) {
+  constexpr int deadlines_until_behind = 100;
+  for (int fired = 1; loop_.timers().wake_one(timer_kind::deadline, now, now); ++fired) {
+    if (fired == deadlines_until_behind) loop_.set_behind(true);
   }
+  loop_.set_behind(false);
 }
 
 core::time_point driver::on_iteration_end(core::time_point read_until,

@@ -64,6 +64,10 @@ class loop_context {
   [[nodiscard]] platform::pause_meter& pauses() noexcept { return pauses_; }
   void set_timeout(timer& t, core::time_point at) { timers_.set(t, at, timer_kind::timeout); }
 
+  // True while the driver works through very many deadlines that are due at once.
+  [[nodiscard]] bool is_behind() const noexcept { return is_behind_; }
+  void set_behind(bool is_behind) noexcept { is_behind_ = is_behind; }
+
   [[nodiscard]] core::time_point now() const noexcept { return event_loop_.now(); }
   // Returns this machine's wall clock minus its monotonic clock. `at` must be a recent result of
   // now().
@@ -95,6 +99,7 @@ class loop_context {
   timeout_clock timeouts_;
   platform::pause_meter pauses_;
   core::jitter jitter_;
+  bool is_behind_ = false;
 };
 
 }  // namespace redlock::client

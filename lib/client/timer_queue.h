@@ -19,7 +19,7 @@ enum class timer_kind : std::uint8_t {
   deadline,  // Runs before any other event, so that no I/O delays a lease's expiry (C4).
   timeout,   // Runs once all replies that arrived before it have been read (A4).
   wait,      // Runs at the end of an iteration.
-  retry,     // Likewise. It repeats a renewal that has failed (N3).
+  retry,     // Likewise. It repeats a failed renewal (N3), or reports a signalled expiry (C4).
 };
 
 // The base of an object that wants to be called at a certain time. It must not move while it is

@@ -1,9 +1,8 @@
 // Leases that run out while the loop is behind: what is reported, and what the loop does first.
 // The user's loop stands still whenever the test does not run it.
 
-#include <atomic>
+#include <deque>
 #include <future>
-#include <map>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -101,6 +100,46 @@ TEST_F(behind_a_blocked_loop, a_stop_signal_goes_before_the_retries_that_were_du
   EXPECT_TRUE(loop_.run_until([&] { return failures() >= before + many; })) << "no retries";
   shut_down();
 }
+
+class a_mass_expiry : public behind_a_blocked_loop,
+                      public testing::WithParamInterface<std::string> {
+ protected:
+  operation<lease> acquire(const std::string& name) {
+    lock_options o{.ttl = 4s, .wait = patience};
+    if (GetParam() == "owner") o.owner = "me";
+    const std::vector<std::string> set = {name, name + "+"};
+    return GetParam() == "set" ? locks_->acquire_async(set, o) : locks_->acquire_async(name, o);
+  }
+};
+
+TEST_P(a_mass_expiry, signals_all_leases_before_it_reports_most_losses) {
+  constexpr std::size_t many = 500;
+  std::vector<pending<lease>> asked;
+  for (std::size_t i = 0; i < many; ++i) asked.emplace_back(acquire(std::to_string(i)));
+  ASSERT_TRUE(loop_.run_until([&] { return std::ranges::all_of(asked, &pending<lease>::ended); }));
+  std::deque<lease> leases;
+  std::deque<signal_log> signals;
+  std::size_t signalled = 0;
+  std::uint64_t most_losses = 0;
+  for (pending<lease>& one : asked) {
+    const lease& held = leases.emplace_back(must(one.take()));
+    signals.emplace_back(held, [&] {
+      ++signalled;
+      most_losses = locks_->metrics().ran_out;
+      EXPECT_EQ(held.why().value_or(errc::not_held).code(), errc::lost);
+    });
+  }
+  ASSERT_TRUE(eventually([&] { return std::ranges::none_of(leases, &lease::held); }));
+  ASSERT_TRUE(loop_.run_until([&] { return signalled == many; }));
+  EXPECT_LT(most_losses, many / 2);
+  EXPECT_TRUE(loop_.run_until([&] { return locks_->metrics().ran_out == many; }));
+  EXPECT_TRUE(loop_.run_until([&] { return nodes.keys() == 0; }));
+  shut_down();
+  EXPECT_EQ(ends_.size(), many);
+}
+
+INSTANTIATE_TEST_SUITE_P(of_a, a_mass_expiry, testing::Values("plain", "owner", "set"),
+                         [](const auto& kind) { return kind.param; });
 
 }  // namespace
 }  // namespace redlock::live

@@ -433,6 +433,13 @@ void lease_state::on_expiring() noexcept {
   if (is_held()) record_.expiring(why(), valid_until());
 }
 
+// Until on_lost(), why() works out the reason by itself.
+void lease_state::on_overdue() noexcept {
+  if (valid_until() != clock::time_point{} || validity_.has_ended()) return;
+  std::stop_source source = stop_.source();
+  if (source.stop_possible()) runtime_->signal([source]() mutable { source.request_stop(); });
+}
+
 void lease_state::on_lost(failure why) noexcept {
   const bool has_run_out = runtime_->now() >= validity_.deadline();
   if (has_run_out && is_capped_ && runtime_->now() >= capped_from_) {

@@ -111,6 +111,7 @@ class lease_state final : public client::lock_observer,
   void on_renew_failed(failure why) noexcept override;
   void on_nodes_held(std::size_t count) noexcept override;
   void on_expiring() noexcept override;
+  void on_overdue() noexcept override;
   void on_lost(failure why) noexcept override;
   void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override;
   bool on_closing() noexcept override;

@@ -436,6 +436,12 @@ void lock_session::on_round_timeout(core::time_point now) noexcept {
 }
 
 void lock_session::on_deadline(core::time_point now) noexcept {
+  // A loss takes several times as long to report as to signal. In a mass expiry, all signals go
+  // first. Meanwhile, the kernel notices the expiry at any other input (C4).
+  if (services_.loop.is_behind() && is_held() && now >= op_.valid_until()) {
+    notifier_.observer().on_overdue();
+    return services_.loop.timers().set(deadline_timer_, now, timer_kind::retry);
+  }
   const core::time_point read_until = services_.loop.timeouts().now();
   apply_time(read_until < timeout_.due(op_.lock()) ? core::time_point{} : read_until, now);
 }

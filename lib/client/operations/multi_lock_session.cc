@@ -90,6 +90,10 @@ class multi_lock_session::member_observer final : public lock_observer {
     }
   }
 
+  void on_overdue() noexcept override {
+    if (is_current() && is_complete()) set_->observer_->on_overdue();
+  }
+
   void on_lost(failure why) noexcept override {
     if (!is_current()) return;
     if (!is_complete()) {

@@ -227,6 +227,10 @@ void shared_acquire::on_expiring() noexcept {
   for (const auto& member : members_) member->observer_->on_expiring();
 }
 
+void shared_acquire::on_overdue() noexcept {
+  for (const auto& member : members_) member->observer_->on_overdue();
+}
+
 void shared_acquire::on_lost(failure why) noexcept {
   for (const auto& member : members_) {
     lock_.lost_.push_back(member->observer_);

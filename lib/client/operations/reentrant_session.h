@@ -146,6 +146,7 @@ class shared_acquire final : public lock_observer,
   }
   void on_nodes_held(std::size_t count) noexcept override;
   void on_expiring() noexcept override;
+  void on_overdue() noexcept override;
 
   // The stop signals fire in the order of the members, so the search starts with the last one.
   bool has_stopped() const noexcept override {

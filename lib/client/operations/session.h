@@ -79,6 +79,8 @@ class lock_observer {
 
   // The observer must fire the stop signal. The lease is still held.
   virtual void on_expiring() noexcept = 0;
+  // The validity has passed, but on_lost() has to wait for other work.
+  virtual void on_overdue() noexcept {}
 
   // The observer must end the lease. Unless it has_stopped() then, it must see to the stop signal,
   // and afterwards call session::stop_signalled() or release the lease.
