@@ -331,8 +331,10 @@ fault_profile draw_covered_world(std::uint64_t seed) {
   const knob_value kind = c.upto(99);
   if (kind < 10) {
     draw_disowned_leases(w, c);
-  } else if (kind < 25) {
+  } else if (kind < 21) {
     draw_paused_servers(w, c);
+  } else if (kind < 25) {
+    draw_old_entries(w, c);
   } else if (kind < 33) {
     draw_first_attempts(w, c);
   } else if (kind < 43) {
@@ -341,8 +343,6 @@ fault_profile draw_covered_world(std::uint64_t seed) {
     draw_early_failbacks(w, c);
   } else if (kind < 53) {
     draw_uncorrected_fences(w, c);
-  } else if (kind < 58) {
-    draw_old_entries(w, c);
   } else {
     draw_covered_topology(w, c);
     draw_covered_network(w, c);
