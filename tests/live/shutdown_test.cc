@@ -150,7 +150,7 @@ TEST_F(a_shutdown, keeps_a_coroutine_that_awaits_an_empty_lease_on_the_executor)
 
 TEST_F(a_shutdown, leaves_later_calls_to_one_thread_at_a_time) {
   start(nodes.options());
-  std::vector<lease> leases;
+  std::deque<lease> leases;
   for (int i = 0; i < 200; ++i) leases.push_back(take(i));
   locks_.reset();
   for (lease& held : leases) wind_down(std::move(held), 1, log_);
