@@ -193,6 +193,9 @@ TEST_F(an_election, outlives_a_user_that_is_deleted_or_loses_its_rights_and_repo
     };
     lock_manager app(o);
     lease first = vote.campaign().value();
+    // The queue may be left from the last round, so it does not show that this manager has worked.
+    ASSERT_TRUE(
+        eventually([&] { return bool{failed_with(errc::held_by_other, app.acquire("e"))}; }));
     auto waiting = election(app, "e").campaign_async().future();
     ASSERT_TRUE(has_a_waiter());
     everywhere(refuse);
