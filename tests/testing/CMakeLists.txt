@@ -18,6 +18,10 @@ if(REDLOCK_SANITIZE)  # thousands of locks each; the bursts that are cancelled, 
     admission.a_woken_* admission.beyond_* admission.first_* admission.metrics_*
     admission.renewals_* admission.waiters_* node_loss.more_waiters_* long_waits.* endless_waits.*
     steady_demand.*)
+  # Each keeps a core busy for minutes, and small machines run two tests on each core.
+  if(REDLOCK_SANITIZE STREQUAL "thread")
+    set_tests_properties(cluster_test cluster_test_slow PROPERTIES PROCESSORS 2)
+  endif()
 endif()
 
 # The others use lib/protocol, which a shared library hides.
