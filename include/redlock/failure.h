@@ -146,6 +146,8 @@ class failure;
 namespace detail {
 // The `detail` that the failure was constructed with. Only for the library itself.
 [[nodiscard]] std::string_view explanation_of(const failure& why) noexcept;
+// The message, without "the lease was lost", for a text that has said so. It may be empty.
+[[nodiscard]] REDLOCK_API std::string cause_text(const failure& why);
 // A failure whose message() is only `message`, for a case that the code's own text misdescribes.
 [[nodiscard]] failure failure_saying(errc code, std::string message);
 // A copy that is marked as the normal state of a candidate: another one leads.
@@ -192,12 +194,13 @@ class REDLOCK_API failure {
 
   /// Returns a one-line description that never contains credentials.
   ///
-  /// It starts with the resource(), if any, what happened, and the quickest safe remedy. Nodes with
-  /// the same answer are grouped.
+  /// It starts with the resource(), if any, and what was seen. Nodes with the same answer are
+  /// grouped. A remedy follows only if the answer singles out the cause; otherwise likely causes
+  /// do.
   ///
   ///     held by web-7:811, for up to 9.6 s unless renewed
   ///     account/9: held by web-7:811, …
-  ///     no quorum (1 of 3 nodes said yes, 2 needed): restore 10.0.0.1:6379 (unreachable: …); …
+  ///     no quorum (2 of 3 nodes gave no vote): a:6379, b:6379: OOM …, so free memory …
   ///
   /// For a lease that has ended (`lost`, `not_held`, `shut_down`), it gives no vote count, since
   /// the last round may have succeeded. The wording may change, so programs should use code() and

@@ -73,7 +73,7 @@ class token_release_observer final : public client::lock_observer {
     } else if (had_it) {
       end({});
     } else {
-      end(failure(errc::lost, {}, {nodes.begin(), nodes.end()}, "no node that answered had it"));
+      end(failure(errc::lost, {}, {nodes.begin(), nodes.end()}));
     }
   }
 

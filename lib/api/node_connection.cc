@@ -18,7 +18,8 @@ namespace redlock::detail {
 
 node_trouble cause_of(const std::runtime_error& error) noexcept {
   const auto* const refused = dynamic_cast<const connect_failure*>(&error);
-  return refused != nullptr ? refused->cause : node_trouble::unknown;
+  return protocol::local_trouble(error.what(),
+                                 refused != nullptr ? refused->cause : node_trouble::unknown);
 }
 
 node_trouble trouble_of(std::string_view error) noexcept { return protocol::trouble_of(error); }

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <initializer_list>
+#include <system_error>
 
 #include "protocol/reader.h"
 #include "util/text.h"
@@ -87,6 +89,7 @@ answer classify_error(std::string_view error) noexcept {
 
 node_trouble trouble_of(std::string_view error) noexcept {
   const std::string_view code = code_of_error(error);
+  if (error.ends_with(" is no counter")) return node_trouble::fence_counter;
   if (code == "OOM") return node_trouble::memory;
   if (code == "MISCONF") return node_trouble::persistence;
   if (code == "NOREPLICAS") return node_trouble::replicas;
@@ -98,6 +101,13 @@ node_trouble trouble_of(std::string_view error) noexcept {
   if (contains(error, "max number of clients")) return node_trouble::max_clients;
   if (contains(error, "number of arguments for 'auth'")) return node_trouble::too_old;
   return denial_in(error);
+}
+
+node_trouble local_trouble(std::string_view error, node_trouble otherwise) {
+  const auto says = [error](int code) {
+    return contains(error, std::generic_category().message(code));
+  };
+  return says(EMFILE) && !says(ENFILE) ? node_trouble::no_descriptor : otherwise;
 }
 
 bool refuses_writes(std::string_view error) noexcept {
@@ -171,13 +181,14 @@ std::string_view password_hint(std::string_view password) noexcept {
 std::string explain_auth(std::string_view error, std::string_view hint) {
   std::string why = "refused";
   if (contains(error, "WRONGPASS") || contains(error, "invalid password")) {
-    why = "the user name or the password is wrong";
+    why = "wrong user name or password, or a disabled user";
   } else if (contains(error, "protected mode")) {  // its text also says "no password is set"
     why = "the server is in protected mode, and takes no client from another machine";
   } else if (contains(error, "without any password") || contains(error, "no password is set")) {
     why = "a password is given, and the server has none";
   } else if (contains(error, "unknown command")) {
-    why = "the server does not know AUTH";
+    const bool has_header = contains(error.substr(0, error.find(',')), "PROXY");
+    why = has_header ? "the server got a PROXY header" : "the server does not know AUTH";
   } else if (contains(error, "max number of clients")) {
     why = "the server has its max number of clients";
   } else if (contains(error, "wrong number of arguments")) {

@@ -29,6 +29,9 @@ struct trouble {
 // The kind of an error of the server, for the choice of a remedy.
 [[nodiscard]] node_trouble trouble_of(std::string_view error) noexcept;
 
+// The kind of an error of this machine: `no_descriptor` if it says so, or else `otherwise`.
+[[nodiscard]] node_trouble local_trouble(std::string_view error, node_trouble otherwise);
+
 // True if a node's trouble says more than a timeout of that node does.
 [[nodiscard]] inline bool explains_timeout(trouble_scope s, node_trouble t) noexcept {
   return s == trouble_scope::connection && t != node_trouble::silent && t != node_trouble::unknown;

@@ -62,7 +62,7 @@ std::optional<connect_error> read_auth(const redisReply& reply, bool has_passwor
   }
   connect_error why = error_from_reply(what, reply);
   if (has_password) why.message = what + ": " + explain_auth(text_of(reply), hint);
-  if (reply.type != REDIS_REPLY_ERROR) why.trouble = node_trouble::wrong_uri;
+  if (reply.type != REDIS_REPLY_ERROR) why.trouble = node_trouble::not_redis;
   return why;
 }
 

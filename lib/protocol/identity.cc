@@ -39,8 +39,8 @@ connect_error wrong_kind(const identity& who, const endpoint& to) {
 // need.
 std::optional<connect_error> lacks_for_markers(const identity& who, topology of) {
   if (!who.has_ids()) {
-    return connect_error{"it does not show run_id, role and master_replid: the user needs INFO",
-                         answer::denied, node_trouble::permission};
+    return connect_error{"it does not show run_id, role and master_replid in INFO", answer::denied,
+                         node_trouble::permission};
   }
   if (of != topology::cluster) return {};
   if (who.mode != "cluster")
@@ -147,11 +147,7 @@ std::optional<connect_error> identity::objection(const endpoint& to) const {
     return wrong_kind(*this, to);
   }
   if (role == "slave" || role == "replica") {
-    return connect_error{"it is a replica of " + master +
-                             (is_standalone ? ": name the master itself, but if that is listed "
-                                              "too, restart this server empty and without replicaof"
-                                            : ""),
-                         answer::replica};
+    return connect_error{"it is a replica of " + master, answer::replica};
   }
   if (!role.empty() && role != "master") {
     return connect_error{"its role is " + role + ": a node must be a master", answer::replica};

@@ -37,10 +37,14 @@ constexpr std::size_t cells_max = 32'768;
                                     : std::string("this is not a Redis server: ") + failed.errstr;
 }
 
+[[noreturn]] void throw_not_redis() {
+  throw detail::connect_failure(detail::node_trouble::not_redis, "this is not a Redis server");
+}
+
 // Copying and freeing a reply recurse, and hiredis has no limit of its own since 1.0.
 void check_depth(int depth) {
   constexpr int depth_max = 8;
-  if (depth > depth_max) throw std::runtime_error("this is not a Redis server");
+  if (depth > depth_max) throw_not_redis();
 }
 
 detail::reply copy_of(const redisReply& r, int depth = 0) {
@@ -273,7 +277,7 @@ void copying_reader::feed(std::string_view bytes, std::vector<detail::reply>& in
   for (;;) {
     void* parsed = nullptr;
     if (redisReaderGetReply(reader_.get(), &parsed) != REDIS_OK) {
-      throw std::runtime_error("this is not a Redis server");
+      throw_not_redis();
     }
     if (parsed == nullptr) return check_depth(reader_->ridx);
     const std::unique_ptr<void, void (*)(void*)> owned(parsed, freeReplyObject);

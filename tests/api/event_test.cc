@@ -50,7 +50,7 @@ TEST(an_event, of_a_clock_step_suspects_a_slow_wall_clock_of_the_client) {
   node_status n;
   n.no_vote = no_vote_reason::clock_stepped;
   const std::string message = event{.kind = event_kind::node_guarded, .node = n}.message();
-  EXPECT_NE(message.find("client's clock has stopped, or is behind"), std::string::npos) << message;
+  EXPECT_NE(message.find("a lag of the client's clock"), std::string::npos) << message;
 }
 
 TEST(an_event, is_a_warning_unless_all_is_well) {
@@ -104,7 +104,7 @@ TEST(an_event, of_a_node_that_is_down_gives_the_remedy_for_its_trouble) {
   e.node.state = node_state::down;
   e.node.last_error = "OOM";
   e.node.cause = {detail::node_trouble::memory, detail::trouble_scope::grants};
-  EXPECT_EQ(e.message(), "node a:1 is down: OOM; free memory on a:1");
+  EXPECT_EQ(e.message(), "node a:1 is down: OOM, so free memory or raise maxmemory");
 }
 
 }  // namespace

@@ -116,9 +116,9 @@ TEST(Failure, TellsTheWholeVoteInOneLine) {
                      {"unix:/run/redis.sock", answer::error, "LOADING Redis is loading"},
                      {"10.0.0.5:6379", answer::timed_out}});
   EXPECT_EQ(why.message(),
-            "no quorum (1 of 5 nodes said yes, 3 needed): wait for unix:/run/redis.sock (loading "
-            "its data: LOADING Redis is loading); refused (held by web-7:811): 10.0.0.2:6379; "
-            "refused: [::1]:6379; timed out: 10.0.0.5:6379");
+            "no quorum (1 of 5 nodes said yes, 3 needed): unix:/run/redis.sock: LOADING Redis is "
+            "loading, so wait; 10.0.0.5:6379: no reply in time; 10.0.0.2:6379: held by web-7:811; "
+            "[::1]:6379: refused; run `redlock doctor`");
 }
 
 TEST(Failure, LeadsWithTheCommonestFaultAndGroupsEqualAnswers) {
@@ -126,11 +126,11 @@ TEST(Failure, LeadsWithTheCommonestFaultAndGroupsEqualAnswers) {
                     {{"a:1", answer::unreachable, "no route"},
                      {"b:1", answer::unreachable, "reset"},
                      {"c:1", answer::yes},
-                     {"d:1", answer::error, "reset"},
+                     {"d:1", answer::error, "odd"},
                      {"e:1", answer::unreachable, "reset"}})
                 .message(),
-            "no quorum (1 of 5 nodes said yes, 3 needed): restore b:1, e:1 (unreachable: reset); "
-            "unreachable (no route): a:1; server error (reset): d:1");
+            "no quorum (4 of 5 nodes gave no vote): b:1, e:1: reset; a:1: no route; d:1: odd; run "
+            "`redlock doctor`");
 }
 
 TEST(Failure, BlamesABadConfigurationOnTheMisconfiguredNodes) {
@@ -139,41 +139,105 @@ TEST(Failure, BlamesABadConfigurationOnTheMisconfiguredNodes) {
                      {"b:1", answer::unreachable},
                      {"c:1", answer::denied, "WRONGPASS"}})
                 .message(),
-            "too many nodes are misconfigured (0 of 3 nodes said yes, 3 needed): correct the user "
-            "name or password for c:1 (login refused: WRONGPASS); unreachable: a:1, b:1");
+            "no quorum (3 of 3 nodes gave no vote): c:1: WRONGPASS, so correct the login; a:1, "
+            "b:1: unreachable");
 }
 
 TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
   EXPECT_EQ(failure(errc::lost, votes{},
-                    {timed_out("a:1", 104ms),
-                     timed_out("b:1", 61ms),
+                    {timed_out("a:1", 61ms),
+                     timed_out("b:1", 104ms),
                      guarded("c:1", no_vote_reason::promoted, 8s),
                      guarded("d:1", no_vote_reason::promoted, 5s),
                      {"e:1", answer::foreign, "7b.1@web"},
                      {"f:1", answer::foreign, "7b.2@web"}})
                 .message(),
-            "the lease was lost: check the load and the network of a:1, b:1 "
-            "(timed out: measured round trip 61 to 104 ms, node_timeout 50 ms); the cause is not "
-            "known: run `redlock doctor`; "
-            "foreign key (held by web): e:1, f:1; no vote for up to 8.0 s (promoted): c:1, d:1");
+            "the lease was lost: a:1, b:1: no reply within 50 ms, and earlier replies took 104 ms; "
+            "e:1, f:1: held by web; c:1, d:1: no vote: promoted; run `redlock doctor`");
 }
 
 // The other two were not asked: nobody can say what they would have said.
 TEST(Failure, SaysHowManyAreLeftWhereTheRestWasNotAsked) {
   const failure why(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 3},
                     {{"a:1", answer::unreachable}});
-  EXPECT_EQ(
-      why.message(),
-      "no quorum (3 of 5 nodes gave no vote, 2 not awaited, 3 needed): restore a:1 (unreachable)");
+  EXPECT_EQ(why.message(),
+            "no quorum (3 of 5 nodes gave no vote): a:1: unreachable; run `redlock doctor`");
   const failure early(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 2}, {});
   EXPECT_NE(early.message().find("0 of 5 nodes said yes, 3 needed"), std::string::npos)
       << "they were, and have not answered yet";
 }
 
+TEST(a_timeout, names_the_round_trip_and_the_option_only_if_replies_were_too_slow_before) {
+  const auto message_for = [](const node_answer& n) {
+    return failure(errc::no_quorum, {}, {n}).message();
+  };
+  EXPECT_EQ(message_for(timed_out("a:1", 2ms)),
+            "no quorum: a:1: no reply within 50 ms; likely causes: a frozen or busy server, the "
+            "network, a proxy");
+  node_answer slow = timed_out("a:1", 70ms);
+  EXPECT_TRUE(message_for(slow).ends_with(
+      "earlier replies took 70 ms; likely causes: too short a node_timeout, overload"));
+  slow.cause.limit = {.node_timeout = 1s, .effective = 50ms};
+  EXPECT_TRUE(message_for(slow).ends_with("too short a lock_options::ttl, overload"));
+}
+
+TEST(a_failure, does_not_ascribe_the_evidence_of_one_node_to_another) {
+  const auto refused = [](const char* node, const char* text) {
+    return node_answer{node, answer::denied, text, {}, {detail::node_trouble::certificate}};
+  };
+  EXPECT_EQ(failure(errc::bad_configuration, {},
+                    {refused("a:1", "TLS: expired"), refused("b:1", "TLS: name mismatch")})
+                .message(),
+            "no quorum: a:1: TLS: expired; b:1: TLS: name mismatch, so correct the certificates or "
+            "TLS options");
+  EXPECT_EQ(failure(errc::no_quorum, {}, {timed_out("a:1", 1ms), timed_out("b:1", 70ms)}).message(),
+            "no quorum: a:1: no reply within 50 ms; b:1: no reply within 50 ms, and earlier "
+            "replies took 70 ms; run `redlock doctor`");
+}
+
+TEST(a_failure, names_dead_masters_once_although_they_are_witnesses_too) {
+  node_answer third = guarded("c:1", owner_guard::unconfirmed, 0s);
+  third.text += "; no majority agrees: a:1, b:1: refused";
+  EXPECT_EQ(
+      failure(errc::no_quorum, {}, {{"a:1", answer::unreachable, "cannot connect: refused"}, third})
+          .message(),
+      "no quorum: a:1: cannot connect: refused; c:1: no vote: unconfirmed; run `redlock doctor`");
+}
+
+TEST(a_closed_connection, gets_likely_causes_and_no_order) {
+  const failure why(errc::no_quorum, {},
+                    {{"a:1", answer::unreachable, "closed", {}, {detail::node_trouble::closed}}});
+  EXPECT_EQ(why.message(),
+            "no quorum: a:1: closed; likely causes: a restart, a proxy, CLIENT KILL");
+}
+
+TEST(a_missing_key, is_not_blamed_on_a_flush_if_the_client_knows_a_likelier_cause) {
+  const auto message_for = [](const node_answer& n, const char* explanation = "") {
+    return failure(errc::lost, {.nodes = 1, .quorum = 1, .refused = 1}, {n}, explanation).message();
+  };
+  node_answer absent{"a:1", answer::absent};
+  absent.cause.is_for_token = true;
+  EXPECT_EQ(message_for(absent),
+            "the lease was lost: a:1: the key is missing; likely causes: its TTL ran out, an "
+            "earlier release, a wrong token");
+  absent = {"a:1", answer::absent, "restarted"};
+  absent.cause.no_vote = no_vote_reason::restarted;
+  EXPECT_EQ(message_for(absent),
+            "the lease was lost: a:1: the key is missing on a guarded node: restarted");
+  EXPECT_TRUE(message_for({"a:1", answer::absent}, "its time ran out")
+                  .ends_with("ran out; a:1: the key is missing"));
+}
+
+TEST(a_loss, has_a_text_that_does_not_repeat_the_loss) {
+  EXPECT_EQ(detail::cause_text(failure(errc::lost, "why").about("r")), "r: why");
+  EXPECT_EQ(detail::cause_text(errc::lost), "");
+  EXPECT_EQ(detail::cause_text(errc::shut_down), failure(errc::shut_down).message());
+}
+
 TEST(Failure, TellsNobodysToken) {  // it is a password to the lock
   const failure why(errc::lost, votes{}, {{"a:1", answer::foreign, "7b77.1@vm:23"}});
   EXPECT_EQ(why.message().find("7b77"), std::string::npos) << why.message();
-  EXPECT_NE(why.message().find("(foreign key: held by vm:23)"), std::string::npos) << why.message();
+  EXPECT_NE(why.message().find("a:1: held by vm:23"), std::string::npos) << why.message();
 }
 
 TEST(Failure, SaysWhoHoldsItAndForHowLong) {
@@ -185,7 +249,7 @@ TEST(Failure, SaysWhoHoldsItAndForHowLong) {
                      {"d:1", answer::refused, holder, 9512ms},
                      {"e:1", answer::timed_out}})
                 .message(),
-            "held by web-7:811, for up to 9.6 s unless renewed; timed out: e:1");
+            "held by web-7:811, for up to 9.6 s unless renewed; e:1: no reply in time");
   EXPECT_EQ(
       failure(errc::held_by_other, split, {{"a:1", answer::refused, "\x1b[31m", 11s}}).message(),
       "held by \\x1b[31m, for up to 11 s unless renewed")
@@ -194,8 +258,8 @@ TEST(Failure, SaysWhoHoldsItAndForHowLong) {
             "held by web-7:811");
   EXPECT_EQ(
       failure(errc::held_by_other, split, {{"a:1", answer::foreign, "no expiry"}}).message(),
-      "held by other (1 of 5 nodes said yes, 3 needed): find the program that owns the key on "
-      "a:1 (foreign key: no expiry)");
+      "held by other (1 of 5 nodes said yes, 3 needed): a:1: a foreign key: no expiry, so find the "
+      "program that owns the key");
 }
 
 TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
@@ -210,6 +274,11 @@ TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
   for (const char* node : {"10.0.0.1:1", "127.example:1", "localhost.example:1", "unix:6379"}) {
     EXPECT_FALSE(advises(node, no_vote_reason::restarted)) << node;
   }
+  node_answer has_worked = guarded("127.0.0.1:1", no_vote_reason::restarted, 5s);
+  has_worked.cause.had_quorum = true;
+  EXPECT_TRUE(failure(errc::no_quorum, {.nodes = 1, .quorum = 1, .faults = 1}, {has_worked})
+                  .message()
+                  .ends_with("so wait (lock_options::wait)"));
   EXPECT_FALSE(advises("127.0.0.1:2", no_vote_reason::promoted));
   EXPECT_FALSE(advises("127.0.0.1:2", owner_guard::new_owner));
 }
@@ -221,24 +290,22 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
                      guarded("b:1", no_vote_reason::restarted, 5s),
                      guarded("c:1", no_vote_reason::restarted, 58500ms)})
                 .message(),
-            "3 of 3 nodes have just started and may have forgotten locks: no new locks for another "
-            "59 s; wait for them (lock_options::wait)");
-  EXPECT_EQ(
-      failure(errc::no_quorum, fresh,
-              {guarded("a:1", no_vote_reason::promoted, 8s),
-               guarded("b:1", no_vote_reason::restarted, 5s),
-               {"c:1", answer::unreachable, "refused"}})
-          .message(),
-      "no quorum (0 of 3 nodes said yes, 2 needed): restore c:1 (unreachable: refused), and "
-      "wait for a:1 (no vote for up to 8.0 s: promoted); no vote for up to 5.0 s (restarted): b:1");
+            "3 of 3 nodes have just started: no new locks for another 59 s, so wait "
+            "(lock_options::wait)");
+  EXPECT_EQ(failure(errc::no_quorum, fresh,
+                    {guarded("a:1", no_vote_reason::promoted, 8s),
+                     guarded("b:1", no_vote_reason::restarted, 5s),
+                     {"c:1", answer::unreachable, "refused"}})
+                .message(),
+            "no quorum (3 of 3 nodes gave no vote): c:1: refused; a:1: no vote for up to 8.0 s: "
+            "promoted; b:1: no vote for up to 5.0 s: restarted; run `redlock doctor`");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {guarded("a:1", no_vote_reason::promoted, 8s),
                      {"b:1", answer::timed_out},
                      {"c:1", answer::timed_out}})
                 .message(),
-            "no quorum (0 of 3 nodes said yes, 2 needed): check the load and the network of b:1, "
-            "c:1 (timed out); the cause is not known: run `redlock doctor`; no vote for up to 8.0 "
-            "s (promoted): a:1");
+            "no quorum (3 of 3 nodes gave no vote): b:1, c:1: no reply in time; a:1: no vote for "
+            "up to 8.0 s: promoted; run `redlock doctor`");
 }
 
 TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
@@ -246,9 +313,8 @@ TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
                     {guarded("127.0.0.1:1", no_vote_reason::restarted, 61s),
                      {"127.0.0.1:2", answer::unreachable, "refused"}})
                 .message(),
-            "no quorum (2 of 3 nodes gave no vote, 1 not awaited, 2 needed): restore 127.0.0.1:2 "
-            "(unreachable: refused); "
-            "no vote for up to 61 s (restarted): 127.0.0.1:1");
+            "no quorum (2 of 3 nodes gave no vote): 127.0.0.1:2: refused; 127.0.0.1:1: no vote for "
+            "up to 61 s: restarted; run `redlock doctor`");
 }
 
 TEST(a_failure, promises_no_time_that_each_new_process_would_start_again) {
@@ -257,7 +323,7 @@ TEST(a_failure, promises_no_time_that_each_new_process_would_start_again) {
                                         {guarded("a:1", guard, 61s)})
                                     .message();
     EXPECT_EQ(message.find("for another"), message.npos) << message;
-    EXPECT_NE(message.find("each new process"), message.npos) << message;
+    EXPECT_EQ(message.find("so wait"), message.npos) << message;
   }
 }
 
@@ -276,27 +342,26 @@ TEST(a_failure, gives_a_remedy_once_for_all_nodes_that_need_it) {
                      full("c:1"),
                      {"d:1", answer::error, "MISCONF no"},
                      full("e:1")});
-  const std::string message = why.message();
-  const std::size_t remedy = message.find("raise maxclients on a:1 (");
-  ASSERT_NE(remedy, message.npos) << message;
-  EXPECT_EQ(message.rfind("raise maxclients"), remedy) << message;
-  EXPECT_LT(message.find("), e:1 (too many clients: "), message.find("b:1")) << message;
-  EXPECT_EQ(message.find("unreachable"), message.npos) << message;
+  EXPECT_EQ(why.message(),
+            "no quorum (5 of 5 nodes gave no vote): a:1, and likewise c:1, e:1: at a:1: ERR max "
+            "number of clients, so close idle connections or raise maxclients; b:1: OOM no, so "
+            "free memory or raise maxmemory; d:1: MISCONF no, so repair the server's persistence");
 }
 
 TEST(a_failure, starts_with_a_known_cause_before_a_node_that_is_reconnecting) {
   const failure why(errc::no_quorum, votes{},
                     {{"a:1", answer::unreachable, "closed", {}, {detail::node_trouble::closed}},
                      {"b:1", answer::error, "BUSY", {}, {detail::node_trouble::busy_script}}});
-  EXPECT_EQ(why.message(),
-            "no quorum: end the script on b:1 (busy: BUSY); connection lost (closed): a:1");
+  EXPECT_EQ(
+      why.message(),
+      "no quorum: b:1: BUSY, so end the script, or wait for it; a:1: closed; run `redlock doctor`");
 }
 
-TEST(a_failure, suspects_the_clock_of_the_client_only_if_a_quorum_of_clocks_has_jumped) {
+TEST(a_failure, suspects_the_clock_of_the_client_first_only_if_several_clocks_have_jumped) {
   const auto suspects = [](const node_answer& second) {
     const failure why(errc::no_quorum, {.nodes = 3, .quorum = 2, .faults = 2},
                       {guarded("a:1", no_vote_reason::clock_stepped, 60s), second});
-    return why.message().find("client's clock") < 100;
+    return why.message().find("causes: a pause of the client's clock") != std::string::npos;
   };
   EXPECT_TRUE(suspects(guarded("b:1", no_vote_reason::clock_stepped, 60s)));
   EXPECT_FALSE(suspects(guarded("b:1", no_vote_reason::restarted, 60s)));
@@ -308,7 +373,7 @@ TEST(a_failure, suspects_a_slow_wall_clock_if_one_server_has_all_votes) {
     const auto count = static_cast<std::uint8_t>(nodes.size());
     const failure why(errc::no_quorum, {.nodes = count, .quorum = count, .faults = count},
                       std::move(nodes));
-    return why.message().find("or be behind the server's") != std::string::npos;
+    return why.message().find("a lag of the client's clock") != std::string::npos;
   };
   const node_answer a = guarded("a:1", no_vote_reason::clock_stepped, 60s);
   EXPECT_TRUE(suspects({a}));
@@ -327,17 +392,17 @@ TEST(a_failure, chooses_its_advice_by_the_cause_and_not_by_the_text) {
   };
   node_answer reworded = guarded("a:1", owner_guard::unconfirmed, 0s);
   reworded.text = "other words";
-  EXPECT_NE(message_for(reworded).find("restore the witnesses"), std::string::npos);
+  EXPECT_NE(message_for(reworded).find("doctor"), std::string::npos);
   const node_answer imitation{"a:1", answer::guarded, "unconfirmed"};
-  EXPECT_EQ(message_for(imitation).find("restore the witnesses"), std::string::npos);
+  EXPECT_EQ(message_for(imitation).find("doctor"), std::string::npos);
 }
 
-TEST(Failure, PutsItsDetailBeforeTheVote) {
+TEST(Failure, PutsItsDetailAfterTheVote) {
   EXPECT_EQ(failure(errc::invalid_argument, "the port is 0").message(),
             "invalid argument: the port is 0");
   EXPECT_EQ(
       failure(errc::no_quorum, split, {}, "while renewing").message(),
-      "no quorum of the nodes gave an answer: while renewing: 1 of 5 nodes said yes, 3 needed");
+      "no quorum of the nodes gave an answer (1 of 5 nodes said yes, 3 needed): while renewing");
 }
 
 // The last round of a lease that ends by the clock, or with its manager, may have gone well.
@@ -348,8 +413,8 @@ TEST(Failure, CountsNoVotesOfALeaseThatEndedButNamesTheNodesThatDidNotSayYes) {
   }
   EXPECT_EQ(
       failure(errc::lost, split, {{"a:1", answer::absent, ""}, {"b:1", answer::yes, ""}}).message(),
-      "the lease was lost: look for a flush, an eviction, an empty restart or a forced release on "
-      "a:1 (no key)");
+      "the lease was lost: a:1: the key is missing; likely causes: a forced release, a flush, an "
+      "eviction");
 }
 
 // What a node said yes to may be an acquire, a renewal or a release.
@@ -357,7 +422,7 @@ TEST(Failure, SaysOfEveryKindOfRoundHowManyNodesSaidYes) {
   for (const errc e : {errc::held_by_other, errc::no_quorum, errc::too_slow, errc::cancelled,
                        errc::bad_configuration}) {
     EXPECT_EQ(failure(e, split, {}).message(),
-              failure(e).message() + ": 1 of 5 nodes said yes, 3 needed");
+              failure(e).message() + " (1 of 5 nodes said yes, 3 needed)");
   }
 }
 
@@ -368,10 +433,8 @@ TEST(Failure, NeverLetsAServerWriteToTheTerminal) {
                     "first\nsecond");
   const std::string text = why.message();
   EXPECT_EQ(text,
-            "no quorum (1 of 5 nodes said yes, 3 needed): check c:1 (server error: "
-            "\\x7f\\x80\\xff\\x09caf\\xc3\\xa9); the cause is not known: run `redlock doctor`; "
-            "first\\x0asecond; "
-            "refused (held by x\\x00y\\x1b[31m): a\\x0d\\x0ab:1");
+            "no quorum (1 of 5 nodes said yes, 3 needed): c:1: \\x7f\\x80\\xff\\x09caf\\xc3\\xa9; "
+            "a\\x0d\\x0ab:1: held by x\\x00y\\x1b[31m; run `redlock doctor`; first\\x0asecond");
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));
     for (const char c : failure(errc::lost, one).message()) {

@@ -146,10 +146,9 @@ TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_o
                          .cause = {.ownership = owner_guard::unconfirmed, .has_remark = true}};
   const failure why(errc::no_quorum, votes{.nodes = 3, .quorum = 2, .faults = 3},
                     {said, said, said}, "");
-  EXPECT_EQ(
-      why.message(),
-      "no quorum (0 of 3 nodes said yes, 2 needed): restore the witnesses of m:1 (3 votes) (no "
-      "vote: unconfirmed; why)");
+  EXPECT_EQ(why.message(),
+            "no quorum (3 of 3 nodes gave no vote): m:1 (3 votes): no vote: unconfirmed; why; run "
+            "`redlock doctor`");
 }
 
 }  // namespace

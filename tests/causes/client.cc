@@ -65,7 +65,7 @@ json nodes(const redlock::lock_manager& locks) {
     all["nodes"].push_back({{"state", to_string(n.state)},
                             {"error", n.last_error},
                             {"guard", n.no_vote_text()},
-                            {"remedy", redlock::detail::remedy_for(n).about(n.node)}});
+                            {"advice", redlock::detail::advice_for(n).words()}});
   }
   return all;
 }

@@ -8,11 +8,15 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from deployment import USER, Deployment, Skip
+from front import answer_in_http, front
 
 Step = Callable[[Deployment], object]
 EVERYWHERE = "standalone sentinel cluster"
 ALL_LOCKS = "acquire fenced votes gate"
 DISCONNECT = "CLIENT KILL USER locker"
+LIKELY = "likely causes?: "
+DOCTOR = "run `redlock doctor`"
+WAIT = "wait|$"  # A guard needs no advice.
 RESTARTING = "Connection refused|LOADING|before any answer"
 OTHER_ADDRESS = "192.0.2.1"  # exists only in the network namespace of a row
 VERSION = tuple(map(int, re.search(
@@ -21,13 +25,13 @@ VERSION = tuple(map(int, re.search(
 
 @dataclass
 class Row:
-    """The texts are patterns. `repair` does what the remedy says, wherever a test can."""
+    """The texts are patterns. `repair` does what the advice says, wherever a test can."""
 
     name: str  # begins with that of its node_trouble or guard
     fault: Step
     repair: Step
     cause: str
-    remedy: str
+    advice: str  # an order if the cause singles it out; otherwise LIKELY or DOCTOR
     doctor: str  # the first finding, as "what -> fix"
     # The columns that fail. All others must keep working, except that a lease may be lost, and the
     # leader unknown, for this row's cause.
@@ -128,6 +132,11 @@ def use_tls(d: Deployment) -> None:
     d.flags = [f"--tls-ca={d.directory}/crt"]
 
 
+def answer_as_web_server(d: Deployment) -> None:
+    port = d.masters[0].cleanup.enter_context(front(answer_in_http))
+    d.rewrite_nodes(f":{d.masters[0].port}", f":{port}")
+
+
 def come_from_afar(d: Deployment) -> None:
     for master in d.masters:
         master.configuration = master.configuration.replace("bind 127.0.0.1\n", "")
@@ -171,80 +180,88 @@ DENY_QUEUES = acl("resetkeys ~redlock:* ~redlock-fence:*")
 # The server must still reply promptly. Redis 6.2 does so only after each 1,000 commands of an AOF.
 SLOW_LOAD = ("key-load-delay 5000\nloading-process-events-interval-bytes 1024" if VERSION >= (7, 0)
              else "key-load-delay 1")
-ACL_REMEDY = "complete the user's ACL on"
+ACL_REMEDY = "complete the user's ACL"
 KEY_DENIED = "NOPERM .* key"
 
 ROWS = [
     # ---- The connection ----
     Row("closed and refused", lambda d: [m.kill() for m in d.masters],
         lambda d: [m.start() for m in d.masters],
-        "Connection refused", "restore", "Connection refused -> start the server",
+        "Connection refused", DOCTOR, f"Connection refused -> {LIKELY}a stopped server",
         meanwhile=RESTARTING),
     Row("silent", signals(signal.SIGSTOP), signals(signal.SIGCONT),
-        "stopped answering|not answer in time|timed out", "check the load and the network of",
-        "in time -> look for a stopped machine or process", quick_on=""),
+        "stopped answering|not answer in time|no reply", f"{LIKELY}a frozen or busy server",
+        f"in time -> {LIKELY}a frozen", quick_on=""),
     # The name is too long for DNS, so that no query is sent.
     Row("host_name", uris("127.0.0.1", "x" * 64 + ".invalid"), uris(),
-        "cannot resolve", "check the host name", "cannot resolve .* -> correct the host name",
+        "cannot resolve", f"{LIKELY}a wrong host name",
+        f"cannot resolve .* -> {LIKELY}a wrong host", is_in_uri=True),
+    Row("hangs_up", require_tls, use_tls, "before any answer", f"{LIKELY}a proxy.*rediss",
+        f"-> {LIKELY}a proxy.*rediss", is_in_uri=True),
+    Row("tls", uris("redis:", "rediss:"), uris(), "TLS",
+        f"{LIKELY}.*a port without TLS|correct the URI",
+        "-> .*(a port without TLS|write redis,)", is_in_uri=True, quick_on=""),
+    Row("not_redis", answer_as_web_server, uris(), "not a Redis server",
+        f"{LIKELY}another service", f"not a Redis server -> {LIKELY}another service", masters=1,
         is_in_uri=True),
-    Row("tls", require_tls, use_tls, "write rediss", "check whether TLS is expected",
-        "-> if this is its tls-port, write rediss", is_in_uri=True),
     Row("certificate", lambda d: (require_tls(d), d.rewrite_nodes("redis:", "rediss:")), use_tls,
-        "certificate is refused", "correct the TLS settings for", "refused.* -> .*--tls-ca",
+        "certificate is refused", "correct the certificates", "refused.* -> .*--tls-ca",
         is_in_uri=True),
     Row("no_credentials", lambda d: ((d.directory / "password").unlink(), d.order(DISCONNECT)),
         write_password, "No such file", "repair this client's password file",
         "No such file.* -> make the password file readable", prepare=write_password),
     Row("login", orders("ACL DELUSER locker"), ADD_USER, "WRONGPASS",
-        "correct the user name or password for", "WRONGPASS.* -> .*ACL GETUSER locker",
+        "correct the login", "WRONGPASS.* -> .*ACL GETUSER locker",
         on=EVERYWHERE),
     Row("protected_mode", orders("CONFIG SET protected-mode yes", DISCONNECT),
         orders("CONFIG SET requirepass other"), "protected mode", "set a password on",
         "protected mode.* -> give the server a password", prepare=come_from_afar,
         needs_namespace=True, quick_on=""),
-    Row("wrong_uri", uris(r"\?", "/99?"), uris(), "DB index", "correct the URI of",
+    Row("wrong_uri", uris(r"\?", "/99?"), uris(), "DB index", f"{LIKELY}a wrong URI",
         "DB index.* -> name a database that exists", is_in_uri=True),
     Row("too_old", start_old_cluster, lambda d: (d.restart(), d.rewrite_nodes()),
         "too old", "upgrade", "too old.* -> upgrade", is_in_uri=True, quick_on="",
         needs_namespace=True),  # other programs could have the ports of the cluster bus
     Row("max_clients", orders("CONFIG SET maxclients 1", DISCONNECT),
         orders("CONFIG SET maxclients 100"), "max number of clients",
-        "close idle connections or raise maxclients on", "max number.* -> raise maxclients",
+        "close idle connections or raise maxclients", "max number.* -> raise maxclients",
         on=EVERYWHERE),
     Row("duplicate", uris("(.*)127.0.0.1(.*)", r"\g<0>,\1localhost\2"), uris(),
-        "the same server as", "list another server instead of", "same server.* -> name a server",
+        "the same server as.*its own server", "$", "same server.* -> name a server",
         masters=1, is_in_uri=True, fails=ALL_LOCKS),
     Row("replica", orders("REPLICAOF 127.0.0.1 1"), Deployment.restart, "a replica of|READONLY",
-        "list a master instead of", "is a replica.* -> name an independent master", quick_on=""),
+        "list only independent masters", "is a replica.* -> name an independent master",
+        quick_on=""),
     # The tool has no such option, and only warns.
     Row("evicts", orders("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru"),
         orders("CONFIG SET maxmemory-policy noeviction"), "allkeys-lru",
-        "set maxmemory-policy noeviction on", "allkeys-lru -> .*maxmemory-policy noeviction",
+        "set maxmemory-policy noeviction", "allkeys-lru -> .*maxmemory-policy noeviction",
         prepare=lambda d: d.flags.append("--require-noeviction"),
         fails="acquire fenced votes lease leader"),
 
     # ---- The server's state ----
     Row("memory", orders("CONFIG SET maxmemory 1"), orders("CONFIG SET maxmemory 0"),
-        "OOM ", "free memory on", "OOM .* -> free memory", fails=ALL_LOCKS, on=EVERYWHERE),
-    Row("persistence", fail_to_save, save_again, "MISCONF ", "repair the persistence of",
-        "MISCONF .* -> repair its disk", fails=f"{ALL_LOCKS} lease"),
+        "OOM ", "free memory", "OOM .* -> free memory", fails=ALL_LOCKS, on=EVERYWHERE),
+    Row("persistence", fail_to_save, save_again, "MISCONF ",
+        "repair the server's persistence", "MISCONF .* -> repair its persistence",
+        fails=f"{ALL_LOCKS} lease"),
     Row("replicas", lack_replicas, orders("CONFIG SET min-replicas-to-write 0"), "NOREPLICAS ",
-        "restore the replicas of", "NOREPLICAS .* -> restore its replicas",
+        "restore the replicas", "NOREPLICAS .* -> restore its replicas",
         fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
-    Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "end the script on",
+    Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "end the script",
         "BUSY .* -> .*SCRIPT KILL", masters=1, on=EVERYWHERE, quick_on="standalone"),
     Row("loading", lambda d: d.restart(SLOW_LOAD),
-        Deployment.restart, "LOADING ", "wait for",
+        Deployment.restart, "LOADING ", "wait",
         "LOADING .* -> wait.*do not restart", masters=1, prepare=fill, meanwhile=RESTARTING),
     Row("paused", orders("CLIENT PAUSE 600000 WRITE"), orders("CLIENT UNPAUSE"), "answers reads",
-        "wait for the failover of, or run CLIENT UNPAUSE on,", "no write.* -> .*CLIENT UNPAUSE",
+        f"{LIKELY}a failover, CLIENT PAUSE WRITE", "no write.* -> .*CLIENT UNPAUSE",
         fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
     Row("missing_command", restarts('rename-command SET ""'), Deployment.restart,
-        "Unknown .*script: SET", "enable the missing command on",
-        "SET -> remove its rename-command", fails=ALL_LOCKS, meanwhile=RESTARTING),
+        "Unknown .*script: SET", f"{LIKELY}rename-command",
+        f"SET -> {LIKELY}rename-command", fails=ALL_LOCKS, meanwhile=RESTARTING),
     Row("unknown error", restarts('rename-command SET ""\nrename-command TTL SET'),
-        Deployment.restart, "Wrong number of args calling", "check",
-        "Wrong number of args.* -> no fix is known", fails=ALL_LOCKS, meanwhile=RESTARTING),
+        Deployment.restart, "Wrong number of args calling", DOCTOR,
+        "Wrong number of args.* -> the cause is not known", fails=ALL_LOCKS, meanwhile=RESTARTING),
 
     # ---- The ACL ----
     Row("permission SET", acl("-set"), ADD_USER, "SET|'set'", ACL_REMEDY, r"SETUSER locker \+set",
@@ -255,7 +272,7 @@ ROWS = [
         fails="acquire fenced warning", on=EVERYWHERE, quick_on="standalone"),
     # Before Redis 7.2, an error inside a batch of renewals has neither the command nor its line.
     Row("permission PEXPIRE", acl("-pexpire"), ADD_USER,
-        r"PEXPIRE|'pexpire'|subcommand\); `redlock doctor` names", ACL_REMEDY,
+        f"PEXPIRE|'pexpire'|subcommand(?=.*{DOCTOR})", ACL_REMEDY,
         r"SETUSER locker \+pexpire", fails="lease warning", on=EVERYWHERE, quick_on="standalone"),
     Row("permission INFO", acl("-@dangerous"), ADD_USER, "INFO", ACL_REMEDY,
         r"SETUSER locker \+info", on="sentinel cluster", quick_on=""),
@@ -263,7 +280,8 @@ ROWS = [
         KEY_DENIED, ACL_REMEDY, r"SETUSER locker '~redlock:\*'", is_seen_by_new_nodes=False,
         on=EVERYWHERE, quick_on="standalone"),
     Row("permission fence keys", acl("resetkeys ~redlock:* ~redlock-queue:*"), ADD_USER,
-        r"redlock-fence:\*", ACL_REMEDY, r"SETUSER locker '~redlock-fence:\*'",
+        rf"{KEY_DENIED}(?=.*redlock-fence:\*)|redlock-fence:\*", ACL_REMEDY,
+        r"SETUSER locker '~redlock-fence:\*'",
         fails="fenced warning", on=EVERYWHERE, quick_on="standalone"),
     Row("permission queue keys", DENY_QUEUES, ADD_USER,
         f"the fair queue: {KEY_DENIED}", ACL_REMEDY, r"SETUSER locker '~redlock-queue:\*'",
@@ -276,52 +294,53 @@ ROWS = [
     Row("cluster_down",
         orders("CONFIG SET cluster-require-full-coverage yes", "CLUSTER DELSLOTS 0"),
         lambda d: d.masters[0].order("CLUSTER ADDSLOTS 0"), "CLUSTERDOWN|cluster is down",
-        "give every slot a running master", "-> give every slot a running master", on="cluster",
-        quick_on=""),
+        f"{LIKELY}a slot without a running master", f"-> {LIKELY}a slot without a running master",
+        on="cluster", quick_on=""),
     Row("slot_moves", set_slots("MIGRATING NEXT"), set_slots("STABLE"), "ASK |TRYAGAIN ",
-        "wait for, or complete, the migration", "-> finish the migration",
+        f"{LIKELY}a slot migration", f"-> {LIKELY}an open migration",
         fails="acquire fenced gate", on="cluster", quick_on=""),
     Row("lost_master", lambda d: d.masters[0].kill(), lambda d: d.masters[0].start(),
-        "Connection refused", "restore, or wait for the failover of,",
-        "Connection refused -> start the server", on="sentinel", quick_on=""),
+        "Connection refused", DOCTOR,
+        f"Connection refused -> {LIKELY}a stopped", on="sentinel", quick_on=""),
     Row("unconfirmed, dead Sentinels", lambda d: [s.kill() for s in d.sentinels[1:]],
         lambda d: [s.start() for s in d.sentinels[1:]], "Sentinel .*Connection refused",
-        "restore the witnesses of", "as a Sentinel.* -> start the server", on="sentinel",
+        DOCTOR, f"as a Sentinel.* -> {LIKELY}a stopped", on="sentinel",
         fails=f"{ALL_LOCKS} lease", quick_on=""),
     Row("unconfirmed, refused login",
         on_sentinels("ACL SETUSER default >new", "CLIENT KILL TYPE normal"),
         on_sentinels("ACL SETUSER default nopass"), "Sentinel .*NOAUTH",
-        "correct the user name or password for the witnesses of", "NOAUTH.* -> .*sentinel_password",
+        "correct the login", "NOAUTH.* -> .*sentinel_password",
         on="sentinel", fails=f"{ALL_LOCKS} lease"),
     Row("unconfirmed, forgotten group",
         lambda d: [s.order("SENTINEL REMOVE locks1") for s in d.sentinels[1:]],
         lambda d: [s.order(f"SENTINEL MONITOR locks1 127.0.0.1 {d.masters[0].port} 2")
                    for s in d.sentinels[1:]],
-        "monitors no group", "restore the witnesses of", "No such master.* -> .*SENTINEL MONITOR",
+        "monitors no group", DOCTOR, "No such master.* -> .*SENTINEL MONITOR",
         on="sentinel", fails=f"{ALL_LOCKS} lease", quick_on=""),
     Row("unmarked", orders("ACL SETUSER locker -set", "FLUSHALL"), ADD_USER, "marker",
         ACL_REMEDY, r"SETUSER locker \+set", on="sentinel cluster", fails=ALL_LOCKS, quick_on="",
         meanwhile="a flush|SET|'set'|being written"),
-    # While the Sentinels disagree, the remedy must be to wait, too.
+    # While the Sentinels disagree, no message may give another order than to wait.
     Row("failover and new_owner",
         lambda d: d.sentinels[0].await_reply("SENTINEL FAILOVER locks1", "OK"), wait, "new owner",
-        "wait for", "just become a master.* -> wait", on="sentinel", fails=ALL_LOCKS, quick_on="",
-        meanwhile="(needed\\)|lost|confirmed|quorum)[:;] (wait for|look for a failover)"),
+        WAIT, "just become a master.* -> wait", on="sentinel", fails=ALL_LOCKS, quick_on="",
+        meanwhile="failover|guarded node"),
 
     # ---- The guards of standalone masters ----
-    Row("restarted", lambda d: d.restart("appendfsync everysec"), wait, "restarted", "wait for",
-        "has just started.* -> wait", fails=ALL_LOCKS, meanwhile=RESTARTING, quick_on=""),
-    Row("promoted", promote, wait, "promoted", "wait for", "been a replica.* -> wait",
+    Row("restarted", lambda d: d.restart("appendfsync everysec"), wait,
+        "restarted|have just started", WAIT, "has just started.* -> wait", fails=ALL_LOCKS,
+        meanwhile=RESTARTING, quick_on=""),
+    Row("promoted", promote, wait, "promoted", WAIT, "been a replica.* -> wait",
         fails=ALL_LOCKS, meanwhile="a replica of|READONLY", quick_on=""),
     Row("promoted without its record",
         lambda d: (DENY_QUEUES(d), promote(d), d.order(DISCONNECT)),
         ADD_USER, f"the promotion record: {KEY_DENIED}", ACL_REMEDY,
         r"SETUSER locker '~redlock-queue:\*'", fails=ALL_LOCKS, meanwhile="a replica of|READONLY",
         quick_on=""),
-    Row("unverified", acl("-@dangerous"), ADD_USER, "unverified", "allow INFO on",
+    Row("unverified", acl("-@dangerous"), ADD_USER, "unverified", "allow a complete INFO",
         r"SETUSER locker \+info", fails=ALL_LOCKS, meanwhile="INFO: NOPERM", quick_on=""),
     Row("clock_stepped", lambda d: d.set_clocks_ahead(3), lambda d: d.set_clocks_ahead(0),
-        "clock stepped", "(check the client's clock, or )?synchronise the clock of",
+        "clock stepped", f"{LIKELY}a step of the server's clock",
         "has a clock that is .* -> let NTP", prepare=lambda d: d.set_clocks_ahead(0), masters=1,
         fails=ALL_LOCKS, quick_on=""),
 ]

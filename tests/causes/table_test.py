@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every report of a fault names its true cause, and starts with a remedy that works.
+"""Every report of a fault starts with its true cause, and gives no order but one that works.
 
 Each row of rows.py breaks the masters of a sandbox. The columns are an acquire, a fenced one, the
 leader of an election and nodes(), each for a running and a new client; the running client's leases;
@@ -24,10 +24,23 @@ from rows import OTHER_ADDRESS, ROWS, VERSION, Row
 
 ROOT = Path(__file__).resolve().parents[2]
 TTL = 6  # seconds; a stall of the machine must not end a lease
-# Before its remedy, a message may only say what has happened.
-LEAD = "[^:]*: (its time ran out[^;]*; |no new locks for another [^;]*; )?"
-# A client may say these until it knows more. A stalled machine can cause them at any time.
-UNCERTAIN = "the cause is not known: run `redlock doctor`|stood still|took too long|^too slow"
+# A client may see only this until it knows more. A stalled machine can cause it at any time.
+UNCERTAIN = ("no reply|not connected yet|stopped answering|not answer in time|closed the connection"
+             "|no script yet|reset by peer|Broken pipe|is broken|works again|stood still"
+             "|took too long|^too slow")
+# A message begins with what happened, and goes on with nodes and their answers, or with a guard.
+NAME = r"(sentinel:|cluster:)?[\w.]+:\d+(/\w+)?|/tmp/\S+"
+LEAD = (rf"(no quorum( \([^)]*\))?|the lease was lost): (its time ran out; )?({NAME})"
+        r"|\d of \d nodes (have just started|may have forgotten locks)")
+CODES = "ASK|BUSY|CLUSTERDOWN|ERR|LOADING|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN"
+SERVER_TEXT = rf"(\b({CODES}) |The user executing).*?(?=, so |; |$)"
+# These orders are right while a server restarts or changes its role, whatever the row.
+INTERIM_ORDERS = "wait|list only independent masters"
+# A row cannot show these, since they concern the client's process, or one lock.
+TESTED_ELSEWHERE = {
+    "no_descriptor": ("tool/nodes_test.sh", "it_blames_no_node_for_a_client_without_descriptors"),
+    "fence_counter": ("live/causes_test.cc", "TEST(a_damaged_fence_counter,"),
+}
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("bin", type=Path, help="the directory of redlock and causes_client")
@@ -93,15 +106,31 @@ class Trial:
         row = self.row
         if message is None or ("user_script" in message and row.name != "unknown error"):
             return False
-        return bool(re.match(LEAD + row.remedy, message) and re.search(row.cause, message))
+        if not (re.match(LEAD, message) and re.search(f"({row.cause}).*({row.advice})", message)):
+            return False
+        own_words = re.sub(SERVER_TEXT, "", re.sub(NAME, "", message))
+        return len(own_words) <= 200 and self.is_sound(message)
+
+    def is_sound(self, message: str, other_orders: str = "$") -> bool:
+        """False for another row's order, for more than three guesses, and for nested brackets."""
+        orders = re.findall(", so ([^;]*)", message)
+        return (all(re.match(f"{self.row.advice}|{other_orders}", order) for order in orders)
+                and not re.search(r"likely causes: ([^;,]*,){3}|\([^()]*\(", message))
 
     def is_harmless(self, message: str | None) -> bool:
-        return message is None or bool(re.search(f"{UNCERTAIN}|{self.row.meanwhile}", message))
+        if message is None or self.is_interim(message):
+            return True
+        return bool(re.search(UNCERTAIN, message)) and self.is_sound(message)
+
+    def is_interim(self, message: str) -> bool:
+        if not re.search(self.row.meanwhile, message):
+            return False
+        return self.is_sound(message, INTERIM_ORDERS)
 
     def shows_outage(self, seen: dict) -> bool:
         return seen["voters"] < seen["quorum"] and any(
             re.search(self.row.cause, node["error"] + node["guard"])
-            and re.match(self.row.remedy, node["remedy"]) for node in seen["nodes"])
+            and re.match(self.row.advice, node["advice"]) for node in seen["nodes"])
 
     def check_client(self, age: str, client: Client) -> None:
         for call in ("acquire", "fenced", "leader"):
@@ -117,9 +146,9 @@ class Trial:
     def check_leases(self, client: Client) -> None:
         """Each loss must name the cause: a lease gets no second try."""
         def is_told(why: str | None) -> bool:
-            if re.search(r"\(no vote for up to \d\.\d s(?!.*new locks can wait)", why or ""):
+            if re.search("no vote for up to", why or ""):
                 return False  # the short guard on renewals says nothing about the next lock
-            return why is None or self.is_true(why) or re.search(self.row.meanwhile, why)
+            return why is None or self.is_true(why) or self.is_interim(why)
         self.cell("leases", lambda: set(client("losses")),
                   lambda seen: all(map(is_told, seen)) and (all(seen) or "lease" not in self.fails),
                   lambda seen: all(map(is_told, seen)))
@@ -127,7 +156,9 @@ class Trial:
     def check_tool(self) -> None:
         def is_right(seen: tuple[int, str]) -> bool:
             status, text = seen
-            tells = all(re.search(p, text) for p in (self.row.cause, f"Remedy: {self.row.remedy}"))
+            advice = "\n".join(re.findall(" -> (.*)", text))
+            tells = bool(re.search(self.row.cause, text)
+                         and re.search(f"^({self.row.advice})", advice, re.M))
             if "gate" in self.fails:
                 return status == 69 and tells
             return status == 0 and (tells or "warning" not in self.fails)
@@ -148,7 +179,7 @@ class Trial:
             for call in ("acquire", "fenced", "leader", "renew"):
                 self.cell(f"repaired {call}, {age}", lambda c=client, call=call: c(call),
                           lambda message: message is None)
-        self.cell("repaired gate", self.gate, lambda seen: seen[0] == 0 and "Remedy" not in seen[1])
+        self.cell("repaired gate", self.gate, lambda seen: seen[0] == 0 and " -> " not in seen[1])
         self.cell("repaired doctor", self.findings,
                   lambda seen: not re.search(self.row.doctor, seen))
 
@@ -216,6 +247,8 @@ def causes_without_a_row() -> set[str]:
                        headers, re.S)
     assert len(enums) == 3
     covered = {word for row in ROWS for word in re.findall(r"\w+", row.name)}
+    covered |= {kind for kind, (file, test) in TESTED_ELSEWHERE.items()
+                if test in (ROOT / "tests" / file).read_text()}
     return set(re.findall(r"^  (\w+),", "".join(enums), re.M)) - covered - {"none"}
 
 

@@ -88,7 +88,7 @@ class TheManual(unittest.TestCase):
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                 text=True, timeout=2 * PATIENCE,
             )
-            is_late = re.search("timed.out|too.slow|round trip of", done.stdout)
+            is_late = re.search("timed.out|no reply (with)?in|too.slow|round trip of", done.stdout)
             if status in (None, done.returncode) or not is_late or time.monotonic() > deadline:
                 break
         if status is not None:
@@ -143,11 +143,11 @@ class TheManual(unittest.TestCase):
         status, release = RUNBOOK["A lock is stuck"]
         self.assertIn("WAITED", self.sh(status.splitlines()[0][2:], nodes_for("watcher")))
         self.sh(release.replace("--force", "--force --yes"), nodes_for("locker"))
-        # The block runs doctor, which tries its one optional permission once on each Sentinel.
-        # Redis 6.2 logs no subcommand.
+        # The block runs doctor, which tries its one optional permission once on each Sentinel
+        # from Redis 7.0.
         is_old = "v=6." in subprocess.check_output(["redis-server", "--version"], text=True)
-        denied = "sentinel" if is_old else "sentinel|flushconfig"
-        self.assertEqual(self.denials(), [(denied, 1)] * len(SENTINELS))
+        tries = 0 if is_old else len(SENTINELS)
+        self.assertEqual(self.denials(), [("sentinel|flushconfig", 1)] * tries)
 
     def test_the_gates_pass(self) -> None:
         self.sh(RUNBOOK["Restart or fail over the masters"][1], nodes_for("locker"))

@@ -75,10 +75,28 @@ TEST(a_user_of_some_resources, keeps_its_votes_until_it_loses_all_keys) {
   }));
   EXPECT_EQ(locks.metrics().voters, 1U);
 
+  EXPECT_TRUE(succeeded(must(locks.acquire("a")).release()));
   nodes[0].require({"ACL", "SETUSER", "default", "resetkeys"});
   EXPECT_TRUE(eventually([&] {
     return !locks.acquire("a").has_value() && locks.nodes()[0].state == node_state::denied;
   }));
+}
+
+// Without the queues, the probe's key is one under the key prefix.
+TEST(a_user_of_some_resources, keeps_its_votes_although_the_key_of_the_probe_is_denied) {
+  for (const bool has_had_a_lock : {false, true}) {
+    masters nodes(1);
+    nodes[0].require({"ACL", "SETUSER", "default", "resetkeys", "~redlock:a*"});
+    connected_manager locks(nodes.options());
+    if (has_had_a_lock) {
+      EXPECT_TRUE(succeeded(must(locks.acquire("a")).release()));
+    }
+    EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("b")));
+    EXPECT_TRUE(eventually([&] {
+      EXPECT_EQ(locks.metrics().voters, 1U);
+      return locks.nodes()[0].last_error.starts_with("the fair queue");
+    }));
+  }
 }
 
 TEST(a_user_of_some_resources, has_no_votes_while_a_resource_that_worked_is_denied) {
@@ -104,12 +122,15 @@ TEST(a_user_of_some_resources, is_not_told_that_contention_is_a_fault_of_its_acl
   EXPECT_TRUE(eventually([&] { return locks.nodes()[0].last_error.empty(); }));
 }
 
-TEST(an_unknown_error_of_one_lock, is_shown_whole_and_neither_lasts_nor_takes_the_vote) {
+TEST(a_damaged_fence_counter, is_named_with_its_remedy_and_neither_lasts_nor_takes_the_vote) {
   masters nodes(1);
   nodes[0].require({"SET", "redlock-fence:redlock:user_script:1", "text"});
   connected_manager locks(nodes.options());
   const failure why = must_fail(errc::no_quorum, locks.acquire("user_script:1", {.fenced = true}));
-  EXPECT_TRUE(has_text(why.message(), "ERR redlock-fence:redlock:user_script:1 is no counter"));
+  EXPECT_TRUE(has_text(why.message(),
+                       "ERR redlock-fence:redlock:user_script:1 is no counter, so set that key to "
+                       "the highest fence in use"));
+  EXPECT_FALSE(has_text(why.message(), "doctor"));
   EXPECT_TRUE(eventually([&] {
     EXPECT_EQ(locks.metrics().voters, 1U);
     return locks.nodes()[0].last_error.empty();
@@ -157,18 +178,20 @@ TEST(a_remedy, starts_with_a_known_cause_before_a_server_that_has_never_answered
       eventually([&] { return locks.nodes()[1].connects + locks.nodes()[2].connects == 2; }));
   const std::string message = must_fail(errc::no_quorum, locks.acquire("r")).message();
   nodes[0].cont();
-  EXPECT_TRUE(has_text(message, "needed): free memory on"));
-  EXPECT_TRUE(has_text(message, "no reply ("));
+  EXPECT_TRUE(has_text(message, "no vote): " + nodes[1].name() + ": OOM "));
+  EXPECT_TRUE(has_text(message, nodes[0].name() + ": not connected yet; run `redlock doctor`"));
 }
 
-TEST(a_dead_master_of_a_group, may_be_failed_over) {
+TEST(a_dead_master_of_a_group, is_promised_no_failover) {
   sentinel_group group({.replicas = 0});
   group.skip_guard();
   lock_manager locks(options_for({group.uri()}));
   EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = patience})));
   group.master()->kill();
   EXPECT_TRUE(eventually([&] {
-    return has_text(must_fail(errc::no_quorum, locks.acquire("r")).message(), "failover");
+    return must_fail(errc::no_quorum, locks.acquire("r"))
+        .message()
+        .ends_with("Connection refused; run `redlock doctor`");
   }));
 }
 
@@ -190,6 +213,7 @@ TEST(a_manager_that_has_worked, is_offered_no_way_around_the_guard) {
   nodes[0].kill();
   nodes[0].start_with({"--appendonly", "no"});
   EXPECT_FALSE(has_text(guard_message(running), "restart_guard"));
+  o.nodes[0].durable = false;
   lock_manager fresh(o);
   EXPECT_TRUE(has_text(guard_message(fresh), "restart_guard=0"));
 }
@@ -212,7 +236,7 @@ TEST(a_campaign, does_not_call_a_server_unreachable_that_refuses_its_login) {
   const auto waiting = election(locks, "e").campaign_async().future();
   std::future<std::string> message = report.get_future();
   ASSERT_EQ(message.wait_for(patience), std::future_status::ready);
-  EXPECT_TRUE(has_text(message.get(), "password for " + nodes[0].name() + " (login refused: "));
+  EXPECT_TRUE(has_text(message.get(), ", so correct the login"));
 }
 
 TEST(an_election_that_gave_up, keeps_its_gauges_until_it_campaigns_again_or_is_destroyed) {

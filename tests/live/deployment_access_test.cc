@@ -60,7 +60,7 @@ class sentinels_with_a_password : public testing::Test {
 TEST_F(sentinels_with_a_password, get_the_masters_file_only_on_request) {
   const result<lease> none = lock_manager(options_).acquire("r");
   ASSERT_TRUE(failed_with(errc::bad_configuration, none));
-  EXPECT_TRUE(has_text(none.error().message(), "--sentinel-password-file"));
+  EXPECT_TRUE(has_text(none.error().message(), "sentinel_password_file"));
   options_.sentinel_password_file = file_;
   EXPECT_TRUE(succeeded(lock_manager(options_).acquire("r")));
 }

@@ -61,7 +61,7 @@ TEST(a_sentinel_uri, counts_a_sentinel_with_two_addresses_once) {  // V3
   proxy second(group.sentinels()[1].port());
   second.refuse();
   lock_manager locks(options_for({group.uri({first.address(), alias.name(), second.name()})}));
-  EXPECT_TRUE(fails_naming(errc::no_quorum, "each counted once", locks));
+  EXPECT_TRUE(fails_naming(errc::no_quorum, "have the same ID", locks));
   EXPECT_GT(alias.passed(direction::replies), 0U);
   second.accept();
   EXPECT_TRUE(succeeded(locks.acquire("orders", {.wait = patience})));

@@ -49,8 +49,9 @@ TEST(AnError, TellsWrongAndMissingPasswords) {
 TEST(AnError, RepeatsNoneOfWhatAuthWasCalledWith) {
   const std::pair<std::string_view, std::string_view> table[] = {
       {"WRONGPASS invalid username-password pair or user is disabled.",
-       "the user name or the password is wrong (WRONGPASS)"},
-      {"ERR invalid password", "the user name or the password is wrong (ERR)"},
+       "wrong user name or password, or a disabled user (WRONGPASS)"},
+      {"ERR unknown command 'PROXY'", "the server got a PROXY header (ERR)"},
+      {"ERR invalid password", "wrong user name or password, or a disabled user (ERR)"},
       {"ERR Client sent AUTH, but no password is set",
        "a password is given, and the server has none (ERR)"},
       {"ERR unknown command 'AUTH', with args beginning with: 'user' 's3cret' ",

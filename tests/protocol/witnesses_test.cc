@@ -184,7 +184,7 @@ TEST(AMasterWithMarkers, MustIdentifyItselfAndBeRecentEnough) {
   EXPECT_EQ(objection(cluster, "master_replid:b"), "it does not run in cluster mode");
   EXPECT_EQ(objection(group, "master_replid:b"), "");
   EXPECT_EQ(objection(group, node + "7.0.0"), "it runs in cluster mode");
-  EXPECT_TRUE(objection(group, "").ends_with("the user needs INFO"));
+  EXPECT_TRUE(objection(group, "").ends_with("master_replid in INFO"));
   EXPECT_TRUE(objection("rediss://h:1", node + "7.0.0")
                   .starts_with("it runs in cluster mode: write rediss+cluster://h:1?votes=3"));
   EXPECT_TRUE(objection("h:1", "redis_mode:sentinel")

@@ -93,7 +93,7 @@ TEST_F(a_message, describes_a_wrong_port_without_quoting_a_possible_password) {
   expect("redis://user:secret", "has other characters");
 }
 
-TEST_F(a_message, gives_the_range_of_round_trips_once_for_all_nodes_that_timed_out) {
+TEST_F(a_message, gives_one_clause_and_no_stale_round_trip_for_all_nodes_that_timed_out) {
   options o = nodes.options();
   o.node_timeout = 100ms;
   o.quorum = 3;
@@ -103,10 +103,10 @@ TEST_F(a_message, gives_the_range_of_round_trips_once_for_all_nodes_that_timed_o
   nodes.advance(1s);
   for (std::size_t n = 0; n < nodes.size(); ++n) nodes.delay(n, 500ms);
   for (const failure& why : {vote.current_leader().error(), distant.acquire("r").error()}) {
-    EXPECT_NE(
-        why.message().find("(timed out: measured round trip 10 to 30 ms, node_timeout 100 ms)"),
-        std::string::npos)
+    EXPECT_TRUE(why.message().ends_with(
+        ": no reply within 100 ms; likely causes: a frozen or busy server, the network, a proxy"))
         << why.message();
+    EXPECT_EQ(why.message().find("no reply"), why.message().rfind("no reply")) << why.message();
   }
 }
 

@@ -69,17 +69,17 @@ TEST_F(an_operator, gets_no_warning_from_a_standby_until_the_nodes_fail) {
   EXPECT_GT(warnings_within(10s), 0);
 }
 
-TEST_F(an_operator, is_told_what_to_do_about_a_loss) {
+TEST_F(an_operator, is_told_what_was_seen_at_a_loss) {
   const lease deleted = observed.acquire("r").value();
   nodes.lose("r");
   const lease cut = observed.acquire("s").value();
   nodes.advance(5s);
   stop_all();
   nodes.advance(10s);
-  EXPECT_TRUE(deleted.why().value().message().starts_with("the lease was lost: look for a flush"))
+  EXPECT_TRUE(deleted.why().value().message().ends_with(
+      "the key is missing; likely causes: a forced release, a flush, an eviction"))
       << deleted.why()->message();
-  EXPECT_TRUE(cut.why().value().message().starts_with(
-      "the lease was lost: its time ran out before a renewal was confirmed; restore "))
+  EXPECT_TRUE(cut.why().value().message().starts_with("the lease was lost: its time ran out; "))
       << cut.why()->message();
 }
 

@@ -38,7 +38,7 @@ endforeach()
 add_test(NAME tool_signal
   COMMAND redlock_tool sandbox -n 1 -- ${CMAKE_CURRENT_SOURCE_DIR}/signal_test.py)
 set_tests_properties(tool_signal PROPERTIES LABELS live TIMEOUT 600)
-set(causes AConnection ALogin AServer)
+set(causes AConnection AProxy ALogin AServer)
 if(REDLOCK_TLS)
   list(APPEND causes Tls)
 endif()

@@ -57,7 +57,7 @@ answers() {
     "$@" >"$scratch/exits.out" 2>"$scratch/exits.err" || got=$?
     if [ "$got" -eq "$code" ]; then return; fi
     if [ "$got" -ne 69 ] || ((SECONDS - start >= patience)) ||
-      ! grep -qE 'timed.out|timeout|too.slow' "$scratch/exits.out" "$scratch/exits.err"; then
+      ! grep -qE 'timed.out|timeout|no reply (with)?in|too.slow' "$scratch/exits.out" "$scratch/exits.err"; then
       fail "exit code $got instead of $code: $*: $(cat "$scratch/exits.out" "$scratch/exits.err")"
     fi
   done

@@ -38,7 +38,8 @@ TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
   EXPECT_TRUE(tool(list, "run --fence a b" + flags + " -- true").is(0));
   EXPECT_TRUE(tool(list, "doctor" + flags).is(0, {"the library's default node time-out"}));
   EXPECT_TRUE(tool(list, "acquire c --node-timeout 100ms" + flags)
-                  .is(69, {"measured round trip", "node_timeout 100 ms", "--node-timeout"}));
+                  .is(69, {"no reply within 100 ms, and earlier replies took",
+                           "too short a --node-timeout"}));
   EXPECT_TRUE(tool(list, "acquire d --connect-timeout 100ms" + flags).is(69));
 }
 
@@ -65,7 +66,7 @@ TEST(a_message, names_flags_where_the_library_names_options) {
   EXPECT_TRUE(tool(node, "acquire job --sentinel-tls-name a")
                   .is(64, {"a --sentinel-tls-* option is given"}));
   EXPECT_TRUE(tool(node, "acquire job --node-timeout 20s --connect-timeout 20s")
-                  .is(69, {"wait for them (--wait-for-quorum or --wait)"}));
+                  .is(69, {"so wait (--wait-for-quorum or --wait)"}));
 }
 
 TEST(a_message, names_the_tls_flag_that_is_missing) {

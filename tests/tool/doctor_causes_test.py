@@ -7,6 +7,7 @@ Usage: doctor_causes_test.py REDLOCK [unittest arguments], with redis-server, re
 in PATH.
 """
 
+import itertools
 import json
 import signal
 import socket
@@ -14,9 +15,11 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Iterator
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from front import front, relay
 from live import ask, free_port, wait_until
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
@@ -72,9 +75,8 @@ class Case(unittest.TestCase):
 class AConnection(Case):
     def test_is_refused(self) -> None:
         self.address = "127.0.0.1:1"
-        self.expect("Connection refused", "^start the server")
-        self.expect("Connection refused", "^start the server", "redis+sentinel://{}?master=g")
-        self.expect("Connection refused", "^start the server", "redis+cluster://{}?votes=3")
+        for uri in ("redis://{}", "redis+sentinel://{}?master=g", "redis+cluster://{}?votes=3"):
+            self.expect("Connection refused", "^likely causes: a stopped server", uri)
 
     def test_lacks_its_socket(self) -> None:
         self.address = f"{self.directory}/missing"
@@ -83,13 +85,42 @@ class AConnection(Case):
     def test_times_out(self) -> None:
         self.serve()
         self.server.send_signal(signal.SIGSTOP)
-        self.expect("in time", "firewall.*--connect-timeout", "redis://{}", "--connect-timeout=.1s")
+        self.expect("in time", "frozen.*--connect-timeout", "redis://{}", "--connect-timeout=.1s")
 
     def test_is_one_too_many(self) -> None:
         self.serve("maxclients 1")
         self.occupy(b"PING").recv(100)
         for uri in ("redis://{}", "redis://:secret@{}", "redis+cluster://{}?votes=3"):
             self.expect("max number of clients", "raise maxclients", uri)
+
+
+class AProxy(Case):
+    def findings(self, backends: Iterator[int]) -> list[str]:
+        with front(lambda client: relay(client, next(backends))) as port:
+            done = subprocess.run([REDLOCK, "doctor", "--json", f"--node=127.0.0.1:{port}"],
+                                  capture_output=True, text=True)
+        return [one["finding"] for one in json.loads(done.stdout)]
+
+    def test_is_unsafe_only_if_a_master_returns_after_another(self) -> None:
+        ports = []
+        for _ in range(9):
+            self.serve()
+            ports.append(self.port)
+        for backends in ports[:2], ports, [*ports[:2], 1]:
+            self.assertIn("shared_name", self.findings(itertools.cycle(backends)))
+        for backends in [ports[0]], [ports[0], 1]:
+            self.assertNotIn("shared_name", self.findings(itertools.cycle(backends)))
+
+    def test_has_no_backend(self) -> None:
+        self.address = f"127.0.0.1:{self.enterContext(front(lambda client: None))}"
+        self.expect("closed|reset|pipe", "^likely causes: a proxy without a backend")
+
+    def test_sends_its_header(self) -> None:
+        self.serve()
+        port = self.enterContext(front(lambda client: relay(client, self.port, b"PROXY TCP4\r\n")))
+        self.address = f"127.0.0.1:{port}"
+        for uri in "redis://{}", "redis://:secret@{}":
+            self.expect("PROXY", "^turn off the PROXY protocol", uri)
 
 
 class ALogin(Case):
@@ -123,9 +154,9 @@ class AServer(Case):
         (self.directory / "dump.rdb").mkdir()
         ask(self.port, "BGSAVE")
         self.await_reply("MISCONF", "SET", "a", "b")
-        self.expect("MISCONF", "^repair its disk")
+        self.expect("MISCONF", "^repair its persistence")
         ask(self.port, "ACL", "SETUSER", "locker", "on", ">secret", "~*", "&*", "+@all")
-        self.expect("MISCONF", "^repair its disk", "redis://locker:secret@{}")
+        self.expect("MISCONF", "^repair its persistence", "redis://locker:secret@{}")
 
     def test_is_a_replica(self) -> None:
         self.serve("replicaof 127.0.0.1 1")
@@ -161,7 +192,8 @@ class Tls(Case):
 
     def test_is_only_in_the_uri(self) -> None:
         self.serve()
-        self.expect("TLS|in time", "write redis,|tls-port", "rediss://{}", "--connect-timeout=.2s")
+        self.expect("TLS|in time", "write redis,|without TLS", "rediss://{}",
+                    "--connect-timeout=.2s")
 
     def test_has_a_certificate_that_does_not_fit(self) -> None:
         self.serve_tls()

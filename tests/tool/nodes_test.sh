@@ -115,6 +115,40 @@ it_waits_for_running_clients_after_a_restart() {
   answers 0 nodes --require all --wait 1ns
 }
 
+it_counts_no_vote_for_a_node_whose_writes_are_paused() {
+  local -a ports
+  mapfile -t ports < <(node_ports)
+  redis-cli -p "${ports[0]}" CLIENT PAUSE 600000 WRITE >/dev/null
+  answers 0 nodes
+  expect_line "$scratch/exits.out" ":${ports[0]} +up +no "
+  redis-cli -p "${ports[1]}" CLIENT PAUSE 600000 WRITE >/dev/null
+  answers 69 nodes
+  expect_line "$scratch/exits.out" '^No new locks: 1 of 3 nodes vote'
+  expect_line "$scratch/exits.out" ' -> likely causes: a failover, CLIENT PAUSE WRITE$'
+  answers 69 nodes --json
+  expect_line "$scratch/exits.out" '"votes":false.*"votes":false.*"votes":true'
+}
+
+it_counts_no_vote_for_a_node_that_denies_scripts() {
+  local port
+  for port in $(node_ports); do redis-cli -p "$port" ACL SETUSER default -@scripting >/dev/null; done
+  answers 69 nodes
+  expect_line "$scratch/exits.out" ': grants no lock: NOPERM .*eval'
+}
+
+# The limit at which only the sockets fail depends on the build, so this tries each.
+it_blames_no_node_for_a_client_without_descriptors() {
+  if grep -q libubsan "$redlock"; then return; fi  # its checks need descriptors
+  local limit
+  for limit in {8..24}; do
+    (ulimit -n "$limit" && exec "$redlock" acquire "r$limit") >>"$scratch/acquire" 2>&1 || true
+    (ulimit -n "$limit" && exec "$redlock" doctor) >>"$scratch/doctor" 2>&1 || true
+  done
+  expect_line "$scratch/acquire" 'cannot connect: Too many open files, so close files in this process'
+  grep -A1 'cannot connect: Too many open files$' "$scratch/doctor" | grep -e '->' >"$scratch/fixes"
+  if grep -v 'ulimit -n' "$scratch/fixes"; then fail "doctor blames a node"; fi
+}
+
 it_ends_with_69_without_a_quorum() {
   exits 69 nodes --node 127.0.0.1:1 --node 127.0.0.1:2 || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '^127\.0\.0\.1:1: cannot connect: Connection refused$'

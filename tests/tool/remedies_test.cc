@@ -14,12 +14,14 @@ TEST(a_remedy, is_for_the_cause_even_if_that_has_refused_a_login) {
   EXPECT_TRUE(remedy("DENIED Redis is running in protected mode because no password is set")
                   .starts_with("give the server a password"));
   EXPECT_TRUE(remedy("ERR wrong number of arguments for 'auth' command").starts_with("upgrade"));
-  EXPECT_TRUE(remedy("ERR invalid password").starts_with("check the password"));
+  EXPECT_TRUE(remedy("ERR invalid password").starts_with("likely causes: a wrong password"));
 }
 
 TEST(a_remedy, follows_the_kind_of_trouble_and_not_our_own_words) {
-  EXPECT_TRUE(fix_for(node_trouble::host_name, "other words", {}).starts_with("correct the host"));
-  EXPECT_TRUE(fix_for(node_trouble::unknown, "cannot resolve", {}).starts_with("no fix is known"));
+  EXPECT_TRUE(fix_for(node_trouble::host_name, "other words", {})
+                  .starts_with("likely causes: a wrong host"));
+  EXPECT_TRUE(
+      fix_for(node_trouble::unknown, "cannot resolve", {}).starts_with("the cause is not known"));
 }
 
 }  // namespace

@@ -138,7 +138,7 @@ it_says_that_it_waits_for_what_is_no_lock() {
   for port in $(node_ports); do redis-cli -p "$port" SET redlock:r x >"$scratch/out"; done
   "$redlock" run --wait forever r -- true 2>"$scratch/err" &
   local waiter=$!
-  await grep -q '^redlock: r: still waiting after .* (foreign key: .*without expiry' "$scratch/err"
+  await grep -q '^redlock: r: still waiting after .*: a foreign key: .*without expiry' "$scratch/err"
   kill -TERM "$waiter"
   expect_end 143 "$waiter"
 }
@@ -183,6 +183,7 @@ it_ends_cmd_when_the_lock_is_lost() {
   expect_end 74 "$holder"
   [ -e "$scratch/term" ] || fail "no SIGTERM"
   expect_line "$scratch/err" 'lost the lock on r: '
+  if contains "$scratch/err" 'was lost'; then fail "the loss is told twice"; fi
 }
 
 it_ends_cmd_before_the_lock_is_lost_if_there_is_a_margin() {

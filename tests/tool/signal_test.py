@@ -340,6 +340,20 @@ class Foreground(Case):
         self.press(CTRL_Z + b"a line\n")
         self.expect_answer()
 
+    def test_ctrl_z_leaves_the_rest_of_a_pipeline_running(self) -> None:
+        # Like a pager, the reader stops itself some time after Ctrl-Z.
+        reader = ("trap 'trap - CONT; kill -STOP $$; echo >gate; exit 0' CONT; "
+                  f"sh -c '{IDLE}' >/dev/null & wait")
+        job = self.job("echo; read x <gate")
+        self.start_script(f"set -m; {job} | (read x; exec sh -c {shlex.quote(reader)})")
+        self.press(CTRL_Z)
+        self.assertEqual(self.number("status"), 0)
+
+    def test_an_editor_that_suspends_itself_is_continued(self) -> None:
+        for redirection in "", " >/dev/null":
+            self.start_script(self.job(f"stty sane; kill -STOP 0; {ASK}") + redirection)
+            self.expect_answer()
+
     def test_a_script_keeps_the_terminal_from_its_background_run(self) -> None:
         self.start_script(f"{self.job('echo >gate; ' + IDLE)} </dev/tty & read x <gate; {ASK}")
         self.expect_answer()
@@ -369,8 +383,8 @@ class Foreground(Case):
         self.start_script(f"exec {job} 2> >(read x; {ASK}; echo >gate)", "bash")
         self.expect_answer()
 
-    def start_in_parallel(self, first: str, second: str) -> None:
-        Path("first").write_text("exec " + self.job("echo >gate; " + first))
+    def start_in_parallel(self, first: str, second: str, redirection: str = "") -> None:
+        Path("first").write_text("exec " + self.job("echo >gate; " + first) + redirection)
         Path("second").write_text("read x <gate; exec " + self.job(second, name="/second"))
         Path("items").write_text("first second")
         self.start_script("exec xargs -a items -n 1 -P 2 sh")
@@ -378,6 +392,14 @@ class Foreground(Case):
     def test_a_parallel_run_gets_the_terminal_on_demand(self) -> None:
         os.mkfifo("later")
         self.start_in_parallel("read x <later", f"{ASK}; echo >later")
+        self.expect_answer()
+
+    def test_parallel_runs_can_both_ask_for_input(self) -> None:
+        os.mkfifo("later")
+        os.mkfifo("lent")
+        self.start_in_parallel("read x </dev/tty; echo >lent; read x <later",
+                               f"read x <lent; {ASK}; echo >later", " </dev/null")
+        os.write(self.terminal, b"a line\n")
         self.expect_answer()
 
     def test_ctrl_c_ends_all_parallel_runs(self) -> None:
@@ -402,8 +424,45 @@ class Foreground(Case):
         await_true(lambda: not subprocess.run(release, capture_output=True, check=False).returncode)
         self.expect_answer()
         self.assertTrue(is_gone(self.number("ready")))
+        self.assertIn(b"the lock on", self.screen())
+
+    def screen(self) -> bytes:
         os.set_blocking(self.terminal, False)
-        self.assertIn(b"the lock on", os.read(self.terminal, 4096))
+        return os.read(self.terminal, 65536)
+
+    def has_echo(self) -> bool:
+        return bool(termios.tcgetattr(self.terminal)[3] & termios.ECHO)
+
+    def test_an_ended_editor_leaves_the_modes_and_the_reason(self) -> None:
+        editor = f"stty raw -echo; trap 'echo wiped >&2; exit 0' TERM; sh -c '{IDLE}' & wait"
+        for redirection in "", " >/dev/null":
+            self.start_script(self.job(editor, "--ttl=6s") + redirection)
+            await_true(is_idle)
+            release = ["redlock", "release", "--force", "--yes", self.resource]
+            await_true(lambda r=release: not subprocess.run(r, capture_output=True).returncode)
+            self.assertEqual(self.number("status"), 74)
+            self.assertTrue(self.has_echo())
+            self.assertRegex(self.screen(), b"wiped(?s:.*)lost the lock on")
+
+    def test_the_reason_comes_once_without_an_editor(self) -> None:
+        self.start_script(self.job(IDLE, "--max-hold=100ms"))
+        self.assertEqual(self.number("status"), 74)
+        self.assertEqual(self.screen().count(b"--max-hold"), 1)
+
+    def test_only_a_cmd_that_succeeds_keeps_its_modes(self) -> None:
+        for end, status in ("true", 0), ("kill -KILL $$", 137):
+            self.start_script(self.job(f"stty -echo; {end}"))
+            self.assertEqual(self.number("status"), status)
+            self.assertEqual(self.has_echo(), status != 0)
+
+    def test_a_late_fg_reports_only_the_loss(self) -> None:
+        job = self.job("echo $$ >ready; read x", "--ttl=2s")
+        self.start_script(f"set -m; {job} & read x <gate; fg")
+        command = self.number("ready")
+        await_true(lambda: is_gone(command))
+        self.open_gate()
+        self.assertEqual(self.number("status"), 74)
+        self.assertNotIn(b"terminal", self.screen())
 
     def test_the_terminal_returns_if_the_watchdog_is_killed(self) -> None:
         self.start_script(f"{self.job('kill -KILL $PPID; ' + IDLE)}; [ $? = 71 ] && {ASK}")

@@ -50,8 +50,9 @@ it_ends_with_its_ttl() {
   acquire --ttl 1s r >"$scratch/out"
   await free
   answers 74 renew r "$(cat "$scratch/out")"
-  expect_line "$scratch/exits.err" '^redlock: r: the lease was lost'
+  expect_line "$scratch/exits.err" '^redlock: r: the lease was lost: .*likely causes: its TTL ran out'
   answers 74 release r "$(cat "$scratch/out")"
+  expect_line "$scratch/exits.err" 'likely causes: its TTL ran out'
 }
 
 it_prints_json() {

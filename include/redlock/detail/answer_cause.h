@@ -24,11 +24,14 @@ struct reply_limit {
   friend bool operator==(const reply_limit&, const reply_limit&) = default;
 };
 
-// What is wrong with a node, where that needs a remedy of its own.
+// What is wrong with a node, where that needs advice of its own.
 enum class node_trouble : std::uint8_t {
   unknown,
   silent,          // It accepts connections, but does not reply.
   closed,          // Its connection has ended, and no new one has succeeded or failed yet.
+  hangs_up,        // It has closed every connection without TLS before any reply.
+  not_redis,       // It replies in another protocol.
+  no_descriptor,   // The client cannot open a socket or a file.
   host_name,       // Its name cannot be resolved.
   tls,             // The two sides disagree about TLS.
   certificate,     // A certificate is unusable, or has been refused.
@@ -45,7 +48,8 @@ enum class node_trouble : std::uint8_t {
   busy_script,
   memory,
   persistence,
-  replicas,  // It has fewer than min-replicas-to-write.
+  replicas,       // It has fewer than min-replicas-to-write.
+  fence_counter,  // The key of a fence counter has another kind of value.
   cluster_down,
   slot_moves,
   paused,       // It answers reads, but holds scripts back, as after CLIENT PAUSE WRITE.
@@ -71,11 +75,14 @@ struct answer_cause {
   node_trouble trouble{};
   trouble_scope scope = trouble_scope::none;
 
-  // For `guarded`: the guard that the text names. At most one of the two is set.
+  // For `guarded` and `absent`: the guard that the text names. At most one of the two is set.
   no_vote_reason no_vote{};
   owner_guard ownership{};
   bool has_remark = false;  // True if the text says more than the name of the guard.
   bool had_quorum = false;  // True if a quorum has been able to vote for this manager before.
+
+  // For `absent` and `foreign`: true if the client has only a token, and so knows no expiry.
+  bool is_for_token = false;
 
   // For `timed_out`. The limit is empty if the node has never been connected, so that it has no
   // round trip either.

@@ -29,7 +29,9 @@ struct node_votes : node_status {
   // Sets `cause` and `last_error`.
   void show(trouble_scope scope, node_trouble kind, const std::string& evidence) {
     cause = {kind, scope};
-    last_error = (scope == trouble_scope::grants     ? "grants no lock: "
+    // A server that cannot save refuses even the PING of a new connection.
+    const bool grants_none = scope == trouble_scope::grants || kind == node_trouble::persistence;
+    last_error = (grants_none                        ? "grants no lock: "
                   : scope == trouble_scope::fences   ? "a fenced lock failed: "
                   : scope == trouble_scope::renewals ? "renews no lock: "
                   : scope == trouble_scope::releases ? "releases no lock: "
@@ -42,16 +44,22 @@ struct node_votes : node_status {
   }
 };
 
-// What to do about a node's trouble or guard, in the words of a failure's message.
-struct node_remedy {
-  std::string action = {};  // Such as "free memory on". It is empty if there is nothing to do.
-  std::string doubt = {};   // The words that follow if the client cannot know the whole cause.
+// What a report may add to the evidence about a node. It is empty if there is nothing to do.
+struct advice {
+  std::string text = {};
+  bool is_order = false;      // True if the evidence singles out the cause, and `text` removes it.
+  bool needs_doctor = false;  // True if `redlock doctor` may find out more.
 
-  [[nodiscard]] std::string about(const std::string& nodes) const {
-    return action.empty() ? "" : action + ' ' + nodes;
+  [[nodiscard]] std::string words() const {
+    return needs_doctor ? text + (text.empty() ? "" : "; ") + "run `redlock doctor`" : text;
   }
+  // The same, with the punctuation that joins them to the evidence.
+  [[nodiscard]] std::string suffix() const {
+    return words().empty() ? "" : (is_order ? ", so " : "; ") + words();
+  }
+  friend bool operator==(const advice&, const advice&) = default;
 };
-[[nodiscard]] REDLOCK_API node_remedy remedy_for(const node_status& n);
+[[nodiscard]] REDLOCK_API advice advice_for(const node_status& n);
 
 }  // namespace redlock::detail
 

@@ -6,7 +6,6 @@
 #include "client/operations/multi_lock_session.h"
 #include "protocol/errors.h"
 #include "protocol/stored_format.h"
-#include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
 namespace {
@@ -258,9 +257,7 @@ failure lease_state::with_pause(failure why) const {
   return restated(why, why.code(),
                   "this process, or its event loop, stood still for at least " +
                       in_best_unit(pause) +
-                      ": look for a stop signal, swapping, a CPU limit or a suspended "
-                      "machine, or raise " +
-                      lock_option("ttl").text());
+                      "; likely causes: a suspended process or machine, a CPU limit, swapping");
 }
 
 // ---- The session's side: the loop thread ----

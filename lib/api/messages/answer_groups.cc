@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "api/messages/printable.h"
-#include "api/messages/remedies.h"
 #include "client/operations/vote_report.h"
 #include "protocol/errors.h"
+#include "redlock/status.h"
 
 namespace redlock::detail {
 namespace {
@@ -20,15 +20,13 @@ bool shows_token(const node_answer& n) noexcept {
 }
 
 answer_group group_of(const node_answer& n) {
-  answer_group group{.kind = n.answer,
-                     .nodes = {n.node},
-                     .cause = n.cause,
-                     .slowest = n.cause.round_trip,
-                     .left = n.left};
+  answer_group group{.kind = n.answer, .nodes = {n.node}, .cause = n.cause, .left = n.left};
   if (shows_token(n)) {
     group.text.assign("held by ").append(holder_in(n.text));
+  } else if (n.answer == answer::foreign) {
+    group.text = n.text.empty() ? "a foreign key" : "a foreign key: " + n.text;
   } else if (!n.cause.limit) {
-    group.text = n.text;
+    group.text = n.text.substr(0, n.text.find_last_not_of('.') + 1);
   }
   // An answer that a program has made itself has only the server's error.
   if ((n.answer == answer::error || n.answer == answer::denied) &&
@@ -37,45 +35,35 @@ answer_group group_of(const node_answer& n) {
   return group;
 }
 
-}  // namespace
+// The last part of the text, without numbers. What is left out names a server or one of its slots.
+std::string gist_of(const answer_group& g) {
+  const std::size_t colon = g.text.rfind(": ");
+  std::string gist = g.text.substr(colon == g.text.npos ? 0 : colon);
+  std::erase_if(gist, [](char c) { return c >= '0' && c <= '9'; });
+  return gist;
+}
 
-std::vector<answer_group> group_answers(std::span<const node_answer> nodes) {
-  std::vector<answer_group> groups;
-  for (const node_answer& n : nodes) {
-    if (n.answer == answer::yes) continue;
-    answer_group one = group_of(n);
-    const auto same = std::ranges::find_if(groups, [&](const answer_group& g) {
-      return g.kind == one.kind && g.text == one.text && g.cause.limit == one.cause.limit;
-    });
-    if (same == groups.end()) {
-      groups.push_back(std::move(one));
-      continue;
-    }
-    same->nodes.emplace_back(n.node);
-    same->left = std::max(same->left, n.left);
-    same->cause.round_trip = std::min(same->cause.round_trip, one.cause.round_trip);
-    same->slowest = std::max(same->slowest, one.slowest);
+bool is_slow(const answer_cause& c) noexcept {
+  return c.limit && c.round_trip > c.limit->effective;
+}
+
+std::string evidence_of(const answer_group& g) {
+  if (g.cause.limit) return client::timeout_text(g.cause);
+  std::string text;
+  append_printable(text, g.text);
+  if (g.cause.ownership == owner_guard::new_owner)
+    text += " after a failover, migration, restart or flush";
+  if (g.kind == answer::absent)
+    return "the key is missing" + (text.empty() ? "" : " on a guarded node: " + text);
+  if (g.kind == answer::guarded) {
+    const std::string time = g.left.count() > 0 ? " for up to " + in_seconds(g.left) : "";
+    return "no vote" + time + (text.empty() ? "" : ": " + text);
   }
-  std::ranges::stable_sort(groups, std::greater{},
-                           [](const answer_group& g) { return g.nodes.size(); });
-  return groups;
+  if (!text.empty()) return text;
+  return std::string(g.kind == answer::timed_out ? "no reply in time" : to_string(g.kind));
 }
 
-std::string answer_group::label() const {
-  const bool has_end = kind == answer::guarded && left > std::chrono::nanoseconds{0};
-  return std::string(label_of(kind, cause)) + (has_end ? " for up to " + in_seconds(left) : "");
-}
-
-std::string answer_group::reason() const {
-  if (cause.limit) return client::timeout_text(cause, slowest);
-  std::string out;
-  append_printable(out, text);
-  if (kind == answer::guarded && cause.ownership == owner_guard::new_owner)
-    out += " after a failover, migration, restart or flush";
-  return out;
-}
-
-std::string answer_group::names() const {
+std::string names_of(const std::vector<std::string_view>& nodes) {
   std::string out;
   for (auto one = nodes.begin(); one != nodes.end(); ++one) {
     if (std::find(nodes.begin(), one, *one) != one) continue;
@@ -87,9 +75,43 @@ std::string answer_group::names() const {
   return out;
 }
 
-std::string answer_group::description() const {
-  const std::string why = reason();
-  return label() + (why.empty() ? "" : " (" + why + ")") + ": " + names();
+}  // namespace
+
+std::vector<answer_group> group_answers(std::span<const node_answer> nodes) {
+  std::vector<answer_group> groups;
+  for (const node_answer& n : nodes) {
+    if (n.answer == answer::yes) continue;
+    answer_group one = group_of(n);
+    const auto like = std::ranges::find_if(groups, [&one](const answer_group& g) {
+      const bool is_known = g.cause.trouble != node_trouble::unknown;
+      return g.kind == one.kind && g.cause.limit == one.cause.limit &&
+             is_slow(g.cause) == is_slow(one.cause) && g.cause.trouble == one.cause.trouble &&
+             (g.text == one.text || (is_known && gist_of(g) == gist_of(one)));
+    });
+    if (like == groups.end()) {
+      groups.push_back(std::move(one));
+      continue;
+    }
+    (like->text == one.text ? like->nodes : like->alike).emplace_back(n.node);
+    like->left = std::max(like->left, n.left);
+    like->cause.round_trip = std::max(like->cause.round_trip, n.cause.round_trip);
+  }
+  // In a cluster, the witnesses that fail are masters, and may have a group of their own.
+  for (answer_group& g : groups) {
+    const auto says_it = [&g](const answer_group& other) {
+      return other.kind != answer::guarded && gist_of(other) == gist_of(g);
+    };
+    if (g.cause.ownership == owner_guard::unconfirmed && std::ranges::any_of(groups, says_it))
+      g.text = to_string(g.cause.ownership);
+  }
+  std::ranges::stable_sort(groups, std::greater{},
+                           [](const answer_group& g) { return g.nodes.size() + g.alike.size(); });
+  return groups;
+}
+
+std::string answer_group::clause() const {
+  return names_of(nodes) + (alike.empty() ? "" : ", and likewise " + names_of(alike)) + ": " +
+         evidence_of(*this);
 }
 
 }  // namespace redlock::detail

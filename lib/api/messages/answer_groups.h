@@ -14,23 +14,17 @@
 
 namespace redlock::detail {
 
-// Nodes that gave the same answer, apart from the times in it.
+// Nodes that gave the same answer, apart from the times in it. The times here are the longest.
 struct answer_group {
   answer kind = answer::unsent;
   std::string text = {};  // Empty for timeouts with a limit, whose text depends on all nodes.
   std::vector<std::string_view> nodes = {};  // One for each vote, so a name can repeat.
-  answer_cause cause = {};                   // Its `round_trip` is the shortest in the group.
-  std::chrono::nanoseconds slowest{0};       // The longest round trip.
-  std::chrono::nanoseconds left{0};          // The longest node_answer::left.
+  std::vector<std::string_view> alike = {};  // Nodes whose texts differ only in addresses.
+  answer_cause cause = {};
+  std::chrono::nanoseconds left{0};
 
-  // "unreachable", or "no vote for up to 8.0 s".
-  [[nodiscard]] std::string label() const;
-  // "connection refused". It may be empty.
-  [[nodiscard]] std::string reason() const;
-  // "10.0.0.1:6379, 10.0.0.2:6379 (2 votes)"
-  [[nodiscard]] std::string names() const;
-  // "unreachable (connection refused): 10.0.0.1:6379, 10.0.0.2:6379"
-  [[nodiscard]] std::string description() const;
+  // "10.0.0.1:6379, 10.0.0.2:6379 (2 votes): cannot connect: Connection refused"
+  [[nodiscard]] std::string clause() const;
 };
 
 // Returns every answer but yes, the largest group first. The groups refer to `nodes`.

@@ -13,11 +13,8 @@ using detail::in_best_unit;
 std::string about_node(event_kind what, const node_status& n) {
   std::string text = "node " + n.node;
   if (what == event_kind::node_guarded) {
-    text += ": " + n.no_vote_text();
-    if (n.no_vote != no_vote_reason::clock_stepped) return text;
-    return text +
-           "; if all nodes show this, the client's clock has stopped, or is behind a single "
-           "server's";
+    const bool has_stepped = n.no_vote == no_vote_reason::clock_stepped;
+    return text + ": " + n.no_vote_text() + (has_stepped ? detail::advice_for(n).suffix() : "");
   }
   if (what == event_kind::node_replaced) return text + " is another server process than before";
   text += " is " + std::string(to_string(n.state));
@@ -25,8 +22,8 @@ std::string about_node(event_kind what, const node_status& n) {
   if (what == event_kind::node_down && !n.last_error.empty()) {
     text += ": ";
     detail::append_printable(text, n.last_error);
-    const detail::node_remedy remedy = detail::remedy_for(n);
-    if (!remedy.action.empty()) text += "; " + remedy.about(n.node) + remedy.doubt;
+    if (text.ends_with('.')) text.pop_back();
+    text += detail::advice_for(n).suffix();
   }
   for (const node_warning& w : n.warnings) {
     text += "; warning: ";
@@ -94,8 +91,9 @@ std::string event::message() const {
     detail::append_printable(text, resource);
   }
   text += ": " + about_lease(*this);
-  if (why) text += ": " + why->message();
-  return text;
+  if (!why) return text;
+  const std::string cause = kind == event_kind::lost ? detail::cause_text(*why) : why->message();
+  return cause.empty() ? text : text + ": " + cause;
 }
 
 }  // namespace redlock

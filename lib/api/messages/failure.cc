@@ -1,5 +1,5 @@
-// The failure value and its message. A message starts with what happened and what to do, and lists
-// nodes that gave the same answer together. It is printable ASCII, and contains no token.
+// The failure value and its message. A message starts with what was seen, and lists nodes that gave
+// the same answer together. It is printable ASCII, and contains no token.
 
 #include "redlock/failure.h"
 
@@ -10,6 +10,7 @@
 #include "api/messages/answer_groups.h"
 #include "api/messages/outage_text.h"
 #include "api/messages/printable.h"
+#include "client/operations/session.h"
 #include "core/safety/ballot.h"
 
 namespace redlock {
@@ -54,59 +55,62 @@ std::string vote_count(errc code, const votes& all) {
   }
   if (yes_of(all) + all.refused + all.faults == 0) return {};  // no node was asked
   const std::string total = " of " + std::to_string(all.nodes) + " nodes ";
-  const std::string needed = std::to_string(all.quorum) + " needed";
-  // Once too many nodes have failed, the others are not awaited. They may work or not.
-  if (yes_of(all) + all.refused == 0 && all.faults < all.nodes &&
-      all.faults > all.nodes - all.quorum) {
-    return std::to_string(all.faults) + total + "gave no vote, " +
-           std::to_string(all.nodes - all.faults) + " not awaited, " + needed;
-  }
-  return std::to_string(yes_of(all)) + total + "said yes, " + needed;
+  // Once too many nodes have failed, the others are not awaited, so their votes are unknown.
+  if (all.faults > all.nodes - all.quorum)
+    return std::to_string(all.faults) + total + "gave no vote";
+  return std::to_string(yes_of(all)) + total + "said yes, " + std::to_string(all.quorum) +
+         " needed";
 }
 
-std::string joined(std::string lead, std::span<const answer_group> groups) {
-  for (const answer_group& group : groups) lead.append("; ").append(group.description());
-  return lead;
+std::string joined(const std::string& first, const char* separator, const std::string& second) {
+  return first + (first.empty() || second.empty() ? "" : separator) + second;
 }
 
 // Returns the message of a failure that a holder or the guards fully explain, or else nothing.
-std::string summary_of(const failure& why, std::vector<answer_group> groups) {
+std::string summary_of(const failure& why) {
   if (why.code() == errc::no_quorum) return detail::describe_guards(why.nodes(), why.votes());
-  if (why.code() != errc::held_by_other) return {};
-  const std::string holder = holder_among(why.nodes());
+  const std::string holder = why.code() == errc::held_by_other ? holder_among(why.nodes()) : "";
+  if (holder.empty()) return {};
+  std::vector<answer_group> groups = detail::group_answers(why.nodes());
   std::erase_if(groups, [](const answer_group& g) {  // the holder explains these
     return core::vote_of(g.kind) == core::vote::no;
   });
-  return holder.empty() ? "" : joined(holder, groups);
+  return joined(holder, "; ", detail::describe_groups(why.code(), std::move(groups), false));
 }
 
-std::string describe_failure(const failure& why, std::string_view explanation) {
+bool lacks_quorum(errc code) noexcept {
+  return code == errc::no_quorum || code == errc::bad_configuration;
+}
+
+// What follows the code's own text.
+std::string details_of(const failure& why) {
+  std::string explanation;
+  append_printable(explanation, detail::explanation_of(why));
+  // An expiry accounts for missing keys, and any other explanation of a loss for all answers.
+  const bool may_guess = why.code() != errc::lost || explanation.empty() ||
+                         (explanation == client::ran_out && why.votes().refused == 0);
+  const std::string nodes =
+      detail::describe_groups(why.code(), detail::group_answers(why.nodes()), may_guess);
+  return lacks_quorum(why.code()) ? joined(nodes, "; ", explanation)
+                                  : joined(explanation, "; ", nodes);
+}
+
+std::string describe_failure(const failure& why) {
   const errc code = why.code();
-  std::vector<answer_group> groups = detail::group_answers(why.nodes());
-  if (explanation.empty()) {
-    if (std::string summary = summary_of(why, groups); !summary.empty()) return summary;
-  }
+  const bool is_explained = !detail::explanation_of(why).empty();
+  if (std::string summary = is_explained ? "" : summary_of(why); !summary.empty()) return summary;
   const std::string count = vote_count(code, why.votes());
-  const std::string note = code == errc::lost ? detail::clock_note(groups) : "";
-  const std::string remedies = detail::take_remedies(code, why.votes(), groups);
   std::string text = make_error_code(code).message();
-  if (!remedies.empty()) {
-    if (code == errc::no_quorum) text = "no quorum";
-    // The way in which a lease was lost says more than the answers of its last round.
-    if (code == errc::lost && !explanation.empty()) {
-      append_printable(text.append(": "), explanation);
-      return joined(text + "; " + remedies, groups) + note;
-    }
-    text += (count.empty() ? "" : " (" + count + ")") + ": " + remedies;
-    if (!explanation.empty()) append_printable(text.append("; "), explanation);
-    return joined(text, groups) + note;
-  }
-  if (!explanation.empty()) {
-    if (code == errc::too_slow) text = "too slow";  // it may be about a renewal, not a grant
-    if (code == errc::would_deadlock) text = "it would wait for ever";  // omits the usual causes
-    append_printable(text.append(": "), explanation);
-  }
-  return joined(count.empty() ? text : text + ": " + count, groups);
+  if (lacks_quorum(code) && !why.nodes().empty()) text = "no quorum";
+  if (is_explained && code == errc::too_slow) text = "too slow";  // it may be about a renewal
+  if (is_explained && code == errc::would_deadlock) text = "it would wait for ever";
+  return joined(count.empty() ? text : text + " (" + count + ")", ": ", details_of(why));
+}
+
+std::string name_of(const failure& why) {
+  std::string text;
+  append_printable(text, why.resource());
+  return text;
 }
 
 }  // namespace
@@ -166,12 +170,12 @@ failure failure::about(std::string_view resource) const {
 }
 
 std::string failure::message() const {
-  std::string text;
-  if (!resource().empty()) {
-    append_printable(text, resource());
-    text += ": ";
-  }
-  return text + (said().is_whole_message ? said().text : describe_failure(*this, said().text));
+  return joined(name_of(*this), ": ",
+                said().is_whole_message ? said().text : describe_failure(*this));
+}
+
+std::string detail::cause_text(const failure& why) {
+  return why.code() == errc::lost ? joined(name_of(why), ": ", details_of(why)) : why.message();
 }
 
 lock_error::lock_error(failure why)

@@ -1,151 +1,128 @@
+// An order needs evidence that singles out the cause. Anything else gets at most three likely
+// causes, the likeliest first, or is left to `redlock doctor`.
+
 #include "api/messages/remedies.h"
 
-#include "protocol/errors.h"
-#include "redlock/detail/node_votes.h"
+#include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
 namespace {
 
-struct advice {
-  std::string_view label;
-  std::string_view remedy;
-};
+advice order(std::string text) { return {.text = std::move(text), .is_order = true}; }
 
-constexpr std::string_view check_load = "check the load and the network of";
+advice likely(const std::string& causes) {
+  const bool has_several = causes.find(',') != causes.npos;
+  return {(has_several ? "likely causes: " : "likely cause: ") + causes};
+}
 
-// Both members of the result are empty for an unknown trouble.
-advice advice_for(node_trouble t, answer a) noexcept {
+advice or_doctor(advice a) {
+  a.needs_doctor = true;
+  return a;
+}
+
+advice advice_for(node_trouble t, answer a) {
   using enum node_trouble;
   switch (t) {
     case unknown:
+    case lost_master:
       break;
     case silent:
-      return {"no reply", check_load};
+      return likely("a frozen or busy server, the network, a proxy");
     case closed:
-      return {"connection lost", "wait for the reconnect to"};
+      return likely("a restart, a proxy, CLIENT KILL");
+    case hangs_up:
+      return likely("a proxy without a backend, a port that needs TLS (rediss)");
+    case not_redis:
+      return likely("another service's port, a proxy in HTTP mode");
+    case no_descriptor:
+      return order("close files in this process, or raise its `ulimit -n`");
     case host_name:
-      return {"unknown host", "check the host name and the DNS record of"};
+      return likely("a wrong host name, a DNS outage");
     case tls:
-      // A server or proxy in trouble can look like one that expects the other protocol.
-      if (a == answer::unreachable)
-        return {"unreachable", "check whether TLS is expected, and then the server, at"};
-      [[fallthrough]];
+      if (a != answer::denied) return likely("a frozen or busy server, a port without TLS");
+      return order("correct the URI's scheme or the TLS settings");
     case certificate:
-      return {"denied", "correct the TLS settings for"};
+      return order("correct the certificates or TLS options");
     case no_credentials:
-      return {"cannot log in", "repair this client's password file or callback for"};
+      return order("repair this client's password file or callback");
     case login:
-      return {"login refused", "correct the user name or password for"};
+      return order("correct the login");
     case permission:
-      return {"denied", "complete the user's ACL on"};
+      return or_doctor(order("complete the user's ACL"));
     case protected_mode:
-      return {"denied", "set a password on"};
+      return order("set a password on the server");
     case wrong_uri:
-      return {"denied", "correct the URI of"};
+      return likely("a wrong URI");
     case too_old:
-      return {"too old", "upgrade"};
+      return order("upgrade the server");
     case missing_command:
-      return {"denied", "enable the missing command on"};
+      return or_doctor(likely("rename-command, a proxy"));
     case evicts:
-      return {"denied", "set maxmemory-policy noeviction on"};
+      return order("set maxmemory-policy noeviction");
     case max_clients:
-      return {"too many clients", "close idle connections or raise maxclients on"};
+      return order("close idle connections or raise maxclients");
     case loading:
-      return {"loading its data", "wait for"};
+      return order("wait");
     case busy_script:
-      return {"busy", "end the script on"};
+      return order("end the script, or wait for it");
     case memory:
-      return {"full", "free memory on"};
+      return order("free memory or raise maxmemory");
     case persistence:
-      return {"refuses writes", "repair the persistence of"};
+      return order("repair the server's persistence");
     case replicas:
-      return {"refuses writes", "restore the replicas of"};
+      return order("restore the replicas");
+    case fence_counter:
+      return order("set that key to the highest fence in use");
     case cluster_down:
-      return {"cluster down", "give every slot a running master in the cluster of"};
+      return likely("a slot without a running master, a partition");
     case slot_moves:
-      return {"redirects", "wait for, or complete, the migration or failover of"};
+      return likely("a slot migration, a failover");
     case paused:
-      return {"writes paused", "wait for the failover of, or run CLIENT UNPAUSE on,"};
-    case lost_master:
-      return {"unreachable", "restore, or wait for the failover of,"};
+      return likely("a failover, CLIENT PAUSE WRITE");
     case failover:
-      return {"changing its master", "wait for the failover or restart of"};
+      return or_doctor(likely("a failover or restart"));
   }
-  return {};
+  return or_doctor({});
 }
 
-bool is_about_witnesses(const answer_cause& cause) noexcept {
-  return (cause.ownership == owner_guard::unconfirmed || cause.scope == trouble_scope::witnesses) &&
-         cause.trouble != node_trouble::failover;
+advice advice_for_timeout(const answer_cause& cause) {
+  if (cause.round_trip <= cause.limit->effective) return advice_for(node_trouble::silent, {});
+  const bool is_cut = cause.limit->effective < cause.limit->node_timeout;
+  return likely("too short a " +
+                (is_cut ? lock_option("ttl") : bare_option("node_timeout")).text() + ", overload");
 }
 
-std::string_view remedy_for_guard(const answer_cause& cause) noexcept {
-  if (is_about_witnesses(cause)) return "restore";
-  if (cause.scope == trouble_scope::marker) return "check";
-  if (cause.no_vote == no_vote_reason::unverified) return "allow INFO on";
-  if (cause.no_vote == no_vote_reason::clock_stepped) return "synchronise the clock of";
-  return "wait for";
+advice advice_for_guard(const answer_cause& cause) {
+  if (cause.no_vote == no_vote_reason::unverified)
+    return order("allow a complete INFO, or each new client waits again");
+  if (cause.no_vote == no_vote_reason::clock_stepped)
+    return likely("a step of the server's clock, a lag of the client's clock");
+  const bool has_fault = cause.scope == trouble_scope::marker ||
+                         cause.scope == trouble_scope::witnesses ||
+                         cause.ownership == owner_guard::unconfirmed;
+  return has_fault ? advice_for(cause.trouble, answer::guarded) : advice{};
 }
 
-advice advice_for(errc code, answer a, const answer_cause& cause) noexcept {
-  constexpr std::string_view find_deletion =
-      "look for a flush, an eviction, an empty restart or a forced release on";
-  switch (a) {
-    case answer::unreachable:
-      return {to_string(a), "restore"};
-    case answer::timed_out:
-      return {"timed out", check_load};
-    case answer::error:
-      return {"server error", "check"};
-    case answer::denied:
-      return {to_string(a), "correct the access to"};
-    case answer::replica:
-      return {to_string(a), "list a master instead of"};
-    case answer::duplicate:
-      return {to_string(a), "list another server instead of"};
-    case answer::absent:
-      if (cause.ownership == owner_guard::new_owner)
-        return {"no key", "look for a failover, a restart or a flush on"};
-      return {"no key", find_deletion};
-    case answer::foreign:
-      return {"foreign key",
-              code == errc::lost ? find_deletion : "find the program that owns the key on"};
-    case answer::guarded:
-      return {"no vote", remedy_for_guard(cause)};
-    case answer::unsent:
-      return {"not sent", "wait for"};
-    default:
-      return {to_string(a), "wait for"};
-  }
+advice advice_for_missing_key(const answer_cause& cause) {
+  if (cause.is_for_token) return likely("its TTL ran out, an earlier release, a wrong token");
+  if (cause.no_vote != no_vote_reason::none || cause.ownership != owner_guard::none) return {};
+  return likely("a forced release, a flush, an eviction");
 }
 
 }  // namespace
 
-std::string_view label_of(answer a, const answer_cause& cause) noexcept {
-  const bool is_exact = cause.trouble != node_trouble::unknown && a != answer::guarded;
-  return (is_exact ? advice_for(cause.trouble, a) : advice_for(errc::no_quorum, a, cause)).label;
+advice advice_for(errc code, answer a, const answer_cause& cause) {
+  if (cause.limit) return advice_for_timeout(cause);
+  if (a == answer::guarded) return advice_for_guard(cause);
+  if (cause.trouble != node_trouble::unknown) return advice_for(cause.trouble, a);
+  if (a == answer::replica) return or_doctor(order("list only independent masters"));
+  if (a == answer::duplicate || a == answer::unsent || a == answer::refused) return {};
+  if (a != answer::absent && a != answer::foreign) return or_doctor({});
+  return code == errc::lost ? advice_for_missing_key(cause)
+                            : order("find the program that owns the key");
 }
 
-std::string remedy_for(errc code, answer a, const answer_cause& cause) {
-  if (is_about_witnesses(cause) && cause.trouble == node_trouble::lost_master)
-    return "wait for the failover of, or restore the witnesses of,";
-  const bool is_exact = cause.trouble != node_trouble::unknown;
-  std::string text((is_exact ? advice_for(cause.trouble, a) : advice_for(code, a, cause)).remedy);
-  return is_about_witnesses(cause) ? text + " the witnesses of" : text;
-}
-
-std::string_view doubt_about(answer a, const answer_cause& cause) noexcept {
-  using enum node_trouble;
-  if (protocol::is_lack(cause.trouble)) return "; `redlock doctor` names all that is missing";
-  if (cause.trouble == failover || cause.trouble == slot_moves)
-    return "; if this lasts, run `redlock doctor`";
-  const bool is_unknown =
-      cause.trouble == silent || cause.trouble == closed ||
-      (cause.trouble == unknown && (a == answer::timed_out || a == answer::error));
-  return is_unknown ? "; the cause is not known: run `redlock doctor`" : "";
-}
-
-node_remedy remedy_for(const node_status& n) {
+advice advice_for(const node_status& n) {
   answer_cause cause = n.cause;
   const bool is_connected =
       cause.scope != trouble_scope::connection && cause.scope != trouble_scope::witnesses;
@@ -162,7 +139,7 @@ node_remedy remedy_for(const node_status& n) {
              cause.trouble == node_trouble::unknown) {
     return {};
   }
-  return {remedy_for(errc::no_quorum, a, cause), std::string(doubt_about(a, cause))};
+  return advice_for(errc::no_quorum, a, cause);
 }
 
 }  // namespace redlock::detail

@@ -205,7 +205,7 @@ void inspection::end() noexcept {
     if (core::vote_of(h.answer) != core::vote::fault) continue;
     const node_answer why = nodes_[n].explain(h.answer, h.text, settings_.node_timeout);
     h.cause = why.cause;
-    h.text = h.cause.limit ? timeout_text(h.cause, h.cause.round_trip) : why.text;
+    h.text = h.cause.limit ? timeout_text(h.cause) : why.text;
   }
   count();
   queues_.stop();

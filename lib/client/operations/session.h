@@ -16,7 +16,7 @@ namespace redlock::client {
 
 // The error text for a lease that has expired before a renewal was confirmed. No node has reported
 // the key as missing.
-inline constexpr const char* ran_out = "its time ran out before a renewal was confirmed";
+inline constexpr const char* ran_out = "its time ran out";
 
 // How far renewals are certain to extend the validity of the grant before max_hold stops them (N7).
 [[nodiscard]] inline core::nanoseconds room_to_renew(const core::lease_config& c) noexcept {

@@ -1,5 +1,7 @@
 #include "client/operations/vote_report.h"
 
+#include <algorithm>
+
 #include "client/operations/session.h"
 #include "protocol/stored_format.h"
 #include "util/text.h"
@@ -62,29 +64,30 @@ void name_guard(node_answer& one, const core::guard::status& guard,
 }
 
 // Returns what is known against the nodes whose answers the outcome did not wait for.
-std::string troubles_of_rest(const core::ballot& b, const lane_nodes& lane) {
+std::string troubles_of_rest(const core::ballot& b, const lane_nodes& lane,
+                             const std::vector<node_answer>& listed) {
   std::string text;
   for (const core::node_id n : b.pending()) {
     const protocol::trouble t = lane[n].troubles().worst();
     if (t.scope > trouble_scope::grants) continue;
-    text += (text.empty() ? "also failing: " : ", ") + lane[n].name() + " (" + t.evidence + ")";
+    const bool is_told = std::ranges::any_of(listed, [&t](const node_answer& a) {
+      return t.kind == node_trouble::unknown ? a.text == t.evidence : a.cause.trouble == t.kind;
+    });
+    text += text.empty() ? "" : "; ";
+    text += is_told ? lane[n].name() + " fails too" : lane[n].name() + ": " + t.evidence;
   }
   return text;
 }
 
 }  // namespace
 
-std::string timeout_text(const detail::answer_cause& fastest, core::nanoseconds slowest) {
-  const detail::reply_limit limit = fastest.limit.value_or(detail::reply_limit{});
-  const auto least = std::chrono::ceil<core::milliseconds>(fastest.round_trip);
-  std::string text = "measured round trip ";
-  if (least < slowest) text += std::to_string(least.count()) + " to ";
-  text += util::in_ms(slowest) + ", node_timeout " + util::in_ms(limit.node_timeout);
-  if (limit.effective < limit.node_timeout) {
-    text += ", cut to half the ttl: " + util::in_ms(limit.effective);
-  }
-  if (limit.ends_early) text += ", or less once a quorum has replied";
-  return text;
+// A round trip within the limit was measured before the silence, and says nothing about it.
+std::string timeout_text(const detail::answer_cause& cause) {
+  const detail::reply_limit limit = cause.limit.value_or(detail::reply_limit{});
+  const bool is_slow = cause.round_trip > limit.effective;
+  if (limit.ends_early && !is_slow) return "no reply in time";
+  return "no reply within " + util::in_ms(limit.effective) +
+         (is_slow ? ", and earlier replies took " + util::in_ms(cause.round_trip) : "");
 }
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
@@ -123,7 +126,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
   const bool was_held = op.valid_until() != core::time_point{};
   const bool adopts = op.lock().purpose() == core::lock_purpose::adopt;
-  std::string detail = code == errc::no_quorum ? troubles_of_rest(b, lane) : "";
+  std::string detail;
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
     const answer a = b.said(n);
@@ -154,22 +157,24 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
                  : renews ? "a guarded node has no vote on renewals for its first 5 s"
                           : "a guarded node cannot confirm a token that was handed over";
       }
-    } else if (a == answer::absent && lane.view().guarded.contains(n)) {
-      if (lane.table().guard_status(n).ownership != owner_guard::none)
-        one.cause.ownership = owner_guard::new_owner;
+    } else if (a == answer::absent || a == answer::foreign) {
+      if (a == answer::absent && lane.view().guarded.contains(n))
+        name_guard(one, lane.table().guard_status(n), {});
+      one.cause.is_for_token = !was_held;
     } else if (core::vote_of(a) == core::vote::fault) {
       one = lane[n].explain(a, one.text, op.config().effective_timeout());
-      if (op.config().fenced && protocol::denies_key(one.text))
+      if (op.config().fenced && lane[n].is_up() && protocol::denies_key(one.text))
         detail = "fenced locks and elections also need the keys " + protocol::fence_key("*");
       if (one.cause.limit) {
         // A suspected node times out early (A6).
         one.cause.limit->ends_early =
             lane[n].is_up() && b.has_quorum_of_replies() &&
             lane[n].commands().suspicion_time() < op.config().effective_timeout();
-        one.text = timeout_text(one.cause, one.cause.round_trip);
+        one.text = timeout_text(one.cause);
       }
     }
   }
+  if (code == errc::no_quorum && detail.empty()) detail = troubles_of_rest(b, lane, nodes);
   for (const core::node_id n : b.no()) {
     if (code == errc::held_by_other &&
         lane[n].troubles().kind_of(trouble_scope::releases) == node_trouble::permission)

@@ -17,10 +17,8 @@ namespace redlock::client {
 // The token bases of a manager's leases that are lost, but still keep their keys (R5).
 using lost_leases = std::set<core::operation_id>;
 
-// Returns the text for nodes that have timed out under the same limit. `fastest` is the cause of
-// the one with the shortest round trip. REQUIRES: it has a limit.
-[[nodiscard]] std::string timeout_text(const detail::answer_cause& fastest,
-                                       core::nanoseconds slowest);
+// Returns the text for a node that has timed out. REQUIRES: `cause` has a limit.
+[[nodiscard]] std::string timeout_text(const detail::answer_cause& cause);
 
 class vote_report {
  public:

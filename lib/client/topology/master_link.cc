@@ -245,7 +245,9 @@ void master_link::on_setup_failed(protocol::connect_error why, core::time_point 
   // and a replica's votes must not count (D2).
   if (!is_hung() || why.down_reason == answer::replica) return fail(std::move(why), now);
   connector_.retry_later(now);
-  why.message = has_hung + ("; a new connection failed: " + why.message);
+  if (why.trouble == node_trouble::silent) why.message = has_hung;
+  if (why.trouble == node_trouble::unknown)
+    why.message = has_hung + ("; a new connection failed: " + why.message);
   record(why);
   pool_.publish(*this);
 }
@@ -512,6 +514,7 @@ node_answer master_link::explain(answer a, std::string_view reply, core::nanosec
   const bool is_error = a == answer::error || (a == answer::denied && is_up_);
   if (connects_ == 0 && troubles_.empty()) {
     t = {.kind = node_trouble::silent, .evidence = "not connected yet"};
+    if (handshake_.awaits_first_script()) t = {.evidence = "it answers reads, but no script yet"};
   } else if (a == answer::timed_out) {
     if (connects_ > 0 && !protocol::explains_timeout(t.scope, t.kind)) {
       const detail::reply_limit waited{.node_timeout = settings_.node_timeout, .effective = limit};

@@ -239,9 +239,7 @@ protocol::trouble replicated::explain(core::voter_id id, const core::guard::stat
     }
     if (const server_address next = witnesses_.addresses().address_of(0); !next.host.empty()) {
       return of_witnesses(
-          "a Sentinel names " + next.name() +
-              " as the master, but has not identified that server yet, which takes up to 10 s" +
-              because,
+          "a Sentinel names " + next.name() + ", but has not identified that server yet" + because,
           true);
     }
     if (owner.of.server != 0 && owner.of.server != server_of(v).id) {
@@ -250,8 +248,8 @@ protocol::trouble replicated::explain(core::voter_id id, const core::guard::stat
                           true);
     }
     if (because.empty() && !has_slots() && witnesses_.lists_one_twice())
-      return {trouble_scope::witnesses, node_trouble::wrong_uri,
-              why_no_majority("one is listed twice")};
+      return {trouble_scope::witnesses, node_trouble::unknown,
+              why_no_majority("two listed ones have the same ID")};
     return of_witnesses(why_no_majority(failures.message), false);
   }
   const std::string& error =

@@ -8,6 +8,7 @@
 #include "core/safety/types.h"
 #include "protocol/errors.h"
 #include "protocol/sentinel_memory.h"
+#include "redlock/detail/option_name.h"
 
 namespace redlock::client {
 namespace {
@@ -77,9 +78,8 @@ class sentinel_witness final : public witness_link {
   }
 
   void explain_denied_login(protocol::connect_error& why) const override {
-    why.message +=
-        "; Sentinels have credentials of their own: the parameters sentinel_username and "
-        "sentinel_password, or --sentinel-password-file (options::sentinel_password_file)";
+    why.message += "; Sentinels take sentinel_password or " +
+                   detail::bare_option("sentinel_password_file").text();
     why.is_transient = std::exchange(why.is_about_credentials, false) &&
                        config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
@@ -129,8 +129,7 @@ class sentinel final : public replicated {
   std::string why_no_majority(const std::string& failures) const override {
     const std::string lack = search_.why_no_majority();
     if (!lack.empty()) return joined(lack, "; ", failures);
-    return joined("no majority of the listed Sentinels, each counted once, names it", ": ",
-                  failures);
+    return joined("no majority of the listed Sentinels names it", ": ", failures);
   }
 
   sentinel_search search_;

@@ -51,12 +51,6 @@ std::string sentinel_search::why_no_majority() const {
                      " Sentinels names it";
   const std::size_t down = members_.peers_down();
   if (down > 0) text += " (" + std::to_string(down) + " flagged down)";
-  text += "; make them reachable, or " + members_.advice();
-  if (down > 0 || std::ranges::max(reported_) < directory_.group_size()) {
-    text +=
-        "; retired ones may count until SENTINEL RESET and a restart of this client, which are "
-        "unsafe during a partition";
-  }
   return text;
 }
 

@@ -12,6 +12,9 @@
 namespace redlock::client {
 namespace {
 
+// The step of a probe that only names a key that the server has granted. Others have their scope.
+constexpr std::uint8_t granted_key_step = 0xff;
+
 trouble_scope scope_of(const core::command& c) noexcept {
   if (c.what == core::verb::join || c.what == core::verb::leave) return trouble_scope::none;
   if (c.what == core::verb::renew) return trouble_scope::renewals;
@@ -56,7 +59,8 @@ void write_check::check(std::string_view tag) {
   const protocol::trouble worst = record_.worst();
   if (may_write && worst.scope >= grants && worst.scope <= fences &&
       (protocol::is_lack(worst.kind) || worst.kind == node_trouble::unknown)) {
-    return probe(acquires);
+    if (granted_key_.empty() || !protocol::denies_key(worst.evidence)) return probe(acquires);
+    return pipeline_.enqueue({.plain = this, .step = granted_key_step});
   }
   const std::string_view shown = protocol::shown_refusal(server_.who);
   if (!failed.contains(grants) && (!may_write || is_denied_)) set(grants, shown);
@@ -103,17 +107,19 @@ void write_check::write(const request& r, core::time_point now) noexcept {
     protocol::append_command(pipeline_.out(), {"PING"});
     return pipeline_.expect_reply(r, now);
   }
+  if (r.step == granted_key_step) {
+    std::string key;
+    protocol::assign_tagged(key, granted_key_, settings_.key_prefix.size(), tag_);
+    protocol::append_command(pipeline_.out(), {"EVAL", "return 1", "1", key});
+    return pipeline_.expect_reply(r, now);
+  }
   if (probe_name_.empty()) probe_name_ = protocol::hexadecimal(loop_.draw_base());
   const std::string lock = settings_.key_prefix + std::string(tag_) + probe_name_;
   const std::string key = server_.allows_queues ? protocol::queue_key(lock) : lock;
-  // Every user may write `key`. A key that has worked shows whether the user has lost its locks.
-  std::string worked = key;
-  if (!granted_key_.empty() && record_.worst().kind == node_trouble::permission)
-    protocol::assign_tagged(worked, granted_key_, settings_.key_prefix.size(), tag_);
   if (s == trouble_scope::grants) {
     protocol::append_command(pipeline_.out(), {"SET", key, "", "XX"});
   } else {
-    protocol::append_command(pipeline_.out(), {"EVAL", probe_script(s), "2", key, worked});
+    protocol::append_command(pipeline_.out(), {"EVAL", probe_script(s), "1", key});
   }
   pipeline_.expect_reply(r, now);
 }
@@ -122,7 +128,8 @@ void write_check::write(const request& r, core::time_point now) noexcept {
 void write_check::on_reply(const request& r, const redisReply& reply, core::time_point /*sent*/,
                            core::time_point /*now*/) noexcept {
   using enum trouble_scope;
-  const auto s = static_cast<trouble_scope>(r.step);
+  const bool names_granted_key = r.step == granted_key_step;
+  const auto s = names_granted_key ? acquires : static_cast<trouble_scope>(r.step);
   const trouble_scope judged = s == acquires ? grants : s;
   if (reply.type != REDIS_REPLY_ERROR) {
     if (!settings_.read_only_setup) set(judged, {});
@@ -135,11 +142,12 @@ void write_check::on_reply(const request& r, const redisReply& reply, core::time
     is_denied_ = protocol::is_denied(reply);
     return;
   }
-  // Another kind of error may concern only the probe.
+  // Another kind of error may concern only the probe, and so does a denial of its own key.
+  if (protocol::denies_key(text) && !names_granted_key) return set(judged, {});
   const node_trouble kind = protocol::trouble_of(text);
   const bool confirms = s == acquires
                             ? record_.worst().scope <= fences && kind == record_.worst().kind
-                            : kind == record_.kind_of(s) && !protocol::denies_key(text);
+                            : kind == record_.kind_of(s);
   set(judged, confirms ? protocol::name_command(text, probe_script(s)) : "");
 }
 

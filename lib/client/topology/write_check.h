@@ -19,7 +19,8 @@ namespace redlock::client {
 //
 // Any other error concerns only its kind of call, since an ACL may limit a user to some resources.
 // It ends with the next such call that works, or after one health check without an error. A probe
-// in a script shows whether all acquires fail, and whether a denied command is still denied.
+// in a script shows whether all acquires fail, and whether a denied command is still denied. A
+// denied key takes the votes only if the server has granted that key before.
 //
 // Thread safety: the loop thread.
 class write_check final : private query {

@@ -21,7 +21,7 @@ void connection::trim() noexcept {
 
 protocol::connect_error connection::why_not_connected() const {
   if (!stream_->is_in_tls_handshake()) return {"the connection was not made in time"};
-  return {.message = "the server did not answer to TLS in time: is this its port for it?",
+  return {.message = "the server did not answer to TLS in time",
           .trouble = protocol::node_trouble::tls};
 }
 
@@ -52,11 +52,20 @@ void connection::on_data(std::string_view bytes, core::time_point now) noexcept 
   const std::uint64_t number = number_;
   for (std::size_t count = 1; number == number_; ++count) {
     const redisReply* const reply = replies->next();
-    if (!replies->error().empty()) return on_broken({replies->error()}, now);
+    if (!replies->error().empty()) return on_garbled(replies->error(), bytes, now);
     if (reply == nullptr) return listener_.on_event_end(now);
     if (count % replies_per_clock_read == 0) now = time_.now();
     listener_.on_reply(*reply, now);
   }
+}
+
+void connection::on_garbled(std::string error, std::string_view bytes,
+                            core::time_point now) noexcept {
+  constexpr char tls_alert = '\x15';
+  if (bytes.starts_with(tls_alert)) return on_broken({"the server has sent a TLS alert"}, now);
+  close();
+  listener_.on_broken({.message = std::move(error), .trouble = protocol::node_trouble::not_redis},
+                      now);
 }
 
 void connection::on_writable(core::time_point now) noexcept {

@@ -67,6 +67,8 @@ class connection final : private platform::stream::handler {
   void on_data(std::string_view bytes, core::time_point now) noexcept override;
   void on_writable(core::time_point now) noexcept override;
   void on_broken(platform::stream_error error, core::time_point now) noexcept override;
+  // Ends a connection on which `bytes` are no reply.
+  void on_garbled(std::string error, std::string_view bytes, core::time_point now) noexcept;
 
   const platform::clock_source& time_;
   listener& listener_;

@@ -110,8 +110,9 @@ void connector::on_route(platform::route found, core::time_point now) noexcept {
   listener_.on_setup_failed(
       {.message = route_.error,
        .down_reason = route_.is_misconfigured ? answer::denied : answer::unreachable,
-       .trouble =
-           target_.progress ? trouble_in(*target_.progress) : protocol::node_trouble::wrong_uri,
+       .trouble = protocol::local_trouble(route_.error, target_.progress
+                                                            ? trouble_in(*target_.progress)
+                                                            : protocol::node_trouble::wrong_uri),
        .is_about_file = route_.is_misconfigured},
       now);
 }
@@ -140,7 +141,7 @@ void connector::try_next_address(core::time_point now) noexcept {
     why = new_connection().open(route_.addresses[next_address_++], route_.tls);
     if (why.empty()) return;
   }
-  on_no_address_left({std::move(why)}, now);
+  on_no_address_left({.message = why, .trouble = protocol::local_trouble(why, {})}, now);
 }
 
 void connector::on_no_address_left(protocol::connect_error why, core::time_point now) noexcept {
@@ -176,16 +177,16 @@ void connector::on_connected(core::time_point now) noexcept {
 
 void connector::on_new_broken(protocol::connect_error why, core::time_point now) noexcept {
   // TLS has worked for an earlier connection, so its settings do not explain a mere silence.
-  if (connections_ > 0 && why.down_reason == answer::unreachable) why.trouble = {};
+  const bool is_garbled = why.trouble == protocol::node_trouble::not_redis;
+  if (connections_ > 0 && why.down_reason == answer::unreachable && !is_garbled) why.trouble = {};
   if (state_ == state::connecting) {
     if (!first_error_ && why.down_reason == answer::denied) first_error_ = why;
     return next_address_ < route_.addresses.size() ? try_next_address(now)
                                                    : on_no_address_left(std::move(why), now);
   }
-  if (!has_reply_ && !target_.to.tls) {
-    why.message += ", before any answer; if it speaks only TLS, write rediss";
-    why.message += protocol::scheme_suffix(target_.to.topology);
-    if (connections_ == 0) why.trouble = protocol::node_trouble::tls;
+  if (!has_reply_ && !target_.to.tls && !is_garbled) {
+    why.message += ", before any answer";
+    if (connections_ == 0) why.trouble = protocol::node_trouble::hangs_up;
   }
   listener_.on_setup_failed(std::move(why), now);
 }
@@ -218,8 +219,7 @@ void connector::on_time(core::time_point now) noexcept {
       break;
     case state::setting_up:
       listener_.on_setup_failed(
-          {.message = "the server did not answer in time: " +
-                      detail::bare_option("connect_timeout").text() + " is over",
+          {.message = "no reply within " + detail::bare_option("connect_timeout").text(),
            .trouble = protocol::node_trouble::silent},
           now);
       break;

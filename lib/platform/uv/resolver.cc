@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <system_error>
 #include <thread>
 
@@ -17,8 +18,13 @@ namespace {
 void resolve(const std::string& host, std::uint16_t port, route& result) {
   const process_gate gate(gate_section::name_lookup);
   std::vector<socket_address> all;
+  errno = 0;
   if (const int error = find_addresses(host, port, 0, all); error != 0) {
-    result.error = std::string("cannot resolve the name: ") + ::gai_strerror(error);
+    // Without a descriptor for its files, glibc may say that the name is unknown.
+    const int cause = errno;
+    const bool is_local = error == EAI_SYSTEM || cause == EMFILE || cause == ENFILE;
+    result.error = "cannot resolve the name: " +
+                   (is_local ? std::generic_category().message(cause) : ::gai_strerror(error));
   }
   result.addresses.assign(all.begin(), all.end());
   for (const socket_address& one : all) {

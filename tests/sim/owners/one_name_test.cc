@@ -86,7 +86,7 @@ TEST_F(one_name, needs_a_majority_of_the_group_and_says_what_to_list) {
   EXPECT_EQ(warnings(), "");
   stop({2});
   EXPECT_TRUE(mentions(later_try(), "no majority of the group's 3 Sentinels"));
-  EXPECT_TRUE(mentions(try_lock(), "addr=2.invalid:1&addr=3.invalid:1"));
+  EXPECT_TRUE(mentions(try_lock(), "redlock doctor"));
 }
 
 TEST_F(one_name, grants_the_first_try_of_a_new_client) {

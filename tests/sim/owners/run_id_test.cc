@@ -122,7 +122,7 @@ TEST_F(sentinels, name_nobody_in_any_state_of_a_failover_to_running_and_new_clie
       ASSERT_EQ(later_try(), "granted");
       all_[2].failover_state = state;
       EXPECT_TRUE(mentions(later_try(), "Sentinel 2.invalid:1 leads a failover")) << state;
-      EXPECT_TRUE(mentions(later_try(), "needed): wait for the failover")) << state;
+      EXPECT_FALSE(mentions(later_try(), ", so ")) << "nothing is known to need a repair";
       start(uri);
       EXPECT_TRUE(mentions(try_lock(), "Sentinel 2.invalid:1 leads a failover")) << state;
     }

@@ -68,7 +68,7 @@ double milliseconds_of(std::chrono::nanoseconds t) { return static_cast<double>(
 bool has_all_votes(const node_votes& n) { return n.usable() > 0 && n.usable() == n.possible; }
 
 std::string vote_text(const node_votes& n) {
-  if (has_all_votes(n)) return n.cause.trouble == detail::node_trouble::paused ? "unknown" : "yes";
+  if (has_all_votes(n)) return "yes";
   if (n.is_unchecked) return "unknown";
   return n.no_vote == no_vote_reason::none ? "no" : guard_text(n);
 }
@@ -85,24 +85,23 @@ std::string quorum_note(const node_look& seen, const options& o) {
                      std::ranges::min(able), node_count(o), quorum_of(o));
 }
 
-// One line for each remedy, with all nodes that need it.
-std::string remedy_lines(const std::vector<node_votes>& nodes) {
-  std::map<std::pair<std::string, std::string>, std::string> names;
+// One line for each advice, with all nodes that it concerns.
+std::string advice_lines(const std::vector<node_votes>& nodes) {
+  std::map<std::string, std::string> names;
   for (const node_votes& n : nodes) {
-    const auto [action, doubt] = detail::remedy_for(n);
-    if (action.empty() || n.is_unchecked) continue;
-    std::string& list = names[{action, doubt}];
+    const detail::advice a = detail::advice_for(n);
+    if (a == detail::advice{} || n.is_unchecked) continue;
+    std::string& list = names[a.words()];
     list += (list.empty() ? "" : ", ") + printable(n.node);
   }
   std::string lines;
-  for (const auto& [remedy, list] : names)
-    lines += fmt::format("Remedy: {} {}{}\n", remedy.first, list, remedy.second);
+  for (const auto& [advice, list] : names) lines += fmt::format("{} -> {}\n", list, advice);
   return lines;
 }
 
 std::string as_table(const node_look& seen, const options& o) {
   std::vector<std::vector<std::string>> rows{{"NODE", "STATE", "VOTE", "SERVER", "LATENCY"}};
-  std::string notes = remedy_lines(seen.nodes);
+  std::string notes;
   for (const node_votes& n : seen.nodes) {
     rows.push_back(
         {printable(n.node), std::string(to_string(n.state)), vote_text(n),
@@ -133,7 +132,7 @@ std::string as_table(const node_look& seen, const options& o) {
           printable(n.node), printable(n.eviction));
     }
   }
-  notes += quorum_note(seen, o);
+  notes += advice_lines(seen.nodes) + quorum_note(seen, o);
   if (seen.has_only_read && voters(seen.nodes) >= quorum_of(o)) {
     notes += "Only reads were tried. To try locks, add --require all, as the clients' user.\n";
   }

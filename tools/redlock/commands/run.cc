@@ -17,7 +17,6 @@
 #include "commands/once_per.h"
 #include "commands/waiting.h"
 #include "exit_code.h"
-#include "output/error_text.h"
 #include "output/streams.h"
 #include "output/text.h"
 #include "process/ancestor_locks.h"
@@ -88,29 +87,32 @@ int run_under(lock_manager& locks, lease& l, watched_job& work, const run_reques
   const auto token = l.stop_token();
   const std::stop_callback tell(token, [&over]() noexcept { over.set(); });
 
-  const auto lost = [&] {
-    if (l.held() && !token.stop_requested() && !work.expired()) return false;
+  const auto loss = [&]() -> std::string {
+    if (l.held() && !token.stop_requested() && !work.expired()) return {};
     const auto why = l.why();
-    warn(fmt::format("{} the lock on {}: {}", l.held() ? "losing" : "lost", printable(names_of(r)),
-                     why ? error_text(*why) : "its time runs out"));
-    return true;
+    const std::string cause = why ? detail::cause_text(*why) : "its time runs out";
+    return fmt::format("{} the lock on {}{}{}", l.held() ? "losing" : "lost",
+                       printable(names_of(r)), cause.empty() ? "" : ": ", printable_message(cause));
+  };
+  const auto lost = [&] {
+    const std::string text = loss();
+    if (!text.empty()) warn(text);
+    return !text.empty();
   };
   if (lost()) return exit_code::lost;
 
   std::optional<clock::time_point> limit;
   if (r.max_hold.count() != 0) limit = time_after(since, r.max_hold);
   bool is_overdue = false;
-  const auto must_end = [&] {
-    if (lost()) return true;
-    is_overdue = limit && clock::now() >= *limit;
-    if (is_overdue) {
-      warn(fmt::format("the lock on {} has been held for {} (--max-hold): ending the job",
-                       printable(names_of(r)), to_text(r.max_hold)));
-    }
-    return is_overdue;
+  const auto why_end = [&]() -> std::string {
+    std::string text = loss();
+    is_overdue = text.empty() && limit && clock::now() >= *limit;
+    if (!is_overdue) return text;
+    return fmt::format("the lock on {} has been held for {} (--max-hold): ending the job",
+                       printable(names_of(r)), to_text(r.max_hold));
   };
 
-  supervisor s(work, signals, {.wake = over.fd(), .wake_at = limit, .must_end = must_end});
+  supervisor s(work, signals, {.wake = over.fd(), .wake_at = limit, .why_end = why_end});
   int status = 0;
   try {
     // A lost lease reports no expiry, but its keys keep rivals out until the last one that it did.

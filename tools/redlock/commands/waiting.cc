@@ -90,7 +90,7 @@ options telling_of_trouble(options o, std::uint32_t permits, bool is_quiet) {
   o.on_event = [earlier = std::move(o.on_event), permits, is_quiet](const redlock::event& e) {
     if (earlier) earlier(e);
     if (e.kind != event_kind::waiting || !e.why) return;
-    if (!is_for_a_holder(*e.why)) return warn(event_text(e));
+    if (!is_for_a_holder(*e.why)) return warn(printable_message(e.message()));
     const std::string text = is_quiet ? "" : ancestor_text(e.resources, permits, *e.why);
     if (!text.empty()) warn(text);
   };

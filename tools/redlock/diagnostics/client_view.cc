@@ -147,6 +147,33 @@ std::vector<node_votes> with_trials(std::vector<node_votes> all, const options& 
   return all;
 }
 
+// Returns the entry of `all` for the same server as `n`, or null.
+const node_votes* same_in(const std::vector<node_votes>& all, const node_status& n) {
+  const auto same = std::ranges::find_if(
+      all, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
+  return same != all.end() ? &*same : nullptr;
+}
+
+// True if a server that is up for a reader has neither accepted nor refused a client that writes.
+bool has_unanswered_writes(const node_status& read, const std::vector<node_votes>& written) {
+  if (read.state != node_state::up) return false;
+  const node_votes* const w = same_in(written, read);
+  if (w == nullptr) return read.address.empty();
+  return w->state != node_state::up && w->state != node_state::denied &&
+         w->cause.scope != trouble_scope::grants;
+}
+
+// The set-up tries a script only for the fair queue. If EVAL itself is denied, so is every lock.
+void note_denied_scripts(node_votes& n) {
+  const std::size_t error = n.last_error.find("NOPERM");
+  if (n.cause.scope != trouble_scope::setup || error == std::string::npos ||
+      n.last_error.find("the 'eval' command") == std::string::npos)
+    return;
+  n.state = node_state::denied;
+  std::ranges::fill(n.by_lane, 0);
+  n.show(trouble_scope::grants, node_trouble::permission, n.last_error.substr(error));
+}
+
 }  // namespace
 
 // A server does not tell a user its rights, and logs each denied command. So any named user is
@@ -180,32 +207,43 @@ std::vector<node_votes> await_nodes(const lock_manager& locks, const options& o)
 }
 
 std::vector<node_votes> look_at_nodes(const options& o) {
-  const std::unique_ptr<lock_manager> reader = start_reader(o);
+  std::unique_ptr<lock_manager> reader = start_reader(o);
   std::optional<lock_manager> writer;
   if (!may_lack_rights(o)) writer.emplace(o);
   static_cast<void>(settled_nodes(*reader, setup_limit(o)));
   read_limit_notes(*reader);
   std::vector<node_votes> all = votes_of(*reader);
   if (!writer) return all;
-  // Finding an owner takes several round trips, so the writer may be far behind the reader.
-  const bool is_discovered =
-      std::ranges::any_of(all, [](const auto& n) { return !n.address.empty(); });
-  const std::vector<node_votes> written =
-      settled_nodes(*writer, is_discovered ? setup_limit(o) : o.node_timeout);
+  std::vector<node_votes> written = settled_nodes(*writer, o.node_timeout);
+  const auto is_unanswered = [&](const node_status& n) {
+    return has_unanswered_writes(n, written);
+  };
+  // The writer may merely be slower than the reader, or have lost the last connection to it.
+  const auto is_missing = [&](const node_status& n) {
+    return is_unanswered(n) || (n.state == node_state::up && same_in(written, n) == nullptr);
+  };
+  if (std::ranges::any_of(all, is_missing)) {
+    reader.reset();
+    written = settled_nodes(writer.emplace(o), setup_limit(o));
+  }
   for (node_votes& n : all) {
-    const auto same = std::ranges::find_if(
-        written, [&n](const node_status& w) { return w.entry == n.entry && w.node == n.node; });
-    if (same != written.end() &&
-        (same->state == node_state::up || same->cause.scope == trouble_scope::grants)) {
+    const node_votes* const same = same_in(written, n);
+    if (is_unanswered(n)) {
+      std::ranges::fill(n.by_lane, 0);
+      n.show(trouble_scope::acquires, node_trouble::paused,
+             "it answers reads, but no write in time");
+      if (same != nullptr && !same->last_error.empty())
+        n.show(same->cause.scope, same->cause.trouble, same->last_error);
+      continue;
+    }
+    if (same == nullptr) continue;
+    if (same->state == node_state::up || same->cause.scope == trouble_scope::grants) {
       std::vector<node_warning> warnings = n.state == node_state::up ? n.warnings : same->warnings;
       n = *same;
       n.warnings = std::move(warnings);
-    } else if (same != written.end() && same->state == node_state::denied &&
-               n.state == node_state::up) {
+      note_denied_scripts(n);
+    } else if (same->state == node_state::denied && n.state == node_state::up) {
       n.show(same->cause.scope, same->cause.trouble, same->last_error);
-    } else if (n.state == node_state::up && (same != written.end() || n.address.empty())) {
-      n.show(trouble_scope::acquires, node_trouble::paused,
-             "it answers reads, but no write in time (CLIENT PAUSE WRITE?)");
     }
   }
   return all;

@@ -26,8 +26,8 @@ namespace redlock::tool {
 // The nodes of a new manager with the options `o`, once each has come up or failed.
 [[nodiscard]] std::vector<node_votes> await_nodes(const lock_manager& locks, const options& o);
 
-// The state of each node, also of one whose writes are paused. If the URIs name a user, this only
-// reads.
+// The state of each node. One whose writes stay unanswered on a second look has no vote. If the
+// URIs name a user, this only reads.
 [[nodiscard]] std::vector<node_votes> look_at_nodes(const options& o);
 
 // A resource that no other client locks.

@@ -65,9 +65,8 @@ class deployment_diagnosis {
     }
     if (const witness_report& first = first_with_id(w); &first != &w) {
       add(severity::weak, "duplicate_witness", w.at.name(),
-          "is the same Sentinel as " + first.at.name() +
-              ": it counts once, but raises the majority",
-          "list each Sentinel once, on all clients");
+          "has the same ID as " + first.at.name() + ": it counts once, but raises the majority",
+          "likely causes: one Sentinel under two addresses, a copied configuration file");
     }
   }
 

@@ -22,7 +22,8 @@ using std::chrono::nanoseconds;
 
 // As options::max_clock_offset.
 constexpr nanoseconds clocks_apart_max = std::chrono::seconds{1};
-constexpr const char* clock_fix = "let NTP keep the clock of its machine, and slew it, not step it";
+constexpr const char* clock_fix =
+    "let NTP slew the clocks of all servers and clients, and never step them";
 
 std::string field(const std::map<std::string, std::string>& of, const std::string& name) {
   const auto found = of.find(name);
@@ -63,6 +64,11 @@ bool may_lack_first_aof(const node_report& n) {
 
 bool is_loopback(const std::string& address) {
   return address.starts_with("127.") || address == "::1";
+}
+
+// A server's error begins with a code in capitals.
+bool is_system_error(std::string_view error) {
+  return error.empty() || error.front() < 'A' || error.front() > 'Z';
 }
 
 std::int64_t whole_seconds(nanoseconds t) {
@@ -401,7 +407,7 @@ class diagnosis {
         if (seen.state == node_state::up || is_barred(n)) return;
         return add(severity::unsafe, "failure", n,
                    "gives a new client no connection: " + seen.last_error,
-                   detail::remedy_for(seen).about(n.node));
+                   detail::advice_for(seen).text);
       case no_vote_reason::restarted:
         return add(severity::weak, "fresh", n, "has just started, and " + left, "wait");
       case no_vote_reason::promoted:
@@ -432,12 +438,12 @@ class diagnosis {
                    "is not confirmed as the master, and has no vote" + why,
                    map_.is_disputed
                        ? "compare CLUSTER NODES at the listed addresses, and list only one cluster"
-                       : detail::remedy_for(seen).about(n.node));
+                       : detail::advice_for(seen).text);
       case owner_guard::unmarked:
         return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
                    seen.cause.scope == detail::trouble_scope::marker
                        ? fix_for(seen.cause.trouble, seen.last_error, contact_of(n))
-                       : detail::remedy_for(seen).about(n.node));
+                       : detail::advice_for(seen).text);
       case owner_guard::new_owner:
         return add(severity::weak, "new_owner", n,
                    "has just become a master, gained slots, restarted or been flushed, and " + left,
@@ -463,7 +469,7 @@ class diagnosis {
     found_.push_back(
         {severity::unsafe, "quorum", "",
          fmt::format("no new locks{}: {}", is_partial ? " in " + lanes_text(lacking) : "", why),
-         "fix the nodes that cannot vote, or wait for them"});
+         ""});
   }
 
   std::size_t node_total() const { return map_.lanes.front().size(); }
@@ -555,8 +561,12 @@ finding connection_finding(const std::string& error, node_trouble cause, const c
   const std::string at = announced->addresses.front().name();
   f.what = fmt::format("is announced as {} by {}: {}", at, announced->announcer.name(), f.what);
   using enum node_trouble;
-  if (cause == unknown || cause == silent || cause == closed || cause == host_name) {
-    f.fix += fmt::format("; behind NAT or published ports, add map={}=HOST:PORT to the URI", at);
+  const bool is_unreached = cause == unknown && is_system_error(error);
+  if (is_unreached || cause == silent || cause == closed || cause == host_name) {
+    f.fix = fmt::format(
+        "likely causes: a stopped or frozen server, the network, NAT or published ports (add "
+        "map={}=HOST:PORT to the URI)",
+        at);
   }
   return f;
 }

@@ -228,8 +228,9 @@ void ask(node_report& n, detail::node_connection& to, const voting_server& serve
     }
     ask_all(n, to, {last_question(tag)});
   } catch (const std::runtime_error& why) {
-    if (detail::cause_of(why) == node_trouble::silent) n.cause = node_trouble::paused;
-    n.failures.push_back(fmt::format("it answers reads, but no write: {}", why.what()));
+    const bool is_silent = detail::cause_of(why) == node_trouble::silent;
+    if (is_silent) n.cause = node_trouble::paused;
+    n.failures.emplace_back(is_silent ? "it answers reads, but no write in time" : why.what());
   }
 }
 

@@ -1,5 +1,6 @@
 // The library tells the kind of a trouble. Within a kind, a fix may depend on the words of the
-// server, of the operating system or of OpenSSL, but never on our own.
+// server, of the operating system or of OpenSSL. It is an order only if those single out the cause;
+// otherwise it names at most three likely causes, the likeliest first.
 
 #include "diagnostics/remedies.h"
 
@@ -39,14 +40,14 @@ constexpr auto known_errors = [] {
        "end the function with {0} FUNCTION KILL; if it has written, wait for its end"},
       {busy_script, "", "end the script with {0} SCRIPT KILL; if it has written, wait for its end"},
       {memory, "", "free memory or raise maxmemory, but keep noeviction"},
-      {persistence, "", "repair its disk; its log has the failed write"},
+      {persistence, "", "repair its persistence; its log has the failed write"},
       {replicas, "", "restore its replicas, or lower min-replicas-to-write"},
-      {cluster_down, "", "give every slot a running master: {0} CLUSTER NODES"},
+      {cluster_down, "",
+       "likely causes: a slot without a running master, a partition; see {0} CLUSTER NODES"},
       {slot_moves, "non local key",
-       "finish any open migration; without one, restart it if it is Valkey 9.1.0"},
-      {slot_moves, "", "finish the migration of that slot, or run redis-cli --cluster fix"},
-      {paused, "",
-       "wait for the failover or the tool that has paused it, or run {0} CLIENT UNPAUSE"},
+       "likely causes: an open migration, a fault of Valkey 9.1.0 that a restart ends"},
+      {slot_moves, "", "likely causes: an open migration (redis-cli --cluster fix), a failover"},
+      {paused, "", "likely causes: a failover, a forgotten pause ({0} CLIENT UNPAUSE)"},
       {permission, "'ping' command", "{0} ACL SETUSER {1} +ping  # save it too"},
       {permission, "'select' command", "{0} ACL SETUSER {1} +select  # save it too"},
       {permission, "", "allow user {1} what this shows as denied: {0} ACL LOG"},
@@ -54,17 +55,20 @@ constexpr auto known_errors = [] {
       {wrong_uri, "not allowed in cluster mode",
        "name the cluster as redis+cluster://HOST:PORT?votes=3, without a database"},
       {missing_command, "SENTINEL", "it is no Sentinel: list the Sentinels' ports"},
-      {missing_command, "", "remove its rename-command, or use Redis 6.2 or later without a proxy"},
+      {missing_command, "PROXY", "turn off the PROXY protocol (send-proxy) in the proxy before it"},
+      {missing_command, "", "likely causes: rename-command, a proxy, another kind of server"},
+      {not_redis, "", "likely causes: another service's port, a proxy in HTTP mode"},
+      {no_descriptor, "", "raise this process's limit of open files: ulimit -n"},
       {too_old, "", "upgrade it to Redis 6.2, Valkey 7.2, or later"},
       {login, "NOAUTH", "give the password, in the URI or with --password-file"},
       {login, "WRONGPASS",
        "correct the password, or create and enable the user if this shows it missing or off: {0} "
        "ACL GETUSER {1}"},
       {login, "",
-       "check the password; if the server has none, restore its requirepass, or remove the "
-       "password from the URI"},
+       "likely causes: a wrong password, a server without requirepass (remove the password from "
+       "the URI), a proxy"},
       {no_credentials, "", "make the password file readable, with the password in line 1"},
-      {host_name, "", "correct the host name, or repair its DNS record"},
+      {host_name, "", "likely causes: a wrong host name, a DNS outage"},
       {certificate, " alert ",
        "give a certificate that its CA has signed, with --tls-cert and --tls-key"},
       {certificate, "certificate has expired", "renew the server's certificate"},
@@ -80,15 +84,15 @@ constexpr auto known_errors = [] {
       {unknown, "cluster support disabled",
        "write redis:// for a standalone server, or list a node of the cluster"},
       {unknown, "No such master",
-       "check master= in the URI, or restore its SENTINEL MONITOR: {0} SENTINEL MASTERS"},
+       "likely causes: a wrong master= in the URI, a lost SENTINEL MONITOR; see {0} SENTINEL "
+       "MASTERS"},
       {unknown, "Connection refused",
-       "start the server; if it runs, compare its port and bind address with the URI"},
-      {unknown, "No such file",
-       "start the server; if it runs, compare its unixsocket with the URI"},
+       "likely causes: a stopped server or proxy, another port or bind address, a firewall"},
+      {unknown, "No such file", "likely causes: a stopped server, another unixsocket"},
       {unknown, "Permission denied",
-       "give this account access to the socket (unixsocketperm), or open the firewall"},
-      {unknown, "No route to host", "start its machine, or repair the route and the firewall"},
-      {unknown, "Network is unreachable", "repair this machine's network or routes"},
+       "likely causes: the socket's mode (unixsocketperm), a firewall"},
+      {unknown, "No route to host", "likely causes: a stopped machine, a firewall"},
+      {unknown, "Network is unreachable", "likely causes: this machine's network, a wrong address"},
   });
 }();
 
@@ -105,22 +109,18 @@ std::string fix_for(node_trouble kind, std::string_view error, const contact& to
   }
   // A port without TLS waits in silence for the rest of a command, and one with TLS just hangs up.
   if (kind == node_trouble::silent) {
-    return fmt::format(
-        "{}look for a stopped machine or process, a long command, CLIENT PAUSE ALL, or a firewall; "
-        "for a distant "
-        "server, raise --connect-timeout",
-        to.has_tls ? "if this is not its tls-port, write redis, not rediss; otherwise " : "");
+    return fmt::format("likely causes: a frozen or busy server, the network or a proxy, {}",
+                       to.has_tls ? "a port without TLS" : "too short a --connect-timeout");
   }
   if (kind == node_trouble::closed) {
-    return fmt::format("{}; otherwise see its log, and any proxy",
-                       to.has_tls ? "if it requires a client certificate, give --tls-cert"
-                                  : "if this is its tls-port, write rediss, not redis");
+    return fmt::format("likely causes: a proxy without a backend, {}",
+                       to.has_tls ? "a missing --tls-cert" : "a port that needs TLS (rediss)");
   }
   const auto* const known = std::ranges::find_if(known_errors, [&](const known_error& k) {
     return k.kind == kind && error.find(k.part) != error.npos;
   });
   if (known == known_errors.end())
-    return "no fix is known: see its log, and try " + to.client + " PING";
+    return "the cause is not known; compare with " + to.client + " PING";
   return fmt::format(fmt::runtime(known->fix), to.client,
                      to.user.empty() ? "default" : shell_word(to.user));
 }

@@ -1,5 +1,5 @@
-// shared_names: finds a node whose host name leads to several masters. Clients that get its
-// addresses in different orders vote on different servers, and so do not exclude each other.
+// shared_names: finds a node that leads to several masters, by its host name or through a proxy.
+// Clients that vote on different servers do not exclude each other.
 
 #ifndef REDLOCK_TOOLS_SHARED_NAMES_H
 #define REDLOCK_TOOLS_SHARED_NAMES_H
@@ -8,9 +8,9 @@
 
 namespace redlock::tool {
 
-// Asks each address of each standalone node's name, and writes nothing. The masters of a Sentinel
-// group or cluster need no such check, since clients compare their IDs with the witnesses'. Throws
-// lock_error(invalid_argument).
+// Asks each standalone node several times, and each address of its name. Writes nothing. The
+// masters of a Sentinel group or cluster need no such check, since clients compare their IDs with
+// the witnesses'. Throws lock_error(invalid_argument).
 [[nodiscard]] findings_and_notes find_shared_names(const options& o);
 
 }  // namespace redlock::tool

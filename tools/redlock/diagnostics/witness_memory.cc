@@ -26,15 +26,16 @@ struct save_attempt {
 save_attempt try_to_save(const options& o, std::size_t entry, const server_address& at) {
   try {
     detail::node_connection to(o, entry, detail::server_role::witness, at);
-    const std::vector<reply> said = to.ask({words{"SENTINEL", "FLUSHCONFIG"}, words{"HELLO", "2"}});
-    if (said[0].is == reply::type::error) {
-      if (said[0].text.find("Failed to save") != std::string::npos) return {.has_failed = true};
-      return {.doubt = said[0].text.starts_with("NOPERM")
-                           ? "to check that, the user needs +sentinel|flushconfig"
-                           : said[0].text};
-    }
-    if (version_in(pairs_of(said[1])["version"]) >= std::pair{7, 0}) return {};
-    return {.doubt = "before Redis 7.0, only the log shows a failed write"};
+    const reply hello = to.ask({words{"HELLO", "2"}}).front();
+    if (hello.is == reply::type::error) return {.doubt = hello.text};
+    if (version_in(pairs_of(hello)["version"]) < std::pair{7, 0})
+      return {.doubt = "before Redis 7.0, only the log shows a failed write"};
+    const reply said = to.ask({words{"SENTINEL", "FLUSHCONFIG"}}).front();
+    if (said.is != reply::type::error) return {};
+    if (said.text.find("Failed to save") != std::string::npos) return {.has_failed = true};
+    return {.doubt = said.text.starts_with("NOPERM")
+                         ? "to check that, the user needs +sentinel|flushconfig"
+                         : said.text};
   } catch (const std::runtime_error& why) {
     return {.doubt = why.what()};
   }
@@ -58,8 +59,8 @@ findings_and_notes check_sentinels(const options& o, std::size_t entry, const to
     result.findings.push_back(
         {severity::unsafe, "sentinel_file", all[i].name(),
          "cannot save its configuration file: after a restart, it can name a replaced master",
-         "free its disk, and let it write to the file's directory; in a container, mount that "
-         "directory and not the file alone"});
+         "likely causes: a directory that it may not write to, a file that is mounted without its "
+         "directory, a full disk"});
   }
   for (const auto& [doubt, names] : by_doubt) {
     result.notes += printable(fmt::format(

@@ -40,22 +40,11 @@ std::string flag_for(std::string_view field) {
   return flag;
 }
 
-std::string_view timeout_advice(const failure& why) {
-  const auto exceeded_limit = [](const node_answer& n) { return n.cause.limit.has_value(); };
-  return std::ranges::any_of(why.nodes(), exceeded_limit) ? "; see --node-timeout" : "";
-}
-
 }  // namespace
 
 void name_options_as_flags() noexcept { detail::spell_options_with(flag_for); }
 
-std::string error_text(const failure& why) {
-  return printable_message(why.message()).append(timeout_advice(why));
-}
-
-std::string event_text(const redlock::event& e) {
-  return printable_message(e.message()).append(e.why ? timeout_advice(*e.why) : "");
-}
+std::string error_text(const failure& why) { return printable_message(why.message()); }
 
 std::string error_text(std::string_view resource, const failure& why) {
   if (!why.resource().empty()) return error_text(why);  // it begins with the one of several

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "exit_code.h"
-#include "redlock/event.h"
+#include "redlock/failure.h"
 
 namespace redlock::tool {
 
@@ -15,7 +15,7 @@ namespace redlock::tool {
 // any other use of the library.
 void name_options_as_flags() noexcept;
 
-// The message, made safe for a terminal. After a timeout, it also names the flag that sets it.
+// The message, made safe for a terminal.
 [[nodiscard]] std::string error_text(const failure& why);
 
 // The same, beginning with what it is about: "nightly/report: held by other: …".
@@ -23,9 +23,6 @@ void name_options_as_flags() noexcept;
 
 // Ends the tool with it.
 [[nodiscard]] failed failed_on(std::string_view resource, const failure& why);
-
-// Like error_text(), for an event.
-[[nodiscard]] std::string event_text(const redlock::event& e);
 
 }  // namespace redlock::tool
 

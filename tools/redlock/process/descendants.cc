@@ -146,6 +146,19 @@ pid_t group_of_parent(std::string_view name, pid_t group) {
   return 0;
 }
 
+pid_t group_above(std::string_view name, pid_t group) {
+  const auto all = processes_by_parent();
+  const auto is_member = [group](const auto& child) { return local_group(child.second) == group; };
+  for (const auto& [parent_id, p] : all) {
+    if (p.name != name) continue;
+    const auto [first, last] = all.equal_range(p.id);
+    if (std::none_of(first, last, is_member)) continue;
+    const auto parent = read_stat(AT_FDCWD, fmt::format("/proc/{}/stat", parent_id));
+    if (parent) return local_group(*parent);
+  }
+  return 0;
+}
+
 bool send_signal(const process& to, int signal) {
   // The open directory keeps referring to one process, whatever becomes of its id.
   const descriptor directory(

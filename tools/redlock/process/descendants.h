@@ -44,6 +44,9 @@ struct process {
 // numbered as in our own namespace.
 [[nodiscard]] pid_t group_of_parent(std::string_view name, pid_t group);
 
+// Finds a process with this name and a child in `group`, and returns its parent's group, or 0.
+[[nodiscard]] pid_t group_above(std::string_view name, pid_t group);
+
 // False if the process is gone or we lack the permission. Checks that its id was not reused.
 bool send_signal(const process& to, int signal);
 

@@ -125,6 +125,7 @@ std::optional<received_signal> signal_queue::next() {
     if (signal == SIGCHLD || signal == SIGPIPE) continue;
     if (received->sender != received_signal::terminal) return received;
     if (signal == SIGTTIN || signal == SIGTTOU) has_terminal_demand_ = true;
+    if (signal == SIGTSTP) has_ctrl_z_ = true;
     const bool is_for_foreground = (signal == SIGINT || signal == SIGQUIT) && is_ignored(signal);
     if (!is_for_foreground && !is_suspending(signal)) return received;
   }

@@ -62,6 +62,9 @@ class signal_queue {
   // of our group has used the terminal from the background.
   [[nodiscard]] bool take_terminal_demand() { return std::exchange(has_terminal_demand_, false); }
 
+  // True if next() has dropped the terminal's SIGTSTP since the last call.
+  [[nodiscard]] bool take_ctrl_z() { return std::exchange(has_ctrl_z_, false); }
+
   // Like next(), but discards the signals for which is_terminating() is false.
   [[nodiscard]] std::optional<int> next_terminating();
 
@@ -78,6 +81,7 @@ class signal_queue {
   descriptor fd_;
   std::function<void()> on_child_;
   bool has_terminal_demand_ = false;
+  bool has_ctrl_z_ = false;
 };
 
 // Whether the disposition of `signal` is to ignore it.

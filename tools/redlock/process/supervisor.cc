@@ -13,6 +13,11 @@
 #include "output/streams.h"
 
 namespace redlock::tool {
+namespace {
+
+bool is_parent_outside() noexcept { return ::getpgid(::getppid()) != ::getpgrp(); }
+
+}  // namespace
 
 supervisor::supervisor(job& what, signal_queue& signals, supervision how)
     : job_(what), signals_(signals), how_(std::move(how)) {}
@@ -31,22 +36,28 @@ int supervisor::wait() {
     relay(state.overheard);
     if (has_listener_ && signals_.take_terminal_demand()) yield_terminal();
     // Background processes of a script ignore Ctrl-C, so it must come to us again.
-    if (state.left_children) terminal_.take_back();
+    if (state.left_children && terminal_.take_back()) had_left_terminal_ = true;
     if (state.stopped_by) {
       on_stop(*state.stopped_by);
       continue;
     }
+    undo_ctrl_z();
     auto timeout = state.update_within;
-    if (how_.wake_at && !had_to_end_) {
-      timeout = std::min(timeout.value_or(clock::duration::max()), *how_.wake_at - clock::now());
-    }
-    signals_.wait(job_.fd(), had_to_end_ ? -1 : how_.wake, timeout);
+    const auto wake_within = [&timeout](clock::duration t) {
+      timeout = std::min(timeout.value_or(t), t);
+    };
+    if (how_.wake_at && !had_to_end()) wake_within(*how_.wake_at - clock::now());
+    if (const auto scan = ctrl_z_.next_scan()) wake_within(*scan);
+    signals_.wait(job_.fd(), had_to_end() ? -1 : how_.wake, timeout);
   }
 }
 
 void supervisor::ask() {
-  if (had_to_end_ || !how_.must_end()) return;
-  had_to_end_ = true;
+  if (had_to_end()) return;
+  reason_ = how_.why_end();
+  if (!had_to_end()) return;
+  may_hide_reason_ = terminal_.has_other_modes();
+  warn(reason_);
   begin_to_end(SIGTERM);
 }
 
@@ -81,7 +92,13 @@ void supervisor::relay(const std::vector<received_signal>& overheard) {
 // Another process of our group was stopped for using the terminal, which CMD may not even need. If
 // our parent has stopped with it, the user's shell takes the terminal, and we must not compete.
 void supervisor::yield_terminal() {
-  if (::getpgid(::getppid()) != ::getpgrp() && terminal_.take_back()) relay_to_own_group(SIGCONT);
+  if (is_parent_outside() && terminal_.take_back()) relay_to_own_group(SIGCONT);
+}
+
+// Ctrl-Z stops the rest of our pipeline, but not us. So a shell that has started us shows no prompt
+// for `fg`, and CMD would block on the pipe. A parent in our group stops too, which gives a prompt.
+void supervisor::undo_ctrl_z() {
+  if (ctrl_z_.is_due(signals_.take_ctrl_z() && is_parent_outside())) relay_to_own_group(SIGCONT);
 }
 
 // A suspended CMD under a lock that goes on being renewed would look hung, so it is continued. If a
@@ -89,7 +106,8 @@ void supervisor::yield_terminal() {
 void supervisor::on_stop(int signal) {
   const bool by_us = suspending_.erase(signal) != 0;
   const bool is_for_terminal = signal == SIGTTIN || signal == SIGTTOU;
-  const bool by_ctrl_z = signal == SIGTSTP && terminal_.is_lent();
+  // An editor reads its suspend key itself, and nano then sends SIGSTOP.
+  const bool by_ctrl_z = (signal == SIGTSTP || signal == SIGSTOP) && terminal_.is_lent();
   if (!by_us && !by_ctrl_z && !is_for_terminal) return;
   if (!by_us && is_for_terminal && !terminal_.is_absent() && !terminal_.lend(job_.group())) {
     if (is_ending_) return;
@@ -106,6 +124,11 @@ void supervisor::on_stop(int signal) {
 int supervisor::finish(int status, const std::vector<received_signal>& overheard) {
   // The terminal returns before the listener ends, so that no Ctrl-C is missed.
   const bool had_terminal = terminal_.take_back();
+  // A shell repairs the modes after a job that a signal has killed, but we exit normally.
+  if ((had_terminal || had_left_terminal_) && (is_ending_ || status != 0))
+    terminal_.restore_modes();
+  // A full-screen program has taken the reason with it when it closed its screen.
+  if (had_terminal && may_hide_reason_ && ::isatty(STDERR_FILENO) != 0) warn(reason_);
   relay(overheard);
   relay(job_.stop_listening());
   if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGINT) return exit_code_of_child(status);

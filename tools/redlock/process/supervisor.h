@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "process/job.h"
@@ -17,12 +18,12 @@
 namespace redlock::tool {
 
 struct supervision {
-  // Readable when must_end may have become true; -1: nothing to wait for.
+  // Readable when why_end may have a reason; -1: nothing to wait for.
   int wake = -1;
-  // A time at which must_end becomes true.
+  // A time at which it has one.
   std::optional<clock::time_point> wake_at = {};
-  // Asked until it says yes; then the job is ended.
-  std::function<bool()> must_end = [] { return false; };
+  // Asked until it returns a reason. That is then printed, and the job is ended.
+  std::function<std::string()> why_end = [] { return std::string(); };
   // Whether SIGTERM and SIGHUP end the job, instead of only being passed on.
   bool signals_end_it = false;
 };
@@ -39,8 +40,8 @@ class supervisor {
   // Whether we were sent SIGTERM, which was passed on.
   [[nodiscard]] bool was_terminated() const noexcept { return was_terminated_; }
 
-  // Whether must_end said yes before the job's end was seen.
-  [[nodiscard]] bool had_to_end() const noexcept { return had_to_end_; }
+  // Whether why_end gave a reason before the job's end was seen.
+  [[nodiscard]] bool had_to_end() const noexcept { return !reason_.empty(); }
 
  private:
   void ask();
@@ -48,6 +49,7 @@ class supervisor {
   void note(int signal);
   void relay(const std::vector<received_signal>& overheard);
   void yield_terminal();
+  void undo_ctrl_z();
   void on_stop(int signal);
   int finish(int status, const std::vector<received_signal>& overheard);
   void begin_to_end(int signal);
@@ -56,12 +58,15 @@ class supervisor {
   signal_queue& signals_;
   const supervision how_;
   terminal terminal_;
+  ctrl_z_undo ctrl_z_;
+  std::string reason_;              // from why_end
+  bool may_hide_reason_ = false;    // CMD had changed the terminal's modes, as an editor does
+  bool had_left_terminal_ = false;  // CMD has exited with the terminal, and the job has gone on
   std::set<int> suspending_;  // the suspending signals that were passed on and have not stopped CMD
   bool has_listener_ = false;      // CMD got the terminal at its start
   bool group_got_sigint_ = false;  // as the listener has reported, from any sender
   bool was_interrupted_ = false;
   bool was_terminated_ = false;
-  bool had_to_end_ = false;
   bool is_ending_ = false;
 };
 

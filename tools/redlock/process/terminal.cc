@@ -3,16 +3,17 @@
 #include "process/terminal.h"
 
 #include <fcntl.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
+#include <thread>
 #include <utility>
 
 #include "process/descendants.h"
 #include "process/signals.h"
 #include "process/terminal_listener.h"
+#include "process/tree_job.h"
 
 namespace redlock::tool {
 namespace {
@@ -34,13 +35,32 @@ bool comes_to_foreground(int tty) noexcept {
   return does;
 }
 
-// Whether a run in our group, or a chain of nested ones, has lent the terminal to `group` from the
-// start. Our group is then still the shell's foreground job, and must not stop to wait for `fg`.
+// Whether a run in our group, or a chain of nested ones, has lent the terminal to `group`. Our
+// group is then still the shell's foreground job, and must not stop to wait for `fg`.
 bool has_borrowed_from_us(pid_t group) {
   constexpr int nesting_max = 16;
   for (int i = 0; i < nesting_max && group > 0; ++i) {
-    group = group_of_parent(listener_name, group);
+    // A listener outlives CMD, but only a terminal that was lent from the start has one.
+    const pid_t lender = group_of_parent(listener_name, group);
+    group = lender != 0 ? lender : group_above(watchdog_name, group);
     if (group != 0 && group == ::getpgrp()) return true;
+  }
+  return false;
+}
+
+bool is_empty(pid_t group) noexcept {
+  return group > 1 && ::kill(-group, 0) != 0 && errno == ESRCH;
+}
+
+// Whether our group has the terminal, or has lent it. The job of a parallel run may have just
+// ended, and left it with an empty group for a moment.
+bool is_at_our_disposal(int tty) {
+  constexpr int tries_max = 100;
+  for (int i = 0; i < tries_max; ++i) {
+    const pid_t holder = ::tcgetpgrp(tty);
+    if (holder == ::getpgrp() || has_borrowed_from_us(holder)) return true;
+    if (!is_empty(holder) && holder == ::tcgetpgrp(tty)) break;
+    std::this_thread::sleep_for(std::chrono::milliseconds{10});
   }
   return false;
 }
@@ -65,8 +85,40 @@ bool pass_terminal(int tty, pid_t from, pid_t to) noexcept {
   return ::tcgetpgrp(tty) == from && ::tcsetpgrp(tty, to) == 0;
 }
 
+bool ctrl_z_undo::is_due(bool was_pressed) {
+  if (was_pressed) until_ = clock::now() + std::chrono::seconds{10};
+  return was_pressed || (next_scan() && own_group_has_stopped_member());
+}
+
+std::optional<clock::duration> ctrl_z_undo::next_scan() const {
+  if (clock::now() >= until_) return std::nullopt;
+  return std::chrono::milliseconds{200};
+}
+
+terminal::terminal() {
+  // In the background, we would see the modes of another job, or of the shell's line editor.
+  if (open() && is_foreground()) save_modes();
+}
+
+bool terminal::is_foreground() const noexcept { return ::tcgetpgrp(tty_.fd()) == ::getpgrp(); }
+
+void terminal::save_modes() noexcept {
+  termios now{};
+  if (::tcgetattr(tty_.fd(), &now) == 0) modes_ = now;
+}
+
+bool terminal::has_other_modes() const noexcept {
+  termios now{};
+  return modes_ && ::tcgetattr(tty_.fd(), &now) == 0 && now.c_lflag != modes_->c_lflag;
+}
+
+void terminal::restore_modes() const noexcept {
+  if (modes_ && is_foreground()) ::tcsetattr(tty_.fd(), TCSANOW, &*modes_);
+}
+
 void terminal::note_lent(pid_t group) {
   if (open()) lent_to_ = group;
+  was_lent_ = true;
 }
 
 bool terminal::take_back() noexcept {
@@ -75,8 +127,7 @@ bool terminal::take_back() noexcept {
   // Our shell may have taken the terminal meanwhile, and keeps it. But a shell in the job that was
   // killed leaves it with an empty group.
   const pid_t holder = ::tcgetpgrp(tty_.fd());
-  const bool is_abandoned = holder > 1 && ::kill(-holder, 0) != 0 && errno == ESRCH;
-  return pass_terminal(tty_.fd(), is_abandoned ? holder : borrower, ::getpgrp());
+  return pass_terminal(tty_.fd(), is_empty(holder) ? holder : borrower, ::getpgrp());
 }
 
 bool terminal::open() {
@@ -88,11 +139,12 @@ bool terminal::is_absent() { return !open() && errno == ENXIO; }
 
 bool terminal::lend(pid_t group) {
   if (!open()) return false;
-  const pid_t holder = ::tcgetpgrp(tty_.fd());
-  if (holder == group) return true;
-  const bool is_ours = holder != ::getpgrp() && has_borrowed_from_us(holder);
-  if ((!is_ours && !comes_to_foreground(tty_.fd())) || ::tcsetpgrp(tty_.fd(), group) != 0)
-    return false;
+  if (::tcgetpgrp(tty_.fd()) == group) return true;
+  if (!is_at_our_disposal(tty_.fd()) && !comes_to_foreground(tty_.fd())) return false;
+  // A parallel run's job may have changed the modes, so earlier ones are better.
+  if (!std::exchange(was_lent_, true) && (!modes_ || is_foreground())) save_modes();
+  // The job may have ended while we waited for `fg`.
+  if (::tcsetpgrp(tty_.fd(), group) != 0) return is_empty(group);
   lent_to_ = group;
   return true;
 }

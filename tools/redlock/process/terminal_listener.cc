@@ -15,18 +15,12 @@
 #include <utility>
 
 #include "exit_code.h"
-#include "process/descendants.h"
 #include "process/terminal.h"
 
 namespace redlock::tool {
 namespace {
 
 constexpr std::chrono::seconds listener_patience{5};
-
-// A program that handles Ctrl-Z stops itself later, and only its parent is told. So the group is
-// polled for 10 s.
-constexpr int scans_after_ctrl_z = 50;
-constexpr std::chrono::milliseconds scan_interval{200};
 
 // Returns whether SIGTSTP was among the signals.
 bool report_signals(signal_queue& signals, const watchdog_channel& channel) {
@@ -42,18 +36,12 @@ bool report_signals(signal_queue& signals, const watchdog_channel& channel) {
 }
 
 void listen_in_group(pid_t parent, watchdog_channel& channel, signal_queue& signals) {
-  int scans_left = 0;
+  ctrl_z_undo undo;
   while (::getppid() == parent && channel.is_open()) {
-    signals.wait(channel.fd(), scans_left > 0 ? std::optional(scan_interval) : std::nullopt);
+    signals.wait(channel.fd(), undo.next_scan());
     // The request is read first, so that its reply follows all earlier signals.
     const auto request = channel.receive();
-    if (report_signals(signals, channel)) {
-      scans_left = scans_after_ctrl_z;
-      ::kill(0, SIGCONT);
-    } else if (scans_left > 0) {
-      --scans_left;
-      if (own_group_has_stopped_member()) ::kill(0, SIGCONT);
-    }
+    if (undo.is_due(report_signals(signals, channel))) ::kill(0, SIGCONT);
     if (!request) continue;
     if (request->kind == message_kind::end) return;
     const auto group = static_cast<pid_t>(request->value);

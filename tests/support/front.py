@@ -1,0 +1,45 @@
+"""A TCP front end on loopback that stands in for a proxy, or for a server of another protocol."""
+
+import contextlib
+import select
+import socket
+import socketserver
+import threading
+from collections.abc import Callable, Iterator
+
+
+@contextlib.contextmanager
+def front(serve: Callable[[socket.socket], object]) -> Iterator[int]:
+    """Calls `serve` for each connection, on a thread of its own, and yields the port."""
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self) -> None:
+            with contextlib.suppress(OSError):
+                serve(self.request)
+
+    class Server(socketserver.ThreadingTCPServer):
+        daemon_threads = True
+        request_queue_size = 128
+
+    with Server(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield server.server_address[1]
+        finally:
+            server.shutdown()
+
+
+def relay(client: socket.socket, port: int, header: bytes = b"") -> None:
+    """Joins `client` to the server at `port`, which gets `header` first."""
+    with socket.create_connection(("127.0.0.1", port)) as server:
+        server.sendall(header)
+        while True:
+            source = select.select([client, server], [], [])[0][0]
+            if not (data := source.recv(65536)):
+                return
+            (server if source is client else client).sendall(data)
+
+
+def answer_in_http(client: socket.socket) -> None:
+    client.sendall(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+    while client.recv(65536):
+        pass
