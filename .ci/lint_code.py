@@ -17,6 +17,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+import verdicts
+
 PRODUCT = ("include", "lib", "tools")
 SOURCES = (".cc", ".cpp", ".cxx")
 HEADERS = (".h", ".hh", ".hpp")
@@ -150,7 +152,7 @@ def make_batches(files: set[Path], one_source_each: bool) -> list[Batch]:
     return sorted(batches.values(), key=lambda batch: -len(batch.files))
 
 
-def run_clang_tidy(batch: Batch, checks: str) -> set[Line]:
+def unit_of(batch: Batch) -> list[Line]:
     # Sources are pasted in, not included: several checks look only at the main file.
     lines: list[Line] = []
     for file in batch.files:
@@ -160,14 +162,33 @@ def run_clang_tidy(batch: Batch, checks: str) -> set[Line]:
     mains = [index for index, line in enumerate(lines) if line.text.startswith("int main(")]
     for index in mains if len(batch.files) > 1 else []:
         lines[index] = replace(lines[index], text=f"int main_{index}{lines[index].text[8:]}")
+    return lines
+
+
+def compiler_flags(batch: Batch) -> list[str]:
+    flags = ["-std=c++20", "-Wno-everything", "-Wreserved-identifier", "-ferror-limit=0"]
+    flags += sorted({f"-iquote{file.parent}" for file in batch.files})
+    return [*flags, *batch.flags, "-Iinclude", "-Ilib", "-Itests"]
+
+
+def headers_of(batch: Batch) -> list[Path]:
+    """Asks clang-tidy's own compiler each time, since a new header can hide an old one."""
+    command = [str(verdicts.program("clang-tidy").with_name("clang")), "-D__clang_analyzer__"]
+    command += [*compiler_flags(batch), "-M", "-xc++", "-"]
+    rule = subprocess.check_output(command, input=joined(unit_of(batch)), encoding="utf-8",
+                                   stderr=subprocess.DEVNULL)
+    names = re.findall(r"(?:\\.|[^\s\\])+", rule)[1:]
+    return [Path(re.sub(r"\\(.)", r"\1", name)).resolve() for name in names]
+
+
+def run_clang_tidy(batch: Batch, checks: str) -> set[Line]:
+    lines = unit_of(batch)
     with tempfile.TemporaryDirectory() as scratch:
         unit = Path(scratch, "batch.cc").resolve()
         unit.write_text(joined(lines), encoding="utf-8")
         command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
         command += [f"--checks={checks}", "--warnings-as-errors=-*", str(unit), "--"]
-        command += ["-std=c++20", "-Wno-everything", "-Wreserved-identifier", "-ferror-limit=0"]
-        command += sorted({f"-iquote{file.parent}" for file in batch.files})
-        command += [*batch.flags, "-Iinclude", "-Ilib", "-Itests"]
+        command += compiler_flags(batch)
         done = subprocess.run(command, capture_output=True, encoding="utf-8")
     findings = set()
     pattern = r"^(\S.*?):(\d+):\d+: ((?:warning|error): .*)"
@@ -186,9 +207,28 @@ def is_compile_error(finding: Line) -> bool:
     return finding.text.startswith("error:")
 
 
-def tidy_batch(batch: Batch, checks: str) -> set[Line]:
+def findings_in(batch: Batch, checks: str, covered: set[Path]) -> set[Line]:
+    """The findings that count. A batch that has had none runs again only after a change."""
+    findings: set[Line] = set()
+
+    def check() -> bool:
+        found = run_clang_tidy(batch, checks)
+        findings.update(f for f in found if f.file in covered or is_compile_error(f))
+        return not findings
+
+    def inputs() -> verdicts.Inputs:
+        yield from verdicts.tool("clang-tidy", "--version")
+        yield from (Path(__file__).resolve(), Path(".clang-tidy"), checks, *compiler_flags(batch))
+        for file in (*batch.files, *headers_of(batch)):
+            yield from (file, "covered" if Path(os.path.relpath(file)) in covered else "exempt")
+
+    verdicts.passes(check, inputs)
+    return findings
+
+
+def tidy_batch(batch: Batch, checks: str, covered: set[Path]) -> set[Line]:
     """Checks a batch. If its files clash, checks it again in two parts."""
-    findings = run_clang_tidy(batch, checks)
+    findings = findings_in(batch, checks, covered)
     clashing = {f.file for f in findings if any(check in f.text for check in CLASHES)}
     if not clashing or len(batch.files) == 1:
         return findings
@@ -198,11 +238,11 @@ def tidy_batch(batch: Batch, checks: str) -> set[Line]:
     if len(apart) in (0, len(batch.files)):
         apart = batch.files[: len(batch.files) // 2]
     print("checking apart from their batch:", *apart, file=sys.stderr)
-    findings = tidy_batch(Batch(apart, batch.flags), checks)
+    findings = tidy_batch(Batch(apart, batch.flags), checks, covered)
     if any(map(is_compile_error, findings)):
         return findings  # a real error, which may fail every other file as well
     rest = [file for file in batch.files if file not in apart]
-    return findings | tidy_batch(Batch(rest, batch.flags), checks)
+    return findings | tidy_batch(Batch(rest, batch.flags), checks, covered)
 
 
 def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
@@ -223,11 +263,10 @@ def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
         checks += ",-bugprone-reserved-identifier,clang-diagnostic-reserved-*"
     found: set[Line] = set()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = pool.map(lambda batch: tidy_batch(batch, checks), batches)
-        for done, (batch, result) in enumerate(zip(batches, results, strict=True), 1):
+        results = pool.map(lambda batch: tidy_batch(batch, checks, covered), batches)
+        for done, (batch, findings) in enumerate(zip(batches, results, strict=True), 1):
             if analyze:  # this takes more than an hour
                 print(f"[{done}/{len(batches)}] {batch.files[0]}", file=sys.stderr)
-            findings = {f for f in result if f.file in covered or is_compile_error(f)}
             report(findings - found)
             found |= findings
     return not found

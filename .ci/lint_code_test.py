@@ -18,6 +18,7 @@ class LintCodeTest(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.env = {k: v for k, v in os.environ.items() if not k.startswith("GIT_")}
+        self.env["CCACHE_DIR"] = str(self.root / "build/cache")
         for name in (".clang-tidy", ".luacheckrc", "ruff.toml", ".gitignore"):
             shutil.copy(PROJECT / name, self.root)
         self.write("lib/a.cc", "static int twin() { return 1; }\n")
