@@ -1,5 +1,4 @@
 # The long stages of .ci/run, one job each, except for those that need micromamba.
-# `.ci/lint weekly` checks the list.
 name: Weekly
 
 on:
@@ -14,24 +13,27 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
 
 jobs:
+  list:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "jobs=$(.ci/run --weekly)" >>"$GITHUB_OUTPUT"
+
   stage:
+    needs: list
     name: ${{ matrix.stage }}
     runs-on: ubuntu-latest
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        stage: [tidy, model, mutants, sim, coverage, fault, storm, asan, repeat, quickstart, builds,
-                monitoring, libcxx, compat, fuzz, valkey, slow, bench, conan, macos, arm64,
-                maintenance, threads, python_asan]
-        # These create namespaces and mounts, or turn off address randomisation.
-        include:
-          - {stage: tsan, options: --privileged}
-          - {stage: portable, options: --privileged}
-          - {stage: packages, options: --privileged}
-          - {stage: pip, options: --privileged}
-          - {stage: same, options: --privileged}
-          - {stage: other, options: --privileged}
+        include: ${{ fromJSON(needs.list.outputs.jobs) }}
     container:
       # Debian 12 has no Valkey. The stage `other` tests that release.
       image: debian:13
