@@ -33,20 +33,11 @@ struct tool_access;
 
 /// Acquires locks on a fixed set of *nodes*: Redis masters, Sentinel groups or a cluster.
 ///
-/// Create one manager per set of nodes and share it. It owns the connections to the nodes and these
-/// threads:
-/// - one that does all I/O and renews leases;
-/// - one that runs the callbacks of operation::then();
-/// - one that signals stop tokens;
-/// - one that calls options::on_event, if that is set.
-///
-/// options::loop and options::executor replace the first three with your own loop and executor;
-/// docs/threads.md has the details. While only one call is in flight, the thread that waits for it
-/// does the I/O itself. A blocking caller does so for at most 50 ms, and needs 32 kB of stack.
-///
-/// The library's threads never block `SIGSEGV`, `SIGBUS`, `SIGFPE`, `SIGILL`, `SIGTRAP` or
-/// `SIGSYS`. They block `SIGABRT` only if your threads block it when they create or call the
-/// manager, and always block all other signals.
+/// Create one manager per set of nodes and share it. It owns the connections, and one thread each
+/// for I/O and renewals, for operation::then(), for stop tokens, and for any options::on_event.
+/// options::loop and options::executor replace the first three; docs/threads.md has the details.
+/// While only one call is in flight, the thread that waits for it does the I/O itself. A blocking
+/// caller does so for at most 50 ms, and needs 32 kB of stack.
 ///
 /// Each blocking call has an `_async` form, which copies its arguments and returns an operation
 /// with the same result and errors. On the thread of options::loop, every blocking call fails with
@@ -55,59 +46,13 @@ struct tool_access;
 /// A new manager connects in the background. Until this *first contact* has succeeded or failed, a
 /// call can take up to options::connect_timeout longer, even if it has no wait. It can take twice
 /// that time while a node is loading the library's scripts.
-///
-/// Calls wait in the same way for the first reconnect after a working connection was closed, with
-/// four exceptions:
-/// - lease::release_after() does not wait.
-/// - A connection that is closed within its first second, before it has carried a lock, looks like
-///   a failed reconnect.
-/// - A connection that vanishes in silence, as behind a NAT, is replaced only after
-///   options::hung_timeout. An acquire needs a wait to outlast that.
-/// - A node that denies `INFO` is guarded after each new connection.
-///
-/// Leases survive slow servers up to a limit on each reply (docs/guarantees.md). Behind another
-/// client's long commands, a reply can take as long as two of them. Redis also reads only 16 kB of
-/// a connection between two such commands, which is about 150 renewals. A manager with the default
-/// TTL therefore keeps about 300 leases behind commands of 1.2 s, and loses 1,000.
+/// Calls normally wait in the same way for the first reconnect after a connection was closed.
 ///
 /// After `fork()`, the child's managers and leases are dead: they hold nothing and touch no socket.
-/// Create a new manager in the child. On macOS, its name lookups can crash unless the child has
-/// called `exec()`.
+/// Create a new manager in the child; on macOS, only after `exec()`.
 ///
-/// CRIU cannot save a process that has an io_uring descriptor, and libuv opens one for each loop
-/// where the kernel allows it. Create the manager after the restore, or avoid the descriptor:
-/// - Up to libuv 1.44, nothing is needed.
-/// - With 1.45 to 1.49, set `UV_USE_IO_URING=0`.
-/// - From 1.50, that variable does not help. Make `io_uring_setup` fail, with a seccomp filter or,
-///   from Linux 6.6, the sysctl `kernel.io_uring_disabled=2`.
-///
-/// This follows from the sources of libuv and CRIU; no test runs CRIU.
-///
-/// A plug-in can be closed with `dlclose()` once its leases, its managers and any Asio context that
-/// it passed to `redlock::async` are destroyed. Do not leave that to static destructors. If a
-/// manager leaves work behind, the library keeps itself and the plug-in loaded until the process
-/// ends, so loading it again gives the same copy. That happens if operation::then() is used after
-/// the shutdown, or if the manager is destroyed:
-/// - during a lookup of a host name, credentials or certificates;
-/// - inside one of its own callbacks, or while options::executor has one of its completions;
-/// - with options::loop, unless that is on the loop's thread, after the callback of close() has
-///   returned, and without options::executor.
-///
-/// A process normally has one hiredis, one libuv and one OpenSSL. The constructor refuses hiredis
-/// 1.x if the library was built with 0.14, or the reverse, and a libuv that is too old. Another
-/// major version of OpenSSL makes `rediss://` nodes `denied`. Call `hiredisSetAllocators()` or
-/// `uv_replace_allocator()` before you create a manager, with thread-safe functions. If the library
-/// is the first to use OpenSSL, it turns off OpenSSL's cleanup at exit. Otherwise, destroy all
-/// managers that use TLS before exit(), or initialize OpenSSL with `OPENSSL_INIT_NO_ATEXIT`.
-///
-/// On macOS, lease::held() uses a clock that, according to Apple, counts a suspend. By design,
-/// these things differ from Linux:
-/// - A manager that has a deadline wakes every 100 ms. After a suspend, a stop signal or a renewal
-///   can be that late.
-/// - Timers have a resolution of 1 ms, and a slow callback delays its own calls by up to 2 ms.
-/// - Only the loop's own thread does I/O, so each blocking call costs two switches of threads.
-/// - A program that another thread starts can inherit a socket that is being opened at that moment.
-/// - The path of a Unix socket has at most 103 bytes, and a callback has 512 kB of stack.
+/// docs/reference.md covers reconnects, long commands on a server, signal masks, CRIU, `dlclose()`,
+/// sharing hiredis, libuv or OpenSSL with the program, and macOS.
 ///
 /// Thread safety: all members from any threads at once, except destruction.
 class REDLOCK_API lock_manager {
