@@ -6,11 +6,9 @@ import signal
 import socket
 import struct
 import subprocess
-import sys
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import ask, wait_until
 
 USER = "locker on >secret ~* &* +@all"

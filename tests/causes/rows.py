@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from certificates import certify
 from deployment import USER, Deployment, Skip
 from front import answer_in_http, front
 
@@ -116,15 +117,11 @@ def write_password(d: Deployment) -> None:
 
 
 def require_tls(d: Deployment) -> None:
-    subprocess.run(
-        ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt",
-         "ec_paramgen_curve:prime256v1", "-subj", "/CN=db", "-addext",
-         "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out", "crt"],
-        cwd=d.directory, check=True, capture_output=True)
+    key = certify(d.directory / "crt", alternatives=["IP:127.0.0.1"])
     if not d.masters[0].ask("CONFIG GET tls-port"):
         raise Skip("this server has no TLS")
     d.restart(f"port 0\ntls-port PORT\ntls-auth-clients no\ntls-cert-file {d.directory}/crt\n"
-              f"tls-key-file {d.directory}/key")
+              f"tls-key-file {key}")
 
 
 def use_tls(d: Deployment) -> None:

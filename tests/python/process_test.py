@@ -7,6 +7,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from certificates import certify
 from live import free_port, wait_until
 from rig import PATCH, PATIENCE, program, run, running
 
@@ -278,11 +279,8 @@ class TestExit:
 
 @pytest.mark.parametrize("before", ["import ssl, uvloop, redis", ""], ids=["first", "last"])
 def test_it_works_over_tls_beside_ssl_uvloop_and_hiredis(name, tmp_path, monkeypatch, before):
-    certificate, key, port = tmp_path / "certificate", tmp_path / "key", free_port()
-    subprocess.run(
-        ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "group:prime256v1",
-         "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
-         "-out", certificate], check=True, capture_output=True)
+    certificate, port = tmp_path / "certificate", free_port()
+    key = certify(certificate, alternatives=["IP:127.0.0.1"])
     monkeypatch.setenv("REDLOCK_NODES", f"rediss://127.0.0.1:{port}?restart_guard=0")
     monkeypatch.setenv("SSL_CERT_FILE", str(certificate))  # stands in for the system's trust store
     command = ["redis-server", "--port", "0", "--tls-port", str(port), "--bind", "127.0.0.1"]

@@ -19,6 +19,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from certificates import certify
 from front import front, relay
 from live import ask, free_port, wait_until
 
@@ -181,12 +182,8 @@ class AServer(Case):
 
 class Tls(Case):
     def serve_tls(self, checks_clients: str = "no") -> None:
-        subprocess.run(
-            ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt",
-             "ec_paramgen_curve:prime256v1", "-subj", "/CN=db", "-keyout", "key", "-out", "crt"],
-            cwd=self.directory, check=True, capture_output=True,
-        )
-        self.serve("port 0\ntls-port PORT\ntls-cert-file crt\ntls-key-file key\n"
+        certify(self.directory / "crt")
+        self.serve("port 0\ntls-port PORT\ntls-cert-file crt\ntls-key-file crt.key\n"
                    f"tls-ca-cert-file crt\ntls-auth-clients {checks_clients}")
         self.trust = ("--connect-timeout=20s", f"--tls-ca={self.directory}/crt")
 

@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from certificates import certify
 from live import free_port
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
@@ -36,18 +37,7 @@ class Case(unittest.TestCase):
     def certify(self, subject: str, alternatives: Sequence[str] = ()) -> str:
         """Returns the file of a self-signed certificate. Its key is in FILE.key."""
         file = Path(tempfile.mkdtemp(dir=self.directory), "certificate")
-        settings = file.with_name("settings")
-        lines = ["[req]", "distinguished_name = req", "[extensions]", "basicConstraints = CA:TRUE"]
-        if alternatives:
-            lines += ["subjectAltName = @names", "[names]"]
-            lines += [one.replace(":", f".{i} = ", 1) for i, one in enumerate(alternatives)]
-        settings.write_text("\n".join(lines) + "\n")
-        subprocess.run(
-            ["openssl", "req", "-x509", "-config", settings, "-extensions", "extensions", "-nodes",
-             "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-utf8", "-subj", subject,
-             "-keyout", f"{file}.key", "-out", file],
-            check=True, capture_output=True,
-        )
+        certify(file, subject, alternatives)
         return str(file)
 
     def serve(self, subject: str, alternatives: Sequence[str] = ()) -> str:
