@@ -10,6 +10,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from live import ask, wait_until
+from sandboxes import SandboxServer, run_sandbox
 
 USER = "locker on >secret ~* &* +@all"
 
@@ -18,13 +19,10 @@ class Skip(Exception):
     """The row cannot run with this server, or on this machine."""
 
 
-class Server:
+class Server(SandboxServer):
     def __init__(self, directory: Path, cleanup: ExitStack) -> None:
-        self.directory = directory
+        super().__init__(directory)
         self.cleanup = cleanup
-        self.configuration = (directory / "server.conf").read_text()
-        self.port = int(re.search(r"^port (\d+)", self.configuration, re.M)[1])
-        self.pid = int((directory / "pid").read_text())
         self.role = self.ask("ROLE").split()[0]
         self.environment = dict(os.environ)
         self.admin = None
@@ -55,11 +53,10 @@ class Server:
         wait_until(lambda: not self.listens(), "the server has ended")
 
     def start(self, settings: str = "") -> None:
-        file = self.directory / "server.conf"
-        if self.role != "sentinel":
-            file.write_text(f"{self.configuration}user {USER}\n{settings}\n")
+        if not self.is_sentinel:
+            self.configuration.write_text(f"{self.settings}user {USER}\n{settings}\n")
         process = self.cleanup.enter_context(subprocess.Popen(
-            ["redis-server", file, *["--sentinel"] * (self.role == "sentinel")],
+            ["redis-server", self.configuration, *["--sentinel"] * self.is_sentinel],
             env=self.environment, stdout=subprocess.DEVNULL))
         self.cleanup.callback(process.kill)
         self.pid = process.pid
@@ -76,17 +73,10 @@ class Deployment:
 
     def __init__(self, tool: Path, shim: Path, shape: list[str], cleanup: ExitStack) -> None:
         self.shim = shim
-        sandbox = cleanup.enter_context(subprocess.Popen(
-            [tool, "sandbox", *shape, "--",
-             "sh", "-c", "echo $REDLOCK_NODES $REDLOCK_SANDBOX; cat"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
-        started = sandbox.stdout.readline()
-        assert started, sandbox.stderr.read()
-        nodes, directory = started.strip().split(maxsplit=1)
-        self.directory = Path(directory)
+        nodes, self.directory = cleanup.enter_context(run_sandbox(tool, *shape))
         self.nodes = self.first_nodes = nodes.replace("://", "://locker:secret@")
         self.flags = []
-        servers = [Server(path, cleanup) for path in sorted(self.directory.glob("[0-9]*"))]
+        servers = Server.all_in(self.directory, cleanup)
         self.masters, self.replicas, self.sentinels = (
             [s for s in servers if s.role == role] for role in ("master", "slave", "sentinel"))
         # No fault may cause a failover by itself.

@@ -136,7 +136,7 @@ def answer_as_web_server(d: Deployment) -> None:
 
 def come_from_afar(d: Deployment) -> None:
     for master in d.masters:
-        master.configuration = master.configuration.replace("bind 127.0.0.1\n", "")
+        master.settings = master.settings.replace("bind 127.0.0.1\n", "")
     d.restart("protected-mode no")
     d.rewrite_nodes("127.0.0.1", OTHER_ADDRESS)
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import ask
+from sandboxes import SandboxServer
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PATIENCE = 100  # seconds that one step may take
@@ -26,13 +27,7 @@ def blocks_of(name: str) -> dict[str, list[str]]:
     return found
 
 
-class Server:
-    def __init__(self, directory: Path) -> None:
-        self.configuration = directory / "server.conf"
-        text = self.configuration.read_text(encoding="utf-8")
-        self.port = re.search(r"^port (\d+)", text, re.M)[1]
-        self.is_sentinel = "\nsentinel " in text
-
+class Server(SandboxServer):
     def order(self, *command: str) -> None:
         reply = ask(self.port, *command)
         assert reply == "OK", (command, reply)

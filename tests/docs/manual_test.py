@@ -50,7 +50,7 @@ CLUSTER_READS = [rule for rule in CLUSTER_RULES if rule.startswith("+cluster")]
 OBSERVER = rules_of(ACCESS["Sentinel and Cluster"][1])
 
 
-ALL = [Server(path) for path in sorted(Path(os.environ["REDLOCK_SANDBOX"]).glob("[0-9]*"))]
+ALL = Server.all_in(Path(os.environ["REDLOCK_SANDBOX"]))
 SENTINELS = [server for server in ALL if server.is_sentinel]
 SERVERS = [server for server in ALL if not server.is_sentinel]
 

@@ -21,6 +21,7 @@ from manual import Server, blocks_of
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import ask, wait_until
+from sandboxes import run_sandbox
 
 SANDBOXES = {"standalone": [], "sentinel": ["--sentinel"], "cluster": ["--cluster"]}
 if len(sys.argv) < 3 or sys.argv[2] not in SANDBOXES:
@@ -56,12 +57,8 @@ class TheProcedure(unittest.TestCase):
         return child
 
     def sandbox(self, *options: str) -> tuple[list[Server], list[str]]:
-        script = 'echo "$REDLOCK_SANDBOX $REDLOCK_NODES"; exec sleep 3600'
-        child = self.spawn(BIN / "redlock", "sandbox", *options, "--", "sh", "-c", script,
-                           stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        directory, nodes = child.stdout.readline().decode().split()
-        paths = sorted(Path(directory).glob("[0-9]*"), key=lambda path: int(path.name))
-        return [Server(path) for path in paths], nodes.split(",")
+        nodes, directory = self.enterContext(run_sandbox(BIN / "redlock", *options))
+        return Server.all_in(directory), nodes.split(",")
 
     def environment(self, **more: str) -> dict[str, str]:
         path = f"{self.scratch}:{BIN}:{os.environ['PATH']}"
@@ -89,7 +86,7 @@ class TheProcedure(unittest.TestCase):
         self.assertEqual(failures[:3], [])
 
     def stop(self, server: Server) -> None:
-        pid = server.configuration.with_name("pid")
+        pid = server.directory / "pid"
         ask(server.port, "SHUTDOWN")
         wait_until(lambda: not pid.exists() and not self.says(server, "PING"), "it has stopped")
 
@@ -103,7 +100,7 @@ class TheProcedure(unittest.TestCase):
         """Each command in the AOF takes at least 0.2 ms to load."""
         tag = re.search("{.*?}|$", ask(server.port, "KEYS", "*owner"))[0]
         commands = f"SET {tag}data x\r\n" * (5000 * seconds)
-        subprocess.run(["redis-cli", "-p", server.port, "--pipe"], input=commands, text=True,
+        subprocess.run(["redis-cli", "-p", str(server.port), "--pipe"], input=commands, text=True,
                        check=True, capture_output=True)
         with server.configuration.open("a") as file:
             file.write("key-load-delay 200\n")

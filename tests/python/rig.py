@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import re
 import signal
 import socket
 import subprocess
@@ -14,6 +13,7 @@ from pathlib import Path
 
 import redlock_native
 from live import ask, wait_until
+from sandboxes import SandboxServer, run_sandbox
 
 ROOT = Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds; only a failing test waits so long
@@ -26,11 +26,9 @@ class Sandbox:
 
     def __init__(self, nodes, directory):
         self.nodes = nodes
-        self.ports, self.pids = [], []
-        for server in sorted(Path(directory).glob("[0-9]*")):
-            settings = (server / "server.conf").read_text()
-            self.ports.append(re.search(r"^port (\d+)", settings, re.M)[1])
-            self.pids.append(int((server / "pid").read_text()))
+        servers = SandboxServer.all_in(directory)
+        self.ports = [server.port for server in servers]
+        self.pids = [server.pid for server in servers]
 
     def keys(self, resource):
         return sum(int(ask(port, "EXISTS", f"redlock:{resource}")) for port in self.ports)
@@ -64,13 +62,8 @@ class Sandbox:
 
 @contextlib.contextmanager
 def sandbox(*shape):
-    command = ["redlock", "sandbox", *shape, "--"]
-    command += ["sh", "-c", "echo $REDLOCK_NODES $REDLOCK_SANDBOX; cat"]
-    pipe = subprocess.PIPE
-    with subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=pipe, text=True) as tool:
-        started = tool.stdout.readline()
-        assert started, tool.stderr.read()
-        yield Sandbox(*started.strip().split(maxsplit=1))
+    with run_sandbox("redlock", *shape) as (nodes, directory):
+        yield Sandbox(nodes, directory)
 
 
 @contextlib.contextmanager
