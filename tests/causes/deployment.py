@@ -2,16 +2,19 @@
 
 import os
 import re
+import shutil
 import signal
 import socket
 import struct
 import subprocess
+import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
 from live import ask, wait_until
 from sandboxes import SandboxServer, run_sandbox
 
+SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 USER = "locker on >secret ~* &* +@all"
 
 
@@ -56,7 +59,7 @@ class Server(SandboxServer):
         if not self.is_sentinel:
             self.configuration.write_text(f"{self.settings}user {USER}\n{settings}\n")
         process = self.cleanup.enter_context(subprocess.Popen(
-            ["redis-server", self.configuration, *["--sentinel"] * self.is_sentinel],
+            [SERVER, self.configuration, *["--sentinel"] * self.is_sentinel],
             env=self.environment, stdout=subprocess.DEVNULL))
         self.cleanup.callback(process.kill)
         self.pid = process.pid
@@ -73,7 +76,11 @@ class Deployment:
 
     def __init__(self, tool: Path, shim: Path, shape: list[str], cleanup: ExitStack) -> None:
         self.shim = shim
-        nodes, self.directory = cleanup.enter_context(run_sandbox(tool, *shape))
+        # The sandbox takes the first redis-server in PATH.
+        programs = cleanup.enter_context(tempfile.TemporaryDirectory())
+        Path(programs, "redis-server").symlink_to(Path(shutil.which(SERVER)).absolute())
+        nodes, self.directory = cleanup.enter_context(run_sandbox(
+            tool, *shape, environment=os.environ | {"PATH": f"{programs}:{os.environ['PATH']}"}))
         self.nodes = self.first_nodes = nodes.replace("://", "://locker:secret@")
         self.flags = []
         servers = Server.all_in(self.directory, cleanup)

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from certificates import certify
-from deployment import USER, Deployment, Skip
+from deployment import SERVER, USER, Deployment, Skip
 from front import answer_in_http, front
 
 Step = Callable[[Deployment], object]
@@ -21,7 +21,7 @@ WAIT = "wait|$"  # A guard needs no advice.
 RESTARTING = "Connection refused|LOADING|before any answer"
 OTHER_ADDRESS = "192.0.2.1"  # exists only in the network namespace of a row
 VERSION = tuple(map(int, re.search(
-    r"v=(\d+)\.(\d+)", subprocess.check_output(["redis-server", "--version"], text=True)).groups()))
+    r"v=(\d+)\.(\d+)", subprocess.check_output([SERVER, "--version"], text=True)).groups()))
 
 
 @dataclass

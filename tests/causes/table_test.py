@@ -4,7 +4,7 @@
 Each row of rows.py breaks the masters of a sandbox. The columns are an acquire, a fenced one, the
 leader of an election and nodes(), each for a running and a new client; the running client's leases;
 `redlock nodes --require all`; `redlock doctor`; and all of these after the repair. The server is
-the redis-server in PATH.
+$REDLOCK_TEST_SERVER, or else the redis-server in PATH.
 """
 
 import argparse
