@@ -37,6 +37,7 @@ CODES = "ASK|BUSY|CLUSTERDOWN|ERR|LOADING|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|R
 SERVER_TEXT = rf"(\b({CODES}) |The user executing).*?(?=, so |; |$)"
 # These orders are right while a server restarts or changes its role, whatever the row.
 INTERIM_ORDERS = "wait|list only independent masters"
+SANITIZER_REPORT = r"\w+Sanitizer|: runtime error: "
 # A row cannot show these, since they concern the client's process, or one lock.
 TESTED_ELSEWHERE = {
     "no_descriptor": ("tool/nodes_test.sh", "it_blames_no_node_for_a_client_without_descriptors"),
@@ -63,7 +64,14 @@ class Client:
 
     def __call__(self, line: str) -> object:
         print(line, file=self.process.stdin, flush=True)
-        return json.loads(self.process.stdout.readline())
+        reply = self.process.stdout.readline()
+        assert reply, f"causes_client ended with {self.process.wait()}"
+        return json.loads(reply)
+
+    def finish(self) -> None:
+        """Lets the client exit, since only then does a leak or a data race change its status."""
+        self.process.communicate(timeout=ARGS.patience)
+        assert self.process.returncode == 0, f"causes_client ended with {self.process.returncode}"
 
 
 class Trial:
@@ -93,6 +101,9 @@ class Trial:
         done = subprocess.run(
             [ARGS.bin / "redlock", *words, *flags], capture_output=True, text=True, timeout=200,
             env=os.environ | {"REDLOCK_NODES": self.deployment.nodes})
+        # A cell would ignore the status, or try again.
+        assert done.returncode >= 0 and not re.search(SANITIZER_REPORT, done.stderr), (
+            f"redlock {words[0]} ended with {done.returncode}: {done.stderr}")
         return done.returncode, done.stdout or done.stderr
 
     def gate(self) -> tuple[int, str]:
@@ -203,8 +214,11 @@ class Trial:
             self.check_leases(running)
         row.repair(deployment)
         if row.is_in_uri:
+            clients["new"].finish()
             clients["new"] = Client(deployment, self.cleanup)
         self.check_repair(clients)
+        for client in clients.values():
+            client.finish()
 
 
 def in_namespace(name: str) -> int:
