@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <string>
@@ -90,6 +91,20 @@ TEST_F(a_vigil, compares_all_cpu_time_of_a_client_with_its_lifetime) {
     ASSERT_TRUE(eventually([&] { return 5 * cpu_of(each) < each.lifetime(); }));
   }
   EXPECT_TRUE(sees_nothing({.busy = 25, .busy_free = 0ms, .warm_after = 100ms}));
+}
+
+TEST_F(a_vigil, takes_the_allowed_share_of_a_processor_in_per_cent) {
+  ASSERT_TRUE(eventually([&] { return ground_.clients[7].lifetime() > 2s; }));
+  std::chrono::milliseconds most_cpu{0};
+  for (client& each : ground_.clients) {
+    each.stop();
+    most_cpu = std::max(most_cpu, vitals_of(each.pid()).value().cpu);
+  }
+  // Whatever the load, this leaves 1 s for the share to cover, even if the allowance is negative.
+  // The whole lifetime covers that already, and 1 % of it only after 100 s.
+  const auto allowance = most_cpu - 1s;
+  EXPECT_TRUE(sees_something({.busy = 1, .busy_free = allowance, .warm_after = 0ms}));
+  EXPECT_TRUE(sees_nothing({.busy = 100, .busy_free = allowance, .warm_after = 0ms}));
 }
 
 TEST_F(a_vigil, sees_a_key_without_a_time_to_live_and_one_with_too_much) {
