@@ -7,6 +7,7 @@
 //   losses            for each of those: why it has ended, or null
 //   leader            asks for the leader of an election; null if that works
 //   nodes             nodes() and the voters
+//   kinds             the troubles and guards behind the previous reply, as [enum, value]
 
 #include <chrono>
 #include <iostream>
@@ -27,15 +28,26 @@ using namespace std::chrono_literals;
 
 std::string new_resource() { return "cause/" + std::to_string(std::random_device()()); }
 
-template <class T>
-json error_of(const redlock::result<T>& r) {
-  return r ? json() : json(r.error().message());
+void add_kinds(json& kinds, redlock::detail::node_trouble trouble, redlock::no_vote_reason no_vote,
+               redlock::owner_guard ownership) {
+  kinds.push_back({"node_trouble", trouble});
+  kinds.push_back({"no_vote_reason", no_vote});
+  kinds.push_back({"owner_guard", ownership});
 }
 
-json lock_once(redlock::lock_manager& locks, std::string_view how) {
+template <class T>
+json error_of(const redlock::result<T>& r, json& kinds) {
+  if (r) return {};
+  for (const redlock::node_answer& n : r.error().nodes()) {
+    add_kinds(kinds, n.cause.trouble, n.cause.no_vote, n.cause.ownership);
+  }
+  return r.error().message();
+}
+
+json lock_once(redlock::lock_manager& locks, std::string_view how, json& kinds) {
   auto lease = locks.acquire(new_resource(), {.fenced = how == "fenced"});
-  if (!lease) return error_of(lease);
-  return error_of(how == "renew" ? lease->renew() : lease->release());
+  if (!lease) return error_of(lease, kinds);
+  return error_of(how == "renew" ? lease->renew() : lease->release(), kinds);
 }
 
 // The expiry meets each lease at another point of its retries, so one lease would prove little.
@@ -58,10 +70,11 @@ json losses(const std::vector<redlock::lease>& held) {
   return all;
 }
 
-json nodes(const redlock::lock_manager& locks) {
+json nodes(const redlock::lock_manager& locks, json& kinds) {
   const redlock::metrics m = locks.metrics();
   json all{{"voters", m.voters}, {"quorum", m.quorum}, {"nodes", json::array()}};
   for (const redlock::node_status& n : locks.nodes()) {
+    add_kinds(kinds, n.cause.trouble, n.no_vote, n.ownership);
     all["nodes"].push_back({{"state", to_string(n.state)},
                             {"error", n.last_error},
                             {"guard", n.no_vote_text()},
@@ -82,14 +95,17 @@ int main(int argc, char** argv) try {
   }
   redlock::lock_manager locks(options);
   std::vector<redlock::lease> held;
+  json kinds;
   for (std::string word; std::cin >> word;) {
+    if (word != "kinds") kinds = json::array();
     int seconds = 0;
     if (word == "hold") std::cin >> seconds;
     std::cout << (word == "hold"     ? json(hold(locks, seconds, held))
                   : word == "losses" ? losses(held)
-                  : word == "nodes"  ? nodes(locks)
-                  : word == "leader" ? error_of(redlock::election(locks, "e").leader())
-                                     : lock_once(locks, word))
+                  : word == "nodes"  ? nodes(locks, kinds)
+                  : word == "kinds"  ? kinds
+                  : word == "leader" ? error_of(redlock::election(locks, "e").leader(), kinds)
+                                     : lock_once(locks, word, kinds))
               << '\n'
               << std::flush;
   }

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from certificates import certify
 from deployment import SERVER, USER, Deployment, Skip
-from front import answer_in_http, front
+from front import answer_in_http, front, relay
 
 Step = Callable[[Deployment], object]
 EVERYWHERE = "standalone sentinel cluster"
@@ -28,12 +28,12 @@ VERSION = tuple(map(int, re.search(
 class Row:
     """The texts are patterns. `repair` does what the advice says, wherever a test can."""
 
-    name: str  # begins with that of its node_trouble or guard
+    name: str
     fault: Step
     repair: Step
     cause: str
     advice: str  # an order if the cause singles it out; otherwise LIKELY or DOCTOR
-    doctor: str  # the first finding, as "what -> fix"
+    doctor: str | None  # the first finding, as "what -> fix"; None if the fault spares the tool
     # The columns that fail. All others must keep working, except that a lease may be lost, and the
     # leader unknown, for this row's cause.
     fails: str = f"{ALL_LOCKS} lease leader"
@@ -45,6 +45,12 @@ class Row:
     is_in_uri: bool = False  # so that it cannot come after a client has connected
     is_seen_by_new_nodes: bool = True  # False if it looks like an ACL for other resources
     needs_namespace: bool = False
+
+    @property
+    def kind(self) -> str:
+        """The name up to a comma. If that is a node_trouble or a guard, the row covers it, and
+        fails unless the client reports it."""
+        return self.name.partition(",")[0]
 
 
 def orders(*commands: str) -> Step:
@@ -134,6 +140,14 @@ def answer_as_web_server(d: Deployment) -> None:
     d.rewrite_nodes(f":{d.masters[0].port}", f":{port}")
 
 
+def cut_at_each_lock(d: Deployment) -> None:
+    """Adds a proxy that passes a handshake, but closes the connection at a request for a lock."""
+    master = d.masters[0]
+    port = master.cleanup.enter_context(front(
+        lambda client: relay(client, master.port, cut_at=b"redlock:cause/")))
+    d.rewrite_nodes(f":{master.port}", f":{port}")
+
+
 def come_from_afar(d: Deployment) -> None:
     for master in d.masters:
         master.settings = master.settings.replace("bind 127.0.0.1\n", "")
@@ -182,7 +196,10 @@ KEY_DENIED = "NOPERM .* key"
 
 ROWS = [
     # ---- The connection ----
-    Row("closed and refused", lambda d: [m.kill() for m in d.masters],
+    Row("closed", cut_at_each_lock, uris(), "the server closed the connection",
+        f"{LIKELY}a restart, a proxy, CLIENT KILL", None, masters=1,
+        is_in_uri=True, fails="acquire fenced"),
+    Row("refused", lambda d: [m.kill() for m in d.masters],
         lambda d: [m.start() for m in d.masters],
         "Connection refused", DOCTOR, f"Connection refused -> {LIKELY}a stopped server",
         meanwhile=RESTARTING),
@@ -256,12 +273,12 @@ ROWS = [
     Row("missing_command", restarts('rename-command SET ""'), Deployment.restart,
         "Unknown .*script: SET", f"{LIKELY}rename-command",
         f"SET -> {LIKELY}rename-command", fails=ALL_LOCKS, meanwhile=RESTARTING),
-    Row("unknown error", restarts('rename-command SET ""\nrename-command TTL SET'),
+    Row("unknown, an error in a script", restarts('rename-command SET ""\nrename-command TTL SET'),
         Deployment.restart, "Wrong number of args calling", DOCTOR,
         "Wrong number of args.* -> the cause is not known", fails=ALL_LOCKS, meanwhile=RESTARTING),
 
     # ---- The ACL ----
-    Row("permission SET", acl("-set"), ADD_USER, "SET|'set'", ACL_REMEDY, r"SETUSER locker \+set",
+    Row("permission, SET", acl("-set"), ADD_USER, "SET|'set'", ACL_REMEDY, r"SETUSER locker \+set",
         fails=ALL_LOCKS, on=EVERYWHERE),
     Row("permission scripts", acl("-@scripting"), ADD_USER, "'eval", ACL_REMEDY,
         r"SETUSER locker \+eval", fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
@@ -314,11 +331,19 @@ ROWS = [
                    for s in d.sentinels[1:]],
         "monitors no group", DOCTOR, "No such master.* -> .*SENTINEL MONITOR",
         on="sentinel", fails=f"{ALL_LOCKS} lease", quick_on=""),
-    Row("unmarked", orders("ACL SETUSER locker -set", "FLUSHALL"), ADD_USER, "marker",
-        ACL_REMEDY, r"SETUSER locker \+set", on="sentinel cluster", fails=ALL_LOCKS, quick_on="",
-        meanwhile="a flush|SET|'set'|being written"),
+    Row("permission, new markers", orders("ACL SETUSER locker -set", "FLUSHALL"), ADD_USER,
+        "marker", ACL_REMEDY, r"SETUSER locker \+set", on="sentinel cluster", fails=ALL_LOCKS,
+        quick_on="", meanwhile="a flush|SET|'set'|being written"),
+    Row("unmarked", orders("CONFIG SET maxmemory 1", "FLUSHALL"), orders("CONFIG SET maxmemory 0"),
+        "(unmarked; its marker|grants no lock): .*OOM ", "free memory", "OOM .* -> free memory",
+        on="sentinel cluster", fails=ALL_LOCKS, quick_on="",
+        meanwhile="a flush|OOM |being written"),
+    # The Sentinels still name the old master, as they do in the middle of a failover.
+    Row("failover", orders("REPLICAOF 127.0.0.1 1"), orders("REPLICAOF NO ONE"), "a replica of",
+        f"{LIKELY}a failover or restart", "is a replica.* -> wait until the witnesses name",
+        on="sentinel", quick_on="", meanwhile="READONLY"),
     # While the Sentinels disagree, no message may give another order than to wait.
-    Row("failover and new_owner",
+    Row("new_owner",
         lambda d: d.sentinels[0].await_reply("SENTINEL FAILOVER locks1", "OK"), wait, "new owner",
         WAIT, "just become a master.* -> wait", on="sentinel", fails=ALL_LOCKS, quick_on="",
         meanwhile="failover|guarded node"),

@@ -55,6 +55,19 @@ parser.add_argument("--in-namespace", action="store_true", help=argparse.SUPPRES
 ARGS = parser.parse_args()
 
 
+def enumerators(header: str, enum: str) -> list[str]:
+    """Returns the names in the order of their values."""
+    text = re.sub("//.*", "", (ROOT / "include/redlock" / header).read_text())
+    body = re.search(rf"enum class {enum} [^;{{]*{{([\w\s,]*)}};", text)[1]
+    return re.findall(r"\w+", body)
+
+
+ENUMS = {enum: enumerators(header, enum) for header, enum in (
+    ("detail/answer_cause.h", "node_trouble"), ("status.h", "no_vote_reason"),
+    ("status.h", "owner_guard"))}
+KINDS = {kind for names in ENUMS.values() for kind in names} - {"none"}
+
+
 class Client:
     def __init__(self, d: Deployment, cleanup: ExitStack) -> None:
         self.process = cleanup.enter_context(subprocess.Popen(
@@ -67,6 +80,10 @@ class Client:
         reply = self.process.stdout.readline()
         assert reply, f"causes_client ended with {self.process.wait()}"
         return json.loads(reply)
+
+    def kinds(self) -> set[str]:
+        """Returns the troubles and guards behind the previous reply."""
+        return {ENUMS[enum][value] for enum, value in self("kinds")}
 
     def finish(self) -> None:
         """Lets the client exit, since only then does a leak or a data race change its status."""
@@ -86,6 +103,7 @@ class Trial:
         self.cleanup = cleanup
         self.deployment = Deployment(ARGS.bin / "redlock", ARGS.shim.resolve(), shape, cleanup)
         self.cells = []
+        self.kinds = set()  # behind the reports that the cells have accepted
 
     def cell(self, column: str, look: Callable, is_right: Callable,
              may_precede: Callable = lambda seen: True) -> None:
@@ -116,7 +134,7 @@ class Trial:
 
     def is_true(self, message: str | None) -> bool:
         row = self.row
-        if message is None or ("user_script" in message and row.name != "unknown error"):
+        if message is None or ("user_script" in message and row.kind != "unknown"):
             return False
         if not (re.match(LEAD, message) and re.search(f"({row.cause}).*({row.advice})", message)):
             return False
@@ -151,9 +169,12 @@ class Trial:
                     return call not in self.fails
                 return call in (*self.fails, "leader") and self.is_true(message)
             self.cell(f"{call}, {age}", lambda call=call: client(call), is_right, self.is_harmless)
+            self.kinds |= client.kinds()
         is_out = "votes" in self.fails and (age == "running" or self.row.is_seen_by_new_nodes)
         self.cell(f"nodes(), {age}", lambda: client("nodes"),
                   self.shows_outage if is_out else lambda seen: seen["voters"] >= seen["quorum"])
+        if is_out:
+            self.kinds |= client.kinds()
 
     def check_leases(self, client: Client) -> None:
         """Each loss must name the cause: a lease gets no second try."""
@@ -175,8 +196,9 @@ class Trial:
                 return status == 69 and tells
             return status == 0 and (tells or "warning" not in self.fails)
         self.cell("gate", self.gate, is_right)
-        self.cell("doctor", self.findings,
-                  lambda seen: re.search(self.row.doctor, seen.split("\n")[0]))
+        if self.row.doctor:
+            self.cell("doctor", self.findings,
+                      lambda seen: re.search(self.row.doctor, seen.split("\n")[0]))
 
     def check_repair(self, clients: dict[str, Client]) -> None:
         def is_well(seen: dict) -> bool:
@@ -192,8 +214,9 @@ class Trial:
                 self.cell(f"repaired {call}, {age}", lambda c=client, call=call: c(call),
                           lambda message: message is None)
         self.cell("repaired gate", self.gate, lambda seen: seen[0] == 0 and " -> " not in seen[1])
-        self.cell("repaired doctor", self.findings,
-                  lambda seen: not re.search(self.row.doctor, seen))
+        if self.row.doctor:
+            self.cell("repaired doctor", self.findings,
+                      lambda seen: not re.search(self.row.doctor, seen))
 
     def run(self) -> None:
         row, deployment = self.row, self.deployment
@@ -209,6 +232,8 @@ class Trial:
         clients["new"] = Client(deployment, self.cleanup)
         for age, client in clients.items():
             self.check_client(age, client)
+        assert row.kind in self.kinds or row.kind not in KINDS, (
+            f"the reports show {sorted(self.kinds)}, but not {row.kind}")
         self.check_tool()
         if not row.is_in_uri:
             self.check_leases(running)
@@ -256,15 +281,10 @@ def run(row: Row, topology: str) -> int | None:
 
 
 def causes_without_a_row() -> set[str]:
-    headers = "".join((ROOT / "include/redlock" / name).read_text()
-                      for name in ("detail/answer_cause.h", "status.h"))
-    enums = re.findall(r"enum class (?:node_trouble|no_vote_reason|owner_guard) [^;{]*{(.*?)};",
-                       headers, re.S)
-    assert len(enums) == 3
-    covered = {word for row in ROWS for word in re.findall(r"\w+", row.name)}
+    covered = {row.kind for row in ROWS}
     covered |= {kind for kind, (file, test) in TESTED_ELSEWHERE.items()
                 if test in (ROOT / "tests" / file).read_text()}
-    return set(re.findall(r"^  (\w+),", "".join(enums), re.M)) - covered - {"none"}
+    return KINDS - covered
 
 
 def main() -> bool:

@@ -28,13 +28,16 @@ def front(serve: Callable[[socket.socket], object]) -> Iterator[int]:
             server.shutdown()
 
 
-def relay(client: socket.socket, port: int, header: bytes = b"") -> None:
-    """Joins `client` to the server at `port`, which gets `header` first."""
+def relay(client: socket.socket, port: int, header: bytes = b"", cut_at: bytes = b"") -> None:
+    """Joins `client` to the server at `port`, which gets `header` first.
+
+    Returns when either side closes, or instead of passing on data that contains `cut_at`.
+    """
     with socket.create_connection(("127.0.0.1", port)) as server:
         server.sendall(header)
         while True:
             source = select.select([client, server], [], [])[0][0]
-            if not (data := source.recv(65536)):
+            if not (data := source.recv(65536)) or (cut_at and cut_at in data):
                 return
             (server if source is client else client).sendall(data)
 
