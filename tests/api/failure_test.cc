@@ -160,8 +160,9 @@ TEST(Failure, GroupsAnswersThatDifferOnlyInTimesOrAttempts) {
 TEST(Failure, SaysHowManyAreLeftWhereTheRestWasNotAsked) {
   const failure why(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 3},
                     {{"a:1", answer::unreachable}});
-  EXPECT_EQ(why.message(),
-            "no quorum (3 of 5 nodes gave no vote): a:1: unreachable; run `redlock doctor`");
+  EXPECT_EQ(
+      why.message(),
+      "no quorum (at least 3 of 5 nodes gave no vote): a:1: unreachable; run `redlock doctor`");
   const failure early(errc::no_quorum, {.nodes = 5, .quorum = 3, .faults = 2}, {});
   EXPECT_NE(early.message().find("0 of 5 nodes said yes, 3 needed"), std::string::npos)
       << "they were, and have not answered yet";
@@ -313,8 +314,8 @@ TEST(a_failure, promises_no_time_if_a_node_can_be_restored) {
                     {guarded("127.0.0.1:1", no_vote_reason::restarted, 61s),
                      {"127.0.0.1:2", answer::unreachable, "refused"}})
                 .message(),
-            "no quorum (2 of 3 nodes gave no vote): 127.0.0.1:2: refused; 127.0.0.1:1: no vote for "
-            "up to 61 s: restarted; run `redlock doctor`");
+            "no quorum (at least 2 of 3 nodes gave no vote): 127.0.0.1:2: refused; 127.0.0.1:1: "
+            "no vote for up to 61 s: restarted; run `redlock doctor`");
 }
 
 TEST(a_failure, promises_no_time_that_each_new_process_would_start_again) {

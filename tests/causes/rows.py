@@ -204,7 +204,7 @@ ROWS = [
         "Connection refused", DOCTOR, f"Connection refused -> {LIKELY}a stopped server",
         meanwhile=RESTARTING),
     Row("silent", signals(signal.SIGSTOP), signals(signal.SIGCONT),
-        "stopped answering|not answer in time|no reply", f"{LIKELY}a frozen or busy server",
+        "reply is overdue|not answer in time|no reply", f"{LIKELY}a frozen or busy server",
         f"in time -> {LIKELY}a frozen", quick_on=""),
     # The name is too long for DNS, so that no query is sent.
     Row("host_name", uris("127.0.0.1", "x" * 64 + ".invalid"), uris(),
@@ -291,7 +291,8 @@ ROWS = [
     Row("permission INFO", acl("-@dangerous"), ADD_USER, "INFO", ACL_REMEDY,
         r"SETUSER locker \+info", on="sentinel cluster", quick_on=""),
     Row("permission lock keys", acl("resetkeys ~redlock-queue:* ~redlock-fence:*"), ADD_USER,
-        KEY_DENIED, ACL_REMEDY, r"SETUSER locker '~redlock:\*'", is_seen_by_new_nodes=False,
+        KEY_DENIED, f"{ACL_REMEDY} if (key_prefix|--key-prefix) is right",
+        r"check --key-prefix.*SETUSER locker '~redlock:\*'", is_seen_by_new_nodes=False,
         on=EVERYWHERE, quick_on="standalone"),
     Row("permission fence keys", acl("resetkeys ~redlock:* ~redlock-queue:*"), ADD_USER,
         rf"{KEY_DENIED}(?=.*redlock-fence:\*)|redlock-fence:\*", ACL_REMEDY,
@@ -340,7 +341,7 @@ ROWS = [
         meanwhile="a flush|OOM |being written"),
     # The Sentinels still name the old master, as they do in the middle of a failover.
     Row("failover", orders("REPLICAOF 127.0.0.1 1"), orders("REPLICAOF NO ONE"), "a replica of",
-        f"{LIKELY}a failover or restart", "is a replica.* -> wait until the witnesses name",
+        f"{LIKELY}a failover or restart", f"is a replica.* -> {LIKELY}a failover in progress",
         on="sentinel", quick_on="", meanwhile="READONLY"),
     # While the Sentinels disagree, no message may give another order than to wait.
     Row("new_owner",

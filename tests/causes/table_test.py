@@ -26,7 +26,7 @@ from rows import OTHER_ADDRESS, ROWS, VERSION, Row
 ROOT = Path(__file__).resolve().parents[2]
 TTL = 6  # seconds; a stall of the machine must not end a lease
 # A client may see only this until it knows more. A stalled machine can cause it at any time.
-UNCERTAIN = ("no reply|not connected yet|stopped answering|not answer in time|closed the connection"
+UNCERTAIN = ("no reply|not connected yet|reply is overdue|not answer in time|closed the connection"
              "|no script yet|reset by peer|Broken pipe|is broken|works again|stood still"
              "|took too long|^too slow")
 # A message begins with what happened, and goes on with nodes and their answers, or with a guard.

@@ -145,7 +145,7 @@ TEST(credentials_from_a_callback, that_throws_are_reported_for_the_node) {
   o.credentials = [](const endpoint&) -> credentials { throw std::runtime_error("sealed"); };
   lock_manager locks(std::move(o));
   const failure refused = must_fail(errc::no_quorum, locks.acquire("r"));
-  EXPECT_NE(refused.message().find(nodes[0].name() + " (cannot log in: no credentials: sealed)"),
+  EXPECT_NE(refused.message().find(nodes[0].name() + ": no credentials: sealed, so repair"),
             std::string::npos)
       << refused.message();
 }

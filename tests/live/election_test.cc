@@ -171,7 +171,7 @@ TEST_F(an_election, reports_a_wrong_password_to_candidates_and_observers) {
   election hopeless(denied, "e");
   EXPECT_TRUE(failed_with(errc::bad_configuration, hopeless.run(must_not_lead)));
   const failure leader = must_fail(errc::no_quorum, hopeless.leader());
-  EXPECT_TRUE(leader.message().find("(login refused: ") != std::string::npos) << leader.message();
+  EXPECT_TRUE(leader.message().ends_with(", so correct the login")) << leader.message();
 }
 
 TEST_F(an_election, outlives_a_user_that_is_deleted_or_loses_its_rights_and_reports_the_cause) {

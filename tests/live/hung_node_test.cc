@@ -97,8 +97,8 @@ TEST_F(steady_traffic, to_hung_nodes_does_not_put_off_the_end_of_any_operation) 
 
 TEST_F(steady_traffic, to_hung_nodes_does_not_put_off_the_end_of_their_connections) {
   EXPECT_TRUE(ask_until([&] {
-    return locks_.nodes()[0].last_error == "the server has stopped answering" &&
-           locks_.nodes()[1].last_error == "the server has stopped answering";
+    return locks_.nodes()[0].last_error == "its reply is overdue" &&
+           locks_.nodes()[1].last_error == "its reply is overdue";
   }));
   nodes_[0].cont();
   nodes_[1].cont();

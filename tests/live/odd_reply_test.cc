@@ -84,7 +84,9 @@ TEST_F(an_odd, error_is_no_vote_for_an_acquire_and_ends_no_connection) {
     odd_.answer_with("-" + std::string(error) + "\r\n");
     const result<lease> refused = locks_.acquire("r", {.ttl = 5s});
     expect_no_vote(refused, answer::error);
-    EXPECT_TRUE(has_text(refused.error().message(), error));
+    std::string text = error;
+    if (text.ends_with('.')) text.pop_back();  // the sentence goes on
+    EXPECT_TRUE(has_text(refused.error().message(), text));
     ASSERT_TRUE(nodes_.become_empty());
   }
   EXPECT_EQ(locks_.nodes()[1].connects, 1U);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "redlock/detail/node_votes.h"
 #include "support/authority.h"
 #include "support/fake_server.h"
 #include "support/live.h"
@@ -157,7 +158,8 @@ TEST(a_server, without_tls_is_found_out_by_the_connect_deadline) {
     o.connect_timeout = 300ms;
     lock_manager locks(o);
     EXPECT_FALSE(succeeded(locks.acquire("r")));
-    return locks.nodes()[0].last_error;
+    const node_status node = locks.nodes()[0];
+    return node.last_error + detail::advice_for(node).suffix();
   };
   for (const std::string& uri : {plain.uri(), silent.uri(), talks.uri()}) {
     const std::string text = why(uri);
@@ -170,9 +172,8 @@ TEST(a_server, with_tls_says_so_to_those_without) {
   const authority a;
   redis_server server(with(a, a.issue("server", here)));
   lock_manager locks(to({"redis" + server.tls_uri().substr(6)}, {}));
-  EXPECT_FALSE(succeeded(locks.acquire("r")));
-  const std::string text = locks.nodes()[0].last_error;
-  EXPECT_NE(text.find("rediss://"), text.npos) << text;
+  const std::string text = must_fail(errc::no_quorum, locks.acquire("r")).message();
+  EXPECT_NE(text.find("needs TLS (rediss)"), text.npos) << text;
 }
 
 // A waiting acquire, of two attempts, on a server that answers every handshake with a fatal alert.

@@ -73,7 +73,7 @@ TEST_F(default_timeout, ends_a_split_renewal_without_the_silent_node) {
   nodes.delay(2, 1h);
   const result<void> renewed = held.renew();
   ASSERT_EQ(error_of(renewed), errc::no_quorum);
-  EXPECT_NE(renewed.error().message().find("500 ms, or less once a quorum"), std::string::npos);
+  EXPECT_NE(renewed.error().message().find("no reply in time"), std::string::npos);
   EXPECT_LE(elapsed(), 100ms);
   EXPECT_TRUE(held.held());
 }

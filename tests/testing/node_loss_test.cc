@@ -55,7 +55,7 @@ TEST_F(node_loss, a_renewal_names_the_restarted_node_that_it_cannot_count_yet) {
   EXPECT_TRUE(held.renew());
 }
 
-TEST_F(node_loss, a_lease_that_expires_meanwhile_names_the_end_of_the_pause) {  // N9
+TEST_F(node_loss, a_lease_that_expires_meanwhile_names_the_guard) {  // N9
   const lease held = locks.acquire("r", {.ttl = 3s}).value();
   nodes.restart(1);
   nodes.advance(1500ms);
@@ -63,7 +63,7 @@ TEST_F(node_loss, a_lease_that_expires_meanwhile_names_the_end_of_the_pause) {  
   nodes.advance(3s);
   ASSERT_FALSE(held.held());
   const std::string message = held.why().value().message();
-  EXPECT_NE(message.find("for up to 1."), std::string::npos) << message;
+  EXPECT_NE(message.find("no vote: restarted"), std::string::npos) << message;
 }
 
 TEST_F(node_loss, an_acquire_is_not_granted_on_votes_that_took_six_seconds) {  // G8

@@ -67,7 +67,7 @@ check_shared_lane() {
   id=$(ask 2 CLUSTER MYID)
   ask 1 DEL 'redlock-queue:redlock-queue:{q56}owner' >/dev/null
   order 1 CLUSTER SETSLOT 973 MIGRATING "$id"
-  await doctor_finds 'finish the migration of that slot'
+  await doctor_finds 'likely causes: an open migration'
   for n in 2 1 6; do order "$n" CLUSTER SETSLOT 973 NODE "$id"; done
   await doctor_finds "move slot 973 to 127.0.0.1:$(port_of 1);"
   kill_servers 5 2

@@ -125,7 +125,7 @@ TEST(the_tool, reads_while_writes_are_paused) {
   for (const char* command : {"status job", "list", "top -n 1"}) {
     EXPECT_TRUE(tool(one, command).is(0, {"somebody"})) << command;
   }
-  EXPECT_TRUE(tool(one, "nodes").is(0, {"PAUSE", "unknown"}));
+  EXPECT_TRUE(tool(one, "nodes").is(69, {"PAUSE", "0 of 1 nodes vote"}));
 }
 
 TEST(the_tool, escapes_a_byte_in_a_message_once) {

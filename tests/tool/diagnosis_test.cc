@@ -181,7 +181,7 @@ TEST(a_diagnosis, gives_no_advice_for_standalone_nodes_to_other_deployments) {
   EXPECT_EQ(names(group, all_voting(1)), strings{});
   group[0].info["role"] = "slave";
   EXPECT_EQ(diagnose(group, standalone(1), all_voting(1), {})[0].fix,
-            "wait until the witnesses name the new master");
+            "likely causes: a failover in progress, no replica that can take over");
 }
 
 TEST(a_diagnosis, finds_what_is_wrong_with_one_master_of_a_cluster) {
@@ -233,6 +233,15 @@ TEST(a_diagnosis, minds_masters_of_a_cluster_on_one_machine_unless_they_announce
 }
 
 // Whatever a name has in it, the line can be given to a shell.
+TEST(a_diagnosis, does_not_place_an_unreachable_node_on_another_host) {
+  std::vector<node_report> all = sound(3);
+  all[0].host = all[1].host;
+  EXPECT_TRUE(diagnose(all, standalone(3), all_voting(3), {}).back().what.starts_with("2 of 3"));
+  all[2].host.clear();
+  EXPECT_TRUE(
+      diagnose(all, standalone(3), all_voting(3), {}).back().what.starts_with("at least 2 of 3"));
+}
+
 TEST(a_diagnosis, quotes_what_a_shell_would_read_otherwise) {
   std::vector<node_report> all = sound(3);
   all[0].user = "it's; me";

@@ -36,7 +36,7 @@ it_asks_the_whole_group_behind_one_name() {
   says 0 "127.0.0.1:$(port_of 5) +does not answer" doctor
   kill_servers 4
   answers 69 with_name run c -- true
-  expect_line "$scratch/exits.err" "group's 3 Sentinels.*addr=127.0.0.1:$(port_of 4)"
+  expect_line "$scratch/exits.err" "group's 3 Sentinels.*127.0.0.1:$(port_of 4).*Connection refused"
   says 1 '"unconfirmed"' doctor --json
 }
 

@@ -10,7 +10,7 @@ here=$(dirname "$(realpath "$0")")
 . "$here/deployment_common.sh"
 
 blames_witnesses() {
-  exits 69 "$redlock" acquire r --node "$1" && contains "$scratch/exits.err" 'URI of the witnesses of'
+  exits 69 "$redlock" acquire r --node "$1" && contains "$scratch/exits.err" 'have the same ID'
 }
 
 check_witnesses() {
@@ -20,7 +20,7 @@ check_witnesses() {
   says 1 '"duplicate_witness"' doctor --json --node "$one?addr=localhost:$(port_of 3)&master=locks1"
   expect_line "$scratch/exits.out" '"unconfirmed"'
   await blames_witnesses "$one?addr=localhost:$(port_of 3)&master=locks1"
-  says 1 'check master= in the URI' doctor --node "$one?master=other"
+  says 1 'a wrong master= in the URI' doctor --node "$one?master=other"
   says 1 'stop all clients' doctor --change-to "$one?master=locks1"
   says 1 'stop all clients' doctor --change-to "redis://127.0.0.1:$(port_of 1)"
 }

@@ -53,11 +53,13 @@ std::string vote_count(errc code, const votes& all) {
   if (all.nodes == 0 || code == errc::lost || code == errc::not_held || code == errc::shut_down) {
     return {};
   }
-  if (yes_of(all) + all.refused + all.faults == 0) return {};  // no node was asked
+  const auto answers = yes_of(all) + all.refused + all.faults;
+  if (answers == 0) return {};  // no node was asked
   const std::string total = " of " + std::to_string(all.nodes) + " nodes ";
   // Once too many nodes have failed, the others are not awaited, so their votes are unknown.
+  const char* const bound = answers < all.nodes ? "at least " : "";
   if (all.faults > all.nodes - all.quorum)
-    return std::to_string(all.faults) + total + "gave no vote";
+    return bound + std::to_string(all.faults) + total + "gave no vote";
   return std::to_string(yes_of(all)) + total + "said yes, " + std::to_string(all.quorum) +
          " needed";
 }

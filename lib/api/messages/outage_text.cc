@@ -86,7 +86,7 @@ std::string describe_groups(errc code, std::vector<answer_group> groups, bool ma
     // A client sees a step as a change in the difference of two clocks, one of which is its own.
     if (g.cause.no_vote == no_vote_reason::clock_stepped && g.nodes.front() != g.nodes.back())
       return advice{"likely causes: a pause of the client's clock, a step of the servers' clocks"};
-    return advice_for(code, g.kind, g.cause);
+    return advice_for(code, g.kind, g.cause, g.text);
   };
   // Known faults come first, since an operator can mend them at once.
   std::ranges::stable_sort(groups, {}, [&](const answer_group& g) {

@@ -3,6 +3,7 @@
 
 #include "api/messages/remedies.h"
 
+#include "protocol/errors.h"
 #include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
@@ -70,7 +71,7 @@ advice advice_for(node_trouble t, answer a) {
     case persistence:
       return order("repair the server's persistence");
     case replicas:
-      return order("restore the replicas");
+      return order("restore the replicas or lower min-replicas-to-write");
     case fence_counter:
       return order("set that key to the highest fence in use");
     case cluster_down:
@@ -111,9 +112,12 @@ advice advice_for_missing_key(const answer_cause& cause) {
 
 }  // namespace
 
-advice advice_for(errc code, answer a, const answer_cause& cause) {
+advice advice_for(errc code, answer a, const answer_cause& cause, std::string_view text) {
   if (cause.limit) return advice_for_timeout(cause);
   if (a == answer::guarded) return advice_for_guard(cause);
+  // With a wider ACL, a client that has the wrong prefix would become a second holder.
+  if (protocol::denies_key(text))
+    return order("complete the user's ACL if " + bare_option("key_prefix").text() + " is right");
   if (cause.trouble != node_trouble::unknown) return advice_for(cause.trouble, a);
   if (a == answer::replica) return or_doctor(order("list only independent masters"));
   if (a == answer::duplicate || a == answer::unsent || a == answer::refused) return {};
@@ -139,7 +143,7 @@ advice advice_for(const node_status& n) {
              cause.trouble == node_trouble::unknown) {
     return {};
   }
-  return advice_for(errc::no_quorum, a, cause);
+  return advice_for(errc::no_quorum, a, cause, n.last_error);
 }
 
 }  // namespace redlock::detail

@@ -9,7 +9,8 @@
 namespace redlock::detail {
 
 // Returns the advice for a node that gave this answer in a failure with this `code`.
-[[nodiscard]] advice advice_for(errc code, answer a, const answer_cause& cause);
+[[nodiscard]] advice advice_for(errc code, answer a, const answer_cause& cause,
+                                std::string_view text);
 
 }  // namespace redlock::detail
 

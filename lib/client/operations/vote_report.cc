@@ -74,7 +74,7 @@ std::string troubles_of_rest(const core::ballot& b, const lane_nodes& lane,
       return t.kind == node_trouble::unknown ? a.text == t.evidence : a.cause.trouble == t.kind;
     });
     text += text.empty() ? "" : "; ";
-    text += is_told ? lane[n].name() + " fails too" : lane[n].name() + ": " + t.evidence;
+    text += lane[n].name() + " fails too" + (is_told ? "" : ": " + t.evidence);
   }
   return text;
 }

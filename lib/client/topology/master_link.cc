@@ -11,7 +11,7 @@ namespace redlock::client {
 namespace {
 
 constexpr const char* another_server = "it is not the server that the witnesses name";
-constexpr const char* has_hung = "the server has stopped answering";
+constexpr const char* has_hung = "its reply is overdue";
 constexpr const char* unchecked_role = "its role could not be checked before its vote";
 
 send_priority priority_of(const core::command& c) noexcept {

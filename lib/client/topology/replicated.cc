@@ -225,7 +225,8 @@ protocol::trouble replicated::explain(core::voter_id id, const core::guard::stat
   const std::string because = failures.message.empty() ? "" : ": " + failures.message;
   // Witnesses that reply need no repair. While a master changes, those that fail may not matter.
   const auto of_witnesses = [&](std::string evidence, bool is_changing) -> protocol::trouble {
-    node_trouble kind = because.empty() ? node_trouble::failover : failures.trouble;
+    node_trouble kind =
+        because.empty() && !has_down_peers() ? node_trouble::failover : failures.trouble;
     // Some witness knows this master, so the URI is not what the others lack.
     if (kind == node_trouble::wrong_uri) kind = node_trouble::unknown;
     if (is_changing && kind != node_trouble::failover) kind = node_trouble::lost_master;
@@ -247,9 +248,10 @@ protocol::trouble replicated::explain(core::voter_id id, const core::guard::stat
                               " is not the one that the witnesses name",
                           true);
     }
-    if (because.empty() && !has_slots() && witnesses_.lists_one_twice())
+    if (!has_slots() && witnesses_.lists_one_twice())
       return {trouble_scope::witnesses, node_trouble::unknown,
-              why_no_majority("two listed ones have the same ID")};
+              why_no_majority("two listed ones have the same ID" +
+                              (because.empty() ? "" : "; " + failures.message))};
     return of_witnesses(why_no_majority(failures.message), false);
   }
   const std::string& error =

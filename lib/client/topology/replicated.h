@@ -49,6 +49,8 @@ class replicated : public deployment, private timer, private witness_group::list
   // Explains why no owner is confirmed. `failures` says why witnesses do not reply, and may be
   // empty.
   [[nodiscard]] virtual std::string why_no_majority(const std::string& failures) const = 0;
+  // True if witnesses that count are flagged as down, and so are not asked.
+  [[nodiscard]] virtual bool has_down_peers() const { return false; }
 
   void update_soon(core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;

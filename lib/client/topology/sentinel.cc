@@ -78,8 +78,8 @@ class sentinel_witness final : public witness_link {
   }
 
   void explain_denied_login(protocol::connect_error& why) const override {
-    why.message += "; Sentinels take sentinel_password or " +
-                   detail::bare_option("sentinel_password_file").text();
+    if (why.message.ends_with('.')) why.message.pop_back();
+    why.message += "; see " + detail::bare_option("sentinel_password_file").text();
     why.is_transient = std::exchange(why.is_about_credentials, false) &&
                        config().sentinels.may_change(listed().sentinel_password, has_replied());
   }
@@ -131,6 +131,7 @@ class sentinel final : public replicated {
     if (!lack.empty()) return joined(lack, "; ", failures);
     return joined("no majority of the listed Sentinels names it", ": ", failures);
   }
+  bool has_down_peers() const override { return search_.has_down_peers(); }
 
   sentinel_search search_;
 };

@@ -42,6 +42,7 @@ class sentinel_search {
   // Returns an empty string if the client needs no unlisted Sentinels, or if a listed Sentinel has
   // not replied.
   [[nodiscard]] std::string why_no_majority() const;
+  [[nodiscard]] bool has_down_peers() const { return needs_peers() && members_.peers_down() > 0; }
   [[nodiscard]] std::optional<node_warning> warning() const;
 
  private:

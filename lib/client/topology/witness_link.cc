@@ -213,7 +213,7 @@ void witness_link::forget_polls() noexcept {
 
 void witness_link::on_time(core::time_point now) noexcept {
   server_ = 0;
-  const protocol::connect_error why{.message = "the server has stopped answering",
+  const protocol::connect_error why{.message = "its reply is overdue",
                                     .trouble = protocol::node_trouble::silent};
   report_failure(why, now);
   connector_.replace(now);

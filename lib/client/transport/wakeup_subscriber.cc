@@ -163,7 +163,7 @@ void wakeup_subscriber::on_time(core::time_point now) noexcept {
 
 void wakeup_subscriber::ping(core::time_point now) noexcept {
   if (connection_.heard_at() < pinged_at_) {
-    back_off("the server has stopped answering", false, now);
+    back_off("its reply is overdue", false, now);
     return;
   }
   pinged_at_ = now;

@@ -225,7 +225,7 @@ TEST_F(one_name, counts_down_peers_until_a_reset_and_does_not_contact_them) {
   pass(before_next_address);
   resolve_to({"1.invalid"});
   EXPECT_TRUE(mentions(later_try(), "3 flagged down"));
-  EXPECT_TRUE(mentions(try_lock(), "unsafe during a partition"));
+  EXPECT_TRUE(mentions(try_lock(), "flagged down); run `redlock doctor`"));
   EXPECT_FALSE(was_contacted(4) || was_contacted(5) || was_contacted(6));
   form_group({1, 2, 3});
   EXPECT_EQ(later_try(), "granted");

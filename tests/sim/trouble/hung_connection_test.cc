@@ -34,8 +34,7 @@ TEST_P(a_hung_connection, is_reported_after_hung_timeout_and_fails_acquires_at_o
   // The next health check is sent within 800 ms, and hung_timeout (1 s) counts from that check.
   world_.pass(1'810 * ms);
   EXPECT_EQ(nodes_up(), 0U);
-  for (const node_status& n : locks_.nodes())
-    EXPECT_EQ(n.last_error, "the server has stopped answering");
+  for (const node_status& n : locks_.nodes()) EXPECT_EQ(n.last_error, "its reply is overdue");
   EXPECT_LT(world_.time_of([&] { EXPECT_NE(outcome_of(locks_.acquire(lock_keys[0])), "ok"); }),
             25 * ms);
 }

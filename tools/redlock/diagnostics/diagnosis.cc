@@ -209,7 +209,7 @@ class diagnosis {
           (master == ":" ? "has the role " + field(n.info, "role") : "is a replica of " + master) +
               ", and has no vote",
           n.topology != topology::standalone
-              ? "wait until the witnesses name the new master"
+              ? "likely causes: a failover in progress, no replica that can take over"
               : "name an independent master, or restart this server empty and without replicaof");
     }
   }
@@ -330,14 +330,19 @@ class diagnosis {
     std::vector<std::string> purposes;
     std::string needed;
     std::string useful;
+    std::string doubt;
     for (const denial& d : n.denials) {
+      if (d.rule == '~' + glob_escaped(options_.key_prefix) + '*')
+        doubt =
+            "; first check --key-prefix, since clients with different ones can both hold a lock";
       (d.purpose.empty() ? needed : useful) += " " + shell_word(d.rule);
       if (!d.purpose.empty() && std::ranges::find(purposes, d.purpose) == purposes.end()) {
         purposes.push_back(d.purpose);
       }
     }
     if (!needed.empty()) {
-      add(severity::unsafe, "rights", n, "does not let user " + n.user + " do what all locks need",
+      add(severity::unsafe, "rights", n,
+          "does not let user " + n.user + " do what all locks need" + doubt,
           acl_fix(n.client, n.user, needed));
     }
     if (!useful.empty()) {
@@ -511,6 +516,7 @@ class diagnosis {
       const bool is_meant = n.topology != topology::standalone && is_loopback(n.host);
       if (!n.host.empty() && !is_meant) ++servers_on[n.host];
     }
+    const bool has_unknown_host = std::ranges::count(all_, std::string(), &node_report::host) > 0;
     for (const auto& on : servers_on) {
       const std::string& host = on.first;
       const std::vector<std::size_t> left =
@@ -518,8 +524,8 @@ class diagnosis {
       const std::vector<std::size_t> lacking = lanes_below(left, node_total() / 2 + 1);
       if (on.second < 2 || lacking.empty()) continue;
       add("host",
-          fmt::format("{} of {} nodes run on {}: without it there are no locks{}", on.second,
-                      all_.size(), host,
+          fmt::format("{}{} of {} nodes run on {}: without it there are no locks{}",
+                      has_unknown_host ? "at least " : "", on.second, all_.size(), host,
                       lacking.size() < left.size() ? " in " + lanes_text(lacking) : ""),
           "run each node on a machine of its own");
     }
@@ -564,9 +570,9 @@ finding connection_finding(const std::string& error, node_trouble cause, const c
   const bool is_unreached = cause == unknown && is_system_error(error);
   if (is_unreached || cause == silent || cause == closed || cause == host_name) {
     f.fix = fmt::format(
-        "likely causes: a stopped or frozen server, the network, NAT or published ports (add "
+        "likely causes: a {} server, the network, NAT (add "
         "map={}=HOST:PORT to the URI)",
-        at);
+        cause == silent ? "frozen" : "stopped", at);
   }
   return f;
 }

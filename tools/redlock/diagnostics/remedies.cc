@@ -32,8 +32,8 @@ constexpr auto known_errors = [] {
        "give the server a password or a user, and put it into the URI; protected mode admits only "
        "local clients"},
       {max_clients, "",
-       "raise maxclients and the limit of open files, or stop the program that holds the "
-       "connections"},
+       "raise maxclients and the limit of open files, or close idle connections; doctor itself "
+       "takes several"},
       {loading, "",
        "wait until it has loaded its data, and do not restart it: {0} INFO persistence"},
       {busy_script, "FUNCTION KILL",
@@ -109,7 +109,7 @@ std::string fix_for(node_trouble kind, std::string_view error, const contact& to
   }
   // A port without TLS waits in silence for the rest of a command, and one with TLS just hangs up.
   if (kind == node_trouble::silent) {
-    return fmt::format("likely causes: a frozen or busy server, the network or a proxy, {}",
+    return fmt::format("likely causes: a frozen or busy server, the network path, {}",
                        to.has_tls ? "a port without TLS" : "too short a --connect-timeout");
   }
   if (kind == node_trouble::closed) {
