@@ -244,7 +244,7 @@ ROWS = [
         "the same server as.*its own server", "$", "same server.* -> name a server",
         masters=1, is_in_uri=True, fails=ALL_LOCKS),
     Row("replica", orders("REPLICAOF 127.0.0.1 1"), Deployment.restart, "a replica of|READONLY",
-        "list only independent masters", "is a replica.* -> name an independent master",
+        DOCTOR, "is a replica.* -> name an independent master",
         quick_on=""),
     # The tool has no such option, and only warns.
     Row("evicts", orders("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru"),

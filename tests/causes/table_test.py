@@ -35,8 +35,8 @@ LEAD = (rf"(no quorum( \([^)]*\))?|the lease was lost): (its time ran out; )?({N
         r"|\d of \d nodes (have just started|may have forgotten locks)")
 CODES = "ASK|BUSY|CLUSTERDOWN|ERR|LOADING|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN"
 SERVER_TEXT = rf"(\b({CODES}) |The user executing).*?(?=, so |; |$)"
-# These orders are right while a server restarts or changes its role, whatever the row.
-INTERIM_ORDERS = "wait|list only independent masters"
+# This order is right while a server restarts, whatever the row.
+INTERIM_ORDERS = "wait"
 SANITIZER_REPORT = r"\w+Sanitizer|: runtime error: "
 # A row cannot show these, since they concern the client's process, or one lock.
 TESTED_ELSEWHERE = {

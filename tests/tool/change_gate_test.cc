@@ -128,6 +128,7 @@ TEST(a_replica_that_cannot_sync, is_named_before_it_holds_up_a_failover) {
   replica->require({"CLIENT", "KILL", "TYPE", "master"});
   EXPECT_TRUE(gate(group.uri(), "1m").is(0, {replica.address() + " is not in sync"}));
   EXPECT_TRUE(run_patiently(group.uri(), "doctor --json").says("replica_sync"));
+  EXPECT_TRUE(run_patiently(group.uri(), "doctor").says("likely causes: an unreachable master"));
 }
 
 TEST(a_failover_leader, is_named_by_nodes_and_doctor) {

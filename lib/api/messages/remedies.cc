@@ -119,7 +119,6 @@ advice advice_for(errc code, answer a, const answer_cause& cause, std::string_vi
   if (protocol::denies_key(text))
     return order("complete the user's ACL if " + bare_option("key_prefix").text() + " is right");
   if (cause.trouble != node_trouble::unknown) return advice_for(cause.trouble, a);
-  if (a == answer::replica) return or_doctor(order("list only independent masters"));
   if (a == answer::duplicate || a == answer::unsent || a == answer::refused) return {};
   if (a != answer::absent && a != answer::foreign) return or_doctor({});
   return code == errc::lost ? advice_for_missing_key(cause)

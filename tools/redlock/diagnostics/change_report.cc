@@ -45,7 +45,8 @@ void check_witnesses(const endpoint& e, const topology_poll& s, change_report& r
     note_unfinished(report, fmt::format("a failover has begun in {}, led by Sentinel {}", e.name(),
                                         w.at.name()));
   }
-  if (s.table.is_failing_over) note_unfinished(report, "a failover has begun in " + e.name());
+  if (s.table.is_failing_over)
+    note_unfinished(report, "a witness of " + e.name() + " shows its master as down or replaced");
   for (const auto* const some : {&s.witnesses, &s.discovered}) {
     for (const witness_report& w : *some) {
       const std::string name = (is_cluster ? "cluster node " : "Sentinel ") + w.at.name();

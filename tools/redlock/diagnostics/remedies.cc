@@ -47,7 +47,8 @@ constexpr auto known_errors = [] {
       {slot_moves, "non local key",
        "likely causes: an open migration, a fault of Valkey 9.1.0 that a restart ends"},
       {slot_moves, "", "likely causes: an open migration (redis-cli --cluster fix), a failover"},
-      {paused, "", "likely causes: a failover, a forgotten pause ({0} CLIENT UNPAUSE)"},
+      {paused, "",
+       "likely causes: a failover, a forgotten pause ({0} CLIENT UNPAUSE), the network"},
       {permission, "'ping' command", "{0} ACL SETUSER {1} +ping  # save it too"},
       {permission, "'select' command", "{0} ACL SETUSER {1} +select  # save it too"},
       {permission, "", "allow user {1} what this shows as denied: {0} ACL LOG"},
@@ -109,7 +110,7 @@ std::string fix_for(node_trouble kind, std::string_view error, const contact& to
   }
   // A port without TLS waits in silence for the rest of a command, and one with TLS just hangs up.
   if (kind == node_trouble::silent) {
-    return fmt::format("likely causes: a frozen or busy server, the network path, {}",
+    return fmt::format("likely causes: a frozen or busy server, a proxy or the network, {}",
                        to.has_tls ? "a port without TLS" : "too short a --connect-timeout");
   }
   if (kind == node_trouble::closed) {

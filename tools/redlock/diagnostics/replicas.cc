@@ -47,7 +47,8 @@ std::optional<finding> judge_sync(const reply& info, const std::string& client) 
   }
   if (fields["master_link_status"] != "down") return {};
   return finding{severity::weak, "sync", "", unsynced_replica_text,
-                 "if this lasts, check its log, masteruser and masterauth: " + client + " ROLE"};
+                 "likely causes: an unreachable master, a first sync, a wrong masterauth; see " +
+                     client + " ROLE"};
 }
 
 // Throws std::runtime_error if it cannot be asked.
@@ -100,7 +101,7 @@ replica_diagnosis diagnose_replicas(const options& o, std::size_t entry, const t
     std::optional<finding>& f = results[i].fault;
     if (!f) continue;
     found.push_back({f->severity, "replica_" + f->name, all[i].name.name(),
-                     "is a replica that a failover may promote, and " + f->what, f->fix});
+                     "is a replica in this deployment, and " + f->what, f->fix});
   }
   std::ranges::sort(found, {}, &finding::node);
   return {std::move(found), std::ranges::any_of(results, &replica_report::may_fail_over)};
