@@ -218,9 +218,11 @@ def findings_in(batch: Batch, checks: str, covered: set[Path]) -> set[Line]:
 
     def inputs() -> verdicts.Inputs:
         yield from verdicts.tool("clang-tidy", "--version")
-        yield from (Path(__file__).resolve(), Path(".clang-tidy"), checks, *compiler_flags(batch))
+        yield from (checks, *compiler_flags(batch))
+        yield from (Path(__file__).resolve(), Path(".clang-tidy"))
         for file in (*batch.files, *headers_of(batch)):
-            yield from (file, "covered" if Path(os.path.relpath(file)) in covered else "exempt")
+            yield file
+            yield "covered" if Path(os.path.relpath(file)) in covered else "exempt"
 
     verdicts.passes(check, inputs)
     return findings

@@ -1,6 +1,6 @@
 """Changes each kind of input of each cached check, and expects the check to run again.
 
-The checks are the real scripts, in a small repository. Their tools are stand-ins that log each call.
+The checks are the real scripts, in a small repository. Their tools are stand-ins that log calls.
 """
 
 import json
