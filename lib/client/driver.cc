@@ -12,6 +12,8 @@ driver::driver(platform::event_loop& loop, settings s, operation_tracer* tracer)
       sessions_(loop_, settings_, nodes_, status_, tracer),
       owned_locks_(loop_, sessions_) {}
 
+driver::~driver() = default;
+
 void driver::start() noexcept {
   nodes_.start(sessions_, loop_.now());
   loop_.event_loop().open(*this);

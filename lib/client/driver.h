@@ -23,6 +23,7 @@ class driver final : private timer, private platform::loop_handler {
   // The loop and the tracer must outlive the driver. The driver may be destroyed on any thread,
   // either before start() or once is_closed().
   driver(platform::event_loop& loop, settings s, operation_tracer* tracer);
+  ~driver();  // Not inline, or lib/api would compile the destructors of the whole client.
 
   [[nodiscard]] const settings& config() const noexcept { return settings_; }
   [[nodiscard]] loop_context& loop() noexcept { return loop_; }

@@ -70,14 +70,22 @@ node_status status_cache::status_of(const node_record& e, core::time_point now) 
   return s;
 }
 
+std::vector<const status_cache::node_record*> status_cache::listed_nodes() const {
+  std::vector<const node_record*> listed;
+  for (const node_record& e : nodes_) {
+    if (e.last.is_listed) listed.push_back(&e);
+  }
+  std::ranges::sort(listed, [](const node_record* a, const node_record* b) {
+    return is_listed_before(a->last.status, b->last.status);
+  });
+  return listed;
+}
+
 std::vector<node_status> status_cache::nodes() const {
   std::vector<node_status> all;
   const core::time_point now = time_.now();
   const std::lock_guard lock(mutex_);
-  for (const node_record& e : nodes_) {
-    if (e.last.is_listed) all.push_back(status_of(e, now));
-  }
-  std::ranges::sort(all, is_listed_before);
+  for (const node_record* e : listed_nodes()) all.push_back(status_of(*e, now));
   return all;
 }
 
@@ -85,12 +93,10 @@ std::vector<detail::node_votes> status_cache::votes() const {
   std::vector<detail::node_votes> all;
   const core::time_point now = time_.now();
   const std::lock_guard lock(mutex_);
-  for (const node_record& e : nodes_) {
-    if (!e.last.is_listed) continue;
-    all.push_back(e.last.status);
-    static_cast<node_status&>(all.back()) = status_of(e, now);
+  for (const node_record* e : listed_nodes()) {
+    all.push_back(e->last.status);
+    static_cast<node_status&>(all.back()) = status_of(*e, now);
   }
-  std::ranges::sort(all, is_listed_before);
   return all;
 }
 
@@ -98,14 +104,12 @@ redlock::metrics status_cache::metrics() const {
   const core::time_point now = time_.now();
   const std::lock_guard lock(mutex_);
   redlock::metrics m = counts_;
-  for (const node_record& e : nodes_) {
-    if (!e.last.is_listed) continue;
-    m.nodes.push_back({.status = status_of(e, now),
-                       .reply_time = e.work.reply_time,
-                       .timeouts = e.work.timeouts,
-                       .errors = e.errors});
+  for (const node_record* e : listed_nodes()) {
+    m.nodes.push_back({.status = status_of(*e, now),
+                       .reply_time = e->work.reply_time,
+                       .timeouts = e->work.timeouts,
+                       .errors = e->errors});
   }
-  std::ranges::sort(m.nodes, is_listed_before, &node_metrics::status);
   return m;
 }
 

@@ -94,6 +94,8 @@ class status_cache {
     node_changes changes;                         // Used only on the loop thread.
   };
   [[nodiscard]] static node_status status_of(const node_record& e, core::time_point now);
+  // In the order of the node list. REQUIRES: mutex_ is held while the result is used.
+  [[nodiscard]] std::vector<const node_record*> listed_nodes() const;
 
   const platform::clock_source& time_;
   mutable std::mutex mutex_;
