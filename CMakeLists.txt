@@ -69,18 +69,7 @@ if(REDLOCK_FUZZ)
   target_compile_options(redlock_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# redlock_compile_together(TARGET): seven of its sources at a time, in half the time.
-function(redlock_compile_together target)
-  if(NOT DEFINED CMAKE_UNITY_BUILD)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 7)
-  endif()
-endfunction()
-
-# redlock_compile_in_large_units(TARGET): sixteen at a time, for a large program whose files
-# instantiate the same templates. More file-local names can clash.
-function(redlock_compile_in_large_units target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
-endfunction()
+include(lib/units.cmake)
 
 # redlock_find_hiredis(): defines PkgConfig::hiredis, for the tests. The flags of 0.14 and 1.0 suit
 # only <hiredis.h>, so <hiredis/hiredis.h> would be the system's header whichever library was chosen.

@@ -38,16 +38,16 @@ file(STRINGS sources.txt core_sources REGEX "^core/")
 file(STRINGS sources.txt c_sources REGEX "^c/")
 file(STRINGS sources.txt scripts REGEX "^protocol/scripts/[^/]+$")
 file(STRINGS sources.txt script_modules REGEX "^protocol/scripts/modules/")
-file(STRINGS sources.txt tls REGEX "^platform/uv/tls")
-file(STRINGS sources.txt sources REGEX "^[^#]")
-list(FILTER sources EXCLUDE REGEX "^(c/|core/|protocol/scripts/|platform/uv/(tls|linux/|portable/)|testing/)")
+file(STRINGS sources.txt entries REGEX "^[^#]")
+list(FILTER entries EXCLUDE REGEX "^(c|core|protocol/scripts|testing)/")
 if(REDLOCK_PORTABLE OR APPLE)
-  file(STRINGS sources.txt system_sources REGEX "^platform/uv/portable/")
+  list(FILTER entries EXCLUDE REGEX "^platform/uv/linux/")
 else()
-  file(STRINGS sources.txt system_sources REGEX "^platform/uv/linux/")
+  list(FILTER entries EXCLUDE REGEX "^platform/uv/portable/")
 endif()
 if(NOT redlock_dependency::openssl IN_LIST dependencies)
-  set(tls platform/uv/no_tls.cc)
+  list(FILTER entries EXCLUDE REGEX "^platform/uv/tls")
+  list(APPEND entries platform/uv/no_tls.cc)
   message(STATUS "No TLS: a rediss:// node will be refused")
 endif()
 
@@ -65,8 +65,20 @@ add_custom_command(OUTPUT ${script_texts}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
   DEPENDS ${scripts} ${script_modules} protocol/scripts/embed.sh VERBATIM)
 
-add_library(redlock ${sources} ${system_sources} ${tls} ${script_texts}
-  $<TARGET_OBJECTS:redlock_core>)
+foreach(unit api client protocol cold)
+  set(${unit}_sources ${entries})
+  list(FILTER ${unit}_sources INCLUDE REGEX " ${unit}$")
+  list(REMOVE_ITEM entries ${${unit}_sources})
+  list(TRANSFORM ${unit}_sources REPLACE " .*" "")
+endforeach()
+set_source_files_properties(${entries} ${script_texts} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+add_library(redlock ${entries} ${script_texts} $<TARGET_OBJECTS:redlock_core>)
+redlock_add_unit(redlock api ${api_sources})
+redlock_add_unit(redlock client ${client_sources})
+redlock_add_unit(redlock protocol ${protocol_sources})
+# The linker keeps the first copy of a template, so the least optimised unit comes last.
+redlock_add_unit(redlock cold COLD ${cold_sources})
 add_library(redlock::redlock ALIAS redlock)
 target_compile_features(redlock PUBLIC cxx_std_20)
 target_include_directories(redlock
@@ -123,27 +135,18 @@ if(prometheus)
   target_link_libraries(redlock_prometheus INTERFACE redlock::redlock ${prometheus})
 endif()
 
-# An object of its own in every kind of build: tests/short_guards replaces it.
-set_source_files_properties(api/config/ttl_limit.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-
-# The standard headers that most files include, compiled once. Not for a parent project, whose
-# compiler cache or clang-tidy may not cope with that.
-if(PROJECT_IS_TOP_LEVEL)
+# The standard headers that most files include, compiled once. That pays only with many units, and
+# a parent project's compiler cache or clang-tidy may not cope with it.
+if(PROJECT_IS_TOP_LEVEL AND DEFINED CMAKE_UNITY_BUILD)
   foreach(part redlock_core redlock)
     target_precompile_headers(${part} PRIVATE
       <algorithm> <chrono> <functional> <memory> <optional> <string> <string_view> <utility> <vector>)
   endforeach()
 endif()
 
-redlock_compile_together(redlock)
-# All but some that tests look at, or replace, one by one: clocks_test.sh, and tests/mutants.
-set_source_files_properties(${system_sources} ${tls} ${script_texts}
-  api/runtime/runtime.cc platform/uv/clock.cc platform/uv/loop.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-
 # Every reply passes through most classes of the core, so the compiler should see them together. The
 # simulator replaces the scheduler.
-set_target_properties(redlock_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 13)
+set_target_properties(redlock_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 set_source_files_properties(core/waiting/acquire_scheduler.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

@@ -24,10 +24,7 @@ core_sources = []
 scripts = []
 script_modules = []
 testing_sources = []
-sources = []
-# Leaving out the same files as CMake gives the same unity units, and so no other clashes of names.
-separate_names = ['api/config/ttl_limit.cc', 'api/runtime/runtime.cc', 'platform/uv/clock.cc',
-  'platform/uv/loop.cc']
+units = {}
 separate_sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
 foreach line : fs.read('sources.txt').split('\n')
   if line == '' or line.startswith('#')
@@ -44,12 +41,13 @@ foreach line : fs.read('sources.txt').split('\n')
     continue
   elif line.startswith('testing/')
     testing_sources += files(line)
-  elif line.startswith('platform/uv/tls')
-    separate_sources += openssl.found() ? files(line) : []
-  elif line in separate_names or line.startswith('platform/uv/linux/')
-    separate_sources += files(line)
+  elif line.startswith('platform/uv/tls') and not openssl.found()
+    continue
+  elif line.contains(' ')
+    words = line.split()
+    units += {words[1]: units.get(words[1], []) + files(words[0])}
   else
-    sources += files(line)
+    separate_sources += files(line)
   endif
 endforeach
 
@@ -59,9 +57,8 @@ redlock_core = static_library('redlock_core', core_sources,
   implicit_include_directories: false,
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
-  # Two units, since every reply passes through most files. Meson 1.0 cannot link them into a static
-  # library if their size divides the number of files.
-  override_options: ['unity=on', 'unity_size=@0@'.format(core_sources.length() / 2 + 1)],
+  # One unit. Meson 1.0 cannot link it into a static library if its size is the number of files.
+  override_options: ['unity=on', 'unity_size=@0@'.format(core_sources.length() + 1)],
   pic: true)
 
 # The scripts, as C++ string literals.
@@ -80,31 +77,28 @@ redlock_c_objects = static_library('redlock_c_objects', c_sources,
   build_by_default: false,
   pic: true)
 
-# See redlock_core. This file then has the last unit to itself.
-if sources.length() % 7 == 0
-  sources += script_texts
-else
-  separate_sources += script_texts
-endif
-redlock_separate = static_library('redlock_separate', separate_sources,
-  include_directories: [internal, include],
-  implicit_include_directories: false,
-  dependencies: [hiredis, libuv, openssl, threads],
-  cpp_args: flags,
-  gnu_symbol_visibility: 'inlineshidden',
-  override_options: ['unity=off'],
-  pic: true)
+unit_libraries = []
+foreach name : ['api', 'client', 'protocol', 'cold']
+  unit_libraries += static_library('redlock_' + name, units[name],
+    include_directories: [internal, include],
+    implicit_include_directories: false,
+    dependencies: [hiredis, libuv, openssl, threads],
+    cpp_args: flags,
+    gnu_symbol_visibility: 'inlineshidden',
+    override_options: ['unity=on', 'unity_size=@0@'.format(units[name].length() + 1)],
+    pic: true)
+endforeach
 
 is_static = get_option('default_library') == 'static'
-redlock = library('redlock', sources,
+redlock = library('redlock', separate_sources, script_texts,
   include_directories: [internal, include],
   implicit_include_directories: false,
   dependencies: [hiredis, libuv, openssl, threads],
-  link_whole: [redlock_core, redlock_separate] + (is_static ? [redlock_c_objects] : []),
+  link_whole: [redlock_core] + unit_libraries + (is_static ? [redlock_c_objects] : []),
   link_args: '-Wl,-z,nodelete',  # see CMakeLists.txt
   cpp_args: flags,
   gnu_symbol_visibility: 'inlineshidden',
-  override_options: ['unity=on', 'unity_size=7'],
+  override_options: ['unity=off'],
   pic: true,
   version: meson.project_version(),
   soversion: minor_version,

@@ -5,16 +5,17 @@ find_package(nlohmann_json REQUIRED)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sources.txt)
 file(STRINGS sources.txt sources REGEX "^[^#]")
-add_executable(redlock_tool ${sources})
+add_executable(redlock_tool)
 target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
-redlock_compile_together(redlock_tool)
-redlock_compile_in_large_units(redlock_tool)
 # These include CLI11 and the JSON library. On their own, they are rarely compiled again.
-set_source_files_properties(redlock/arguments/parser.cc redlock/output/json.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# It waits for people and for the network, and what it uses takes long to optimise.
-target_compile_options(redlock_tool PRIVATE $<$<CONFIG:Release>:-O1>)
+set(wrappers redlock/arguments/parser.cc redlock/output/json.cc)
+file(STRINGS sources.txt diagnostics REGEX "^redlock/diagnostics/")
+list(REMOVE_ITEM sources ${diagnostics} ${wrappers})
+# The tool is cold code: it waits for people and for the network.
+redlock_add_unit(redlock_tool commands COLD ${sources})
+redlock_add_unit(redlock_tool diagnostics COLD ${diagnostics})
+redlock_add_unit(redlock_tool wrappers COLD ${wrappers})
 target_link_libraries(redlock_tool PRIVATE
   redlock::redlock redlock_flags CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
 

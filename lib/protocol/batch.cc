@@ -20,7 +20,7 @@ std::size_t list_length(const redisReply& first) noexcept {
 
 }  // namespace
 
-void batch_writer::add(const call_words& item) {
+[[gnu::flatten]] void batch_writer::add(const call_words& item) {
   constexpr std::size_t key_at = std::string_view("$1\r\n1\r\n").size();
   const char* const bytes = item.bytes.data();
   const std::size_t second_keys = item.token_at > item.second_key_at ? 1 : 0;

@@ -105,7 +105,7 @@ void append_hexadecimal(std::string& to, const core::operation_id& id) {
   to.append(text.data(), text.size());
 }
 
-void append_token(std::string& to, const token_parts& parts) {
+[[gnu::flatten]] void append_token(std::string& to, const token_parts& parts) {
   std::array<char, base_digits + 12> text;  // ten digits between '.' and '@'
   write_hexadecimal(text.data(), parts.base);
   text[base_digits] = '.';

@@ -89,7 +89,7 @@ std::string option_letters(core::command_options o) {
 }
 
 // Replaces the token's base at the start of a field by a dot; see scripts/modules/field.lua.
-std::string field_word(const script_call& call) {
+[[gnu::flatten]] std::string field_word(const script_call& call) {
   const bool has_base =
       call.field.size() >= base_digits && call.token.starts_with(call.field.substr(0, base_digits));
   return has_base ? std::string(".").append(call.field.substr(base_digits))
@@ -106,7 +106,7 @@ void append_length(std::string& out, std::size_t words) {
 
 void append_word(std::string& out, std::string_view word) { append_words(out, {&word, 1}); }
 
-std::string word_of(core::lock_mode mode, core::permit_count permits) {
+[[gnu::flatten]] std::string word_of(core::lock_mode mode, core::permit_count permits) {
   if (mode == core::lock_mode::permit) return std::string("p").append(std::to_string(permits));
   return mode == core::lock_mode::shared ? "r" : "w";
 }

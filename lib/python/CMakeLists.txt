@@ -31,11 +31,19 @@ else()
   set(BUILD_SHARED_LIBS OFF)
   add_subdirectory(${root} redlock EXCLUDE_FROM_ALL)
   set(library redlock::redlock)
+  # The module does not use the C API.
+  get_target_property(sources redlock SOURCES)
+  list(REMOVE_ITEM sources $<TARGET_OBJECTS:redlock_c_objects>)
+  set_property(TARGET redlock PROPERTY SOURCES ${sources})
 endif()
 
 find_package(nanobind CONFIG REQUIRED)
 # Without a domain, other nanobind modules would share its exception translator and settings.
 nanobind_add_module(_native NB_DOMAIN redlock_native NB_SUPPRESS_WARNINGS native/module.cc)
+# nanobind also comes as one source, which compiles in less than half the time.
+if(TARGET nanobind-static AND EXISTS "${NB_DIR}/src/nb_combined.cpp")
+  set_property(TARGET nanobind-static PROPERTY SOURCES "${NB_DIR}/src/nb_combined.cpp")
+endif()
 target_compile_features(_native PRIVATE cxx_std_20)
 target_include_directories(_native PRIVATE ${root}/include ${root}/lib)
 list(TRANSFORM dependencies PREPEND redlock_dependency::)

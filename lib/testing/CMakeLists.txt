@@ -37,6 +37,7 @@ target_link_libraries(redlock_testing_objects
 set_target_properties(redlock_testing_objects PROPERTIES
   CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
 redlock_compile_together(redlock_testing_objects)
+redlock_compile_in_large_units(redlock_testing_objects)
 
 add_library(redlock_testing STATIC $<TARGET_OBJECTS:redlock_testing_objects> ${private_lua})
 add_library(redlock::testing ALIAS redlock_testing)

@@ -13,7 +13,7 @@ redlock_testing = static_library('redlock-testing', testing_sources, private_lua
     hiredis.partial_dependency(compile_args: true, includes: true),
     lua.partial_dependency(compile_args: true, includes: true), threads],
   cpp_args: flags,
-  override_options: ['unity=on', 'unity_size=7'],
+  override_options: ['unity=on', 'unity_size=@0@'.format(testing_sources.length() + 1)],
   pic: true,
   install: is_top_level)
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # parent_test.sh cmake|meson: as a subproject, the library is compiled in the units of its own build,
-# and with exceptions, RTTI and C++20 whatever the parent has set. It only preprocesses.
+# and with exceptions, RTTI and C++20 whatever the parent has set. With CMake, the parent's choice
+# of optimisation wins. It only preprocesses.
 set -euo pipefail
 system=${1:?usage: parent_test.sh cmake|meson}
 source=$(cd "$(dirname "$0")/../.." && pwd)
@@ -52,6 +53,19 @@ cmake_parent() {  # LINE OPTION…
   has_its_language "$*" tree
 }
 
+optimises() {  # LEVELS LINE_BEFORE LINE_AFTER OPTION…: the levels of the units `client` and `cold`
+  local unit levels=()
+  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' 'project(parent LANGUAGES CXX)' "$2" \
+    "add_subdirectory($source redlock)" "$3" >parent/CMakeLists.txt
+  with_cmake parent tree -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS= -UCMAKE_CXX_FLAGS_RELEASE \
+    "${@:4}"
+  for unit in client cold; do
+    grep "\"command\".*/Unity/$unit\.cc" tree/compile_commands.json >log || fail "no unit $unit"
+    levels+=("$(sed -E 's/.* (-O[^ ]*) .*/\1/; t; s/.*/none/' log)")
+  done
+  [ "${levels[*]}" = "$1" ] || fail "${*:2}: the levels are ${levels[*]}, not $1"
+}
+
 meson_parent() {  # LINE OPTION…
   printf '%s\n' "project('parent', 'cpp', default_options: ['cpp_std=c++17'])" "$1" \
     "subproject('redlock', default_options: ['testing=enabled'])" >parent/meson.build
@@ -67,6 +81,16 @@ if [ "$system" = cmake ]; then
   cmake_parent '' -DCMAKE_CXX_FLAGS='-fno-exceptions -fno-rtti' -DCMAKE_CXX_STANDARD=14
   has_its_language "its own build" own
   diff <(units own) <(units tree) >log || fail "a subproject (>) compiles other units"
+  optimises '-O3 -Og' '' ''
+  optimises 'none none' '' '' -DCMAKE_BUILD_TYPE=
+  optimises '-Os -Os' '' '' -DCMAKE_BUILD_TYPE=MinSizeRel
+  optimises '-O2 -O2' '' '' -DCMAKE_CXX_FLAGS_RELEASE=-O2
+  optimises '-O3 -O3' '' '' -DCMAKE_CXX_FLAGS=-O3
+  optimises '-O2 -O2' 'add_compile_options($<$<CONFIG:Release>:-O2>)' ''
+  optimises '-O0 -O0' '' 'target_compile_options(redlock PRIVATE -O0)'
+  optimises '-O1 -O1' 'add_library(flags INTERFACE)
+    target_compile_options(flags INTERFACE -O1)
+    link_libraries(flags)' ''
 else
   ln -s "$source" parent/subprojects/redlock
   meson_parent "add_global_arguments('-fno-exceptions', '-fno-rtti', language: 'cpp')"

@@ -38,7 +38,7 @@ build_and_run() {  # TREE LIBRARY-DIRECTORY
 }
 
 "$source/tools/progress" Configuring cmake -S project -B fetch_content -G Ninja -DURL="$url" \
-  -DCOMMIT="$commit"
+  -DCMAKE_BUILD_TYPE=Release -DCOMMIT="$commit"
 build_and_run fetch_content _deps/redlock-build/lib
 "$source/tools/progress" Configuring meson setup meson_wrap project --buildtype=plain
 build_and_run meson_wrap subprojects/redlock/lib

@@ -14,6 +14,7 @@ redlock_test(platform_test
   SOURCES check_test.cc inbox_test.cc process_gate_test.cc resolver_test.cc ${guest_tests}
     socket_test.cc system_calls_test.cc thread_test.cc tls_session_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
+redlock_compile_in_large_units(platform_test)
 
 # The sanitizers themselves need the system calls that this test takes away.
 if(NOT REDLOCK_SANITIZE)

@@ -45,7 +45,7 @@ struct duration_rule {
   time_bound most = {longest};
 };
 
-result<void> check_durations(std::initializer_list<duration_rule> rules) {
+[[gnu::flatten]] result<void> check_durations(std::initializer_list<duration_rule> rules) {
   for (const duration_rule& r : rules) {
     if (auto ok = check_duration(r.name, r.given, r.least, r.most); !ok) return ok;
   }
@@ -267,7 +267,7 @@ result<void> check_lease_times(const lock_options& one, const core::lock_config&
 result<void> check_resource(std::string_view prefix, std::string_view resource) {
   if (auto ok = check_length("the resource's name", resource, 1, resource_bytes_max); !ok)
     return ok;
-  if (protocol::is_reserved_key(std::string(prefix) + std::string(resource))) {
+  if (protocol::is_reserved_key(std::string(prefix).append(resource))) {
     return wrong(std::string("the key (prefix and resource) must not begin with ")
                      .append(protocol::fence_prefix)
                      .append(" or ")

@@ -313,8 +313,8 @@ void reject_wrapped_uri(std::string_view text) {
 
 void reject_foreign_login(std::string_view text) {
   text = unquoted(text);
-  const word_list words = split_words(text, ",; \t\n");
-  const bool has_password = std::ranges::any_of(words, is_password_setting);
+  const word_list parts = split_words(text, ",; \t\n");
+  const bool has_password = std::ranges::any_of(parts, is_password_setting);
   if (const word_list arguments = cli_arguments(text); !arguments.empty()) {
     reject_cli(arguments, has_password);
   }
@@ -326,7 +326,7 @@ void reject_foreign_address(std::string_view text) {
   reject_wrapped_uri(text);
   // With credentials, what looks like a setting may be a part of the password.
   if (text.find('@') != text.npos || has_password_parameter(text)) return;
-  if (const word_list words = split_settings(text, false); !words.empty()) reject_settings(words);
+  if (const word_list parts = split_settings(text, false); !parts.empty()) reject_settings(parts);
 }
 
 }  // namespace redlock::detail

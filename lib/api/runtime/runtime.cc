@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "api/runtime/timed_wait.h"
 #include "api/runtime/virtual_platform.h"
 #include "protocol/reader.h"
 
@@ -19,7 +20,7 @@ bool runtime::wait(std::condition_variable_any& changed, std::unique_lock<std::m
   if (limit == wait_forever) {
     changed.wait(lock, stop, done);
   } else {
-    changed.wait_for(lock, stop, limit, done);
+    timed_wait(changed, lock, stop, limit, done);
   }
   return false;
 }

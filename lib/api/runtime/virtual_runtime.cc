@@ -61,16 +61,16 @@ class virtual_runtime final : public runtime {
             const std::stop_token& stop, nanoseconds limit,
             const std::function<bool()>& done) const override {
     const clock::time_point start = now();
-    const nanoseconds longest = std::min({limit, longest_wait(), platform::never - start});
+    const nanoseconds patience = std::min({limit, longest_wait(), platform::never - start});
     const auto is_over = [&] { return done() || stop.stop_requested(); };
     const auto is_over_locking = [&is_over, mutex = lock.mutex()] {
       const std::lock_guard guard(*mutex);
       return is_over();
     };
     while (!is_over()) {
-      if (now() >= start + longest) return now() - start < limit;
+      if (now() >= start + patience) return now() - start < limit;
       lock.unlock();
-      loop_.wait(is_over_locking, start + longest);
+      loop_.wait(is_over_locking, start + patience);
       lock.lock();
     }
     return false;

@@ -190,7 +190,7 @@ void lock_session::track_attempt(core::time_point now) noexcept {
     notifier_.observer().on_denied(*refusal);
 }
 
-void lock_session::watch_nodes() noexcept {
+inline void lock_session::watch_nodes() noexcept {
   const core::lock_operation::interest in = op_.listens_for();
   if (std::exchange(interest_, in) != in) services_.table.watch_nodes(*this, in);
 }

@@ -11,6 +11,7 @@
 #include "platform/uv/standard_descriptors.h"
 #include "platform/uv/system_calls.h"
 #include "platform/uv/uv_handle.h"
+#include "platform/uv/wall_clock.h"
 
 namespace redlock::platform::uv {
 namespace {
@@ -79,9 +80,7 @@ loop::loop(uv_loop_s* users) : uv_(users) {
 
 loop::~loop() = default;
 
-std::chrono::system_clock::time_point loop::wall_now() const noexcept {
-  return std::chrono::system_clock::now();
-}
+std::chrono::system_clock::time_point loop::wall_now() const noexcept { return wall_time(); }
 
 void loop::fill_random(std::span<std::uint64_t> words) noexcept {
   read_random(std::as_writable_bytes(words));

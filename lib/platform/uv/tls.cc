@@ -17,29 +17,30 @@
 #include "util/user_input.h"
 
 namespace redlock::platform::uv {
-namespace {
 
 // Keeps the socket's last result, since OpenSSL does not pass it on.
-struct wire {
+struct tls_wire {
   stream_socket* over = nullptr;
   int error = 0;
 };
 
+namespace {
+
 int finish(BIO* bio, std::ptrdiff_t count, void (*retry)(BIO*)) noexcept {
-  static_cast<wire*>(BIO_get_data(bio))->error = count < 0 ? static_cast<int>(-count) : 0;
+  static_cast<tls_wire*>(BIO_get_data(bio))->error = count < 0 ? static_cast<int>(-count) : 0;
   BIO_clear_retry_flags(bio);
   if (count == -EAGAIN) retry(bio);
   return count < 0 ? -1 : static_cast<int>(count);
 }
 
 int write_some(BIO* bio, const char* bytes, int count) noexcept {
-  stream_socket& to = *static_cast<wire*>(BIO_get_data(bio))->over;
+  stream_socket& to = *static_cast<tls_wire*>(BIO_get_data(bio))->over;
   return finish(bio, to.send({bytes, static_cast<std::size_t>(count)}),
                 [](BIO* b) { BIO_set_retry_write(b); });
 }
 
 int read_some(BIO* bio, char* into, int count) noexcept {
-  stream_socket& from = *static_cast<wire*>(BIO_get_data(bio))->over;
+  stream_socket& from = *static_cast<tls_wire*>(BIO_get_data(bio))->over;
   return finish(bio, from.receive({into, static_cast<std::size_t>(count)}),
                 [](BIO* b) { BIO_set_retry_read(b); });
 }
@@ -181,7 +182,7 @@ struct tls_session::parts {
     return SSL_set_ex_data(session.get(), server_name_slot, &expected) == 1;
   }
 
-  wire socket;
+  tls_wire socket;
   bio_method method = socket_method();
   security expected;
   std::unique_ptr<SSL, deleter> session;  // null if the session could not be set up

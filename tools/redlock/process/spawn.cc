@@ -36,11 +36,11 @@ struct image {
   int report;  // where errno goes if all fails
 };
 
-std::vector<char*> pointers(const std::vector<std::string>& strings) {
+std::vector<char*> pointers(const std::vector<std::string>& texts) {
   std::vector<char*> out;
-  out.reserve(strings.size() + 1);
+  out.reserve(texts.size() + 1);
   // exec() takes char* for historical reasons and writes to none of them.
-  for (const auto& s : strings) out.push_back(const_cast<char*>(s.c_str()));
+  for (const auto& s : texts) out.push_back(const_cast<char*>(s.c_str()));
   out.push_back(nullptr);
   return out;
 }

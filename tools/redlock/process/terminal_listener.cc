@@ -113,9 +113,9 @@ void terminal_listener::close() noexcept {
   }
 }
 
-bool terminal_listener::ask(message_kind request, pid_t group, clock::time_point latest) {
+bool terminal_listener::ask(message_kind kind, pid_t group, clock::time_point latest) {
   latest = std::min(latest, clock::now() + listener_patience);
-  channel_.send(request, group);
+  channel_.send(kind, group);
   while (!read_reports()) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(latest - clock::now());
     if (!channel_.is_open() || left.count() <= 0) return false;

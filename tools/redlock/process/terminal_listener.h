@@ -56,7 +56,7 @@ class terminal_listener {
   void close() noexcept;
 
  private:
-  bool ask(message_kind request, pid_t group, clock::time_point latest);
+  bool ask(message_kind kind, pid_t group, clock::time_point latest);
   bool read_reports();
 
   const pid_t lender_;  // redlock's process group
