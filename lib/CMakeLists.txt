@@ -71,14 +71,12 @@ foreach(unit api client protocol cold)
   list(REMOVE_ITEM entries ${${unit}_sources})
   list(TRANSFORM ${unit}_sources REPLACE " .*" "")
 endforeach()
+if(entries MATCHES "[^;]*[ \t][^;]*")
+  message(FATAL_ERROR "lib/sources.txt names an unknown unit: '${CMAKE_MATCH_0}'")
+endif()
 set_source_files_properties(${entries} ${script_texts} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_library(redlock ${entries} ${script_texts} $<TARGET_OBJECTS:redlock_core>)
-redlock_add_unit(redlock api ${api_sources})
-redlock_add_unit(redlock client ${client_sources})
-redlock_add_unit(redlock protocol ${protocol_sources})
-# The linker keeps the first copy of a template, so the least optimised unit comes last.
-redlock_add_unit(redlock cold COLD ${cold_sources})
 add_library(redlock::redlock ALIAS redlock)
 target_compile_features(redlock PUBLIC cxx_std_20)
 target_include_directories(redlock
@@ -87,6 +85,11 @@ target_include_directories(redlock
 target_link_libraries(redlock
   PUBLIC Threads::Threads
   PRIVATE ${dependencies} $<BUILD_INTERFACE:redlock_flags>)
+redlock_add_unit(redlock api ${api_sources})
+redlock_add_unit(redlock client ${client_sources})
+redlock_add_unit(redlock protocol ${protocol_sources})
+# The linker keeps the first copy of a template, so the least optimised unit comes last.
+redlock_add_unit(redlock cold COLD ${cold_sources})
 set_target_properties(redlock redlock_core PROPERTIES
   CXX_EXTENSIONS OFF
   CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)

@@ -24,7 +24,7 @@ core_sources = []
 scripts = []
 script_modules = []
 testing_sources = []
-units = {}
+units = {'api': [], 'client': [], 'protocol': [], 'cold': []}
 separate_sources = openssl.found() ? [] : files('platform/uv/no_tls.cc')
 foreach line : fs.read('sources.txt').split('\n')
   if line == '' or line.startswith('#')
@@ -45,7 +45,8 @@ foreach line : fs.read('sources.txt').split('\n')
     continue
   elif line.contains(' ')
     words = line.split()
-    units += {words[1]: units.get(words[1], []) + files(words[0])}
+    assert(words[1] in units, 'lib/sources.txt names an unknown unit: ' + line)
+    units += {words[1]: units[words[1]] + files(words[0])}
   else
     separate_sources += files(line)
   endif
@@ -78,14 +79,14 @@ redlock_c_objects = static_library('redlock_c_objects', c_sources,
   pic: true)
 
 unit_libraries = []
-foreach name : ['api', 'client', 'protocol', 'cold']
-  unit_libraries += static_library('redlock_' + name, units[name],
+foreach name, sources : units
+  unit_libraries += static_library('redlock_' + name, sources,
     include_directories: [internal, include],
     implicit_include_directories: false,
     dependencies: [hiredis, libuv, openssl, threads],
     cpp_args: flags,
     gnu_symbol_visibility: 'inlineshidden',
-    override_options: ['unity=on', 'unity_size=@0@'.format(units[name].length() + 1)],
+    override_options: ['unity=on', 'unity_size=@0@'.format(sources.length() + 1)],
     pic: true)
 endforeach
 

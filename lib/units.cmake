@@ -16,8 +16,8 @@ endfunction()
 
 # redlock_add_unit(TARGET NAME [COLD] SOURCE…): adds sources to the target, as one unit.
 #
-# COLD code compiles in half the time with -Og. That replaces only CMake's default for Release,
-# never a level that the user or a parent project has chosen.
+# COLD code compiles in half the time with -Og, which replaces CMake's default for Release.
+# REQUIRES: the target has its own libraries already.
 function(redlock_add_unit target name)
   cmake_parse_arguments(ARG COLD "" "" ${ARGN})
   set(sources ${ARG_UNPARSED_ARGUMENTS})
@@ -28,35 +28,37 @@ function(redlock_add_unit target name)
 
   set(includes "")
   foreach(source IN LISTS sources)
-    string(APPEND includes "#include \"${CMAKE_CURRENT_SOURCE_DIR}/${source}\"\n")
+    string(APPEND includes "// NOLINTNEXTLINE(bugprone-suspicious-include)\n"
+      "#include \"${CMAKE_CURRENT_SOURCE_DIR}/${source}\"\n")
   endforeach()
   set(unit ${CMAKE_CURRENT_BINARY_DIR}/Unity/${name}.cc)
   file(CONFIGURE OUTPUT ${unit} CONTENT "@includes@" @ONLY)
   target_sources(${target} PRIVATE ${unit})
 
-  if(ARG_COLD AND CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG"
-      AND NOT CMAKE_CXX_FLAGS MATCHES "(^| )-O")
-    # A parent project can still add options to the target.
+  if(ARG_COLD)
+    # A parent project can change the target until its own end.
+    get_property(libraries TARGET ${target} PROPERTY LINK_LIBRARIES)
     cmake_language(EVAL CODE "cmake_language(DEFER DIRECTORY [[${CMAKE_SOURCE_DIR}]]
-      CALL redlock_optimise_less ${target} [[${unit}]])")
+      CALL redlock_optimise_less ${target} [[${unit}]] [[${libraries}]])")
   endif()
 endfunction()
 
-# redlock_optimise_less(TARGET UNIT): sets -Og, unless the target or what it links has an -O option.
-function(redlock_optimise_less target unit)
+# redlock_optimise_less(TARGET UNIT OWN_LIBRARIES): sets -Og, unless the user or a parent project
+# may have chosen a level. Any library that a parent adds could carry one. CMake does not show the
+# flags of add_definitions().
+function(redlock_optimise_less target unit own_libraries)
+  get_property(directory TARGET ${target} PROPERTY SOURCE_DIR)
+  get_directory_property(release_flags DIRECTORY ${directory} DEFINITION CMAKE_CXX_FLAGS_RELEASE)
+  get_directory_property(global_flags DIRECTORY ${directory} DEFINITION CMAKE_CXX_FLAGS)
+  get_directory_property(global_libraries DIRECTORY ${directory} LINK_LIBRARIES)
   get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
   get_property(flags TARGET ${target} PROPERTY COMPILE_FLAGS)
-  if("${options} ${flags}" MATCHES "(^|[ :;,])-O")
-    return()
-  endif()
-  set(conditions "$<CONFIG:Release>")
+  get_property(shared_options TARGET redlock_flags PROPERTY INTERFACE_COMPILE_OPTIONS)
   get_property(libraries TARGET ${target} PROPERTY LINK_LIBRARIES)
-  foreach(library IN LISTS libraries)
-    if(TARGET ${library})
-      set(inherited "$<TARGET_PROPERTY:${library},INTERFACE_COMPILE_OPTIONS>")
-      string(APPEND conditions ",$<NOT:$<BOOL:$<FILTER:${inherited},INCLUDE,^-O>>>")
-    endif()
-  endforeach()
-  set_property(SOURCE ${unit} TARGET_DIRECTORY ${target}
-    PROPERTY COMPILE_OPTIONS "$<$<AND:${conditions}>:-Og>")
+  if("${release_flags}" STREQUAL "-O3 -DNDEBUG"
+      AND NOT " ${global_flags} ${options} ${flags} ${shared_options}" MATCHES "[ :;,]-O"
+      AND NOT global_libraries AND "${libraries}" STREQUAL "${own_libraries}")
+    set_property(SOURCE ${unit} TARGET_DIRECTORY ${target}
+      PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:-Og>)
+  endif()
 endfunction()

@@ -8,6 +8,9 @@ file(STRINGS sources.txt sources REGEX "^[^#]")
 add_executable(redlock_tool)
 target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
+target_link_libraries(redlock_tool PRIVATE
+  redlock::redlock redlock_flags CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
+
 # These include CLI11 and the JSON library. On their own, they are rarely compiled again.
 set(wrappers redlock/arguments/parser.cc redlock/output/json.cc)
 file(STRINGS sources.txt diagnostics REGEX "^redlock/diagnostics/")
@@ -16,8 +19,6 @@ list(REMOVE_ITEM sources ${diagnostics} ${wrappers})
 redlock_add_unit(redlock_tool commands COLD ${sources})
 redlock_add_unit(redlock_tool diagnostics COLD ${diagnostics})
 redlock_add_unit(redlock_tool wrappers COLD ${wrappers})
-target_link_libraries(redlock_tool PRIVATE
-  redlock::redlock redlock_flags CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
 
 if(REDLOCK_INSTALL)
   if(BUILD_SHARED_LIBS)

@@ -90,7 +90,12 @@ if [ "$system" = cmake ]; then
   optimises '-O0 -O0' '' 'target_compile_options(redlock PRIVATE -O0)'
   optimises '-O1 -O1' 'add_library(flags INTERFACE)
     target_compile_options(flags INTERFACE -O1)
-    link_libraries(flags)' ''
+    link_libraries($<BUILD_INTERFACE:flags>)' ''
+  optimises '-O1 -O1' '' 'add_library(flags INTERFACE)
+    target_compile_options(flags INTERFACE "SHELL:-O1 -g")
+    target_link_libraries(redlock PRIVATE flags)'
+  optimises '-O2 -O2' '' 'target_compile_options(redlock_flags INTERFACE -O2)'
+  optimises '-O2 -O2' '' 'set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "" FORCE)'
 else
   ln -s "$source" parent/subprojects/redlock
   meson_parent "add_global_arguments('-fno-exceptions', '-fno-rtti', language: 'cpp')"
