@@ -1,6 +1,7 @@
 #!/bin/bash
 # embed_test.sh: embed.sh writes the same with only the programs of macOS, which has shasum instead
-# of sha1sum, and the awk that Debian calls original-awk. It fails if it cannot compute a digest.
+# of sha1sum, and the awk that Debian calls original-awk. It fails if it cannot compute a digest,
+# or read a module.
 set -euo pipefail
 cd "$(dirname "$0")/../../lib/protocol/scripts"
 if ! command -v shasum >/dev/null || ! command -v original-awk >/dev/null; then
@@ -23,3 +24,10 @@ ln -s "$(command -v shasum)" "$work"
 as_on_macos
 sh embed.sh "$work/linux.cc" ./*.lua
 diff "$work/linux.cc" "$work/macos.cc"
+
+echo '-- include modules/absent.lua' >"$work/broken.lua"
+if sh embed.sh "$work/broken.cc" "$work/broken.lua" 2>"$work/said" ||
+  ! grep -q 'cannot read .*absent\.lua' "$work/said"; then
+  echo "embed_test: a missing module is not reported"
+  exit 1
+fi

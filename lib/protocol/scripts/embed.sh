@@ -10,11 +10,12 @@ shift
 text_of() {
   echo 'if #KEYS == 0 then return 0 end'
   awk -v "file=$1" -v "dir=$(dirname "$1")" '
-    function put(file,   line, word) {
-      while ((getline line < file) > 0) {
+    function put(file,   line, word, status) {
+      while ((status = (getline line < file)) > 0) {
         if (split(line, word, " ") == 3 && word[1] " " word[2] == "-- include") put(dir "/" word[3])
         else if (line !~ /^ *(--|$)/) { gsub(/^ +|  -- .*/, "", line); print line }
       }
+      if (status < 0) { print "embed.sh: cannot read " file >"/dev/stderr"; exit 1 }
       close(file)
     }
     BEGIN { put(file) }'
