@@ -21,8 +21,15 @@ endfunction()
 function(redlock_add_unit target name)
   cmake_parse_arguments(ARG COLD "" "" ${ARGN})
   set(sources ${ARG_UNPARSED_ARGUMENTS})
-  if(DEFINED CMAKE_UNITY_BUILD)
+
+  # With both sanitizers and optimisation, such a unit needs 2 GB.
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  get_directory_property(flags COMPILE_OPTIONS)
+  string(APPEND flags " ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+  if(DEFINED CMAKE_UNITY_BUILD
+      OR ((REDLOCK_SANITIZE OR flags MATCHES "-fsanitize=") AND flags MATCHES "-O[^0g]"))
     target_sources(${target} PRIVATE ${sources})
+    redlock_compile_together(${target})
     return()
   endif()
 

@@ -81,6 +81,8 @@ if [ "$system" = cmake ]; then
   cmake_parent '' -DCMAKE_CXX_FLAGS='-fno-exceptions -fno-rtti' -DCMAKE_CXX_STANDARD=14
   has_its_language "its own build" own
   diff <(units own) <(units tree) >log || fail "a subproject (>) compiles other units"
+  cmake_parent 'add_compile_options(-fsanitize=address)' -DCMAKE_BUILD_TYPE=RelWithDebInfo
+  if units tree | grep -x client.cc.o >log; then fail "a sanitized, optimised unit is too large"; fi
   optimises '-O3 -Og' '' ''
   optimises 'none none' '' '' -DCMAKE_BUILD_TYPE=
   optimises '-Os -Os' '' '' -DCMAKE_BUILD_TYPE=MinSizeRel
