@@ -16,16 +16,19 @@ endfunction()
 
 # redlock_add_unit(TARGET NAME [COLD] SOURCE…): adds sources to the target, as one unit.
 #
-# COLD code compiles in half the time with -Og, which replaces CMake's default for Release.
-# REQUIRES: the target has its own libraries already.
+# COLD code compiles in half the time with -Og, which replaces CMake's default for Release. That
+# applies only to our own build and the Python package's, since CMake cannot tell whether a parent
+# project has chosen a level.
 function(redlock_add_unit target name)
   cmake_parse_arguments(ARG COLD "" "" ${ARGN})
   set(sources ${ARG_UNPARSED_ARGUMENTS})
 
-  # With both sanitizers and optimisation, such a unit needs 2 GB.
   string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
-  get_directory_property(flags COMPILE_OPTIONS)
-  string(APPEND flags " ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+  get_directory_property(options COMPILE_OPTIONS)
+  set(user_flags " ${options} ${CMAKE_CXX_FLAGS}")
+  set(flags "${user_flags} ${CMAKE_CXX_FLAGS_${type}}")
+
+  # With both sanitizers and optimisation, such a unit needs 2 GB.
   if(DEFINED CMAKE_UNITY_BUILD
       OR ((REDLOCK_SANITIZE OR flags MATCHES "-fsanitize=") AND flags MATCHES "-O[^0g]"))
     target_sources(${target} PRIVATE ${sources})
@@ -42,30 +45,8 @@ function(redlock_add_unit target name)
   file(CONFIGURE OUTPUT ${unit} CONTENT "@includes@" @ONLY)
   target_sources(${target} PRIVATE ${unit})
 
-  if(ARG_COLD)
-    # A parent project can change the target until its own end.
-    get_property(libraries TARGET ${target} PROPERTY LINK_LIBRARIES)
-    cmake_language(EVAL CODE "cmake_language(DEFER DIRECTORY [[${CMAKE_SOURCE_DIR}]]
-      CALL redlock_optimise_less ${target} [[${unit}]] [[${libraries}]])")
-  endif()
-endfunction()
-
-# redlock_optimise_less(TARGET UNIT OWN_LIBRARIES): sets -Og, unless the user or a parent project
-# may have chosen a level. Any library that a parent adds could carry one. CMake does not show the
-# flags of add_definitions().
-function(redlock_optimise_less target unit own_libraries)
-  get_property(directory TARGET ${target} PROPERTY SOURCE_DIR)
-  get_directory_property(release_flags DIRECTORY ${directory} DEFINITION CMAKE_CXX_FLAGS_RELEASE)
-  get_directory_property(global_flags DIRECTORY ${directory} DEFINITION CMAKE_CXX_FLAGS)
-  get_directory_property(global_libraries DIRECTORY ${directory} LINK_LIBRARIES)
-  get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
-  get_property(flags TARGET ${target} PROPERTY COMPILE_FLAGS)
-  get_property(shared_options TARGET redlock_flags PROPERTY INTERFACE_COMPILE_OPTIONS)
-  get_property(libraries TARGET ${target} PROPERTY LINK_LIBRARIES)
-  if("${release_flags}" STREQUAL "-O3 -DNDEBUG"
-      AND NOT " ${global_flags} ${options} ${flags} ${shared_options}" MATCHES "[ :;,]-O"
-      AND NOT global_libraries AND "${libraries}" STREQUAL "${own_libraries}")
-    set_property(SOURCE ${unit} TARGET_DIRECTORY ${target}
-      PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:-Og>)
+  if(ARG_COLD AND (PROJECT_IS_TOP_LEVEL OR CMAKE_PROJECT_NAME STREQUAL "redlock_native")
+      AND CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG" AND NOT user_flags MATCHES "[ :;,]-O")
+    set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:-Og>)
   endif()
 endfunction()

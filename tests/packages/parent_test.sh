@@ -53,17 +53,21 @@ cmake_parent() {  # LINE OPTION…
   has_its_language "$*" tree
 }
 
-optimises() {  # LEVELS LINE_BEFORE LINE_AFTER OPTION…: the levels of the units `client` and `cold`
+has_levels() {  # TITLE LEVELS SOURCE TREE OPTION…: the levels of the units `client` and `cold`
   local unit levels=()
-  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' 'project(parent LANGUAGES CXX)' "$2" \
-    "add_subdirectory($source redlock)" "$3" >parent/CMakeLists.txt
-  with_cmake parent tree -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS= -UCMAKE_CXX_FLAGS_RELEASE \
-    "${@:4}"
+  with_cmake "$3" "$4" -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS= -UCMAKE_CXX_FLAGS_RELEASE \
+    "${@:5}"
   for unit in client cold; do
-    grep "\"command\".*/Unity/$unit\.cc" tree/compile_commands.json >log || fail "no unit $unit"
+    grep "\"command\".*/Unity/$unit\.cc" "$4/compile_commands.json" >log || fail "no unit $unit"
     levels+=("$(sed -E 's/.* (-O[^ ]*) .*/\1/; t; s/.*/none/' log)")
   done
-  [ "${levels[*]}" = "$1" ] || fail "${*:2}: the levels are ${levels[*]}, not $1"
+  [ "${levels[*]}" = "$2" ] || fail "$1 ${*:5}: the levels are ${levels[*]}, not $2"
+}
+
+optimises() {  # LEVELS LINE_BEFORE LINE_AFTER OPTION…
+  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' 'project(parent LANGUAGES CXX)' "$2" \
+    "add_subdirectory($source redlock)" "$3" >parent/CMakeLists.txt
+  has_levels "$2 $3" "$1" parent tree "${@:4}"
 }
 
 meson_parent() {  # LINE OPTION…
@@ -83,11 +87,13 @@ if [ "$system" = cmake ]; then
   diff <(units own) <(units tree) >log || fail "a subproject (>) compiles other units"
   cmake_parent 'add_compile_options(-fsanitize=address)' -DCMAKE_BUILD_TYPE=RelWithDebInfo
   if units tree | grep -x client.cc.o >log; then fail "a sanitized, optimised unit is too large"; fi
-  optimises '-O3 -Og' '' ''
+  has_levels "its own build" '-O3 -Og' "$source" own
+  has_levels "its own build" '-O2 -O2' "$source" own -DCMAKE_CXX_FLAGS_RELEASE=-O2
+  has_levels "its own build" '-O3 -O3' "$source" own -DCMAKE_CXX_FLAGS=-O3
+  has_levels "its own build" '-Os -Os' "$source" own -DCMAKE_BUILD_TYPE=MinSizeRel
+  optimises '-O2 -O2' 'add_definitions(-O2)' ''
+  optimises '-O3 -O3' 'set(CMAKE_CXX_FLAGS_RELEASE "-O3 -DNDEBUG")' ''
   optimises 'none none' '' '' -DCMAKE_BUILD_TYPE=
-  optimises '-Os -Os' '' '' -DCMAKE_BUILD_TYPE=MinSizeRel
-  optimises '-O2 -O2' '' '' -DCMAKE_CXX_FLAGS_RELEASE=-O2
-  optimises '-O3 -O3' '' '' -DCMAKE_CXX_FLAGS=-O3
   optimises '-O2 -O2' 'add_compile_options($<$<CONFIG:Release>:-O2>)' ''
   optimises '-O0 -O0' '' 'target_compile_options(redlock PRIVATE -O0)'
   optimises '-O1 -O1' 'add_library(flags INTERFACE)
