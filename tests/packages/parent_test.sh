@@ -70,6 +70,23 @@ optimises() {  # LEVELS LINE_BEFORE LINE_AFTER OPTION…
   has_levels "$2 $3" "$1" parent tree "${@:4}"
 }
 
+optimises_under_pip() {  # LEVELS: the library recognises that parent by its name
+  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' \
+    "$(grep '^project(' "$source/lib/python/CMakeLists.txt")" 'enable_language(CXX)' \
+    "add_subdirectory($source redlock)" >parent/CMakeLists.txt
+  has_levels "the Python package" "$1" parent tree
+}
+
+refuses_an_unknown_unit() {
+  mkdir copy
+  ln -s "$source"/* copy
+  rm copy/lib
+  cp -r "$source/lib" copy
+  sed -i '0,/\.cc *cold$/s//.cc colt/' copy/lib/sources.txt
+  if (with_cmake copy refused) >/dev/null; then fail "an unknown unit is accepted"; fi
+  tr -s '\n ' ' ' <log | grep -q "unknown unit: '[^ ]*\.cc colt'" || fail "the unit is not named"
+}
+
 meson_parent() {  # LINE OPTION…
   printf '%s\n' "project('parent', 'cpp', default_options: ['cpp_std=c++17'])" "$1" \
     "subproject('redlock', default_options: ['testing=enabled'])" >parent/meson.build
@@ -91,6 +108,8 @@ if [ "$system" = cmake ]; then
   has_levels "its own build" '-O2 -O2' "$source" own -DCMAKE_CXX_FLAGS_RELEASE=-O2
   has_levels "its own build" '-O3 -O3' "$source" own -DCMAKE_CXX_FLAGS=-O3
   has_levels "its own build" '-Os -Os' "$source" own -DCMAKE_BUILD_TYPE=MinSizeRel
+  refuses_an_unknown_unit
+  optimises_under_pip '-O3 -Og'
   optimises '-O2 -O2' 'add_definitions(-O2)' ''
   optimises '-O3 -O3' 'set(CMAKE_CXX_FLAGS_RELEASE "-O3 -DNDEBUG")' ''
   optimises 'none none' '' '' -DCMAKE_BUILD_TYPE=
