@@ -7,7 +7,8 @@ add_test(NAME packages_lookup COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lookup_test.sh
 add_test(NAME packages_systems COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/systems_test.sh cmake)
 add_test(NAME packages_embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed_test.sh)
 add_test(NAME packages_parent COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/parent_test.sh cmake)
+add_test(NAME packages_line_ends COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/line_ends_test.sh)
 get_property(tests DIRECTORY PROPERTY TESTS)
 set_tests_properties(${tests} PROPERTIES LABELS consumer TIMEOUT 300)
 set_tests_properties(packages_progress packages_dependencies packages_lookup packages_embed
-  packages_parent PROPERTIES SKIP_RETURN_CODE 77)
+  packages_parent packages_line_ends PROPERTIES SKIP_RETURN_CODE 77)
