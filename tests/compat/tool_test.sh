@@ -336,4 +336,10 @@ it_keeps_the_interface_of_82aeec5() {
   "$redlock" sandbox --sentinel -- bash "$0" "$redlock" show_an_unwritable_sentinel
 }
 
+# f03e675 added no flag. Its doctor exits with 0 although its own guards are off.
+it_keeps_the_interface_of_f03e675() {
+  gives 0 doctor --no-restart-guard --no-clock-guard --json
+  expect_fields severity finding node what fix
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
