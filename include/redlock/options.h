@@ -119,11 +119,11 @@ struct REDLOCK_API endpoint {
 
   /// Declares that the server loses no data in a crash, so that it may vote right after a restart.
   ///
-  /// That needs `appendonly yes`, `appendfsync always` and `no-appendfsync-on-rewrite no`. The
-  /// library checks these settings if the server allows CONFIG GET. If they differ, the node is
-  /// guarded like any other, and node_status::last_error says why. The AOF must also be complete
-  /// and on a disk that survives, and no replica may ever take the server's place. The library
-  /// cannot check that. See options::restart_guard.
+  /// Leave it off in production: the restart guard (options::restart_guard) assumes far less. The
+  /// conditions are in docs/servers.md, and the library can check only some of them. If the
+  /// server's settings or its INFO contradict the flag, the node is guarded like any other, and
+  /// node_status::last_error says why. Then remove the flag from every client before you change or
+  /// restart any server.
   bool durable = false;
 
   /// The kind of deployment. Unless it is standalone, `host` and `port` name the first Sentinel or

@@ -13,6 +13,7 @@
 #include "protocol/replies.h"
 #include "protocol/stored_format.h"
 #include "protocol/wire.h"
+#include "redlock/detail/durability.h"
 #include "util/text.h"
 
 namespace redlock::protocol {
@@ -111,7 +112,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
     ask(out, {"GET", marker_key_}, &handshake::on_marker);
   }
   if (to.database != 0) ask(out, {"SELECT", std::to_string(to.database)}, &handshake::on_select);
-  ask(out, {"INFO", "stats"}, &handshake::on_stats);
+  if (!to.durable) ask(out, {"INFO", "stats"}, &handshake::on_stats);
   if (!is_read_only_) {
     // SCRIPT EXISTS would need a permission that the documented ACL lacks.
     for (std::size_t i = 0; i < script_cache::size; ++i) {
@@ -131,7 +132,11 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   }
   if (to.durable) {
     ask(out, {"INFO", "persistence"}, &handshake::on_persistence);
-    if (!s.only_observes) ask(out, {"CONFIG", "GET", "*append*"}, &handshake::on_config);
+    // The count of the load's errors is complete only once the load is known to be over.
+    ask(out, {"INFO", "stats"}, &handshake::on_stats);
+    for (const char* const pattern : detail::durability_settings) {
+      if (!s.only_observes) ask(out, {"CONFIG", "GET", pattern}, &handshake::on_config);
+    }
   }
 }
 
@@ -202,6 +207,7 @@ void handshake::on_optional(const redisReply& /*reply*/, core::time_point /*now*
 void handshake::on_info(const redisReply& reply, core::time_point /*now*/) {
   if (reply.type != REDIS_REPLY_ERROR) {
     server_.who.read(text_of(reply));
+    check_durable_in(text_of(reply));
   } else if (connect_error r = error_from_reply("INFO", reply); r.down_reason != answer::denied) {
     error_ = std::move(r);
   }
@@ -222,9 +228,11 @@ void handshake::on_memory(const redisReply& reply, core::time_point now) {
   if (!error_ && requires_noeviction_) error_ = eviction_error(server_.who);
 }
 
-// Only a warning's text depends on this section, so a server may refuse it.
+// A server may refuse this section with any error. It then contradicts nothing.
 void handshake::on_stats(const redisReply& reply, core::time_point /*now*/) {
-  if (reply.type == REDIS_REPLY_STRING) server_.who.update_eviction(text_of(reply));
+  if (reply.type != REDIS_REPLY_STRING) return;
+  server_.who.update_eviction(text_of(reply));
+  check_durable_in(text_of(reply));
 }
 
 void handshake::on_node_id(const redisReply& reply, core::time_point /*now*/) {
@@ -294,6 +302,7 @@ void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
   if (classify_error(text_of(reply)) == answer::replica) return;
   if (to_.topology == topology::cluster && is_redirection(reply)) return;
   server_.allows_queues = false;
+  if (!server_.not_durable.empty()) return;  // That warning matters more.
   server_.warning = "the fair queue: ";
   server_.warning += plain_error(name_command(text_of(reply), text_of(script::probe)));
   if (to_.topology == topology::cluster) server_.warning += "; a cluster also needs +spublish";
@@ -303,12 +312,7 @@ void handshake::on_queue(const redisReply& reply, core::time_point /*now*/) {
 // CONFIG contradicts nothing.
 void handshake::on_config(const redisReply& reply, core::time_point /*now*/) {
   for (std::size_t i = 0; i + 1 < reply.elements; i += 2) {
-    const std::string_view name = text_of(*reply.element[i]);
-    const std::string_view value = text_of(*reply.element[i + 1]);
-    const bool loses = (name == "appendonly" && value != "yes") ||
-                       (name == "appendfsync" && value != "always") ||
-                       (name == "no-appendfsync-on-rewrite" && value != "no");
-    if (loses) disregard_durable(name, value);
+    check_durable(text_of(*reply.element[i]), text_of(*reply.element[i + 1]));
   }
 }
 
@@ -319,14 +323,21 @@ void handshake::on_persistence(const redisReply& reply, core::time_point now) {
     error_ = {.message = std::string(not_ready) + ": it is LOADING data",
               .trouble = node_trouble::loading};
   }
-  const std::string& aof = server_.who.aof;
-  if (!aof.empty() && aof != "1") disregard_durable("aof_enabled", aof);
 }
 
-void handshake::disregard_durable(std::string_view setting, std::string_view value) {
+void handshake::check_durable_in(std::string_view info) {
+  while (to_.durable && !info.empty()) {
+    const auto [name, value] = take_info_field(info);
+    check_durable(name, value);
+  }
+}
+
+void handshake::check_durable(std::string_view name, std::string_view value) {
+  if (!detail::contradicts_durable(name, value)) return;
   server_.durable = false;
-  server_.not_durable = std::string(setting) + " is " + std::string(value);
-  server_.warning = "it is not durable, as declared: " + server_.not_durable;
+  server_.not_durable = std::string(name) + " is " + std::string(value);
+  server_.warning =
+      "it is not durable, as declared: " + server_.not_durable + "; " + detail::durable_remedy;
 }
 
 // If the user may not read the record, it counts as missing. A busy server may be hiding one,

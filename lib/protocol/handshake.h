@@ -123,7 +123,8 @@ class handshake {
   void on_record_read(const redisReply& reply, core::time_point now);
   [[nodiscard]] bool plan_follow_up();
   [[nodiscard]] bool apply_record();
-  void disregard_durable(std::string_view setting, std::string_view value);
+  void check_durable_in(std::string_view info);
+  void check_durable(std::string_view name, std::string_view value);
 
   server_info& server_;
   endpoint to_;

@@ -62,6 +62,14 @@ std::string_view scheme_suffix(topology of) noexcept {
   return of == topology::sentinel ? "+sentinel://" : "+cluster://";
 }
 
+std::pair<std::string_view, std::string_view> take_info_field(std::string_view& info) noexcept {
+  std::string_view line = util::take_word(info, '\n');
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  const std::size_t colon = line.find(':');
+  if (colon == std::string_view::npos) return {};
+  return {line.substr(0, colon), line.substr(colon + 1)};
+}
+
 void identity::read(std::string_view info) {
   std::string host;
   std::string port;
@@ -72,13 +80,7 @@ void identity::read(std::string_view info) {
     return std::max<std::int64_t>(util::number_in<std::int64_t>(text).value_or(0), 0);
   };
   while (!info.empty()) {
-    const std::string_view line = info.substr(0, info.find('\n'));
-    info.remove_prefix(std::min(info.size(), line.size() + 1));
-    const std::size_t colon = line.find(':');
-    if (colon == std::string_view::npos) continue;
-    const std::string_view name = line.substr(0, colon);
-    std::string_view value = line.substr(colon + 1);
-    if (value.ends_with('\r')) value.remove_suffix(1);
+    const auto [name, value] = take_info_field(info);
     if (name == "run_id") run_id = value;
     if (name == "role") role = value;
     if (name == "redis_version" && server.empty()) server = "Redis " + std::string(value);
@@ -103,7 +105,6 @@ void identity::read(std::string_view info) {
     }
     if (name == "master_replid") replid = value;
     if (name == "second_repl_offset") promoted_at = value;
-    if (name == "aof_enabled") aof = value;
     if (name == "loading") is_loading = value != "0";
     if (name == "master_host") host = value;
     if (name == "master_port") port = value;

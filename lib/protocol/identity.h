@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "protocol/errors.h"
 #include "redlock/failure.h"
@@ -34,6 +35,11 @@ struct connect_error {
 // What follows "redis" or "rediss" in the URI of such a node, such as "+cluster://".
 [[nodiscard]] std::string_view scheme_suffix(topology of) noexcept;
 
+// Removes the first line of an INFO reply, and returns its name and value. Both are empty if the
+// line is no field.
+[[nodiscard]] std::pair<std::string_view, std::string_view> take_info_field(
+    std::string_view& info) noexcept;
+
 // What a server's INFO shows. A member is empty if the server did not show it, or denied INFO.
 struct identity {
   std::string run_id;     // drawn anew at every start of the server
@@ -46,7 +52,6 @@ struct identity {
   int major_version = 0;  // of Redis, or the one that the server imitates
   int minor_version = 0;
   std::string eviction;     // maxmemory-policy
-  std::string aof;          // aof_enabled
   std::string promoted_at;  // second_repl_offset
   // True if it may once have been a replica. False only if INFO rules that out.
   bool promoted = true;

@@ -286,6 +286,43 @@ TEST_F(setup_of, a_server_is_durable_if_its_operator_says_so_and_it_does_not_obj
   EXPECT_TRUE(server_.durable);
 }
 
+TEST_F(setup_of, io_threads_or_errors_of_the_load_contradict_durable) {  // D3
+  where_.durable = true;
+  const auto objection = [this](const char* command, const std::string& reply) {
+    answers_ = {{command, reply}, {"EVAL", "-NOPERM no permissions\r\n"}};
+    EXPECT_EQ(run(), step::done);
+    EXPECT_EQ(second_write_, 0U);
+    EXPECT_EQ(server_.durable, server_.not_durable.empty());
+    EXPECT_EQ(server_.durable, server_.warning.find("remove durable=1") == std::string::npos);
+    return server_.not_durable;
+  };
+  EXPECT_EQ(objection("CONFIG GET", bulks({"io-threads", "10"})), "io-threads is 10");
+  EXPECT_EQ(objection("INFO server", bulk("io_threads_active:1\r\n")), "io_threads_active is 1");
+  EXPECT_EQ(objection("INFO stats", bulk("a:1\r\nunexpected_error_replies:20\r\n")),
+            "unexpected_error_replies is 20");
+  EXPECT_EQ(objection("CONFIG GET", bulks({"io-threads", "1"})), "");
+  EXPECT_EQ(objection("CONFIG GET", "*0\r\n"), "");
+  EXPECT_EQ(objection("INFO server", bulk("io_threads_active:0\r\n")), "");
+  EXPECT_EQ(objection("INFO stats", bulk("unexpected_error_replies:0\r\n")), "");
+  EXPECT_EQ(objection("INFO stats", bulk("total_error_replies:5\r\n")), "");
+  EXPECT_EQ(objection("INFO stats", "-NOPERM no permissions\r\n"), "");
+}
+
+TEST_F(setup_of, the_errors_of_a_load_are_read_after_its_end) {  // D3
+  where_.durable = true;
+  ASSERT_EQ(run(), step::done);
+  const auto info = [this](const char* section) {
+    return std::ranges::find(asked_, std::vector<std::string>{"INFO", section}) - asked_.begin();
+  };
+  EXPECT_LT(info("persistence"), info("stats"));
+}
+
+TEST_F(setup_of, a_server_without_the_flag_may_have_io_threads) {
+  answers_["INFO server"] = bulk("io_threads_active:1\r\n");
+  ASSERT_EQ(run(), step::done);
+  EXPECT_EQ(server_.warning, "");
+}
+
 TEST_F(setup_of, database_0_needs_no_select) {
   where_.database = 0;
   answers_["SELECT"] = "-ERR unknown command 'SELECT'\r\n";

@@ -90,9 +90,8 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_node) {
               n.info["aof_enabled"] = "0";
               n.is_declared_durable = false;
             }),
-            strings{"weak restart n1"});
-  EXPECT_EQ(with([](node_report& n) { n.is_declared_durable = false; }),
-            strings{"weak undeclared n1"});
+            strings{});
+  EXPECT_EQ(with([](node_report& n) { n.is_declared_durable = false; }), strings{});
   EXPECT_EQ(with([](node_report& n) { n.clock_ahead = 3s; }), strings{"unsafe clock n1"});
   EXPECT_EQ(with([](node_report& n) { n.clock_ahead = 4500ms; }), strings{});
   EXPECT_EQ(with([](node_report& n) { n.clock_ahead.reset(); }), strings{});
@@ -101,6 +100,23 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_node) {
               n.denials = {{"+set", ""}, {"+llen", "wait in turn"}};
             }),
             (strings{"unsafe rights n1", "weak rights n1"}));
+}
+
+TEST(a_diagnosis, only_advises_to_remove_a_contradicted_durable_flag) {
+  std::vector<node_report> all = sound(5);
+  all[0].config["io-threads"] = "4";
+  all[1].info["io_threads_active"] = "1";
+  all[2].info["unexpected_error_replies"] = "3";
+  all[3].config["appendonly"] = "no";
+  all[4].info["connected_slaves"] = "1";
+  const std::vector<finding> found = diagnose(all, standalone(5), all_voting(5), {});
+  EXPECT_EQ(found.size(), 5U);
+  for (const finding& f : found) {
+    EXPECT_EQ(f.severity, severity::unsafe);
+    EXPECT_TRUE(f.fix.starts_with("remove durable=1 from every client before")) << f.fix;
+  }
+  for (node_report& n : all) n.is_declared_durable = false;
+  EXPECT_EQ(names(all), strings{});
 }
 
 TEST(a_diagnosis, begins_with_the_reason_why_a_node_has_no_vote) {
@@ -153,7 +169,6 @@ TEST(a_diagnosis, counts_nodes_and_machines) {
   EXPECT_EQ(names(five), strings{"weak host"});
 }
 
-// Without persistence, which would be a finding on a standalone node.
 std::vector<node_report> masters(std::size_t count, topology of) {
   std::vector<node_report> all = sound(count);
   for (node_report& n : all) {

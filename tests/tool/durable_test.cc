@@ -40,7 +40,7 @@ TEST(doctor, warns_of_a_durable_node_with_replicas) {
   redis_server master({.keeps_data = true});
   redis_server replica;
   EXPECT_TRUE(doctor_of(master).is(0));
-  EXPECT_TRUE(doctor_of(master, "").says("undeclared"));
+  EXPECT_FALSE(doctor_of(master, "").says("durable"));
 
   replicate(replica, master);
   EXPECT_TRUE(doctor_of(master).is(1, {R"("severity":"unsafe","finding":"durable_replicas")"}));

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "output/text.h"
+#include "redlock/detail/durability.h"
 #include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
@@ -163,7 +164,6 @@ class diagnosis {
     check_identity(n);
     check_version(n);
     check_eviction(n);
-    check_restarts(n);
     check_durable(n);
     check_coverage(n);
     check_clock(n);
@@ -249,51 +249,28 @@ class diagnosis {
         config_fix(n.client, "maxmemory-policy noeviction"));
   }
 
-  // The guard stands in for what a node may forget, unless it is declared to forget nothing.
-  void check_restarts(const node_report& n) {
-    if (n.topology != topology::standalone) return;  // a replica may lack what its master saved
-    const std::string logs = field(n.info, "aof_enabled");
-    const std::string syncs = field(n.config, "appendfsync");
-    std::vector<std::string> lack;
-    if (logs == "0" || field(n.config, "appendonly") == "no") lack.emplace_back("appendonly yes");
-    if (!syncs.empty() && syncs != "always") lack.emplace_back("appendfsync always");
-    if (field(n.config, "no-appendfsync-on-rewrite") == "yes") {
-      lack.emplace_back("no-appendfsync-on-rewrite no");
-    }
-    if (!entry_of(n).restart_guard && !n.is_declared_durable) return;
-    if (!lack.empty()) {
-      add(n.is_declared_durable ? severity::unsafe : severity::weak, "restart", n,
-          n.is_declared_durable ? "is declared durable, but may forget locks in a restart"
-                                : "may forget locks in a restart, and has no vote for " +
-                                      guard_text(guarded_ttl(n)) + " after it",
-          fmt::format("set {} in its configuration", fmt::join(lack, ", ")));
-    } else if (n.is_declared_durable && syncs.empty()) {
-      add(severity::unsafe, "restart", n,
-          "is declared durable, but does not tell whether it is (CONFIG GET)", "");
-    } else if (!n.is_declared_durable && syncs == "always" && !has_replicas(n) &&
-               !may_lack_first_aof(n)) {
-      add(severity::weak, "undeclared", n,
-          "forgets nothing in a restart, but has no vote for " + guard_text(guarded_ttl(n)) +
-              " after it",
-          "if its disk survives a crash, and no replica ever takes its place, declare it: "
-          "redis://...?durable=1");
-    }
-  }
-
-  // The conditions of durable=1 that are not settings.
+  // A node without the flag needs no persistence, since its guard covers what it may forget.
   void check_durable(const node_report& n) {
-    if (!n.is_declared_durable || n.topology != topology::standalone) return;
-    if (has_replicas(n)) {
-      add(severity::unsafe, "durable_replicas", n,
-          "is declared durable, but has replicas: one that takes its place may lack locks",
-          "detach the replicas, or remove durable=1; for failovers, use a redis+sentinel:// URI");
+    if (!n.is_declared_durable) return;
+    const auto object = [&](const char* name, const std::string& why) {
+      add(severity::unsafe, name, n, "is declared durable, but " + why, detail::durable_remedy);
+    };
+    std::vector<std::string> against;
+    for (const auto* shown : {&n.config, &n.info}) {
+      for (const auto& [name, value] : *shown) {
+        if (detail::contradicts_durable(name, value))
+          against.push_back(fmt::format("{} is {}", name, value));
+      }
     }
-    if (may_lack_first_aof(n)) {
-      add(severity::unsafe, "first_aof", n,
-          "is declared durable, but its first AOF may be unfinished: a crash would lose locks",
-          "use durable=1 only once this shows no AOF rewrite in progress or scheduled: " +
-              n.client + " INFO persistence");
+    if (!against.empty()) {
+      object("restart", fmt::format("may forget locks in a restart: {}", fmt::join(against, ", ")));
+    } else if (field(n.config, "appendfsync").empty()) {
+      object("restart", "does not tell whether it is (CONFIG GET)");
     }
+    if (has_replicas(n))
+      object("durable_replicas", "has replicas: one that takes its place may lack locks");
+    if (may_lack_first_aof(n))
+      object("first_aof", "its first AOF may be unfinished: a crash would lose locks");
   }
 
   void check_coverage(const node_report& n) {

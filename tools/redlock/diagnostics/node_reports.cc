@@ -17,6 +17,7 @@
 #include "diagnostics/server_probes.h"
 #include "diagnostics/sharding.h"
 #include "output/text.h"
+#include "redlock/detail/durability.h"
 
 namespace redlock::tool {
 namespace {
@@ -87,7 +88,7 @@ void add(std::vector<denial>& to, denial d) {
   if (std::ranges::find(to, d.rule, &denial::rule) == to.end()) to.push_back(std::move(d));
 }
 
-void read_config(node_report& n, const reply& r) { n.config = pairs_of(r); }
+void read_config(node_report& n, const reply& r) { n.config.merge(pairs_of(r)); }
 
 void read_tries(node_report& n, const reply& r) {
   if (r.is != reply::type::list) n.failures.emplace_back("an odd reply to EVAL");
@@ -105,18 +106,20 @@ void read_tries(node_report& n, const reply& r) {
   }
 }
 
-std::vector<question> reading_questions(topology of) {
+std::vector<question> reading_questions(topology of, bool is_declared_durable) {
   std::vector<question> all{
       {{"TIME"}, "+time", ""},
       {{"PING"}, "+ping", "check its wake-up connections"},
       {{"CLIENT", "SETNAME", "redlock-doctor"}, "+client|setname", purpose::name},
       {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }}};
-  if (of == topology::standalone) {
-    all.push_back({{"CONFIG", "GET", "*append*"},
-                   "+config|get",
-                   "see whether it is durable",
-                   "",
-                   read_config});
+  if (is_declared_durable) {
+    for (const char* const pattern : detail::durability_settings) {
+      all.push_back({{"CONFIG", "GET", pattern},
+                     "+config|get",
+                     "see whether it is durable",
+                     "",
+                     read_config});
+    }
   } else if (of == topology::cluster) {
     all.push_back({{"CLUSTER", "MYID"}, "+cluster|myid", ""});
     all.push_back({{"CONFIG", "GET", full_coverage_setting, no_failover_setting},
@@ -215,7 +218,7 @@ void ask(node_report& n, detail::node_connection& to, const voting_server& serve
     n.clock_ahead = shown - (asked + (answered - asked) / 2).time_since_epoch();
   }
   n.round_trip = answered - asked;
-  ask_all(n, to, reading_questions(n.topology));
+  ask_all(n, to, reading_questions(n.topology, n.is_declared_durable));
   try {
     const std::string name = scratch_resource();
     const std::string tag = tag_to_try(to, server, key_prefix, name);

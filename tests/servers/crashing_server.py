@@ -1,0 +1,101 @@
+"""A real server that a test can crash, and connections that can leave a reply unread."""
+
+import contextlib
+import os
+import signal
+import socket
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any, BinaryIO
+
+from live import wait_until
+
+PROGRAM = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
+
+
+class ServerError(Exception):
+    """An error reply."""
+
+
+def read_value(stream: BinaryIO) -> Any:
+    """Reads one RESP2 value. Raises ConnectionError at the end of the stream."""
+    line = stream.readline().decode()
+    if not line:
+        raise ConnectionError("the connection is closed")
+    kind, text = line[0], line[1:-2]
+    if kind == "-":
+        raise ServerError(text)
+    if kind == "*":
+        return [read_value(stream) for _ in range(int(text))]
+    if kind == "$":
+        return None if text == "-1" else stream.read(int(text) + 2)[:-2].decode()
+    return int(text) if kind == ":" else text
+
+
+def encode(*words: str) -> bytes:
+    return "".join([f"*{len(words)}\r\n", *(f"${len(w.encode())}\r\n{w}\r\n" for w in words)]).encode()
+
+
+class Connection:
+    def __init__(self, server: "Server") -> None:
+        self.socket = server.enter_context(socket.create_connection(("127.0.0.1", server.port), 60))
+        self.replies = server.enter_context(self.socket.makefile("rb"))
+        self.ask("AUTH", "locker", "secret")
+
+    def send(self, *words: str) -> None:
+        self.socket.sendall(encode(*words))
+
+    def read(self) -> Any:
+        return read_value(self.replies)
+
+    def ask(self, *words: str) -> Any:
+        self.send(*words)
+        return self.read()
+
+    def info(self, field: str) -> str:
+        return str(self.ask("INFO").split(f"\n{field}:")[1].split()[0])
+
+
+class Server(contextlib.ExitStack):
+    """Has the settings of a durable node, followed by `setting`. Its port outlives a crash."""
+
+    def __init__(self, setting: str, shim: str) -> None:
+        super().__init__()
+        self.shim = shim
+        self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        reservation = self.enter_context(socket.socket())
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("127.0.0.1", 0))
+        self.port: int = reservation.getsockname()[1]
+        (self.directory / "server.conf").write_text(
+            f"port {self.port}\nbind 127.0.0.1\nlogfile log\nsave ''\nappendonly yes\n"
+            f"appendfsync always\nuser locker on >secret ~* &* +@all\n{setting}\n")
+
+    def start(self) -> Connection:
+        self.process = subprocess.Popen(
+            [PROGRAM, "./server.conf"], cwd=self.directory, start_new_session=True,
+            env=os.environ | {"LD_PRELOAD": self.shim})
+        self.callback(self.crash)
+        wait_until(self.has_loaded, "the server has loaded its data")
+        return Connection(self)
+
+    def has_loaded(self) -> bool:
+        assert self.process.poll() is None, (self.directory / "log").read_text()
+        with contextlib.suppress(ConnectionError):
+            return Connection(self).info("loading") == "0"
+        return False
+
+    def crash(self) -> None:
+        """Also kills a child that is rewriting the AOF."""
+        if self.process.returncode is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
+            self.process.wait()
+
+    def aof(self) -> Path:
+        """The file that the server appends to. Before Redis 7.0, there is only one."""
+        return max(self.directory.glob("*/*.incr.aof"), default=self.directory / "appendonly.aof")
+
+
+def uri_of(port: int) -> str:
+    return f"redis://locker:secret@127.0.0.1:{port}?durable=1"

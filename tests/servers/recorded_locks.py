@@ -1,0 +1,78 @@
+"""Records the scripts that the tool calls for each lock type, so that a test can time them."""
+
+import socket
+import subprocess
+import threading
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+
+from crashing_server import Server, encode, read_value, uri_of
+from front import front
+from live import wait_until
+
+LOCK_TYPES = {
+    "plain": [],
+    "fenced": ["--fence"],
+    "reader": ["--shared"],
+    "owned": ["--owner", "first"],
+    "permit": ["--permits", "1"],
+    "set": ["--resource", "RECORDED-set-second"],
+}
+RECORDED_TTL = "6543"  # in milliseconds; no other argument has this value
+
+
+@dataclass
+class Lock:
+    """The EVALSHA commands of one lease."""
+
+    name: str
+    calls: dict[str, list[str]]
+
+    def resource(self, prefix: str) -> str:
+        return f"{prefix}-{self.name}"
+
+    def key(self, prefix: str) -> str:
+        return f"redlock:{self.resource(prefix)}"
+
+    def call(self, verb: str, prefix: str, ttl_ms: int = 600_000) -> list[str]:
+        """The command "acquire", "renew" or "release", for resources that begin with `prefix`."""
+        return [str(ttl_ms) if word == RECORDED_TTL else word.replace("RECORDED", prefix)
+                for word in self.calls[verb]]
+
+
+def record_locks(redlock: str, server: Server) -> tuple[set[str], list[Lock]]:
+    """Returns the texts of the scripts, and one lease of each type. `server` must be new."""
+    commands: list[list[str]] = []
+
+    def pass_replies(source: socket.socket, client: socket.socket) -> None:
+        with suppress(OSError):
+            while data := source.recv(65536):
+                client.sendall(data)
+
+    def relay(client: socket.socket) -> None:
+        with (socket.create_connection(("127.0.0.1", server.port)) as target,
+              client.makefile("rb") as requests):
+            threading.Thread(target=pass_replies, args=(target, client), daemon=True).start()
+            while True:
+                command = read_value(requests)
+                commands.append(command)
+                target.sendall(encode(*command))
+
+    def calls_of(name: str) -> list[list[str]]:
+        return [c for c in commands if c[0] == "EVALSHA" and f"redlock:RECORDED-{name}" in c]
+
+    with front(relay) as port, ExitStack() as stack:
+        holders = [
+            stack.enter_context(subprocess.Popen(
+                [redlock, "run", "--node", uri_of(port), "--node-timeout=10s",
+                 "--connect-timeout=30s", f"--ttl={RECORDED_TTL}ms", *flags, f"RECORDED-{name}",
+                 "--", "cat"], stdin=subprocess.PIPE))
+            for name, flags in LOCK_TYPES.items()]
+        wait_until(lambda: all(len(calls_of(name)) > 1 for name in LOCK_TYPES), "all have renewed")
+    assert not any(holder.returncode for holder in holders), "a holder has failed"
+
+    locks = []
+    for name in LOCK_TYPES:
+        acquire, *_, renew, release = calls_of(name)
+        locks.append(Lock(name, {"acquire": acquire, "renew": renew, "release": release}))
+    return {c[2] for c in commands if c[:2] == ["SCRIPT", "LOAD"]}, locks
