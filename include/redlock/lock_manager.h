@@ -237,8 +237,11 @@ class REDLOCK_API lock_manager {
   /// Guarded nodes have no vote, so the call can fail with `no_quorum` for a minute after a
   /// restart. Nodes that deny INFO do vote, which is unsafe in that minute.
   ///
-  /// Requires: the former lease was detached, no release of the token is in flight, and no other
-  /// caller adopts it. Two leases with one token would both be held.
+  /// Success shows that no other client had the lock in between only if it comes before the
+  /// detached lease's validity ends.
+  ///
+  /// Requires: the former lease was detached, no release of the token is in flight, and the token
+  /// is adopted once for each detach(). Two leases with one token would both be held.
   ///
   /// Errors:
   /// - `lost`: so many nodes lack the token that no quorum can have it. It expired, was released or

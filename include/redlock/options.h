@@ -292,9 +292,11 @@ struct options {
   /// longer. Range: 1 ms to 1 h.
   nanoseconds hung_timeout = std::chrono::seconds{1};
 
-  /// The largest assumed difference between the rates of two clocks.
+  /// How much faster any clock of a server or client may run than any other.
   ///
-  /// A lease is valid for `ttl - (ttl * drift_factor + 2 ms)`. Range: 0 to 0.5.
+  /// A lease is valid for `ttl - (ttl * drift_factor + 2 ms)`, and the guards last longer by this
+  /// factor. The promise depends on the smallest value of any client. The default needs a limit on
+  /// the hosts' slew rate (docs/servers.md); use 0.2 if you cannot set one. Range: 0 to 0.5.
   double drift_factor = 0.01;
 
   /// The longest TTL that this client may request.
@@ -320,7 +322,8 @@ struct options {
   /// minute.
   ///
   /// Its keys expired early. Its earlier votes become void, so a lease without a quorum on the
-  /// other nodes is lost at once. The promise (docs/guarantees.md) needs this guard on.
+  /// other nodes is lost at once. The promise (docs/guarantees.md) needs this guard on, and so
+  /// does the warning "clock_rate".
   bool clock_guard = true;
 
   /// The most that a node's clock may be ahead of most other nodes' clocks.

@@ -75,8 +75,9 @@ enum class owner_guard : std::uint8_t {
 
 /// A risk to mutual exclusion that the client has noticed on a node. The node still votes.
 struct node_warning {
-  /// A stable name for programs: "eviction", "unlisted_sentinels", "ttl_limit" or "restart_guard".
-  /// Later versions may add codes.
+  /// A stable name for programs: "eviction", "unlisted_sentinels", "ttl_limit", "restart_guard",
+  /// "clock_rate" or "lost_keys". The last two remain for five minutes after this client last saw
+  /// their cause. Later versions may add codes.
   std::string code = {};
 
   /// The risk and its remedy, in one line. The wording may change.

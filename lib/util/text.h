@@ -1,4 +1,4 @@
-// Small helpers for text: parsing numbers and words, compact strings, and durations in messages.
+// Small helpers for text: parsing numbers and words, compact strings, and parts of messages.
 
 #ifndef REDLOCK_LIB_UTIL_TEXT_H
 #define REDLOCK_LIB_UTIL_TEXT_H
@@ -48,6 +48,21 @@ class compact_string {
  private:
   std::unique_ptr<const std::string> text_;
 };
+
+// Appends `text`, with each byte outside printable ASCII as \xNN.
+inline void append_printable(std::string& out, std::string_view text) {
+  static constexpr std::string_view digit = "0123456789abcdef";
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte >= 0x20 && byte < 0x7f) {
+      out += c;
+    } else {
+      out += "\\x";
+      out += digit[byte >> 4U];
+      out += digit[byte & 15U];
+    }
+  }
+}
 
 // Formats a duration as "250 ms", rounded up.
 [[nodiscard]] inline std::string in_ms(std::chrono::nanoseconds t) {

@@ -142,13 +142,12 @@ TEST(Guard, TakesNoRestartOrPromotionAmissWhenItIsTurnedOff) {
 
 TEST(Guard, SeesAStepForward) {  // D4
   guard g = trusted();
-  EXPECT_EQ(g.on_sample(sample(start, 1h)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(start + 1s, 1h)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(start + 2s, 1h + 2s)), clock_change::forward);
+  EXPECT_FALSE(g.on_sample(sample(start, 1h)));
+  EXPECT_FALSE(g.on_sample(sample(start + 1s, 1h)));
+  EXPECT_TRUE(g.on_sample(sample(start + 2s, 1h + 2s)));
   EXPECT_EQ(g.current().until, start + 2s + longest);
   EXPECT_EQ(g.current().reason, no_vote_reason::clock_stepped);
-  EXPECT_EQ(g.step(), 2s);
-  EXPECT_EQ(g.on_sample(sample(start + 3s, 1h + 2s)), clock_change::none) << "once";
+  EXPECT_FALSE(g.on_sample(sample(start + 3s, 1h + 2s))) << "once";
 }
 
 TEST(Guard, TakesNoSlowTripForAStep) {  // D4: only what no trip explains
@@ -160,7 +159,7 @@ TEST(Guard, TakesNoSlowTripForAStep) {  // D4: only what no trip explains
     const nanoseconds read = i % 2 == 0 ? 0ns : trip;
     const clock_sample s{
         .shown = (now - trip + read).time_since_epoch() + 5s, .sent = now - trip, .received = now};
-    ASSERT_EQ(g.on_sample(s), clock_change::none) << i;
+    ASSERT_FALSE(g.on_sample(s)) << i;
   }
 }
 
@@ -168,46 +167,45 @@ TEST(Guard, TakesNoTruncationToMicrosecondsForAStep) {  // D4
   guard g = trusted();
   for (time_point now = start; now < start + 20us; now += 700ns) {
     const auto shown = std::chrono::floor<std::chrono::microseconds>(now.time_since_epoch());
-    ASSERT_EQ(g.on_sample({.shown = shown, .sent = now, .received = now}), clock_change::none);
+    ASSERT_FALSE(g.on_sample({.shown = shown, .sent = now, .received = now}));
   }
-  EXPECT_EQ(g.on_sample(sample(start + 20us, 2us)), clock_change::forward);
+  EXPECT_TRUE(g.on_sample(sample(start + 20us, 2us)));
 }
 
 TEST(Guard, TakesNoFastClockForAStep) {  // D4: 10 % of the gap
   guard g = trusted();
   for (int i = 0; i < 1000; ++i) {
-    ASSERT_EQ(g.on_sample(sample(start + i * 1s, i * 99ms, 2ms)), clock_change::none) << i;
+    ASSERT_FALSE(g.on_sample(sample(start + i * 1s, i * 99ms, 2ms))) << i;
   }
   guard h = trusted();
-  EXPECT_EQ(h.on_sample(sample(start, 0s)), clock_change::none);
-  EXPECT_EQ(h.on_sample(sample(start + 1s, 101ms)), clock_change::forward);
+  EXPECT_FALSE(h.on_sample(sample(start, 0s)));
+  EXPECT_TRUE(h.on_sample(sample(start + 1s, 101ms)));
 }
 
 TEST(Guard, ComparesWithEachEarlierSampleAndNotOnlyTheLast) {  // D4: a slow trip hides nothing
   guard g = trusted();
-  EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(start + 1s, 2s, 4s)), clock_change::none) << "it may have been so";
-  EXPECT_EQ(g.on_sample(sample(start + 2s, 2s)), clock_change::forward);
+  EXPECT_FALSE(g.on_sample(sample(start, 0s)));
+  EXPECT_FALSE(g.on_sample(sample(start + 1s, 2s, 4s))) << "it may have been so";
+  EXPECT_TRUE(g.on_sample(sample(start + 2s, 2s)));
 }
 
-TEST(Guard, OnlyReportsAStepBack) {  // D4: keys live longer
+TEST(Guard, IgnoresAStepBack) {  // D4: keys live longer
   guard g = trusted();
-  EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(start + 1s, -10s)), clock_change::back);
+  EXPECT_FALSE(g.on_sample(sample(start, 0s)));
+  EXPECT_FALSE(g.on_sample(sample(start + 1s, -10s)));
   EXPECT_LE(g.current().until, start);
-  EXPECT_EQ(g.step(), -10s);
-  EXPECT_EQ(g.on_sample(sample(start + 2s, 0s)), clock_change::forward) << "and forward again";
+  EXPECT_TRUE(g.on_sample(sample(start + 2s, 0s))) << "and forward again";
 }
 
 TEST(Guard, TreatsAnUnwatchedClockAheadOfItsPeersAsJustStepped) {  // D4
   guard g = trusted();
-  EXPECT_EQ(g.on_sample(sample(start, 1001ms)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start, 1001ms)));
   EXPECT_TRUE(g.was_unwatched());
   EXPECT_TRUE(g.compare(0s, start));
   EXPECT_EQ(g.current().until, start + longest);
   EXPECT_FALSE(g.compare(0s, start)) << "once";
   guard h = trusted();
-  EXPECT_EQ(h.on_sample(sample(start, 1s)), clock_change::none);
+  EXPECT_FALSE(h.on_sample(sample(start, 1s)));
   EXPECT_FALSE(h.compare(0s, start)) << "within max_clock_offset";
   EXPECT_FALSE(h.compare(2s, start)) << "behind";
 }
@@ -216,7 +214,7 @@ TEST(Guard, TreatsAnUnwatchedClockAheadOfItsPeersAsJustStepped) {  // D4
 TEST(Guard, TellsTheMostThatAClockMayBeAheadAndComparesTheLeast) {  // D4
   guard g = trusted();
   EXPECT_FALSE(g.ahead_at_most());
-  EXPECT_EQ(g.on_sample(sample(start, 2s, 4s)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start, 2s, 4s)));
   EXPECT_EQ(g.ahead_at_most(), 4s);
   EXPECT_FALSE(g.compare(-1s, start)) << "it may be no further ahead than 0 s";
   EXPECT_TRUE(g.compare(-1001ms, start));
@@ -224,24 +222,24 @@ TEST(Guard, TellsTheMostThatAClockMayBeAheadAndComparesTheLeast) {  // D4
 
 TEST(Guard, ComparesAgainForAsLongAsAStepBeforeTheWatchCouldMatter) {  // D4
   guard g = trusted();
-  EXPECT_EQ(g.on_sample(sample(start, 10s)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start, 10s)));
   EXPECT_FALSE(g.compare(10s, start));
-  EXPECT_EQ(g.on_sample(sample(start + 1s, 10s)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start + 1s, 10s)));
   EXPECT_FALSE(g.was_unwatched());
   EXPECT_TRUE(g.compare(0s, start + 1s));
   guard h = trusted();
   for (int i = 0; i <= 60; ++i) {
-    EXPECT_EQ(h.on_sample(sample(start + i * 1s, 10s)), clock_change::none);
+    EXPECT_FALSE(h.on_sample(sample(start + i * 1s, 10s)));
   }
   EXPECT_FALSE(h.compare(0s, start + 60s));
 }
 
 TEST(Guard, CountsAClockAsUnwatchedAfterASecondWithoutASample) {  // D4
   guard g = trusted();
-  EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(start + 1s, 0s)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start, 0s)));
+  EXPECT_FALSE(g.on_sample(sample(start + 1s, 0s)));
   EXPECT_FALSE(g.was_unwatched());
-  EXPECT_EQ(g.on_sample(sample(start + 2001ms, 0s)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start + 2001ms, 0s)));
   EXPECT_TRUE(g.was_unwatched());
 }
 
@@ -249,8 +247,8 @@ TEST(Guard, LooksAtNoClockWhenItIsTurnedOff) {
   guard_config t = both();
   t.clocks = false;
   guard g = trusted(t);
-  EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(start + 1s, 1h)), clock_change::none);
+  EXPECT_FALSE(g.on_sample(sample(start, 0s)));
+  EXPECT_FALSE(g.on_sample(sample(start + 1s, 1h)));
   EXPECT_FALSE(g.compare(-1h, start + 1s));
   EXPECT_LE(g.current().until, start);
 }
@@ -311,8 +309,8 @@ TEST(Guard, SuspendsRenewalVotesAfterEachEventEvenDuringAGuard) {  // N9
   g.on_set_up({.is_identified = true, .promoted = true, .is_new_promotion = true, .uptime = 20s},
               at(30s));
   expect_pause_from(at(30s));
-  EXPECT_EQ(g.on_sample(sample(at(39s), 0s)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(at(40s), 1h)), clock_change::forward);
+  EXPECT_FALSE(g.on_sample(sample(at(39s), 0s)));
+  EXPECT_TRUE(g.on_sample(sample(at(40s), 1h)));
   expect_pause_from(at(40s));
 }
 
@@ -331,8 +329,8 @@ TEST(Guard, ExemptsKeptKeysAndAdoptionsOnlyFromBeingUnverified) {  // N9, T3
   EXPECT_EQ(g.current().renewals.until, start + renewal_pause);
   EXPECT_LE(g.current().renewals.until_if_kept, start);
   EXPECT_LE(g.current().adoptions_until, start);
-  EXPECT_EQ(g.on_sample(sample(start, 0s)), clock_change::none);
-  EXPECT_EQ(g.on_sample(sample(at(1s), 1h)), clock_change::forward);
+  EXPECT_FALSE(g.on_sample(sample(start, 0s)));
+  EXPECT_TRUE(g.on_sample(sample(at(1s), 1h)));
   g.on_set_up({}, at(2s));
   EXPECT_EQ(g.current().renewals.until, at(2s) + renewal_pause);
   EXPECT_EQ(g.current().renewals.until_if_kept, at(1s) + renewal_pause);

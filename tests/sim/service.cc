@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/extreme_options.h"
+#include "sim/warning_checker.h"
 
 namespace redlock::sim {
 namespace {
@@ -111,6 +112,7 @@ void service::on_node_event(const event& e, real started) {
   if (node.no_vote == no_vote_reason::promoted) run_.seen.saw(watched::promoted);
   if (node.no_vote == no_vote_reason::unverified) run_.seen.saw(watched::unverified);
   if (node.last_error == "its reply is overdue") run_.seen.saw(fault::hung);
+  check_warnings(run_, node, options_.drift_factor);
   // The checks below concern promotion records (D7). Sentinel and Cluster use markers instead.
   if (!run_.profile.is_standalone()) return;
   if (e.kind == event_kind::node_replaced) checkers_.safety.check_guard_after_failover(node);

@@ -31,7 +31,7 @@ add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test
 set_tests_properties(tool_harness PROPERTIES LABELS unit TIMEOUT 60)
 
 foreach(subject cluster completion doctor job list lost_lease nested nodes one_name run sentinel
-    shared_name status sandbox token)
+    shared_name status sandbox token warnings)
   add_test(NAME tool_${subject}
     COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.sh $<TARGET_FILE:redlock_tool>)
   set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600 SKIP_RETURN_CODE 77)

@@ -16,8 +16,10 @@ constexpr clock::time_point gate_start{1h};
 // Looks at one node.
 class gate_on {
  public:
-  gate_on(const endpoint& node, bool is_after_restart, clock::duration max_ttl = 1min)
-      : clients_({.nodes = {node}, .max_ttl = max_ttl}, is_after_restart) {}
+  gate_on(const endpoint& node, bool is_after_restart, clock::duration max_ttl = 1min,
+          double drift_factor = options().drift_factor)
+      : clients_({.nodes = {node}, .drift_factor = drift_factor, .max_ttl = max_ttl},
+                 is_after_restart) {}
 
   void sees(clock::duration at, node_state state, no_vote_reason guard = no_vote_reason::none,
             bool is_durable = false) {
@@ -43,7 +45,7 @@ TEST(a_gate, counts_a_guard_that_it_has_seen_from_the_end_of_the_load) {
   gate.sees(0s, node_state::down);
   gate.sees(7s, node_state::up, no_vote_reason::restarted);
   gate.sees(12s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(7s + reconnect_time + 10200ms));
+  EXPECT_TRUE(gate.opens_at(7s + reconnect_time + 10201ms));
 }
 
 TEST(a_gate, counts_again_after_another_outage) {
@@ -51,7 +53,7 @@ TEST(a_gate, counts_again_after_another_outage) {
   gate.sees(0s, node_state::up, no_vote_reason::restarted);
   gate.sees(20s, node_state::down);
   gate.sees(100s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(100s + reconnect_time + 61200ms));
+  EXPECT_TRUE(gate.opens_at(100s + reconnect_time + 61206ms));
 }
 
 TEST(a_gate, waits_for_no_node_that_votes_unless_it_follows_a_restart) {
@@ -66,7 +68,13 @@ TEST(a_gate, waits_for_no_node_that_votes_unless_it_follows_a_restart) {
 TEST(a_gate_after_a_restart, assumes_a_guard_that_a_long_load_has_hidden) {
   gate_on gate("redis://a", true, 100s);
   gate.sees(0s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(reconnect_time + 102s));
+  EXPECT_TRUE(gate.opens_at(reconnect_time + 102010ms));
+}
+
+TEST(a_gate_after_a_restart, waits_longer_with_a_larger_drift_factor) {
+  gate_on gate("redis://a", true, 1min, 0.2);
+  gate.sees(0s, node_state::up);
+  EXPECT_TRUE(gate.opens_at(reconnect_time + 86400ms));
 }
 
 TEST(a_gate_after_a_restart, waits_only_for_the_reconnect_where_all_clients_agree_on_the_guard) {
@@ -82,7 +90,7 @@ TEST(a_gate_after_a_restart, waits_only_for_the_reconnect_where_all_clients_agre
 TEST(a_gate_after_a_restart, guards_a_node_that_is_not_as_durable_as_declared) {
   gate_on gate("redis://a?durable=1", true);
   gate.sees(0s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(reconnect_time + 61200ms));
+  EXPECT_TRUE(gate.opens_at(reconnect_time + 61206ms));
 }
 
 }  // namespace

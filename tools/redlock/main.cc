@@ -21,7 +21,7 @@ using namespace redlock::tool;
 struct perform {
   int operator()(const text_request& r) const { return print(r.text), exit_code::ok; }
   int operator()(run_request r) const {
-    if (!r.quiet) r.nodes.on_event = node_warning_printer();
+    r.nodes.on_event = node_warning_printer(r.quiet);
     return run(r);
   }
   int operator()(acquire_request r) const {

@@ -11,20 +11,6 @@ std::string rounded(std::int64_t tenths, const char* unit) {
 
 }  // namespace
 
-void append_printable(std::string& out, std::string_view text) {
-  static constexpr std::string_view digit = "0123456789abcdef";
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte < 0x7f) {
-      out += c;
-    } else {
-      out += "\\x";
-      out += digit[byte >> 4U];
-      out += digit[byte & 15U];
-    }
-  }
-}
-
 std::string in_seconds(std::chrono::nanoseconds t) {
   using tenths = std::chrono::duration<std::int64_t, std::deci>;
   return rounded(std::chrono::ceil<tenths>(t).count(), " s");

@@ -7,10 +7,11 @@
 #include <string>
 #include <string_view>
 
+#include "util/text.h"
+
 namespace redlock::detail {
 
-// Bytes that a terminal or a log must not see are written as \xNN.
-void append_printable(std::string& out, std::string_view text);
+using util::append_printable;
 
 // "59 s", "9.6 s", "0.2 s": rounded up, so that a wait is never understated.
 [[nodiscard]] std::string in_seconds(std::chrono::nanoseconds t);

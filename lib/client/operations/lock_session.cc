@@ -296,6 +296,7 @@ void lock_session::release_unsignalled(core::time_point now) noexcept {
 
 void lock_session::send_release(core::time_point now) noexcept {
   coordinator_.before_release(wait_context());
+  if (is_held()) evidence_.start(nodes().view().reachable());
   step({input_kind::release}, now, [&](core::outbox& out) { op_.release(now, out); });
   // Record the other waiters now, since the next local waiter starts before this release is
   // answered.
@@ -417,6 +418,9 @@ void lock_session::on_result(const core::command& c, const protocol::node_reply&
   }
   if (r.answer != answer::yes || c.mode != core::lock_mode::exclusive) {
     coordinator_.before_reply(reply, r.owners, owner(), wait_context());
+  }
+  if (c.what == core::verb::release && evidence_.on_reply(reply, op_.lock(), now)) [[unlikely]] {
+    services_.nodes.on_lost_key(key(), evidence_.unexplained(op_.lock().lease(), nodes()), now);
   }
   const bool is_discounted = services_.tracer != nullptr && op_.lock().discounts(reply);
   step({.what = input_kind::on_reply, .reply = &reply, .is_discounted = is_discounted}, now,

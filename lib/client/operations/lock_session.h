@@ -14,6 +14,7 @@
 #include "client/operations/command_encoder.h"
 #include "client/operations/config_cache.h"
 #include "client/operations/operation_tracer.h"
+#include "client/operations/release_evidence.h"
 #include "client/operations/round_timeout.h"
 #include "client/operations/session.h"
 #include "client/operations/vote_report.h"
@@ -289,6 +290,7 @@ class lock_session final : public session, public sender, public core::local_que
   [[no_unique_address]] round_timeout timeout_;
   core::attempt_id attempts_ = 0;  // The last attempt that was counted in the metrics.
   wait_coordinator coordinator_;
+  release_evidence evidence_;
 };
 
 }  // namespace redlock::client

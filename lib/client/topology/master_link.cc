@@ -97,6 +97,7 @@ void master_link::move_to(const server_address& at, const protocol::connect_erro
   if (at.host.empty()) name_ = listed().name();
   awaits_first_handshake_ = !at.host.empty();
   was_replica_ = false;
+  recent_ = {};
   disconnect(why, take_down(down_reason), now);
   servers_.on_moved(id_);
 }
@@ -205,6 +206,8 @@ void master_link::finish_setup(core::time_point now) noexcept {
   connector_.use_new_connection(now);
   health_.on_set_up();
   writes_.on_set_up();
+  rate_check_.start_from(server_.clock);
+  recent_.expire(now);
   queues_ = {.is_forbidden = !server_.allows_queues};
   const core::server_table::effects e =
       servers_.on_set_up(id_,
@@ -428,8 +431,15 @@ bool master_link::on_clock(const std::optional<core::clock_sample>& sample,
   const core::server_table::effects seen =
       sample ? servers_.on_clock(id_, *sample, loop_.wall_ahead_of(now), now)
              : core::server_table::effects{};
+  const bool has_stepped = std::ranges::count(seen.stepped, id_) > 0;
+  if (recent_.expire(now)) on_warnings_changed();
+  // The clock guard reports a step. Without that guard, a step could not be told from a rate.
+  if (sample && settings_.guards[entry_].clocks) {
+    if (has_stepped) rate_check_.start_from(*sample);
+    if (rate_check_.shows_gain(*sample) && recent_.on_clock_gain(now)) on_warnings_changed();
+  }
   pool_.apply(seen, now);
-  return std::ranges::count(seen.stepped, id_) > 0;
+  return has_stepped;
 }
 
 void master_link::on_marker_error(core::voter_id v, const redisReply& error,
@@ -536,6 +546,7 @@ std::vector<node_warning> master_link::warnings() const {
   if (auto eviction = protocol::eviction_warning(server_.who)) all.push_back(*std::move(eviction));
   if (auto more = deployment_.warning()) all.push_back(*std::move(more));
   if (auto mismatch = limit_check_.warning()) all.push_back(*std::move(mismatch));
+  recent_.append_to(all);
   if (!listed().restart_guard) {
     all.push_back({"restart_guard",
                    "its URI has restart_guard=0, so a restart or failover can give a lock two "

@@ -18,9 +18,11 @@
 #include <string>
 #include <vector>
 
+#include "client/topology/clock_rate_check.h"
 #include "client/topology/deployment.h"
 #include "client/topology/marker_watcher.h"
 #include "client/topology/node_queries.h"
+#include "client/topology/recent_warnings.h"
 #include "client/topology/write_check.h"
 #include "client/transport/connector.h"
 #include "client/transport/wakeup_subscriber.h"
@@ -89,6 +91,9 @@ class master_link final : private connector::listener,
   void read_role(core::time_point now) {
     if (std::exchange(role_asked_, now) != now) health_.read_role();
   }
+  void on_lost_key(std::string_view resource, core::time_point now) {
+    if (recent_.on_lost_key(resource, now)) on_warnings_changed();
+  }
 
   [[nodiscard]] vote_checker& checker() noexcept { return checker_; }
   [[nodiscard]] marker_watcher& watcher() noexcept { return watcher_; }
@@ -122,6 +127,11 @@ class master_link final : private connector::listener,
   // accepted it before.
   [[nodiscard]] bool has_worked() const noexcept {
     return has_voted_ || (connects_ > 0 && servers_.down_reason(id_) == answer::denied && !is_up());
+  }
+  // True if the server may have replaced another master after `t`, without a guard that shows it.
+  [[nodiscard]] bool may_be_unguarded_successor(core::time_point t) const noexcept {
+    return deployment_.has_markers() && !settings_.guards[entry_].restarts &&
+           servers_.identity(id_).master_since > t;
   }
   // For a link that is denied: true if the server may accept the next credentials (D8).
   [[nodiscard]] bool is_denial_transient() const noexcept { return is_denial_transient_; }
@@ -246,6 +256,7 @@ class master_link final : private connector::listener,
   std::vector<core::voter_id> voters_;
   std::string name_ = listed().name();
   trouble_record troubles_;
+  recent_warnings recent_;
   queue_support queues_;
   bool is_up_ = false;
   bool awaits_first_handshake_ = true;
@@ -274,6 +285,7 @@ class master_link final : private connector::listener,
   write_check writes_{loop_, pipeline_, *this, server_, settings_, troubles_};
   marker_watcher watcher_{pipeline_, deployment_.names()};
   limit_mismatch_check limit_check_{pipeline_, *this, settings_, entry_};
+  clock_rate_check rate_check_{settings_.guards[entry_].drift_factor};
   inspect_reader inspector_{pipeline_};
 
   std::string channel_;  // The channel for wake-ups; empty until an acquire has waited.

@@ -182,6 +182,12 @@ void node_pool::on_queues_changed(core::time_point now) noexcept {
   if (has_changed) listener_->on_queues_changed(now);
 }
 
+void node_pool::on_lost_key(std::string_view key, core::node_set nodes, core::time_point now) {
+  for (const core::node_id n : nodes) {
+    lanes_[lane_of(key)].routes_[n].link->on_lost_key(key.substr(settings_.key_prefix.size()), now);
+  }
+}
+
 void node_pool::publish_all() {
   std::size_t voters_min = nodes_max;
   for (const lane_nodes& l : lanes_) voters_min = std::min(voters_min, l.voters());

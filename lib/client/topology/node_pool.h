@@ -53,6 +53,9 @@ class node_pool final : private timer, private pool_listener {
   // Writes the queued commands of all links. Returns false if there was nothing to write.
   bool flush(core::time_point now) noexcept;
 
+  // Gives these nodes of the key's lane the warning `lost_keys`.
+  void on_lost_key(std::string_view key, core::node_set nodes, core::time_point now);
+
   // True if no connected server has commands left to answer. If suspects_early() is true, it is
   // enough that all busy servers are suspected and each lane has a quorum of idle nodes (A6).
   [[nodiscard]] bool is_idle() const noexcept;

@@ -297,6 +297,7 @@ void command_pipeline::on_item_reply(const redisReply& reply, core::time_point n
     const bool retries = listener_.on_script_error(failed, reply, now);
     if (!is_open_) return;
     if (retries) {
+      failed.command.is_retried = true;
       take_answered();
       return rejected_.on_rejected({failed}, failed.from->changed_key());
     }

@@ -70,28 +70,23 @@ void guard::on_record(nanoseconds age, time_point now) noexcept {
   noticed_at_ = now;
 }
 
-clock_change guard::on_sample(const clock_sample& s) noexcept {
+bool guard::on_sample(const clock_sample& s) noexcept {
   ahead_at_most_ = s.shown - s.sent.time_since_epoch();
-  if (!config_.clocks) return clock_change::none;
+  if (!config_.clocks) return false;
   const nanoseconds at_most = *ahead_at_most_ + clock_resolution;
   const nanoseconds at_least = s.shown - s.received.time_since_epoch();
   const bool watched = last_sample_ && s.received - *last_sample_ <= watch_gap;
-  const nanoseconds since = last_sample_ ? s.received - *last_sample_ : nanoseconds{0};
-  clock_change seen = clock_change::none;
-  if (step_threshold_ && at_least > *step_threshold_ + rise(s.received)) {
-    seen = clock_change::forward;
-    note_step(stepped_at_, at_least - *ahead_at_least_, s.received);
+  const bool has_stepped = step_threshold_ && at_least > *step_threshold_ + rise(s.received);
+  if (has_stepped) {
+    note_step(stepped_at_, s.received);
     step_threshold_.reset();
-  } else if (ahead_at_least_ && at_most < *ahead_at_least_ - since / rate_bound) {
-    seen = clock_change::back;
-    step_ = *ahead_at_most_ - *ahead_at_least_;
   }
   const nanoseconds height = at_most - rise(s.sent);
   step_threshold_ = step_threshold_ ? std::min(*step_threshold_, height) : height;
   ahead_at_least_ = at_least;
   last_sample_ = s.received;
   if (!watched) watched_since_ = s.received;
-  return seen;
+  return has_stepped;
 }
 
 // True for max_ttl after a gap in the samples, unless a step has already been detected since the
@@ -107,7 +102,7 @@ bool guard::compare(nanoseconds median, time_point now) noexcept {
   ahead_of_client_.reset();
   const nanoseconds ahead = *ahead_at_least_ - median;
   if (ahead <= config_.max_clock_offset) return false;
-  note_step(stepped_at_, ahead, now);
+  note_step(stepped_at_, now);
   return true;
 }
 
@@ -115,7 +110,7 @@ bool guard::compare_alone(nanoseconds wall, time_point now) noexcept {
   if (!is_unwatched(now) || ahead_of_client_ >= watched_since_) return false;
   const nanoseconds growth = *ahead_at_least_ - wall - accepted_lead_;
   if (growth <= config_.max_clock_offset) return false;
-  note_step(ahead_of_client_, growth, now);
+  note_step(ahead_of_client_, now);
   return true;
 }
 
@@ -129,10 +124,9 @@ void guard::accept_lead(nanoseconds wall, time_point now) noexcept {
   accepted_lead_ = std::clamp(*ahead_at_most_ - wall, nanoseconds{0}, accepted_lead_);
 }
 
-void guard::note_step(std::optional<time_point>& when, nanoseconds by, time_point now) noexcept {
+void guard::note_step(std::optional<time_point>& when, time_point now) noexcept {
   when = now;
   noticed_at_ = std::max(noticed_at_, now);
-  step_ = by;
 }
 
 nanoseconds guard::length() const noexcept {

@@ -69,12 +69,6 @@ struct clock_sample {
   time_point received{};
 };
 
-enum class clock_change : std::uint8_t {
-  none,
-  forward,  // Keys may have expired early, so the server's earlier votes are void.
-  back,     // Keys live longer than intended, which delays other clients but is safe.
-};
-
 class guard {
  public:
   // When the server's votes count again.
@@ -110,8 +104,9 @@ class guard {
   // shows then starts when this client sees it, and not at the time in the promotion record (D7).
   void on_seen_as_replica() noexcept { was_seen_ = true; }
 
-  // Compares a clock reading with the earlier ones, and starts a guard after a forward step.
-  [[nodiscard]] clock_change on_sample(const clock_sample& s) noexcept;
+  // Compares a clock reading with the earlier ones. After a forward step, keys may have expired
+  // early, so this starts a guard and returns true. A backward step only makes keys last longer.
+  [[nodiscard]] bool on_sample(const clock_sample& s) noexcept;
 
   // Checks whether the clock has stepped during a gap in its samples. `median` is the median clock
   // offset of all servers. If this server's offset is too far ahead of `median`, the function
@@ -138,8 +133,6 @@ class guard {
   // because a long round trip makes a lower bound too low. If most servers were distant, a nearby
   // server with a correct clock would then seem to be ahead.
   [[nodiscard]] std::optional<nanoseconds> ahead_at_most() const noexcept { return ahead_at_most_; }
-  // The size of the last clock step: negative for a backward step, and 0 if there was none.
-  [[nodiscard]] nanoseconds step() const noexcept { return step_; }
   // True if the last sample was the first one, or followed a gap in the sampling.
   [[nodiscard]] bool was_unwatched() const noexcept {
     return last_sample_ && watched_since_ == *last_sample_;
@@ -152,7 +145,7 @@ class guard {
 
  private:
   [[nodiscard]] bool is_unwatched(time_point now) const noexcept;
-  void note_step(std::optional<time_point>& when, nanoseconds by, time_point now) noexcept;
+  void note_step(std::optional<time_point>& when, time_point now) noexcept;
 
   [[nodiscard]] nanoseconds length() const noexcept;
 
@@ -191,7 +184,6 @@ class guard {
   // How far this process's clock may be ahead of the client's wall clock without a new step. It is
   // never negative, so a fast wall clock that is set right does not look like one.
   nanoseconds accepted_lead_{0};
-  nanoseconds step_{0};
 };
 
 // Returns the median, or for an even count the lower of the two middle values. Reorders `offsets`.

@@ -101,10 +101,11 @@ class held_lease {
 
   [[nodiscard]] time_point valid_until() const noexcept { return valid_until_; }
   [[nodiscard]] time_point confirmed_at() const noexcept { return confirmed_at_; }
-  // The number of nodes whose key is confirmed to last as long as the lease.
-  [[nodiscard]] std::size_t nodes_held() const noexcept {
-    return keys_.confirmed_until(valid_until_).size();
+  // The nodes whose key is confirmed to last as long as the lease, and their number.
+  [[nodiscard]] node_set confirmed_nodes() const noexcept {
+    return keys_.confirmed_until(valid_until_);
   }
+  [[nodiscard]] std::size_t nodes_held() const noexcept { return confirmed_nodes().size(); }
   // When a lost lease is released, unless its holder releases it earlier. This is valid_until()
   // once the stop signal has fired. Before that it is a TTL later, in case the signal never fires.
   [[nodiscard]] time_point release_lost_at() const noexcept { return release_lost_at_; }

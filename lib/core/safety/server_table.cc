@@ -166,7 +166,7 @@ void server_table::on_sample(server_id s, const clock_sample& sample, nanosecond
   node.is_sampling = false;
   node.heard = now;
   node.offset.on_sample(sample);
-  if (node.guard.on_sample(sample) == clock_change::forward) note_step(s, now, e);
+  if (node.guard.on_sample(sample)) note_step(s, now, e);
   if (node.guard.was_unwatched()) is_compared_ = false;
   if (!is_compared_) compare_clocks(wall, now, e);
   node.guard.accept_lead(wall, now);

@@ -180,8 +180,8 @@ class command_line {
         [r](const std::string& s) { r->conflict_exit_code = parse_exit_code(s); },
         "Exit with N instead of 75 if another client holds the lock");
     app.add_flag("-q,--quiet", r->quiet,
-                 "Print no warnings, not even of unsafe nodes, and nothing if another client holds "
-                 "the lock");
+                 "Print nothing if another client holds the lock, and no warnings, not even of "
+                 "unsafe nodes, unless the lock's keys were lost");
     app.add_flag("--signal-command-only", r->signal_command_only,
                  "Forward signals to CMD alone, not to its process group");
     app.add_flag("--wait-for-children", r->wait_for_children,

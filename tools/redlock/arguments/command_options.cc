@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <cstdlib>
 #include <stdexcept>
 
 #include "arguments/duration.h"
@@ -26,6 +27,13 @@ void add_limit(subcommand& app, const char* name, nanoseconds& to, const char* a
       name, "DURATION",
       [&to](const std::string& s) { to = s == "forever" ? wait_forever : parse_duration(s); },
       fmt::format("{}, or 'forever'{}{} (default 0)", about, *trap != '\0' ? "; " : "", trap));
+}
+
+double parse_drift_factor(const std::string& s) {
+  char* end = nullptr;
+  const double factor = std::strtod(s.c_str(), &end);
+  if (!s.empty() && *end == '\0' && factor >= 0 && factor <= 0.5) return factor;
+  throw std::invalid_argument(fmt::format("'{}' is not a number from 0 to 0.5, such as 0.2", s));
 }
 
 }  // namespace
@@ -108,6 +116,12 @@ void add_client_options(subcommand& app, options& o) {
       app, "--node-timeout", o.node_timeout,
       "Reply timeout, capped at half the TTL; too short a one loses the quorum under load");
   add_duration(app, "--connect-timeout", o.connect_timeout, "Connection timeout, including TLS");
+  app.add_value(
+      "--drift-factor", "FACTOR",
+      [&o](const std::string& s) { o.drift_factor = parse_drift_factor(s); },
+      fmt::format(
+          "How much faster any clock may run than another; set it on all clients (default {})",
+          o.drift_factor));
   app.add_value(
       "--key-prefix", "TEXT", [&o](const std::string& s) { o.key_prefix = s; },
       fmt::format("Prefix of lock keys; must match on all clients (default {})", o.key_prefix));

@@ -1,6 +1,7 @@
 // redlock doctor: shows what a diagnosis finds.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,6 +26,8 @@
 
 namespace redlock::tool {
 namespace {
+
+constexpr const char* guard_off_finding = "guard_off";
 
 std::string_view word(severity s) { return s == severity::unsafe ? "unsafe" : "weak"; }
 
@@ -53,9 +56,10 @@ std::string as_text(const std::vector<finding>& all, std::string_view remark, bo
     return std::ranges::count(all, name, &finding::name) > 0;
   };
   const char* const all_clear =
-      has("unlisted_witnesses") ? "Check the unlisted Sentinels above. Nothing else is unsafe."
-      : has(long_locks_finding) ? "Check the clients' TTLs. Nothing else is unsafe."
-                                : "Nothing is unsafe.";
+      has(guard_off_finding)      ? "A guard is off. Turn it on, and repeat this check."
+      : has("unlisted_witnesses") ? "Check the unlisted Sentinels above. Nothing else is unsafe."
+      : has(long_locks_finding)   ? "Check the clients' TTLs. Nothing else is unsafe."
+                                  : "Nothing is unsafe.";
   const std::string verdict = unsafe == 0   ? all_clear
                               : unsafe == 1 ? "One thing is unsafe."
                                             : fmt::format("{} things are unsafe.", unsafe);
@@ -90,6 +94,26 @@ std::string failover_note(const endpoint& cluster) {
       "of all its nodes. Other data on a failed master is then unavailable until you run CLUSTER "
       "FAILOVER FORCE on its replica.\n",
       printable(cluster.name()));
+}
+
+// It is no finding, since a flush may have been long ago, or in another database.
+std::string flush_note(const node_report& n) {
+  if (n.flushes.empty()) return {};
+  return fmt::format(
+      "Note: {} has run {} since its start. A flush deletes the keys of held locks, so deny both "
+      "FLUSHALL and FLUSHDB to every application.\n",
+      printable(n.node), fmt::join(n.flushes, " and "));
+}
+
+// These are only `weak`, since scripts rely on the exit code of a check with these flags.
+void add_guards_that_are_off(std::vector<finding>& to, const options& o) {
+  const auto add = [&to](const char* flag, const char* event) {
+    to.push_back({severity::weak, guard_off_finding, "",
+                  fmt::format("with {}, {} can give a lock two holders", flag, event),
+                  "leave this guard on in every client, unless these are throw-away servers"});
+  };
+  if (!o.restart_guard) add("--no-restart-guard", "a restart or failover");
+  if (!o.clock_guard) add("--no-clock-guard", "a clock that jumps forward");
 }
 
 // The setting matters on a master too, since it becomes a replica in the next failover.
@@ -135,6 +159,7 @@ examination examine_nodes(const options& o) {
   // After the masters, since a dead master is why its replicas are out of sync.
   const auto general = std::ranges::find(found, std::string(), &finding::node);
   found.insert(general, of_replicas.begin(), of_replicas.end());
+  for (const node_report& n : all) remark += flush_note(n);
   remark +=
       "doctor cannot see other clients' node lists: compare a different one with --change-to.";
   return {std::move(found), std::move(remark)};
@@ -171,7 +196,8 @@ examination examine_change(const doctor_request& r) {
 }  // namespace
 
 int doctor(const doctor_request& r) {
-  const auto [all, remark] = r.change_to.empty() ? examine_nodes(r.nodes) : examine_change(r);
+  auto [all, remark] = r.change_to.empty() ? examine_nodes(r.nodes) : examine_change(r);
+  add_guards_that_are_off(all, r.nodes);
   const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
   print(r.json ? as_json(all) : as_text(all, remark, colours));
   return has_unsafe(all) ? exit_code::unsafe : exit_code::ok;

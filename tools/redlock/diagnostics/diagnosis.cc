@@ -24,7 +24,8 @@ using std::chrono::nanoseconds;
 // As options::max_clock_offset.
 constexpr nanoseconds clocks_apart_max = std::chrono::seconds{1};
 constexpr const char* clock_fix =
-    "let NTP slew the clocks of all servers and clients, and never step them";
+    "run chrony with maxslewrate 3000 on all servers and clients; never step the clock of a "
+    "running server, but follow \"Correct a server's clock\" in the runbook";
 
 std::string field(const std::map<std::string, std::string>& of, const std::string& name) {
   const auto found = of.find(name);

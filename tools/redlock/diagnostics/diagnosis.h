@@ -50,6 +50,7 @@ struct node_report {
   std::vector<std::string> deviations;        // behaviours that the scripts need, and it lacks
   std::string sharding;                       // the evidence that it is sharded
   std::chrono::nanoseconds round_trip{0};
+  std::vector<std::string> flushes;  // those of FLUSHALL and FLUSHDB that it has run
   bool is_declared_durable = false;
 };
 

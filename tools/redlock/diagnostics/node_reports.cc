@@ -90,6 +90,16 @@ void add(std::vector<denial>& to, denial d) {
 
 void read_config(node_report& n, const reply& r) { n.config.merge(pairs_of(r)); }
 
+// A command that the ACL has always rejected is listed too, with no calls.
+void read_flushes(node_report& n, const reply& r) {
+  auto stats = fields_of(r);
+  for (const auto& [field, command] :
+       {std::pair{"cmdstat_flushall", "FLUSHALL"}, {"cmdstat_flushdb", "FLUSHDB"}}) {
+    if (!stats[field].empty() && !stats[field].starts_with("calls=0"))
+      n.flushes.emplace_back(command);
+  }
+}
+
 void read_tries(node_report& n, const reply& r) {
   if (r.is != reply::type::list) n.failures.emplace_back("an odd reply to EVAL");
   for (std::size_t i = 0; i + 2 < r.items.size(); i += 3) {
@@ -111,7 +121,8 @@ std::vector<question> reading_questions(topology of, bool is_declared_durable) {
       {{"TIME"}, "+time", ""},
       {{"PING"}, "+ping", "check its wake-up connections"},
       {{"CLIENT", "SETNAME", "redlock-doctor"}, "+client|setname", purpose::name},
-      {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }}};
+      {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }},
+      {{"INFO", "commandstats"}, "+info", "see past flushes", "", read_flushes}};
   if (is_declared_durable) {
     for (const char* const pattern : detail::durability_settings) {
       all.push_back({{"CONFIG", "GET", pattern},

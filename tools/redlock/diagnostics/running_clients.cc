@@ -45,9 +45,11 @@ std::string running_clients::lag(clock::time_point now) const {
   }
   for (const auto& [entry, h] : standalone_) {
     if (!may_be_guarded(entry, h)) continue;
-    // Twice the default drift_factor, as everywhere in the runbook.
-    const auto ttl = detail::guarded_ttl(options_, options_.nodes[entry]);
-    const auto guard_end = h.up_since.value_or(now) + reconnect_time + ttl + ttl / 50;
+    // The guard includes the drift, and this clock may be faster than the client's by as much.
+    const double rate = 1 + options_.drift_factor;
+    const auto guard = std::chrono::round<std::chrono::milliseconds>(
+        detail::guarded_ttl(options_, options_.nodes[entry]) * rate * rate);
+    const auto guard_end = h.up_since.value_or(now) + reconnect_time + guard;
     if (guard_end <= end) continue;
     end = guard_end;
     what = "guard " + printable(h.name);
