@@ -1,4 +1,4 @@
-# Three durable masters on three Kubernetes nodes:
+# Three independent masters on three Kubernetes nodes:
 #
 #   kubectl create secret generic redlock --from-literal=password="$(openssl rand -hex 32)"
 #   kubectl apply -f statefulset.yaml
@@ -7,12 +7,14 @@
 # options::password_file, and list each pod. Never list the Service's own name: it leads each client
 # to another pod, so that two can hold one lock.
 #
-#   REDLOCK_NODES='redis://redlock-0.redlock:6379?durable=1,redis://redlock-1.redlock:6379?durable=1,redis://redlock-2.redlock:6379?durable=1'
+#   REDLOCK_NODES='redis://redlock-0.redlock:6379,redis://redlock-1.redlock:6379,redis://redlock-2.redlock:6379'
 #
-# These clients get locks before the pods are ready: readiness only paces restarts and drains.
+# A new pod votes once its restart guard has ended, after about a minute. That is before it is ready:
+# readiness only paces restarts and drains.
 # Start a rollout only while all three pods are ready: the disruption budget does not limit it.
 #
-# Clients trust an empty durable node. If you replace a volume, keep its pod down for 62 s
+# The AOF and the volumes are for clients that still have durable=1 in their URIs. Those trust an
+# empty node, so if you replace a volume, keep its pod down for the guard time, by default 62 s
 # (docs/runbook.md#replace-a-server-at-the-same-address). To change `replicas`, follow
 # docs/runbook.md#change-the-node-list.
 #
@@ -89,14 +91,13 @@ spec:
                 secretKeyRef:
                   name: redlock
                   key: password
-            # Seconds of uptime until the pod is ready, and the next one may stop. This suits
-            # clients that omit durable=1 too: their restart guard takes 62 s, and a running client
-            # counts from when it reaches the new pod, which a DNS cache can delay by 30 s. Holders
-            # refill their locks meanwhile.
+            # Seconds of uptime until the pod is ready, and the next one may stop. A running client
+            # counts its restart guard from when it reaches the new pod, which a DNS cache can delay
+            # by 30 s. Holders refill their locks meanwhile.
             #
-            # Use the clients' guard plus 33: 45 if all of them set ttl_limit=10s, and more than 95
-            # if any has a max_ttl above a minute. minReadySeconds cannot replace this, because
-            # drains ignore it.
+            # Use the guard time (docs/runbook.md#procedures) plus 33: 95 by default, and 120 with a
+            # drift factor of 0.2. If all clients set ttl_limit=10s, 45 is enough, or 48 with that
+            # factor. minReadySeconds cannot replace this, because drains ignore it.
             - name: READY_UPTIME
               value: "95"
           ports:

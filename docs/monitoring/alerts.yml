@@ -148,7 +148,8 @@ groups:
           action: >-
             Run `redlock nodes` to see the cause.
             restarted: check for a crash loop. promoted: check for repeated failovers.
-            unverified: allow INFO. clock stepped: configure NTP to slew the clock.
+            unverified: allow INFO. clock stepped: run chrony with maxslewrate 3000, and step a
+            clock only while its server is stopped, as the runbook describes.
 
       - alert: RedlockNodeUnsafe
         expr: >-
@@ -161,3 +162,5 @@ groups:
           action: >-
             Run `redlock doctor`. eviction: set maxmemory-policy to noeviction.
             unlisted_sentinels: list all Sentinels in the URI.
+            clock_rate: set chrony's maxslewrate to 3000 on servers and clients.
+            lost_keys: the client's log names the resource; look for a flush or a forced release.

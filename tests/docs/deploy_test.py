@@ -153,9 +153,14 @@ class Master:
 
 
 class Deployment:
-    """The running masters of a file, and the tool with the node list from that file's comment."""
+    """The running masters of a file, and the tool with the node list from that file's comment.
 
-    def __init__(self, test: unittest.TestCase, text: str, containers: list[Container]) -> None:
+    A URI without parameters gets `default`. With durable=1, it stands for a client that was
+    deployed with that flag, and has no guard to wait for.
+    """
+
+    def __init__(self, test: unittest.TestCase, text: str, containers: list[Container],
+                 default: str = "?durable=1") -> None:
         self.masters = [Master(test, container) for container in containers]
         (nodes,) = re.findall(r"REDLOCK_NODES='(.*)'", text)
         uris = [re.fullmatch(r"redis://([^?]*)(.*)", uri).groups() for uri in nodes.split(",")]
@@ -163,7 +168,7 @@ class Deployment:
         test.assertEqual(len({address for address, _ in uris}), 3)
         self.environment = os.environ | {
             "REDLOCK_NODES": ",".join(
-                f"redis://127.0.0.1:{master.port}{parameters}"
+                f"redis://127.0.0.1:{master.port}{parameters or default}"
                 for master, (_, parameters) in zip(self.masters, uris, strict=True)
             )
         }
@@ -272,6 +277,14 @@ class Kubernetes(EitherFile, unittest.TestCase):
         self.assertEqual(OBJECTS["Service"]["spec"]["clusterIP"], "None")
         self.assertTrue(OBJECTS["Service"]["spec"]["publishNotReadyAddresses"])
         self.assertEqual(STATEFUL_SET["podManagementPolicy"], "Parallel")
+
+    def test_the_listed_uris_wait_for_the_guard_and_are_then_safe(self) -> None:
+        deployment = Deployment(self, self.text, self.containers, "?ttl_limit=10s")
+        self.assertNotIn("durable", deployment.environment["REDLOCK_NODES"])
+        deployment.expect(0, "nodes", "--require", "all", "--wait", f"{PATIENCE}s")
+        self.assertGreater(deployment.masters[0].uptime(), 10)
+        findings = json.loads(deployment.expect(0, "doctor", "--json"))
+        self.assertEqual({each["finding"] for each in findings} - {"latency"}, {"host"})
 
     def test_a_young_master_is_alive_but_unready(self) -> None:
         master = Master(self, self.containers[0])

@@ -128,9 +128,9 @@ class TheManual(unittest.TestCase):
         status = f"redlock status {resource}"
         wait_until(lambda: text in self.sh(status, nodes_for("watcher"), None), text)
 
-    def test_every_block_has_a_test_here(self) -> None:
+    def test_every_block_has_a_test_here_or_in_procedures_test(self) -> None:
         counts = [sum(map(len, blocks.values())) for blocks in (ACCESS, RUNBOOK, CLI)]
-        self.assertEqual(counts, [4, 10, 3])
+        self.assertEqual(counts, [4, 13, 3])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")

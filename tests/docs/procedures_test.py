@@ -9,6 +9,8 @@ BIN has redlock and steady_client. Each test gets a new sandbox with three votes
 import os
 import re
 import shlex
+import shutil
+import struct
 import subprocess
 import sys
 import tempfile
@@ -30,6 +32,8 @@ BIN, TOPOLOGY = Path(sys.argv[1]).resolve(), sys.argv[2]
 RUNBOOK = blocks_of("runbook.md")
 ROLLING_RESTART, GATE = RUNBOOK["Restart or fail over the masters"]
 GUARD = 12  # seconds
+HOUR = 3600
+CLOCK_SHIM = BIN.parent / "tests/fault/libclock_shim.so"
 
 
 def only_on(*topologies: str) -> Callable:
@@ -69,8 +73,8 @@ class TheProcedure(unittest.TestCase):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout}")
 
-    def start_client(self) -> None:
-        self.sh("redlock nodes --require all --wait 2m")
+    def start_client(self, voters: str = "all") -> None:
+        self.sh(f"redlock nodes --require {voters} --wait 2m")
         log = self.scratch / f"client-{len(self.clients)}"
         with log.open("w") as output:
             self.clients.append(self.spawn(BIN / "steady_client", env=self.environment(),
@@ -90,8 +94,12 @@ class TheProcedure(unittest.TestCase):
         ask(server.port, "SHUTDOWN")
         wait_until(lambda: not pid.exists() and not self.says(server, "PING"), "it has stopped")
 
-    def start(self, server: Server) -> None:
-        self.spawn("redis-server", server.configuration, stdout=subprocess.DEVNULL)
+    def start(self, server: Server, seconds_ahead: int = 0) -> None:
+        offset = server.directory / "offset"
+        offset.write_bytes(struct.pack("q", seconds_ahead * 10**9))
+        clock = {"LD_PRELOAD": str(CLOCK_SHIM), "REDLOCK_CLOCK_OFFSET": str(offset)}
+        self.spawn("redis-server", server.configuration, stdout=subprocess.DEVNULL,
+                   env=os.environ | (clock if seconds_ahead else {}))
 
     def says(self, server: Server, *command: str) -> str:
         return ask(server.port, *command, check=False)
@@ -169,6 +177,105 @@ class TheProcedure(unittest.TestCase):
                 file.write(f"dir {shlex.quote(tempfile.mkdtemp(dir=self.scratch))}\n")
             self.start(server)
             self.sh(GATE)
+
+    def delete_files(self, server: Server) -> None:
+        for file in [*server.directory.glob("append*"), *server.directory.glob("*.rdb")]:
+            shutil.rmtree(file) if file.is_dir() else file.unlink()
+
+    def restart_empty(self, servers: list[Server], seconds_ahead: int = 0) -> None:
+        for server in servers:
+            self.stop(server)
+            self.delete_files(server)
+        for server in servers:
+            self.start(server, seconds_ahead)
+        wait_until(lambda: all("PONG" in self.says(s, "PING") for s in servers), "they are up")
+
+    def admits_a_rival(self, procedure: Callable[[], object]) -> bool:
+        """True if a lock on the first two masters is granted again while it is valid."""
+        resource = f"job-{time.time()}"
+        self.sh(f"redlock acquire --quorum 3 --wait 1m --ttl 10s {resource}")
+        third, key = self.servers[2].port, f"redlock:{resource}"
+        valid_until = time.monotonic() + int(ask(third, "PTTL", key)) / 1000 - 0.1
+        ask(third, "DEL", key)
+        procedure()
+        self.sh(f"redlock run --wait 1m {resource} -- true")
+        return time.monotonic() < valid_until
+
+    def test_corrects_clocks_in_both_directions(self) -> None:
+        slow, fast = self.servers[:2]
+        self.restart_empty([fast], HOUR)
+        self.start_client("quorum")
+        self.restart_empty([fast])
+        self.sh(GATE)
+        self.restart_empty([slow], -HOUR)
+        self.sh(GATE)
+        self.stop(slow)
+        self.start(slow)
+        self.sh(GATE)
+        self.stop(fast)  # The running client now needs the corrected server.
+        time.sleep(1)
+
+    @only_on("standalone")
+    def test_corrects_the_clock_of_a_durable_master(self) -> None:
+        guarded, self.nodes, server = self.nodes, self.durable, self.servers[0]
+
+        def correct(pause: int) -> None:
+            self.stop(server)
+            time.sleep(pause)
+            self.start(server)
+
+        self.restart_empty([server], -HOUR)
+        self.assertTrue(self.admits_a_rival(lambda: correct(0)), "the pause is needless")
+        self.start_client()  # Beside a slow clock, a new client could guard a correct one.
+        self.restart_empty([server], -HOUR)
+        self.assertFalse(self.admits_a_rival(lambda: correct(GUARD)))
+        self.sh(GATE, REDLOCK_NODES=guarded)
+        self.stop(self.servers[1])
+        time.sleep(1)
+
+    def next_fence(self) -> int:
+        self.sh("redlock run --fence --wait 1m job -- printenv REDLOCK_FENCE >fence")
+        return int((self.scratch / "fence").read_text())
+
+    @only_on("standalone")
+    def test_recovers_from_a_fence_that_is_ahead(self) -> None:
+        self.restart_empty(self.servers, 2 * GUARD)
+        highest = self.next_fence()
+        self.restart_empty(self.servers)
+        afresh = self.next_fence()
+        self.assertLess(afresh, highest, "the recovery is needless")
+        self.assertLess(afresh, time.time() * 1e6)
+        (wait,) = RUNBOOK["Recover from a fence that is ahead"]
+        for server in self.servers:
+            self.sh(wait, SERVER=f"redis://127.0.0.1:{server.port}", FENCE=str(highest))
+        self.assertGreater(self.next_fence(), highest)
+        self.start_client()
+
+    @only_on("standalone")
+    def test_declares_a_node_durable(self) -> None:
+        await_aof, check = RUNBOOK["Declare a node durable"]
+        guarded, server = self.nodes, self.servers[0]
+
+        def restart_with_an_aof() -> None:
+            self.restart_empty([server])
+            self.sh(await_aof, SERVER=f"redis://127.0.0.1:{server.port}")
+
+        def follow() -> None:
+            restart_with_an_aof()
+            self.sh(check, NEW_LIST=self.durable)
+            self.roll_out(self.durable)
+
+        self.start_client()
+        server.order("CONFIG", "SET", "appendonly", "no")
+        self.sh(f"! timeout 2 sh -c {shlex.quote(await_aof)}",
+                SERVER=f"redis://127.0.0.1:{server.port}")
+        self.nodes = self.durable
+        self.assertTrue(self.admits_a_rival(restart_with_an_aof), "the flag could stay")
+        self.nodes = guarded
+        self.sh(GATE)
+        server.order("CONFIG", "SET", "appendonly", "no")
+        self.assertFalse(self.admits_a_rival(follow))
+        self.assertFalse(self.admits_a_rival(lambda: (self.stop(server), self.start(server))))
 
     def roll_out(self, nodes: str) -> None:
         self.nodes = nodes

@@ -34,7 +34,8 @@ def read_value(stream: BinaryIO) -> Any:
 
 
 def encode(*words: str) -> bytes:
-    return "".join([f"*{len(words)}\r\n", *(f"${len(w.encode())}\r\n{w}\r\n" for w in words)]).encode()
+    items = "".join(f"${len(word.encode())}\r\n{word}\r\n" for word in words)
+    return f"*{len(words)}\r\n{items}".encode()
 
 
 class Connection:

@@ -1,5 +1,6 @@
 """Records the scripts that the tool calls for each lock type, so that a test can time them."""
 
+import hashlib
 import socket
 import subprocess
 import threading
@@ -43,6 +44,15 @@ class Lock:
 def record_locks(redlock: str, server: Server) -> tuple[set[str], list[Lock]]:
     """Returns the texts of the scripts, and one lease of each type. `server` must be new."""
     commands: list[list[str]] = []
+    scripts: set[str] = set()
+
+    def note(command: list[str]) -> None:
+        if command[:2] == ["SCRIPT", "LOAD"]:
+            scripts.add(command[2])
+        elif command[0] == "EVAL":  # A slow server gets the text with the first call.
+            scripts.add(command[1])
+            command = ["EVALSHA", hashlib.sha1(command[1].encode()).hexdigest(), *command[2:]]
+        commands.append(command)
 
     def pass_replies(source: socket.socket, client: socket.socket) -> None:
         with suppress(OSError):
@@ -55,7 +65,7 @@ def record_locks(redlock: str, server: Server) -> tuple[set[str], list[Lock]]:
             threading.Thread(target=pass_replies, args=(target, client), daemon=True).start()
             while True:
                 command = read_value(requests)
-                commands.append(command)
+                note(command)
                 target.sendall(encode(*command))
 
     def calls_of(name: str) -> list[list[str]]:
@@ -75,4 +85,4 @@ def record_locks(redlock: str, server: Server) -> tuple[set[str], list[Lock]]:
     for name in LOCK_TYPES:
         acquire, *_, renew, release = calls_of(name)
         locks.append(Lock(name, {"acquire": acquire, "renew": renew, "release": release}))
-    return {c[2] for c in commands if c[:2] == ["SCRIPT", "LOAD"]}, locks
+    return scripts, locks

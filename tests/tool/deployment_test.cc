@@ -208,7 +208,7 @@ TEST(doctor, agrees_with_whether_a_new_client_gets_a_lock) {
   const std::vector<condition> conditions{
       {"sound", true, "Nothing is unsafe"},
       {"uptime 0", false, "has just started", {}, {}, "", ""},
-      {"fresh and unguarded", true, "Nothing is unsafe", {}, {}, " --no-restart-guard", ""},
+      {"fresh and unguarded", true, "A guard is off", {}, {}, " --no-restart-guard", ""},
       {"falsely durable",
        false,
        "is declared durable",
