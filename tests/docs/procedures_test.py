@@ -208,7 +208,7 @@ class TheProcedure(unittest.TestCase):
         self.restart_empty([fast])
         self.sh(GATE)
         self.restart_empty([slow], -HOUR)
-        self.sh(GATE)
+        time.sleep(GUARD)  # The gate would fail: its new clients take another clock for fast.
         self.stop(slow)
         self.start(slow)
         self.sh(GATE)

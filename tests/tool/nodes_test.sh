@@ -58,7 +58,8 @@ it_reports_the_guard_that_max_ttl_asks_for() {
   expect 64 "$redlock" doctor --max-ttl 0
   await doctor_says 'has just started' "${fresh[@]}" --max-ttl 1h
   expect_line "$scratch/exits.out" "$guard"
-  await doctor_says 'no vote for another [1-6][0-9] s' "${fresh[@]}" --max-ttl 1s
+  await doctor_says 'has just started' "${fresh[@]}" --max-ttl 1s
+  expect_line "$scratch/exits.out" 'no vote for another [1-6][0-9] s'
 }
 
 it_skips_the_guard_of_a_throw_away_server_and_calls_that_unsafe() {

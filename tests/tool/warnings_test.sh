@@ -20,6 +20,13 @@ it_reports_a_flush_during_a_short_hold_even_if_quiet() {
     fail "$(cat "$scratch/exits.err")"
 }
 
+it_reports_such_a_flush_with_once_per() {
+  exits 0 "$redlock" run "${patiently[@]}" --ttl 1m --quiet --once-per 10m job -- \
+    sh -c 'for port in $0; do redis-cli -p "$port" FLUSHDB; done' "$(node_ports)" ||
+    fail "$(cat "$scratch/exits.err")"
+  expect_line "$scratch/exits.err" 'may have had two holders'
+}
+
 it_notes_a_past_flush_but_no_denied_one() {
   local port
   port=$(node_ports | sed -n 1p)

@@ -19,12 +19,7 @@ class clock_rate_check {
   void start_from(const core::clock_sample& s) noexcept { base_ = s; }
 
   // Returns true if the clock has gained too much since an earlier sample. Each gain counts once.
-  [[nodiscard]] bool shows_gain(const core::clock_sample& s) noexcept {
-    const core::nanoseconds elapsed = s.shown - base_.shown;
-    const bool has_gained = elapsed > (s.received - base_.sent) * rate_ + tolerance;
-    if (has_gained || elapsed < (s.sent - base_.sent) * rate_) base_ = s;
-    return has_gained;
-  }
+  [[nodiscard]] bool shows_gain(const core::clock_sample& s) noexcept;
 
  private:
   static constexpr double least_factor = 0.001;       // Sound clocks differ by less.

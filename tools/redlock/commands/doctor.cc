@@ -100,8 +100,8 @@ std::string failover_note(const endpoint& cluster) {
 std::string flush_note(const node_report& n) {
   if (n.flushes.empty()) return {};
   return fmt::format(
-      "Note: {} has run {} since its start. A flush deletes the keys of held locks, so deny both "
-      "FLUSHALL and FLUSHDB to every application.\n",
+      "Note: {} has run {} since its start. A flush that includes the locks' database can give a "
+      "lock two holders, so deny it to every application.\n",
       printable(n.node), fmt::join(n.flushes, " and "));
 }
 

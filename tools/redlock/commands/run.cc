@@ -64,6 +64,14 @@ void keep(const lease& l, const event& over, clock::time_point until, signal_que
   }
 }
 
+// False for a lease that has merely run out.
+bool shows_lost_keys(const failure& why) {
+  const auto lacking = std::ranges::count_if(why.nodes(), [](const node_answer& n) {
+    return n.answer == answer::absent || n.answer == answer::foreign;
+  });
+  return why.code() == errc::lost && lacking > why.votes().nodes - why.votes().quorum;
+}
+
 // Ends the lease, and leaves its keys until `keys_until` if that is still to come.
 void release_at(lease& l, clock::time_point keys_until, const run_request& r) {
   if (const auto left = keys_until - clock::now(); left > left.zero()) {
@@ -71,6 +79,8 @@ void release_at(lease& l, clock::time_point keys_until, const run_request& r) {
       warn(fmt::format(
           "cannot keep the lock on {} for --once-per, so the job may run again early: {}",
           printable(names_of(r)), printable_message(kept.error().message())));
+      if (shows_lost_keys(kept.error()))
+        warn("warning: its keys were gone, so the lock may have had two holders during the job");
     }
   } else if (const auto released = l.release(); !released) {
     warn(fmt::format("cannot release the lock on {}, which ends by itself after at most {}: {}",
