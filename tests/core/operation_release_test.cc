@@ -236,5 +236,17 @@ TEST(Operation, ReleasesAKeyThatWasSetMoreThanATtlLate) {  // R2
   EXPECT_TRUE(c.op().finished());
 }
 
+TEST(Operation, ReleasesSuchAKeyAlthoughItsVoteWasVoided) {  // R2, D4, V5
+  for (const answer voided : {answer::guarded, answer::error}) {
+    conversation c(plain_config());
+    c.acquire();
+    c.pass(1h);
+    c.answer(0, voided);
+    c.answer(0, answer::unsent);
+    c.pass(plain_config().node_timeout);
+    EXPECT_EQ(c.sent(verb::release).size(), 1U) << static_cast<int>(voided);
+  }
+}
+
 }  // namespace
 }  // namespace redlock::core

@@ -376,7 +376,9 @@ void lock_fsm::on_key_reply(const reply& r, time_point now) noexcept {
     releases.on_key_set(r.to, config().expired_by(now, r.to.ttl), now);
     releases.on_lost(n, config().expired_by(now, r.to.ttl));
   }
-  if (r.answer == answer::yes) {
+  // A yes that has failed the check of the node's clock, role or marker arrives as `guarded` or
+  // `error`. It is no vote, but it has set the key.
+  if (r.answer == answer::yes || r.answer == answer::guarded || r.answer == answer::error) {
     releases.on_key_set(r.to, now + r.to.ttl + config().drift(r.to.ttl), now);
   }
   if (r.to.attempt != context_.attempt) return;
