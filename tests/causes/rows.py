@@ -364,6 +364,6 @@ ROWS = [
         r"SETUSER locker \+info", fails=ALL_LOCKS, meanwhile="INFO: NOPERM", quick_on=""),
     Row("clock_stepped", lambda d: d.set_clocks_ahead(3), lambda d: d.set_clocks_ahead(0),
         "clock stepped", f"{LIKELY}a step of the server's clock",
-        "has a clock that is .* -> let NTP", prepare=lambda d: d.set_clocks_ahead(0), masters=1,
-        fails=ALL_LOCKS, quick_on=""),
+        "has a clock that is .* -> run chrony", prepare=lambda d: d.set_clocks_ahead(0),
+        masters=1, fails=ALL_LOCKS, quick_on=""),
 ]

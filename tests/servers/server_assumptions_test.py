@@ -112,6 +112,15 @@ class AServer(unittest.TestCase):
         wait_until(is_renewed, "the renewals come in time")
         time.sleep(0.4)
 
+    def start_a_long_rewrite(self):
+        """Redis 6.2 cannot delay a rewrite to plain commands, so that one is awaited instead."""
+        can_last = (self.client.ask("CONFIG", "GET", "aof-use-rdb-preamble")[1] == "yes"
+                    or not self.client.info("redis_version").startswith("6."))
+        self.client.ask("CONFIG", "SET", "rdb-key-save-delay", "10000000" if can_last else "0")
+        self.client.ask("BGREWRITEAOF")
+        if not can_last:
+            wait_until(lambda: self.client.info("aof_rewrite_in_progress") == "0", "it is done")
+
     def write_a_script_to_tear(self):
         """Returns a length of the AOF that ends within the second write of a fenced acquire."""
         (fenced,) = (lock for lock in self.locks if lock.name == "fenced")
@@ -127,11 +136,7 @@ class AServer(unittest.TestCase):
         self.renew_after_a_rewrite()
         self.run_all("release", "released")
         kept = {"a reply follows the sync": self.replies_follow_the_sync("synced")}
-        self.client.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
-        self.client.ask("BGREWRITEAOF")
-        if self.client.ask("CONFIG", "GET", "aof-use-rdb-preamble")[1] == "no":
-            # The delay does not apply to this format, so the rewrite cannot be kept open.
-            wait_until(lambda: self.client.info("aof_rewrite_in_progress") == "0", "it is done")
+        self.start_a_long_rewrite()
         kept["it does so during a rewrite"] = self.replies_follow_the_sync("rewritten")
 
         def state():

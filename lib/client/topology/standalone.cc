@@ -1,7 +1,6 @@
 // The deployment for a standalone master. It has one node, which is always at the listed address.
 
 #include "client/topology/master_link.h"
-#include "redlock/detail/durability.h"
 
 namespace redlock::client {
 namespace {
@@ -23,8 +22,8 @@ class standalone final : public deployment {
     if (status.reason == no_vote_reason::promoted && !server.who.has_ids())
       return {.scope = trouble_scope::marker, .evidence = "its INFO lacks master_replid"};
     if (status.reason != no_vote_reason::restarted || server.not_durable.empty()) return {};
-    return {.evidence = "durable=1 is disregarded because " + server.not_durable + "; " +
-                        detail::durable_remedy};
+    return {.evidence = "durable=1 is disregarded because " + server.not_durable +
+                        "; remove that flag first"};
   }
 
   master_link* link_ = nullptr;
