@@ -88,8 +88,7 @@ target_link_libraries(redlock
 redlock_add_unit(redlock api ${api_sources})
 redlock_add_unit(redlock client ${client_sources})
 redlock_add_unit(redlock protocol ${protocol_sources})
-# The linker keeps the first copy of a template, so the least optimised unit comes last.
-redlock_add_unit(redlock cold COLD ${cold_sources})
+redlock_add_unit(redlock cold ${cold_sources})
 set_target_properties(redlock redlock_core PROPERTIES
   CXX_EXTENSIONS OFF
   CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)

@@ -14,19 +14,13 @@ function(redlock_compile_in_large_units)
   set_target_properties(${ARGN} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 endfunction()
 
-# redlock_add_unit(TARGET NAME [COLD] SOURCE…): adds sources to the target, as one unit.
-#
-# COLD code compiles in half the time with -Og, which replaces CMake's default for Release. That
-# applies only to our own build and the Python package's, since CMake cannot tell whether a parent
-# project has chosen a level.
+# redlock_add_unit(TARGET NAME SOURCE…): adds sources to the target, as one unit.
 function(redlock_add_unit target name)
-  cmake_parse_arguments(ARG COLD "" "" ${ARGN})
-  set(sources ${ARG_UNPARSED_ARGUMENTS})
+  set(sources ${ARGN})
 
   string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
   get_directory_property(options COMPILE_OPTIONS)
-  set(user_flags " ${options} ${CMAKE_CXX_FLAGS}")
-  set(flags "${user_flags} ${CMAKE_CXX_FLAGS_${type}}")
+  set(flags "${options} ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
 
   # With both sanitizers and optimisation, such a unit needs 2 GB.
   if(DEFINED CMAKE_UNITY_BUILD
@@ -44,9 +38,4 @@ function(redlock_add_unit target name)
   set(unit ${CMAKE_CURRENT_BINARY_DIR}/Unity/${name}.cc)
   file(CONFIGURE OUTPUT ${unit} CONTENT "@includes@" @ONLY)
   target_sources(${target} PRIVATE ${unit})
-
-  if(ARG_COLD AND (PROJECT_IS_TOP_LEVEL OR CMAKE_PROJECT_NAME STREQUAL "redlock_native")
-      AND CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG" AND NOT user_flags MATCHES "[ :;,]-O")
-    set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:-Og>)
-  endif()
 endfunction()

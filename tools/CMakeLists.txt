@@ -15,10 +15,9 @@ target_link_libraries(redlock_tool PRIVATE
 set(wrappers redlock/arguments/parser.cc redlock/output/json.cc)
 file(STRINGS sources.txt diagnostics REGEX "^redlock/diagnostics/")
 list(REMOVE_ITEM sources ${diagnostics} ${wrappers})
-# The tool is cold code: it waits for people and for the network.
-redlock_add_unit(redlock_tool commands COLD ${sources})
-redlock_add_unit(redlock_tool diagnostics COLD ${diagnostics})
-redlock_add_unit(redlock_tool wrappers COLD ${wrappers})
+redlock_add_unit(redlock_tool commands ${sources})
+redlock_add_unit(redlock_tool diagnostics ${diagnostics})
+redlock_add_unit(redlock_tool wrappers ${wrappers})
 
 if(REDLOCK_INSTALL)
   if(BUILD_SHARED_LIBS)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # parent_test.sh cmake|meson: as a subproject, the library is compiled in the units of its own build,
-# and with exceptions, RTTI and C++20 whatever the parent has set. With CMake, the parent's choice
-# of optimisation wins. It only preprocesses.
+# and with exceptions, RTTI and C++20 whatever the parent has set. With CMake, every unit has the
+# level of optimisation that was asked for. It only preprocesses.
 set -euo pipefail
 system=${1:?usage: parent_test.sh cmake|meson}
 source=$(cd "$(dirname "$0")/../.." && pwd)
@@ -53,28 +53,10 @@ cmake_parent() {  # LINE OPTION…
   has_its_language "$*" tree
 }
 
-has_levels() {  # TITLE LEVELS SOURCE TREE OPTION…: the levels of the units `client` and `cold`
-  local unit levels=()
-  with_cmake "$3" "$4" -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS= -UCMAKE_CXX_FLAGS_RELEASE \
-    "${@:5}"
-  for unit in client cold; do
-    grep "\"command\".*/Unity/$unit\.cc" "$4/compile_commands.json" >log || fail "no unit $unit"
-    levels+=("$(sed -E 's/.* (-O[^ ]*) .*/\1/; t; s/.*/none/' log)")
-  done
-  [ "${levels[*]}" = "$2" ] || fail "$1 ${*:5}: the levels are ${levels[*]}, not $2"
-}
-
-optimises() {  # LEVELS LINE_BEFORE LINE_AFTER OPTION…
-  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' 'project(parent LANGUAGES CXX)' "$2" \
-    "add_subdirectory($source redlock)" "$3" >parent/CMakeLists.txt
-  has_levels "$2 $3" "$1" parent tree "${@:4}"
-}
-
-optimises_under_pip() {  # LEVELS: the library recognises that parent by its name
-  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' \
-    "$(grep '^project(' "$source/lib/python/CMakeLists.txt")" 'enable_language(CXX)' \
-    "add_subdirectory($source redlock)" >parent/CMakeLists.txt
-  has_levels "the Python package" "$1" parent tree
+has_level() {  # LEVEL SOURCE TREE OPTION…: it is the only one in any compiler call
+  with_cmake "$2" "$3" -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS= "${@:4}"
+  grep '"command"' "$3/compile_commands.json" | grep -oE ' -O[^ ]*' | sort --unique >log
+  [ "$(xargs <log)" = "$1" ] || fail "$3 ${*:4}: these levels are not just $1"
 }
 
 refuses_an_unknown_unit() {
@@ -104,25 +86,10 @@ if [ "$system" = cmake ]; then
   diff <(units own) <(units tree) >log || fail "a subproject (>) compiles other units"
   cmake_parent 'add_compile_options(-fsanitize=address)' -DCMAKE_BUILD_TYPE=RelWithDebInfo
   if units tree | grep -x client.cc.o >log; then fail "a sanitized, optimised unit is too large"; fi
-  has_levels "its own build" '-O3 -Og' "$source" own
-  has_levels "its own build" '-O2 -O2' "$source" own -DCMAKE_CXX_FLAGS_RELEASE=-O2
-  has_levels "its own build" '-O3 -O3' "$source" own -DCMAKE_CXX_FLAGS=-O3
-  has_levels "its own build" '-Os -Os' "$source" own -DCMAKE_BUILD_TYPE=MinSizeRel
+  has_level -O3 parent tree
+  has_level -O3 "$source" own
+  has_level -Os "$source" own -DCMAKE_BUILD_TYPE=MinSizeRel
   refuses_an_unknown_unit
-  optimises_under_pip '-O3 -Og'
-  optimises '-O2 -O2' 'add_definitions(-O2)' ''
-  optimises '-O3 -O3' 'set(CMAKE_CXX_FLAGS_RELEASE "-O3 -DNDEBUG")' ''
-  optimises 'none none' '' '' -DCMAKE_BUILD_TYPE=
-  optimises '-O2 -O2' 'add_compile_options($<$<CONFIG:Release>:-O2>)' ''
-  optimises '-O0 -O0' '' 'target_compile_options(redlock PRIVATE -O0)'
-  optimises '-O1 -O1' 'add_library(flags INTERFACE)
-    target_compile_options(flags INTERFACE -O1)
-    link_libraries($<BUILD_INTERFACE:flags>)' ''
-  optimises '-O1 -O1' '' 'add_library(flags INTERFACE)
-    target_compile_options(flags INTERFACE "SHELL:-O1 -g")
-    target_link_libraries(redlock PRIVATE flags)'
-  optimises '-O2 -O2' '' 'target_compile_options(redlock_flags INTERFACE -O2)'
-  optimises '-O2 -O2' '' 'set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "" FORCE)'
 else
   ln -s "$source" parent/subprojects/redlock
   meson_parent "add_global_arguments('-fno-exceptions', '-fno-rtti', language: 'cpp')"
