@@ -60,6 +60,33 @@ TEST(a_node_list, keeps_the_meaning_that_it_has_in_released_versions) {
   for (const auto& [list, nodes] : table) EXPECT_EQ(parsed(list), nodes) << list;
 }
 
+TEST(a_node_list, may_end_in_a_comment_after_several_uris) {
+  for (const char* comment : {"# lock servers", " # Production", "#  a  b \r\n", " # "}) {
+    EXPECT_EQ(parsed(std::string("redis://a:1, REDISS://b:2?durable=1") + comment),
+              "<a:1><tls b:2 durable>")
+        << comment;
+  }
+  EXPECT_EQ(parsed("redis://:p# q@a:1,redis://b:2# c"), "<|p# q|a:1><b:2>");
+}
+
+TEST(a_node_list, has_no_comment_anywhere_else) {
+  const example table[] = {{"redis://a:1# c", "<a:1><c:6379>"},
+                           {"a:1,b:2# c", "<a:1><b:2><c:6379>"},
+                           {"redis://a:1,b:2# c", "<a:1><b:2><c:6379>"},
+                           {"redis://a:1 redis://b:2# c", "<a:1><b:2><c:6379>"},
+                           {"redis://a:1,redis://b:2 d# c", "<a:1><b:2><d:6379><c:6379>"},
+                           {"redis://a:1,valkey://b:2# c", "<a:1><b:2><c:6379>"},
+                           {"redis://a:1,redis://b:2#x c", "<a:1><b:2><c:6379>"},
+                           {"redis://a:1,redis://b:2# c1", "<a:1><b:2><c1:6379>"},
+                           {"redis://a:1,redis://b:2# c.d", "<a:1><b:2><c.d:6379>"},
+                           {"redis://a:1,redis://b:2# c,d", "<a:1><b:2><c:6379><d:6379>"},
+                           {"redis://a:1,redis://b:2# \nc", "<a:1><b:2><c:6379>"},
+                           {"redis://a:1,redis://b:2# redis://c:3", "<a:1><b:2><c:3>"}};
+  for (const auto& [list, nodes] : table) EXPECT_EQ(parsed(list), nodes) << list;
+  for (const char* list : {"redis://a:1,redis://b:2,# c", "redis://a:1,,redis://b:2# c"})
+    EXPECT_NE(parsed(list).find("the host is missing"), std::string::npos) << list;
+}
+
 TEST(a_node_uri, may_be_written_as_for_other_clients) {
   const example table[] = {
       {"valkey://a:1", "<a:1>"},

@@ -199,6 +199,36 @@ void append_nodes(std::vector<endpoint>& nodes, std::string_view list, int depth
   }
 }
 
+// True for several URIs with the scheme redis or rediss, and commas between them.
+bool is_plain_uri_list(std::string_view list) {
+  std::size_t count = 0;
+  for (std::string_view rest = list; !rest.empty(); ++count) {
+    const std::string_view uri = util::trim_blanks(util::take_word(rest, ','));
+    const std::string scheme = util::lower_case(scheme_prefix(uri));
+    if (scheme != "redis://" && scheme != "rediss://") return false;
+  }
+  std::vector<endpoint> nodes;
+  try {
+    append_nodes(nodes, list, 0);
+  } catch (const lock_error&) {
+    return false;
+  }
+  return count > 1 && nodes.size() == count && !util::trim_blanks(list).ends_with(',');
+}
+
+// systemd joins a comment in an EnvironmentFile to the value before it. Its words would be taken
+// for hosts. Only a comment that cannot be meant as hosts is removed, since a list that loses a
+// node has other quorums.
+std::string_view without_comment(std::string_view text) {
+  const std::size_t mark = text.rfind("# ");
+  if (mark == text.npos) return text;
+  std::string_view words = text.substr(mark + 1);
+  while (const std::size_t n = util::trailing_blank(words)) words.remove_suffix(n);
+  const bool is_prose =
+      util::lower_case(words).find_first_not_of("abcdefghijklmnopqrstuvwxyz ") == words.npos;
+  return is_prose && is_plain_uri_list(text.substr(0, mark)) ? text.substr(0, mark) : text;
+}
+
 }  // namespace
 
 std::vector<endpoint> parse_nodes(std::string_view list) {
@@ -207,7 +237,7 @@ std::vector<endpoint> parse_nodes(std::string_view list) {
       list.find('\0') == list.npos) {
     list.remove_prefix(2);
   }
-  const std::string text = util::to_utf8(list);
+  const std::string text(without_comment(util::to_utf8(list)));
   detail::reject_foreign_login(without_array_brackets(util::trim_blanks(text)));
   std::vector<endpoint> nodes;
   try {
