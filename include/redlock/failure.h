@@ -153,6 +153,9 @@ namespace detail {
 // A copy that is marked as the normal state of a candidate: another one leads.
 [[nodiscard]] failure as_standby(const failure& why);
 [[nodiscard]] bool is_standby(const failure& why) noexcept;
+// A copy for a caller that waits or has waited, whose message therefore does not advise waiting.
+[[nodiscard]] REDLOCK_API failure for_waiter(const failure& why);
+[[nodiscard]] bool is_for_waiter(const failure& why) noexcept;
 
 // An operator's parameter that costs a user-defined conversion, so that overload resolution prefers
 // an operator that the program has declared for T itself.
@@ -234,6 +237,8 @@ class REDLOCK_API failure {
   friend failure detail::failure_saying(errc code, std::string message);
   friend failure detail::as_standby(const failure& why);
   friend bool detail::is_standby(const failure& why) noexcept;
+  friend failure detail::for_waiter(const failure& why);
+  friend bool detail::is_for_waiter(const failure& why) noexcept;
 
   struct details;
   [[nodiscard]] const details& said() const noexcept;

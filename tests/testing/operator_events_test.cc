@@ -54,6 +54,23 @@ TEST_F(an_operator, sees_when_the_cause_of_a_long_wait_changes_and_only_then) {
   EXPECT_EQ(causes_within(20s), std::vector{errc::held_by_other});
 }
 
+TEST_F(an_operator, is_told_to_wait_only_by_an_acquire_without_a_wait) {
+  const auto advises_waiting = [](const std::string& message) {
+    EXPECT_NE(message.find("no new locks for another"), message.npos) << message;
+    return message.find("so wait") != message.npos;
+  };
+  nodes.advance(1s);
+  for (std::size_t i = 0; i < nodes.size(); ++i) nodes.restart(i);
+  nodes.advance(2s);
+  EXPECT_TRUE(advises_waiting(observed.acquire("r").error().message()));
+  log.clear();
+  EXPECT_FALSE(advises_waiting(observed.acquire("r", {.wait = 30s}).error().message()));
+  nodes.advance(1s);
+  std::erase_if(log, [](const event& e) { return e.kind != event_kind::waiting; });
+  ASSERT_FALSE(log.empty());
+  for (const event& e : log) EXPECT_FALSE(advises_waiting(e.message()));
+}
+
 TEST_F(an_operator, gets_no_warning_from_a_standby_until_the_nodes_fail) {
   const lease term = election(rival, "e").campaign().value();
   const started standby(election(observed, "e").campaign_async());

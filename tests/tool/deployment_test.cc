@@ -69,6 +69,16 @@ TEST(a_message, names_flags_where_the_library_names_options) {
                   .is(69, {"so wait (--wait-for-quorum or --wait)"}));
 }
 
+TEST(a_message, does_not_tell_a_waiter_to_wait) {
+  masters nodes(1);
+  for (const std::string wait : {"--wait 4s", "--wait-for-quorum 1s"}) {
+    const outcome refused =
+        tool(nodes[0].uri(), "acquire job --node-timeout 20s --connect-timeout 20s " + wait);
+    EXPECT_TRUE(refused.is(69, {"no new locks for another"}));
+    EXPECT_FALSE(refused.says("so wait")) << refused.text;
+  }
+}
+
 TEST(a_message, names_the_tls_flag_that_is_missing) {
   EXPECT_TRUE(tool("rediss://127.0.0.1:1", "acquire job --tls-key k")
                   .is(64, {"--tls-key needs --tls-cert"}));

@@ -60,7 +60,7 @@ class lease_record::wait_reporter final : private client::timer {
  private:
   void on_time(core::time_point now) noexcept override {
     const core::nanoseconds waited = now - record_.entry_.since;
-    failure why = session_.why_waiting();
+    failure why = for_waiter(session_.why_waiting());
     const wait_cause cause = cause_of_wait(why);
     const bool has_doubled = now >= doubles_at_;
     if (has_doubled) doubles_at_ = now + waited;
@@ -105,7 +105,9 @@ void lease_record::relabel(std::string_view label) {
   runtime_.inventory().relabel(entry_, util::compact_string(std::string(label)));
 }
 
-void lease_record::waiting(failure why) { report(event_kind::waiting, age(), {}, std::move(why)); }
+void lease_record::waiting(const failure& why) {
+  report(event_kind::waiting, age(), {}, for_waiter(why));
+}
 
 void lease_record::granted(std::uint64_t fence, core::time_point valid_until) {
   const core::time_point now = runtime_.now();

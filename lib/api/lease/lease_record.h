@@ -31,7 +31,7 @@ class lease_record {
 
   void began(lock_type type, std::string&& label);  // followed by granted() or gave_up()
   void relabel(std::string_view label);             // only before granted()
-  void waiting(failure why);
+  void waiting(const failure& why);
   void granted(std::uint64_t fence, core::time_point valid_until);
   void gave_up(errc why);
   void renewed(core::time_point valid_until_before);

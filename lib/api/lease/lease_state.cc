@@ -76,6 +76,7 @@ void lease_state::acquire(const core::lock_config& config, origin&& from, std::s
                           recipient<lease> w) {
   is_shared_ = config.mode != core::lock_mode::exclusive;
   is_manual_ = config.renew_every.count() == 0;
+  has_wait_ = config.wait.count() != 0;
   ttl_ = config.ttl;
   if (config.max_hold.count() != 0) capped_from_ = clock::time_point(client::room_to_renew(config));
   std::stop_token abandoned = abandonment_of(*w.target);
@@ -387,6 +388,7 @@ void lease_state::on_gave_up(failure why) noexcept {
   if (wait_cut_at_ != platform::never && runtime_->now() >= wait_cut_at_) {
     why = restated(why, why.code(), wait_limit_text);
   }
+  if (has_wait_) why = for_waiter(why);
   runtime_->on_acquire_failed();
   deliver(acquiring_, result<lease>(std::move(why)));
 }

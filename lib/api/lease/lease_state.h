@@ -149,6 +149,7 @@ class lease_state final : public client::lock_observer,
   core::attempt_id attempt_ = 0;
   bool is_shared_ = false;  // other holders may have the lock, too
   bool is_manual_ = false;  // only renew() renews it
+  bool has_wait_ = false;   // the acquire may wait
 
   std::atomic<std::uint8_t> nodes_held_{0};  // meaningful only while held
   std::atomic<bool> has_let_go_{false};      // the holder released or dropped it, even after a loss

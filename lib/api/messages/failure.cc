@@ -70,14 +70,17 @@ std::string joined(const std::string& first, const char* separator, const std::s
 
 // Returns the message of a failure that a holder or the guards fully explain, or else nothing.
 std::string summary_of(const failure& why) {
-  if (why.code() == errc::no_quorum) return detail::describe_guards(why.nodes(), why.votes());
+  if (why.code() == errc::no_quorum)
+    return detail::describe_guards(why.nodes(), why.votes(), detail::is_for_waiter(why));
   const std::string holder = why.code() == errc::held_by_other ? holder_among(why.nodes()) : "";
   if (holder.empty()) return {};
   std::vector<answer_group> groups = detail::group_answers(why.nodes());
   std::erase_if(groups, [](const answer_group& g) {  // the holder explains these
     return core::vote_of(g.kind) == core::vote::no;
   });
-  return joined(holder, "; ", detail::describe_groups(why.code(), std::move(groups), false));
+  return joined(
+      holder, "; ",
+      detail::describe_groups(why.code(), std::move(groups), false, detail::is_for_waiter(why)));
 }
 
 bool lacks_quorum(errc code) noexcept {
@@ -91,8 +94,8 @@ std::string details_of(const failure& why) {
   // An expiry accounts for missing keys, and any other explanation of a loss for all answers.
   const bool may_guess = why.code() != errc::lost || explanation.empty() ||
                          (explanation == client::ran_out && why.votes().refused == 0);
-  const std::string nodes =
-      detail::describe_groups(why.code(), detail::group_answers(why.nodes()), may_guess);
+  const std::string nodes = detail::describe_groups(why.code(), detail::group_answers(why.nodes()),
+                                                    may_guess, detail::is_for_waiter(why));
   return lacks_quorum(why.code()) ? joined(nodes, "; ", explanation)
                                   : joined(explanation, "; ", nodes);
 }
@@ -124,6 +127,7 @@ struct failure::details {
   std::string resource = {};
   bool is_whole_message = false;  // True if `text` is all that message() says.
   bool is_standby = false;
+  bool is_for_waiter = false;
 };
 
 failure::failure(errc code, std::string detail)
@@ -162,6 +166,17 @@ failure detail::as_standby(const failure& why) {
 }
 
 bool detail::is_standby(const failure& why) noexcept { return why.said().is_standby; }
+
+failure detail::for_waiter(const failure& why) {
+  if (why.nodes().empty()) return why;
+  failure f(why.code());
+  failure::details d = why.said();
+  d.is_for_waiter = true;
+  f.details_ = std::make_shared<const failure::details>(std::move(d));
+  return f;
+}
+
+bool detail::is_for_waiter(const failure& why) noexcept { return why.said().is_for_waiter; }
 
 failure failure::about(std::string_view resource) const {
   failure f(code_);

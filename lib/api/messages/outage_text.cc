@@ -48,7 +48,8 @@ std::size_t missing_votes(const votes& all) noexcept {
 
 }  // namespace
 
-std::string describe_guards(std::span<const node_answer> nodes, const votes& all) {
+std::string describe_guards(std::span<const node_answer> nodes, const votes& all,
+                            bool is_for_waiter) {
   std::vector<std::chrono::nanoseconds> ends;
   bool have_all_started = true;
   bool may_be_throw_away = true;
@@ -63,8 +64,8 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   std::ranges::sort(ends);
   std::string text = std::to_string(ends.size()) + " of " + std::to_string(all.nodes) + " nodes " +
                      (have_all_started ? "have just started" : "may have forgotten locks") +
-                     ": no new locks for another " + in_seconds(ends[missing - 1]) + ", so wait (" +
-                     lock_option("wait").text() + ")";
+                     ": no new locks for another " + in_seconds(ends[missing - 1]);
+  if (!is_for_waiter) text += ", so wait (" + lock_option("wait").text() + ")";
   const bool covers_all_nodes = have_all_started && ends.size() >= all.nodes;
   bool has_news = false;
   for (answer_group& g : group_answers(nodes)) {
@@ -80,7 +81,8 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   return text;
 }
 
-std::string describe_groups(errc code, std::vector<answer_group> groups, bool may_guess) {
+std::string describe_groups(errc code, std::vector<answer_group> groups, bool may_guess,
+                            bool is_for_waiter) {
   const auto advice_of = [code](const answer_group& g) {
     if (!is_cause_of(code, g.kind)) return advice{};
     // A client sees a step as a change in the difference of two clocks, one of which is its own.
@@ -103,6 +105,7 @@ std::string describe_groups(errc code, std::vector<answer_group> groups, bool ma
     text += (text.empty() ? "" : "; ") + g->clause();
     advice a = advice_of(*g);
     if (g + 1 != groups.end() && advice_of(g[1]) == a) continue;
+    if (is_for_waiter && g->cause.trouble == node_trouble::loading) a = {};
     if (!a.is_order && !a.text.empty() && (is_mixed || !may_guess))
       a = {.needs_doctor = is_mixed && core::vote_of(g->kind) == core::vote::fault};
     needs_doctor = std::exchange(a.needs_doctor, false) || needs_doctor;

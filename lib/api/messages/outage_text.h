@@ -14,12 +14,13 @@ namespace redlock::detail {
 
 // Says when a quorum can vote again. The result is empty unless guards are the only faults, since
 // an operator can end any other fault sooner.
-[[nodiscard]] std::string describe_guards(std::span<const node_answer> nodes, const votes& all);
+[[nodiscard]] std::string describe_guards(std::span<const node_answer> nodes, const votes& all,
+                                          bool is_for_waiter);
 
 // Returns one clause for each group, with advice for those that explain the failure `code`. Likely
 // causes are named only if `may_guess`, and if no other group has advice.
 [[nodiscard]] std::string describe_groups(errc code, std::vector<answer_group> groups,
-                                          bool may_guess);
+                                          bool may_guess, bool is_for_waiter);
 
 }  // namespace redlock::detail
 

@@ -105,9 +105,11 @@ std::variant<interrupted, result<lease>> wait_for_lock(
     auto outcome = acquire_once(acquire, o, signals);
     const auto* const answered = std::get_if<result<lease>>(&outcome);
     if (answered == nullptr || *answered) return outcome;
-    const failure& why = answered->error();
+    if (patience.limit.count() == 0) return outcome;
+    const failure why = detail::for_waiter(answered->error());
     const auto left = patience.limit - (clock::now() - start);
-    if (exit_code_of(why.code()) != exit_code::unavailable || left.count() <= 0) return outcome;
+    if (exit_code_of(why.code()) != exit_code::unavailable || left.count() <= 0)
+      return result<lease>(why);
     if (!std::exchange(has_told, true)) warn("waiting for a quorum: " + error_text(why));
     const event nothing;
     signals.wait(nothing.fd(), std::min<clock::duration>(left, retry_every));
