@@ -198,6 +198,9 @@ struct REDLOCK_API endpoint {
 /// Commas, semicolons or white space separate the entries, which may be quoted. Write a comma
 /// within a URI as `%2C`, except between the hosts of a Sentinel group or a cluster.
 ///
+/// After several comma-separated `redis://` or `rediss://` URIs, a `# ` that only ASCII letters and
+/// spaces follow is a comment. In any other list, such words are hosts.
+///
 /// Throws: lock_error with `invalid_argument` for an empty, invalid or ambiguous entry. The message
 /// gives its position, and never contains a password.
 [[nodiscard]] REDLOCK_API REDLOCK_SAME_LAYOUT std::vector<endpoint> parse_nodes(
@@ -212,7 +215,8 @@ struct credentials {
 /// The TLS settings for `rediss://` nodes. Connections use TLS 1.2 or later, through OpenSSL.
 ///
 /// All files are PEM. They are read for each new connection, so certificates can be renewed while
-/// the lock_manager lives.
+/// the lock_manager lives. If a file that has worked can no longer be opened, the manager uses its
+/// last content, and a certificate always with its key. So deleting a file revokes nothing.
 struct tls_options {
   /// The trusted certificates: root or intermediate CAs, or the servers' own. Default: the system's
   /// trust store.
@@ -402,8 +406,9 @@ struct options {
 
   /// A file whose first line is the password of all nodes that have none of their own.
   ///
-  /// It is read for each new connection, but the text of a pipe is cached. It cannot be combined
-  /// with `credentials`. Default: none.
+  /// It is read for each new connection, but the text of a pipe is cached. If a file that has
+  /// worked can no longer be opened, the manager uses its last content, so deleting it revokes
+  /// nothing. It cannot be combined with `credentials`. Default: none.
   std::string password_file = {};
 
   /// The settings for `rediss://` nodes. Changing them without such a node is an error.

@@ -33,7 +33,7 @@ std::vector<std::string> server_names(const endpoint& listed, const server_addre
 
 platform::route_request route_within(const endpoint& listed, const server_address& at,
                                      const std::string& name, const access_settings& access) {
-  platform::route_request r{.to = listed, .tls = access.tls};
+  platform::route_request r{.to = listed, .tls = access.tls, .last_tls = access.last_tls};
   r.to.host = at.host;
   r.to.port = at.port;
   r.to.address_map.clear();

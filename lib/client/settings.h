@@ -5,7 +5,7 @@
 #define REDLOCK_LIB_CLIENT_SETTINGS_H
 
 #include <algorithm>
-#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -47,10 +47,12 @@ struct internal_limits {
 // The credentials and TLS settings for one kind of server: masters, or Sentinels.
 struct access_settings {
   // Fetches the credentials, and may block. It is empty if the URI has them.
-  std::function<redlock::credentials(const endpoint&)> credentials;
+  platform::login_source credentials;
   // True if `credentials` is the user's callback, and false if it reads a password file.
   bool has_callback = false;
   tls_options tls;
+  std::shared_ptr<platform::last_read<platform::uv::tls_files>> last_tls =
+      std::make_shared<platform::last_read<platform::uv::tls_files>>();
 
   // True if the credentials may change by themselves, so that a rejected login should not end a
   // wait (D8). Credentials from a callback may always change. A password file is expected to change
@@ -100,7 +102,10 @@ struct settings {
 
   // Returns how to connect to the standalone node `nodes[entry]`.
   [[nodiscard]] platform::route_request route_to(std::size_t entry) const {
-    return {.to = nodes.at(entry), .credentials = masters.credentials, .tls = masters.tls};
+    return {.to = nodes.at(entry),
+            .credentials = masters.credentials,
+            .tls = masters.tls,
+            .last_tls = masters.last_tls};
   }
   // Returns how to connect to the master at `at`, in the Sentinel group or cluster `nodes[entry]`.
   // `name` is the master's announced host name, if `at` does not contain it.

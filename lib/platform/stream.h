@@ -10,8 +10,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "platform/last_read.h"
 #include "redlock/clock.h"
 #include "redlock/detail/answer_cause.h"
 #include "redlock/options.h"
@@ -20,19 +22,36 @@ namespace redlock::platform {
 
 using time_point = clock::time_point;
 
-enum class lookup_step : std::uint8_t { credentials, certificates, name };
+namespace uv {
+struct tls_files;
+}  // namespace uv
+
+// A lookup reports `thread` only if the system gives it none.
+enum class lookup_step : std::uint8_t { thread, credentials, certificates, name };
 
 // Returns the trouble of a lookup that has failed, or is stuck, at this step.
 [[nodiscard]] inline detail::node_trouble trouble_in(lookup_step step) noexcept {
   using enum detail::node_trouble;
+  if (step == lookup_step::thread) return no_thread;
   if (step == lookup_step::credentials) return no_credentials;
   return step == lookup_step::name ? host_name : certificate;
 }
 
+struct login {
+  login(redlock::credentials given = {}, std::string fault = {})  // NOLINT: a callback's result
+      : who(std::move(given)), file_fault(std::move(fault)) {}
+
+  redlock::credentials who;
+  std::string file_fault;  // Why the password is its file's earlier content; empty if it is not.
+};
+using login_source = std::function<login(const endpoint&)>;  // may block, and throw
+
 struct route_request {
   endpoint to;
-  std::function<redlock::credentials(const endpoint&)> credentials = {};  // may block, and throw
+  login_source credentials = {};
   tls_options tls = {};
+  std::shared_ptr<last_read<uv::tls_files>> last_tls =
+      {};  // if set, the lookup uses and updates it
   // Without tls.server_name, the certificate must have one of these. Default: the host.
   std::vector<std::string> server_names = {};
   bool needs_addresses = true;
@@ -43,7 +62,8 @@ struct route_request {
 struct route {
   std::vector<std::any> addresses = {};
   std::any tls = {};
-  redlock::credentials who = {};
+  platform::login login = {};
+  std::string tls_file_fault = {};      // like login::file_fault
   std::string error = {};               // not empty: the lookup failed
   bool is_misconfigured = false;        // the error lasts until an operator acts
   std::vector<std::string> hosts = {};  // `addresses` as numeric text, if a name was looked up

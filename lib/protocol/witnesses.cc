@@ -166,6 +166,11 @@ std::optional<topology_report> read_sentinel_master(std::span<const std::string_
     report.info_age = core::milliseconds{*age};
   }
   report.is_master_down = has_flag(field("flags"), "o_down");
+  // A failover or reset clears the run ID only until the next INFO, which comes every 10 s. A
+  // Sentinel that has never had one shows an age of 0, or before Redis 7.0 the time since 1970.
+  const core::milliseconds age = report.info_age.value_or(core::milliseconds{0});
+  const bool lacks_info = age.count() == 0 || age > std::chrono::seconds{11};
+  report.is_master_unseen = has_flag(field("flags"), "s_down") || (run_id.empty() && lacks_info);
   return report;
 }
 

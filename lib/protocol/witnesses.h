@@ -45,6 +45,8 @@ struct topology_report {
   std::optional<core::milliseconds> info_age;
   // True if the Sentinels agree that it is down, so that a failover is about to begin.
   bool is_master_down = false;
+  // True if this Sentinel gets no valid reply from the master, as after a refused login.
+  bool is_master_unseen = false;
   bool is_migrating = false;  // this cluster node is giving or taking a slot
 
   // Fills in `reply`, except for `sent`, for the Sentinel `id` at the address `asked`. Set `peers`

@@ -37,7 +37,7 @@ class memory_stream final : public platform::stream {
 };
 
 platform::route route_for(const platform::route_request& request, std::vector<std::string> hosts) {
-  platform::route found{.who = {request.to.username, request.to.password},
+  platform::route found{.login = credentials{request.to.username, request.to.password},
                         .hosts = std::move(hosts)};
   for (const std::string& host : found.hosts) {
     endpoint address = request.to;
@@ -46,7 +46,7 @@ platform::route route_for(const platform::route_request& request, std::vector<st
   }
   if (found.hosts.empty()) found.error = "cannot resolve " + request.to.host;
   try {
-    if (request.credentials) found.who = request.credentials(request.to);
+    if (request.credentials) found.login = request.credentials(request.to);
   } catch (const std::exception& e) {
     found.error = std::string("no credentials: ") + e.what();
   } catch (...) {

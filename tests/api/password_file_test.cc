@@ -78,6 +78,17 @@ TEST_F(password_file, may_be_a_named_pipe_whose_latest_text_is_remembered) {
   EXPECT_EQ(read_password(fifo), "new");
 }
 
+TEST_F(password_file, is_not_named_if_its_path_is_a_key) {
+  for (const char* key : {"0.\x02\x01 s3cret", R"({"kty":"EC","d":"s3cret"})",
+                          "-----BEGIN EC PRIVATE KEY-----\ns3cret"}) {
+    try {
+      ADD_FAILURE() << read_password(key);
+    } catch (const std::runtime_error& e) {
+      EXPECT_EQ(std::string(e.what()).find("s3cret"), std::string::npos) << e.what();
+    }
+  }
+}
+
 TEST_F(password_file, may_be_no_file) {
   EXPECT_THROW(static_cast<void>(read_password(testing::TempDir())), std::runtime_error);
 }

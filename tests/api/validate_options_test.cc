@@ -234,7 +234,7 @@ TEST(ValidateOptions, TakesCredentialsFromOnePlaceOutsideTheEndpointsOnly) {
   o.password_file.clear();
   const auto s = settings_of(o);
   ASSERT_TRUE(s.has_value());
-  EXPECT_EQ(s->masters.credentials(o.nodes[0]).password, "x");
+  EXPECT_EQ(s->masters.credentials(o.nodes[0]).who.password, "x");
 }
 
 TEST(ValidateOptions, MakesAConnectionNameThatServersTake) {

@@ -16,7 +16,7 @@ list(APPEND subjects batch c_api causes fair_kinds many_waiters pause refused_wr
 list(APPEND subjects expiry lease_state shutdown uv_runtime)
 list(APPEND subjects deployment_access deployment_errors deployment_locks deployment_pause)
 if(REDLOCK_TLS)
-  list(APPEND subjects deployment_tls tls_setup)
+  list(APPEND subjects deployment_tls tls_setup unreadable_files)
 endif()
 redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)

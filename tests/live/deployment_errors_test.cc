@@ -159,6 +159,17 @@ TEST(a_cluster_uri, names_an_unreachable_announced_address) {
       fails_naming(errc::no_quorum, nodes[0].address(), {nodes.uri(3, {nodes[0]->name()})}));
 }
 
+TEST(a_sentinel_that_cannot_log_in, is_not_taken_for_a_failover) {
+  sentinel_group group({.replicas = 0, .sentinels = 1, .each = {.password = "p"}});
+  member& sentinel = group.sentinels()[0];
+  sentinel->require({"SENTINEL", "REMOVE", sentinel_group::name});
+  sentinel->require({"SENTINEL", "MONITOR", sentinel_group::name, "127.0.0.1",
+                     std::to_string(group.servers()[0].port()), "1"});
+  lock_manager locks(options_for({group.uri()}));
+  EXPECT_TRUE(fails_naming(errc::no_quorum, "cannot log in (auth-pass)", locks));
+  EXPECT_FALSE(has_text(locks.acquire("r").error().message(), "failover"));
+}
+
 TEST(a_cluster_uri, with_seeds_of_two_clusters_grants_nothing) {
   cluster other({.shards = 1});
   other.skip_guard();

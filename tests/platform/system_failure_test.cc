@@ -8,10 +8,12 @@
 #include <sys/timerfd.h>
 #include <uv.h>
 
+#include <atomic>
 #include <cerrno>
 #include <filesystem>
 #include <future>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "api/runtime/worker.h"
@@ -24,7 +26,10 @@ namespace {
 thread_local std::string_view failing_call;
 thread_local int successes_left = 0;
 
+std::atomic<bool> refuses_all_threads = false;
+
 bool fails(std::string_view call) {
+  if (call == "pthread_create" && refuses_all_threads) return true;
   if (call != failing_call || successes_left-- != 0) return false;
   errno = EPERM;
   return true;
@@ -82,6 +87,21 @@ TEST(a_new_manager, reports_each_failing_system_call_and_leaks_no_descriptor) {
       EXPECT_EQ(start_manager(), std::errc::operation_not_permitted) << call << successes;
       EXPECT_EQ(open_descriptors(), before) << call << successes;
     }
+  }
+}
+
+TEST(a_lack_of_threads, is_blamed_on_no_file_and_no_name) {
+  using namespace std::chrono_literals;
+  for (const options& o : {options{.nodes = {"127.0.0.1:1"}, .password_file = "/dev/null/none"},
+                           options{.nodes = {"localhost:1"}}}) {
+    lock_manager locks(o);
+    refuses_all_threads = true;
+    const auto deadline = clock::now() + 60s;
+    while (!locks.nodes()[0].last_error.starts_with("cannot start a") && clock::now() < deadline)
+      std::this_thread::sleep_for(1ms);
+    const std::string message = locks.acquire("r").error().message();
+    refuses_all_threads = false;
+    EXPECT_TRUE(message.ends_with("or raise its limit of threads")) << message;
   }
 }
 

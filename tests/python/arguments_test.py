@@ -33,6 +33,18 @@ def use(locks, function, **options):
         getattr(locks, function)("unused", **options).acquire().release()
 
 
+@pytest.mark.parametrize("option", [name for _, name in options_of("File")] + ["tls_server_name"])
+def test_a_key_in_place_of_a_path_is_not_repeated(option):
+    key = "-----BEGIN PRIVATE KEY-----\ns3cret\n-----END PRIVATE KEY-----\n"
+    options = {"tls_certificate_file": "/dev/null", "sentinel_tls_certificate_file": "/dev/null"}
+    uri = "rediss+sentinel://127.0.0.1:1/g" if "sentinel" in option else "rediss://127.0.0.1:1"
+    if "sentinel" not in option:
+        del options["sentinel_tls_certificate_file"]
+    with pytest.raises((r.BadConfiguration, ValueError), match="looks like a key") as refusal:
+        r.LockManager(uri, **options | {option: key}).lock("unused", wait=0).acquire()
+    assert "s3cret" not in str(refusal.value)
+
+
 @pytest.mark.parametrize(
     ("row", "function"),
     [("A manager", r.LockManager), ("An acquire", r.LockManager.lock),

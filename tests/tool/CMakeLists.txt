@@ -47,9 +47,11 @@ add_test(NAME tool_doctor_causes
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/doctor_causes_test.py $<TARGET_FILE:redlock_tool> ${causes})
 set_tests_properties(tool_doctor_causes PROPERTIES LABELS live TIMEOUT 600)
 if(REDLOCK_TLS)
-  add_test(NAME tool_tls_names
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tls_names_test.py $<TARGET_FILE:redlock_tool>)
-  set_tests_properties(tool_tls_names PROPERTIES LABELS live TIMEOUT 600)
+  foreach(subject key_text tls_names)
+    add_test(NAME tool_${subject}
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py $<TARGET_FILE:redlock_tool>)
+    set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600)
+  endforeach()
 endif()
 set_tests_properties(tool_run PROPERTIES COST 100)  # it takes long, so it goes first
 add_dependencies(live clock_shim)

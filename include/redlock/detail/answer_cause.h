@@ -32,6 +32,7 @@ enum class node_trouble : std::uint8_t {
   hangs_up,        // It has closed every connection without TLS before any reply.
   not_redis,       // It replies in another protocol.
   no_descriptor,   // The client cannot open a socket or a file.
+  no_thread,       // The client cannot start the thread that prepares a connection.
   host_name,       // Its name cannot be resolved.
   tls,             // The two sides disagree about TLS.
   certificate,     // A certificate is unusable, or has been refused.
@@ -52,9 +53,10 @@ enum class node_trouble : std::uint8_t {
   fence_counter,  // The key of a fence counter has another kind of value.
   cluster_down,
   slot_moves,
-  paused,       // It answers reads, but holds scripts back, as after CLIENT PAUSE WRITE.
-  lost_master,  // It is the master of a Sentinel group or a shard, and cannot be reached.
-  failover,     // Its witnesses reply, but do not yet agree on its master.
+  paused,         // It answers reads, but holds scripts back, as after CLIENT PAUSE WRITE.
+  lost_master,    // It is the master of a Sentinel group or a shard, and cannot be reached.
+  failover,       // Its witnesses reply, but do not yet agree on its master.
+  unseen_master,  // The client reaches this master, but its Sentinels do not.
 };
 
 // What a trouble affects. Of a node's troubles, reports show the one that comes first here.

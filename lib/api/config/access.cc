@@ -6,6 +6,7 @@
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/tls.h"
+#include "redlock/detail/key_text.h"
 #include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
@@ -45,13 +46,45 @@ result<void> check_tls(const tls_names& names, const tls_options& tls, bool is_u
   if (tls.server_name.find('\0') != std::string::npos) {
     return failure(errc::invalid_argument, names.server_name.text() + " has a zero byte");
   }
+  // The name would be sent to the server in plain text, and shown when it does not match.
+  if (looks_like_key(tls.server_name)) {
+    return failure(errc::invalid_argument,
+                   names.server_name.text() + " must be a host name, but looks like a key");
+  }
   return {};
 }
 
 constexpr std::size_t password_bytes_max = 4096;
 
-[[noreturn]] void reject_file(const std::string& path, const std::string& why) {
-  throw platform::uv::misconfigured("the password file " + path + " " + why);
+class unopened_file final : public platform::uv::misconfigured {
+ public:
+  using misconfigured::misconfigured;
+};
+
+std::string about_file(const std::string& path, const std::string& fault) {
+  return "the password file " + shown_path(path) + " " + fault;
+}
+
+[[noreturn]] void reject_file(const std::string& path, const std::string& fault) {
+  throw platform::uv::misconfigured(about_file(path, fault));
+}
+
+// `user` and `password` are the members of an endpoint for this kind of server.
+platform::login_source login_from_file(const std::string& path, std::string endpoint::*user,
+                                       std::string endpoint::*password) {
+  const auto last = std::make_shared<platform::last_read<std::string>>();
+  return [path, user, password, last](const endpoint& e) -> platform::login {
+    if (!(e.*password).empty()) return credentials{e.*user, e.*password};
+    try {
+      const auto fresh = std::make_shared<const std::string>(read_password(path));
+      last->set(fresh);
+      return credentials{e.*user, *fresh};
+    } catch (const unopened_file& fault) {
+      const auto earlier = last->get();
+      if (earlier == nullptr) throw;
+      return {credentials{e.*user, *earlier}, fault.what()};
+    }
+  };
 }
 
 }  // namespace
@@ -92,9 +125,7 @@ result<void> check_access(const options& o) {
 client::access_settings access_to_masters(const options& o) {
   client::access_settings a{o.credentials, o.credentials != nullptr, o.tls};
   if (o.password_file.empty()) return a;
-  a.credentials = [path = o.password_file](const endpoint& e) -> credentials {
-    return {e.username, e.password.empty() ? read_password(path) : e.password};
-  };
+  a.credentials = login_from_file(o.password_file, &endpoint::username, &endpoint::password);
   return a;
 }
 
@@ -110,10 +141,8 @@ client::access_settings access_to_sentinels(const options& o) {
   a.tls.verify = a.tls.verify && o.tls.verify;
   a.tls.accept_announced_ip = a.tls.accept_announced_ip || o.tls.accept_announced_ip;
   if (o.sentinel_password_file.empty()) return a;
-  a.credentials = [path = o.sentinel_password_file](const endpoint& e) -> credentials {
-    return {e.sentinel_username,
-            e.sentinel_password.empty() ? read_password(path) : e.sentinel_password};
-  };
+  a.credentials = login_from_file(o.sentinel_password_file, &endpoint::sentinel_username,
+                                  &endpoint::sentinel_password);
   return a;
 }
 
@@ -121,6 +150,8 @@ std::string read_password(const std::string& path) {
   std::string line;
   try {
     line = platform::uv::read_input_file(path, platform::uv::file_extent::first_line);
+  } catch (const platform::uv::cannot_open& e) {
+    throw unopened_file(about_file(path, "cannot be read: " + e.code().message()));
   } catch (const std::system_error& e) {
     reject_file(path, "cannot be read: " + e.code().message());
   }

@@ -37,6 +37,8 @@ advice advice_for(node_trouble t, answer a) {
       return likely("another service's port, a proxy in HTTP mode");
     case no_descriptor:
       return order("close files in this process, or raise its `ulimit -n`");
+    case no_thread:
+      return order("end threads in this process, or raise its limit of threads");
     case host_name:
       return likely("a wrong host name, a DNS outage");
     case tls:
@@ -71,7 +73,7 @@ advice advice_for(node_trouble t, answer a) {
     case persistence:
       return order("repair the server's persistence");
     case replicas:
-      return order("restore the replicas or lower min-replicas-to-write");
+      return order("restore the replicas");
     case fence_counter:
       return order("set that key to the highest fence in use");
     case cluster_down:
@@ -82,6 +84,8 @@ advice advice_for(node_trouble t, answer a) {
       return likely("a failover, CLIENT PAUSE WRITE");
     case failover:
       return or_doctor(likely("a failover or restart"));
+    case unseen_master:
+      return likely("Sentinels that cannot log in (auth-pass), the network");
   }
   return or_doctor({});
 }

@@ -233,6 +233,9 @@ void master_link::on_setup_failed(protocol::connect_error why, core::time_point 
   if (!address_.host.empty()) {
     if (why.down_reason == answer::replica) servers_.on_seen_as_replica(id_);
     if (connector_.try_elsewhere(why, now)) return;
+  }
+  connector_.blame_unreadable_file(why);
+  if (!address_.host.empty()) {
     why.message = (announcer_.host.empty() ? "the master at " + address_.name()
                                            : "the master announced as " + address_.name() + " by " +
                                                  announcer_.name()) +

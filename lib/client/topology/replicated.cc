@@ -230,6 +230,12 @@ protocol::trouble replicated::explain(core::voter_id id, const core::guard::stat
     // Some witness knows this master, so the URI is not what the others lack.
     if (kind == node_trouble::wrong_uri) kind = node_trouble::unknown;
     if (is_changing && kind != node_trouble::failover) kind = node_trouble::lost_master;
+    if (kind == node_trouble::failover && v.link->is_up() &&
+        witnesses_.misses_master(v.link->address())) {
+      return {trouble_scope::witnesses, node_trouble::unseen_master,
+              "this client reaches the master at " + v.link->address().name() +
+                  ", but a Sentinel does not"};
+    }
     return {trouble_scope::witnesses, kind, std::move(evidence)};
   };
   if (why == owner_guard::unconfirmed) {

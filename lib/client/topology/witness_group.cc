@@ -189,6 +189,10 @@ bool witness_group::awaits_first_replies() const noexcept {
          std::ranges::any_of(links_, [](const auto& s) { return s->awaits_first_reply(); });
 }
 
+bool witness_group::misses_master(const server_address& at) const noexcept {
+  return std::ranges::any_of(links_, [&at](const auto& s) { return s->misses_master(at); });
+}
+
 bool witness_group::lists_one_twice() const {
   std::set<std::uint64_t> seen;
   return std::ranges::any_of(links_, [&](const auto& s) {

@@ -85,6 +85,8 @@ class witness_group final : private timer {
   // such witness. The result counts as a denial if so many witnesses deny the client that the rest
   // cannot form a majority.
   [[nodiscard]] protocol::connect_error failures() const;
+  // True if a Sentinel gets no valid reply from its master at this address.
+  [[nodiscard]] bool misses_master(const server_address& at) const noexcept;
   // True if two addresses in the URI lead to the same witness.
   [[nodiscard]] bool lists_one_twice() const;
   // Returns the addresses of the masters. While no witness replies, the result also includes some

@@ -155,6 +155,8 @@ void witness_link::on_report(protocol::topology_report report, core::time_point 
   report.map_addresses(listed());
   const std::uint64_t id = report.reply.from;
   leads_failover_ = report.reply.is_failing_over;
+  unseen_master_.reset();
+  if (report.is_master_unseen) unseen_master_ = report.masters.front().address;
   if (const char* const why = group_.on_report(*this, std::move(report), now)) {
     return fail({why}, now);
   }
@@ -231,6 +233,7 @@ void witness_link::on_broken(protocol::connect_error why, core::time_point now) 
 void witness_link::fail(protocol::connect_error why, core::time_point now) noexcept {
   forget_polls();
   if (!connector_.has_connection() && connector_.try_elsewhere(why, now)) return;
+  connector_.blame_unreadable_file(why);
   connector_.back_off(now);
   report_failure(std::move(why), now);
 }

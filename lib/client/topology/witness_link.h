@@ -63,6 +63,10 @@ class witness_link : private connector::listener, private timer {
   [[nodiscard]] bool refuses_connections() const noexcept { return refuses_connections_; }
   // True if the latest reply on this connection came from a Sentinel that leads a failover.
   [[nodiscard]] bool leads_failover() const noexcept { return server_ != 0 && leads_failover_; }
+  // True if that reply came from a Sentinel that gets no valid reply from its master at `at`.
+  [[nodiscard]] bool misses_master(const server_address& at) const noexcept {
+    return server_ != 0 && unseen_master_ == at;
+  }
   // When the first connection counts as overdue; `never` once it has been made or has failed.
   [[nodiscard]] core::time_point slow_at() const noexcept { return slow_at_; }
   // Why the witness has not answered the latest poll; empty if it has.
@@ -147,6 +151,7 @@ class witness_link : private connector::listener, private timer {
   bool awaits_first_reply_ = false;
   bool has_replied_ = false;
   bool leads_failover_ = false;
+  std::optional<server_address> unseen_master_;
   bool refuses_connections_ = false;
   std::uint64_t server_ = 0;
   core::time_point slow_at_ = core::never;

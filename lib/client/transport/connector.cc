@@ -9,6 +9,7 @@ namespace redlock::client {
 namespace {
 
 const char* why_slow(platform::lookup_step step) noexcept {
+  if (step == platform::lookup_step::thread) return "cannot start a thread";
   if (step == platform::lookup_step::credentials) return "the credentials did not come in time";
   return step == platform::lookup_step::name ? "the name was not resolved in time"
                                              : "the TLS certificates were not read in time";
@@ -115,6 +116,17 @@ void connector::on_route(platform::route found, core::time_point now) noexcept {
                                                             : protocol::node_trouble::wrong_uri),
        .is_about_file = route_.is_misconfigured},
       now);
+}
+
+void connector::blame_unreadable_file(protocol::connect_error& why) const {
+  using protocol::node_trouble;
+  const bool is_login = why.trouble == node_trouble::login;
+  const std::string& fault = is_login ? route_.login.file_fault : route_.tls_file_fault;
+  if (fault.empty() || (!is_login && why.trouble != node_trouble::certificate)) return;
+  why.message = fault + (is_login ? "; its old content is refused"
+                                  : "; with its old content: " + why.message);
+  why.is_about_file = true;
+  if (is_login) why.trouble = node_trouble::no_credentials;
 }
 
 // Rotates the addresses from the latest lookup as first_address_ asks. The previous address is

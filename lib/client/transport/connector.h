@@ -124,8 +124,10 @@ class connector final : private timer {
   }
   // The credentials and the IP addresses from the latest lookup. There are no addresses if no name
   // was resolved.
-  [[nodiscard]] const credentials& login() const noexcept { return route_.who; }
+  [[nodiscard]] const credentials& login() const noexcept { return route_.login.who; }
   [[nodiscard]] const std::vector<std::string>& hosts() const noexcept { return route_.hosts; }
+  // If `why` is a refusal of what a file contained earlier, this blames that unreadable file.
+  void blame_unreadable_file(protocol::connect_error& why) const;
 
   // ---- The connection in use ----
 

@@ -66,7 +66,8 @@ void wakeup_subscriber::connect(core::time_point now) noexcept {
 
 void wakeup_subscriber::open(platform::route found, core::time_point now) noexcept {
   state_ = state::connecting;
-  who_ = std::move(found.who);
+  who_ = std::move(found.login.who);
+  file_fault_ = found.login.file_fault.empty() ? found.tls_file_fault : found.login.file_fault;
   std::string why = connection_.open(address_, found.tls);
   if (!why.empty()) back_off(std::move(why), false, now);
 }
@@ -129,6 +130,7 @@ void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now
     backoff_.reset();
     pinged_at_ = {};
     last_error_.clear();
+    file_fault_.clear();
     loop_.set_timeout(*this,
                       now + (lacks_channel_ ? settings_.guards.front().poll_every() : ping_every));
     listener_.on_subscription(now);
@@ -146,6 +148,7 @@ void wakeup_subscriber::back_off(std::string why, bool is_permanent,
   state_ = state::backing_off;
   is_denied_ = is_permanent;
   last_error_ = "wake-ups: " + std::move(why);
+  if (!file_fault_.empty()) last_error_ += "; " + std::exchange(file_fault_, {});
   const core::nanoseconds pause = backoff_.next(loop_.jitter());
   loop_.set_timeout(*this, is_permanent ? core::never : now + pause);
   listener_.on_subscription(now);

@@ -81,6 +81,7 @@ class wakeup_subscriber final : public timer, private connection::listener {
   std::any address_;
   std::vector<std::string> channels_;
   credentials who_;
+  std::string file_fault_;  // Why the connection being set up uses a file's earlier content.
   std::string last_error_;
   reconnect_backoff backoff_;
   core::time_point pinged_at_{};  // When the last PING was sent.

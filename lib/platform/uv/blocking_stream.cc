@@ -26,7 +26,7 @@ credentials blocking_stream::connect(route_request request) {
   if (!found.error.empty()) throw connect_failure(trouble_in(*request.progress), found.error);
   connect_to_one_of(found.addresses);
   if (const auto* const secured = std::any_cast<security>(&found.tls)) shake_hands(*secured);
-  return found.who;
+  return found.login.who;
 }
 
 std::string blocking_stream::transfer(std::string_view& out) {

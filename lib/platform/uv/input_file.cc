@@ -36,7 +36,7 @@ class open_file {
  public:
   open_file(const std::string& path, int flags) {
     while ((fd_ = ::open(path.c_str(), flags | O_CLOEXEC | O_NOCTTY)) < 0) {
-      if (errno != EINTR) throw_file_error(errno);
+      if (errno != EINTR) throw cannot_open(errno, std::generic_category());
     }
   }
   open_file(const open_file&) = delete;

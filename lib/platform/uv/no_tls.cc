@@ -10,7 +10,9 @@ struct tls_session::parts {};
 
 bool has_tls() noexcept { return false; }
 
-certificates read_certificates(const tls_options& /*o*/) { throw std::logic_error("no TLS"); }
+certificates read_certificates(const tls_options&, last_read<tls_files>*, std::string*) {
+  throw std::logic_error("no TLS");
+}
 
 tls_session::tls_session(const security&, stream_socket&) {}
 tls_session::~tls_session() = default;

@@ -57,15 +57,15 @@ route stated_route(const endpoint& to) {
   const std::vector<socket_address> all =
       to.unix_path.empty() ? numeric_addresses(to.host, to.port) : unix_addresses(to.unix_path);
   route stated{.addresses = std::vector<std::any>(all.begin(), all.end()),
-               .who = {to.username, to.password}};
+               .login = credentials{to.username, to.password}};
   if (all.empty() && !to.unix_path.empty()) {
     stated.error = "the path of the socket is too long for this system";
   }
   return stated;
 }
 
-security security_for(const route_request& what) {
-  security s{read_certificates(what.tls), what.server_names};
+security security_for(const route_request& what, std::string& file_fault) {
+  security s{read_certificates(what.tls, what.last_tls.get(), &file_fault), what.server_names};
   if (!what.tls.server_name.empty()) {
     s.names = {what.tls.server_name};
   } else if (s.names.empty()) {
@@ -94,8 +94,8 @@ std::optional<route> look_up_now(const route_request& what) {
 route look_up(const route_request& what) {
   reserve_standard_descriptors();
   route result = stated_route(what.to);
-  const auto get_credentials = [&] { result.who = what.credentials(what.to); };
-  const auto get_certificates = [&] { result.tls = security_for(what); };
+  const auto get_credentials = [&] { result.login = what.credentials(what.to); };
+  const auto get_certificates = [&] { result.tls = security_for(what, result.tls_file_fault); };
   const auto begin = [&what](lookup_step step) {
     if (what.progress) *what.progress = step;
   };
@@ -110,6 +110,7 @@ route look_up(const route_request& what) {
 
 void lookup_threads::start(route_request what, std::function<void(route)> then) {
   lookup& added = running_.emplace_back();
+  const auto progress = what.progress;
   auto work = [this, to = to_, request = std::optional(std::move(what)), then,
                has_result = added.has_result]() mutable {
     route found = look_up(*request);
@@ -124,6 +125,7 @@ void lookup_threads::start(route_request what, std::function<void(route)> then) 
     added.thread = quiet_thread(std::move(work));
   } catch (const std::system_error& e) {
     running_.pop_back();
+    if (progress) *progress = lookup_step::thread;
     route none;
     none.error = e.what();
     to_->post([then, none] { then(none); });

@@ -25,7 +25,7 @@
 namespace redlock::platform::uv {
 
 // An error that lasts until an operator acts.
-class misconfigured final : public std::runtime_error {
+class misconfigured : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };

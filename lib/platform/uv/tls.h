@@ -29,7 +29,11 @@ using certificates = std::shared_ptr<ssl_ctx_st>;
 
 // Reads the files, but parses them only if no result for the same texts is still in use. Blocks as
 // long as the file system does. Throws misconfigured with a message that names the file.
-[[nodiscard]] certificates read_certificates(const tls_options& o);
+//
+// With `last`, a file that cannot be opened gets its earlier text, and `file_fault` then says why.
+[[nodiscard]] certificates read_certificates(const tls_options& o,
+                                             last_read<tls_files>* last = nullptr,
+                                             std::string* file_fault = nullptr);
 
 // The TLS settings of one connection. Without certificates, the connection uses no TLS.
 struct security {

@@ -66,10 +66,7 @@ struct thread_cleanup {
   ~thread_cleanup() { OPENSSL_thread_stop(); }
 };
 
-}  // namespace
-
-certificates read_certificates(const tls_options& o) {
-  tls_files files(o);
+std::shared_ptr<context> context_for(tls_files files) {
   const process_gate gate(gate_section::setup);
   struct registry {
     std::mutex mutex;  // held while parsing, so that other connections wait for the result
@@ -80,13 +77,24 @@ certificates read_certificates(const tls_options& o) {
   std::erase_if(all->contexts, [](const auto& one) { return one.expired(); });
   for (const auto& one : all->contexts) {
     const std::shared_ptr<context> known = one.lock();
-    if (known != nullptr && known->files == files) return {known, known->made.get()};
+    if (known != nullptr && known->files == files) return known;
   }
   if (is_exiting()) throw std::runtime_error("the process is exiting");
   const thread_cleanup cleanup;
-  const auto added = std::make_shared<context>(std::move(files));
+  auto added = std::make_shared<context>(std::move(files));
   all->contexts.push_back(added);
-  return {added, added->made.get()};
+  return added;
+}
+
+}  // namespace
+
+certificates read_certificates(const tls_options& o, last_read<tls_files>* last,
+                               std::string* file_fault) {
+  const auto earlier = last != nullptr ? last->get() : nullptr;
+  const std::shared_ptr<context> found = context_for(tls_files(o, earlier.get()));
+  if (file_fault != nullptr) *file_fault = found->files.file_fault;
+  if (last != nullptr) last->set({found, &found->files});
+  return {found, found->made.get()};
 }
 
 }  // namespace redlock::platform::uv

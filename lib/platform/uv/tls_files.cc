@@ -13,10 +13,12 @@
 #include <functional>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/system.h"
+#include "redlock/detail/key_text.h"
 #include "util/text.h"
 #include "util/user_input.h"
 
@@ -30,14 +32,19 @@ using pem_items = STACK_OF(X509_INFO);
 // Without this callback, OpenSSL would ask for the passphrase on the terminal.
 int refuse_passphrase(char*, int, int, void*) noexcept { return -1; }
 
-tls_files::file read_pem(const std::string& role, const std::string& path) {
+// With a `file_fault`, a file that cannot be opened is reported there, and the result is empty.
+tls_files::file read_pem(const std::string& role, const std::string& path,
+                         std::string* file_fault = nullptr) {
   if (path.empty()) return {};
-  tls_files::file read{role + " " + path, {}};
+  tls_files::file read{role + " " + detail::shown_path(path), {}};
   std::string raw;
   try {
     raw = read_input_file(path, file_extent::all);
   } catch (const std::system_error& e) {
-    throw misconfigured("the " + read.name + " cannot be used: " + e.code().message());
+    if (file_fault == nullptr || dynamic_cast<const cannot_open*>(&e) == nullptr)
+      throw misconfigured("the " + read.name + " cannot be used: " + e.code().message());
+    *file_fault = "the " + read.name + " cannot be read: " + e.code().message();
+    return {};
   }
   // OpenSSL skips a block that is indented, or follows the byte order mark of a joined file.
   for (std::size_t begin = 0; begin < raw.size();) {
@@ -143,14 +150,19 @@ class pem_file {
   const std::string& text_;
 };
 
-void load_key(SSL_CTX& to, const pem_file& file) {
-  const owned<EVP_PKEY> key(
+owned<EVP_PKEY> parse_key(const pem_file& file) {
+  owned<EVP_PKEY> key(
       PEM_read_bio_PrivateKey(file.open().get(), nullptr, refuse_passphrase, nullptr),
       EVP_PKEY_free);
   if (key == nullptr) {
     file.reject(file.contains("ENCRYPTED") ? "the private key has a passphrase"
                                            : "it contains no valid private key in PEM format");
   }
+  return key;
+}
+
+void load_key(SSL_CTX& to, const pem_file& file) {
+  const owned<EVP_PKEY> key = parse_key(file);
   if (X509_check_private_key(SSL_CTX_get0_certificate(&to), key.get()) != 1) {
     file.reject("the private key does not match the certificate");
   }
@@ -159,20 +171,35 @@ void load_key(SSL_CTX& to, const pem_file& file) {
 
 }  // namespace
 
-tls_files::tls_files(const tls_options& o)
-    : verifies(o.verify),
-      trusted(read_pem("CA file", o.ca_file)),
-      certificate(read_pem("certificate", o.certificate_file)),
-      key(read_pem("key", o.key_file)),
-      trusts_system(o.ca_file.empty() && o.verify) {
-  if (!trusts_system) return;
-  directory_version = version_of_directories(
-      system_path(X509_get_default_cert_dir_env(), X509_get_default_cert_dir()));
-  try {
-    trusted = read_pem("trust store",
-                       system_path(X509_get_default_cert_file_env(), X509_get_default_cert_file()));
-  } catch (const misconfigured&) {
-    // Some systems have only the directory.
+tls_files::tls_files(const tls_options& o, const tls_files* earlier)
+    : verifies(o.verify), trusts_system(o.ca_file.empty() && o.verify) {
+  std::string trust_fault;
+  const bool had_trusted = earlier != nullptr && !earlier->trusted.name.empty();
+  if (trusts_system) {
+    directory_version = version_of_directories(
+        system_path(X509_get_default_cert_dir_env(), X509_get_default_cert_dir()));
+    try {
+      trusted =
+          read_pem("trust store",
+                   system_path(X509_get_default_cert_file_env(), X509_get_default_cert_file()),
+                   had_trusted ? &trust_fault : nullptr);
+    } catch (const misconfigured&) {
+      // Some systems have only the directory.
+    }
+  } else {
+    trusted = read_pem("CA file", o.ca_file, had_trusted ? &trust_fault : nullptr);
+  }
+  std::string* const own_fault = earlier != nullptr ? &file_fault : nullptr;
+  certificate = read_pem("certificate", o.certificate_file, own_fault);
+  key = read_pem("key", o.key_file, own_fault);
+  if (earlier == nullptr) return;
+  if (!file_fault.empty()) {
+    unused_certificate = std::exchange(certificate, earlier->certificate);
+    unused_key = std::exchange(key, earlier->key);
+  }
+  if (!trust_fault.empty()) {
+    trusted = earlier->trusted;
+    file_fault += (file_fault.empty() ? "" : ", and ") + trust_fault;
   }
 }
 
@@ -187,6 +214,9 @@ void tls_files::load_into(SSL_CTX& to) const {
   } catch (const misconfigured&) {
     if (!trusts_system) throw;
   }
+  if (!unused_key.name.empty()) parse_key(pem_file(unused_key));
+  if (!unused_certificate.name.empty())
+    pem_file(unused_certificate).for_each_certificate([](X509*, bool) { return true; });
   if (certificate.name.empty()) return;
   const pem_file own(certificate);
   own.for_each_certificate([&](X509* one, bool is_first) {

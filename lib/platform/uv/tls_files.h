@@ -16,7 +16,9 @@ namespace redlock::platform::uv {
 struct tls_files {
   // Reads the files that `o` names, or the system's. Calls nothing that locks OpenSSL. Blocks like
   // read_input_file(). Throws misconfigured with a message that names the file and the cause.
-  explicit tls_files(const tls_options& o);
+  //
+  // A file that cannot be opened gets its text from `earlier`, unless that is null.
+  tls_files(const tls_options& o, const tls_files* earlier);
 
   // Loads the contents into a context. Throws misconfigured, as the constructor does.
   void load_into(ssl_ctx_st& to) const;
@@ -31,6 +33,10 @@ struct tls_files {
   };
   bool verifies;
   file trusted, certificate, key;
+  // A certificate needs its own key, so both get their earlier texts if one cannot be opened. These
+  // are the present texts then, which must still be valid.
+  file unused_certificate, unused_key;
+  std::string file_fault;  // Why an earlier text is used; empty if none is.
   // The system also has a directory, from which OpenSSL reads certificates when it needs them.
   bool trusts_system = false;
   std::string directory_version;

@@ -23,6 +23,7 @@
 #include "arguments/parser.h"
 #include "exit_code.h"
 #include "output/text.h"
+#include "redlock/detail/key_text.h"
 #include "redlock/version.h"
 
 namespace redlock::tool {
@@ -39,9 +40,10 @@ int parse_exit_code(const std::string& s) {
   return code;
 }
 
-// Whether a misplaced word could be a connection string, and so contain a password.
+// Whether a misplaced word could be a private key, or a connection string with a password.
 bool may_be_secret(std::string_view word) {
-  return word.find_first_of("@=") != word.npos || word.find("://") != word.npos;
+  return word.find_first_of("@=") != word.npos || word.find("://") != word.npos ||
+         detail::looks_like_key(word);
 }
 
 // An option without the value that may be attached to it, as in -aPASSWORD or --url=URI.
@@ -479,7 +481,8 @@ class command_line {
 
   [[noreturn]] void refuse(std::string why) const {
     for (std::string word : own_) {
-      if (word.starts_with("--")) word.erase(0, word.find('=') + 1);
+      // PEM begins with dashes too, and can end in '='.
+      if (word.starts_with("--") && !word.starts_with("---")) word.erase(0, word.find('=') + 1);
       const std::size_t at = may_be_secret(word) ? why.find(word) : why.npos;
       if (at != why.npos) why.replace(at, word.size(), "...");
     }
