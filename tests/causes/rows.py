@@ -122,6 +122,12 @@ def write_password(d: Deployment) -> None:
     d.rewrite_nodes(":secret@", ":@")
 
 
+def lose_password(d: Deployment) -> None:
+    """A running client goes on with the password that it has read, until that is refused."""
+    (d.directory / "password").unlink()
+    d.order("ACL SETUSER locker resetpass >other", DISCONNECT)
+
+
 def require_tls(d: Deployment) -> None:
     key = certify(d.directory / "crt", alternatives=["IP:127.0.0.1"])
     if not d.masters[0].ask("CONFIG GET tls-port"):
@@ -182,6 +188,14 @@ def on_sentinels(*commands: str) -> Step:
     return lambda d: [s.order(command) for s in d.sentinels for command in commands]
 
 
+def lock_sentinels_out(d: Deployment) -> None:
+    """They know the master's old run ID, and cannot learn the one that it has after this."""
+    d.masters[0].settings += "user sentinel on >right ~* &* +@all\n"
+    on_sentinels("SENTINEL SET locks1 auth-user sentinel auth-pass wrong quorum 9",
+                 "SENTINEL SET locks1 down-after-milliseconds 2000")(d)
+    d.restart("requirepass other")
+
+
 def promote(d: Deployment) -> None:
     d.order("REPLICAOF 127.0.0.1 1", "REPLICAOF NO ONE")
 
@@ -221,18 +235,18 @@ ROWS = [
     Row("certificate", lambda d: (require_tls(d), d.rewrite_nodes("redis:", "rediss:")), use_tls,
         "certificate is refused", "correct the certificates", "refused.* -> .*--tls-ca",
         is_in_uri=True),
-    Row("no_credentials", lambda d: ((d.directory / "password").unlink(), d.order(DISCONNECT)),
-        write_password, "No such file", "repair this client's password file",
+    Row("no_credentials", lose_password, lambda d: (ADD_USER(d), write_password(d)),
+        "No such file", "repair this client's password file",
         "No such file.* -> make the password file readable", prepare=write_password),
     Row("login", orders("ACL DELUSER locker"), ADD_USER, "WRONGPASS",
-        "correct the login", "WRONGPASS.* -> .*ACL GETUSER locker",
+        "correct the login", "WRONGPASS.* -> check the user name.*password",
         on=EVERYWHERE),
     Row("protected_mode", orders("CONFIG SET protected-mode yes", DISCONNECT),
         orders("CONFIG SET requirepass other"), "protected mode", "set a password on",
         "protected mode.* -> give the server a password", prepare=come_from_afar,
         needs_namespace=True, quick_on=""),
     Row("wrong_uri", uris(r"\?", "/99?"), uris(), "DB index", f"{LIKELY}a wrong URI",
-        "DB index.* -> name a database that exists", is_in_uri=True),
+        f"DB index.* -> {LIKELY}a wrong database", is_in_uri=True),
     Row("too_old", start_old_cluster, lambda d: (d.restart(), d.rewrite_nodes()),
         "too old", "upgrade", "too old.* -> upgrade", is_in_uri=True, quick_on="",
         needs_namespace=True),  # other programs could have the ports of the cluster bus
@@ -241,10 +255,10 @@ ROWS = [
         "close idle connections or raise maxclients", "max number.* -> raise maxclients",
         on=EVERYWHERE),
     Row("duplicate", uris("(.*)127.0.0.1(.*)", r"\g<0>,\1localhost\2"), uris(),
-        "the same server as.*its own server", "$", "same server.* -> name a server",
+        "the same server as.*its own server", "$", "same server.* -> to give each node a server",
         masters=1, is_in_uri=True, fails=ALL_LOCKS),
     Row("replica", orders("REPLICAOF 127.0.0.1 1"), Deployment.restart, "a replica of|READONLY",
-        DOCTOR, "is a replica.* -> name an independent master",
+        DOCTOR, f"is a replica.* -> {LIKELY}a wrong address",
         quick_on=""),
     # The tool has no such option, and only warns.
     Row("evicts", orders("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru"),
@@ -268,7 +282,7 @@ ROWS = [
         Deployment.restart, "LOADING ", "wait",
         "LOADING .* -> wait.*do not restart", masters=1, prepare=fill, meanwhile=RESTARTING),
     Row("paused", orders("CLIENT PAUSE 600000 WRITE"), orders("CLIENT UNPAUSE"), "answers reads",
-        f"{LIKELY}a failover, CLIENT PAUSE WRITE", "no write.* -> .*CLIENT UNPAUSE",
+        f"{LIKELY}a failover, CLIENT PAUSE WRITE", f"no write.* -> {LIKELY}.*CLIENT PAUSE",
         fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
     Row("missing_command", restarts('rename-command SET ""'), Deployment.restart,
         "Unknown .*script: SET", f"{LIKELY}rename-command",
@@ -292,7 +306,7 @@ ROWS = [
         r"SETUSER locker \+info", on="sentinel cluster", quick_on=""),
     Row("permission lock keys", acl("resetkeys ~redlock-queue:* ~redlock-fence:*"), ADD_USER,
         KEY_DENIED, f"{ACL_REMEDY} if (key_prefix|--key-prefix) is right",
-        r"check --key-prefix.*SETUSER locker '~redlock:\*'", is_seen_by_new_nodes=False,
+        rf"~redlock:\* -> {LIKELY}a --key-prefix", is_seen_by_new_nodes=False,
         on=EVERYWHERE, quick_on="standalone"),
     Row("permission fence keys", acl("resetkeys ~redlock:* ~redlock-queue:*"), ADD_USER,
         rf"{KEY_DENIED}(?=.*redlock-fence:\*)|redlock-fence:\*", ACL_REMEDY,
@@ -343,6 +357,10 @@ ROWS = [
     Row("failover", orders("REPLICAOF 127.0.0.1 1"), orders("REPLICAOF NO ONE"), "a replica of",
         f"{LIKELY}a failover or restart", f"is a replica.* -> {LIKELY}a failover in progress",
         on="sentinel", quick_on="", meanwhile="READONLY"),
+    Row("unseen_master", lock_sentinels_out, on_sentinels("SENTINEL SET locks1 auth-pass right"),
+        "but a Sentinel does not", f"{LIKELY}Sentinels that cannot log in",
+        f"but a Sentinel does not -> {LIKELY}.*auth-pass", on="sentinel", quick_on="",
+        fails=f"{ALL_LOCKS} lease", meanwhile=f"{RESTARTING}|not the one that the witnesses name"),
     # While the Sentinels disagree, no message may give another order than to wait.
     Row("new_owner",
         lambda d: d.sentinels[0].await_reply("SENTINEL FAILOVER locks1", "OK"), wait, "new owner",

@@ -41,6 +41,7 @@ SANITIZER_REPORT = r"\w+Sanitizer|: runtime error: "
 # A row cannot show these, since they concern the client's process, or one lock.
 TESTED_ELSEWHERE = {
     "no_descriptor": ("tool/nodes_test.sh", "it_blames_no_node_for_a_client_without_descriptors"),
+    "no_thread": ("platform/system_failure_test.cc", "TEST(a_lack_of_threads,"),
     "fence_counter": ("live/causes_test.cc", "TEST(a_damaged_fence_counter,"),
 }
 

@@ -58,6 +58,22 @@ TEST(a_deployment_diagnosis, reports_down_and_silent_sentinels_behind_one_name) 
       "weak unlisted_witnesses sentinel:s0:1/g;weak witness s2:1;weak witnesses sentinel:s0:1/g;");
 }
 
+// A Sentinel that is cut off looks like one that is retired.
+TEST(a_deployment_diagnosis, mentions_sentinel_reset_only_to_warn_of_a_partition) {
+  const endpoint one("redis+sentinel://s0:1?master=g");
+  topology_poll s = group_survey(one);
+  s.witnesses[0].sentinels_known = 3;
+  const std::vector<finding> unlisted = diagnose_deployment(one, s);
+  ASSERT_EQ(unlisted.at(0).name, "unlisted_witnesses");
+  for (const finding& f : unlisted) EXPECT_EQ(f.fix.find("RESET"), f.fix.npos) << f.fix;
+
+  s.table.group_size = 3;
+  s.table.sentinels_down = 2;
+  EXPECT_EQ(diagnose_deployment(one, s).back().fix,
+            "restore them; SENTINEL RESET is only for Sentinels that are retired, not cut off, "
+            "since in a partition it can give a lock two holders");
+}
+
 TEST(a_deployment_diagnosis, calls_names_unsafe_only_if_they_hide_half_of_the_group) {
   const endpoint two("redis+sentinel://s0?addr=s1:1&master=g");
   topology_poll s = group_survey(two);

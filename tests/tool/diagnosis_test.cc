@@ -119,6 +119,37 @@ TEST(a_diagnosis, only_advises_to_remove_a_contradicted_durable_flag) {
   EXPECT_EQ(names(all), strings{});
 }
 
+TEST(a_diagnosis, gives_no_command_that_would_admit_a_wrong_key_prefix) {
+  std::vector<node_report> all = sound(3);
+  all[0].denials = {{"~redlock:*", ""}, {"+get", ""}};
+  const std::vector<finding> found = diagnose(all, standalone(3), all_voting(3), {});
+  ASSERT_EQ(found.size(), 2U);
+  EXPECT_TRUE(found[0].fix.starts_with("likely causes: a --key-prefix")) << found[0].fix;
+  for (const finding& f : found) EXPECT_EQ(f.fix.find('~'), f.fix.npos) << f.fix;
+}
+
+TEST(a_diagnosis, gives_no_order_for_a_server_of_the_wrong_kind) {
+  std::vector<node_report> all = sound(3);
+  all[0].info["role"] = "slave";
+  all[1].info["redis_mode"] = "cluster";
+  all[2].info["redis_mode"] = "sentinel";
+  const std::vector<finding> found = diagnose(all, standalone(3), all_voting(3), {});
+  EXPECT_EQ(found.size(), 3U);
+  for (const finding& f : found) EXPECT_TRUE(f.fix.starts_with("likely causes: ")) << f.fix;
+}
+
+TEST(a_diagnosis, leaves_each_change_of_the_list_to_the_runbook) {
+  std::vector<node_report> all = sound(4);
+  all[1].info["run_id"] = "0";
+  all[1].host = all[0].host;
+  all[2].sharding = "evidence";
+  all[3].deviations = {"it works"};
+  const std::vector<finding> found = diagnose(all, standalone(4), all_voting(4), {});
+  EXPECT_EQ(found.size(), 5U);
+  for (const finding& f : found)
+    EXPECT_TRUE(f.fix.ends_with("follow \"Change the node list\" in the runbook")) << f.fix;
+}
+
 TEST(a_diagnosis, begins_with_the_reason_why_a_node_has_no_vote) {
   std::vector<node_report> all = sound(3);
   all[1].info["maxmemory_policy"] = "volatile-ttl";
@@ -260,9 +291,9 @@ TEST(a_diagnosis, does_not_place_an_unreachable_node_on_another_host) {
 TEST(a_diagnosis, quotes_what_a_shell_would_read_otherwise) {
   std::vector<node_report> all = sound(3);
   all[0].user = "it's; me";
-  all[0].denials = {{"~redlock:*", ""}, {"+get", ""}};
+  all[0].denials = {{"~redlock-queue:*", ""}, {"+get", ""}};
   EXPECT_EQ(diagnose(all, standalone(3), all_voting(3), {})[0].fix,
-            R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock:*' +get)"
+            R"(redis-cli -h n0 ACL SETUSER 'it'\''s; me' '~redlock-queue:*' +get)"
             "  # save it too: ACL SAVE or CONFIG REWRITE");
 }
 

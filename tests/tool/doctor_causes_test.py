@@ -25,6 +25,7 @@ from live import ask, free_port, wait_until
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long
+LOGIN = "^check the user name.*password.*leave both out"
 
 
 class Case(unittest.TestCase):
@@ -112,6 +113,14 @@ class AProxy(Case):
         for backends in [ports[0]], [ports[0], 1]:
             self.assertNotIn("shared_name", self.findings(itertools.cycle(backends)))
 
+    def test_is_unsafe_if_it_also_leads_to_a_replica(self) -> None:
+        self.serve()
+        master = self.port
+        self.serve(f"replicaof 127.0.0.1 {master}")
+        backends = itertools.cycle([master, self.port])
+        self.address = f"127.0.0.1:{self.enterContext(front(lambda c: relay(c, next(backends))))}"
+        self.expect("^leads to several servers in turn", "^stop all clients")
+
     def test_has_no_backend(self) -> None:
         self.address = f"127.0.0.1:{self.enterContext(front(lambda client: None))}"
         self.expect("closed|reset|pipe", "^likely causes: a proxy without a backend")
@@ -127,12 +136,17 @@ class AProxy(Case):
 class ALogin(Case):
     def test_has_a_wrong_password_or_none(self) -> None:
         self.serve("requirepass secret")
-        self.expect("WRONGPASS", "^correct the password", "redis://:wrong@{}")
-        self.expect("NOAUTH", "^give the password.*--password-file")
+        self.expect("WRONGPASS", LOGIN, "redis://:wrong@{}")
+        self.expect("NOAUTH", LOGIN)
 
     def test_has_a_password_that_the_server_lacks(self) -> None:
         self.serve()
-        self.expect("has none", "requirepass.*remove the password", "redis://:secret@{}")
+        self.expect("has none", LOGIN, "redis://:secret@{}")
+
+    def test_lacks_its_user_name(self) -> None:
+        self.serve("user locker on >secret ~* &* +@all\nuser default off nopass")
+        for uri in "redis://{}", "redis://:secret@{}":
+            self.expect("NOAUTH|has none|WRONGPASS", LOGIN, uri)
 
     def test_lacks_a_permission(self) -> None:
         self.serve("user locker on >secret ~* &* +@all -eval\nuser default on nopass +@all -ping")
@@ -161,9 +175,9 @@ class AServer(Case):
 
     def test_is_a_replica(self) -> None:
         self.serve("replicaof 127.0.0.1 1")
-        self.expect("is a replica", "^name an independent master")
+        self.expect("is a replica", "^likely causes: a wrong address")
         ask(self.port, "CONFIG", "SET", "replica-serve-stale-data", "no")
-        self.expect("is a replica|MASTERDOWN", "independent master")
+        self.expect("is a replica|MASTERDOWN", "likely causes: .*a wrong address")
 
     def test_lacks_a_command(self) -> None:
         self.serve('rename-command EVAL ""')

@@ -72,6 +72,24 @@ it_has_nothing_against_a_sound_deployment() {
   expect_line "$scratch/out" '^Nothing is unsafe\.$'
 }
 
+it_gives_a_shared_finding_once_and_a_command_for_each_node() {
+  local port nodes=()
+  for port in $(node_ports | head -n 3); do
+    redis-cli -p "$port" CONFIG SET maxmemory-policy allkeys-lru >/dev/null
+    nodes+=(--node "127.0.0.1:$port")
+  done
+  exits 1 "$redlock" doctor --no-restart-guard --node-timeout 20s "${nodes[@]}" || fail "not unsafe"
+  [ "$(grep -c 'may drop locks' "$scratch/exits.out")" = 1 ] || fail "$(cat "$scratch/exits.out")"
+  expect_line "$scratch/exits.out" "^ +127\.0\.0\.1:$port +likewise\$"
+  [ "$(grep -c 'CONFIG SET' "$scratch/exits.out")" = 3 ] || fail "$(cat "$scratch/exits.out")"
+  expect_line "$scratch/exits.out" '^One thing is unsafe\.$'
+  exits 1 "$redlock" doctor --json "${nodes[@]}" || fail "not unsafe"
+  [ "$(unsafe | grep -c eviction)" = 3 ] || fail "$(cat "$scratch/exits.out")"
+
+  exits 1 "$redlock" doctor --node 127.0.0.1:1 --node 127.0.0.1:2 || fail "not unsafe"
+  [ "$(grep -c 'likely causes' "$scratch/exits.out")" = 1 ] || fail "$(cat "$scratch/exits.out")"
+}
+
 it_says_who_cannot_be_asked() {
   exits 1 "$redlock" doctor --node 127.0.0.1:1 || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '^unsafe  127\.0\.0\.1:1  cannot connect: Connection refused$'

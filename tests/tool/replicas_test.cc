@@ -35,6 +35,30 @@ TEST(doctor, checks_the_replicas_of_a_sentinel_group) {
       0, {"announced as " + replica.address() + " by " + group.sentinels()[0].address()}));
 }
 
+TEST(doctor, says_if_no_replica_can_be_promoted) {
+  const auto lacks_successor = [](const sentinel_group& group) {
+    const outcome said = tool(group.uri(), "doctor --json --connect-timeout 20s");
+    return said.says(R"("severity":"weak","finding":"no_replica")");
+  };
+  EXPECT_TRUE(lacks_successor(sentinel_group({.replicas = 0, .sentinels = 1})));
+
+  sentinel_group group({.replicas = 2, .sentinels = 1});
+  group.await_discovery();
+  group.servers()[1]->kill();
+  EXPECT_TRUE(eventually([&] { return !lacks_successor(group); }));
+  group.servers()[2]->configure("replica-priority", "0");
+  // The Sentinel asks for INFO on its new connection.
+  group.servers()[2]->require({"CLIENT", "KILL", "TYPE", "normal"});
+  EXPECT_TRUE(eventually([&] {
+    const reply rows =
+        group.sentinels()[0]->require({"SENTINEL", "REPLICAS", sentinel_group::name});
+    return std::ranges::any_of(rows.items, [](const reply& row) {
+      return std::ranges::find(row.items, "slave-priority", &reply::text)[1].text == "0";
+    });
+  }));
+  EXPECT_TRUE(lacks_successor(group));
+}
+
 TEST(doctor, follows_the_addresses_that_a_client_uses_in_a_cluster) {
   cluster nodes({.replicas = 1, .is_proxied = true});
   nodes.skip_guard();

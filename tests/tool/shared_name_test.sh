@@ -44,7 +44,7 @@ it_finds_two_masters_behind_one_name() {
   redis-cli -h 127.0.0.2 -p "$port" ACL SETUSER default +info >/dev/null
 
   redis-cli -h 127.0.0.2 -p "$port" REPLICAOF 127.0.0.1 "$port" >/dev/null
-  has_no_shared_name
+  says 1 "^unsafe +redis.test:$port +leads to several servers, at " doctor
   kill "$other"
 }
 

@@ -8,7 +8,6 @@
 #include <cstdlib>
 #include <future>
 #include <iterator>
-#include <string_view>
 
 #include "arguments/request.h"
 #include "diagnostics/deployment_diagnosis.h"
@@ -20,66 +19,12 @@
 #include "diagnostics/witness_memory.h"
 #include "exit_code.h"
 #include "output/error_text.h"
-#include "output/json.h"
+#include "output/finding_text.h"
 #include "output/streams.h"
 #include "output/text.h"
 
 namespace redlock::tool {
 namespace {
-
-constexpr const char* guard_off_finding = "guard_off";
-
-std::string_view word(severity s) { return s == severity::unsafe ? "unsafe" : "weak"; }
-
-std::string as_text(const std::vector<finding>& all, std::string_view remark, bool colours) {
-  const auto in_colour = [&](const char* code, std::string_view text) {
-    return colours ? fmt::format("\x1b[{}m{}\x1b[0m", code, text) : std::string(text);
-  };
-  std::size_t width = 0;
-  for (const finding& f : all) width = std::max(width, f.node.size());
-  std::string out;
-  for (const finding& f : all) {
-    const bool is_unsafe = f.severity == severity::unsafe;
-    out += fmt::format("{}  {:<{}}  {}\n",
-                       in_colour(is_unsafe ? "1;31" : "33", fmt::format("{:<6}", word(f.severity))),
-                       printable(f.node), width, printable(f.what));
-    if (!f.fix.empty()) {
-      out += fmt::format("{:{}}  {}\n", "", width + 8, in_colour("36", "-> " + printable(f.fix)));
-    }
-    for (std::size_t i = 0; i < f.steps.size(); ++i) {
-      out += fmt::format("{:{}}  {}. {}\n", "", width + 11, i + 1, printable(f.steps[i]));
-    }
-  }
-  out += fmt::format("{}\n", remark);
-  const auto unsafe = std::ranges::count(all, severity::unsafe, &finding::severity);
-  const auto has = [&all](std::string_view name) {
-    return std::ranges::count(all, name, &finding::name) > 0;
-  };
-  const char* const all_clear =
-      has(guard_off_finding)      ? "A guard is off. Turn it on, and repeat this check."
-      : has("unlisted_witnesses") ? "Check the unlisted Sentinels above. Nothing else is unsafe."
-      : has(long_locks_finding)   ? "Check the clients' TTLs. Nothing else is unsafe."
-                                  : "Nothing is unsafe.";
-  const std::string verdict = unsafe == 0   ? all_clear
-                              : unsafe == 1 ? "One thing is unsafe."
-                                            : fmt::format("{} things are unsafe.", unsafe);
-  return out + in_colour(unsafe == 0 ? "1;32" : "1;31", verdict) + "\n";
-}
-
-std::string as_json(const std::vector<finding>& all) {
-  json out = json::array();
-  for (const finding& f : all) {
-    out.push_back(json::object({{"severity", std::string(word(f.severity))},
-                                {"finding", f.name},
-                                {"node", f.node.empty() ? json(nullptr) : json(f.node)},
-                                {"what", f.what},
-                                {"fix", f.fix.empty() ? json(nullptr) : json(f.fix)}}));
-    if (f.steps.empty()) continue;
-    json& steps = out.back()["steps"] = json::array();
-    for (const std::string& step : f.steps) steps.push_back(step);
-  }
-  return as_line(out);
-}
 
 struct examination {
   std::vector<finding> findings;
@@ -199,7 +144,7 @@ int doctor(const doctor_request& r) {
   auto [all, remark] = r.change_to.empty() ? examine_nodes(r.nodes) : examine_change(r);
   add_guards_that_are_off(all, r.nodes);
   const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
-  print(r.json ? as_json(all) : as_text(all, remark, colours));
+  print(r.json ? findings_json(all) : findings_text(all, remark, colours));
   return has_unsafe(all) ? exit_code::unsafe : exit_code::ok;
 }
 

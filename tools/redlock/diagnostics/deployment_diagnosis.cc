@@ -123,23 +123,23 @@ class deployment_diagnosis {
     add(severity::weak, "witnesses", entry_.name(),
         listed == 1 ? "lists one Sentinel: without it the group has no vote"
                     : "lists two Sentinels: without either the group has no vote",
-        "run three Sentinels, and list all with addr=");
+        fmt::format("run three Sentinels, and {}", list_all_sentinels));
   }
 
   // A name may lead each client to another Sentinel, so a minority behind names is unsafe.
   void add_unlisted(std::size_t listed, std::size_t known) {
     const auto denier = std::ranges::find(poll_.witnesses, true, &witness_report::denies_peers);
     const bool is_denied = denier != poll_.witnesses.end();
-    const std::string more = is_denied ? "or, on each Sentinel: " +
+    const std::string more = is_denied ? "; or, on each Sentinel: " +
                                              acl_fix(cli_for(*denier), user_name(),
                                                      " '+sentinel|sentinels'", /*is_sentinel=*/true)
-                                       : "SENTINEL RESET forgets retired ones";
+                                       : "";
     add(is_denied && 2 * listed <= known ? severity::unsafe : severity::weak, "unlisted_witnesses",
         entry_.name(),
         fmt::format("lists {} of the {} Sentinels that monitor the group, and only those count: in "
                     "a partition, clients that reach different ones can both hold a lock",
                     listed, known),
-        fmt::format("{}; {}", list_all_sentinels, more));
+        std::string(list_all_sentinels) + more);
   }
 
   void check_discovered(std::size_t listed) {
@@ -163,8 +163,9 @@ class deployment_diagnosis {
     add(severity::weak, "witnesses", entry_.name(),
         fmt::format("has {} of its {} Sentinels flagged down, and needs {} for its vote",
                     table.sentinels_down, table.group_size, table.group_size / 2 + 1),
-        "restore them; only if they are retired, not cut off, run SENTINEL RESET on one Sentinel "
-        "at a time");
+        "restore them; SENTINEL RESET is only for Sentinels that are retired, not cut off, since "
+        "in "
+        "a partition it can give a lock two holders");
   }
 
   void check_master_count() {

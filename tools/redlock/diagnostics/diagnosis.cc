@@ -27,6 +27,11 @@ constexpr const char* clock_fix =
     "run chrony with maxslewrate 3000 on all servers and clients; never step the clock of a "
     "running server, but follow \"Correct a server's clock\" in the runbook";
 
+// Clients with lists that differ too much do not exclude each other.
+std::string by_list_change(std::string_view aim) {
+  return fmt::format("to {}, follow \"Change the node list\" in the runbook", aim);
+}
+
 std::string field(const std::map<std::string, std::string>& of, const std::string& name) {
   const auto found = of.find(name);
   return found == of.end() ? "" : found->second;
@@ -159,7 +164,7 @@ class diagnosis {
     if (!n.error.empty()) return add_unreachable(n);
     if (mode_of(n) == "sentinel") {
       return add(severity::unsafe, "failure", n, "is a Sentinel, and has no vote",
-                 "name its group as redis+sentinel://HOST:PORT?addr=...&master=GROUP");
+                 "likely causes: redis:// in place of redis+sentinel://, a wrong address");
     }
     check_role(n);
     check_identity(n);
@@ -201,8 +206,7 @@ class diagnosis {
   void check_role(const node_report& n) {
     if (is_stray_cluster_node(n)) {
       add(severity::unsafe, "cluster", n, "runs in cluster mode, and has no vote",
-          "name the cluster as redis+cluster://HOST:PORT?votes=3, or take a master with "
-          "cluster-enabled no");
+          stray_cluster_node_causes);
     }
     if (is_replica(n)) {
       const std::string master = field(n.info, "master_host") + ":" + field(n.info, "master_port");
@@ -211,7 +215,7 @@ class diagnosis {
               ", and has no vote",
           n.topology != topology::standalone
               ? "likely causes: a failover in progress, no replica that can take over"
-              : "name an independent master, or restart this server empty and without replicaof");
+              : "likely causes: a wrong address, a failover, one address for several servers");
     }
   }
 
@@ -222,7 +226,7 @@ class diagnosis {
     if (id.empty() || &*first == &n) return;
     add(severity::unsafe, "duplicate", n,
         "is the same server as " + first->node + ": the two have one vote",
-        "name a server of its own for each node");
+        by_list_change("give each node a server of its own"));
   }
 
   // Outside a cluster, an older server may still grant plain locks.
@@ -308,19 +312,22 @@ class diagnosis {
     std::vector<std::string> purposes;
     std::string needed;
     std::string useful;
-    std::string doubt;
     for (const denial& d : n.denials) {
-      if (d.rule == '~' + glob_escaped(options_.key_prefix) + '*')
-        doubt =
-            "; first check --key-prefix, since clients with different ones can both hold a lock";
+      // With a wider ACL, a client that has the wrong prefix would become a second holder.
+      if (d.rule == '~' + glob_escaped(options_.key_prefix) + '*') {
+        add(severity::unsafe, "rights", n,
+            fmt::format("does not let user {} use all keys that match {}", n.user, d.rule),
+            "likely causes: a --key-prefix unlike the other clients', an ACL without that pattern; "
+            "clients with different prefixes can both hold a lock");
+        continue;
+      }
       (d.purpose.empty() ? needed : useful) += " " + shell_word(d.rule);
       if (!d.purpose.empty() && std::ranges::find(purposes, d.purpose) == purposes.end()) {
         purposes.push_back(d.purpose);
       }
     }
     if (!needed.empty()) {
-      add(severity::unsafe, "rights", n,
-          "does not let user " + n.user + " do what all locks need" + doubt,
+      add(severity::unsafe, "rights", n, "does not let user " + n.user + " do what all locks need",
           acl_fix(n.client, n.user, needed));
     }
     if (!useful.empty()) {
@@ -353,7 +360,7 @@ class diagnosis {
     if (is_replica(n) || is_stray_cluster_node(n)) return;
     for (const std::string& one : n.deviations) {
       add(severity::unsafe, "behaviour", n, "fails the test that " + one,
-          "use Redis or Valkey: the lock scripts rely on this");
+          by_list_change("replace it by Redis or Valkey"));
     }
   }
 
@@ -361,7 +368,7 @@ class diagnosis {
     if (n.sharding.empty() || is_stray_cluster_node(n)) return;
     add(severity::unsafe, "sharded", n,
         "is sharded, and the guards see only one shard: " + n.sharding,
-        "name a standalone master, without a proxy that routes by key");
+        by_list_change("replace it by a standalone master"));
   }
 
   void check_round_trip(const node_report& n) {
@@ -403,7 +410,7 @@ class diagnosis {
         return add(severity::weak, "unverified", n,
                    "does not show its run_id, role and uptime, and has no vote for " +
                        guard_text(guarded_ttl(n)) + " after each connection",
-                   "allow INFO, or take a server whose INFO has these fields");
+                   "allow a complete INFO");
       case no_vote_reason::clock_stepped:
         if (has_unsafe(n, "clock")) return;
         return add(severity::unsafe, "clock", n, "has a clock that is ahead, and " + left,
@@ -419,9 +426,8 @@ class diagnosis {
       case owner_guard::unconfirmed:
         return add(severity::unsafe, "unconfirmed", n,
                    "is not confirmed as the master, and has no vote" + why,
-                   map_.is_disputed
-                       ? "compare CLUSTER NODES at the listed addresses, and list only one cluster"
-                       : detail::advice_for(seen).text);
+                   map_.is_disputed ? "compare CLUSTER NODES at the listed addresses"
+                                    : detail::advice_for(seen).text);
       case owner_guard::unmarked:
         return add(severity::unsafe, "unmarked", n, "has no valid marker, and so no vote" + why,
                    seen.cause.scope == detail::trouble_scope::marker
@@ -473,17 +479,17 @@ class diagnosis {
     if (count == 1 && all_.front().topology == topology::sentinel) return;  // it fails over
     if (count == 1 && all_.front().topology == topology::cluster) {
       add("count", "one vote for each lock: without its master, the lock is lost",
-          "write votes=3, and stop all clients for that change");
+          "stop all clients and let their leases end; only then write votes=3");
     } else if (count <= 2) {
       add("count",
           count == 1 ? "one node: without it there are no locks"
                      : "two nodes: without either there are no locks",
-          "take three nodes, or five");
+          by_list_change("get three nodes, or five"));
     } else if (count % 2 == 0) {
       add("count",
           fmt::format("{} nodes survive the failure of {}, as {} do", count, (count - 1) / 2,
                       count - 1),
-          fmt::format("take {} nodes, or {}", count - 1, count + 1));
+          by_list_change(fmt::format("get {} nodes, or {}", count - 1, count + 1)));
     }
   }
 
@@ -505,7 +511,7 @@ class diagnosis {
           fmt::format("{}{} of {} nodes run on {}: without it there are no locks{}",
                       has_unknown_host ? "at least " : "", on.second, all_.size(), host,
                       lacking.size() < left.size() ? " in " + lanes_text(lacking) : ""),
-          "run each node on a machine of its own");
+          by_list_change("give each node a machine of its own"));
     }
   }
 

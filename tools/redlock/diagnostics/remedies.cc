@@ -1,6 +1,9 @@
 // The library tells the kind of a trouble. Within a kind, a fix may depend on the words of the
 // server, of the operating system or of OpenSSL. It is an order only if those single out the cause;
 // otherwise it names at most three likely causes, the likeliest first.
+//
+// No fix may give a lock a second holder if its guess is wrong. So none promotes a server, lets a
+// cut-off one write again, or names another server in one client's list.
 
 #include "diagnostics/remedies.h"
 
@@ -15,8 +18,8 @@ namespace redlock::tool {
 namespace {
 
 constexpr std::string_view name_fix =
-    "give --tls-name, or name the server as its certificate does, if that name leads to no other "
-    "server";
+    "likely causes: a certificate for another name of this server (--tls-name), an address that "
+    "leads to another server";
 
 // In `fix`, {0} is the redis-cli command, and {1} the user. The first match counts.
 struct known_error {
@@ -41,33 +44,29 @@ constexpr auto known_errors = [] {
       {busy_script, "", "end the script with {0} SCRIPT KILL; if it has written, wait for its end"},
       {memory, "", "free memory or raise maxmemory, but keep noeviction"},
       {persistence, "", "repair its persistence; its log has the failed write"},
-      {replicas, "", "restore its replicas, or lower min-replicas-to-write"},
+      {replicas, "", "restore its replicas"},
       {cluster_down, "",
        "likely causes: a slot without a running master, a partition; see {0} CLUSTER NODES"},
       {slot_moves, "non local key",
        "likely causes: an open migration, a fault of Valkey 9.1.0 that a restart ends"},
-      {slot_moves, "", "likely causes: an open migration (redis-cli --cluster fix), a failover"},
-      {paused, "",
-       "likely causes: a failover, a forgotten pause ({0} CLIENT UNPAUSE), the network"},
+      {slot_moves, "", "likely causes: an open migration, a failover; see {0} CLUSTER NODES"},
+      {paused, "", "likely causes: a failover, a forgotten CLIENT PAUSE, the network"},
       {permission, "'ping' command", "{0} ACL SETUSER {1} +ping  # save it too"},
       {permission, "'select' command", "{0} ACL SETUSER {1} +select  # save it too"},
       {permission, "", "allow user {1} what this shows as denied: {0} ACL LOG"},
-      {wrong_uri, "DB index", "name a database that exists: {0} CONFIG GET databases"},
-      {wrong_uri, "not allowed in cluster mode",
-       "name the cluster as redis+cluster://HOST:PORT?votes=3, without a database"},
-      {missing_command, "SENTINEL", "it is no Sentinel: list the Sentinels' ports"},
+      {wrong_uri, "DB index",
+       "likely causes: a wrong database in the URI, a wrong address; see {0} CONFIG GET databases"},
+      {wrong_uri, "not allowed in cluster mode", stray_cluster_node_causes},
+      {missing_command, "SENTINEL",
+       "it is no Sentinel; likely causes: a wrong port, a wrong scheme"},
       {missing_command, "PROXY", "turn off the PROXY protocol (send-proxy) in the proxy before it"},
       {missing_command, "", "likely causes: rename-command, a proxy, another kind of server"},
       {not_redis, "", "likely causes: another service's port, a proxy in HTTP mode"},
       {no_descriptor, "", "raise this process's limit of open files: ulimit -n"},
       {too_old, "", "upgrade it to Redis 6.2, Valkey 7.2, or later"},
-      {login, "NOAUTH", "give the password, in the URI or with --password-file"},
-      {login, "WRONGPASS",
-       "correct the password, or create and enable the user if this shows it missing or off: {0} "
-       "ACL GETUSER {1}"},
       {login, "",
-       "likely causes: a wrong password, a server without requirepass (remove the password from "
-       "the URI), a proxy"},
+       "check the user name in the URI, as in redis://USER@HOST, and that user's password, in the "
+       "URI or --password-file; leave both out for a server without a login"},
       {no_credentials, "", "make the password file readable, with the password in line 1"},
       {host_name, "", "likely causes: a wrong host name, a DNS outage"},
       {certificate, " alert ",
@@ -80,10 +79,9 @@ constexpr auto known_errors = [] {
       {tls, " alert ", "compare its tls-protocols and tls-ciphers with those of this machine"},
       {tls, "", "write redis, not rediss, or name the server's tls-port"},
       {unknown, "MASTERDOWN ",
-       "it is a replica that has lost its master: restore that, or in a plain URI name an "
-       "independent master"},
+       "it is a replica that has lost its master; likely causes: a failover, a wrong address"},
       {unknown, "cluster support disabled",
-       "write redis:// for a standalone server, or list a node of the cluster"},
+       "likely causes: redis+cluster:// in place of redis://, a wrong address"},
       {unknown, "No such master",
        "likely causes: a wrong master= in the URI, a lost SENTINEL MONITOR; see {0} SENTINEL "
        "MASTERS"},

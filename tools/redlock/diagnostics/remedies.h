@@ -20,6 +20,9 @@ struct contact {
   bool is_sentinel = false;  // by the URI
 };
 
+inline constexpr const char* stray_cluster_node_causes =
+    "likely causes: redis:// in place of redis+cluster://, a wrong address";
+
 // True if a login or a certificate was refused.
 [[nodiscard]] bool is_refusal(node_trouble kind) noexcept;
 

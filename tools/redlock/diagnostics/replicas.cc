@@ -104,6 +104,12 @@ replica_diagnosis diagnose_replicas(const options& o, std::size_t entry, const t
                      "is a replica in this deployment, and " + f->what, f->fix});
   }
   std::ranges::sort(found, {}, &finding::node);
+  if (s.has_no_successor) {
+    found.push_back({severity::weak, "no_replica", o.nodes[entry].name(),
+                     "has no replica that can be promoted: without its master, it has no vote",
+                     "likely causes: no replica that is running, one that refuses the Sentinels' "
+                     "login, replica-priority 0"});
+  }
   return {std::move(found), std::ranges::any_of(results, &replica_report::may_fail_over)};
 }
 

@@ -1,4 +1,4 @@
-// shared_names: finds a node that leads to several masters, by its host name or through a proxy.
+// shared_names: finds a node that leads to several servers, by its host name or through a proxy.
 // Clients that vote on different servers do not exclude each other.
 
 #ifndef REDLOCK_TOOLS_SHARED_NAMES_H

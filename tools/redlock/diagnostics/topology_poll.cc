@@ -100,6 +100,17 @@ void ask_for_replicas(const options& o, std::size_t entry, const topology_poll& 
   }
 }
 
+// Rows that come from the master have neither field.
+bool has_no_successor(const detail::witness_poll& poll) {
+  const auto is_eligible = [](const reply& row) {
+    auto fields = pairs_of(row);
+    return fields["slave-priority"] != "0" && fields["flags"].find("_down") == std::string::npos &&
+           fields["flags"].find("disconnected") == std::string::npos;
+  };
+  return poll.replicas.is == reply::type::list &&
+         std::ranges::none_of(poll.replicas.items, is_eligible);
+}
+
 // Sentinels may know their master by different addresses. Takes the first at which it answers.
 void choose_master_address(const options& o, std::size_t entry, topology_poll& s,
                            const std::vector<detail::witness_poll>& polls) {
@@ -188,6 +199,7 @@ topology_poll poll_entry(const options& o, std::size_t entry, poll_scope scope) 
     choose_master_address(o, entry, s, polls);
     if (scope != poll_scope::witnesses) {
       ask_for_replicas(o, entry, s, polls);
+      s.has_no_successor = std::ranges::any_of(polls, has_no_successor);
       s.table.replicas = detail::read_polls(e, polls).replicas;
     }
   }

@@ -33,6 +33,8 @@ struct topology_poll {
   std::vector<witness_report> witnesses;  // the listed addresses first
   detail::owner_table table;
   std::vector<witness_report> discovered = {};  // Sentinels at addresses that are not listed
+  // True if a Sentinel has listed its master's replicas, and could promote none of them.
+  bool has_no_successor = false;
 };
 
 // How the witnesses announce the server that is reached at `at`; null if they do not.
