@@ -29,8 +29,8 @@ thread_local int successes_left = 0;
 std::atomic<bool> refuses_all_threads = false;
 
 bool fails(std::string_view call) {
-  if (call == "pthread_create" && refuses_all_threads) return true;
-  if (call != failing_call || successes_left-- != 0) return false;
+  const bool always = call == "pthread_create" && refuses_all_threads;
+  if (!always && (call != failing_call || successes_left-- != 0)) return false;
   errno = EPERM;
   return true;
 }
