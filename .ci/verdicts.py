@@ -21,6 +21,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 UNUSED_SECONDS_MAX = 30 * 24 * 3600
+INCOMPLETE = 77  # the status of a command that found no fault, but had to leave something out
 
 Inputs = Iterable[str | Path]  # A path stands for its name and its contents.
 
@@ -81,20 +82,34 @@ def passes(check: Callable[[], bool], inputs: Callable[[], Inputs]) -> bool:
     return True
 
 
+def files_in(*pathspecs: str) -> list[Path]:
+    listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--"]
+    names = subprocess.check_output([*listing, *pathspecs], text=True).split("\0")[:-1]
+    return [Path(name) for name in sorted(names)]
+
+
 def main() -> bool:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--tool", required=True, help="a command that prints the tool's version")
     parser.add_argument("--path", required=True, action="append",
                         help="inputs, as a pathspec; files that git ignores are left out")
-    parser.add_argument("command", nargs="+")
+    parser.add_argument("command", nargs="+",
+                        help=f"the check; with status {INCOMPLETE}, it passes but is not cached")
     arguments = parser.parse_args()
+    for path in arguments.path:
+        if not files_in(path):
+            parser.error(f"--path {path} matches no file")
+    status = 0
+
+    def check() -> bool:
+        nonlocal status
+        status = subprocess.call(arguments.command)
+        return status == 0
 
     def inputs() -> Inputs:
-        listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--"]
-        names = subprocess.check_output([*listing, *arguments.path], text=True).split("\0")[:-1]
-        return *arguments.command, *tool(*arguments.tool.split()), *map(Path, sorted(names))
+        return *arguments.command, *tool(*arguments.tool.split()), *files_in(*arguments.path)
 
-    return passes(lambda: subprocess.call(arguments.command) == 0, inputs)
+    return passes(check, inputs) or status == INCOMPLETE
 
 
 if __name__ == "__main__":

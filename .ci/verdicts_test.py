@@ -144,6 +144,7 @@ class JavaScript(Case):
     def test_inputs(self) -> None:
         self.stand_in("node", "npm")
         peer = "bench/peers/node-redlock"
+        self.append(f"{peer}/a.js")
         for linter in "eslint", "tsc":
             self.append(f"{peer}/node_modules/.bin/{linter}", STAND_IN)
         self.expect_inputs(f"{peer}/a.js", f"{peer}/eslint.config.js", f"{peer}/package-lock.json",
@@ -170,10 +171,30 @@ class Go(Case):
         source.unlink()
         self.assertTrue(self.runs())
 
+    def test_each_run_names_the_modules_that_it_leaves_out(self) -> None:
+        for module in "redsync", "etcd":
+            (self.root / f"bench/peers/{module}/go.mod").write_text("go 3\n")
+        for _ in range(2):
+            said = subprocess.check_output(self.command, cwd=self.root, env=self.env, text=True)
+            self.assertRegex(said, "redsync needs go3.*\n.*etcd needs go3")
+        self.assertTrue(self.runs(1, MEANWHILE='[ "$1" != vet ]'))
+
     def test_the_check_runs_without_a_usable_cache(self) -> None:
         self.assertTrue(self.runs())
         self.assertTrue(self.runs(CCACHE_DISABLE="1"))
         self.assertTrue(self.runs(CCACHE_DIR=f"{self.root}/tests/old.h"))
+
+
+class Paths(Case):
+    def test_each_must_match_a_file(self) -> None:
+        self.stand_in("check")
+        self.append("build/ignored")
+        (self.root / "empty").mkdir()
+        for path in "missing", "tests/*.cc", "build", "empty":
+            self.command = (".ci/verdicts.py", "--tool=check -V", "--path=tests", f"--path={path}",
+                            "check")
+            self.assertFalse(self.runs(2), path)
+            self.assertFalse(self.runs(2, CCACHE_DISABLE="1"), path)
 
 
 if __name__ == "__main__":
