@@ -138,7 +138,7 @@ it_counts_no_vote_for_a_node_that_denies_scripts() {
 
 # The limit at which only the sockets fail depends on the build, so this tries each.
 it_blames_no_node_for_a_client_without_descriptors() {
-  if grep -q libubsan "$redlock"; then return; fi  # its checks need descriptors
+  if grep -q libubsan "$redlock"; then skip "the checks of UBSan need descriptors"; fi
   local limit
   for limit in {8..24}; do
     (ulimit -n "$limit" && exec "$redlock" acquire "r$limit") >>"$scratch/acquire" 2>&1 || true
