@@ -59,6 +59,20 @@ def test_only_its_holder_can_release_it_or_sees_its_lease(locks, name, other):
         mutex.release()
 
 
+def test_a_generator_that_changes_threads_is_pointed_to_a_lock(locks, rival, name, other):
+    def dependency(guard):
+        with guard:
+            yield
+
+    next(request := dependency(mutex := locks.mutex(name, ttl=60)))
+    with pytest.raises(r.NotHeld, match=r"changes threads.*locks\.lock\(\)"):
+        other(next, request, None).result()
+    mutex.release()
+    next(request := dependency(locks.lock(name, ttl=60)))
+    other(next, request, None).result()
+    assert is_free(rival, name)
+
+
 def test_a_lost_holder_admits_the_next_and_cannot_release_it(locks, name, servers, other):
     mutex = locks.mutex(name, ttl=60, renew_every=0)
     mutex.acquire()
@@ -141,6 +155,7 @@ def test_the_end_of_its_thread_releases_it_with_a_warning(locks, rival, name, ca
         thread.join()
         wait_until(lambda: len(seen), "it warns")
     assert (seen[0].filename, seen[0].lineno) == (__file__, forget.__code__.co_firstlineno + 1)
+    assert "changes threads" in str(seen[0].message) and "locks.lock()" in str(seen[0].message)
     assert not leases[0].held and is_free(rival, name) and mutex.acquire(timeout=20)
     mutex.release()
     wait_until(lambda: f"{name}: " in caplog.text, "it is logged")

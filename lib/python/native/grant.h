@@ -16,7 +16,8 @@ inline constexpr const char* dropped_warning =
     "acquire() returns, or use locks.mutex()";
 inline constexpr const char* orphaned_warning =
     "a thread or greenlet ended while it held a mutex, so the lock has been released: write "
-    "`with mutex:`, or call release() in `finally`";
+    "`with mutex:`, or call release() in `finally`; for code that changes threads, use "
+    "locks.lock()";
 inline constexpr const char* own_holder_remark =
     "; a holder is in this process, and a nested block waits for itself";
 

@@ -76,6 +76,8 @@ class Mutex(_native.MutexScope):
     It is held and renewed until the thread or greenlet that acquired it releases it. If that one
     ends first, the lock is released with a RuntimeWarning. Dropping the mutex releases nothing.
     Threads may share it, and one of them has it at a time. Tasks count as their thread.
+    Code that changes threads while it holds the lock, such as a FastAPI dependency that yields,
+    needs locks.lock() instead.
 
     `with` waits without a limit, and gives the Lease.
     """
@@ -157,7 +159,9 @@ class Mutex(_native.MutexScope):
 
     def _release(self, error: BaseException | None) -> None:
         if not (hold := self._own()):
-            raise _NotHolder("this thread or greenlet has not acquired the mutex")
+            raise _NotHolder(
+                "this thread or greenlet has not acquired the mutex: for code that changes threads,"
+                " use locks.lock()")
         release = hold.release()
         hold.forget()
         hold.leave(release, error)
